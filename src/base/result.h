@@ -2,11 +2,11 @@
 
 #include <fmt/core.h>
 
+#include <new>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
 
 namespace belfry {
 
@@ -62,10 +62,33 @@ template <typename... Args>
 template <typename T>
 class [[nodiscard]] Result {
   public:
-    Result(T value) : state_(std::in_place_index<0>, std::move(value)) {}      // NOLINT(google-explicit-constructor)
-    Result(Error error) : state_(std::in_place_index<1>, std::move(error)) {}  // NOLINT(google-explicit-constructor)
+    Result(T value) : value_(std::move(value)), ok_(true) {}       // NOLINT(google-explicit-constructor)
+    Result(Error error) : error_(std::move(error)), ok_(false) {}  // NOLINT(google-explicit-constructor)
+    Result(const Result& other) : ok_(other.ok_) {
+        if (ok_)
+            new (&value_) T(other.value_);
+        else
+            new (&error_) Error(other.error_);
+    }
+    Result(Result&& other) noexcept : ok_(other.ok_) {
+        if (ok_)
+            new (&value_) T(std::move(other.value_));
+        else
+            new (&error_) Error(std::move(other.error_));
+    }
+    /// By value, because `other` may be owned by the value that it replaces.
+    Result& operator=(Result other) noexcept {
+        this->~Result();
+        return *new (this) Result(std::move(other));
+    }
+    ~Result() {
+        if (ok_)
+            value_.~T();
+        else
+            error_.~Error();
+    }
 
-    [[nodiscard]] bool ok() const { return state_.index() == 0; }
+    [[nodiscard]] bool ok() const { return ok_; }
     explicit operator bool() const { return ok(); }
 
     [[nodiscard]] T& value() & { return *checked(); }
@@ -77,8 +100,8 @@ class [[nodiscard]] Result {
     [[nodiscard]] T* operator->() { return checked(); }
     [[nodiscard]] const T* operator->() const { return const_cast<Result*>(this)->checked(); }
 
-    [[nodiscard]] const Error& error() const& { return std::get<1>(state_); }
-    [[nodiscard]] Error error() && { return std::get<1>(std::move(state_)); }
+    [[nodiscard]] const Error& error() const& { return *const_cast<Result*>(this)->checked_error(); }
+    [[nodiscard]] Error error() && { return std::move(*checked_error()); }
 
     template <typename... Args>
     [[nodiscard]] Result context(fmt::format_string<Args...> format, Args&&... args) && {
@@ -88,11 +111,20 @@ class [[nodiscard]] Result {
 
   private:
     T* checked() {
-        if (!ok()) invariant_failed(__FILE__, __LINE__, "ok()", std::get<1>(state_).message.c_str());
-        return &std::get<0>(state_);
+        if (!ok()) invariant_failed(__FILE__, __LINE__, "ok()", error_.message.c_str());
+        return &value_;
+    }
+    Error* checked_error() {
+        if (ok()) invariant_failed(__FILE__, __LINE__, "!ok()", "the result holds a value");
+        return &error_;
     }
 
-    std::variant<T, Error> state_;
+    // Not std::variant: it instantiates dozens of functions for each T, a sixth of all functions in the program.
+    union {
+        T value_;
+        Error error_;
+    };
+    bool ok_;
 };
 
 /// Success, or an Error.
