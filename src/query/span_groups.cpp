@@ -86,12 +86,12 @@ class Grouper {
 
     /// Takes what has the key numbered so, and none of those before it.
     Status add(const SpanBatch& trace, size_t key) {
-        if (query_.by == GroupBy::outside) answered_ = answered_in(trace);
+        if (query_.by == SpanGrouping::outside) answered_ = answered_in(trace);
         for (const model::Span& span : trace.spans) {
             if (span.start_ns < query_.from_ns || span.start_ns > query_.to_ns) continue;
             const std::string_view service = model::service_of(trace, span);
             if (!query_.service.empty() && service != query_.service) continue;
-            if (query_.by == GroupBy::exceptions) {
+            if (query_.by == SpanGrouping::exceptions) {
                 for (const model::SpanEvent& event : trace.events_of(span))
                     if (first_key(trace.attributes_of(event.attributes)) == key)
                         TRY(add_exception(trace, span, event, service));
@@ -133,10 +133,10 @@ class Grouper {
     [[nodiscard]] std::span<const std::string_view> keys() const {
         static constexpr std::string_view EXCEPTION[] = {"exception.type", "exception.message", "error.kind"};
         switch (query_.by) {
-            case GroupBy::exceptions: return EXCEPTION;
-            case GroupBy::databases: return model::names_of(Meaning::db_system);
-            case GroupBy::queues: return model::names_of(Meaning::messaging_system);
-            case GroupBy::outside: break;
+            case SpanGrouping::exceptions: return EXCEPTION;
+            case SpanGrouping::databases: return model::names_of(Meaning::db_system);
+            case SpanGrouping::queues: return model::names_of(Meaning::messaging_system);
+            case SpanGrouping::outside: break;
         }
         return {};
     }
@@ -207,7 +207,7 @@ class Grouper {
         const auto text = [&](Meaning meaning) { return model::text_of_meaning(attributes, meaning); };
         const bool failed = span.status == model::SpanStatus::error;
         switch (query_.by) {
-            case GroupBy::databases: {
+            case SpanGrouping::databases: {
                 if (span.kind == SpanKind::server || span.kind == SpanKind::consumer) return {};
                 const std::string_view query = text(Meaning::db_query);
                 const std::string what =
@@ -217,7 +217,7 @@ class Grouper {
                            {part(text(Meaning::db_system)), part(text(Meaning::db_namespace)), without_values(shown)},
                            std::string(cut(shown, DETAIL_BYTES_MAX)), failed);
             }
-            case GroupBy::queues: {
+            case SpanGrouping::queues: {
                 const bool sends = span.kind == SpanKind::producer || span.kind == SpanKind::client;
                 return add(span, service,
                            {part(text(Meaning::messaging_system)), part(text(Meaning::messaging_destination)),
@@ -262,12 +262,12 @@ Result<std::vector<SpanGroup>> group_spans(const TraceSource& source,
     Grouper groups(query, budget);
     TraceScan scan{.from_ns = query.from_ns, .to_ns = query.to_ns, .conditions = {}};
     SpanCondition& has = scan.conditions.emplace_back();
-    if (query.by == GroupBy::outside) {
+    if (query.by == SpanGrouping::outside) {
         has.field = SpanField::kind;
         has.value.kind = model::ValueKind::integer;
         has.value.integer = static_cast<int64_t>(SpanKind::client);
     } else {
-        has.scope = query.by == GroupBy::exceptions ? AttributeScope::event : AttributeScope::span;
+        has.scope = query.by == SpanGrouping::exceptions ? AttributeScope::event : AttributeScope::span;
         has.op = SpanOperator::exists;
     }
     if (!query.service.empty()) {
@@ -286,7 +286,7 @@ Result<std::vector<SpanGroup>> group_spans(const TraceSource& source,
         }));
         TRY(std::move(added));
     }
-    if (logs == nullptr || query.by != GroupBy::exceptions) return groups.take();
+    if (logs == nullptr || query.by != SpanGrouping::exceptions) return groups.take();
     Status added;
     const LogScan lines{.from_ns = query.from_ns, .to_ns = query.to_ns, .levels = {"warn", "error", "fatal"}};
     TRY(logs->scan(tenant, lines, LogOrder::any, budget, [&](const LogLine& line) {

@@ -15,7 +15,7 @@
 namespace belfry::query {
 
 /// What spans are put together by, beside the service that made them.
-enum class GroupBy : uint8_t {
+enum class SpanGrouping : uint8_t {
     exceptions,  // type, and message without its numbers; of events
     databases,   // system, database, query
     queues,      // system, queue, what is done
@@ -39,7 +39,7 @@ struct SpanGroup {
 };
 
 struct GroupQuery {
-    GroupBy by = GroupBy::exceptions;
+    SpanGrouping by = SpanGrouping::exceptions;
     std::string service;  // "" = all
     int64_t from_ns = 0;
     int64_t to_ns = 0;

@@ -102,12 +102,12 @@ TEST_CASE("databases are found by the names of all versions of the conventions, 
                                {"db.system.name", text("mysql")},
                                {"db.operation", text("INSERT")},
                                {"db.sql.table", text("a")}}});
-    CHECK(groups(traces, {.by = GroupBy::databases}) ==
+    CHECK(groups(traces, {.by = SpanGrouping::databases}) ==
           Rows{"shop|postgresql|shop|SELECT * FROM t2 WHERE a = $1 LIMIT # 100/0", "shop|mysql||INSERT a 1/0",
                "shop|redis||GET a 1/1"});
     const ManualClock clock(0);
     Budget budget({}, clock);
-    const auto found = group_spans(traces, "default", {.by = GroupBy::databases, .to_ns = INT64_MAX}, budget);
+    const auto found = group_spans(traces, "default", {.by = SpanGrouping::databases, .to_ns = INT64_MAX}, budget);
     const SpanGroup& group = found.value().at(0);
     CHECK(group.durations.quantile(0.5) == doctest::Approx(50e6).epsilon(0.04));
     CHECK(group.durations.quantile(0.99) == doctest::Approx(99e6).epsilon(0.04));
@@ -128,7 +128,7 @@ TEST_CASE("outside is who answers without a span of its own") {
     client(4, {{"server.address", text("db-1")}, {"db.system", text("mysql")}});
     client(5, {{"url.full", text("http://[::1]:80/")}});
     client(6, {});
-    CHECK(groups(traces, {.by = GroupBy::outside}) == Rows{"shop|api.bank.example|| 2/0", "shop|[::1]|| 1/0"});
+    CHECK(groups(traces, {.by = SpanGrouping::outside}) == Rows{"shop|api.bank.example|| 2/0", "shop|[::1]|| 1/0"});
 }
 
 TEST_CASE("queues have senders and readers") {
@@ -136,6 +136,6 @@ TEST_CASE("queues have senders and readers") {
     const Attributes kafka = {{"messaging.system", text("kafka")}, {"messaging.destination.name", text("orders")}};
     traces.add({.trace = 1, .id = 1, .attributes = kafka, .kind = model::SpanKind::producer});
     traces.add({.trace = 1, .id = 2, .service = "mail", .attributes = kafka, .kind = model::SpanKind::consumer});
-    CHECK(groups(traces, {.by = GroupBy::queues}) ==
+    CHECK(groups(traces, {.by = SpanGrouping::queues}) ==
           Rows{"mail|kafka|orders|process 1/0", "shop|kafka|orders|send 1/0"});
 }

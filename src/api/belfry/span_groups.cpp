@@ -8,22 +8,22 @@
 namespace belfry::api {
 namespace {
 
-using query::GroupBy;
+using query::SpanGrouping;
 
 constexpr size_t LIMIT_DEFAULT = 100;
 constexpr size_t LIMIT_MAX = 10'000;
 
 struct List {
     std::string_view path;
-    GroupBy by;
+    SpanGrouping by;
     std::array<std::string_view, query::GROUP_PARTS_MAX> parts;  // their names in the answer
     std::string_view detail;
 };
 constexpr List LISTS[] = {
-    {"exceptions", GroupBy::exceptions, {"type", "message", ""}, "stacktrace"},
-    {"databases", GroupBy::databases, {"system", "database", "query"}, ""},
-    {"queues", GroupBy::queues, {"system", "queue", "does"}, ""},
-    {"outside", GroupBy::outside, {"address", "", ""}, ""},
+    {"exceptions", SpanGrouping::exceptions, {"type", "message", ""}, "stacktrace"},
+    {"databases", SpanGrouping::databases, {"system", "database", "query"}, ""},
+    {"queues", SpanGrouping::queues, {"system", "queue", "does"}, ""},
+    {"outside", SpanGrouping::outside, {"address", "", ""}, ""},
 };
 
 void write_group(JsonWriter& json, const List& list, const query::SpanGroup& group) {
