@@ -13,18 +13,9 @@ import time
 import releases_test
 from harness import BINARY, Server, check
 from logs_test import lines_of
+from ports import free_ports
 
 QUIET = {"BELFRY_HOST__ENABLED": "false", "BELFRY_SELF__ENABLED": "false"}
-
-
-def free_ports(count):
-    sockets = [socket.socket() for _ in range(count)]
-    for s in sockets:
-        s.bind(("127.0.0.1", 0))
-    ports = [s.getsockname()[1] for s in sockets]
-    for s in sockets:
-        s.close()
-    return ports
 
 
 def wait(what, condition, wait_s=60):

@@ -15,6 +15,7 @@ import time
 
 from access_and_demo_test import run
 from harness import Server, check
+from ports import free_port
 
 UNPACKED = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "build", "proxies")
 
@@ -37,12 +38,6 @@ def program(name):
             return path, env
     print(f"       {name} is neither installed nor in build/proxies: passed over")
     return None
-
-
-def free_port():
-    with socket.socket() as s:
-        s.bind(("127.0.0.1", 0))
-        return s.getsockname()[1]
 
 
 def nginx(directory, port, to):

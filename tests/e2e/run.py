@@ -1,16 +1,17 @@
-"""Runs every test_* of the *_test.py files beside it (or of those named), then the crash test. Ends with `N passed, N failed`."""
+"""Runs every test_* of the *_test.py files beside it (or of those named) and the crash tests, each in a process of its
+own, TEST_JOBS at a time. Ends with `N passed, N failed`."""
 import argparse
 import glob
 import importlib
 import os
-import subprocess
+import re
 import sys
-import time
-import traceback
+
+import parallel
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, HERE)
 CRASH_TESTS = ("crash_test", "alarms_crash_test")  # programs of their own, with rounds
+LONG = ("torture_test", "any_node_test", "kafka_faults_test")  # started first, so that they do not end last
 BUILDS = ("package_test",)  # needs what `make package-test` builds
 # What `--any-node` leaves out: modules and tests that are not about what a server answers.
 ONE_SERVER = {
@@ -47,33 +48,28 @@ def main():
         os.environ.update(BELFRY_PROGRAM=program, BELFRY=os.path.join(HERE, "three_nodes.py"), BELFRY_START_S="60")
         left_out += tuple(ONE_SERVER)
         a.crash_rounds = 0
-    passed, failed = 0, []
+    jobs = []
     for path in sorted(glob.glob(os.path.join(HERE, "*_test.py"))):
         module_name = os.path.basename(path)[:-3]
         if module_name in left_out:
             continue
-        module = importlib.import_module(module_name)
-        for name in [n for n in vars(module) if n.startswith("test_")]:
-            if name in left_out or (a.names and not any(x in (module_name, name) for x in a.names)):
-                continue
-            began = time.monotonic()
-            try:
-                getattr(module, name)()
-                passed += 1
-                print(f"ok     {module_name}.{name} ({time.monotonic() - began:.1f} s)", flush=True)
-            except Exception:
-                failed.append(name)
-                print(f"FAILED {module_name}.{name}\n{traceback.format_exc()}", flush=True)
+        for name in [n for n in vars(importlib.import_module(module_name)) if n.startswith("test_")]:
+            if name not in left_out and (not a.names or module_name in a.names or name in a.names):
+                program = f"import sys; sys.path.insert(0, {HERE!r}); import {module_name}; {module_name}.{name}()"
+                jobs.append(parallel.Job(f"{module_name}.{name}", [sys.executable, "-c", program]))
     for name in CRASH_TESTS:
-        if not a.crash_rounds or (a.names and name not in a.names):
-            continue
-        r = subprocess.run([sys.executable, os.path.join(HERE, name + ".py"), "--rounds", str(a.crash_rounds)])
-        if r.returncode == 0:
-            passed += 1
-        else:
-            failed.append(name)
-    print(f"{passed} passed, {len(failed)} failed" + (": " + " ".join(failed) if failed else ""))
-    return 1 if failed else 0
+        if a.crash_rounds and (not a.names or name in a.names):
+            command = [sys.executable, os.path.join(HERE, name + ".py"), "--rounds", str(a.crash_rounds)]
+            jobs.append(parallel.Job(name, command, timeout_s=1800 + 60 * a.crash_rounds))
+    jobs.sort(key=lambda job: job.name.split(".")[0] not in LONG)
+    passed, failed = 0, []
+    # most tests wait for timers and need little CPU; under --any-node each one runs three servers
+    for done in parallel.run(jobs, parallel.job_count(per_core=1 if a.any_node else 2)):
+        passed += done.ok
+        failed += [] if done.ok else [done.name]
+        output = re.sub(r"(?m)^\d+ passed, \d+ failed.*\n", "", done.output)
+        print(f"{'ok    ' if done.ok else 'FAILED'} {done.name} ({done.seconds:.1f} s)\n{output}", end="", flush=True)
+    return parallel.summary(passed, failed)
 
 
 if __name__ == "__main__":

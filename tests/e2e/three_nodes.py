@@ -13,11 +13,12 @@ import os
 import random
 import re
 import signal
-import socket
 import subprocess
 import sys
 import time
 import urllib.request
+
+from ports import free_ports
 
 PROGRAM = os.path.abspath(os.environ.get("BELFRY_PROGRAM", "build/release/belfry"))
 COUNT = 3
@@ -45,14 +46,6 @@ def option(words, name, default=None):
 
 def die_with_me():
     ctypes.CDLL(None).prctl(1, signal.SIGKILL)  # PR_SET_PDEATHSIG
-
-
-def free_ports(count):
-    sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(count)]
-    ports = [s.getsockname()[1] for s in sockets]
-    for s in sockets:
-        s.close()
-    return ports
 
 
 def others_of(data):

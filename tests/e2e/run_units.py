@@ -1,0 +1,33 @@
+"""Runs a doctest binary on all cores: run_units.py BINARY [DOCTEST FILTERS]. Ends with `N passed, N failed`."""
+import re
+import sys
+
+import parallel
+
+CASES_PER_JOB = 20
+COUNTS = re.compile(r"^\[doctest\] test cases:\s*\d+ \|\s*(\d+) passed \|\s*(\d+) failed", re.M)
+DECORATION = re.compile(r"^(\[doctest\] .*|=+)\n", re.M)
+
+
+def main():
+    command = sys.argv[1:]
+    (counted,) = parallel.run([parallel.Job("count", [*command, "--count"])], 1)
+    if not counted.ok:
+        sys.exit(counted.output)
+    total = int(re.search(r"current filters: (\d+)", counted.output)[1])
+    ranges = [(first, min(first + CASES_PER_JOB - 1, total)) for first in range(1, total + 1, CASES_PER_JOB)]
+    jobs = [parallel.Job(f"cases-{a}-{b}", [*command, f"--first={a}", f"--last={b}"]) for a, b in ranges]
+    passed, failed = 0, []
+    for done in parallel.run(jobs, parallel.job_count(per_core=1)):
+        counts = COUNTS.search(done.output)
+        passed += int(counts[1]) if counts else 0
+        if not done.ok or not counts:  # a sanitizer fails the process, not a test case
+            failed += [done.name] * max(1, int(counts[2]) if counts else 0)
+            print(f"FAILED {done.name}\n{DECORATION.sub('', done.output)}", flush=True)
+    if not failed and passed != total:
+        failed.append(f"only-{passed}-of-{total}-cases-ran")
+    return parallel.summary(passed, failed)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
