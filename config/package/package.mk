@@ -8,7 +8,7 @@ ARCH := amd64
 ## install: the program, its manual page, completions and a configuration below PREFIX (/usr/local); DESTDIR for packages
 .PHONY: install install-files package
 install: release
-	@$(MAKE) --no-print-directory install-files PROGRAM=build/release/belfry
+	@$(MAKE) install-files PROGRAM=build/release/belfry
 install-files:
 	@install -D -m 755 $(PROGRAM) $(DESTDIR)$(PREFIX)/bin/belfry
 	@install -d $(DESTDIR)$(PREFIX)/share/man/man1 $(DESTDIR)$(PREFIX)/share/bash-completion/completions \
@@ -22,20 +22,22 @@ install-files:
 
 # A program that starts on every glibc since 2.27: linked again, against stubs that have the oldest version of each symbol
 gcc_file = $(shell gcc -print-file-name=$(1))
-$(PKG)/belfry: build/release/belfry config/package/old_glibc.py config/package/old_glibc.c
+.PHONY: package-binary
+package-binary: $(PKG)/belfry
+$(PKG)/belfry: $(BIN) config/package/old_glibc.py config/package/old_glibc.c
 	@mkdir -p $(PKG) && python3 config/package/old_glibc.py $< $(PKG)/glibc
 	@gcc -O2 -Wall -fPIC -c config/package/old_glibc.c -o $(PKG)/old_glibc.o
 	@echo "  link $@"
 	@g++ -pie -s -nostartfiles -nodefaultlibs -pthread -Wl,--gc-sections -o $@ $(call gcc_file,crti.o) $(call gcc_file,crtbeginS.o) $(PKG)/old_glibc.o \
-	  build/release/main.o build/release/web.o build/release/libbelfry.a $(filter-out -Wl$(comma)-Bdynamic -lm -ldl,$(LDLIBS)) -lstdc++ -lgcc -lgcc_eh \
+	  $(OBJECTS) $(OUT)/main.o $(OUT)/web.o $(filter-out -Wl$(comma)-Bdynamic -lm -ldl,$(LDLIBS)) -lstdc++ -lgcc -lgcc_eh \
 	  -Wl,-Bdynamic -Wl,--as-needed $(addprefix $(PKG)/glibc/,libm.so.6 libpthread.so.0 libdl.so.2 libanl.so.1 libc.so.6) \
 	  $(call gcc_file,libc_nonshared.a) /lib64/ld-linux-x86-64.so.2 $(call gcc_file,crtendS.o) $(call gcc_file,crtn.o)
 	@python3 config/package/old_glibc.py --check $@
 
 ## package: build/package/belfry_VERSION_amd64.deb with a service, and a .tar.zst with the one program for any Linux since 2018
 package: release
-	@$(MAKE) --no-print-directory $(PKG)/belfry
-	@rm -rf $(PKG)/root && $(MAKE) --no-print-directory install-files PROGRAM=$(PKG)/belfry DESTDIR=$(PKG)/root PREFIX=/usr
+	@$(MAKE) BUILD=release package-binary
+	@rm -rf $(PKG)/root && $(MAKE) install-files PROGRAM=$(PKG)/belfry DESTDIR=$(PKG)/root PREFIX=/usr
 	@install -D -m 644 config/package/belfry.service $(PKG)/root/lib/systemd/system/belfry.service
 	@install -d $(PKG)/root/DEBIAN && install -m 755 config/package/postinst config/package/prerm config/package/postrm $(PKG)/root/DEBIAN/
 	@echo /etc/belfry/belfry.toml > $(PKG)/root/DEBIAN/conffiles
@@ -47,3 +49,7 @@ package: release
 	@dpkg-deb --root-owner-group -Zxz --build $(PKG)/root $(PKG)/belfry_$(VERSION)_$(ARCH).deb
 	@tar -C $(PKG) --owner=0 --group=0 -cf - belfry | zstd -q -19 -f -o $(PKG)/belfry-$(VERSION)-linux-$(ARCH).tar.zst
 	@ls -l $(PKG)/*.deb $(PKG)/*.tar.zst | awk '{ print $$5, $$9 }'
+
+.PHONY: package-test
+package-test: package
+	@python3 tests/e2e/package_test.py --clone $(call report,6-package)

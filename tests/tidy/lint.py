@@ -1,15 +1,21 @@
-"""clang-tidy on C++ files, as many at a time as there are cores. What passed once is not read again until it, a header that
-it names, or the linter's settings change: python3 tests/tidy/lint.py [--jobs N] FILE... -- FLAGS OF THE COMPILER"""
+"""Runs clang-tidy on C++ files, grouped into unity units. A file that passed is skipped until it, a header that it includes
+directly, or the linter's settings change: python3 tests/tidy/lint.py [--jobs N] FILE... -- COMPILER FLAGS"""
 import concurrent.futures
 import hashlib
 import os
 import re
 import subprocess
 import sys
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "config" / "build"))
+import units  # noqa: E402
 
 LINTER = "clang-tidy-14"
-# constants such as 30 * 60'000 are meant as they stand
-WITHOUT = "-bugprone-implicit-widening-of-multiplication-result"
+# constants such as 30 * 60'000 are meant as they stand, and a unity unit includes .cpp files
+WITHOUT = "-bugprone-implicit-widening-of-multiplication-result,-bugprone-suspicious-include"
+UNITS = Path("build/lint")
+UNIT_LINES = 7000
 PASSED = os.path.join(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "belfry-lint")
 
 
@@ -37,18 +43,22 @@ def key_of(path, settings):
     return out.hexdigest()
 
 
-def lint(path, flags, settings):
-    mark = os.path.join(PASSED, key_of(path, settings))
-    if os.path.exists(mark):
-        os.utime(mark)
-        return ""
+def mark_of(path, settings):
+    return Path(PASSED, key_of(path, settings))
+
+
+def lint(name, unit, flags, settings):
+    marks = [mark_of(source.path, settings) for source in unit.sources]
+    path = UNITS / f"{name}.cpp"
+    units.write_if_changed(path, unit.text())
     done = subprocess.run(
-        [LINTER, "--quiet", "--header-filter=^$", f"--checks={WITHOUT}", path, "--", *flags],
+        [LINTER, "--quiet", r"--header-filter=\.cpp$", f"--checks={WITHOUT}", path, "--", *flags],
         capture_output=True,
         text=True,
     )
     if done.returncode == 0:
-        open(mark, "w").close()
+        for mark in marks:
+            mark.touch()
         return ""
     errors = [line for line in done.stderr.splitlines() if "generated" not in line]
     return done.stdout + "\n".join(errors) or f"{path}: {LINTER} ended with {done.returncode}"
@@ -63,9 +73,15 @@ def main():
     os.makedirs(PASSED, exist_ok=True)
     version = subprocess.run([LINTER, "--version"], capture_output=True, check=True).stdout
     settings = read(".clang-tidy") + version + " ".join([WITHOUT, *flags]).encode()
+    UNITS.mkdir(parents=True, exist_ok=True)
+    changed = [path for path in files if not mark_of(path, settings).exists()]
+    planned = {}
+    for root in ("src", "tests"):
+        sources = units.load([path for path in changed if path.startswith(root)], UNITS.parent, f"lint-{root}")
+        planned.update({f"{root}-{name}": unit for name, unit in units.plan(sources, UNIT_LINES).items()})
     failed = 0
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
-        for text in pool.map(lambda path: lint(path, flags, settings), files):
+        for text in pool.map(lambda item: lint(*item, flags, settings), planned.items()):
             if text:
                 failed += 1
                 print(text, flush=True)

@@ -1,0 +1,65 @@
+# Benchmarks, alone and beside peers. docs/internals/performance.md has the results.
+BENCHES := $(patsubst tests/bench/%_bench.cpp,%,$(sort $(wildcard tests/bench/*_bench.cpp)))
+
+## bench-peers: Belfry beside Prometheus and VictoriaMetrics on the same loads (ARGS="--loads steady --scale 0.2")
+##   B=traces: traces beside VictoriaTraces, when victoria-traces is on PATH (ARGS="--spans 1000000")
+##   B=logs: logs beside VictoriaLogs, when victoria-logs is on PATH (ARGS="--mb 512")
+##   B=cluster: topics on three nodes beside NATS JetStream (ARGS="--mb 1024")
+.PHONY: bench-peers
+bench-peers: release $(PEERS) $(if $(filter cluster,$(B)),build/peers/usr/sbin/nats-server build/bench/kafka-load)
+	@+$(if $(filter traces logs,$(B)),$(call build,release,build/release/bench-$(B:%s=%)_load))
+	@PATH="$$PWD/build/peers/usr/bin:$$PWD/build/peers/usr/sbin:$$PATH" python3 tests/bench/peers/$(or $(filter traces logs cluster,$(B)),compare).py $(ARGS)
+build/peers/usr/sbin/nats-server: | $(PEERS)
+	@$(call unpack,build/peers,nats-server)
+build/bench/kafka-load: tests/bench/kafka_load.cpp | build/test-deps.stamp
+	@mkdir -p $(@D) && g++ -O2 -std=c++20 $< -lrdkafka -o $@
+
+## bench-nodes: a node's start with 10 GiB of log, and the pause of writes when the leader is killed, with a million series (ARGS="--gib 2")
+.PHONY: bench-nodes
+bench-nodes: release build/bench/kafka-load
+	@BELFRY=build/release/belfry python3 tests/bench/nodes.py $(ARGS)
+
+## bench-kafka: topics beside Apache Kafka and NATS JetStream, about five minutes (ARGS="--peers belfry,nats-synced")
+.PHONY: bench-kafka
+NATS_VERSION := v2.15.3
+$(SDKS)/go/nats-server:
+	@GOBIN=$(CURDIR)/$(@D) go install github.com/nats-io/nats-server/v2@$(NATS_VERSION)
+build/bench/nats-load: tests/bench/nats_load.cpp
+	@mkdir -p $(@D) && g++ -O2 -std=c++20 $< -o $@
+bench-kafka: release build/bench/kafka-load build/bench/nats-load $(SDKS)/kafka/.installed $(SDKS)/go/nats-server
+	@python3 tests/bench/peers/kafka.py $(ARGS)
+
+## bench-alarms: a storm of 100,000 alarms to a webhook, the same with kill -9, sample to webhook (ARGS="--alarms 20000")
+.PHONY: bench-alarms
+bench-alarms: release $(PEERS)
+	@[ -e /usr/share/prometheus/alertmanager ] || { $(SUDO) mkdir -p /usr/share/prometheus && $(SUDO) cp -rT build/peers/usr/share/prometheus/alertmanager /usr/share/prometheus/alertmanager; }  # Alertmanager wants its templates there
+	@mkdir -p build/bench && g++ -O2 -std=c++20 tests/bench/alarms/sink.cpp -o build/bench/alarm-sink
+	@PATH="$$PWD/build/peers/usr/bin:$$PATH" BELFRY=build/release/belfry python3 tests/bench/alarms/storm.py $(ARGS)
+
+## bench: every speed and size that docs/internals/performance.md quotes; B=name for one of them
+.PHONY: bench
+bench: deps
+	@+$(call build,release,binary $(patsubst %,build/release/bench-%,$(if $(B),$(filter-out idle,$(B)),$(BENCHES))))
+	@for b in $(if $(B),$(filter-out idle,$(B)),$(BENCHES)); do build/release/bench-$$b || exit 1; done
+	@$(if $(filter idle,$(or $(B),idle)),BELFRY=build/release/belfry python3 tests/bench/peers/idle.py 30)
+
+## bench-libraries: our protobuf reader and hash table beside packaged ones
+.PHONY: bench-libraries
+LIBRARY_PACKAGES := libprotozero-dev robin-map-dev libabsl-dev
+bench-libraries: deps
+	$(call install_packages,$(LIBRARY_PACKAGES),build/library-deps.stamp)
+	@mkdir -p build/release
+	@g++ -std=c++20 -O2 -w -Isrc -isystem $(TP) -include src/base/std.h tests/bench/libraries.cpp -o build/release/bench-libraries \
+	  src/base/format_library.cpp src/base/hash.cpp -labsl_raw_hash_set -labsl_hash -pthread && build/release/bench-libraries
+
+# A benchmark's own loops and generators are optimized like the data path.
+BENCH_OBJECTS := $(patsubst %.cpp,$(OUT)/%.o,$(wildcard tests/bench/*.cpp tests/support/*.cpp))
+$(BENCH_OBJECTS): private LEVEL = $(HOT)
+$(BENCH_OBJECTS): $(call pch,$(HOT))
+$(OUT)/bench-promql: $(OUT)/tests/support/memory_source.o
+$(OUT)/bench-logs: $(OUT)/tests/support/temp_dir.o
+$(OUT)/bench-trace_store $(OUT)/bench-trace_read $(OUT)/bench-trace_load $(OUT)/bench-traceql $(OUT)/bench-trend: $(OUT)/tests/support/shop_spans.o
+$(OUT)/bench-%_load: $(OUT)/tests/bench/%_load.o $(OBJECTS) $(OUT)/web.o | $(RDKAFKA)
+	@$(LINK) -o $@ $^ $(LDLIBS)
+$(OUT)/bench-%: $(OUT)/tests/bench/%_bench.o $(OBJECTS) $(OUT)/web.o | $(RDKAFKA)
+	@$(LINK) -o $@ $^ $(LDLIBS)

@@ -1,0 +1,150 @@
+# Compiles and links the program. docs/contributing.md explains the build types and the unity build.
+
+# dev, release, asan or tsan: one output tree each
+BUILD ?= dev
+OUT := build/$(BUILD)
+BIN := $(OUT)/belfry
+JOBS ?= $(shell bash config/build/jobs.sh)
+
+# Releases use $(CXX). The other builds prefer clang, which is more than twice as fast as g++ without optimization.
+CLANG ?= $(firstword $(notdir $(shell command -v clang++-19 clang++)) $(CXX))
+COMPILER := $(if $(filter release,$(BUILD)),$(CXX),$(CLANG))
+FAMILY := $(if $(findstring clang,$(shell $(COMPILER) --version 2>/dev/null)),clang,gcc)
+CCACHE := $(notdir $(shell command -v ccache))
+export CCACHE_SLOPPINESS := pch_defines,time_macros,include_file_mtime,include_file_ctime
+export CCACHE_NOHASHDIR := 1
+# hash the headers that the compiler reports instead of running the preprocessor a second time
+export CCACHE_DEPEND := 1
+# a rebuilt precompiled header never hashes alike, so ccache reads the .sum file beside it
+export CCACHE_PCH_EXTSUM := 1
+
+# Code that runs at start-up or on a person's request. It is optimized less than the data path.
+COLD_SOURCES := %/config_keys.cpp $(addprefix src/,$(addsuffix /%,app catalog config schema templates notify \
+  alarm/desk alarm/backtest ingest/agent api/alertmanager api/auth api/belfry api/identity api/monasca))
+
+FLAGS_release := -DNDEBUG -ffunction-sections -fdata-sections
+HOT_release := -O2
+COLD_release := -Og
+FLAGS_dev := -g1
+SANITIZERS := -fsanitize=address,undefined
+# The coverage counters let the fuzzers share this tree.
+FLAGS_asan := -g1 $(SANITIZERS) -fno-sanitize-recover=undefined -fno-omit-frame-pointer -fsanitize-address-outline-instrumentation \
+  -fsanitize-address-use-after-return=never -fsanitize-ignorelist=config/build/sanitizer_ignorelist.txt \
+  -fsanitize-coverage=inline-8bit-counters,pc-table,trace-cmp -fsanitize-coverage-ignorelist=config/build/coverage_ignorelist.txt
+FLAGS_tsan := -g1 -fsanitize=thread
+# Source lines per unity unit. Large units build faster in total; small units rebuild faster after an edit.
+UNIT_LINES_dev := 2000
+UNIT_LINES := $(or $(UNIT_LINES_$(BUILD)),7000)
+
+WARNINGS := -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wold-style-cast -Wnon-virtual-dtor -Woverloaded-virtual \
+  -Wno-missing-field-initializers
+# g++ 12 sees overflows in inlined std::string::replace that are not there (its bug 105651)
+WARNINGS_gcc := -Wno-stringop-overflow -Wno-restrict -Wno-stringop-overread -Wno-array-bounds -Wno-subobject-linkage
+# clang warns about more conversions than g++, about TRY as a statement, and about std::stable_sort in libstdc++ 12
+WARNINGS_clang := -Wno-sign-conversion -Wno-implicit-int-float-conversion -Wno-gnu-statement-expression-from-macro-expansion \
+  -Wno-deprecated-declarations -Wno-unused-result
+INCLUDES := -iquote . -Isrc -Itests -isystem $(TP)
+COMPILE_FLAGS = -std=c++20 -pthread -pipe $(FLAGS_$(BUILD)) $(LEVEL) $(WARNINGS) $(WARNINGS_$(FAMILY)) $(INCLUDES) $(CXXFLAGS)
+
+LINK_release := -static-libstdc++ -static-libgcc -Wl,--gc-sections -Wl,-z,pack-relative-relocs
+LINK_asan := $(SANITIZERS)
+LINK_tsan := -fsanitize=thread
+# mold 1.10 writes packed relocations without the version that the loader asks for, so GNU ld links the released program
+MOLD := $(shell command -v mold >/dev/null && echo -fuse-ld=mold)
+LINK = $(COMPILER) -pthread $(LINK_$(BUILD)) $(if $(filter release,$(BUILD)),,$(MOLD)) $(LDFLAGS)
+# everything with an archive is linked statically; libc and libm stay dynamic
+LDLIBS := $(RDKAFKA) -Wl,-Bstatic -lyaml -lraft -lsqlite3 -llmdb -luv_a -lre2 -lsnappy -llz4 -lzstd -lz -llzma -lbz2 -lssl -lcrypto \
+  -lnghttp2 -Wl,-Bdynamic -lm -ldl
+
+# $(call build,TYPE,GOALS): builds in parallel, after a dry run that counts the steps for the progress display
+build = $(MAKE) -j$(JOBS) BUILD=$(1) STEPS=$$($(MAKE) -n BUILD=$(1) $(2) | grep -c '^echo "\[') $(2)
+progress = $(eval STARTED += x)echo "[$(words $(STARTED))$(STEPS:%=/%)] $(1)"
+
+## run: install what is missing, build, and start on http://127.0.0.1:2353 with data in ./belfry-data; ARGS="..." adds flags
+## release: build/release/belfry; dev (the default), asan and tsan build the program in their own trees
+.PHONY: all run release dev asan tsan binary
+all: dev
+run: release
+	@exec build/release/belfry serve --data ./belfry-data $(ARGS)
+release: deps
+dev asan tsan: dev-deps
+release dev asan tsan:
+	@+$(call build,$@,binary)
+binary: $(BIN)
+
+# ------------------------------------------------------------------ objects
+SOURCES := $(sort $(shell find src -name '*.cpp'))
+# Units are planned only for goals that compile, because the planner needs Python, which `deps` installs.
+COMPILING := $(filter binary %-binary %-objects build/%,$(MAKECMDGOALS))
+# $(call units,KIND,FILES,OPTIONS): writes the units and returns their objects
+units = $(if $(COMPILING),$(shell python3 -B config/build/units.py --out $(OUT) --lines $(UNIT_LINES) $(3) $(1) $(2))$(if \
+  $(filter 0,$(.SHELLSTATUS)),,$(error config/build/units.py failed)))
+HOT_OBJECTS := $(call units,hot,$(filter-out $(COLD_SOURCES),$(SOURCES)))
+COLD_OBJECTS := $(call units,cold,$(filter $(COLD_SOURCES),$(SOURCES)))
+# The linker keeps the first copy of an inline function, and that has to be the optimized one.
+OBJECTS := $(HOT_OBJECTS) $(COLD_OBJECTS)
+
+# Each optimization level has its own precompiled header, named after the level.
+HOT := $(or $(HOT_$(BUILD)),-O0)
+COLD := $(or $(COLD_$(BUILD)),-O0)
+pch = $(OUT)/pch$(1)/std.h.gch
+$(OUT)/%.o: private LEVEL = $(COLD)
+$(HOT_OBJECTS): private LEVEL = $(HOT)
+$(HOT_OBJECTS): $(call pch,$(HOT))
+# fmt's own source is not ours to warn about
+$(OUT)/%format_library.o: private WARNINGS := -w
+
+# Everything is rebuilt when the compiler or its flags change.
+SETTINGS := $(COMPILER) $(COMPILE_FLAGS)
+$(if $(COMPILING),$(if $(subst $(SETTINGS),,$(file <$(OUT)/settings))$(if $(wildcard $(OUT)/settings),,new),$(file >$(OUT)/settings,$(SETTINGS))))
+
+PCH_FLAGS_clang := -fpch-instantiate-templates -Xclang -fno-pch-timestamp
+USE_PCH_gcc = -fpch-preprocess -include $(basename $(call pch,$(LEVEL)))
+USE_PCH_clang = -include-pch $(call pch,$(LEVEL))
+.PRECIOUS: $(call pch,%)
+$(call pch,%): private LEVEL = $*
+$(call pch,%): src/base/std.h $(OUT)/settings
+	@mkdir -p $(@D) && cp $< $(@D)/std.h
+	@$(COMPILER) $(COMPILE_FLAGS) $(PCH_FLAGS_$(FAMILY)) -w -x c++-header $(@D)/std.h -o $@
+	@(cat $<; echo '$(COMPILE_FLAGS)'; $(COMPILER) --version) | sha256sum >$@.sum
+
+# Warnings are errors only with WERROR=1, which .ci/run and make check set: a newer compiler must not fail a user's build.
+define compile
+@mkdir -p $(@D)
+@$(call progress,$(patsubst $(OUT)/%.o,%,$@))
+@GLIBC_TUNABLES=glibc.malloc.hugetlb=1 $(CCACHE) $(COMPILER) $(COMPILE_FLAGS) $(if $(WERROR),-Werror) $(USE_PCH_$(FAMILY)) -MMD -MP -c $< -o $@
+endef
+$(OUT)/%.o: $(OUT)/%.cpp $(call pch,$(COLD))
+	$(compile)
+$(OUT)/%.o: %.cpp $(call pch,$(COLD))
+	$(compile)
+
+$(BIN): $(RDKAFKA) $(OUT)/web.o $(OBJECTS) $(OUT)/main.o
+	@$(call progress,link $@)
+	@$(LINK) $(if $(filter release,$(BUILD)),-s) -o $@ $(filter %.o,$^) $(LDLIBS)
+
+## compile_commands.json: the compilation database for editors, one entry per source file; every build refreshes it
+.PHONY: compile_commands.json
+release dev asan tsan: compile_commands.json
+compile_commands.json: | build/deps.stamp
+	@python3 -B config/build/compile_commands.py $@ c++ -std=c++20 $(WARNINGS) $(WARNINGS_clang) $(INCLUDES) -include src/base/std.h
+
+# ------------------------------------------------------------------ web
+WEB_SRCS := $(shell find web \( -name node_modules -o -name dist \) -prune -o -type f -print)
+WEB_STAMP := web/dist/manifest.txt
+.PHONY: web
+web: $(WEB_STAMP)
+$(WEB_STAMP): $(WEB_SRCS) web/node_modules/.package-lock.json
+	@cd web && node build.mjs && touch dist/manifest.txt
+# a table (path, content type, etag, cache, encoding, begin, end) and the files themselves by .incbin
+$(OUT)/web.S: $(WEB_STAMP)
+	@mkdir -p $(@D)
+	@awk -F'\t' 'BEGIN { print ".section .data.rel.ro,\"aw\""; print ".global belfry_web_table"; print ".balign 8"; print "belfry_web_table:" } \
+	  { n++; for (i = 1; i <= 6; i++) { v[n,i] = $$i; gsub(/"/, "\\\"", v[n,i]) } } \
+	  END { for (k = 1; k <= n; k++) printf ".quad s%d_1, s%d_3, s%d_4, s%d_5, s%d_6, b%d, e%d\n", k, k, k, k, k, k, k; print ".quad 0,0,0,0,0,0,0"; print ".section .rodata"; \
+	    for (k = 1; k <= n; k++) { for (i = 1; i <= 6; i++) if (i != 2) printf "s%d_%d: .asciz \"%s\"\n", k, i, v[k,i]; printf "b%d: .incbin \"web/dist/%s\"\ne%d: .byte 0\n", k, v[k,2], k } \
+	    print ".section .note.GNU-stack,\"\",@progbits" }' $< > $@
+$(OUT)/web.o: $(OUT)/web.S
+	@$(CC) -c $< -o $@
+
+-include $(if $(COMPILING),$(shell find $(OUT) -name '*.d'))

@@ -1,0 +1,64 @@
+# Real clients, proxies and peers, and the tests that run them against the server.
+
+# $(call unpack,DIRECTORY,PACKAGES): Debian packages are unpacked, not installed, so that no service starts on the machine
+unpack = mkdir -p $(1)/packages && (cd $(1)/packages && apt-get -q download $(2) >/dev/null && for p in *.deb; do dpkg -x $$p ..; done) && touch $@
+
+PEERS := build/peers/usr/bin/prometheus-alertmanager
+$(PEERS): | build/deps.stamp
+	@$(call unpack,build/peers,prometheus prometheus-alertmanager prometheus-node-exporter victoria-metrics python3-prometheus-client)
+PROXIES := build/proxies/usr/sbin/nginx
+$(PROXIES): | build/deps.stamp
+	@$(call unpack,build/proxies,nginx haproxy caddy stunnel4 liblua5.3-0 libopentracing1 libopentracing-c-wrapper0 libpcre2-8-0 libwrap0)
+RSYSLOG := build/rsyslog/usr/sbin/rsyslogd
+$(RSYSLOG): | build/deps.stamp
+	@$(call unpack,build/rsyslog,rsyslog libestr0 libfastjson4)
+JOURNAL := build/journal/lib/systemd/systemd-journal-remote
+$(JOURNAL): | build/deps.stamp
+	@$(call unpack,build/journal,systemd-journal-remote libmicrohttpd12)
+
+NODE_CLIENTS := $(patsubst %,tests/clients/%/node_modules/.package-lock.json,otel-metrics otel-traces kafka logs)
+tests/clients/otel-traces/node_modules/.package-lock.json: NPM_FLAGS := --omit=optional
+# tracers that Debian does not have
+PYTHON_TRACERS := build/python-tracers
+$(PYTHON_TRACERS)/installed: tests/clients/otel-traces/requirements.txt | build/test-deps.stamp
+	@rm -rf $(@D) && /usr/bin/python3 -m pip install -q --root-user-action=ignore --target $(@D) -r $< && touch $@
+
+.PHONY: client-test
+CLIENT_INPUTS := $(PEERS) $(NODE_CLIENTS) $(PYTHON_TRACERS)/installed $(RSYSLOG) $(JOURNAL)
+CLIENT_SECONDS ?= 20
+client-test: release test-deps $(CLIENT_INPUTS)
+	@PATH="$$PWD/build/peers/usr/bin:$$PWD/build/rsyslog/usr/sbin:$$PWD/build/journal/lib/systemd:$$PATH" BELFRY=build/release/belfry \
+	  PYTHON_TRACERS=$(PYTHON_TRACERS) python3 tests/e2e/run_clients.py --seconds $(CLIENT_SECONDS) $(call report,4-clients)
+
+## clients: OpenTelemetry's SDKs and zero-code agents for Python, Java and Go, Datadog's and X-Ray's for Python, Kafka's clients, and Jaeger's and Zipkin's pages, from their own registries, against the server
+.PHONY: clients
+SDKS := build/sdks
+SDK_PROGRAMS := tests/clients/otel-sdks
+JAVA_AGENT := 2.34.0
+$(SDKS)/python/.installed: $(SDK_PROGRAMS)/requirements.txt
+	@python3 -m venv $(@D) && $(@D)/bin/pip -q install --disable-pip-version-check -r $< && touch $@
+$(SDKS)/java/opentelemetry-javaagent.jar:
+	@mvn -q dependency:copy -Dartifact=io.opentelemetry.javaagent:opentelemetry-javaagent:$(JAVA_AGENT) -DoutputDirectory=$(SDKS)/java -Dmdep.stripVersion=true
+$(SDKS)/java/Shop.class: $(SDK_PROGRAMS)/Shop.java | $(SDKS)/java/opentelemetry-javaagent.jar
+	@javac -d $(@D) $<
+$(SDKS)/go/shop: $(wildcard $(SDK_PROGRAMS)/go/*)
+	@cd $(SDK_PROGRAMS)/go && go build -o $(CURDIR)/$@ .
+KAFKA_PROGRAMS := tests/clients/kafka
+$(SDKS)/kafka/.installed: $(KAFKA_PROGRAMS)/newer/pom.xml
+	@mvn -q -f $< dependency:copy-dependencies -DoutputDirectory=$(CURDIR)/$(@D) && touch $@
+$(SDKS)/kafka-python/.installed:
+	@python3 -m venv $(@D) && $(@D)/bin/pip -q install --disable-pip-version-check 'kafka-python>=3' && touch $@
+$(SDKS)/go/kafka: $(wildcard $(KAFKA_PROGRAMS)/go/*)
+	@cd $(KAFKA_PROGRAMS)/go && go build -o $(CURDIR)/$@ .
+KAFKA_CLIENTS := $(SDKS)/kafka/.installed $(SDKS)/kafka-python/.installed $(SDKS)/go/kafka
+# jaeger-query has Jaeger's pages inside
+TRACE_PAGES := build/trace-pages
+$(TRACE_PAGES)/bin/jaeger-query:
+	@micromamba create -q -y -p $(TRACE_PAGES) -c conda-forge jaeger-query=1.31.0 >/dev/null
+$(TRACE_PAGES)/zipkin-lens/index.html: | $(TRACE_PAGES)/bin/jaeger-query
+	@mvn -q dependency:copy -Dartifact=io.zipkin:zipkin-lens:3.5.1 -DoutputDirectory=$(TRACE_PAGES) -Dmdep.stripVersion=true
+	@cd $(TRACE_PAGES) && jar xf zipkin-lens.jar zipkin-lens && touch zipkin-lens/index.html
+clients: release $(KAFKA_CLIENTS) $(SDKS)/python/.installed $(SDKS)/java/Shop.class $(SDKS)/go/shop $(TRACE_PAGES)/bin/jaeger-query $(TRACE_PAGES)/zipkin-lens/index.html
+	@BELFRY=build/release/belfry SDKS=$(SDKS) python3 tests/e2e/sdk_clients.py
+	@BELFRY=build/release/belfry SDKS=$(SDKS) python3 tests/e2e/kafka_newer_clients.py
+	@BELFRY=build/release/belfry PAGES=$(TRACE_PAGES) node tests/clients/trace-pages/run.mjs

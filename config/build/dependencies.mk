@@ -1,0 +1,86 @@
+# System packages and third-party sources.
+TP := build/third_party
+
+PACKAGES := g++ make git python3 ca-certificates libsqlite3-dev liblmdb-dev libuv1-dev nlohmann-json3-dev libcli11-dev doctest-dev \
+  libtomlplusplus-dev libnghttp2-dev libssl-dev zlib1g-dev libzstd-dev liblzma-dev libbz2-dev libsnappy-dev liblz4-dev libre2-dev \
+  libfmt-dev libyaml-dev libraft-dev ccache mold dpkg-dev curl zstd
+DEV_PACKAGES := clang-19 libclang-rt-19-dev llvm-19
+TEST_PACKAGES := chromium netcat-openbsd python3-monascaclient python3-monasca-statsd python3-py-zipkin kcat python3-kafka python3-pip \
+  ruby-jaeger-client librdkafka-dev iproute2 nftables
+LINT_PACKAGES := clang-format-14 clang-tidy-14 black pyflakes3 mypy
+SUDO := $(shell [ "$$(id -u)" = 0 ] || echo sudo)
+HAS_APT := $(shell command -v apt-get >/dev/null && command -v dpkg-query)
+
+## deps: install the libraries and tools of the build with apt; without apt, list the missing ones
+.PHONY: deps dev-deps test-deps
+deps: build/deps.stamp $(TP)/httplib.h $(TP)/librdkafka/configure
+dev-deps: deps build/dev-deps.stamp
+test-deps: dev-deps build/test-deps.stamp
+
+# $(1) packages, $(2) stamp
+ifdef HAS_APT
+define install_packages
+@mkdir -p build
+@missing=$$(for p in $(1); do dpkg-query -W -f='$${Status}' $$p 2>/dev/null | grep -q 'install ok installed' || echo $$p; done; \
+  command -v node >/dev/null && command -v npm >/dev/null || echo nodejs npm); \
+if [ -n "$$missing" ]; then echo "installing:" $$missing; \
+  $(SUDO) apt-get update -q && $(SUDO) env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends $$missing; fi
+@echo '$(strip $(1))' >$(2)
+endef
+else
+define install_packages
+@mkdir -p build
+@$(if $(filter build/deps.stamp,$(2)),CXX='$(CXX)' bash config/build/missing_dependencies.sh,echo "apt is not available; this target expects these Debian packages or their equivalents: $(strip $(1))")
+@echo '$(strip $(1))' >$(2)
+endef
+endif
+
+# A stamp lists the packages that it covers. It is out of date when a list has grown.
+expire = $(if $(filter-out $(file <build/$(1).stamp),$(2)),$(shell rm -f build/$(1).stamp))
+$(call expire,deps,$(PACKAGES))
+$(call expire,dev-deps,$(DEV_PACKAGES))
+$(call expire,test-deps,$(TEST_PACKAGES))
+$(call expire,lint-deps,$(LINT_PACKAGES))
+
+build/deps.stamp:
+	$(call install_packages,$(PACKAGES),$@)
+build/dev-deps.stamp: | build/deps.stamp
+	$(call install_packages,$(DEV_PACKAGES),$@)
+build/test-deps.stamp: | build/dev-deps.stamp
+	$(call install_packages,$(TEST_PACKAGES),$@)
+build/lint-deps.stamp: | build/deps.stamp
+	$(call install_packages,$(LINT_PACKAGES),$@)
+
+%/node_modules/.package-lock.json: %/package-lock.json | build/deps.stamp
+	@cd $* && npm ci $(NPM_FLAGS) --no-audit --no-fund --loglevel=error && touch node_modules/.package-lock.json
+
+# Debian's package of cpp-httplib holds declarations and a shared library; its source package holds the whole header.
+$(TP)/httplib.h: | build/deps.stamp
+ifdef HAS_APT
+	@mkdir -p $(TP)/apt/parts $(TP)/apt/lists/partial
+	@for f in /etc/apt/sources.list.d/*.sources; do [ -e "$$f" ] && sed 's/^Types:.*/Types: deb-src/' "$$f" > $(TP)/apt/parts/$$(basename $$f); done; \
+	[ ! -s /etc/apt/sources.list ] || sed -n 's/^deb /deb-src /p' /etc/apt/sources.list > $(TP)/apt/parts/main.list; \
+	cd $(TP)/apt && o="-o Dir::Etc::sourcelist=/dev/null -o Dir::Etc::sourceparts=$$PWD/parts -o Dir::State::lists=$$PWD/lists -o APT::Sandbox::User=$$(id -un)"; \
+	apt-get -q $$o update >apt.log 2>&1 && apt-get -q $$o source cpp-httplib >>apt.log 2>&1 || { cat apt.log; exit 1; }
+	@cp $(TP)/apt/cpp-httplib-*/httplib.h $@ && rm -rf $(TP)/apt
+else
+	@echo "Copy the single-header httplib.h of cpp-httplib 0.11.4 to $@ and run make again." >&2; exit 1
+endif
+
+# librdkafka 2.16.0, from its maintainers' npm package. Debian's 2.0.2 fails SCRAM authentication with Kafka 4.
+RDKAFKA_PACKAGE := @confluentinc/kafka-javascript@1.11.1
+RDKAFKA_SHA256 := 9cd471605c9704625581c3b71d56d0d2af20793ef0d51a9a79549b654332716b
+RDKAFKA := $(TP)/librdkafka/src/librdkafka.a
+$(TP)/librdkafka/configure: | build/deps.stamp
+	@rm -rf $(@D) $(TP)/npm && mkdir -p $(TP)/npm
+	@cd $(TP)/npm && archive=$$(npm pack --loglevel=error $(RDKAFKA_PACKAGE)) && \
+	  echo "$(RDKAFKA_SHA256)  $$archive" | sha256sum --check --quiet && tar xzf $$archive package/deps/librdkafka
+	@cp $(TP)/npm/package/deps/librdkafka/src/rdkafka{,_mock}.h $(TP)/npm/package/deps/librdkafka/
+	@mv $(TP)/npm/package/deps/librdkafka $(@D) && rm -rf $(TP)/npm
+# Without Cyrus SASL (Kerberos) and libcurl (OIDC), which cannot be linked statically. POSIX threads, for ThreadSanitizer.
+$(RDKAFKA): $(TP)/librdkafka/configure
+	@$(call progress,librdkafka)
+	@cd $(<D) && CC='$(CCACHE) $(CC)' CXX='$(CCACHE) $(CXX)' bash configure --no-download --disable-gssapi --disable-curl --disable-c11threads \
+	  --enable-ssl --enable-zlib --enable-zstd --enable-lz4-ext --disable-debug-symbols --disable-optimization \
+	  --CFLAGS='-Og -w -ffunction-sections -fdata-sections' >build.log 2>&1 && \
+	  MAKEFLAGS= make -C src librdkafka.a >>build.log 2>&1 || { tail -n 40 build.log; exit 1; }

@@ -1,0 +1,20 @@
+#!/usr/bin/env bash
+# Prints how many compilers can run at once: one per core, as far as the available memory allows.
+JOB_KB=1300000 # peak of the largest unit
+
+available_kb=$(awk '/^MemAvailable:/ { print $2 }' /proc/meminfo)
+# a limit on this cgroup or on one of its ancestors counts too; the second path is that of cgroup v1 in a container
+group=/sys/fs/cgroup$(sed -n 's/^0:://p' /proc/self/cgroup)
+limits=(/sys/fs/cgroup/memory/memory.limit_in_bytes)
+while [[ $group == /sys/fs/cgroup* ]]; do
+  limits+=("$group/memory.max")
+  group=${group%/*}
+done
+for file in "${limits[@]}"; do
+  limit=$(cat "$file" 2>/dev/null)
+  if [[ $limit =~ ^[0-9]+$ ]] && ((limit / 1024 < available_kb)); then available_kb=$((limit / 1024)); fi
+done
+
+jobs=$((available_kb / JOB_KB))
+cores=$(nproc)
+echo $((jobs < 1 ? 1 : jobs > cores ? cores : jobs))

@@ -1,0 +1,40 @@
+# Structure checks, formatters, linters and type checkers.
+CXX_FILES = $(shell git ls-files -co --exclude-standard 'main.cpp' 'src/*.h' 'src/*.cpp' 'tests/*.h' 'tests/*.cpp')
+PYTHON_FILES = $(shell git ls-files -co --exclude-standard '*.py')
+SCRIPT_FILES = $(shell git ls-files -co --exclude-standard 'tests/*.mjs' 'tests/*.ts')
+PRETTIER := web/node_modules/.bin/prettier --config web/.prettierrc.json --ignore-path web/.prettierignore --log-level warn
+LINT_TOOLS := build/lint-deps.stamp web/node_modules/.package-lock.json
+CLANG_TIDY = python3 -B tests/tidy/lint.py --jobs $(JOBS) $(1) -- -std=c++20 $(INCLUDES) -include src/base/std.h -w
+
+## tidy: include layering, third-party headers, banned names and calls, file lengths, links in the manual
+.PHONY: tidy
+tidy:
+	@python3 tests/tidy/check.py --self-test && python3 tests/tidy/check.py && python3 tests/tidy/docs.py
+
+## format, format-check: apply or verify clang-format, Black and Prettier
+.PHONY: format format-check
+format: $(LINT_TOOLS)
+	@clang-format-14 -i $(CXX_FILES)
+	@black -q -l 120 $(PYTHON_FILES)
+	@$(PRETTIER) --write web $(SCRIPT_FILES)
+format-check: $(LINT_TOOLS)
+	@echo $(CXX_FILES) | xargs -P$(JOBS) -n100 clang-format-14 --dry-run --Werror
+	@black -l 120 --check $(PYTHON_FILES) 2>&1 | { grep 'would reformat\|error' || true; }
+	@$(PRETTIER) --check web $(SCRIPT_FILES)
+
+## type-check: TypeScript in web/src, Python in config/build
+.PHONY: type-check
+type-check: $(LINT_TOOLS)
+	@cd web && npm run -s check
+	@mypy --strict --no-error-summary --cache-dir build/mypy config/build
+
+## lint-new: Pyflakes, and clang-tidy and Biome on the files that were added after the linters; lint: clang-tidy on all of src
+.PHONY: lint-new lint
+LINT_SINCE := 9f487ee
+new_files = $(shell git diff --name-only --diff-filter=A $(LINT_SINCE) -- $(1) 2>/dev/null)
+lint-new: deps $(LINT_TOOLS)
+	@pyflakes3 $(PYTHON_FILES)
+	@$(call CLANG_TIDY,$(call new_files,'src/*.cpp' 'tests/*_test.cpp'))
+	@files="$(call new_files,'web/src/*.ts' 'web/src/*.tsx' 'web/test/*.ts')"; [ -z "$$files" ] || (cd web && npx biome lint --diagnostic-level=error $${files//web\//})
+lint: deps $(LINT_TOOLS)
+	@$(call CLANG_TIDY,$(SOURCES))

@@ -1,0 +1,38 @@
+# Tests under AddressSanitizer, UndefinedBehaviorSanitizer and ThreadSanitizer, and the fuzzers.
+export TSAN_OPTIONS ?= exitcode=66:die_after_fork=0:suppressions=$(CURDIR)/tests/tidy/tsan.supp
+export UBSAN_OPTIONS ?= print_stacktrace=1
+
+## check: structure and format checks, then all unit tests and the mixed load under ASan and UBSan
+## stress: the mixed load under ThreadSanitizer, then the crash tests with 100 rounds of kill -9
+.PHONY: check stress
+check: tidy format-check
+	@$(MAKE) WERROR=1 asan-unit asan-load
+stress: tsan-load
+	@$(MAKE) release
+	@BELFRY=build/release/belfry python3 tests/e2e/run.py crash_test alarms_crash_test --crash-rounds 100
+
+## asan-unit, tsan-unit: the unit tests under a sanitizer; M and T as for unit
+## tsan-rooms: the unit tests of the folders whose objects are shared between threads, under ThreadSanitizer
+.PHONY: asan-unit tsan-unit tsan-rooms
+asan-unit tsan-unit:
+	@$(MAKE) unit BUILD=$(@:-unit=)
+tsan-rooms:
+	@$(MAKE) tsan-unit M=cluster,consumer,http,journal,queue,store
+
+## asan-load, tsan-load: concurrent clients on every API, against one node and against three with failovers; LOAD_SECONDS=45
+.PHONY: asan-load tsan-load
+LOAD_SECONDS ?= 45
+asan-load tsan-load: test-deps
+	@$(MAKE) $(@:-load=)
+	@BELFRY_MIXED_SECONDS=$(LOAD_SECONDS) BELFRY_START_S=120 BELFRY=build/$(@:-load=)/belfry TEST_JOBS=1 \
+	  python3 tests/e2e/run.py mixed_load_test
+
+## fuzz: run each libFuzzer target for S seconds (60); F="name ..." selects targets
+.PHONY: fuzz fuzz-binary
+fuzz: dev-deps
+	@+$(call build,asan,fuzz-binary)
+	@python3 tests/fuzz/run.py --seconds $(or $(S),60) build/asan/fuzzer $(or $(F),$(FUZZERS))
+fuzz-binary: $(OUT)/fuzzer
+$(OUT)/fuzzer: $(RDKAFKA) $(OBJECTS) $(FUZZ_OBJECTS) $(SUPPORT_OBJECTS) $(OUT)/tests/fuzz/dispatch.o $(OUT)/web.o
+	@$(call progress,link $@)
+	@$(LINK) -fsanitize=fuzzer -o $@ $(filter %.o,$^) $(LDLIBS)

@@ -1,0 +1,80 @@
+# Unit, web, end-to-end and browser tests.
+
+# M=journal,queue: only the tests of these folders; T="*torn*": only the test cases that match
+TEST_DIRS := $(if $(M),$(addprefix tests/,$(subst $(comma), ,$(M))),tests)
+TEST_NAME := unit-tests$(if $(M),-$(subst /,-,$(subst $(comma),-,$(M))))
+TEST_FILTER := $(if $(T),--test-case="$(T)") $(if $(M),--source-file="$(subst $() ,$(comma),$(TEST_DIRS:%=*%/*))")
+FUZZERS := $(patsubst tests/fuzz/%_fuzz.cpp,%,$(sort $(wildcard tests/fuzz/*_fuzz.cpp)))
+
+ifneq ($(filter unit-binary test-objects fuzz-binary build/%,$(MAKECMDGOALS)),)
+# Tests are never optimized, so the release's unit tests use the objects of the dev build.
+test_units = $(call units,$(1),$(2),$(3) $(if $(filter release,$(BUILD)),--out build/dev --lines $(UNIT_LINES_dev)))
+TEST_OUT := $(if $(filter release,$(BUILD)),build/dev,$(OUT))
+ALL_TEST_OBJECTS := $(call test_units,units,$(sort $(shell find tests -name '*_test.cpp')),--by-folder)
+SUPPORT_OBJECTS := $(call test_units,support,$(sort $(wildcard tests/support/*.cpp)))
+FUZZ_OBJECTS := $(call test_units,fuzz,$(FUZZERS:%=tests/fuzz/%_fuzz.cpp)) $(TEST_OUT)/fuzz_targets.o
+TOP_DIRS := $(foreach dir,$(subst $(comma), ,$(M)),$(firstword $(subst /, ,$(dir))))
+TEST_OBJECTS := $(if $(M),$(foreach dir,$(sort $(TOP_DIRS)),$(or $(filter $(TEST_OUT)/units/$(dir)-%,$(ALL_TEST_OBJECTS)),$(error \
+  M=$(M): there are no unit tests in tests/$(dir)))),$(ALL_TEST_OBJECTS))
+TEST_OBJECTS += $(TEST_OUT)/tests/main.o $(if $(filter fuzz,$(or $(TOP_DIRS),fuzz)),$(FUZZ_OBJECTS))
+endif
+
+.PHONY: unit-binary test-objects
+unit-binary: $(OUT)/$(TEST_NAME)
+test-objects: $(TEST_OBJECTS) $(SUPPORT_OBJECTS)
+$(OUT)/$(TEST_NAME): $(RDKAFKA) $(OBJECTS) $(TEST_OBJECTS) $(SUPPORT_OBJECTS) $(OUT)/web.o
+	@$(call progress,link $@)
+	@$(COMPILER) -pthread $(if $(filter release,$(BUILD)),,$(LINK_$(BUILD))) $(MOLD) -Wl,--gc-sections $(LDFLAGS) -o $@ $(filter %.o,$^) $(LDLIBS)
+
+# a table of every fuzzer's entry point, for the fuzz binary and for the unit test that replays the corpora
+$(OUT)/fuzz_targets.cpp: $(FUZZERS:%=tests/fuzz/%_fuzz.cpp)
+	@mkdir -p $(@D)
+	@{ echo '#include "fuzz/targets.h"'; for f in $(FUZZERS); do echo "extern \"C\" int fuzz_$$f(const uint8_t*, size_t);"; done; \
+	  echo 'namespace belfry::tests { const FuzzTarget FUZZ_TARGETS[] = {'; for f in $(FUZZERS); do echo "{\"$$f\", fuzz_$$f},"; done; echo '{nullptr, nullptr}}; }'; } > $@
+
+## unit: C++ unit tests; M=journal,queue selects folders, T="*pattern*" selects test cases
+## golden: rewrite the files that tests compare with (M and T as for unit); review the difference
+.PHONY: unit golden
+unit: dev-deps
+	@+$(if $(filter release,$(BUILD)),$(call build,dev,test-objects))
+	@+$(call build,$(BUILD),unit-binary)
+	@python3 tests/e2e/run_units.py $(OUT)/$(TEST_NAME) $(TEST_FILTER)
+golden:
+	@BELFRY_GOLDEN=1 $(MAKE) unit
+
+## test: install what is missing and run the unit, web, end-to-end, client, browser and package tests
+.PHONY: test test-inputs other-tests web-test e2e browser-test
+test: test-deps
+	@rm -rf build/test && mkdir -p build/test
+	@$(MAKE) release
+	@$(MAKE) -j2 test-inputs
+	@$(MAKE) unit BUILD=release 2>&1 | tee build/test/1-unit.txt
+	@$(MAKE) -k -j2 -o release -o test-deps e2e other-tests; failed=$$?; python3 tests/e2e/totals.py build/test && exit $$failed
+test-inputs: $(PROXIES) $(CLIENT_INPUTS)
+# The end-to-end tests mostly wait, so these run beside them.
+other-tests:
+	@MAKEFLAGS= $(MAKE) --no-print-directory -k -o release -o test-deps client-test browser-test web-test package-test
+
+# $(call report,NAME): also writes a command's output to the file that totals.py adds up
+report = 2>&1 | { mkdir -p build/test; tee build/test/$(1).txt; }
+
+## web-test, e2e, client-test, browser-test, package-test: one part of make test; TEST_JOBS=1 runs tests one at a time
+web-test: web
+	@(cd web && npm run -s unit && node test/budget.mjs) $(call report,2-web)
+CRASH_ROUNDS ?= 10
+e2e: release test-deps $(PROXIES)
+	@BELFRY=build/release/belfry python3 tests/e2e/run.py --crash-rounds $(CRASH_ROUNDS) $(call report,3-e2e)
+browser-test: release web test-deps
+	@mkdir -p build/pictures; BELFRY=build/release/belfry node tests/browser/run.mjs $(call report,5-browser)
+
+## torture: three nodes in network namespaces (as root) while nodes die, links are cut and disks fill up; S=seconds
+.PHONY: torture
+torture: release test-deps tests/clients/otel-metrics/node_modules/.package-lock.json
+	@BELFRY=build/release/belfry python3 tests/torture/run.py --seconds $(or $(S),600) $(call report,torture)
+
+## any-node: the single-node end-to-end tests and the browser tests against three nodes, each request at another node
+.PHONY: any-node
+any-node: release web test-deps $(PROXIES)
+	@BELFRY=build/release/belfry python3 tests/e2e/run.py --any-node $(call report,any-node)
+	@mkdir -p build/pictures; BELFRY_PROGRAM=build/release/belfry BELFRY=tests/e2e/three_nodes.py BELFRY_START_S=60 \
+	  node tests/browser/run.mjs $(call report,any-node-browser)
