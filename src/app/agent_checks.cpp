@@ -36,7 +36,7 @@ Result<std::vector<ScheduledCheck>> load_checks(const AgentConfig& config,
         const std::string text = TRY(read_text(path, FILE_BYTES_MAX).context("checks"));
         Result<CheckFile> file = parse_checks(text, path, context);
         if (!file.ok()) {
-            warnings.push_back(file.error().message + "; none of its checks runs");
+            warnings.push_back(file.error().message + "; all checks in this file are skipped");
             continue;
         }
         system.merge(file->system);
@@ -46,7 +46,7 @@ Result<std::vector<ScheduledCheck>> load_checks(const AgentConfig& config,
             if (check.ok())
                 out.push_back(*std::move(check));
             else
-                warnings.push_back(check.error().message + "; it does not run");
+                warnings.push_back(check.error().message + "; the check is skipped");
         }
     }
     if (config.system_metrics) system.clear();  // all of them

@@ -21,7 +21,7 @@ constexpr int64_t REPLAY_LOOK_MS = 100;    // between two checks whether a repla
 constexpr int64_t LEAD_PAUSE_MS = 500;     // after an error at the beginning of a leadership
 constexpr int64_t LONG_REPLAY_MS = 1'000;  // worth a line in the log
 const std::string PART = "log";            // of `readiness`
-constexpr const char* READING = "what was accepted before the last stop is being read";
+constexpr const char* READING = "replaying the write-ahead log";
 
 /// `serve` blocks the signals that end the process until the server runs; joining a cluster may take long before.
 bool stop_is_pending() {
@@ -108,7 +108,8 @@ Result<std::unique_ptr<App>> App::start(const config::Loaded& loaded, Clock& clo
     const bool founds = !wanted.secret_file.empty() && wanted.join.empty();
     if (founds && real_file_system().exists(data->catalog()) && !real_file_system().exists(data->log())) {
         data.reset();
-        TRY(Running::begin_log(loaded, clock, TRY(hold())).context("make the log of restored stores"));
+        TRY(Running::begin_log(loaded, clock, TRY(hold()))
+                .context("create the write-ahead log for the restored stores"));
         data.emplace(TRY(hold()));
     }
     std::optional<ClusterNode> cluster = TRY(ClusterStart({.files = real_file_system(),
@@ -145,7 +146,7 @@ bool App::Running::replay(consumer::TopicConsumer& consumer) {
         std::string why(READING);
         for (const consumer::StageStatus& stage : consumer.status())
             if (stage.state == consumer::StageState::retrying)
-                why = fmt::format("{} cannot go on and is tried again: {}", stage.name, stage.error);
+                why = fmt::format("{} failed and is retrying: {}", stage.name, stage.error);
         readiness.hold(PART, why);
     }
     return true;
@@ -187,10 +188,11 @@ void App::Running::follow_elections() {
         leadership.begin(elected);
         if (Status leads = components.lead(); leads.ok()) {
             term = elected;
-            log_info("app", "this node leads", {{"term", term}, {"took_ms", clock.monotonic_ms() - start_ms}});
+            log_info("app", "this node is now the leader",
+                     {{"term", term}, {"took_ms", clock.monotonic_ms() - start_ms}});
         } else {
             leadership.end();
-            log_error("app", "elected, but cannot lead yet; trying again", {{"error", leads.error().message}});
+            log_error("app", "elected leader, but cannot take over yet; retrying", {{"error", leads.error().message}});
             std::this_thread::sleep_for(std::chrono::milliseconds(LEAD_PAUSE_MS));
         }
     }
@@ -233,10 +235,10 @@ std::vector<std::string> App::greeting() const {
                       .url = r.front_door->local_url() + "/",
                       .link = r.front_door->login_link()};
     if (greeting.link != greeting.url)
-        greeting.link_validity = fmt::format("works once, for {}; `belfry open` makes another link",
+        greeting.link_validity = fmt::format("single use, valid for {}; `belfry open` prints a new link",
                                              format_duration_ms(r.loaded.config.catalog.login_token_ms));
     else if (r.cluster)
-        greeting.link_validity = "`belfry open` makes a link that logs you in";
+        greeting.link_validity = "`belfry open` prints a login link";
     r.components.for_each([&](const Component& component) {
         for (std::string& port : component.not_open())
             greeting.not_open.push_back(std::move(port));

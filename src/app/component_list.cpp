@@ -87,7 +87,7 @@ Status ComponentList::catch_up() const {
     for_each([&](Component& component) {
         for (const TopicReader& reader : component.readers())
             if (out.ok() && !reader.consumer.catch_up(CATCH_UP_WAIT_MS))
-                out = make_error(Code::unavailable, "what was accepted before is not stored within {} ms",
+                out = make_error(Code::unavailable, "previously accepted data was not stored within {} ms",
                                  CATCH_UP_WAIT_MS);
     });
     return out;

@@ -19,7 +19,8 @@ std::vector<std::string> to_lines(const Greeting& greeting) {
     for (size_t i = 0; i < shown; i++)
         out.push_back("  could not open a port: " + ports[i]);
     if (!all_fit)
-        out.push_back(fmt::format("  {} more are not open: see {}status", ports.size() - shown, greeting.url));
+        out.push_back(
+            fmt::format("  {} more ports could not be opened: see {}status", ports.size() - shown, greeting.url));
     return out;
 }
 

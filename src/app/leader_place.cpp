@@ -58,7 +58,7 @@ http::Response LeaderPlace::answer(size_t route, const http::Request& request) c
         INVARIANT(!out.more, "what comes later would outlive the component");
     });
     if (answered) return out;
-    out = http::error_response(503, "unavailable", "this node does not lead the cluster now: send again");
+    out = http::error_response(503, "unavailable", "this node is not the cluster leader; try again");
     out.set_header("Retry-After", "1");
     out.set_header(NOT_HERE, "1");
     return out;

@@ -11,7 +11,7 @@ inline Gauge process_cpu_seconds("process_cpu_seconds_total",
                                  {},
                                  CounterKind::counter);
 inline Gauge process_open_files("process_open_fds", "Open file descriptors of this process.");
-inline Gauge process_start_time("process_start_time_seconds", "Start of this process since the Unix epoch.");
+inline Gauge process_start_time("process_start_time_seconds", "Start time of this process since the Unix epoch.");
 
 /// Resident memory of this process, bytes; 0 where the kernel does not tell.
 [[nodiscard]] uint64_t resident_bytes();

@@ -38,14 +38,14 @@ std::string configuration_of(const catalog::ScrapeJob& job) {
 
 Result<std::shared_ptr<const ingest::scrape::JobConfig>> ScrapeJobs::config_of(const catalog::ScrapeJob& job) {
     const ingest::scrape::ScrapeFile file = TRY(ingest::scrape::read_scrape_config(configuration_of(job), ""));
-    if (file.jobs.size() != 1) return make_error(Code::invalid, "job {} is not one job", job.name);
+    if (file.jobs.size() != 1) return make_error(Code::invalid, "job {} must define exactly one scrape job", job.name);
     return file.jobs.front();
 }
 
 Status ScrapeJobs::check(const catalog::ScrapeJob& job) const {
-    if (job.interval_ms < INTERVAL_MS_MIN) return make_error(Code::invalid, "interval_ms is 1000 or more");
+    if (job.interval_ms < INTERVAL_MS_MIN) return make_error(Code::invalid, "interval_ms must be at least 1000");
     for (const std::string& target : job.targets) {
-        if (target.empty()) return make_error(Code::invalid, "a target is host:port, not empty");
+        if (target.empty()) return make_error(Code::invalid, "a target must be host:port and cannot be empty");
     }
     const auto config = config_of(job);
     if (!config.ok()) return config.error();
@@ -55,7 +55,7 @@ Status ScrapeJobs::check(const catalog::ScrapeJob& job) const {
             return given->name == pool.job->name && given->fingerprint == pool.job->fingerprint;
         });
         if (pool.job->name == job.name && !added)
-            return make_error(Code::conflict, "the configuration has a job {} already: choose another name", job.name);
+            return make_error(Code::conflict, "the configuration already has a job {}: choose another name", job.name);
     }
     return {};
 }
@@ -73,7 +73,7 @@ void ScrapeJobs::sync(ingest::scrape::ScrapeManager::Markers markers) {
         if (config.ok())
             jobs.push_back(*std::move(config));
         else
-            log_warn("scrape", "an added job is not scraped",
+            log_warn("scrape", "skipped an invalid scrape job that was added through the API",
                      {{"job", document->name}, {"error", config.error().message}});
     }
     given_ = jobs;

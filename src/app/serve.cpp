@@ -73,7 +73,7 @@ int serve(const config::Loaded& loaded) {
             continue;
         }
         const Status done = (*app)->reload();
-        log_info("app", done.ok() ? "reloaded" : "not reloaded", {{"error", done.ok() ? "" : done.error().message}});
+        log_info("app", done.ok() ? "reloaded" : "reload failed", {{"error", done.ok() ? "" : done.error().message}});
     }
     log_info("app", "stopping", {{"signal", signal}});
     // A second signal ends the process at once: everything acknowledged is in the log.

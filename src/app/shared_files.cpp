@@ -44,7 +44,7 @@ std::vector<std::string> SharedFiles::elsewhere() const {
 Result<std::string> SharedFiles::read(const std::string& path) const {
     const auto snapshot = catalog_.snapshot();
     const catalog::Document* found = snapshot->document(kind_, id_of(path), model::DEFAULT_TENANT);
-    if (found == nullptr) return make_error(Code::not_found, "no node has {}", path);
+    if (found == nullptr) return make_error(Code::not_found, "no node has replicated {}", path);
     return file_of(*found).text;
 }
 

@@ -23,7 +23,7 @@ class StateGauges {
     };
     std::map<std::string, std::unique_ptr<OfConsumer>> consumers_;
     Gauge disk_{"belfry_disk_guard",
-                "Room on the disk of the data: 0 enough, 1 little, 2 so little that senders are refused."};
+                "Disk space state of the data directory: 0 OK, 1 low, 2 full (writes are rejected)."};
 };
 
 }  // namespace belfry::app

@@ -61,7 +61,7 @@ void AppStatus::show_stopped(api::StatusFacts& out) const {
                 for (api::ConsumerFacts& consumer : out.consumers) {
                     if (consumer.id != stage.name) continue;
                     consumer.state = api::ConsumerState::stopped;
-                    consumer.error = fmt::format("{}; tried again every 30 s", stage.error);
+                    consumer.error = fmt::format("{}; retrying every 30 s", stage.error);
                 }
             }
     });

@@ -11,8 +11,9 @@ Result<TransformTexts> read_texts(std::string_view json) {
     const JsonView view = TRY(JsonView::parse(json));
     const auto pre = view.get("pre_transform_specs").as_string(), specs = view.get("transform_specs").as_string();
     if (!pre || !specs)
-        return make_error(Code::invalid,
-                          "transforms are {{\"pre_transform_specs\":\"lines\",\"transform_specs\":\"lines\"}}");
+        return make_error(
+            Code::invalid,
+            "transforms must have the form {{\"pre_transform_specs\":\"lines\",\"transform_specs\":\"lines\"}}");
     return TransformTexts{*pre, *specs};
 }
 
@@ -61,7 +62,7 @@ TransformSpecBook::Specs TransformSpecBook::specs(const std::string& tenant) {
     if (auto parsed = read_specs(json); parsed.ok())
         read = std::make_shared<const alarm::TransformSpecs>(*std::move(parsed));
     else
-        log_warn("transform", "a tenant's specs cannot be read",
+        log_warn("transform", "cannot read a tenant's transform specs",
                  {{"tenant", tenant}, {"error", parsed.error().message}});
     return read;
 }

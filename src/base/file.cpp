@@ -135,7 +135,7 @@ class RealFileSystem final : public FileSystem {
             at = directory.find('/', at + 1);
             const std::string part = directory.substr(0, at);
             if (part.empty() || ::mkdir(part.c_str(), 0750) == 0 || errno == EEXIST) continue;
-            return errno_error("make directory " + part, errno);
+            return errno_error("create directory " + part, errno);
         }
         struct stat st {};
         if (::stat(directory.c_str(), &st) != 0) return errno_error("stat " + directory, errno);
@@ -155,7 +155,7 @@ class RealFileSystem final : public FileSystem {
 
     Result<DiskSpace> space(const std::string& path) override {
         struct statvfs vfs {};
-        if (::statvfs(path.c_str(), &vfs) != 0) return errno_error("space of " + path, errno);
+        if (::statvfs(path.c_str(), &vfs) != 0) return errno_error("get free space of " + path, errno);
         // As df counts: blocks reserved for root are neither used nor free.
         const uint64_t used = vfs.f_blocks - vfs.f_bfree;
         return DiskSpace{.total_bytes = (used + vfs.f_bavail) * vfs.f_frsize,
@@ -214,7 +214,8 @@ Status write_all(File& file, std::string_view bytes, uint64_t offset) {
 
 Status read_exactly(const File& file, char* out, size_t count, uint64_t offset) {
     const size_t got = TRY(file.pread(out, count, offset));
-    if (got != count) return make_error(Code::damaged, "file ends at byte {}, wanted {}", offset + got, offset + count);
+    if (got != count)
+        return make_error(Code::damaged, "file ends at byte {}, expected {}", offset + got, offset + count);
     return {};
 }
 

@@ -52,7 +52,7 @@ class FileSystem {
     [[nodiscard]] virtual Status rename(const std::string& from, const std::string& to) = 0;
     /// A second name of a file on the same disk. Durable after `sync_dir` of the directory.
     [[nodiscard]] virtual Status link(const std::string& from, const std::string& to) {
-        return make_error(Code::unavailable, "link {} to {}: this file system has no links", from, to);
+        return make_error(Code::unavailable, "link {} to {}: this file system does not support hard links", from, to);
     }
     /// A file or an empty directory; `not_found` when it is missing.
     [[nodiscard]] virtual Status remove(const std::string& path) = 0;

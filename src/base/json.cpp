@@ -21,10 +21,10 @@ std::string cause_of(std::string_view text, size_t byte, std::string_view said) 
         why.erase(read, rest == std::string::npos ? std::string::npos : rest - read);
     }
     constexpr std::pair<std::string_view, std::string_view> WORDS[] = {
-        {"string literal", "a string in quotes"},
+        {"string literal", "a quoted string"},
         {"number literal", "a number"},
-        {"invalid literal", "a word without quotes"},
-        {"end of input", "the end of the text"},
+        {"invalid literal", "an unquoted word"},
+        {"end of input", "end of the input"},
         {"'[', '{', or a literal", "a value"},
         {"invalid string: ill-formed UTF-8 byte", "a byte that is not UTF-8"},
         {"invalid string: missing closing quote", "a quote is not closed"}};

@@ -72,8 +72,7 @@ std::string from_windows_1252(std::string_view bytes) {
 }
 
 Result<std::string> from_utf16(std::string_view bytes, bool big_endian) {
-    if (bytes.size() % 2 != 0)
-        return make_error(Code::invalid, "the text is UTF-16 and ends in the middle of a character");
+    if (bytes.size() % 2 != 0) return make_error(Code::invalid, "the UTF-16 text ends in the middle of a character");
     const auto unit = [&](size_t i) {
         const auto first = static_cast<unsigned char>(bytes[i]);
         const auto second = static_cast<unsigned char>(bytes[i + 1]);
@@ -126,7 +125,7 @@ Result<std::optional<Encoding>> declared(std::string_view charset) {
 Error not_text(std::string_view bytes, size_t at) {
     return make_error(
         Code::invalid,
-        "line {}: byte 0x{:02X} is not UTF-8, and more than one other encoding would fit; save it as UTF-8",
+        "line {}: byte 0x{:02X} is not valid UTF-8, and the encoding cannot be detected; save the file as UTF-8",
         1 + std::count(bytes.begin(), bytes.begin() + static_cast<std::ptrdiff_t>(at), '\n'),
         static_cast<unsigned char>(bytes[at]));
 }

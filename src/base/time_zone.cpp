@@ -148,7 +148,7 @@ std::optional<TimeZone::Later> TimeZone::parse_rule(std::string_view text) {
 }
 
 Result<TimeZone> TimeZone::parse(std::string_view file) {
-    const Error bad = make_error(Code::corrupt, "not a table of a time zone");
+    const Error bad = make_error(Code::corrupt, "invalid time zone file");
     if (file.size() < HEADER_BYTES || !file.starts_with("TZif")) return bad;
     uint64_t time_bytes = 4;
     if (file[4] >= '2') {  // behind the old part there is one with wide times
@@ -183,7 +183,7 @@ Result<TimeZone> TimeZone::parse(std::string_view file) {
         footer = footer.substr(0, footer.find('\n'));
         if (!footer.empty()) {
             out.later_ = parse_rule(footer);
-            if (!out.later_) return make_error(Code::corrupt, "not a rule of a time zone: {}", footer);
+            if (!out.later_) return make_error(Code::corrupt, "invalid time zone rule: {}", footer);
         }
     }
     return out;

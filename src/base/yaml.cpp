@@ -140,13 +140,13 @@ class YamlTreeBuilder {
         for (size_t i = 0; i + 1 < done.children.size(); i += 2) {
             const YamlNode& key = done.children[i].node;
             if (key.kind_ == YamlNode::Kind::null) return refusal(Code::invalid, key.line_, "a key is missing or null");
-            if (key.kind_ != YamlNode::Kind::scalar) return refusal(Code::invalid, key.line_, "a key must be a text");
+            if (key.kind_ != YamlNode::Kind::scalar) return refusal(Code::invalid, key.line_, "a key must be a string");
             if (key.plain_ && key.text_ == "<<") {
                 merged.push_back(&done.children[i + 1]);
                 continue;
             }
             if (!seen.insert(key.text_).second)
-                return refusal(Code::invalid, key.line_, "key \"{}\" is given twice in this map", key.text_);
+                return refusal(Code::invalid, key.line_, "duplicate key \"{}\" in this map", key.text_);
             items.emplace_back(key, done.children[i + 1].node);
         }
         for (const Weighed* source : merged)
@@ -350,7 +350,8 @@ const YamlNode* YamlNode::find(std::string_view key) const {
 
 Result<std::vector<YamlNode>> parse_yaml(std::string_view text, const YamlLimits& limits) {
     if (text.size() > limits.text_bytes_max)
-        return make_error(Code::exhausted, "{} bytes of YAML, at most {} are read", text.size(), limits.text_bytes_max);
+        return make_error(Code::exhausted, "the YAML has {} bytes, the limit is {}", text.size(),
+                          limits.text_bytes_max);
     if (const size_t good = utf8_prefix(text); good < text.size()) {
         const auto line = 1 + std::count(text.begin(), text.begin() + static_cast<std::ptrdiff_t>(good), '\n');
         return make_error(Code::invalid, "line {}: not UTF-8", line);
@@ -359,9 +360,10 @@ Result<std::vector<YamlNode>> parse_yaml(std::string_view text, const YamlLimits
         return static_cast<unsigned char>(c) < 0x20 && c != '\n' && c != '\r' && c != '\t';
     });
     if (control != text.end())
-        return make_error(Code::invalid, "line {}: a control character", 1 + std::count(text.begin(), control, '\n'));
+        return make_error(Code::invalid, "line {}: control characters are not allowed",
+                          1 + std::count(text.begin(), control, '\n'));
     if (const int line = line_of_odd_blank(text); line > 0)
-        return make_error(Code::invalid, "line {}: there is a no-break space; replace it by an ordinary space", line);
+        return make_error(Code::invalid, "line {}: found a no-break space; replace it with an ordinary space", line);
     std::vector<YamlNode> documents;
     const std::string joined = join_surrogates(text);
     Parser parser(joined);
@@ -369,7 +371,7 @@ Result<std::vector<YamlNode>> parse_yaml(std::string_view text, const YamlLimits
     while (true) {
         Event event;
         if (yaml_parser_parse(&parser.raw, &event.raw) == 0) {
-            const std::string_view said = parser.raw.problem == nullptr ? "this is not YAML" : parser.raw.problem;
+            const std::string_view said = parser.raw.problem == nullptr ? "invalid YAML" : parser.raw.problem;
             // An open quote is known at the end of the text and meant where it begins.
             const bool quote = said.starts_with("found unexpected") && parser.raw.context != nullptr;
             const size_t line = (quote ? parser.raw.context_mark : parser.raw.problem_mark).line + 1;

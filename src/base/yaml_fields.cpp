@@ -87,7 +87,7 @@ bool YamlFields::count(std::string_view key, uint64_t& out) {
     if (value == nullptr) return false;
     const std::optional<int64_t> number = value->as_int();
     if (!number || *number < 0) {
-        fail(value->line(), fmt::format("{} of a {} must be a number, zero or above", key, what_));
+        fail(value->line(), fmt::format("{} of a {} must be a non-negative number", key, what_));
         return true;
     }
     out = static_cast<uint64_t>(*number);
@@ -122,7 +122,7 @@ bool YamlFields::list(std::string_view key, std::vector<std::string>& out) {
     if (!value->is_sequence()) fail(value->line(), fmt::format("{} of a {} must be a list", key, what_));
     for (size_t i = 0; i < value->size(); i++) {
         if (!value->at(i).is_scalar())
-            fail(value->at(i).line(), fmt::format("{} of a {} must hold strings only", key, what_));
+            fail(value->at(i).line(), fmt::format("{} of a {} must contain only strings", key, what_));
         out.push_back(value->at(i).text());
     }
     return true;

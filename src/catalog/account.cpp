@@ -19,7 +19,7 @@ Result<PasswordHash> read_hash(const JsonView& json) {
     const int64_t cost = json.int_or("cost_log2", 0);
     if (json.string_or("kdf", "") != "scrypt" || !salt || !hash || cost < PASSWORD_COST_LOG2_MIN ||
         cost > PASSWORD_COST_LOG2_MAX)
-        return make_error(Code::corrupt, "cannot read the hash of a password");
+        return make_error(Code::corrupt, "cannot parse a password hash");
     return PasswordHash{.cost_log2 = static_cast<uint32_t>(cost), .salt = *salt, .hash = *hash};
 }
 

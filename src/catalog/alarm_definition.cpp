@@ -54,7 +54,7 @@ Result<AlarmDefinition> read_alarm_definition(const Document& document) {
     const auto policy = index_of(POLICIES, json.string_or("no_data", counts_lines ? "ok" : "undetermined"));
     const auto severity = model::parse_severity(json.string_or("severity", "LOW"));
     if (!language || !policy || !severity || out.expression.empty())
-        return make_error(Code::corrupt, "alarm definition {}: a member is missing or unknown", document.id);
+        return make_error(Code::corrupt, "alarm definition {}: a field is missing or invalid", document.id);
     out.language = static_cast<AlarmLanguage>(*language);
     out.no_data = static_cast<NoData>(*policy);
     out.severity = *severity;

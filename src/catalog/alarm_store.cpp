@@ -126,7 +126,7 @@ Status AlarmStore::Impl::load() {
     }));
     if (damaged > 0) {
         alarm_rows_damaged.add(damaged);
-        log_error("catalog", "skipped alarms that cannot be read", {{"alarms", damaged}});
+        log_error("catalog", "skipped unreadable alarms", {{"alarms", damaged}});
     }
     show_counts();
     count_watches();

@@ -46,20 +46,21 @@ class Changes::Turn {
 Status Changes::make(Definition definition, std::string_view by) {
     const Change change{.definition = std::move(definition), .at_ms = clock_.now_ms(), .by = std::string(by)};
     auto offset = log_.submit(encode(change));
-    if (!offset.ok()) return std::move(offset).error().context("write the change to the log");
+    if (!offset.ok()) return std::move(offset).error().context("write the change to the WAL");
     const int64_t wait_ms = catalog_.config().apply_wait_ms;
     if (catalog_.wait_applied(*offset, wait_ms)) return {};
-    return make_error(Code::timeout, "the change is saved and will be applied; it took longer than {} ms", wait_ms);
+    return make_error(Code::timeout, "the change is saved and will be applied, but did not finish within {} ms",
+                      wait_ms);
 }
 
 Result<NewKey> Changes::create_key(const KeyRequest& request) {
     if (request.name.empty() || request.name.size() > NAME_BYTES_MAX) {
         return make_error(Code::invalid, "a key needs a name of 1 to {} bytes", NAME_BYTES_MAX);
     }
-    if (!is_tenant_name(request.tenant)) return make_error(Code::invalid, "not a tenant name: {}", request.tenant);
+    if (!is_tenant_name(request.tenant)) return make_error(Code::invalid, "invalid tenant name: {}", request.tenant);
     const int64_t now_ms = clock_.now_ms();
     if (request.expires_ms && *request.expires_ms <= now_ms)
-        return make_error(Code::invalid, "the key would already be expired");
+        return make_error(Code::invalid, "the key's expiration time is in the past");
     const uint32_t keys_max = catalog_.config().keys_max;
     if (catalog_.snapshot()->keys.size() >= keys_max) {
         return make_error(Code::exhausted, "there are already {} keys (catalog.keys_max); revoke one", keys_max);
@@ -101,7 +102,7 @@ Result<DashboardChange> Changes::save_dashboard(const DashboardRequest& request)
     if (exists && found->second.tenant != request.tenant) {
         // the id of another tenant's: not told apart from one that was never there, and not given away either
         if (request.version != 0) return make_error(Code::not_found, "there is no dashboard {}", head.id);
-        return make_error(Code::invalid, "the id {} cannot be used; leave it out", head.id);
+        return make_error(Code::invalid, "the id {} cannot be used; omit it", head.id);
     }
     if (!exists && request.version != 0) return make_error(Code::not_found, "there is no dashboard {}", head.id);
     if (exists && found->second.version != request.version) return DashboardChange{true, found->second};
@@ -152,8 +153,8 @@ Result<Document> Changes::save_document(Document document, std::string_view by) 
     if (found != of_kind->end() && found->second->tenant != document.tenant)
         return make_error(Code::not_found, "there is no {} {}", document.kind, document.id);
     if (found == of_kind->end() && of_kind->size() >= catalog_.config().documents_max) {
-        return make_error(Code::exhausted, "there are already {} of kind {} (catalog.documents_max)", of_kind->size(),
-                          document.kind);
+        return make_error(Code::exhausted, "there are already {} definitions of kind {} (catalog.documents_max)",
+                          of_kind->size(), document.kind);
     }
     if (!document.name.empty()) {
         const Document* const other = before->document_named(document.kind, document.name, document.tenant);

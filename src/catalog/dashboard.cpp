@@ -32,7 +32,7 @@ Result<std::string> text(const JsonView& json, std::string_view name, size_t byt
     auto value = member.as_string();
     if (!value) return make_error(Code::invalid, "{} is not a string", name);
     if (value->size() > bytes_max)
-        return make_error(Code::invalid, "{} has {} bytes, {} are allowed", name, value->size(), bytes_max);
+        return make_error(Code::invalid, "{} has {} bytes, the limit is {}", name, value->size(), bytes_max);
     return std::move(*value);
 }
 
@@ -42,8 +42,8 @@ Status check_variable(const JsonView& variable, std::set<std::string>& names) {
     const bool plain = std::all_of(name.begin(), name.end(), [](char c) {
         return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
     });
-    if (name.empty() || !plain) return make_error(Code::invalid, "name must have letters, digits and _ only");
-    if (!names.insert(name).second) return make_error(Code::invalid, "variable {} is given twice", name);
+    if (name.empty() || !plain) return make_error(Code::invalid, "name may contain only letters, digits and _");
+    if (!names.insert(name).second) return make_error(Code::invalid, "duplicate variable {}", name);
     const std::string type = TRY(text(variable, "type", TITLE_BYTES_MAX));
     if (!one_of(VARIABLE_TYPES, type)) return make_error(Code::invalid, "unknown type \"{}\"", type);
     return {};
@@ -53,7 +53,7 @@ Status check_queries(const JsonView& queries) {
     if (queries.is_null()) return {};
     if (!queries.is_array()) return make_error(Code::invalid, "queries is not an array");
     if (queries.size() > QUERIES_MAX)
-        return make_error(Code::invalid, "{} queries, {} are allowed", queries.size(), QUERIES_MAX);
+        return make_error(Code::invalid, "{} queries, the limit is {}", queries.size(), QUERIES_MAX);
     for (size_t i = 0; i < queries.size(); ++i) {
         const JsonView query = queries.at(i);
         if (!query.is_object() || !query.get("expr").is_string())
@@ -66,7 +66,7 @@ Status check_queries(const JsonView& queries) {
 Status check_panel(const JsonView& panel, std::set<int64_t>& ids) {
     if (!panel.is_object()) return make_error(Code::invalid, "is not an object");
     const auto id = panel.get("id").as_int();
-    if (!id || *id < 1) return make_error(Code::invalid, "id must be a whole number from 1");
+    if (!id || *id < 1) return make_error(Code::invalid, "id must be a positive integer");
     if (!ids.insert(*id).second) return make_error(Code::invalid, "two panels have the id {}", *id);
     const std::string type = TRY(text(panel, "type", TITLE_BYTES_MAX));
     if (!one_of(PANEL_TYPES, type)) return make_error(Code::invalid, "unknown type \"{}\"", type);
@@ -92,7 +92,7 @@ bool is_dashboard_id(std::string_view id) {
 
 Result<Dashboard> read_dashboard(std::string_view body, const CatalogConfig& config) {
     if (body.size() > config.dashboard_bytes_max) {
-        return make_error(Code::exhausted, "the dashboard has {} bytes, {} are allowed (catalog.dashboard_bytes_max)",
+        return make_error(Code::exhausted, "the dashboard has {} bytes, the limit is {} (catalog.dashboard_bytes_max)",
                           body.size(), config.dashboard_bytes_max);
     }
     // Read inside an array, because it is one level deeper in its record, too: what the limit of depth lets pass here
@@ -103,8 +103,7 @@ Result<Dashboard> read_dashboard(std::string_view body, const CatalogConfig& con
     if (wrapped->size() != 1 || !parsed.is_object())
         return make_error(Code::invalid, "a dashboard must be a JSON object");
     if (parsed.int_or("format", 0) != DASHBOARD_FORMAT) {
-        return make_error(Code::invalid,
-                          "\"format\" must be {}; a Grafana dashboard is imported on the Dashboards page",
+        return make_error(Code::invalid, "\"format\" must be {}; import Grafana dashboards on the Dashboards page",
                           DASHBOARD_FORMAT);
     }
     Dashboard made;
@@ -113,7 +112,7 @@ Result<Dashboard> read_dashboard(std::string_view body, const CatalogConfig& con
     made.head.folder = TRY(text(parsed, "folder", TITLE_BYTES_MAX));
     const JsonView tags = parsed.get("tags");
     if (!tags.is_null() && !tags.is_array()) return make_error(Code::invalid, "tags is not an array");
-    if (tags.size() > TAGS_MAX) return make_error(Code::invalid, "{} tags, {} are allowed", tags.size(), TAGS_MAX);
+    if (tags.size() > TAGS_MAX) return make_error(Code::invalid, "{} tags, the limit is {}", tags.size(), TAGS_MAX);
     for (size_t i = 0; i < tags.size(); ++i) {
         auto tag = tags.at(i).as_string();
         if (!tag || tag->empty() || tag->size() > TAG_BYTES_MAX)
@@ -123,7 +122,7 @@ Result<Dashboard> read_dashboard(std::string_view body, const CatalogConfig& con
     const JsonView variables = parsed.get("variables");
     if (!variables.is_null() && !variables.is_array()) return make_error(Code::invalid, "variables is not an array");
     if (variables.size() > VARIABLES_MAX)
-        return make_error(Code::invalid, "{} variables, {} are allowed", variables.size(), VARIABLES_MAX);
+        return make_error(Code::invalid, "{} variables, the limit is {}", variables.size(), VARIABLES_MAX);
     std::set<std::string> names;
     for (size_t i = 0; i < variables.size(); ++i) {
         if (auto done = check_variable(variables.at(i), names); !done.ok())
@@ -132,7 +131,7 @@ Result<Dashboard> read_dashboard(std::string_view body, const CatalogConfig& con
     const JsonView panels = parsed.get("panels");
     if (!panels.is_array()) return make_error(Code::invalid, "panels is not an array");
     if (panels.size() > config.dashboard_panels_max) {
-        return make_error(Code::exhausted, "{} panels, {} are allowed (catalog.dashboard_panels_max)", panels.size(),
+        return make_error(Code::exhausted, "{} panels, the limit is {} (catalog.dashboard_panels_max)", panels.size(),
                           config.dashboard_panels_max);
     }
     std::set<int64_t> ids;

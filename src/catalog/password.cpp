@@ -20,14 +20,15 @@ std::string scrypt(std::string_view password, std::string_view salt, uint32_t co
     const int done =
         EVP_PBE_scrypt(password.data(), password.size(), reinterpret_cast<const unsigned char*>(salt.data()),
                        salt.size(), n, BLOCK, 1, memory_max, reinterpret_cast<unsigned char*>(out.data()), out.size());
-    if (done != 1) fatal(make_error(Code::exhausted, "no memory to hash a password (identity.password_cost_log2)"));
+    if (done != 1)
+        fatal(make_error(Code::exhausted, "not enough memory to hash a password (identity.password_cost_log2)"));
     return out;
 }
 
 std::string random_bytes(size_t count) {
     std::string out(count, '\0');
     if (RAND_bytes(reinterpret_cast<unsigned char*>(out.data()), static_cast<int>(count)) != 1)
-        fatal(make_error(Code::internal, "no random numbers from the operating system"));
+        fatal(make_error(Code::internal, "cannot get random numbers from the operating system"));
     return out;
 }
 

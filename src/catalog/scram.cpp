@@ -22,7 +22,7 @@ const EVP_MD* digest_of(ScramHash hash) {
 std::string random_bytes(size_t count) {
     std::string out(count, '\0');
     if (RAND_bytes(reinterpret_cast<unsigned char*>(out.data()), static_cast<int>(count)) != 1)
-        fatal(make_error(Code::internal, "no random numbers from the operating system"));
+        fatal(make_error(Code::internal, "cannot get random numbers from the operating system"));
     return out;
 }
 
@@ -70,7 +70,7 @@ ScramKey key_of_nobody(ScramHash hash, std::string_view user) {
 }
 
 Error malformed() {
-    return make_error(Code::invalid, "this is no message of SCRAM");
+    return make_error(Code::invalid, "invalid SCRAM message");
 }
 
 /// Takes `name=value` and the comma behind it off the front.
@@ -114,7 +114,7 @@ Result<std::string> ScramServer::answer(std::string_view message) {
     if (message.size() > MESSAGE_BYTES_MAX) return malformed();
     if (stage == Stage::first) return answer_first(message);
     if (stage == Stage::final) return answer_final(message);
-    return make_error(Code::invalid, "this sign-in has ended");
+    return make_error(Code::invalid, "the SCRAM exchange has already ended");
 }
 
 // n,,n=user,r=nonce
@@ -160,7 +160,7 @@ Result<std::string> ScramServer::answer_final(std::string_view message) {
     const std::string shown = hash_of(hash_, client_key);
     fits = fits && shown.size() == key_.stored_key.size() &&
            CRYPTO_memcmp(shown.data(), key_.stored_key.data(), shown.size()) == 0;
-    if (!fits || !known_) return make_error(Code::invalid, "the name or the password is wrong");
+    if (!fits || !known_) return make_error(Code::invalid, "invalid user name or password");
     stage_ = Stage::done;
     return "v=" + encode_base64(hmac(hash_, key_.server_key, messages_));
 }

@@ -51,7 +51,7 @@ std::string random_text(size_t letters) {
     static constexpr char LETTERS[] = "abcdefghijklmnopqrstuvwxyz234567";
     std::string out(letters, '\0');
     if (RAND_bytes(reinterpret_cast<unsigned char*>(out.data()), static_cast<int>(letters)) != 1) {
-        fatal(make_error(Code::internal, "no random numbers from the operating system"));
+        fatal(make_error(Code::internal, "cannot get random numbers from the operating system"));
     }
     for (char& c : out)
         c = LETTERS[static_cast<unsigned char>(c) & 31];

@@ -47,8 +47,8 @@ Result<std::string> Sessions::make_login_token(const std::string& user) {
 Result<std::string> Sessions::login(std::string_view token) {
     if (changes_ != nullptr)
         if (auto done = login_by_shared_link(token)) return *std::move(done);
-    const Error refused =
-        make_error(Code::not_found, "this login link is wrong, used or expired; `belfry open` prints a new one");
+    const Error refused = make_error(
+        Code::not_found, "this login link is invalid, already used or expired; `belfry open` prints a new one");
     const int64_t now_ms = catalog_.clock_.settled_ms();
     std::string secret = random_text(SECRET_LETTERS);
     const Digest session_digest = digest(secret);
@@ -106,7 +106,7 @@ void Sessions::drop_longest_idle() {
         const auto idle = std::min_element(sessions_.begin(), sessions_.end(), [](const auto& a, const auto& b) {
             return a.second.last_used_ms < b.second.last_used_ms;
         });
-        log_info("catalog", "ended the oldest session to make room",
+        log_info("catalog", "session limit reached; evicted the least recently used session",
                  {{"session", idle->second.id}, {"user", idle->second.user}});
         sessions_.erase(idle);  // its row goes with the next flush
     }

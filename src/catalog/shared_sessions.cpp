@@ -50,7 +50,7 @@ std::optional<Result<std::string>> Sessions::login_by_shared_link(std::string_vi
     const int64_t now_ms = catalog_.clock_.settled_ms();
     if (user.empty() || expires_ms <= now_ms || expires_ms > now_ms + catalog_.config().login_token_ms) {
         logins_refused.add();
-        return make_error(Code::not_found, "this login link is expired; `belfry open` prints a new one");
+        return make_error(Code::not_found, "this login link has expired; `belfry open` prints a new one");
     }
     if (Status spent = changes_->make(RemoveSetting{name}, user); !spent.ok()) return spent.error();
     return begin_shared(user);

@@ -9,7 +9,7 @@ namespace belfry::config {
 
 /// The tree of commands, bound to one CommandLine.
 struct FlagTree {
-    CLI::App app{"Belfry: metrics, traces, logs and alarms of a small fleet in one program.", "belfry"};
+    CLI::App app{"Belfry: self-hosted metrics, logs, traces and alerting in one binary.", "belfry"};
     CommandLine line;
     std::vector<std::string> settings;  // --set KEY=VALUE
     std::vector<std::string> scrape_targets;

@@ -4,7 +4,7 @@ namespace belfry::config {
 
 FlagTree::FlagTree() {
     app.require_subcommand(0, 1);
-    app.set_help_all_flag("--help-all", "Help of every command");
+    app.set_help_all_flag("--help-all", "Print help for all commands");
     add_serve();
     add_check_config();
     add_check_rules();
@@ -25,9 +25,9 @@ FlagTree::FlagTree() {
     add_restore();
     add_cluster();
     CLI::App* version = command(app, "version", Command::version, "Print the version");
-    version->add_flag("--json", line.json, "As JSON");
+    version->add_flag("--json", line.json, "Print JSON output");
     CLI::App* completion = command(app, "completion", Command::completion,
-                                   "Print a completion script: eval \"$(belfry completion bash)\"");
+                                   "Print a shell completion script: eval \"$(belfry completion bash)\"");
     completion->add_option("SHELL", line.shell, "bash, zsh or fish")
         ->required()
         ->check(CLI::IsMember({"bash", "zsh", "fish"}));
@@ -50,98 +50,101 @@ void FlagTree::key_flag(CLI::App* sub,
 }
 
 void FlagTree::add_config_flags(CLI::App* sub) {
-    key_flag(sub, "--data", "server.data", "DIR", "Where everything is kept (./belfry-data)");
-    key_flag(sub, "--listen", "server.listen", "HOST:PORT", "Main address (127.0.0.1:2353); port 0 takes a free one");
-    key_flag(sub, "--retention", "server.retention", "TIME", "How long data is kept, like 90d or 100y");
-    key_flag(sub, "--auth", "auth.mode", "on|off", "Switch checks off; needs every listener on loopback");
+    key_flag(sub, "--data", "server.data", "DIR", "Data directory; default: ./belfry-data");
+    key_flag(sub, "--listen", "server.listen", "HOST:PORT",
+             "Main listen address; default: 127.0.0.1:2353; port 0 picks a free port");
+    key_flag(sub, "--retention", "server.retention", "TIME", "Data retention period, such as 90d or 100y");
+    key_flag(sub, "--auth", "auth.mode", "on|off", "Authentication; off requires all listeners to be on loopback");
     key_flag(sub, "--tls-certificate", "server.tls_certificate", "FILE",
-             "TLS with this certificate (PEM); self-signed makes one");
-    key_flag(sub, "--tls-key", "server.tls_key", "FILE", "The key of the certificate (PEM)");
-    key_flag(sub, "--web-dir", "server.web_dir", "DIR", "Web interface from this directory instead of from the binary");
-    key_flag(sub, "--log-level", "log.level", "LEVEL", "debug, info, warn or error");
-    key_flag(sub, "--log", "log.format", "FORMAT", "logfmt or json");
+             "TLS certificate (PEM); self-signed generates one");
+    key_flag(sub, "--tls-key", "server.tls_key", "FILE", "TLS private key (PEM)");
+    key_flag(sub, "--web-dir", "server.web_dir", "DIR",
+             "Serve the web UI from this directory instead of the embedded files");
+    key_flag(sub, "--log-level", "log.level", "LEVEL", "Server log level: debug, info, warn or error");
+    key_flag(sub, "--log", "log.format", "FORMAT", "Server log format: logfmt or json");
     sub->add_flag_callback(
         "--i-know-this-is-open", [this] { line.overrides.emplace_back("server.allow_open", "true"); },
-        "Allow listening beyond this machine without encryption and keys");
-    sub->add_option("--set", settings, "Any key of the configuration, like catalog.keys_max=50; may be repeated")
+        "Allow listening on non-loopback addresses without TLS or API keys");
+    sub->add_option("--set", settings, "Set a configuration key, such as catalog.keys_max=50; may be repeated")
         ->type_name("KEY=VALUE");
 }
 
 void FlagTree::add_ca_flag(CLI::App* sub) {
-    sub->add_option("--ca-file", line.ca_file, "CA certificates for https (PEM); default: the machine's")
+    sub->add_option("--ca-file", line.ca_file, "CA certificates for HTTPS (PEM); default: the system trust store")
         ->type_name("FILE")
         ->envname("BELFRY_CA_FILE");
 }
 
 void FlagTree::add_client_flags(CLI::App* sub) {
-    sub->add_option("--url", line.url, "The server; default: the one that uses the data directory")
+    sub->add_option("--url", line.url, "Server URL; default: the server that uses the data directory")
         ->type_name("URL")
         ->envname("BELFRY_URL");
-    sub->add_option("--key", line.key, "API key; default: the data directory's, for its owner")
+    sub->add_option("--key", line.key, "API key; default: the owner's key in the data directory")
         ->type_name("KEY")
         ->envname("BELFRY_KEY");
     add_ca_flag(sub);
-    sub->add_option("--data", line.data_dir, "Data directory of the server (./belfry-data)")->type_name("DIR");
-    sub->add_flag("--json", line.json, "As JSON");
+    sub->add_option("--data", line.data_dir, "Data directory of the server; default: ./belfry-data")->type_name("DIR");
+    sub->add_flag("--json", line.json, "Print JSON output");
 }
 
 void FlagTree::add_serve() {
     CLI::App* sub = command(app, "serve", Command::serve, "Run the server (the default command)");
-    sub->add_option("--scrape", scrape_targets, "Scrape this target each 15 s; may be repeated")
+    sub->add_option("--scrape", scrape_targets, "Scrape this target every 15 s; may be repeated")
         ->type_name("HOST:PORT[/PATH]");
     sub->add_option("--config", line.config_file, "Configuration file (TOML)")->type_name("FILE");
     add_config_flags(sub);
     key_flag(sub, "--cluster-secret-file", "cluster.secret_file", "FILE",
-             "Be a node of a cluster: a file with the secret that all its nodes share");
-    key_flag(sub, "--join", "cluster.join", "HOST:PORT", "Join the cluster that has a node there");
+             "Run as a cluster node, using the shared secret in this file");
+    key_flag(sub, "--join", "cluster.join", "HOST:PORT", "Join a cluster through the node at this address");
 }
 
 void FlagTree::add_check_config() {
     CLI::App* sub = command(app, "check-config", Command::check_config,
-                            "Check a configuration and show what differs from the defaults");
+                            "Validate a configuration and show how it differs from the defaults");
     sub->add_option("FILE,--config", line.config_file, "Configuration file (TOML)");
     add_config_flags(sub);
-    sub->add_flag("--defaults", line.print_defaults, "Print every key with its default and meaning");
-    sub->add_flag("--json", line.json, "As JSON");
+    sub->add_flag("--defaults", line.print_defaults, "Print every key with its default and description");
+    sub->add_flag("--json", line.json, "Print JSON output");
 }
 
 void FlagTree::add_check_rules() {
-    CLI::App* sub = command(app, "check-rules", Command::check_rules, "Check Prometheus rule files");
-    sub->add_option("FILE", line.files, "Rule files; - is standard input")->required();
-    sub->add_option("--config", line.config_file, "The server's configuration file, for its limits")->type_name("FILE");
-    sub->add_option("--set", settings, "A key of that configuration, like rules.rules_max=50000; may be repeated")
+    CLI::App* sub = command(app, "check-rules", Command::check_rules, "Validate Prometheus rule files");
+    sub->add_option("FILE", line.files, "Rule files; - reads standard input")->required();
+    sub->add_option("--config", line.config_file, "Server configuration file to read the limits from")
+        ->type_name("FILE");
+    sub->add_option("--set", settings, "Set a configuration key, such as rules.rules_max=50000; may be repeated")
         ->type_name("KEY=VALUE");
-    sub->add_flag("--json", line.json, "As JSON");
+    sub->add_flag("--json", line.json, "Print JSON output");
 }
 
 void FlagTree::add_restore() {
-    CLI::App* sub = command(app, "restore", Command::restore, "Make a data directory of a backup or a snapshot");
-    sub->add_option("FROM", line.file, "What `backup` made, or a directory of snapshots; - is standard input")
+    CLI::App* sub = command(app, "restore", Command::restore, "Restore a backup or snapshot into a data directory");
+    sub->add_option("FROM", line.file, "Output of `belfry backup`, or a snapshot directory; - reads standard input")
         ->required();
-    sub->add_option("--data", line.data_dir, "The data directory to fill: empty, or not there yet")
+    sub->add_option("--data", line.data_dir, "Target data directory; must be empty or not exist")
         ->type_name("DIR")
         ->required();
-    sub->add_flag("--json", line.json, "As JSON");
+    sub->add_flag("--json", line.json, "Print JSON output");
 }
 
 void FlagTree::add_agent() {
     CLI::App* sub = command(app, "agent", Command::agent,
-                            "Report this host, and what its programs send, to a Belfry elsewhere (or a Monasca)");
-    sub->add_option("--to", line.to, "http://HOST:2353 of a Belfry, or a Monasca API's .../v2.0")
+                            "Run an agent that sends this host's telemetry to a remote Belfry or Monasca server");
+    sub->add_option("--to", line.to, "Belfry URL (http://HOST:2353) or Monasca API URL (.../v2.0)")
         ->type_name("URL")
         ->required();
-    sub->add_option("--key", line.key, "API key; default: a token for OS_USERNAME, OS_PASSWORD, ... from OS_AUTH_URL")
+    sub->add_option("--key", line.key,
+                    "API key; default: request a token from OS_AUTH_URL with OS_USERNAME, OS_PASSWORD, ...")
         ->type_name("KEY")
         ->envname("BELFRY_KEY");
     add_ca_flag(sub);
-    sub->add_option("--config", line.config_file, "Configuration file (TOML), whose section agent counts")
+    sub->add_option("--config", line.config_file, "Configuration file (TOML); the agent reads its [agent] section")
         ->type_name("FILE");
-    sub->add_option("--set", settings,
-                    "Any key of the configuration, like agent.checks_dir=/etc/checks; may be repeated")
+    sub->add_option("--set", settings, "Set a configuration key, such as agent.checks_dir=/etc/checks; may be repeated")
         ->type_name("KEY=VALUE");
     key_flag(sub, "--listen", "server.listen", "HOST:PORT",
-             "Also take what programs send, by every protocol of the server, and send it on");
-    key_flag(sub, "--data", "server.data", "DIR", "With --listen: what could not be sent waits here");
+             "Also accept telemetry on this address, in every protocol the server supports, and forward it");
+    key_flag(sub, "--data", "server.data", "DIR", "With --listen: directory that buffers data until it is forwarded");
 }
 
 void FlagTree::settle_agent() {

@@ -25,14 +25,19 @@ std::vector<Difference> differences(const Loaded& loaded) {
 std::string default_file() {
     const Config defaults;
     std::string out =
-        "# Belfry's configuration: every key with its default, its unit and what it does. Belfry needs no file at "
-        "all.\n"
-        "# A file is named by `belfry serve --config FILE`; files conf.d/*.toml beside it are read after it, in the "
-        "order of their names.\n"
-        "# BELFRY_SECTION__KEY in the environment beats the files, a flag beats both. Durations: \"30s\", \"1h30m\", "
-        "\"15d\", \"10y\";\n"
-        "# bytes: \"64KiB\", \"512MiB\", \"10GB\". `belfry check-config FILE` checks one, `belfry check-config "
-        "--defaults` prints this one.\n";
+        "# Belfry configuration reference: every key with its description, unit and default. A configuration file is "
+        "optional.\n"
+        "# Load one with `belfry serve --config FILE`. Files in conf.d/*.toml next to it are then loaded in name "
+        "order.\n"
+        "# Environment variables (BELFRY_SECTION__KEY) override files, and flags override both.\n"
+        "# Durations: \"30s\", \"1h30m\", \"15d\", \"10y\". Sizes: \"64KiB\", \"512MiB\", \"10GB\".\n"
+        "# `belfry check-config FILE` validates a file; `belfry check-config --defaults` prints this reference.\n"
+        "#\n"
+        "# Sections with similar names:\n"
+        "#   [log]      Belfry's own server log               [logs]      ingestion and storage of your logs\n"
+        "#   [journal]  write-ahead log (WAL) files           [journald]  collection from the systemd journal\n"
+        "#   [queue]    WAL buffers, limits and backpressure  [kafka]     the Kafka-compatible queue and its topics\n"
+        "#   [alarms]   all alarms, and Monasca expressions   [alarm]     evaluation of PromQL alarm definitions\n";
     std::string section;
     for (const Key& key : keys()) {
         if (key.section() != section) {

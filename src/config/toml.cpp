@@ -43,12 +43,14 @@ Result<RawValue> value_of(const toml::node& node) {
         std::vector<RawTable> tables;
         for (const toml::node& item : *array) {
             const auto* table = item.as_table();
-            if (table == nullptr) return make_error(Code::invalid, "a list holds tables or strings, not both");
+            if (table == nullptr)
+                return make_error(Code::invalid, "a list must contain either tables or strings, not both");
             RawTable& raw = tables.emplace_back();
             for (const auto& [key, value] : *table) {
                 std::optional<std::string> text = text_of(value);
                 if (!text)
-                    return make_error(Code::invalid, "{}: tables in lists hold text and numbers only", key.str());
+                    return make_error(Code::invalid, "{}: tables in lists may contain only strings and numbers",
+                                      key.str());
                 raw.emplace_back(std::string(key.str()), *std::move(text));
             }
         }
@@ -58,7 +60,7 @@ Result<RawValue> value_of(const toml::node& node) {
         std::vector<std::string> list;
         for (const toml::node& item : *array) {
             const auto* text = item.as_string();
-            if (text == nullptr) return make_error(Code::invalid, "lists hold strings only");
+            if (text == nullptr) return make_error(Code::invalid, "lists may contain only strings");
             list.push_back(text->get());
         }
         return RawValue(std::move(list));
@@ -90,7 +92,7 @@ std::string cause_of(std::string_view text, size_t line_number, std::string_view
     std::string_view line = text.substr(0, text.find('\n'));
     if (line.ends_with('\r')) line.remove_suffix(1);
     if (line.find("\u00A0") != std::string_view::npos)
-        return "there is a no-break space; replace it by an ordinary space";
+        return "found a no-break space; replace it with an ordinary space";
     const size_t equals = line.find('=');
     if (equals == std::string_view::npos) {
         const std::string_view colon = trim_blanks(line);
@@ -102,7 +104,7 @@ std::string cause_of(std::string_view text, size_t line_number, std::string_view
     std::string_view value = trim_blanks(line.substr(equals + 1));
     if (value.empty()) return fmt::format("{} has no value", name);
     if (value.starts_with("\u201C") || value.starts_with("\u201E") || value.starts_with("\u2018"))
-        return fmt::format("{}: these are typographic quotes; write \"...\"", name);
+        return fmt::format("{}: typographic quotes are not allowed; write \"...\"", name);
     if (value.find_first_of("\"'[{#") == std::string_view::npos)
         return read_number(value).ok() ? fmt::format("{} is not a number; use a decimal point and no separators", value)
                                        : fmt::format("a string needs quotes: {} = \"{}\"", name, value);

@@ -47,9 +47,9 @@ Error listen_error(const Address& address, int rc) {
     if (rc == UV_EADDRINUSE) {
         const auto owner = find_port_owner(address.port);
         const std::string who =
-            owner ? fmt::format("pid {} ({}) has it", owner->pid, owner->name) : "another process has it";
-        return make_error(Code::unavailable, "listen on {}: {}; stop it, or choose another port", address.to_string(),
-                          who);
+            owner ? fmt::format("in use by pid {} ({})", owner->pid, owner->name) : "in use by another process";
+        return make_error(Code::unavailable, "listen on {}: {}; stop that process or choose another port",
+                          address.to_string(), who);
     }
     if (rc == UV_EACCES)
         return make_error(Code::unavailable,

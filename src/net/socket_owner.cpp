@@ -73,7 +73,7 @@ class Netlink {
     }
 
   private:
-    static Error silent() { return make_error(Code::unavailable, "cannot find out which process owns a socket"); }
+    static Error silent() { return make_error(Code::unavailable, "cannot determine which process owns a socket"); }
 
     static Result<SocketOwner> read(std::string_view answer) {
         nlmsghdr head{};
@@ -141,7 +141,7 @@ Result<SocketOwner> find_in_socket_table(std::string_view table, const Address& 
     columns >> local >> remote >> state >> queues >> timer >> retransmits >> user >> timeout >> inode;
     const auto user_id = parse_uint(user);
     const auto inode_number = parse_uint(inode);
-    if (!user_id || !inode_number) return make_error(Code::corrupt, "a table of sockets with other columns");
+    if (!user_id || !inode_number) return make_error(Code::corrupt, "unexpected format of the kernel's socket table");
     if (*inode_number == 0) return make_error(Code::not_found, "the socket is closed");
     return SocketOwner{.user = static_cast<uint32_t>(*user_id), .inode = *inode_number, .cgroup = 0};
 }

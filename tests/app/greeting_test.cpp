@@ -13,7 +13,7 @@ Greeting first_start() {
             .data = "/var/lib/belfry",
             .url = "http://127.0.0.1:2353/",
             .link = "http://127.0.0.1:2353/#t=abc",
-            .link_validity = "works once, for 15m"};
+            .link_validity = "single use, valid for 15m"};
 }
 
 }  // namespace
@@ -22,7 +22,7 @@ TEST_CASE("a start says where the server listens, how to log in and where its da
     const auto lines = to_lines(first_start());
     REQUIRE(lines.size() == 2);
     CHECK(lines[0] == "Belfry 1.2.3 listens on 127.0.0.1:2353 and keeps its data in /var/lib/belfry");
-    CHECK(lines[1] == "  open http://127.0.0.1:2353/#t=abc  (works once, for 15m)");
+    CHECK(lines[1] == "  open http://127.0.0.1:2353/#t=abc  (single use, valid for 15m)");
 }
 
 TEST_CASE("each port that could not be opened has a line with its reason and key") {
@@ -40,7 +40,7 @@ TEST_CASE("a start never says more than five lines") {
     const auto lines = to_lines(greeting);
     REQUIRE(lines.size() == 5);
     CHECK(lines[3] == "  could not open a port: b");
-    CHECK(lines[4] == "  2 more are not open: see http://127.0.0.1:2353/status");
+    CHECK(lines[4] == "  2 more ports could not be opened: see http://127.0.0.1:2353/status");
 }
 
 TEST_CASE("without authentication the link needs no explanation") {

@@ -35,8 +35,8 @@ TEST_CASE("a message about JSON names place and cause, and no library") {
         const auto view = JsonView::parse(text);
         return view.ok() ? "" : view.error().message;
     };
-    CHECK(refusal("{\"a\": 1,\n}") == "bad JSON: line 2, column 1: unexpected '}'; expected a string in quotes");
-    CHECK(refusal("") == "bad JSON: line 1, column 1: unexpected the end of the text; expected a value");
+    CHECK(refusal("{\"a\": 1,\n}") == "bad JSON: line 2, column 1: unexpected '}'; expected a quoted string");
+    CHECK(refusal("") == "bad JSON: line 1, column 1: unexpected end of the input; expected a value");
     CHECK(refusal("[1e999]") == "bad JSON: a number is too large");
     for (const char* bad : {"{'a': 1}", "[tru]", "[1", "\"a", "[1] x", "{\"a\" 1}", "\"\xff\"", "[01]"}) {
         CAPTURE(refusal(bad));

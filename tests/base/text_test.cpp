@@ -51,7 +51,7 @@ TEST_CASE("windows-1252 is read when it is declared, or when nothing else fits")
     CHECK(decoded("\x80 \xE8", "windows-1252") == "\u20AC \u00E8");
     CHECK(decoded("\xE8", "ISO-8859-1") == "\u00E8");
     // 0xE8 is another letter in central Europe, a run of them is another alphabet, and a mix is a torn file
-    CHECK(decoded("ok\np\xE8re").starts_with("refused: line 2: byte 0xE8 is not UTF-8"));
+    CHECK(decoded("ok\np\xE8re").starts_with("refused: line 2: byte 0xE8 is not valid UTF-8"));
     CHECK(decoded("\xE4\xF6\xFC").starts_with("refused: "));
     CHECK(decoded("\u00FC \xFC").starts_with("refused: "));
     CHECK(decoded("p\xE8re", "", OddBytes::keep) == "p\xE8re");

@@ -43,7 +43,7 @@ TEST_CASE("behind the table of a time zone its rule counts") {
     CHECK(offsets("IST-1GMT0,M10.5.0,M3.5.0/1", {1'767'225'600, 1'782'864'000}) == "GMT0 IST3600 ");
     CHECK(offsets("JST-9", {0, 1'782'864'000}) == "JST32400 JST32400 ");
     CHECK(offsets("CET-1CEST,J87/2,300", {1'767'225'600, 1'782'864'000}) == "CET3600 CEST7200 ");
-    CHECK(offsets("nonsense,", {0}).starts_with("not a rule"));
+    CHECK(offsets("nonsense,", {0}).starts_with("invalid time zone rule"));
 }
 
 TEST_CASE("a table that is cut or foreign is refused") {

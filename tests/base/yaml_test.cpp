@@ -74,13 +74,14 @@ TEST_CASE("several documents, one and none") {
 
 TEST_CASE("errors name the line") {
     CHECK(failure("a: 1\nb: [1, 2\nc: 3\n").starts_with("line "));
-    CHECK(failure("a: 1\nb: 2\na: 3\n") == "line 3: key \"a\" is given twice in this map");
+    CHECK(failure("a: 1\nb: 2\na: 3\n") == "line 3: duplicate key \"a\" in this map");
     CHECK(failure("a: *missing\n").starts_with("line 1: "));
     CHECK(failure("a: &x [*x]\n") == "line 1: an alias within its own anchor");
-    CHECK(failure("[a]: 1\n") == "line 1: a key must be a text");
+    CHECK(failure("[a]: 1\n") == "line 1: a key must be a string");
     CHECK(failure("<<: 5\n") == "line 1: << needs a map or a list of maps");
     CHECK(failure("a: 1\nb: \xff\n") == "line 2: not UTF-8");
-    CHECK(failure(std::string("\0,", 2)) == "line 1: a control character");  // the library reads it for ever
+    CHECK(failure(std::string("\0,", 2)) ==
+          "line 1: control characters are not allowed");  // the library reads it for ever
     CHECK(failure("--- a\n--- b\n", {.documents_max = 1}) == "more than 1 documents");
 }
 
@@ -101,7 +102,7 @@ TEST_CASE("what is too deep or too long is refused") {
     for (int i = 1; i < 80; i++)
         tower += fmt::format("a{}: &a{} [*a{}]\n", i, i, i - 1);
     CHECK(failure(tower).find("deeper than 64") != std::string::npos);
-    CHECK(failure("a: 12345", {.text_bytes_max = 4}) == "8 bytes of YAML, at most 4 are read");
+    CHECK(failure("a: 12345", {.text_bytes_max = 4}) == "the YAML has 8 bytes, the limit is 4");
     CHECK(failure("[1, 2, 3, 4]", {.nodes_max = 4}).find("more than 4 values") != std::string::npos);
 }
 
@@ -124,8 +125,8 @@ TEST_CASE("characters beyond U+FFFF come as two escapes from writers of JSON") {
 
 TEST_CASE("the usual mistakes are told as what to look for") {
     CHECK(failure("a:\n\tb: 1\n") == "line 2: this line is indented by a tab; YAML allows spaces only");
-    CHECK(failure("a: 1\nb:\u00A05\n") == "line 2: there is a no-break space; replace it by an ordinary space");
-    CHECK(failure("a:\n\u00A0 b: 5\n").starts_with("line 2: there is a no-break space"));
+    CHECK(failure("a: 1\nb:\u00A05\n") == "line 2: found a no-break space; replace it with an ordinary space");
+    CHECK(failure("a:\n\u00A0 b: 5\n").starts_with("line 2: found a no-break space"));
     CHECK(read("a: 10\u00A0GB\nb: \"\u00A0\"\n").find("a")->text() == "10\u00A0GB");
     CHECK(failure("a: b: c\n").find("needs quotes") != std::string::npos);
     CHECK(failure("a: 1\nb: \"x\nc: 3\n") == "line 2: a quote is not closed");

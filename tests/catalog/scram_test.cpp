@@ -42,7 +42,7 @@ TEST_CASE("SCRAM: a client that does not know the password is refused, as one wh
         CHECK(first.starts_with("r=rOprNGfwEbeRWgbNEkqO"));
         const std::string nonce = first.substr(2, first.find(',') - 2);
         const auto done = server.answer("c=biws,r=" + nonce + ",p=" + encode_base64(std::string(32, 'x')));
-        CHECK(done.error().message == "the name or the password is wrong");
+        CHECK(done.error().message == "invalid user name or password");
         CHECK_FALSE(server.done());
         CHECK_FALSE(server.answer("n,,n=user,r=again").ok());
     }

@@ -238,8 +238,8 @@ TEST_CASE("the usual slips in a file are named with what to write") {
         CHECK(failure({.file = file}) == file + message);
     };
     check("[server]\nlisten = 127.0.0.1:2353\n", ":2: a string needs quotes: listen = \"127.0.0.1:2353\"");
-    check("[server]\nlisten = \u201Cx\u201D\n", ":2: listen: these are typographic quotes; write \"...\"");
-    check("[server]\nlisten\u00A0= \"x\"\n", ":2: there is a no-break space; replace it by an ordinary space");
+    check("[server]\nlisten = \u201Cx\u201D\n", ":2: listen: typographic quotes are not allowed; write \"...\"");
+    check("[server]\nlisten\u00A0= \"x\"\n", ":2: found a no-break space; replace it with an ordinary space");
     check("[server]\nlisten =\n", ":2: listen has no value");
     check("server:\n  listen: x\n", ":1: \"server:\": = is missing between the key and its value");
     check("queue.disk_full_ratio = 0,9\n", ":1: 0,9 is not a number; use a decimal point and no separators");

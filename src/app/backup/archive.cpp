@@ -110,12 +110,14 @@ Result<bool> ArchiveSource::next(std::string& out) {
 // ---------------------------------------------------------------- restore one
 
 Status ArchiveTarget::begin(const TarEntry& entry) {
-    if (!checksums_.empty()) return make_error(Code::invalid, "{}: a file behind the checksums", entry.name);
-    if (seen_.contains(entry.name)) return make_error(Code::invalid, "{}: twice in the archive", entry.name);
+    if (!checksums_.empty())
+        return make_error(Code::invalid, "{}: unexpected file after the checksum list", entry.name);
+    if (seen_.contains(entry.name)) return make_error(Code::invalid, "{}: duplicate file in the archive", entry.name);
     name_ = entry.name;
     current_ = {};
     if (name_ == CHECKSUMS) {
-        if (entry.size > CHECKSUMS_BYTES_MAX) return make_error(Code::invalid, "checksums of {} bytes", entry.size);
+        if (entry.size > CHECKSUMS_BYTES_MAX)
+            return make_error(Code::invalid, "the checksum list is too large ({} bytes)", entry.size);
         checksums_.reserve(entry.size);
         return {};
     }
@@ -147,7 +149,7 @@ Status ArchiveTarget::end() {
 
 Status ArchiveTarget::finish() {
     if (!std::string_view(checksums_).starts_with(FIRST_LINE))
-        return make_error(Code::invalid, "this is no backup of Belfry: its checksums are missing");
+        return make_error(Code::invalid, "not a Belfry backup: the checksum list is missing");
     std::map<std::string, Seen> wanted;
     std::string_view rest = std::string_view(checksums_).substr(FIRST_LINE.size());
     while (!rest.empty()) {
@@ -159,7 +161,7 @@ Status ArchiveTarget::finish() {
         const auto size = b == std::string_view::npos ? std::nullopt : parse_uint(line.substr(a + 1, b - a - 1));
         if (newline == std::string_view::npos || a != 8 || !size ||
             std::from_chars(line.data(), line.data() + 8, s.crc, 16).ptr != line.data() + 8) {
-            return make_error(Code::corrupt, "the checksums cannot be read");
+            return make_error(Code::corrupt, "cannot parse the checksum list");
         }
         s.size = *size;
         wanted.emplace(line.substr(b + 1), s);
@@ -168,10 +170,10 @@ Status ArchiveTarget::finish() {
     for (const auto& [name, s] : wanted) {
         const auto it = seen_.find(name);
         if (it == seen_.end()) return make_error(Code::corrupt, "{} is missing", name);
-        if (it->second != s) return make_error(Code::corrupt, "{} is damaged: its checksum is wrong", name);
+        if (it->second != s) return make_error(Code::corrupt, "{} is corrupt: checksum mismatch", name);
     }
     for (const auto& [name, s] : seen_) {
-        if (!wanted.contains(name)) return make_error(Code::invalid, "{} is not named by the checksums", name);
+        if (!wanted.contains(name)) return make_error(Code::invalid, "{} is not in the checksum list", name);
     }
     TRY(write_file_atomically(file_system_, directory_ + "/" + std::string(CHECKSUMS), checksums_));
     for (const auto& [name, s] : seen_)

@@ -21,7 +21,7 @@ Status Snapshots::clean() {
     if (!parts_.files.exists(parts_.directory)) return {};
     for (const std::string& name : TRY(parts_.files.list(parts_.directory))) {
         if (!name.starts_with(UNFINISHED) && !name.starts_with(FOR_BACKUP)) continue;
-        log_info("app", "an unfinished snapshot is removed", {{"name", name}});
+        log_info("app", "removing an incomplete snapshot", {{"name", name}});
         TRY(remove_tree(parts_.files, parts_.directory + "/" + name));
     }
     return {};
@@ -59,8 +59,9 @@ Result<std::string> Snapshots::make(bool with_head) {
     };
     if (Status done = work(); !done.ok()) {
         if (Status removed = remove_tree(parts_.files, making); !removed.ok())
-            log_warn("app", "an unfinished snapshot stays until the next start", {{"error", removed.error().message}});
-        return std::move(done).error().context("make a snapshot");
+            log_warn("app", "cannot remove an incomplete snapshot; will retry at the next start",
+                     {{"error", removed.error().message}});
+        return std::move(done).error().context("create a snapshot");
     }
     return name;
 }
@@ -81,8 +82,7 @@ Result<std::vector<Snapshots::Entry>> Snapshots::list() const {
 
 Status Snapshots::remove(const std::string& name) {
     const std::string path = parts_.directory + "/" + name;
-    if (!is_snapshot_name(name) || !parts_.files.exists(path))
-        return make_error(Code::not_found, "no snapshot of this name");
+    if (!is_snapshot_name(name) || !parts_.files.exists(path)) return make_error(Code::not_found, "no such snapshot");
     return remove_tree(parts_.files, path);
 }
 
@@ -93,7 +93,7 @@ Result<std::function<Result<bool>(std::string& out)>> Snapshots::stream() {
         std::unique_ptr<ArchiveSource> source;
         ~Stream() {
             if (Status removed = remove_tree(files, directory); !removed.ok())
-                log_warn("app", "the files of a backup stay until the next start",
+                log_warn("app", "cannot remove temporary backup files; will retry at the next start",
                          {{"error", removed.error().message}});
         }
     };
@@ -102,7 +102,7 @@ Result<std::function<Result<bool>(std::string& out)>> Snapshots::stream() {
         const std::lock_guard lock(mutex_);
         stream.reset(new Stream{parts_.files, parts_.directory + "/" + std::string(FOR_BACKUP) + new_name(), nullptr});
     }
-    TRY(parts_.copy_to(stream->directory, true).context("make a backup"));
+    TRY(parts_.copy_to(stream->directory, true).context("create a backup"));
     stream->source = std::make_unique<ArchiveSource>(parts_.files, stream->directory,
                                                      TRY(files_below(parts_.files, stream->directory)),
                                                      parts_.clock.now_ms() / 1000);

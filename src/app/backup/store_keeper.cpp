@@ -5,8 +5,8 @@ namespace belfry::app {
 Status StoreKeeper::erase(std::string_view tenant, const model::Matchers& matchers, model::TimeRange range) {
     if (metrics_.status().tombstones >= tombstones_max_) {
         return make_error(Code::exhausted,
-                          "{} deletions still have samples in files, which is metric.tombstones_max: "
-                          "POST /api/v1/admin/tsdb/clean_tombstones gives their space back",
+                          "{} tombstones exist, which is the limit (metric.tombstones_max): remove them with POST "
+                          "/api/v1/admin/tsdb/clean_tombstones",
                           tombstones_max_);
     }
     return erase_(tenant, matchers, range);

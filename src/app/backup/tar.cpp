@@ -36,7 +36,7 @@ uint64_t checksum(std::string_view block) {
 
 // Octal digits, spaces before, a space or zero behind; or base 256 when the first bit is set.
 Result<uint64_t> number(std::string_view field) {
-    const Error bad = make_error(Code::invalid, "a bad number in a tar header");
+    const Error bad = make_error(Code::invalid, "invalid number in a tar header");
     uint64_t value = 0;
     if ((field[0] & 0x80) != 0) {
         for (size_t i = 0; i < field.size(); i++) {
@@ -74,7 +74,7 @@ bool is_safe(std::string_view name) {
 }  // namespace
 
 Result<std::string> tar_header(const TarEntry& entry) {
-    if (!is_safe(entry.name)) return make_error(Code::invalid, "{}: not a name for an archive", entry.name);
+    if (!is_safe(entry.name)) return make_error(Code::invalid, "{}: invalid file name for an archive", entry.name);
     std::string block(TAR_BLOCK_BYTES, '\0');
     block.replace(NAME, entry.name.size(), entry.name);
     put_octal(block, MODE, 7, 0600);
@@ -104,19 +104,19 @@ Status TarReader::header() {
         zero_blocks_++;
         return {};
     }
-    if (zero_blocks_ > 0) return make_error(Code::invalid, "the archive goes on behind its end");
+    if (zero_blocks_ > 0) return make_error(Code::invalid, "unexpected data after the end of the archive");
     const std::string_view block = block_;
     if (TRY(number(block.substr(CHECKSUM, CHECKSUM_BYTES))) != checksum(block))
-        return make_error(Code::invalid, "not a tar header: its checksum is wrong");
+        return make_error(Code::invalid, "not a tar header: checksum mismatch");
     TarEntry entry;
     entry.name = std::string(block.substr(NAME, ::strnlen(block.data() + NAME, TAR_NAME_BYTES_MAX)));
     if (block[PREFIX] != '\0' && block.substr(MAGIC, 5) == "ustar")
-        return make_error(Code::invalid, "{}: a name that long is not in a backup", entry.name);
+        return make_error(Code::invalid, "{}: the file name is too long for a Belfry backup", entry.name);
     const char kind = block[KIND];
     if (kind != '0' && kind != '\0')
-        return make_error(Code::invalid, "{}: only plain files are in a backup", entry.name);
+        return make_error(Code::invalid, "{}: a backup may contain only regular files", entry.name);
     if (!is_safe(entry.name))
-        return make_error(Code::invalid, "a file name in the archive would leave the directory or is not plain");
+        return make_error(Code::invalid, "a file name in the archive is invalid or points outside the directory");
     entry.size = TRY(number(block.substr(SIZE, SIZE_BYTES)));
     entry.time_s = static_cast<int64_t>(TRY(number(block.substr(TIME, 12))));
     left_ = entry.size;
@@ -139,7 +139,7 @@ Status TarReader::add(std::string_view bytes) {
         } else if (zero_blocks_ >= 2) {
             // programs fill the last record with zeros
             if (bytes.find_first_not_of('\0') != std::string_view::npos)
-                return make_error(Code::invalid, "the archive goes on behind its end");
+                return make_error(Code::invalid, "unexpected data after the end of the archive");
             return {};
         } else {
             const size_t count = std::min(TAR_BLOCK_BYTES - block_.size(), bytes.size());
@@ -158,7 +158,7 @@ Status TarReader::add(std::string_view bytes) {
 }
 
 Status TarReader::finish() const {
-    if (zero_blocks_ < 2) return make_error(Code::corrupt, "the archive is not complete");
+    if (zero_blocks_ < 2) return make_error(Code::corrupt, "the archive is truncated");
     return {};
 }
 

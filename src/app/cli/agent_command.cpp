@@ -36,7 +36,7 @@ Result<SenderConfig> sender_config(const config::CommandLine& line, const AgentC
     out.user_domain = environment("OS_USER_DOMAIN_NAME", "Default");
     out.project_domain = environment("OS_PROJECT_DOMAIN_NAME", "Default");
     if (out.user.empty() || out.password.empty() || out.project.empty())
-        return make_error(Code::invalid, "OS_AUTH_URL needs OS_USERNAME, OS_PASSWORD and OS_PROJECT_NAME beside it");
+        return make_error(Code::invalid, "OS_AUTH_URL requires OS_USERNAME, OS_PASSWORD and OS_PROJECT_NAME");
     return out;
 }
 
@@ -62,7 +62,7 @@ Outcome agent_command(const config::CommandLine& line) {
     auto checks = load_checks(agent, system_clock(), warnings);
     if (!checks.ok()) return failed(checks.error());
     for (const std::string& warning : warnings)
-        log_warn("agent", "a file of checks has unsupported settings", {{"what", warning}});
+        log_warn("agent", "a check configuration file has unsupported settings", {{"what", warning}});
     auto sender = Sender::open(*to, system_clock());
     if (!sender.ok()) return failed(sender.error());
     CheckRunner runner(system_clock(), *std::move(checks),
@@ -74,7 +74,7 @@ Outcome agent_command(const config::CommandLine& line) {
     (*sender)->stop();
     const Sender::Totals totals = (*sender)->totals();
     return {.status = 0,
-            .out = fmt::format("belfry agent: {} metrics sent, {} refused, {} dropped\n", totals.sent, totals.refused,
+            .out = fmt::format("belfry agent: {} metrics sent, {} rejected, {} dropped\n", totals.sent, totals.refused,
                                totals.dropped),
             .err = {}};
 }

@@ -35,7 +35,7 @@ Result<std::string> resolve(const Remote& remote, const std::string& text) {
     }
     if (found.size() == 1) return found.front();
     if (found.empty()) return make_error(Code::not_found, "there is no alarm {}", text);
-    return make_error(Code::invalid, "{} alarms begin with {}: write more of the id", found.size(), text);
+    return make_error(Code::invalid, "{} alarm IDs start with {}: use a longer prefix", found.size(), text);
 }
 
 std::string path_of(const std::string& id, std::string_view rest = "") {
@@ -100,7 +100,7 @@ Outcome alarms_list_command(const config::CommandLine& line, const Remote& remot
     std::string out = format_table(rows);
     const auto total = static_cast<size_t>(answer->int_or("total", 0));
     if (total > alarms.size())
-        out += fmt::format("{} of {}; narrow it with --state, --severity or words\n", alarms.size(), total);
+        out += fmt::format("Showing {} of {}; filter with --state, --severity or search words\n", alarms.size(), total);
     const JsonView counts = answer->get("counts");
     out += fmt::format("{} ALARM, {} UNDETERMINED, {} OK\n", counts.int_or("ALARM", 0),
                        counts.int_or("UNDETERMINED", 0), counts.int_or("OK", 0));
@@ -132,8 +132,8 @@ Outcome alarms_show_command(const config::CommandLine& line, const Remote& remot
     for (size_t i = 0; i < told.size(); ++i) {
         const JsonView n = told.at(i);
         rows.push_back(
-            {"told", fmt::format("{} {} {} {}", format_time_ms(n.int_or("at_ms", 0)), n.string_or("method", ""),
-                                 n.string_or("status", ""), n.string_or("detail", ""))});
+            {"notified", fmt::format("{} {} {} {}", format_time_ms(n.int_or("at_ms", 0)), n.string_or("method", ""),
+                                     n.string_or("status", ""), n.string_or("detail", ""))});
     }
     return {.out = answer->string_or("words", "") + "\n" + format_table(rows)};
 }
@@ -144,7 +144,7 @@ Outcome alarms_history_command(const config::CommandLine& line, const Remote& re
     auto answer = remote.call("GET", path_of(*id, "/history?limit=100"));
     if (!answer.ok()) return failed(answer.error());
     if (line.json) return {.out = answer->dump() + "\n"};
-    std::vector<std::vector<std::string>> rows = {{"TIME", "WHAT", "BY", "REASON"}};
+    std::vector<std::vector<std::string>> rows = {{"TIME", "EVENT", "BY", "REASON"}};
     const JsonView entries = answer->get("entries");
     for (size_t i = 0; i < entries.size(); ++i) {
         const JsonView e = entries.at(i);
@@ -164,9 +164,9 @@ Outcome alarms_quiet_command(const config::CommandLine& line, const Remote& remo
     std::string body;
     std::string note;
     if (!line.remove) {
-        if (line.reason.empty()) return failed(make_error(Code::invalid, "--reason is needed"));
+        if (line.reason.empty()) return failed(make_error(Code::invalid, "--reason is required"));
         if (mute && line.expires.empty())
-            return failed(make_error(Code::invalid, "--for is needed: a mute has an end"));
+            return failed(make_error(Code::invalid, "--for is required: a mute must expire"));
         auto made = quiet_body(line, clock.now_ms(), note);
         if (!made.ok()) return failed(made.error());
         body = std::move(*made);
@@ -190,7 +190,7 @@ Outcome alarms_test_command(const config::CommandLine& line, const Remote& remot
     Outcome out;
     JsonWriter json;
     json.begin_object().key("tested").begin_array();
-    std::vector<std::vector<std::string>> rows = {{"METHOD", "OK", "DETAIL"}};
+    std::vector<std::vector<std::string>> rows = {{"RECEIVER", "OK", "DETAIL"}};
     for (const std::string& method : *methods) {
         const Tested tested = test_method(remote, method);
         if (!tested.ok) out.status = 1;
@@ -208,7 +208,7 @@ Outcome alarms_test_command(const config::CommandLine& line, const Remote& remot
     if (line.json)
         out.out = json.take() + "\n";
     else if (methods->empty())
-        out.out = "Its definition names no notification methods: only routes send notifications.\n";
+        out.out = "The alarm definition has no receivers, so notifications are sent only through routes.\n";
     else
         out.out = format_table(rows);
     return out;

@@ -45,7 +45,7 @@ Result<uint64_t> fetch_to_file(const Remote& remote, std::FILE* out) {
 /// Refuses a directory that holds something.
 Status check_empty(FileSystem& files, const std::string& directory) {
     if (!files.exists(directory) || TRY(files.list(directory)).empty()) return {};
-    return make_error(Code::invalid, "{} is not empty: name a directory that is, or that does not exist", directory);
+    return make_error(Code::invalid, "{} is not empty: choose an empty or new directory", directory);
 }
 
 /// Fills a temporary directory and renames it to `directory` when all files are complete and correct.
@@ -116,7 +116,7 @@ Outcome backup_command(const config::CommandLine& line, const Remote& remote, st
         return done.ok() ? Outcome{} : failed(done.error());
     }
     if (line.file.ends_with(".tar")) {
-        if (files.exists(line.file)) return failed(make_error(Code::invalid, "{} exists", line.file));
+        if (files.exists(line.file)) return failed(make_error(Code::invalid, "{} already exists", line.file));
         const std::string making = line.file + ".making";
         OpenFile out(std::fopen(making.c_str(), "wbe"), &std::fclose);
         if (!out) return failed(errno_error("create " + making, errno));
@@ -154,7 +154,7 @@ Outcome restore_command(const config::CommandLine& line, std::FILE* input) {
         return read_stream(file.get(), target).context("{}", line.file);
     });
     if (!filled.ok()) return failed(std::move(filled).error().context("nothing was restored"));
-    return told(fmt::format("{} in {} files restored; start it with: belfry --data {}",
+    return told(fmt::format("{} in {} files restored; start the server with: belfry --data {}",
                             format_size(static_cast<double>(filled->bytes())), filled->files(), line.data_dir),
                 line.json, filled->bytes(), filled->files());
 }

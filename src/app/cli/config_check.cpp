@@ -46,8 +46,8 @@ Status check_address(std::string_view key,
     TRY(check_socket(key, text, config, true));
     if (config.server.tls_certificate.empty() && !check_socket(key, text, config).ok())
         warnings.push_back(
-            fmt::format("{}: {} is reachable from other machines: the server starts only with a key, with TLS, or "
-                        "with server.allow_open",
+            fmt::format("{}: {} is reachable from other machines: the server requires an API key, TLS or "
+                        "server.allow_open to start",
                         key, text));
     return {};
 }
@@ -76,7 +76,7 @@ Status check_listeners(const config::Config& config, std::vector<std::string>& w
 
 Status check_tls(const config::ServerConfig& config) {
     if (config.tls_certificate.empty() && !config.tls_key.empty())
-        return make_error(Code::invalid, "server.tls_key needs server.tls_certificate beside it");
+        return make_error(Code::invalid, "server.tls_key requires server.tls_certificate");
     if (config.tls_certificate.empty() || config.tls_certificate == "self-signed") return {};
     TRY(http::TlsServer::open({.certificate = config.tls_certificate, .key = config.tls_key}, system_clock())
             .context("server.tls_certificate"));

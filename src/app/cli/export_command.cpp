@@ -56,7 +56,7 @@ Outcome export_command(const config::CommandLine& line, const Remote& remote, st
     else if (std::rename(part.c_str(), line.file.c_str()) != 0)
         error = errno_error("rename " + part, errno);
     else
-        return {.out = {}, .err = fmt::format("belfry: {} bytes in {}\n", bytes, line.file)};
+        return {.out = {}, .err = fmt::format("belfry: wrote {} bytes to {}\n", bytes, line.file)};
     if (to_file) std::remove(part.c_str());
     return failed(error);
 }

@@ -60,7 +60,7 @@ class PartSender {
         if (sent_bytes_ == 0 && line_.kind.empty() && pending_.starts_with(R"({"metric":)")) kind_ = &KINDS[2];
         if (kind_->name == "csv" && format_.empty() && !line_.dry_run)
             return make_error(Code::invalid,
-                              "--format is missing: it names the columns; `belfry import --dry-run {}` suggests one",
+                              "--format is required to map the CSV columns; `belfry import --dry-run {}` suggests one",
                               line_.file);
         auto response = TRY(
             remote_.send({.method = "POST",
@@ -144,22 +144,22 @@ class PartSender {
 };
 
 std::string PartSender::report() const {
-    std::string out = fmt::format("Nothing is stored. Without --dry-run, {} samples would be", samples_);
+    std::string out = fmt::format("Dry run: nothing was stored. {} samples would be imported", samples_);
     out +=
         samples_ == 0 ? ".\n" : fmt::format(", from {} to {}.\n", format_time_ms(first_ms_), format_time_ms(last_ms_));
     std::vector<std::vector<std::string>> rows;
     if (kind_->name == "csv") {
         rows.push_back({"columns", "--format " + format_});
-        std::string written = first_.string_or("separator", "") + " between the columns";
+        std::string written = first_.string_or("separator", "") + " separator";
         if (const std::string mark = first_.string_or("decimal", ""); !mark.empty()) written += ", decimal " + mark;
         if (const std::string order = first_.string_or("dates", ""); !order.empty()) written += ", dates " + order;
-        rows.push_back({"written with", written});
+        rows.push_back({"syntax", written});
         for (size_t i = 0; i < first_.get("titles").size(); ++i)
-            rows.push_back({"title row", first_.get("titles").at(i).as_string().value_or("")});
+            rows.push_back({"header row", first_.get("titles").at(i).as_string().value_or("")});
     }
     if (lines_refused_ + samples_refused_ > 0)
-        rows.push_back({"refused", fmt::format("{} lines and {} samples, first: {}", lines_refused_, samples_refused_,
-                                               first_refusal_)});
+        rows.push_back({"rejected", fmt::format("{} lines and {} samples, first error: {}", lines_refused_,
+                                                samples_refused_, first_refusal_)});
     out += format_table(rows);
     rows.clear();
     const JsonView shown = first_.get("shown");

@@ -24,11 +24,12 @@ Result<int64_t> length_flag_ms(std::string_view flag, const std::string& text, s
     int64_t ms = 0;
     if (parse_double(text)) {
         ms = parse_duration_ms(text).value_or(0);
-        note = fmt::format("belfry: {0} {1} is taken as {1} seconds; {1}m, {1}h and {1}d are longer\n", flag, text);
+        note = fmt::format("belfry: {0} {1} is interpreted as {1} seconds; for other units write {1}m, {1}h or {1}d\n",
+                           flag, text);
     } else {
         ms = TRY(read_duration_ms(text).context("{}", flag));
     }
-    if (ms <= 0) return make_error(Code::invalid, "{} {}: a time like 2h or 90d is expected", flag, text);
+    if (ms <= 0) return make_error(Code::invalid, "{} {}: expected a positive duration such as 2h or 90d", flag, text);
     return ms;
 }
 

@@ -29,7 +29,7 @@ std::string notes(const JsonView& answer) {
 Outcome query_command(const config::CommandLine& line, const Remote& remote, std::FILE* input) {
     const bool range = !line.start.empty() || !line.end.empty() || !line.step.empty();
     if (range && (line.start.empty() || line.end.empty() || line.step.empty())) {
-        return failed(make_error(Code::invalid, "a range needs --start, --end and --step"));
+        return failed(make_error(Code::invalid, "a range query requires --start, --end and --step"));
     }
     auto expression = read_expression(line.expression, input);
     if (!expression.ok()) return failed(expression.error());

@@ -43,13 +43,13 @@ Outcome queue_create_command(const config::CommandLine& line, const Remote& remo
     json.begin_object().field("name", line.topic).field("partitions", line.partitions).end_object();
     const auto answer = remote.call("POST", fmt::format("{}topics", ROOT), json.text());
     if (!answer.ok()) return failed(answer.error());
-    return {.out = line.json ? answer->dump() + "\n" : fmt::format("The topic {} is there.\n", line.topic)};
+    return {.out = line.json ? answer->dump() + "\n" : fmt::format("Created topic {}.\n", line.topic)};
 }
 
 Outcome queue_delete_command(const config::CommandLine& line, const Remote& remote) {
     const auto answer = remote.call("DELETE", fmt::format("{}topics/{}", ROOT, http::percent_encode(line.topic)));
     if (!answer.ok()) return failed(answer.error());
-    return {.out = line.json ? "{}\n" : fmt::format("The topic {} is removed with its records.\n", line.topic)};
+    return {.out = line.json ? "{}\n" : fmt::format("Deleted topic {} and its records.\n", line.topic)};
 }
 
 // Each line is a record; lines that stand together are sent together.

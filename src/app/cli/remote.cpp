@@ -36,7 +36,7 @@ Result<Remote> Remote::find(const config::CommandLine& line) {
 Error answer_error(const http::ClientResponse& response) {
     std::string sentence;
     if (auto json = JsonView::parse(response.body); json.ok()) sentence = json->string_or("error", "");
-    if (sentence.empty()) sentence = fmt::format("the server answered with status {}", response.status);
+    if (sentence.empty()) sentence = fmt::format("the server returned status {}", response.status);
     // only what the user wrote wrong is wrong usage
     return Error{response.status == 400 ? Code::invalid : Code::unavailable, sentence};
 }

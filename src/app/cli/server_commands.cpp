@@ -18,19 +18,19 @@ std::string render_status(const JsonView& s) {
     const JsonView memory = s.get("memory");
     std::vector<std::vector<std::string>> rows;
     rows.push_back(
-        {"received", fmt::format("{:.0f} samples/s, {:.0f} refused in the last hour", received.double_or("per_s", 0),
+        {"received", fmt::format("{:.0f} samples/s, {:.0f} rejected in the last hour", received.double_or("per_s", 0),
                                  received.double_or("refused_last_hour", 0))});
-    rows.push_back({"log", fmt::format("{}, sync p99 {:.1f} ms", format_size(log.double_or("bytes", 0)),
+    rows.push_back({"WAL", fmt::format("{}, sync p99 {:.1f} ms", format_size(log.double_or("bytes", 0)),
                                        log.double_or("sync_p99_ms", 0))});
     for (size_t i = 0; i < s.get("consumers").size(); ++i) {
         const JsonView c = s.get("consumers").at(i);
         rows.push_back({c.string_or("title", ""),
-                        fmt::format("{}, {} records behind", c.string_or("state", ""), c.int_or("behind", 0))});
+                        fmt::format("{}, lag {} records", c.string_or("state", ""), c.int_or("behind", 0))});
     }
     for (size_t i = 0; i < s.get("stores").size(); ++i) {
         const JsonView store = s.get("stores").at(i);
         rows.push_back({store.string_or("title", ""),
-                        fmt::format("{}, {} files, kept {}", format_size(store.double_or("bytes", 0)),
+                        fmt::format("{}, {} files, retention {}", format_size(store.double_or("bytes", 0)),
                                     store.int_or("files", 0), store.string_or("kept", "?"))});
     }
     const double total = disk.double_or("total_bytes", 0);
@@ -54,7 +54,7 @@ Outcome status_command(const config::CommandLine& line, const Remote& remote) {
 
 Outcome open_command(const config::CommandLine& line, const Remote& remote) {
     auto answer = remote.call("POST", "/api/v1/belfry/login_links");
-    if (!answer.ok()) return failed(std::move(answer).error().context("no login link from {}", remote.url()));
+    if (!answer.ok()) return failed(std::move(answer).error().context("cannot get a login link from {}", remote.url()));
     const std::string token = answer->string_or("token", "");
     const std::string url =
         token.empty() ? remote.url() + "/" : remote.url() + "/#t=" + token;  // no token: auth is off
@@ -68,9 +68,10 @@ Outcome demo_command(const config::CommandLine& line, const Remote& remote) {
     auto answer = remote.call(line.remove ? "DELETE" : "POST", "/api/v1/belfry/demo");
     if (!answer.ok()) return failed(answer.error());
     if (line.json) return {.out = answer->dump() + "\n"};
-    if (line.remove) return {.out = "The demo and all its data are removed.\n"};
-    return {.out = fmt::format("The demo adds data with demo=\"true\" to {}. `belfry demo --remove` removes it.\n",
-                               remote.url())};
+    if (line.remove) return {.out = "Removed the demo and all its data.\n"};
+    return {.out = fmt::format(
+                "Loading demo data, labeled demo=\"true\", into {}. Remove it with `belfry demo --remove`.\n",
+                remote.url())};
 }
 
 Outcome keys_create_command(const config::CommandLine& line, const Remote& remote, Clock& clock) {
@@ -97,7 +98,7 @@ Outcome keys_list_command(const config::CommandLine& line, const Remote& remote)
     const auto time_text = [](const JsonView& v) {
         return v.as_int() ? format_time_ms(*v.as_int()) : std::string("never");
     };
-    std::vector<std::vector<std::string>> rows = {{"ID", "SCOPE", "TENANT", "LAST USED", "ENDS", "NAME"}};
+    std::vector<std::vector<std::string>> rows = {{"ID", "SCOPE", "TENANT", "LAST USED", "EXPIRES", "NAME"}};
     const JsonView keys = answer->get("keys");
     for (size_t i = 0; i < keys.size(); ++i) {
         const JsonView k = keys.at(i);
@@ -110,7 +111,7 @@ Outcome keys_list_command(const config::CommandLine& line, const Remote& remote)
 Outcome keys_revoke_command(const config::CommandLine& line, const Remote& remote) {
     auto answer = remote.call("DELETE", "/api/v1/belfry/keys/" + http::percent_encode(line.key_id));
     if (!answer.ok()) return failed(answer.error());
-    return {.out = line.json ? "{}\n" : "The key " + line.key_id + " has ended.\n"};
+    return {.out = line.json ? "{}\n" : "Revoked key " + line.key_id + ".\n"};
 }
 
 }  // namespace belfry::app

@@ -15,7 +15,7 @@ Result<std::string> read_password(std::FILE* input) {
     for (int c = std::fgetc(input); c != EOF && c != '\n'; c = std::fgetc(input)) {
         out += static_cast<char>(c);
         if (out.size() > PASSWORD_BYTES_MAX)
-            return make_error(Code::invalid, "the password has more than {} bytes", PASSWORD_BYTES_MAX);
+            return make_error(Code::invalid, "the password is longer than {} bytes", PASSWORD_BYTES_MAX);
     }
     if (out.ends_with('\r')) out.pop_back();
     out = TRY(decode_text(std::move(out), "", OddBytes::keep));
@@ -47,7 +47,7 @@ Outcome user_add_command(const config::CommandLine& line, const Remote& remote, 
     auto answer = remote.call("POST", "/api/v1/belfry/users", json.text());
     if (!answer.ok()) return failed(answer.error());
     if (line.json) return {.out = answer->dump() + "\n"};
-    return {.out = fmt::format("The user {} may log in to project {}.\n", line.user_name, line.project)};
+    return {.out = fmt::format("Created user {} in project {}.\n", line.user_name, line.project)};
 }
 
 Outcome user_list_command(const config::CommandLine& line, const Remote& remote) {
@@ -67,7 +67,7 @@ Outcome user_list_command(const config::CommandLine& line, const Remote& remote)
 Outcome user_remove_command(const config::CommandLine& line, const Remote& remote) {
     auto answer = remote.call("DELETE", "/api/v1/belfry/users/" + http::percent_encode(line.user_name));
     if (!answer.ok()) return failed(answer.error());
-    return {.out = line.json ? "{}\n" : "The user " + line.user_name + " is removed with all tokens.\n"};
+    return {.out = line.json ? "{}\n" : "Removed user " + line.user_name + " and revoked the user's tokens.\n"};
 }
 
 Outcome user_passwd_command(const config::CommandLine& line, const Remote& remote, std::FILE* input) {
@@ -78,7 +78,7 @@ Outcome user_passwd_command(const config::CommandLine& line, const Remote& remot
     auto answer = remote.call("PUT", "/api/v1/belfry/users/" + http::percent_encode(line.user_name), json.text());
     if (!answer.ok()) return failed(answer.error());
     if (line.json) return {.out = answer->dump() + "\n"};
-    return {.out = "The password of " + line.user_name + " is changed; earlier logins and tokens have expired.\n"};
+    return {.out = "Changed the password of " + line.user_name + "; existing sessions and tokens are revoked.\n"};
 }
 
 }  // namespace belfry::app

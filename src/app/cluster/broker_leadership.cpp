@@ -32,7 +32,7 @@ void BrokerLeadership::run() {
         const Status done = step();
         uint64_t more = 0;
         if (!done.ok() && !may_pass(done.error().code) && limiter.allow(&more))
-            log_warn("kafka", "the topics cannot be read yet", {{"error", done.error().message}, {"suppressed", more}});
+            log_warn("kafka", "cannot load the topics yet", {{"error", done.error().message}, {"suppressed", more}});
         if (led_term_ == 0) std::this_thread::sleep_for(TOGETHER);
         seen = queue.wait_for_commit(seen, WAIT_MS);
     }
@@ -53,7 +53,7 @@ Status BrokerLeadership::step() {
     parts_.transactions.lead();
     parts_.groups.lead();
     led_term_ = term;
-    log_info("kafka", "this node leads the topics", {{"term", term}});
+    log_info("kafka", "this node is now the leader for topics", {{"term", term}});
     return {};
 }
 

@@ -83,14 +83,14 @@ Result<std::string> ClusterStart::secret(bool may_make) const {
         const Status made =
             write_file_atomically(parts_.files, path, catalog::random_text(catalog::SECRET_LETTERS) + "\n");
         ::umask(before);
-        TRY(Status(made).context("make the secret of a new cluster"));
-        log_info("cluster", "made the secret of a new cluster; the other nodes need a copy of it", {{"file", path}});
+        TRY(Status(made).context("generate the cluster secret"));
+        log_info("cluster", "generated a new cluster secret; copy the file to the other nodes", {{"file", path}});
     }
     std::string out = TRY(read_file(parts_.files, path, SECRET_BYTES_MAX).context("cluster.secret_file"));
     while (!out.empty() && (out.back() == '\n' || out.back() == '\r' || out.back() == ' '))
         out.pop_back();
     if (out.size() < http::SecretTls::SECRET_BYTES_MIN)
-        return make_error(Code::invalid, "the secret in {} is too short: it needs {} characters or more", path,
+        return make_error(Code::invalid, "the secret in {} is too short: it must have at least {} characters", path,
                           http::SecretTls::SECRET_BYTES_MIN);
     return out;
 }
@@ -100,16 +100,16 @@ Result<std::string> ClusterStart::own_address() const {
     const net::Address address =
         TRY(net::Address::parse(set.empty() ? parts_.config.server.listen : set).context("cluster.address"));
     if (address.port == 0 || net::is_wildcard(address))
-        return make_error(Code::invalid,
-                          "other nodes cannot reach this one at {}: set cluster.address to an address and port of this "
-                          "machine",
-                          address.to_string());
+        return make_error(
+            Code::invalid,
+            "other nodes cannot reach this node at {}: set cluster.address to an address and port of this machine",
+            address.to_string());
     return address.to_string();
 }
 
 Status ClusterStart::pause() const {
     for (int64_t waited_ms = 0; waited_ms < PAUSE_MS; waited_ms += PAUSE_MS / 10) {
-        if (parts_.stopped()) return make_error(Code::unavailable, "stopped before this node was in the cluster");
+        if (parts_.stopped()) return make_error(Code::unavailable, "stopped before this node joined the cluster");
         std::this_thread::sleep_for(std::chrono::milliseconds(PAUSE_MS / 10));
     }
     return {};
@@ -121,16 +121,16 @@ Result<std::optional<ClusterNode>> ClusterStart::prepare() {
     if (config.secret_file.empty()) {
         if (known)
             return make_error(Code::invalid,
-                              "the data directory {} is that of node {} of a cluster: start with --cluster-secret-file",
+                              "the data directory {} belongs to node {} of a cluster: start with --cluster-secret-file",
                               parts_.data.path(), known->node);
         if (!config.join.empty())
-            return make_error(Code::invalid, "--join needs --cluster-secret-file with the secret of the cluster");
+            return make_error(Code::invalid, "--join requires --cluster-secret-file with the cluster secret");
         return std::optional<ClusterNode>();
     }
     if (parts_.config.journal.sync_policy != journal::SyncPolicy::batch)
         return make_error(
             Code::invalid,
-            "in a cluster journal.sync has to be \"batch\": what a node has acknowledged it must not lose");
+            "journal.sync must be \"batch\" in a cluster, so that a node cannot lose acknowledged writes");
     TRY(swap_stores(parts_.files, parts_.data.path()));
     ClusterNode node;
     node.secret = TRY(secret(!known && config.join.empty()));
@@ -150,9 +150,10 @@ Result<std::optional<ClusterNode>> ClusterStart::prepare() {
     const bool has_logs = cluster::RaftLog::is_in_cluster(parts_.files, parts_.data.log()) &&
                           cluster::RaftLog::is_in_cluster(parts_.files, parts_.data.topics());
     if (!has_logs && node.file.members.size() == 1) {
-        TRY(cluster::RaftLog::found(parts_.files, parts_.clock, node.log).context("make the log that of a cluster"));
+        TRY(cluster::RaftLog::found(parts_.files, parts_.clock, node.log)
+                .context("convert the write-ahead log for replication"));
         TRY(cluster::RaftLog::found(parts_.files, parts_.clock, node.topics)
-                .context("make the topics those of a cluster"));
+                .context("convert the topics for replication"));
     } else if (!has_logs || parts_.files.exists(copy_wanted(parts_.data.path()))) {
         TRY(copy(node));
     }
@@ -170,11 +171,10 @@ Status ClusterStart::found(ClusterNode& node) const {
 
 Status ClusterStart::join(ClusterNode& node) const {
     if (parts_.files.exists(parts_.data.log()))
-        return make_error(
-            Code::conflict,
-            "{} has data already, which joining a cluster would replace: choose another --data, or move it "
-            "away",
-            parts_.data.path());
+        return make_error(Code::conflict,
+                          "{} already contains data, which joining a cluster would replace: choose another --data, or "
+                          "move the directory",
+                          parts_.data.path());
     node.file.name = node_name();
     const auto links = TRY(cluster::Links::start(
         {.clock = parts_.clock, .secret = node.secret, .self = greeting_of(node, parts_.config), .call_threads = 1}));
@@ -218,7 +218,7 @@ Status ClusterStart::copy(const ClusterNode& node) const {
     for (int pauses = 1;;) {
         for (int i = 0; i < pauses; ++i)
             TRY(pause());
-        std::string why = "no other node answers";
+        std::string why = "no other node is reachable";
         for (const Member& member : node.file.members) {
             if (member.node == node.file.node) continue;
             const auto leader = links->call(member.node, cluster::Call::leader, "", CALL_MS);
@@ -228,7 +228,7 @@ Status ClusterStart::copy(const ClusterNode& node) const {
             }
             const auto number = static_cast<cluster::NodeId>(std::strtoul(leader->c_str(), nullptr, 10));
             if (number == 0 || number == node.file.node) {
-                why = "no node leads the cluster";
+                why = "the cluster has no leader";
                 continue;
             }
             const Status copied = copy_from(*links, number, node);
@@ -237,8 +237,9 @@ Status ClusterStart::copy(const ClusterNode& node) const {
             pauses = std::min(2 * pauses, PAUSES_MAX);
             break;
         }
-        if (parts_.stopped()) return make_error(Code::unavailable, "stopped before the copy of the stores was whole");
-        if (why != told) log_warn("cluster", "the stores cannot be copied yet", {{"error", why}});
+        if (parts_.stopped())
+            return make_error(Code::unavailable, "stopped before the copy of the stores was complete");
+        if (why != told) log_warn("cluster", "cannot copy the stores yet", {{"error", why}});
         told = why;
     }
 }
@@ -264,7 +265,7 @@ Status ClusterStart::copy_from(cluster::Links& links, cluster::NodeId leader, co
     if (with_topics)
         TRY(cluster::RaftLog::adopt_copy(parts_.files, incoming_copy(data) + "/topics",
                                          had_topics ? parts_.data.topics() : "")
-                .context("the copy of the topics"));
+                .context("install the copy of the topics"));
     cluster::RaftLogConfig log = node.log;
     log.journal.directory = incoming_copy(parts_.data.path()) + "/log";
     const bool had_log = cluster::RaftLog::is_in_cluster(parts_.files, parts_.data.log());
@@ -275,7 +276,7 @@ Status ClusterStart::copy_from(cluster::Links& links, cluster::NodeId leader, co
     ::chmod(key.c_str(), 0600);
     TRY(finish_copy(parts_.files, parts_.data.path()));
     (void)links.call(leader, cluster::Call::copy_end, "", CALL_MS);  // else it is removed when nobody reads it
-    log_info("cluster", "the copy of the stores is whole", {{"from", leader}});
+    log_info("cluster", "finished copying the stores", {{"from", leader}});
     return {};
 }
 

@@ -34,17 +34,18 @@ Result<ConfigFiles> decode_config_files(std::string_view json) {
     const JsonView files = view.get("files");
     for (size_t i = 0; i < files.size(); ++i) {
         out.files.emplace_back(files.at(i).string_or("name", ""), files.at(i).string_or("text", ""));
-        if (!is_name(out.files.back().first)) return make_error(Code::corrupt, "a shared file without a name");
+        if (!is_name(out.files.back().first))
+            return make_error(Code::corrupt, "a replicated configuration file has no valid name");
     }
     if (out.path.empty() || (!out.is_directory && out.files.size() != 1))
-        return make_error(Code::corrupt, "shared files that are neither one nor a directory");
+        return make_error(Code::corrupt, "replicated configuration is neither a single file nor a directory");
     return out;
 }
 
 Result<ConfigFiles> ConfigFileBook::shared(const std::string& key) const {
     const auto snapshot = parts_.catalog.snapshot();
     const catalog::Document* found = snapshot->document(KIND, key, model::DEFAULT_TENANT);
-    if (found == nullptr) return make_error(Code::not_found, "no node has shared a file for {}", key);
+    if (found == nullptr) return make_error(Code::not_found, "no node has replicated a file for {}", key);
     return decode_config_files(found->json);
 }
 
@@ -79,10 +80,12 @@ std::string ConfigFileBook::path(const std::string& key, const std::string& valu
     if (!other.ok() || other->node == parts_.node) return value;
     Result<std::string> copy = write_copy(key, *other);
     if (!copy.ok()) {
-        log_error("cluster", "the file of another node is not used", {{"key", key}, {"error", copy.error().message}});
+        log_error("cluster", "cannot use the configuration file replicated from another node",
+                  {{"key", key}, {"error", copy.error().message}});
         return value;
     }
-    log_info("cluster", "using the file of another node", {{"key", key}, {"file", other->path}, {"node", other->node}});
+    log_info("cluster", "using the configuration file replicated from another node",
+             {{"key", key}, {"file", other->path}, {"node", other->node}});
     return *std::move(copy);
 }
 

@@ -45,7 +45,7 @@ void FormerRecords::read_end(queue::Topic topic) {
         for (uint64_t at = from; at < end;) {
             const auto records = queue_.read(number, 0, at, READ_BYTES);
             if (!records.ok())
-                log_warn("cluster", "lines and spans that are sent again may be stored twice",
+                log_warn("cluster", "resent log lines and spans may be stored twice",
                          {{"error", records.error().message}});
             if (!records.ok() || records->empty()) return;
             for (const queue::RecordPtr& record : *records) {

@@ -42,7 +42,7 @@ Result<std::vector<uint64_t>> decode_ends(std::string_view bytes) {
     bool good = reader.varint(&count) && count <= bytes.size();
     for (uint64_t i = 0; good && i < count; ++i)
         good = reader.varint(&out.emplace_back());
-    if (!good || !reader.done()) return make_error(Code::corrupt, "ends of topics that cannot be read");
+    if (!good || !reader.done()) return make_error(Code::corrupt, "cannot decode the end offsets of the topics");
     return out;
 }
 

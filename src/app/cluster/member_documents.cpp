@@ -55,7 +55,7 @@ Result<Member> MemberChanges::add(std::string_view name, const std::string& addr
         if (member.address == address)
             return make_error(
                 Code::conflict,
-                "{} is the address of node {}: if that one is gone, remove it first (belfry cluster remove {})",
+                "{} is the address of node {}: if that node is gone, remove it first (belfry cluster remove {})",
                 address, member.node, member.node);
         out.node = std::max(out.node, member.node);
         names.insert(member.name);

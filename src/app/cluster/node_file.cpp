@@ -9,7 +9,7 @@ constexpr uint64_t FILE_BYTES_MAX = 1 << 20;
 
 Result<cluster::NodeId> node_of(const JsonView& json) {
     const int64_t node = json.int_or("node", 0);
-    if (node <= 0 || node >= UINT32_MAX) return make_error(Code::corrupt, "a member without a number");
+    if (node <= 0 || node >= UINT32_MAX) return make_error(Code::corrupt, "a member has no valid node ID");
     return static_cast<cluster::NodeId>(node);
 }
 
@@ -33,7 +33,7 @@ Result<NodeFile> decode_node_file(std::string_view text) {
     const JsonView json = TRY(JsonView::parse(text));
     const cluster::NodeId self = TRY(node_of(json));
     NodeFile out{.cluster = json.string_or("cluster", ""), .node = self, .name = json.string_or("name", "")};
-    if (out.cluster.empty()) return make_error(Code::corrupt, "no id of a cluster");
+    if (out.cluster.empty()) return make_error(Code::corrupt, "the cluster ID is missing");
     const JsonView members = json.get("members");
     for (size_t i = 0; i < members.size(); ++i) {
         const JsonView one = members.at(i);

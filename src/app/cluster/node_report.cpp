@@ -13,13 +13,13 @@ auto find_node(const Items& items, cluster::NodeId node) {
 
 /// In words of the command and the page: what happens when this node is lost now.
 std::string_view loss_of(const cluster::RaftMember* member, size_t voters, size_t voters_there, bool is_there) {
-    if (member == nullptr) return "nothing: it does not have the data yet";
-    if (!member->votes) return "nothing: the others go on, and have the same data";
-    if (voters == 1) return "the cluster stops: no other node may take its place yet";
+    if (member == nullptr) return "no impact: this node has not replicated the data yet";
+    if (!member->votes) return "no impact: the other nodes have the same data";
+    if (voters == 1) return "the cluster stops: no other node can take over yet";
     const size_t majority = voters / 2 + 1;
-    if (!is_there) return "it is lost already";
-    if (voters_there <= majority) return "writes stop until another node is back";
-    return "nothing: the others go on";
+    if (!is_there) return "already down";
+    if (voters_there <= majority) return "writes stop until quorum is restored";
+    return "no impact: the other nodes keep quorum";
 }
 
 void write_link(JsonWriter& out, const cluster::LinkState* link) {

@@ -21,10 +21,11 @@ Result<PassedRecord> decode_record(std::string_view bytes) {
     ByteReader reader(bytes);
     uint8_t topic = 0;
     uint64_t from = 0;
-    if (!reader.le(&topic) || !reader.varint(&from)) return make_error(Code::corrupt, "a passed record is cut");
+    if (!reader.le(&topic) || !reader.varint(&from))
+        return make_error(Code::corrupt, "a forwarded record is truncated");
     PassedRecord out{.topic = static_cast<queue::Topic>(topic), .payload = {reader.position(), reader.left()}};
     if (out.topic != queue::Topic::logs && out.topic != queue::Topic::spans)
-        return make_error(Code::invalid, "records of topic {} are not passed on", topic);
+        return make_error(Code::invalid, "records of topic {} cannot be forwarded to the leader", topic);
     if (from > 0) out.written_from = from - 1;
     return out;
 }
@@ -43,7 +44,7 @@ Result<uint64_t> RecordPath::write(queue::Append record) {
         const PassedRecord passed{
             .topic = static_cast<queue::Topic>(record.topic), .written_from = written_from, .payload = record.payload};
         const auto offset = parse_uint(TRY(parts_.ask_leader(encode_record(passed))));
-        if (!offset) return make_error(Code::corrupt, "the node that leads has answered without an offset");
+        if (!offset) return make_error(Code::corrupt, "the leader's response has no offset");
         return *offset;
     }();
     settle(key, from, written);
@@ -65,7 +66,7 @@ void RecordPath::settle(const Hash128& key, uint64_t from, const Result<uint64_t
 
 Result<std::string> RecordPath::take(std::string_view bytes) {
     const PassedRecord passed = TRY(decode_record(bytes));
-    if (!parts_.leadership.leads()) return make_error(Code::unavailable, "this node does not lead");
+    if (!parts_.leadership.leads()) return make_error(Code::unavailable, "this node is not the leader");
     queue::Append record;
     record.topic = static_cast<uint32_t>(passed.topic);
     record.payload = passed.payload;

@@ -18,7 +18,7 @@ Result<std::string> canonical(const ingest::WireBatch& batch, std::string_view w
 }
 
 Error unreadable() {
-    return make_error(Code::corrupt, "passed samples that cannot be read");
+    return make_error(Code::corrupt, "cannot decode forwarded samples");
 }
 
 /// Calls `put` for each row of a sparse column.

@@ -37,7 +37,7 @@ struct PassedUpload {
 
 /// What the handler knew of the blocks before is at the node that led then.
 http::Response begun_elsewhere() {
-    return later("another node leads since this body began; send all of it again");
+    return later("the leader changed during this upload; resend the whole request");
 }
 
 /// What a handler throws is an answer, too: there is no runner around it here.
@@ -45,8 +45,8 @@ http::Response run_safely(const http::Handler& handler, const http::Request& req
     try {
         return handler(request);
     } catch (const std::exception& error) {
-        log_error("cluster", "a handler threw", {{"what", error.what()}, {"path", request.path}});
-        return http::error_response(500, "internal", "internal error; see the log of the node that leads");
+        log_error("cluster", "a request handler threw an exception", {{"what", error.what()}, {"path", request.path}});
+        return http::error_response(500, "internal", "internal error; see the leader's server log");
     }
 }
 
@@ -56,7 +56,7 @@ Status collect(http::Response& response) {
     while (TRY(response.more(response.body)))
         if (response.body.size() > PassingOn::ANSWER_BYTES_MAX)
             return make_error(Code::too_large,
-                              "an answer of more than {} bytes cannot be passed on: ask the node that leads",
+                              "a response larger than {} bytes cannot be proxied: send the request to the leader",
                               PassingOn::ANSWER_BYTES_MAX);
     response.more = nullptr;
     return {};
@@ -95,7 +95,7 @@ http::Handler PassingOn::wrap(const http::Route& route) {
             return was_passed_on ? begun_elsewhere() : inner(request);
         }
         if (leader.node == 0 || leader.node == parts_.links.self())
-            return later("no node leads the cluster at the moment; try again");
+            return later("the cluster has no leader at the moment; try again");
         return pass_on(pattern, leader.node, request, changes);
     };
 }
@@ -114,7 +114,7 @@ http::Response PassingOn::pass_on(const std::string& pattern,
     const Result<std::string> bytes =
         parts_.links.call(leader, cluster::Call::request, cluster::encode_request(passed), ANSWER_MS);
     if (!bytes.ok() && bytes.error().code == Code::too_large) return http::error_response(bytes.error());
-    if (!bytes.ok()) return later("the node that leads the cluster cannot answer: " + bytes.error().message);
+    if (!bytes.ok()) return later("the cluster leader is unavailable: " + bytes.error().message);
     Result<cluster::PassedAnswer> answer = cluster::decode_passed_answer(*bytes);
     if (!answer.ok()) return http::error_response(answer.error());
     // who has changed something, or logged in, finds it here at once; samples are waited for by who reads
@@ -130,11 +130,11 @@ void PassingOn::answer_others(const http::Router& router) {
 }
 
 Result<std::string> PassingOn::answer(cluster::NodeId from, std::string_view bytes) {
-    if (!parts_.leader().here) return make_error(Code::try_again, "this node does not lead any more");
+    if (!parts_.leader().here) return make_error(Code::try_again, "this node is no longer the leader");
     cluster::PassedRequest passed = TRY(cluster::decode_request(bytes));
     const auto route = routes_.find({passed.request.method == "HEAD" ? "GET" : passed.request.method, passed.pattern});
     if (route == routes_.end())
-        return make_error(Code::not_found, "the version of the node that leads has no {} {}", passed.request.method,
+        return make_error(Code::not_found, "the leader's version does not support {} {}", passed.request.method,
                           passed.pattern);
     cluster::PassedAnswer out{.response = run(route->second->handler, from, passed)};
     TRY(collect(out.response));

@@ -42,10 +42,11 @@ class Elections {
 void want_copy(Shared& shared, cluster::NodeId leader, bool with_topics) {
     const std::string wanted = (with_topics ? topics_wanted : copy_wanted)(shared.data.path());
     if (shared.files.exists(wanted)) return;
-    log_warn("cluster", "this node lacks what the others have deleted from the log, and gets a copy of the stores",
+    log_warn("cluster",
+             "this node needs WAL records that the other nodes have deleted; resyncing from a copy of the stores",
              {{"from", leader}, {"log", with_topics ? "topics" : "own"}});
     const Status noted = note_copy(shared, with_topics);
-    if (!noted.ok()) return log_error("cluster", "the copy cannot begin", {{"error", noted.error().message}});
+    if (!noted.ok()) return log_error("cluster", "cannot start the resync", {{"error", noted.error().message}});
     ::kill(::getpid(), START_AGAIN);
 }
 

@@ -74,7 +74,7 @@ void Steward::lead() {
             // a node that is still copying the stores cannot be reached
             if (there || !is_linked(member.node)) continue;
             TRY(parts_.raft.add_member(member.node).context("add node {}", member.node));
-            log_info("cluster", "a node follows the log", {{"node", member.node}, {"name", member.name}});
+            log_info("cluster", "added a node as a non-voting member", {{"node", member.node}, {"name", member.name}});
         }
         let_vote(parts_.raft.members());
         return {};
@@ -82,7 +82,7 @@ void Steward::lead() {
     const Status done = work();
     const std::string trouble = done.ok() || may_pass(done.error().code) ? "" : done.error().message;
     if (!trouble.empty() && trouble != told_)
-        log_warn("cluster", "the members cannot be changed", {{"error", trouble}});
+        log_warn("cluster", "cannot change the cluster membership", {{"error", trouble}});
     told_ = trouble;
 }
 
@@ -101,7 +101,7 @@ void Steward::let_vote(const cluster::RaftMembers& members) {
     for (const cluster::NodeId node : waiting) {
         const Status done = parts_.raft.make_voter(node);  // `try_again` until it has caught up
         if (!done.ok()) continue;
-        log_info("cluster", "a node votes", {{"node", node}});
+        log_info("cluster", "promoted a node to voter", {{"node", node}});
         return;  // the next one when all have stored this
     }
 }
@@ -115,18 +115,17 @@ Result<Member> Steward::admit(cluster::NodeId from, const cluster::Greeting& gre
         if (known == members.end()) return make_error(Code::conflict, "node {} has been removed", greeting.node);
         const Member moved{greeting.node, known->name, greeting.address};
         TRY(parts_.changes.save(moved, BY));
-        log_info("cluster", "a node has moved", {{"node", moved.node}, {"address", moved.address}});
+        log_info("cluster", "a node changed its address", {{"node", moved.node}, {"address", moved.address}});
         return moved;
     }
     const int64_t ahead_ms = greeting.clock_ms - parts_.clock.now_ms();
     if (std::abs(ahead_ms) > cluster::Links::CLOCK_DIFFERENCE_MS)
-        return make_error(Code::conflict, "its clock differs by {} ms from that of the node that leads: set it first",
+        return make_error(Code::conflict, "the node's clock differs from the leader's by {} ms: synchronize it first",
                           ahead_ms);
     if (greeting.shared_keys != parts_.shared_keys)
-        return make_error(
-            Code::conflict,
-            "its configuration differs in keys that have to be the same on all nodes (retention, limits of "
-            "what is kept): see docs/cluster.md");
+        return make_error(Code::conflict,
+                          "the node's configuration differs in keys that must match on all nodes (retention, storage "
+                          "limits): see docs/cluster.md");
     // the first node has a number before it has a document
     const std::vector<Member> members = members_in(parts_.catalog, parts_.cluster);
     if (std::find(members.begin(), members.end(), parts_.self) == members.end())
@@ -136,7 +135,7 @@ Result<Member> Steward::admit(cluster::NodeId from, const cluster::Greeting& gre
         std::find_if(members.begin(), members.end(), [&](const Member& m) { return m.address == greeting.address; });
     if (known != members.end() && !is_in(parts_.raft.members(), known->node)) return *known;
     Member added = TRY(parts_.changes.add(greeting.name, greeting.address, BY));
-    log_info("cluster", "a node joins",
+    log_info("cluster", "a node is joining",
              {{"node", added.node}, {"name", added.name}, {"address", added.address}, {"version", greeting.version}});
     return added;
 }
@@ -144,8 +143,8 @@ Result<Member> Steward::admit(cluster::NodeId from, const cluster::Greeting& gre
 Status Steward::remove(cluster::NodeId node, std::string_view by) {
     const std::lock_guard lock(mutex_);
     if (node == parts_.self.node)
-        return make_error(Code::conflict, "node {} leads: move the leadership first (belfry cluster move-leader)",
-                          node);
+        return make_error(Code::conflict,
+                          "node {} is the leader: transfer leadership first (belfry cluster move-leader)", node);
     const std::vector<Member> members = members_in(parts_.catalog, parts_.cluster);
     if (std::none_of(members.begin(), members.end(), [&](const Member& m) { return m.node == node; }))
         return make_error(Code::not_found, "no node {}", node);
@@ -157,8 +156,8 @@ Status Steward::remove(cluster::NodeId node, std::string_view by) {
         if (old->votes && next != in_log.end()) {
             TRY(insist(parts_.clock, [&] {
                     return parts_.raft.make_voter(next->node);
-                }).context("let node {} vote in its place", next->node));
-            log_info("cluster", "a node votes", {{"node", next->node}});
+                }).context("promote node {} to replace it as a voter", next->node));
+            log_info("cluster", "promoted a node to voter", {{"node", next->node}});
         }
         TRY(insist(parts_.clock, [&] { return parts_.raft.remove_member(node); }));
     }

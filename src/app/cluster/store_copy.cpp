@@ -33,7 +33,7 @@ Result<CopyOffer> decode_offer(std::string_view bytes) {
     CopyOffer out;
     for (std::string* text : {&out.name, &out.log_start, &out.token_key}) {
         std::string_view part;
-        if (!reader.sized(&part)) return make_error(Code::corrupt, "an offer of a copy that cannot be read");
+        if (!reader.sized(&part)) return make_error(Code::corrupt, "cannot decode the offer of a store copy");
         *text = part;
     }
     return out;
@@ -55,7 +55,7 @@ Result<CopyRange> decode_range(std::string_view bytes) {
     CopyRange out;
     if (!reader.sized(&copy) || !reader.sized(&file) || !reader.varint(&out.offset) || !reader.varint(&out.bytes) ||
         !reader.done())
-        return make_error(Code::corrupt, "a range of a copy that cannot be read");
+        return make_error(Code::corrupt, "cannot decode a range request for a store copy");
     out.copy = copy;
     out.file = file;
     return out;
@@ -85,11 +85,12 @@ Result<std::string> CopySource::read(std::string_view bytes) {
         const std::lock_guard lock(mutex_);
         const auto copy = std::find_if(copies_.begin(), copies_.end(),
                                        [&](const auto& one) { return one.second.name == range.copy; });
-        if (copy == copies_.end()) return make_error(Code::not_found, "the copy {} is gone", range.copy);
+        if (copy == copies_.end()) return make_error(Code::not_found, "the store copy {} no longer exists", range.copy);
         copy->second.read_ms = parts_.clock.monotonic_ms();
     }
     if (!is_file_name(range.file) || range.bytes > RANGE_BYTES_MAX)
-        return make_error(Code::invalid, "no range of a copy: {} bytes of {}", range.bytes, range.file);
+        return make_error(Code::invalid, "invalid range request for a store copy: {} bytes of {}", range.bytes,
+                          range.file);
     const auto file =
         TRY(parts_.files.open(fmt::format("{}/{}/{}", parts_.snapshots, range.copy, range.file), OpenMode::read));
     std::string out(range.bytes, '\0');
@@ -135,7 +136,7 @@ bool CopySource::release_log() {
 // ---------------------------------------------------------------- fetch one
 
 Result<std::vector<CopyTarget::Wanted>> CopyTarget::read_checksums(std::string_view text) {
-    if (!text.starts_with(FIRST_LINE)) return make_error(Code::corrupt, "a copy without checksums");
+    if (!text.starts_with(FIRST_LINE)) return make_error(Code::corrupt, "the store copy has no checksum list");
     text.remove_prefix(FIRST_LINE.size());
     std::vector<Wanted> out;
     while (!text.empty()) {
@@ -146,10 +147,11 @@ Result<std::vector<CopyTarget::Wanted>> CopyTarget::read_checksums(std::string_v
         const auto bytes = space == std::string_view::npos ? std::nullopt : parse_uint(line.substr(9, space - 9));
         if (end == std::string_view::npos || !bytes ||
             std::from_chars(line.data(), line.data() + 8, one.crc, 16).ptr != line.data() + 8)
-            return make_error(Code::corrupt, "the checksums of the copy cannot be read");
+            return make_error(Code::corrupt, "cannot parse the checksum list of the store copy");
         one.bytes = *bytes;
         one.name = line.substr(space + 1);
-        if (!is_file_name(one.name)) return make_error(Code::corrupt, "a copy with the file {}", one.name);
+        if (!is_file_name(one.name))
+            return make_error(Code::corrupt, "the store copy contains an invalid file name: {}", one.name);
         out.push_back(std::move(one));
         text.remove_prefix(end + 1);
     }
@@ -165,7 +167,8 @@ Status CopyTarget::fetch(const std::string& copy, const Read& read, const std::s
                                            .bytes = CopySource::RANGE_BYTES_MAX}));
         checksums += part;
         if (part.size() < CopySource::RANGE_BYTES_MAX) break;
-        if (checksums.size() > CHECKSUMS_BYTES_MAX) return make_error(Code::too_large, "too many files in the copy");
+        if (checksums.size() > CHECKSUMS_BYTES_MAX)
+            return make_error(Code::too_large, "too many files in the store copy");
     }
     std::vector<Wanted> wanted = TRY(read_checksums(checksums));
     std::erase_if(wanted, [&](const Wanted& file) { return !without.empty() && file.name.starts_with(without); });
@@ -215,7 +218,7 @@ Status CopyTarget::fetch_file(const std::string& copy, const Wanted& wanted, con
         // a part from before a crash, or of an earlier copy: once more from the beginning
         if (there == 0) break;
     }
-    return make_error(Code::corrupt, "the copy has a wrong checksum");
+    return make_error(Code::corrupt, "checksum mismatch in the store copy");
 }
 
 Status CopyTarget::remove_others(const std::vector<Wanted>& wanted) {

@@ -75,7 +75,7 @@ Status swap_stores(FileSystem& files, const std::string& data) {
     for (const std::string& wanted : {topics_wanted(data), copy_wanted(data)})
         if (files.exists(wanted)) TRY(files.remove(wanted));
     TRY(remove_tree(files, incoming_copy(data)));
-    log_info("cluster", "the copy has taken the place of the stores", {{"data", data}});
+    log_info("cluster", "replaced the stores with the copy", {{"data", data}});
     return files.sync_dir(data);
 }
 

@@ -38,7 +38,7 @@ void TopicMembers::tick() {
     const Status done = change_one(now);
     const std::string trouble = done.ok() || may_pass(done.error().code) ? "" : done.error().message;
     if (!trouble.empty() && trouble != told_)
-        log_warn("cluster", "the members of the topics' log cannot be changed", {{"error", trouble}});
+        log_warn("cluster", "cannot change the membership of the topic log", {{"error", trouble}});
     told_ = trouble;
 }
 

@@ -18,15 +18,16 @@ void AlarmKeeperComponent::ready() {
     const Result<size_t> made =
         alarm::make_ready_made(alarms_.definitions(), catalog_.catalog(), catalog_.changes(), wanted);
     if (!made.ok())
-        log_warn("app", "ready-made alarms were not made, the next start tries again",
+        log_warn("app", "cannot create the built-in alarms; will retry at the next start",
                  {{"error", made.error().message}});
     else if (*made > 0)
-        log_debug("app", "ready-made alarms are on", {{"definitions", *made}});
+        log_debug("app", "created the built-in alarms", {{"definitions", *made}});
 }
 
 void AlarmKeeperComponent::every_minute() {
     if (const Result<size_t> removed = alarms_.desk().remove_orphans(); !removed.ok())
-        log_warn("app", "alarms of removed definitions stay for now", {{"error", removed.error().message}});
+        log_warn("app", "cannot remove the alarms of deleted definitions; will retry",
+                 {{"error", removed.error().message}});
 }
 
 }  // namespace belfry::app

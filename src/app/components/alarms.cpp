@@ -13,7 +13,7 @@ constexpr int64_t STOP_MS = 10'000;
 
 Status AlarmComponent::open() {
     const std::string path = shared_.data.alarms();
-    TRY(log_.check_not_lost(queue::Topic::transitions, path, "the history of alarms"));
+    TRY(log_.check_not_lost(queue::Topic::transitions, path, "the alarm history"));
     store_ = TRY(catalog::AlarmStore::open(path, shared_.config.alarms, shared_.clock).context("open the alarm store"));
     stage_ = std::make_unique<consumer::AlarmStage>(*store_);
     consumer_ = std::make_unique<consumer::TopicConsumer>(
@@ -59,7 +59,7 @@ void AlarmComponent::add_status(api::StatusFacts& out) const {
 
 void AlarmComponent::every_minute() {
     if (Status done = store_->trim(); !done.ok())
-        log_warn("app", "the history of alarms was not trimmed", {{"error", done.error().message}});
+        log_warn("app", "cannot trim the alarm history", {{"error", done.error().message}});
 }
 
 Status AlarmComponent::copy_to(const SnapshotRequest& request) {

@@ -16,7 +16,7 @@ Status BackupComponent::open() {
             return metrics_.erase(tenant, matchers, range);
         },
         shared_.config.metric_store.tombstones_max);
-    return snapshots_->clean().context("remove unfinished snapshots");
+    return snapshots_->clean().context("remove incomplete snapshots");
 }
 
 void BackupComponent::add_routes(http::Router& router) {

@@ -55,8 +55,7 @@ void BlobComponent::add_routes(http::Router& router) {
 Status BlobComponent::listen() {
     maintenance_.emplace("blobs", MAINTAIN_MS, [this] {
         if (Status done = store_->maintain(); !done.ok())
-            log_warn("app", "maintenance of the blob store failed, it will be tried again",
-                     {{"error", done.error().message}});
+            log_warn("app", "blob store maintenance failed; will retry", {{"error", done.error().message}});
     });
     return {};
 }
@@ -65,11 +64,11 @@ void BlobComponent::add_status(api::StatusFacts& out) const {
     const store::BlobStoreStatus s = store_->status();
     std::string kept = describe_retention(config_.retention_ms, config_.retention_bytes);
     std::string detail = fmt::format("{} in memory", s.head_blobs);
-    if (s.bytes_past_size > 0) detail += fmt::format(", {} bytes removed because all took too much", s.bytes_past_size);
+    if (s.bytes_past_size > 0) detail += fmt::format(", {} bytes deleted by blob.retention_bytes", s.bytes_past_size);
     for (const store::StoreTrouble& t : s.troubles)
-        detail += fmt::format("; {} failed {} times and is tried again: {}", t.work, t.attempts, t.error);
+        detail += fmt::format("; {} failed {} times, retrying: {}", t.work, t.attempts, t.error);
     out.stores.push_back({.id = "blob",
-                          .title = "Bodies of calls",
+                          .title = "Request bodies",
                           .bytes = s.disk_bytes,
                           .bytes_per_day = s.bytes_per_day > 0 ? std::optional<double>(s.bytes_per_day) : std::nullopt,
                           .kept = std::move(kept),
@@ -78,7 +77,7 @@ void BlobComponent::add_status(api::StatusFacts& out) const {
                           .samples = s.stored_blobs + s.head_blobs,
                           .detail = std::move(detail),
                           .damaged = s.quarantined_files});
-    out.memory.parts.push_back({.title = "bodies: newest", .bytes = s.head_bytes});
+    out.memory.parts.push_back({.title = "request bodies: not yet flushed", .bytes = s.head_bytes});
 }
 
 Status BlobComponent::copy_to(const SnapshotRequest& request) {
@@ -89,7 +88,7 @@ void BlobComponent::stop() {
     maintenance_.reset();
     (void)consumer_->catch_up(STOP_MS);
     if (Status done = consumer_->flush(); !done.ok())
-        log_warn("app", "the blob store was not flushed, the log keeps its blobs", {{"error", done.error().message}});
+        log_warn("app", "cannot flush the blob store; its data remains in the WAL", {{"error", done.error().message}});
     consumer_->stop();
 }
 

@@ -40,7 +40,7 @@ void CatalogComponent::add_status(api::StatusFacts& out) const {
 void CatalogComponent::every_minute() {
     for (const Status& done :
          {shared_.leadership.leads() ? sessions_->renew() : Status(), sessions_->flush(), catalog_->flush_key_uses()})
-        if (!done.ok()) log_warn("app", "housekeeping of the catalog failed", {{"error", done.error().message}});
+        if (!done.ok()) log_warn("app", "catalog maintenance failed", {{"error", done.error().message}});
 }
 
 Status CatalogComponent::copy_to(const SnapshotRequest& request) {

@@ -20,7 +20,7 @@ Status CheckComponent::open() {
     });
     if (looks_ == Looks::at_others) warnings.clear();  // they have been said
     for (const std::string& warning : warnings)
-        log_warn("agent", "a file of checks asks for what is not done here", {{"what", warning}});
+        log_warn("agent", "a check configuration file has unsupported settings", {{"what", warning}});
     stats_ = &shared_.receivers.add("agent", "Checks", "");
     runner_ = std::make_unique<ingest::agent::CheckRunner>(
         shared_.clock, std::move(scheduled),

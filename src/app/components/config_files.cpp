@@ -18,7 +18,7 @@ Status ConfigFileComponent::open() {
 void ConfigFileComponent::share() {
     if (!book_) return;
     if (const Status done = book_->share(); !done.ok())
-        log_warn("cluster", "the next leader would not have all files of the configuration",
+        log_warn("cluster", "cannot replicate the configuration files; they may be missing after a failover",
                  {{"error", done.error().message}});
 }
 

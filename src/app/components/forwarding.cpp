@@ -11,7 +11,7 @@ forward::Post ForwardComponent::post_while_leading(const forward::DestinationCon
     forward::Post post = forward::post_to(config, clock, cancel_fd);
     if (shared_.leadership.alone()) return post;
     return [this, post = std::move(post)](const auto& headers, const std::string& body) -> Result<forward::PostAnswer> {
-        if (!shared_.leadership.may_act()) return make_error(Code::unavailable, "this node does not lead");
+        if (!shared_.leadership.may_act()) return make_error(Code::unavailable, "this node is not the leader");
         return post(headers, body);
     };
 }
@@ -40,7 +40,7 @@ void ForwardComponent::add_status(api::StatusFacts& out) const {
     for (const forward::DestinationStatus& d : forwarder_->status()) {
         std::string text = d.trouble.empty() ? "" : fmt::format("{}: {}", d.url, d.trouble);
         if (d.records_given_up > 0)
-            text += fmt::format("{}{} records given up (forward.keep_bytes, forward.keep)", text.empty() ? "" : "; ",
+            text += fmt::format("{}{} records dropped (forward.keep_bytes, forward.keep)", text.empty() ? "" : "; ",
                                 d.records_given_up);
         for (api::ConsumerFacts& consumer : out.consumers)
             if (consumer.id == d.consumer) consumer.error = text;

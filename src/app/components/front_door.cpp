@@ -52,7 +52,7 @@ Status FrontDoorComponent::open_tls() {
     if (from.certificate.empty()) return {};
     tls_ = TRY(http::TlsServer::open(from, shared_.clock).context("server.tls_certificate"));
     if (const auto print = http::fingerprint(from.certificate); print.ok())
-        log_info("app", "connections are encrypted", {{"certificate", from.certificate}, {"sha256", *print}});
+        log_info("app", "TLS is enabled", {{"certificate", from.certificate}, {"sha256", *print}});
     return {};
 }
 
@@ -143,7 +143,7 @@ std::string FrontDoorComponent::login_link() const {
     const Result<std::string> token = catalog_.sessions().make_login_token(std::string(ADMIN));
     if (token.ok()) return link + "#t=" + *token;
     if (shared_.cluster != nullptr && may_pass(token.error().code)) return link;  // another node leads
-    log_warn("app", "no login link could be made", {{"error", token.error().message}});
+    log_warn("app", "cannot create a login link", {{"error", token.error().message}});
     return link;
 }
 

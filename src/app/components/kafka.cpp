@@ -22,7 +22,7 @@ constexpr int64_t AWAY_MS = 3'600'000;  // a node that was away for longer copie
 
 /// `PassingOn` gives the request to the node that leads.
 http::Response answer_not_here() {
-    http::Response out = http::error_response(503, "unavailable", "this node does not lead the topics now: send again");
+    http::Response out = http::error_response(503, "unavailable", "this node is not the leader for topics; try again");
     out.set_header("Retry-After", "1");
     out.set_header(LeaderPlace::NOT_HERE, "1");
     return out;
@@ -129,7 +129,7 @@ void KafkaComponent::add_own_topics() {
 Result<std::string> KafkaComponent::ask_leader(const std::string& change) const {
     const cluster::NodeId leader = shared_.cluster->parts->topics->leadership().leader;
     if (leader == 0 || leader == shared_.cluster->file.node)
-        return make_error(Code::unavailable, "no node leads the topics at the moment");
+        return make_error(Code::unavailable, "the topics have no leader at the moment");
     return shared_.cluster->parts->links->call(leader, cluster::Call::topics, change, ASK_MS);
 }
 
@@ -250,7 +250,7 @@ void KafkaComponent::lead() {
         if (opened.ok())
             to.push_back(*std::move(opened));
         else
-            log_error("kafka", "a topic of an outside broker is left out",
+            log_error("kafka", "skipped a topic of an external broker",
                       {{"topic", topic}, {"error", opened.error().message}});
     };
     const std::string& installation = uses_.catalog.catalog().instance_id();
@@ -272,8 +272,8 @@ std::vector<std::string> KafkaComponent::not_open() const {
     if (shared_.cluster != nullptr && !shared_.config.kafka.listen.empty() &&
         greeting_of(*shared_.cluster, shared_.config).kafka.empty())
         out.push_back(
-            fmt::format("Kafka's port {} is for this machine alone: clients of other nodes need it when this one leads "
-                        "(kafka.listen)",
+            fmt::format("the Kafka listener {} is bound to loopback: remote clients cannot reach it when this node is "
+                        "the leader (kafka.listen)",
                         shared_.config.kafka.listen));
     return out;
 }

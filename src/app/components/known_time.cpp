@@ -14,8 +14,7 @@ std::string read_known_time(FileSystem& files, const DataDir& data) {
     if (!files.exists(data.clock())) return "";
     Result<std::string> text = read_file(files, data.clock(), BYTES_MAX);
     if (text.ok()) return *std::move(text);
-    log_warn("app", "what the last run knew of the time cannot be read, the clock is believed",
-             {{"error", text.error().message}});
+    log_warn("app", "cannot read the saved clock state; trusting the system clock", {{"error", text.error().message}});
     return "";
 }
 
@@ -25,7 +24,7 @@ void KnownTimeComponent::every_minute() {
 
 void KnownTimeComponent::save() {
     if (Status done = write_file_atomically(shared_.files, shared_.data.clock(), clock_.save()); !done.ok())
-        log_warn("app", "what is known of the time was not saved", {{"error", done.error().message}});
+        log_warn("app", "cannot save the clock state", {{"error", done.error().message}});
 }
 
 }  // namespace belfry::app

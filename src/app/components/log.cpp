@@ -21,26 +21,26 @@ Status LogComponent::open() {
     queue::QueueConfig config = shared_.config.queue;
     std::unique_ptr<journal::Log> log;
     if (shared_.cluster != nullptr) {
-        log = TRY(open_shared_log(shared_).context("open the log"));
+        log = TRY(open_shared_log(shared_).context("open the write-ahead log"));
         // a node that was away for a moment finds what it missed, and needs no copy of the stores
         config.retention_ms = std::max(config.retention_ms, CLUSTER_RETENTION_MS);
     } else {
         journal::JournalConfig journal = shared_.config.journal;
         journal.directory = shared_.data.log();
-        log = TRY(journal::SegmentLog::open(shared_.files, shared_.clock, std::move(journal)).context("open the log"));
+        log = TRY(journal::SegmentLog::open(shared_.files, shared_.clock, std::move(journal))
+                      .context("open the write-ahead log"));
     }
-    queue_ = TRY(queue::Queue::open(std::move(log), shared_.clock, config).context("open the log"));
+    queue_ = TRY(queue::Queue::open(std::move(log), shared_.clock, config).context("open the write-ahead log"));
     return {};
 }
 
 Status LogComponent::check_not_lost(queue::Topic topic, const std::string& file, std::string_view what) const {
     const uint64_t begin = queue_->begin_offset(static_cast<uint32_t>(topic));
     if (begin == 0 || shared_.files.exists(file)) return {};
-    return make_error(
-        Code::invalid,
-        "{} is missing, and with it {}: the log begins at record {} of {}. Put it back, restore a backup, "
-        "or move the directory of the log away, too, to begin without them",
-        file, what, begin, to_string(topic));
+    return make_error(Code::invalid,
+                      "{} is missing, and with it {}: the WAL starts at record {} of {}. Put the file back, restore a "
+                      "backup, or also move the WAL directory away to start without that data",
+                      file, what, begin, to_string(topic));
 }
 
 Status LogComponent::listen() {
@@ -70,10 +70,10 @@ void LogComponent::add_status(api::StatusFacts& out) const {
              .error = ""});
     }
     out.stores.push_back({.id = "log",
-                          .title = "Log (queue)",
+                          .title = "Write-ahead log",
                           .bytes = q.log_bytes,
                           .bytes_per_day = std::nullopt,
-                          .kept = "until stored",
+                          .kept = "until flushed",
                           .files = q.log_segments,
                           .series = 0,
                           .samples = 0,
@@ -82,7 +82,7 @@ void LogComponent::add_status(api::StatusFacts& out) const {
     out.disk.guard = q.disk_guard == queue::DiskGuard::full  ? api::DiskGuard::full
                      : q.disk_guard == queue::DiskGuard::low ? api::DiskGuard::low
                                                              : api::DiskGuard::ok;
-    out.memory.parts.push_back({.title = "queue: newest records", .bytes = q.ring_bytes + q.pending_bytes});
+    out.memory.parts.push_back({.title = "WAL: buffers", .bytes = q.ring_bytes + q.pending_bytes});
 }
 
 void LogComponent::stop() {

@@ -14,7 +14,7 @@ Status LogSourceComponent::open() {
     positions_ =
         TRY(ingest::SourcePositions::open(log_.queue(), shared_.files, shared_.data.line_sources(), marks_.get()));
     if (marks_) marks_->start();
-    ingest::ReceiverStats& journal = shared_.receivers.add("journald", "This machine's journal", "off");
+    ingest::ReceiverStats& journal = shared_.receivers.add("journald", "systemd journal", "off");
     if (ingest::journald::JournalReader::can_read(config.journald))
         journal_ = std::make_unique<ingest::journald::JournalReader>(
             config.journald, ingest::journald::JournalReader::Parts{
@@ -34,7 +34,8 @@ void LogSourceComponent::ready() {
 
 void LogSourceComponent::begin_reading() {
     if (const Status known = positions_->catch_up(); !known.ok())
-        log_error("app", "lines of files and the journal may come twice", {{"error", known.error().message}});
+        log_error("app", "cannot recover read positions; lines from files and the systemd journal may be duplicated",
+                  {{"error", known.error().message}});
     if (journal_) journal_->start();
     files_->start();
     reads_ = true;
@@ -51,7 +52,7 @@ void LogSourceComponent::stop() {
     if (marks_) marks_->stop();
     if (!positions_) return;
     if (const Status saved = positions_->save(); !saved.ok())
-        log_warn("app", "could not save how far files are read; the log knows it", {{"error", saved.error().message}});
+        log_warn("app", "cannot save file read positions; they remain in the WAL", {{"error", saved.error().message}});
 }
 
 }  // namespace belfry::app

@@ -19,8 +19,7 @@ constexpr int64_t ERASE_MS = 60'000;
 std::string trouble_text(const store::LogStoreStatus& status) {
     std::string out;
     for (const store::StoreTrouble& t : status.troubles)
-        out += fmt::format("{}{} failed {} times and is tried again: {}", out.empty() ? "" : "; ", t.work, t.attempts,
-                           t.error);
+        out += fmt::format("{}{} failed {} times, retrying: {}", out.empty() ? "" : "; ", t.work, t.attempts, t.error);
     return out;
 }
 
@@ -47,14 +46,13 @@ Status LinesComponent::open() {
         log_.queue(), static_cast<uint32_t>(queue::Topic::logs),
         consumer::decoder_for<consumer::LogStage::decode>(shared_.leadership.alone()));
     consumer_->add_stage(*stage_);
-    return consumer_->start().context("start the consumer of logs");
+    return consumer_->start().context("start the log consumer");
 }
 
 Status LinesComponent::listen() {
     maintenance_.emplace("logs", MAINTAIN_MS, [this] {
         if (Status done = store_->maintain(); !done.ok())
-            log_warn("app", "maintenance of the log store failed, it will be tried again",
-                     {{"error", done.error().message}});
+            log_warn("app", "log store maintenance failed; will retry", {{"error", done.error().message}});
     });
     return {};
 }
@@ -67,7 +65,8 @@ Status LinesComponent::erase(std::string_view tenant, const codec::LogDeletion& 
     const uint64_t offset = TRY(writer_->erase(tenant, deletion));
     counts_.write();  // whoever removes the metrics of these lines, too, finds all of them
     if (consumer_->wait_applied(offset + 1, ERASE_MS)) return {};
-    return make_error(Code::timeout, "the deletion is written and will be applied, but was not within {} ms", ERASE_MS);
+    return make_error(Code::timeout, "the deletion is recorded and will be applied, but did not finish within {} ms",
+                      ERASE_MS);
 }
 
 void LinesComponent::add_status(api::StatusFacts& out) const {
@@ -76,10 +75,9 @@ void LinesComponent::add_status(api::StatusFacts& out) const {
     std::string kept = describe_retention(config.retention_ms, config.retention_bytes);
     std::string detail = fmt::format("{} lines in memory", s.head_lines);
     if (!config.retention_rules.empty())
-        detail += fmt::format(", {} rules of logs.retention", config.retention_rules.size());
-    if (s.files_past_retention > 0)
-        detail += fmt::format(", {} files past the retention removed", s.files_past_retention);
-    if (s.bytes_past_size > 0) detail += fmt::format(", {} bytes past logs.retention_bytes removed", s.bytes_past_size);
+        detail += fmt::format(", {} logs.retention rules", config.retention_rules.size());
+    if (s.files_past_retention > 0) detail += fmt::format(", {} expired files deleted", s.files_past_retention);
+    if (s.bytes_past_size > 0) detail += fmt::format(", {} bytes deleted by logs.retention_bytes", s.bytes_past_size);
     out.stores.push_back({.id = "logs",
                           .title = "Logs",
                           .bytes = s.disk_bytes,
@@ -94,7 +92,7 @@ void LinesComponent::add_status(api::StatusFacts& out) const {
         if (consumer.id == stage_->name()) consumer.error = trouble_text(s);
     if (!s.work.empty())
         out.work.push_back({.title = s.work, .done_ratio = s.work_done_ratio, .left_ms = std::nullopt});
-    out.memory.parts.push_back({.title = "logs: newest lines", .bytes = s.head_bytes});
+    out.memory.parts.push_back({.title = "logs: not yet flushed", .bytes = s.head_bytes});
     const auto add_limit = [&](std::string key, uint64_t value, uint64_t used, std::string unit = "bytes") {
         out.limits.push_back({.key = std::move(key),
                               .value = static_cast<double>(value),
@@ -118,7 +116,7 @@ void LinesComponent::stop() {
     }
     (void)consumer_->catch_up(STOP_MS);
     if (Status done = consumer_->flush(); !done.ok())
-        log_warn("app", "the log store was not flushed, the log keeps its lines", {{"error", done.error().message}});
+        log_warn("app", "cannot flush the log store; its data remains in the WAL", {{"error", done.error().message}});
     consumer_->stop();
     tails_->stop();
 }

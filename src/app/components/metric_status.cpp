@@ -12,7 +12,7 @@ constexpr double DAY_MS = 86'400'000;
 std::string kept_text(const store::MetricStoreConfig& config, const store::MetricStoreStatus& m, int64_t now_ms) {
     std::string out = describe_retention(config.retention_ms, config.retention_bytes);
     if (m.oldest_ms > 0 && now_ms > m.oldest_ms)
-        out += fmt::format(", {:.1f} days now", static_cast<double>(now_ms - m.oldest_ms) / DAY_MS);
+        out += fmt::format(", {:.1f} days stored", static_cast<double>(now_ms - m.oldest_ms) / DAY_MS);
     return out;
 }
 
@@ -24,12 +24,12 @@ std::string keeping_text(const store::MetricStoreConfig& config, const store::Me
         if (file.resolution_ms != 0) records += file.items;
     }
     if (!config.retention_rules.empty())
-        out += fmt::format(", {} rules of metric.retention", config.retention_rules.size());
+        out += fmt::format(", {} metric.retention rules", config.retention_rules.size());
     if (!config.downsample_rules.empty())
-        out += fmt::format(", {} rules of metric.downsample, {} records", config.downsample_rules.size(), records);
-    if (m.files_past_retention > 0) out += fmt::format(", {} files past the retention removed", m.files_past_retention);
-    if (m.bytes_past_size > 0) out += fmt::format(", {} bytes past metric.retention_bytes removed", m.bytes_past_size);
-    if (m.tombstones > 0) out += fmt::format(", {} deletions still in files", m.tombstones);
+        out += fmt::format(", {} metric.downsample rules, {} records", config.downsample_rules.size(), records);
+    if (m.files_past_retention > 0) out += fmt::format(", {} expired files deleted", m.files_past_retention);
+    if (m.bytes_past_size > 0) out += fmt::format(", {} bytes deleted by metric.retention_bytes", m.bytes_past_size);
+    if (m.tombstones > 0) out += fmt::format(", {} tombstones", m.tombstones);
     return out;
 }
 
@@ -37,8 +37,7 @@ std::string keeping_text(const store::MetricStoreConfig& config, const store::Me
 std::string trouble_text(const store::MetricStoreStatus& m) {
     std::string out;
     for (const store::StoreTrouble& t : m.troubles)
-        out += fmt::format("{}{} failed {} times and is tried again: {}", out.empty() ? "" : "; ", t.work, t.attempts,
-                           t.error);
+        out += fmt::format("{}{} failed {} times, retrying: {}", out.empty() ? "" : "; ", t.work, t.attempts, t.error);
     return out;
 }
 
@@ -62,7 +61,7 @@ void MetricComponent::add_status(api::StatusFacts& out) const {
         if (consumer.id == stage_->name()) consumer.error = trouble_text(m);
     if (!m.work.empty())
         out.work.push_back({.title = m.work, .done_ratio = m.work_done_ratio, .left_ms = std::nullopt});
-    out.memory.parts.push_back({.title = "metrics: newest samples", .bytes = m.head_bytes});
+    out.memory.parts.push_back({.title = "metrics: not yet flushed", .bytes = m.head_bytes});
     out.memory.parts.push_back({.title = "metrics: names and labels", .bytes = m.index_bytes});
     out.memory.parts.push_back({.title = "series dictionary", .bytes = dictionary_->memory_bytes()});
     add_limits(out, m);

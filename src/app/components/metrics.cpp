@@ -60,7 +60,7 @@ void MetricComponent::learn(const model::MetricBatch& batch) {
 Status MetricComponent::listen() {
     maintenance_.emplace("maintenance", MAINTAIN_MS, [this] {
         if (Status done = store_->maintain(); !done.ok())
-            log_warn("app", "store maintenance failed, it will be tried again", {{"error", done.error().message}});
+            log_warn("app", "metric store maintenance failed; will retry", {{"error", done.error().message}});
     });
     return {};
 }
@@ -78,12 +78,12 @@ Status MetricComponent::erase(std::string_view tenant, const model::Matchers& ma
     const bool waited = consumer_->wait_applied(offset + 1, ERASE_WAIT_MS);
     for (const consumer::StageStatus& stage : consumer_->status()) {
         if (stage.state == consumer::StageState::retrying) {
-            return make_error(Code::try_again, "the deletion is written, but {} cannot go on yet: {}", stage.name,
+            return make_error(Code::try_again, "the deletion is recorded, but {} is blocked: {}", stage.name,
                               stage.error);
         }
     }
     if (waited) return {};
-    return make_error(Code::timeout, "the deletion is written and will be applied, but was not within {} ms",
+    return make_error(Code::timeout, "the deletion is recorded and will be applied, but did not finish within {} ms",
                       ERASE_WAIT_MS);
 }
 
@@ -95,7 +95,7 @@ void MetricComponent::stop() {
     maintenance_.reset();
     (void)consumer_->catch_up(APPLY_MS);
     if (Status done = consumer_->flush(); !done.ok())
-        log_warn("app", "the metric store was not flushed, the log keeps its samples",
+        log_warn("app", "cannot flush the metric store; its data remains in the WAL",
                  {{"error", done.error().message}});
     consumer_->stop();
 }

@@ -65,7 +65,8 @@ Status NodesComponent::open() {
             [this, file = node->file](const std::vector<Member>& members) mutable {
                 file.members = members;
                 const Status done = write_node_file(shared_.files, node_file_path(shared_.data.path()), file);
-                if (!done.ok()) log_warn("cluster", "the members are not saved", {{"error", done.error().message}});
+                if (!done.ok())
+                    log_warn("cluster", "cannot save the cluster membership", {{"error", done.error().message}});
             }});
     copies_ = std::make_unique<CopySource>(CopySource::Parts{
         .files = shared_.files,
@@ -75,7 +76,8 @@ Status NodesComponent::open() {
         .remove =
             [this](const std::string& name) {
                 const Status done = uses_.backups.snapshots().remove(name);
-                if (!done.ok()) log_warn("cluster", "a copy stays on the disk", {{"error", done.error().message}});
+                if (!done.ok())
+                    log_warn("cluster", "cannot remove a store copy from disk", {{"error", done.error().message}});
             }});
     pass_requests_on();
     pass_samples_on();
@@ -130,7 +132,7 @@ void NodesComponent::pass_samples_on() {
         });
     shared_.cluster->parts->links->desk().set_handler(
         Call::samples, [this](NodeId, const std::string& bytes) -> Result<std::string> {
-            if (!shared_.leadership.leads()) return make_error(Code::unavailable, "this node does not lead");
+            if (!shared_.leadership.leads()) return make_error(Code::unavailable, "this node is not the leader");
             PassedSamples passed = TRY(decode_samples(bytes));
             passed.batch.tenant = passed.tenant;
             const ingest::WriteOutcome outcome = TRY(uses_.metrics.writer().write(passed.batch, passed.receiver));
@@ -171,7 +173,7 @@ void NodesComponent::let_sources_read() {
 Result<NodeId> NodesComponent::other_leader() const {
     const NodeId leader = shared_.cluster->parts->raft->leadership().leader;
     if (leader == 0 || leader == shared_.cluster->file.node)
-        return make_error(Code::unavailable, "no other node leads the cluster at the moment");
+        return make_error(Code::unavailable, "no other node is the leader at the moment");
     return leader;
 }
 
@@ -184,7 +186,7 @@ void NodesComponent::answer_calls() {
                      [this](NodeId, const std::string&) -> Result<std::string> { return encode_facts(facts()); });
     desk.set_handler(Call::ends, [this](NodeId, const std::string& ask) -> Result<std::string> {
         if (ask == AFTER_WRITES) records_->wait_for_writes();
-        if (!shared_.leadership.may_act()) return make_error(Code::unavailable, "this node does not lead");
+        if (!shared_.leadership.may_act()) return make_error(Code::unavailable, "this node is not the leader");
         return encode_ends(ends());
     });
     desk.set_handler(Call::join, [this](NodeId from, const std::string& greeting) { return join(from, greeting); });
@@ -209,7 +211,7 @@ Result<std::string> NodesComponent::join(NodeId from, const std::string& greetin
     if (!steward_->leads()) {
         const NodeId leader = shared_.cluster->parts->raft->leadership().leader;
         if (leader == 0 || leader == shared_.cluster->file.node)
-            return make_error(Code::try_again, "no node leads the cluster at the moment");
+            return make_error(Code::try_again, "the cluster has no leader at the moment");
         return shared_.cluster->parts->links->call(leader, Call::join, greeting, JOIN_MS);
     }
     const cluster::Greeting asks = TRY(cluster::decode_greeting(greeting));
@@ -225,7 +227,7 @@ Result<CopyOffer> NodesComponent::make_copy(std::shared_ptr<const void>& hold) {
     cluster::RaftLog& topics = *shared_.cluster->parts->topics;
     // A node that voted must find in its copy all that it had acknowledged: whoever leads has it.
     if (!shared_.leadership.may_act() || shared_.clock.monotonic_ms() >= topics.lease_until_ms())
-        return make_error(Code::try_again, "this node does not lead both the log and the topics at the moment");
+        return make_error(Code::try_again, "this node is not the leader for both the WAL and the topics at the moment");
     const cluster::LogStart start = raft.copy_start();
     hold = std::make_shared<std::pair<std::shared_ptr<const void>, std::shared_ptr<const void>>>(
         raft.keep_from(start.index), topics.keep_from(topics.copy_start().index));
@@ -233,11 +235,11 @@ Result<CopyOffer> NodesComponent::make_copy(std::shared_ptr<const void>& hold) {
     const std::string key = TRY(read_file(shared_.files, shared_.data.token_key(), KEY_BYTES_MAX));
     const std::string name = TRY(uses_.backups.snapshots().make(true));
     if (Status added = add_windows(name); !added.ok())
-        log_warn("cluster", "a copy goes without the windows of alarms, which fill again with new samples",
+        log_warn("cluster", "the store copy omits the alarm evaluation windows; new samples will refill them",
                  {{"error", added.error().message}});
     // its log begins anew, which says how far it had read its files
     if (Status added = uses_.sources.copy_marks(fmt::format("{}/{}", shared_.data.snapshots(), name)); !added.ok())
-        log_warn("cluster", "a copy goes without what its node had read last: some of its files' lines may come twice",
+        log_warn("cluster", "the store copy omits the file read positions; some log lines may be duplicated",
                  {{"error", added.error().message}});
     return CopyOffer{.name = name, .log_start = start.encode(), .token_key = key};
 }
@@ -293,14 +295,15 @@ void NodesComponent::leave_full_disk() const {
     if (!shared_.cluster->parts->raft->leads() || !is_disk_full()) return;
     const NodeId next = node_with_room(*all_facts());
     if (next == 0 || !shared_.cluster->parts->raft->move_leadership(next).ok()) return;
-    log_warn("cluster", "the disk is full, so another node leads", {{"node", next}});
+    log_warn("cluster", "the disk is full; transferring leadership", {{"node", next}});
 }
 
 /// Past `queue.log_bytes_max` all writes would be refused: they count more than a copy that takes so long.
 void NodesComponent::limit_kept_log() const {
     const uint64_t bytes = shared_.cluster->parts->raft->size().used_bytes;
     if (bytes <= shared_.config.queue.log_bytes_max / 2 || !copies_->release_log()) return;
-    log_warn("cluster", "the log is not kept any longer for nodes that copy the stores: they may have to copy again",
+    log_warn("cluster",
+             "no longer retaining the WAL for nodes that are copying the stores; they may have to copy again",
              {{"log_bytes", bytes}, {"queue.log_bytes_max", shared_.config.queue.log_bytes_max}});
 }
 
@@ -326,17 +329,21 @@ std::optional<ClusterFacts> NodesComponent::all_facts() const {
 }
 
 http::Response NodesComponent::move_leadership(const http::Request& request) {
-    if (shared_.cluster == nullptr) return http::error_response(make_error(Code::conflict, "this server is alone"));
+    if (shared_.cluster == nullptr)
+        return http::error_response(make_error(Code::conflict, "this server is not part of a cluster"));
     const auto node = parse_uint(request.path_params.at("node"));
-    if (!node || *node > UINT32_MAX) return http::error_response(make_error(Code::invalid, "a node has a number"));
+    if (!node || *node > UINT32_MAX)
+        return http::error_response(make_error(Code::invalid, "the node ID must be a number"));
     const Status done = shared_.cluster->parts->raft->move_leadership(static_cast<NodeId>(*node));
     return done.ok() ? http::empty_response() : http::error_response(done.error());
 }
 
 http::Response NodesComponent::remove(const http::Request& request) {
-    if (shared_.cluster == nullptr) return http::error_response(make_error(Code::conflict, "this server is alone"));
+    if (shared_.cluster == nullptr)
+        return http::error_response(make_error(Code::conflict, "this server is not part of a cluster"));
     const auto node = parse_uint(request.path_params.at("node"));
-    if (!node || *node > UINT32_MAX) return http::error_response(make_error(Code::invalid, "a node has a number"));
+    if (!node || *node > UINT32_MAX)
+        return http::error_response(make_error(Code::invalid, "the node ID must be a number"));
     const Status done = steward_->remove(static_cast<NodeId>(*node), request.identity.user);
     return done.ok() ? http::empty_response() : http::error_response(done.error());
 }

@@ -81,7 +81,7 @@ void NotifyComponent::start() {
     }
     outside_watch_.emplace("outside-alarms", OUTSIDE_TICK_MS, [this] {
         if (Status done = outside_->end_overdue(); !done.ok())
-            log_warn("app", "alerts of other programs that are over stay for now", {{"error", done.error().message}});
+            log_warn("app", "cannot resolve expired external alerts; will retry", {{"error", done.error().message}});
     });
 }
 
@@ -93,7 +93,7 @@ Status NotifyComponent::reload() {
 void NotifyComponent::every_minute() {
     if (!shared_.leadership.alone()) return;
     if (Status done = engine_->trim(); !done.ok())
-        log_warn("app", "the delivery log was not trimmed", {{"error", done.error().message}});
+        log_warn("app", "cannot trim the delivery log", {{"error", done.error().message}});
 }
 
 // The alarm store was copied before: this copy covers at least its transitions, so none is notified twice or never.

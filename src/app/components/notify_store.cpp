@@ -28,11 +28,11 @@ Status NotifyStoreComponent::open() {
     stage_ = std::make_unique<NotifiedStage>(*store_, *place_);
     consumer_ = std::make_unique<consumer::TopicConsumer>(queue, topic_, nullptr);
     consumer_->add_stage(*stage_);
-    return consumer_->start().context("start the consumer of notifications");
+    return consumer_->start().context("start the notification state consumer");
 }
 
 Status NotifyStoreComponent::write(const notify::StoreBatch& batch) {
-    if (!shared_.leadership.leads_now()) return make_error(Code::unavailable, "another node leads");
+    if (!shared_.leadership.leads_now()) return make_error(Code::unavailable, "another node is the leader");
     std::vector<queue::Ticket> tickets;
     for (std::string& record : notify::encode_rows(notify::rows_of(batch), RECORD_BYTES)) {
         queue::Append append;
@@ -45,7 +45,8 @@ Status NotifyStoreComponent::write(const notify::StoreBatch& batch) {
     for (const queue::Ticket& ticket : tickets)
         offset = TRY(ticket.wait());
     if (consumer_->wait_applied(offset + 1, APPLY_MS)) return {};
-    return make_error(Code::timeout, "the state of notifications is logged, but not stored within {} ms", APPLY_MS);
+    return make_error(Code::timeout, "the notification state is in the WAL, but was not applied within {} ms",
+                      APPLY_MS);
 }
 
 std::vector<TopicReader> NotifyStoreComponent::readers() {
@@ -57,7 +58,7 @@ void NotifyStoreComponent::every_minute() {
     const notify::NotifyConfig& config = shared_.config.notify;
     if (!store_) return;
     if (Status done = store_->trim(shared_.clock.now_ms() - config.log_ms, config.log_rows_max); !done.ok())
-        log_warn("app", "the delivery log was not trimmed", {{"error", done.error().message}});
+        log_warn("app", "cannot trim the delivery log", {{"error", done.error().message}});
 }
 
 Status NotifyStoreComponent::copy_to(const SnapshotRequest& request) {

@@ -55,7 +55,7 @@ query::BudgetLimits QueryComponent::own_limits() const {
 
 void QueryComponent::add_status(api::StatusFacts& out) const {
     if (const auto& pool = shared_.config.query.all_memory)
-        out.memory.parts.push_back({.title = "queries that run", .bytes = pool->used()});
+        out.memory.parts.push_back({.title = "running queries", .bytes = pool->used()});
 }
 
 }  // namespace belfry::app

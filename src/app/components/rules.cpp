@@ -97,7 +97,7 @@ void RuleComponent::share_files() {
     std::vector<std::string> files = book_->last_load().files;
     std::erase(files, shared_.data.demo_rules());  // each leader writes it for itself
     if (Status done = files_->share(files, shared_.config.rules.file_bytes_max); !done.ok())
-        log_warn("alarm", "the other nodes do not know all rule files yet", {{"error", done.error().message}});
+        log_warn("alarm", "cannot replicate the rule files to the other nodes yet", {{"error", done.error().message}});
 }
 
 std::optional<catalog::AlarmDefinition> RuleComponent::definition_of(const model::Alarm& alarm) const {

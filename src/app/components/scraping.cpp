@@ -8,23 +8,25 @@ namespace belfry::app {
 Status ScrapeComponent::open() {
     // not by `sink`, which passes on: the node that leads next scrapes itself
     const auto write = [this](const ingest::WireBatch& batch) -> Result<ingest::WriteOutcome> {
-        if (!shared_.leadership.may_act()) return make_error(Code::unavailable, "another node may lead by now");
+        if (!shared_.leadership.may_act())
+            return make_error(Code::unavailable, "this node may no longer be the leader");
         return metrics_.writer().write(batch, "scrape");
     };
     ingest::scrape::ScraperConfig config = shared_.config.scrape;
     config.config_file = files_.path("scrape.config_file", config.config_file);
-    manager_ = std::make_unique<ingest::scrape::ScrapeManager>(
-        ingest::scrape::ScrapeManager::Parts{.clock = shared_.clock,
-                                             .config = std::move(config),
-                                             .sink = write,
-                                             .stats = shared_.receivers.add("scrape", "Scraping", "this server asks"),
-                                             .node = shared_.server.node,
-                                             .may_scrape = [this] { return shared_.leadership.may_act(); }});
+    manager_ = std::make_unique<ingest::scrape::ScrapeManager>(ingest::scrape::ScrapeManager::Parts{
+        .clock = shared_.clock,
+        .config = std::move(config),
+        .sink = write,
+        .stats = shared_.receivers.add("scrape", "Scraping", "pulled by this server"),
+        .node = shared_.server.node,
+        .may_scrape = [this] { return shared_.leadership.may_act(); }});
     view_ = std::make_unique<ScrapeView>(*manager_);
     jobs_ = std::make_unique<ScrapeJobs>(catalog_.catalog(), *manager_);
     // A bad file at the start is shown and logged, and read again when it changes; the rest of the server runs.
     if (Status read = manager_->reload(); !read.ok())
-        log_error("scrape", "nothing is scraped: the configuration is not taken", {{"error", read.error().message}});
+        log_error("scrape", "scraping is disabled: cannot load the scrape configuration",
+                  {{"error", read.error().message}});
     return {};
 }
 

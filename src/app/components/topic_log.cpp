@@ -71,7 +71,7 @@ void TopicLogComponent::add_status(api::StatusFacts& out) const {
                           .samples = 0,
                           .detail = fmt::format("{} of {} bytes written", q.log_used_bytes, q.log_bytes),
                           .damaged = q.quarantined.size()});
-    out.memory.parts.push_back({.title = "topics: newest records", .bytes = q.ring_bytes + q.pending_bytes});
+    out.memory.parts.push_back({.title = "topics: buffers", .bytes = q.ring_bytes + q.pending_bytes});
 }
 
 void TopicLogComponent::stop() {

@@ -18,8 +18,7 @@ constexpr size_t SERVICES_SHOWN = 10;  // of those with a limit
 std::string trouble_text(const store::TraceStoreStatus& status) {
     std::string out;
     for (const store::StoreTrouble& t : status.troubles)
-        out += fmt::format("{}{} failed {} times and is tried again: {}", out.empty() ? "" : "; ", t.work, t.attempts,
-                           t.error);
+        out += fmt::format("{}{} failed {} times, retrying: {}", out.empty() ? "" : "; ", t.work, t.attempts, t.error);
     return out;
 }
 
@@ -47,8 +46,7 @@ Status TraceComponent::open() {
 Status TraceComponent::listen() {
     maintenance_.emplace("traces", MAINTAIN_MS, [this] {
         if (Status done = store_->maintain(); !done.ok())
-            log_warn("app", "maintenance of the trace store failed, it will be tried again",
-                     {{"error", done.error().message}});
+            log_warn("app", "trace store maintenance failed; will retry", {{"error", done.error().message}});
     });
     return {};
 }
@@ -56,7 +54,8 @@ Status TraceComponent::listen() {
 Status TraceComponent::erase(std::string_view tenant, const codec::SpanDeletion& deletion) {
     const uint64_t offset = TRY(writer_->erase(tenant, deletion));
     if (consumer_->wait_applied(offset + 1, ERASE_MS)) return {};
-    return make_error(Code::timeout, "the deletion is written and will be applied, but was not within {} ms", ERASE_MS);
+    return make_error(Code::timeout, "the deletion is recorded and will be applied, but did not finish within {} ms",
+                      ERASE_MS);
 }
 
 void TraceComponent::add_status(api::StatusFacts& out) const {
@@ -65,11 +64,9 @@ void TraceComponent::add_status(api::StatusFacts& out) const {
     std::string kept = describe_retention(config.retention_ms, config.retention_bytes);
     std::string detail = fmt::format("{} spans in memory", t.head_spans);
     if (!config.retention_rules.empty())
-        detail += fmt::format(", {} rules of trace.retention", config.retention_rules.size());
-    if (t.files_past_retention > 0)
-        detail += fmt::format(", {} files past the retention removed", t.files_past_retention);
-    if (t.bytes_past_size > 0)
-        detail += fmt::format(", {} bytes past trace.retention_bytes removed", t.bytes_past_size);
+        detail += fmt::format(", {} trace.retention rules", config.retention_rules.size());
+    if (t.files_past_retention > 0) detail += fmt::format(", {} expired files deleted", t.files_past_retention);
+    if (t.bytes_past_size > 0) detail += fmt::format(", {} bytes deleted by trace.retention_bytes", t.bytes_past_size);
     out.stores.push_back({.id = "trace",
                           .title = "Traces",
                           .bytes = t.disk_bytes,
@@ -84,7 +81,7 @@ void TraceComponent::add_status(api::StatusFacts& out) const {
         if (consumer.id == stage_->name()) consumer.error = trouble_text(t);
     if (!t.work.empty())
         out.work.push_back({.title = t.work, .done_ratio = t.work_done_ratio, .left_ms = std::nullopt});
-    out.memory.parts.push_back({.title = "traces: newest spans", .bytes = t.head_bytes});
+    out.memory.parts.push_back({.title = "traces: not yet flushed", .bytes = t.head_bytes});
     const auto add_limit = [&](std::string key, uint64_t value, uint64_t used) {
         out.limits.push_back({.key = std::move(key),
                               .value = static_cast<double>(value),
@@ -99,7 +96,7 @@ void TraceComponent::add_status(api::StatusFacts& out) const {
             out.limits.push_back({.key = fmt::format("span.limits: {}", load.service),
                                   .value = static_cast<double>(value),
                                   .used = static_cast<double>(used),
-                                  .unit = fmt::format("{} a second", of)});
+                                  .unit = fmt::format("{} per second", of)});
         };
         add(load.limit->spans_per_s, load.spans_per_s, "spans");
         add(load.limit->bytes_per_s, load.bytes_per_s, "bytes");
@@ -114,7 +111,7 @@ void TraceComponent::stop() {
     maintenance_.reset();
     (void)consumer_->catch_up(STOP_MS);
     if (Status done = consumer_->flush(); !done.ok())
-        log_warn("app", "the trace store was not flushed, the log keeps its spans", {{"error", done.error().message}});
+        log_warn("app", "cannot flush the trace store; its data remains in the WAL", {{"error", done.error().message}});
     consumer_->stop();
 }
 

@@ -60,7 +60,7 @@ http::Response TransformComponent::save(const http::Request& request) {
 void TransformComponent::start() {
     watch_.emplace("transform", LOOK_MS, [this] {
         if (Status done = engine_->run_due(); !done.ok())
-            log_warn("transform", "an hour waits, it will be tried again", {{"error", done.error().message}});
+            log_warn("transform", "hourly aggregation failed; will retry", {{"error", done.error().message}});
     });
 }
 

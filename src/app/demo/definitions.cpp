@@ -38,19 +38,19 @@ catalog::AlarmDefinition query_alarm(int number, std::string name, std::string d
 
 std::vector<catalog::Document> alarm_definitions() {
     std::vector<catalog::Document> out;
-    auto down = query_alarm(10, "Demo: host does not answer", "One host of the demo is silent from the start.",
+    auto down = query_alarm(10, "Demo: host does not answer", "One demo host is down from the start.",
                             "up{demo=\"true\", job=\"node\"} < 1");
     down.severity = model::Severity::high;
-    down.annotations = {{"summary", "{{ $labels.instance }} does not answer"}};
+    down.annotations = {{"summary", "{{ $labels.instance }} is down"}};
     out.push_back(to_document(down));
-    auto errors = query_alarm(11, "Demo: requests fail", "Over 5 % of a service's requests end with an error.",
+    auto errors = query_alarm(11, "Demo: requests fail", "A service's error rate is above 5%.",
                               "100 * sum by (service) (rate(http_server_request_duration_seconds_count{demo=\"true\", "
                               "http_response_status_code=~\"5..\"}[5m])) / sum by (service) "
                               "(rate(http_server_request_duration_seconds_count{demo=\"true\"}[5m])) > 5");
     errors.severity = model::Severity::critical;
     errors.annotations = {{"summary", "{{ $value | humanize }} % of the requests to {{ $labels.service }} fail"}};
     out.push_back(to_document(errors));
-    auto slow = query_alarm(12, "Demo: slow answers", "The 95th percentile of a service is above one second.",
+    auto slow = query_alarm(12, "Demo: slow answers", "A service's p95 latency is above one second.",
                             "histogram_quantile(0.95, sum by (le, service) "
                             "(rate(http_server_request_duration_seconds_bucket{demo=\"true\"}[5m]))) > 1");
     slow.for_ms = 2 * MINUTE;
@@ -58,7 +58,7 @@ std::vector<catalog::Document> alarm_definitions() {
     catalog::AlarmDefinition queue;
     queue.id = id_of(13);
     queue.name = "Demo: orders wait";
-    queue.description = "Written in Monasca's language.";
+    queue.description = "Written in the Monasca expression language.";
     queue.expression = "max(shop_order_queue_depth{demo=true}) > 30 times 2";
     queue.severity = model::Severity::medium;
     queue.match_by = {"service"};
@@ -84,7 +84,7 @@ catalog::Document monitor() {
     alarm::Monitor out;
     out.id = id_of(30);
     out.name = "Demo: orders placed";
-    out.description = "Learns how many orders are usual.";
+    out.description = "Learns the usual order rate.";
     out.query = "sum by (demo) (rate(shop_orders_total{demo=\"true\", outcome=\"placed\"}[5m]))";
     out.training_ms = 60 * MINUTE;
     out.detector.type = "ewma";
@@ -150,7 +150,7 @@ Status DemoDefinitions::make(const std::string& address, std::string_view by) {
         const catalog::Document* there = before->document(document.kind, document.id, document.tenant);
         if (there && (!follows || there->json == document.json)) continue;
         const std::string name = document.name;
-        TRY(parts_.changes.save_document(std::move(document), by).context("make {}", name));
+        TRY(parts_.changes.save_document(std::move(document), by).context("create {}", name));
     }
     for (const auto& [id, body] : demo_dashboards()) {
         if (before->dashboards.contains(id)) continue;

@@ -63,13 +63,13 @@ void Demo::resume() {
     auto json = JsonView::parse(found->second);
     const int64_t since_ms = json.ok() ? json->int_or("since_ms", 0) : 0;
     if (since_ms <= 0) {
-        log_error("app", "the demo's setting cannot be read", {{"value", found->second}});
+        log_error("app", "cannot read the demo setting", {{"value", found->second}});
         return;
     }
     launch(since_ms, json->bool_or("filled", false));
     if (!parts_.define) return;
     if (Status defined = parts_.define("demo"); !defined.ok())
-        log_warn("app", "some of the demo's definitions are missing", {{"error", defined.error().message}});
+        log_warn("app", "some demo definitions are missing", {{"error", defined.error().message}});
 }
 
 void Demo::stop() {
@@ -92,8 +92,8 @@ Status Demo::start(std::string_view by) {
         if (auto written = write(first, since_ms, since_ms + 1, Metadata::yes); !written.ok()) {
             // some may have been stored
             if (auto erased = erase(); !erased.ok())
-                log_warn("app", "demo samples left behind", {{"error", erased.error().message}});
-            return std::move(written).context("the demo's first samples");
+                log_warn("app", "cannot remove demo samples", {{"error", erased.error().message}});
+            return std::move(written).context("write the initial demo samples");
         }
     }
     auto noted = parts_.changes.make(catalog::Setting{.name = SETTING, .json = setting_json(since_ms, false)}, by);
@@ -173,7 +173,7 @@ void Demo::feed(Run& run) {
         if (auto written = write(run, next_ms, next_ms + 1, Metadata::no); !written.ok()) {
             uint64_t held_back = 0;
             if (limiter.allow(&held_back))
-                log_warn("app", "demo samples not taken", {{"error", written.error().message}});
+                log_warn("app", "cannot write demo samples", {{"error", written.error().message}});
         }
         // steps that were missed while the machine was suspended are left out
         next_ms = std::max(next_ms + Fleet::STEP_MS, step_at(now_ms));
@@ -183,7 +183,7 @@ void Demo::feed(Run& run) {
 bool Demo::fill_history(Run& run) {
     // unlike samples and spans, lines that are written again stand there twice
     if (Status gone = erase_lines(); !gone.ok())
-        log_warn("app", "some of the demo's lines may be there twice", {{"error", gone.error().message}});
+        log_warn("app", "some demo log lines may be duplicated", {{"error", gone.error().message}});
     const int64_t span_ms = FILL_STEPS * Fleet::STEP_MS;
     // up to now: an earlier start may have been interrupted
     for (int64_t from_ms = step_at(run.since_ms - Fleet::HISTORY_MS); from_ms < parts_.clock.now_ms();
@@ -193,7 +193,7 @@ bool Demo::fill_history(Run& run) {
             auto written = write(run, from_ms, std::min(from_ms + span_ms, parts_.clock.now_ms() + 1), Metadata::no);
             if (written.ok()) break;
             const bool again = written.error().code == Code::exhausted || may_pass(written.error().code);
-            log_warn("app", again ? "the demo waits" : "the demo's history is incomplete",
+            log_warn("app", again ? "demo backfill failed; will retry" : "demo backfill is incomplete",
                      {{"error", written.error().message}});
             if (!again) break;
             if (!wait(run, RETRY_MS)) return false;
@@ -202,9 +202,8 @@ bool Demo::fill_history(Run& run) {
     auto noted =
         parts_.changes.make(catalog::Setting{.name = SETTING, .json = setting_json(run.since_ms, true)}, "demo");
     if (!noted.ok())
-        log_warn("app", "the demo will fill its history again after a restart", {{"error", noted.error().message}});
-    log_info("app", "the demo's history is written",
-             {{"series", run.fleet.series().size()}, {"ms", Fleet::HISTORY_MS}});
+        log_warn("app", "demo backfill will run again after a restart", {{"error", noted.error().message}});
+    log_info("app", "demo backfill is complete", {{"series", run.fleet.series().size()}, {"ms", Fleet::HISTORY_MS}});
     return true;
 }
 
@@ -226,7 +225,7 @@ Status Demo::write(Run& run, int64_t from_ms, int64_t to_ms, Metadata metadata) 
     if (metadata == Metadata::yes) batch.metadata = run.fleet.metadata();
     const auto outcome = TRY(parts_.write(batch));
     if (outcome.rejected_samples > 0)
-        return make_error(Code::exhausted, "{} of {} samples refused: {}", outcome.rejected_samples,
+        return make_error(Code::exhausted, "{} of {} samples rejected: {}", outcome.rejected_samples,
                           batch.samples.size(), outcome.first_message);
     // last: after an error all of it is written again
     return write_lines(run, from_ms, to_ms, spans);

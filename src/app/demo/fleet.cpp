@@ -197,7 +197,8 @@ void Fleet::add_disks(const std::vector<Label>& host, uint64_t seed, bool fillin
         const std::vector<Label> labels = with(host, {{"device", device}, {"fstype", "ext4"}, {"mountpoint", mount}});
         describe("node_filesystem_size_bytes", MetricType::gauge, "bytes", "Size of the file system.");
         describe("node_filesystem_free_bytes", MetricType::gauge, "bytes", "Free space of the file system.");
-        describe("node_filesystem_avail_bytes", MetricType::gauge, "bytes", "Space that users may still take.");
+        describe("node_filesystem_avail_bytes", MetricType::gauge, "bytes",
+                 "File system space available to unprivileged users.");
         add("node_filesystem_size_bytes", labels, constant(size));
         add("node_filesystem_free_bytes", labels, free);
         add("node_filesystem_avail_bytes", labels,
@@ -222,19 +223,18 @@ void Fleet::add_kernel(const std::vector<Label>& host, uint64_t seed, double bus
         return [value = std::move(value)](double t) { return std::round(value(t) * 100) / 100; };
     };
     const std::tuple<const char*, const char*, Value> gauges[] = {
-        {"node_load1", "Load over one minute.", hundredths(gauge(busy * CORES, 0.8, seed))},
-        {"node_load5", "Load over five minutes.", hundredths(gauge(busy * CORES, 0.5, seed))},
-        {"node_load15", "Load over fifteen minutes.", hundredths(gauge(busy * CORES, 0.3, seed))},
-        {"node_procs_running", "Processes that run.",
+        {"node_load1", "1-minute load average.", hundredths(gauge(busy * CORES, 0.8, seed))},
+        {"node_load5", "5-minute load average.", hundredths(gauge(busy * CORES, 0.5, seed))},
+        {"node_load15", "15-minute load average.", hundredths(gauge(busy * CORES, 0.3, seed))},
+        {"node_procs_running", "Number of runnable processes.",
          [w = Wave(2, 0.9, seed + 1)](double t) { return std::floor(w.at(t)) + 1; }},
-        {"node_procs_blocked", "Processes that wait for a disk.",
+        {"node_procs_blocked", "Number of processes blocked on I/O.",
          [w = Wave(0.8, 0.9, seed + 2)](double t) { return std::floor(w.at(t)); }},
         {"node_filefd_allocated", "Open file descriptors.",
          [w = Wave(2400, 0.1, seed + 3)](double t) { return std::floor(w.at(t)); }},
-        {"node_netstat_Tcp_CurrEstab", "TCP connections that are established.",
+        {"node_netstat_Tcp_CurrEstab", "Established TCP connections.",
          [w = Wave(180, 0.4, seed + 4)](double t) { return std::floor(w.at(t)); }},
-        {"node_boot_time_seconds", "When the host started, in Unix time.",
-         constant(static_cast<double>(origin_ms_ / 1000))},
+        {"node_boot_time_seconds", "Host boot time, in Unix time.", constant(static_cast<double>(origin_ms_ / 1000))},
     };
     for (const auto& [name, help, value] : gauges) {
         describe(name, MetricType::gauge, "", help);
@@ -334,7 +334,7 @@ void Fleet::add_process(const std::vector<Label>& instance, uint64_t seed) {
     describe("process_cpu_seconds_total", MetricType::counter, "seconds", "CPU time of the process.");
     describe("process_resident_memory_bytes", MetricType::gauge, "bytes", "Resident memory of the process.");
     describe("process_open_fds", MetricType::gauge, "", "Open file descriptors of the process.");
-    describe("process_start_time_seconds", MetricType::gauge, "seconds", "When the process started, in Unix time.");
+    describe("process_start_time_seconds", MetricType::gauge, "seconds", "Process start time, in Unix time.");
     const Wave cpu(0.12, 0.6, seed);
     add("process_cpu_seconds_total", instance, [cpu](double t) { return std::round(cpu.integral(t) * 100) / 100; });
     const Wave memory(180e6, 0.2, seed + 1);
@@ -348,8 +348,8 @@ void Fleet::add_process(const std::vector<Label>& instance, uint64_t seed) {
 void Fleet::add_business() {
     describe("shop_orders_total", MetricType::counter, "", "Orders by outcome.");
     describe("shop_revenue_cents_total", MetricType::counter, "", "Revenue in euro cents.");
-    describe("shop_carts_open", MetricType::gauge, "", "Carts that hold something.");
-    describe("shop_order_queue_depth", MetricType::gauge, "", "Orders that wait for shipping.");
+    describe("shop_carts_open", MetricType::gauge, "", "Non-empty carts.");
+    describe("shop_order_queue_depth", MetricType::gauge, "", "Orders waiting to be shipped.");
     const std::vector<Label> job = {{"job", "shop/checkout"}, {"service", "checkout"}};
     add("shop_orders_total", with(job, {{"outcome", "placed"}}), counter(2.4, 9'000'001));
     add("shop_orders_total", with(job, {{"outcome", "abandoned"}}), counter(1.1, 9'000'002));

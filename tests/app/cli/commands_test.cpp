@@ -100,7 +100,7 @@ TEST_CASE("status ends with 1 when the server is not well or does not answer") {
     const Outcome outcome = status_command({}, server.remote());
     CHECK(outcome.status == 0);
     CHECK(outcome.out.starts_with("Look.\n"));
-    CHECK(outcome.out.find("in_step, 3 records behind") != std::string::npos);
+    CHECK(outcome.out.find("in_step, lag 3 records") != std::string::npos);
     server.body = R"({"judgement":{"state":"error"}})";
     CHECK(status_command({.quiet = true}, server.remote()).status == 1);
     CHECK(status_command({.quiet = true}, server.remote()).out.empty());
@@ -158,10 +158,10 @@ TEST_CASE("import sends a CSV file with what its first part told, and cuts it be
     CHECK(server.asked[0].body.ends_with("\"a\nb\";1,5\n"));
     CHECK(server.asked[1].path == "/api/v1/import/csv?dry=1&format=1%3Ametric%3Am&separator=semicolon&decimal=comma");
     CHECK(
-        dry.out.starts_with("Nothing is stored. Without --dry-run, 10 samples would be, from 1970-01-01T00:00:00Z to "
+        dry.out.starts_with("Dry run: nothing was stored. 10 samples would be imported, from 1970-01-01T00:00:00Z to "
                             "1970-01-01T00:00:01Z.\n"));
     CHECK(dry.out.find("--format 1:metric:m") != std::string::npos);
-    CHECK(dry.out.find("2 lines and 0 samples, first: line 3: x") != std::string::npos);
+    CHECK(dry.out.find("2 lines and 0 samples, first error: line 3: x") != std::string::npos);
     const Input again("1;2\n");
     const Outcome without = import_command({.file = "-", .kind = "csv"}, server.remote(), again.file);
     CHECK(without.status == 2);
@@ -187,7 +187,7 @@ TEST_CASE("times and durations of flags are read as people type them") {
     CHECK(*length_flag_ms("--for", "90 days", note) == 90 * 86'400'000LL);
     CHECK(note.empty());
     CHECK(*length_flag_ms("--for", "90", note) == 90'000);
-    CHECK(note.find("90 is taken as 90 seconds") != std::string::npos);
+    CHECK(note.find("90 is interpreted as 90 seconds") != std::string::npos);
     CHECK_FALSE(length_flag_ms("--for", "0", note).ok());
     CHECK_FALSE(length_flag_ms("--for", "6M", note).ok());
 }
@@ -329,7 +329,7 @@ TEST_CASE("a test message tells whether it arrived") {
         .body = R"({"ok":false,"took_ms":3,"detail":"refused","definition":{"alarm_actions":["m1"]},"name":"mail"})"};
     Outcome outcome = alarms_test_command({.alarm_id = std::string(36, 'a')}, server.remote());
     CHECK(outcome.status == 1);
-    CHECK(outcome.out.find("mail    no  refused") != std::string::npos);
+    CHECK(outcome.out.find("mail      no  refused") != std::string::npos);
     server.body = R"({"ok":true,"took_ms":3,"detail":"","methods":[{"id":"m1","name":"mail"}]})";
     server.asked.clear();
     outcome = notify_test_command({.method = "mail"}, server.remote());

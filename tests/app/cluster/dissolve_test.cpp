@@ -23,7 +23,7 @@ TEST_CASE("a stopped node becomes a server that is alone") {
     REQUIRE(dissolve(files, dir.path()).ok());
     CHECK(!cluster::RaftLog::is_in_cluster(files, dir.file("log")));
     CHECK(!files.exists(node_file_path(dir.path())));
-    CHECK(dissolve(files, dir.path()).error().message.find("no data directory of a cluster's node") !=
+    CHECK(dissolve(files, dir.path()).error().message.find("not the data directory of a cluster node") !=
           std::string::npos);
 }
 

@@ -160,7 +160,7 @@ TEST_CASE("a start that is refused says why and leaves nothing") {
     f.recorder.refuse = true;
     const Status started = f.demo->start("admin");
     REQUIRE_FALSE(started.ok());
-    CHECK(started.error().message == "the demo's first samples: too many series");
+    CHECK(started.error().message == "write the initial demo samples: too many series");
     CHECK_FALSE(f.demo->state().running);
     CHECK(f.setting().empty());
     CHECK_FALSE(f.erased.empty());
