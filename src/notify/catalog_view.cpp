@@ -82,7 +82,7 @@ std::shared_ptr<const T> CatalogView::find(
     if (entry == cache.entries.end()) {
         auto value = read(*found->second);
         if (!value.ok())
-            log_warn("notify", "cannot use a definition",
+            log_warn("notify", "skipped an invalid definition",
                      {{"kind", kind}, {"id", id}, {"error", value.error().message}});
         entry = cache.entries.emplace(std::string(id), typename Cache<T>::Entry{found->second, std::move(value)}).first;
     }
@@ -109,7 +109,7 @@ std::string CatalogView::method_error(std::string_view tenant, std::string_view 
     const std::lock_guard lock(mutex_);
     const auto entry = methods_.entries.find(std::string(id));
     if (entry != methods_.entries.end() && !entry->second.value.ok()) return entry->second.value.error().message;
-    return "the notification method no longer exists";
+    return "the receiver no longer exists";
 }
 
 MethodPtr CatalogView::method_by_name(std::string_view tenant, std::string_view name) {
@@ -131,8 +131,8 @@ Status CatalogView::check_receivers(std::string_view tenant, const Routing& rout
     for (const auto& [name, line] : routing.used)
         if (!routing.receivers.contains(name) && !method_by_name(tenant, name))
             return make_error(Code::invalid,
-                              "line {}: there is no receiver and no notification method named {}; one that is listed "
-                              "in receivers with its name alone notifies nobody",
+                              "line {}: there is no receiver named {}, in this configuration or in Belfry; to discard "
+                              "notifications, list a receiver with only a name",
                               line, name);
     return {};
 }

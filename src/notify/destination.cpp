@@ -10,7 +10,7 @@ Result<Destination> parse_destination(std::string_view address) {
     for (const char c : address) {
         const auto byte = static_cast<unsigned char>(c);
         if (byte <= 0x20 || byte == 0x7f)
-            return make_error(Code::invalid, "a URL cannot have spaces or control characters");
+            return make_error(Code::invalid, "a URL must not contain spaces or control characters");
     }
     const size_t scheme_end = address.find("://");
     const std::string scheme = lower(address.substr(0, std::min(scheme_end, address.size())));

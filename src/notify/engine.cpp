@@ -114,7 +114,7 @@ void Engine::stop() {
     if (store_thread_.joinable()) store_thread_.join();
     if (!started_) return;
     if (Status done = flush(true); !done.ok())
-        log_error("notify", "could not save pending notifications; they will be replayed from the log",
+        log_error("notify", "could not save pending notifications; they will be replayed from the write-ahead log",
                   {{"error", done.error().message}});
 }
 
@@ -161,7 +161,7 @@ bool Engine::tell(const EventPtr& happened, const MethodPtr& method, uint64_t of
     }
     if (why != Why::transition) return false;  // the log has one entry for a silenced alarm, with its transition
     d->status = silences.empty() ? DeliveryStatus::inhibited : DeliveryStatus::silenced;
-    d->detail = silences.empty() ? "alarm " + inhibitor + " rings" : "silence " + silences.front();
+    d->detail = silences.empty() ? "alarm " + inhibitor + " is firing" : "silence " + silences.front();
     outbox_->add_finished(std::move(d));
     return false;
 }
@@ -367,8 +367,7 @@ void Engine::run_store() {
         if (!done.ok()) {
             store_failures.add();
             if (uint64_t held = 0; failure_log.allow(&held))
-                log_error("notify", "could not save results of deliveries; retrying",
-                          {{"error", done.error().message}});
+                log_error("notify", "could not save delivery results; retrying", {{"error", done.error().message}});
         }
         lock.lock();
         room_.notify_all();
@@ -436,7 +435,7 @@ Engine::TestResult Engine::test(const catalog::NotificationMethod& method) {
     alarm.id = catalog::random_uuid();
     alarm.tenant = method.tenant;
     alarm.name = "Test of " + method.name;
-    alarm.description = "This is a test of the notification method; nothing is wrong.";
+    alarm.description = "This is a test notification; no action is needed.";
     alarm.reason = "This is a test";
     alarm.state_updated_ms = alarm.created_ms = alarm.updated_ms = event.at_ms;
     alarm.labels = {{"test", "true"}};

@@ -27,12 +27,12 @@ class MatcherReader {
             out.push_back(TRY(matcher(braces)));
             skip();
             if (take(",")) continue;
-            if (braces && !rest_.starts_with('}')) return make_error(Code::invalid, "a comma or }} is missing");
-            if (!braces && !rest_.empty()) return make_error(Code::invalid, "a comma is missing before {}", rest_);
+            if (braces && !rest_.starts_with('}')) return make_error(Code::invalid, "expected a comma or }}");
+            if (!braces && !rest_.empty()) return make_error(Code::invalid, "expected a comma before {}", rest_);
         }
         skip();
         if (!rest_.empty()) return make_error(Code::invalid, "unexpected text after the matchers: {}", rest_);
-        if (out.empty()) return make_error(Code::invalid, "a matcher is missing");
+        if (out.empty()) return make_error(Code::invalid, "expected a matcher");
         return out;
     }
 
@@ -63,14 +63,13 @@ class MatcherReader {
             else
                 out.append(1, '\\').append(1, c);
         }
-        return make_error(Code::invalid, "a closing quote is missing");
+        return make_error(Code::invalid, "missing closing quote");
     }
 
     Result<std::string> name() {
         if (rest_.starts_with('"')) return quoted();
         const size_t end = std::min(rest_.find_first_of("=!~,{}\"\\ \t\r\n"), rest_.size());
-        if (end == 0)
-            return make_error(Code::invalid, "the name of a label is missing before {:?}", rest_.substr(0, 20));
+        if (end == 0) return make_error(Code::invalid, "expected a label name before {:?}", rest_.substr(0, 20));
         std::string out(rest_.substr(0, end));
         rest_.remove_prefix(end);
         return out;
@@ -88,7 +87,7 @@ class MatcherReader {
         else if (take("!="))
             op = Op::not_equal;
         else if (!take("="))
-            return make_error(Code::invalid, "one of = != =~ !~ is missing after {}", label);
+            return make_error(Code::invalid, "expected one of = != =~ !~ after {}", label);
         skip();
         std::string value;
         if (rest_.starts_with('"')) {
@@ -97,9 +96,9 @@ class MatcherReader {
             const size_t end = std::min(rest_.find_first_of(braces ? "},\"" : ",\""), rest_.size());
             value = trim_blanks(rest_.substr(0, end));
             rest_.remove_prefix(end);
-            if (rest_.starts_with('"')) return make_error(Code::invalid, "a quote inside a value without quotes");
+            if (rest_.starts_with('"')) return make_error(Code::invalid, "unexpected quote in an unquoted value");
         }
-        if (label.empty()) return make_error(Code::invalid, "the name of a label is empty");
+        if (label.empty()) return make_error(Code::invalid, "the label name is empty");
         return model::Matcher::make(op, std::move(label), std::move(value));
     }
 
@@ -109,8 +108,9 @@ class MatcherReader {
 }  // namespace
 
 Result<model::Matchers> parse_matchers(std::string_view text) {
-    if (text.size() > TEXT_BYTES_MAX) return make_error(Code::invalid, "matchers longer than {} bytes", TEXT_BYTES_MAX);
-    if (!is_utf8(text)) return make_error(Code::invalid, "matchers are UTF-8");
+    if (text.size() > TEXT_BYTES_MAX)
+        return make_error(Code::invalid, "matchers are longer than {} bytes", TEXT_BYTES_MAX);
+    if (!is_utf8(text)) return make_error(Code::invalid, "matchers must be valid UTF-8");
     return MatcherReader(text).read();
 }
 

@@ -19,10 +19,13 @@ Result<MailServer> mail_server_of(const Method& method, const NotifyConfig& conf
     const std::string server = or_else(method.option("server"), config.smtp_server);
     const bool own = !method.option("server").empty();  // the password of one server is nothing for another
     if (server.empty())
-        return make_error(Code::invalid, "no mail server is set: option server of the method, or notify.smtp_server");
+        return make_error(Code::invalid,
+                          "no mail server is configured: set the receiver's server option or notify.smtp_server");
     out.security = or_else(method.option("security"), config.smtp_security);
     const auto url = http::parse_url("http://" + server);
-    if (!url.ok()) return make_error(Code::invalid, "not a mail server like mail.example.org:587: {}", server);
+    if (!url.ok())
+        return make_error(Code::invalid, "invalid mail server, expected host:port such as mail.example.org:587: {}",
+                          server);
     out.host = url->host;
     const bool names_port = server.rfind(':') != std::string::npos && server.back() != ']' &&
                             (server.find(':') == server.rfind(':') || server.find("]:") != std::string::npos);
@@ -97,7 +100,7 @@ Result<MethodPtr> prepare_method(const catalog::NotificationMethod& method,
     if (method.type == "ALERTMANAGER") {
         for (const std::string& one : split_addresses(address))
             out->destinations.push_back(TRY(parse_destination(one)));
-        if (out->destinations.empty()) return make_error(Code::invalid, "the method has no address");
+        if (out->destinations.empty()) return make_error(Code::invalid, "the receiver has no address");
         out->destination = out->destinations.front();
     } else {
         out->destination = TRY(parse_destination(address));

@@ -95,12 +95,12 @@ Status check_fields(std::string_view value) {
 Status check_options(const catalog::NotificationMethod& method, const MethodType& type) {
     for (const auto& [name, value] : method.options) {
         const MethodOption* option = find_option(type, name);
-        if (!option) return make_error(Code::invalid, "methods of type {} have no option {}", type.type, name);
+        if (!option) return make_error(Code::invalid, "receivers of type {} have no option {}", type.type, name);
         if (value.size() > OPTION_BYTES_MAX)
-            return make_error(Code::invalid, "option {} has more than {} bytes", name, OPTION_BYTES_MAX);
+            return make_error(Code::invalid, "option {} is longer than {} bytes", name, OPTION_BYTES_MAX);
         if (!is_utf8(value)) return make_error(Code::invalid, "option {} is not UTF-8", name);
         if (!option->multiline && has_control_characters(value))
-            return make_error(Code::invalid, "option {} has control characters", name);
+            return make_error(Code::invalid, "option {} contains control characters", name);
         if (name == "security" && !value.empty() && value != "starttls" && value != "tls" && value != "none")
             return make_error(Code::invalid, "option security must be starttls, tls or none");
         if (name == "send_resolved" && !value.empty() && value != "true" && value != "false")
@@ -120,14 +120,14 @@ Status check_options(const catalog::NotificationMethod& method, const MethodType
 
 Status check_method(catalog::NotificationMethod& method, const NotifyConfig& config) {
     if (method.name.empty() || characters_of(method.name) > NAME_CHARACTERS_MAX)
-        return make_error(Code::invalid, "name has 1 to {} characters", NAME_CHARACTERS_MAX);
+        return make_error(Code::invalid, "name must be 1 to {} characters", NAME_CHARACTERS_MAX);
     if (!is_utf8(method.name) || has_control_characters(method.name))
         return make_error(Code::invalid, "name is not plain text");
     method.type = upper(method.type);
     const MethodType* type = find_method_type(method.type);
     if (!type) return make_error(Code::invalid, "{} is not a valid notification method type", method.type);
     if (method.address.empty() || characters_of(method.address) > ADDRESS_CHARACTERS_MAX)
-        return make_error(Code::invalid, "address has 1 to {} characters", ADDRESS_CHARACTERS_MAX);
+        return make_error(Code::invalid, "address must be 1 to {} characters", ADDRESS_CHARACTERS_MAX);
     if (!is_utf8(method.address) || has_control_characters(method.address))
         return make_error(Code::invalid, "address is not plain text");
     const std::string period = std::to_string(method.period_s);
@@ -172,7 +172,9 @@ Status keep_masked(catalog::NotificationMethod& method, const catalog::Notificat
         if (!moved.empty())
             return make_error(Code::invalid, "option {} must be entered again because {} has changed", name, moved);
         const std::string_view kept = before != nullptr ? value_of(before->options, name) : std::string_view();
-        if (kept.empty()) return make_error(Code::invalid, "option {} is {}, which stands for a secret", name, MASK);
+        if (kept.empty())
+            return make_error(Code::invalid, "option {} is {}, the placeholder for a hidden secret: enter the value",
+                              name, MASK);
         value = kept;
     }
     return {};

@@ -33,11 +33,12 @@ Result<Networks::Network> Networks::parse(const std::string& text) {
         out.bytes[10] = out.bytes[11] = 0xff;
         std::memcpy(&out.bytes[12], &four, sizeof four);
     } else if (::inet_pton(AF_INET6, host.c_str(), out.bytes.data()) != 1) {
-        return make_error(Code::invalid, "not a network like 10.0.0.0/8: {}", text);
+        return make_error(Code::invalid, "invalid network, expected CIDR notation such as 10.0.0.0/8: {}", text);
     }
     if (slash == std::string::npos) return out;
     const auto bits = parse_uint(text.substr(slash + 1));
-    if (!bits || *bits > 128 - first) return make_error(Code::invalid, "not a network like 10.0.0.0/8: {}", text);
+    if (!bits || *bits > 128 - first)
+        return make_error(Code::invalid, "invalid network, expected CIDR notation such as 10.0.0.0/8: {}", text);
     out.bits = first + static_cast<uint32_t>(*bits);
     return out;
 }
@@ -61,18 +62,16 @@ Status Networks::check(const sockaddr_storage& address) const {
     } else if (address.ss_family == AF_INET6) {
         std::memcpy(bytes.data(), &reinterpret_cast<const sockaddr_in6&>(address).sin6_addr, bytes.size());
     } else {
-        return make_error(Code::invalid, "an address of an unknown kind");
+        return make_error(Code::invalid, "unknown address family");
     }
     for (const Network& network : deny_)
         if (network.holds(bytes))
-            return make_error(Code::invalid,
-                              "its address is in {}, which is not allowed "
-                              "(notify.deny_networks)",
+            return make_error(Code::invalid, "the address is in {}, which is not allowed (notify.deny_networks)",
                               network.text);
     if (allow_.empty()) return {};
     for (const Network& network : allow_)
         if (network.holds(bytes)) return {};
-    return make_error(Code::invalid, "its address is in no network of notify.allow_networks");
+    return make_error(Code::invalid, "the address is not in notify.allow_networks");
 }
 
 }  // namespace belfry::notify

@@ -109,7 +109,7 @@ void Outbox::add(DeliveryPtr delivery) {
     if (health_.size() < HEALTH_MAX || health_.contains(delivery->method_id)) ++health_[delivery->method_id].pending;
     if (parked_.size() >= parts_.config.outbox_max) {
         outbox_refused.add();
-        delivery->detail = fmt::format("{} deliveries are already waiting (notify.outbox_max)", parked_.size());
+        delivery->detail = fmt::format("{} deliveries are already queued (notify.outbox_max)", parked_.size());
         finish(std::move(delivery), DeliveryStatus::failed);
         return;
     }
@@ -330,7 +330,7 @@ void Outbox::hold(Lane& lane, const Outcome& outcome) {
     // nothing waits longer than its ttl anyway
     const int64_t wait_ms = std::min(outcome.wait_ms, parts_.config.ttl_ms);
     lane.held_until_ms = std::max(lane.held_until_ms, parts_.clock.monotonic_ms() + wait_ms);
-    lane.held_by = fmt::format("waiting because the host asked for a pause: {}", outcome.detail);
+    lane.held_by = fmt::format("backing off at the host's request: {}", outcome.detail);
 }
 
 void Outbox::finish_attempt(
@@ -376,7 +376,7 @@ bool Outbox::put_off(Lane& lane, Shard& shard, const DeliveryPtr& delivery) {
     const int64_t now_ms = parts_.clock.monotonic_ms();
     if (parts_.may_send && !parts_.may_send() && lane.held_until_ms <= now_ms) {
         lane.held_until_ms = now_ms + NOT_MINE_MS;
-        lane.held_by = "waiting until it is certain that this node leads the cluster";
+        lane.held_by = "waiting for confirmation that this node is the cluster leader";
     }
     const bool is_held = lane.held_until_ms > now_ms;
     if (delivery->id == 0) {
@@ -391,7 +391,7 @@ bool Outbox::put_off(Lane& lane, Shard& shard, const DeliveryPtr& delivery) {
 
 Outcome Outbox::attempt(const Delivery& delivery, Line& line) const {
     const MethodPtr method = parts_.method(delivery.tenant, delivery.method_id);
-    if (!method) return {.ok = false, .code = 0, .detail = "the notification method no longer exists", .final = true};
+    if (!method) return {.ok = false, .code = 0, .detail = "the receiver no longer exists", .final = true};
     return tell({.line = line,
                  .clock = parts_.clock,
                  .method = *method,

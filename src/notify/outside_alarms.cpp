@@ -103,8 +103,7 @@ Status OutsideAlarms::receive(std::string_view tenant, const std::vector<Outside
         if (rings || !fresh) continue;
         if (ringing_.size() + ring.size() > parts_.config.outside_alarms_max) {
             outside_refused.add(alerts.size());
-            return make_error(Code::exhausted,
-                              "{} alerts of other programs are already firing (notify.outside_alarms_max)",
+            return make_error(Code::exhausted, "{} external alerts are already firing (notify.outside_alarms_max)",
                               ringing_.size());
         }
         model::Alarm alarm;
@@ -160,7 +159,7 @@ Status OutsideAlarms::end_overdue() {
         if (!stored || stored->state != model::AlarmState::alarm) continue;
         model::Alarm alarm = *stored;
         alarm.state = model::AlarmState::ok;
-        alarm.reason = "The sender has not sent it again";
+        alarm.reason = "The sender stopped reporting it";
         alarm.state_updated_ms = alarm.updated_ms = now_ms;
         events.push_back(event_of(Kind::transition, now_ms, std::move(alarm), stored->state));
     }

@@ -80,7 +80,7 @@ Result<Receiver> read_receiver(const YamlNode& node,
         if (key.text() == "name" || key.text() == "labels" || list.is_null()) continue;
         const ReceiverKind* kind = find_receiver_kind(key.text());
         if (!kind) return at_line(key, fmt::format("unknown key {} in receiver {}", key.text(), out.name));
-        if (!list.is_sequence()) return at_line(list, key.text() + " is a list");
+        if (!list.is_sequence()) return at_line(list, key.text() + " must be a list");
         for (size_t i = 0; i < list.size(); ++i) {
             ReceiverSettings settings(list.at(i), kind->list, context);
             catalog::NotificationMethod method;

@@ -61,7 +61,7 @@ void read_webhook(Settings& s, NotificationMethod& method) {
     const size_t path = url.find('/', url.find("://") == std::string::npos ? 0 : url.find("://") + 3);
     method.address = url.substr(0, path);
     if (method.address.find("{{") != std::string::npos && s.node("url"))
-        s.fail(*s.node("url"), "the server of an address cannot be a template, its path can");
+        s.fail(*s.node("url"), "only the path of a URL can be a template, not the host");
     if (url.find("{{") == std::string::npos)
         method.address = url;
     else
@@ -429,7 +429,7 @@ void read_email(Settings& s, NotificationMethod& method) {
     method.address = s.text("to");
     s.need(method.address, "to");
     if (method.address.find("{{") != std::string::npos && s.node("to"))
-        s.fail(*s.node("to"), "an address of mail cannot be a template: make a route and a receiver for each");
+        s.fail(*s.node("to"), "an email address cannot be a template: create a route and a receiver for each address");
     option(method, "from", s.text("from", "smtp_from"));
     const std::string server = s.text("smarthost", "smtp_smarthost");
     option(method, "server", server);
@@ -447,7 +447,8 @@ void read_email(Settings& s, NotificationMethod& method) {
             else if (header == "from")
                 option(method, "from", value.text());
             else if (header != "to")
-                s.fail(name, fmt::format("header {} is not supported; Subject and From are", name.text()));
+                s.fail(name,
+                       fmt::format("header {} is not supported; only Subject and From are supported", name.text()));
         }
     option(method, "subject", subject);
     option(method, "template", s.text("text"));
@@ -486,11 +487,11 @@ void read_jira(Settings& s, NotificationMethod& method) {
 }
 
 void refuse_sns(Settings& s, NotificationMethod&) {
-    s.need("", "a signature of AWS, which Belfry does not support: use a webhook that forwards");
+    s.need("", "AWS request signing, which Belfry does not support: use a forwarding webhook");
 }
 
 void refuse_wechat(Settings& s, NotificationMethod&) {
-    s.need("", "tokens that change every two hours, which Belfry does not support: use a webhook that forwards");
+    s.need("", "tokens that rotate every two hours, which Belfry does not support: use a forwarding webhook");
 }
 
 constexpr ReceiverKind KINDS[] = {{"discord_configs", read_discord},

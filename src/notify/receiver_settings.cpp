@@ -42,15 +42,15 @@ const YamlNode* ReceiverSettings::find(std::string_view key, std::string_view gl
 std::string ReceiverSettings::text(std::string_view key, std::string_view global_key, std::string_view fallback) {
     const YamlNode* found = find(key, global_key);
     if (!found) return std::string(fallback);
-    if (!found->is_scalar()) fail(*found, fmt::format("{} is a text", key));
+    if (!found->is_scalar()) fail(*found, fmt::format("{} must be a string", key));
     if (is_secret_stand_in(found->text()))
-        fail(*found, fmt::format("{} is <secret>, which stands for a hidden value: enter it again", key));
+        fail(*found, fmt::format("{} is <secret>, the placeholder for a hidden value: enter it again", key));
     return found->text();
 }
 
 std::string ReceiverSettings::read_named(const YamlNode& path) {
     if (!context_.read_file) {
-        fail(path, "only the file that alarms.routing_file names may name further files: give the value itself");
+        fail(path, "file references are allowed only in alarms.routing_file: specify the value inline");
         return "";
     }
     auto content = context_.read_file(path.text());
@@ -61,7 +61,7 @@ std::string ReceiverSettings::read_named(const YamlNode& path) {
 std::string ReceiverSettings::secret(std::string_view key, std::string_view global_key) {
     const std::string file_key = std::string(key) + "_file";
     const YamlNode* own_file = node(file_key);
-    if (own_file && node(key)) fail(*own_file, fmt::format("at most one of {} and {}", key, file_key));
+    if (own_file && node(key)) fail(*own_file, fmt::format("at most one of {} and {} may be set", key, file_key));
     if (own_file) return read_named(*own_file);
     if (std::string value = text(key, global_key); !value.empty()) return value;
     const YamlNode* file = global_key.empty() ? nullptr : find(file_key, std::string(global_key) + "_file");
@@ -133,7 +133,7 @@ std::string ReceiverSettings::list(std::string_view key, const std::vector<std::
     const YamlNode* entries = node(key);
     if (!entries) return "(list)";
     if (!entries->is_sequence()) {
-        fail(*entries, fmt::format("{} is a list", key));
+        fail(*entries, fmt::format("{} must be a list", key));
         return "(list)";
     }
     std::string out = "(list";
@@ -190,7 +190,7 @@ void ReceiverSettings::read_http(catalog::NotificationMethod& method) {
     if (own.flag("proxy_from_environment", false))
         own.fail(*own.node("proxy_from_environment"), "http_config: proxy_from_environment is not supported");
     if (const YamlNode* tls = own.node("tls_config"); tls && tls->size() > 0)
-        own.fail(*tls, "http_config: tls_config is not supported; certificates are checked with this machine's");
+        own.fail(*tls, "http_config: tls_config is not supported; certificates are verified against the system CAs");
     if (Status done = own.finish(); !done.ok() && error_.ok()) error_ = done;
 }
 

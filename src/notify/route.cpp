@@ -35,7 +35,7 @@ Status read_duration(const YamlNode& map, std::string_view name, bool positive, 
     if (!value || *value < 0 || (positive && *value == 0))
         return at_line(*node, fmt::format("{} must be a duration like 5m", name));
     if (units && *value != 0 && parse_double(node->text()))
-        return at_line(*node, fmt::format("{} is {}, without a unit: write {}s or {}m", name, node->text(),
+        return at_line(*node, fmt::format("{} is {}, which has no unit: use {}s or {}m", name, node->text(),
                                           node->text(), node->text()));
     out = *value;
     return {};
@@ -44,7 +44,7 @@ Status read_duration(const YamlNode& map, std::string_view name, bool positive, 
 Status read_texts(const YamlNode& map, std::string_view name, std::vector<std::string>& out) {
     const YamlNode* node = map.find(name);
     if (!node || node->is_null()) return {};
-    if (!node->is_sequence()) return at_line(*node, fmt::format("{} is a list", name));
+    if (!node->is_sequence()) return at_line(*node, fmt::format("{} must be a list", name));
     out.clear();
     for (size_t i = 0; i < node->size(); ++i) {
         if (!node->at(i).is_scalar()) return at_line(node->at(i), fmt::format("{} must be a list of strings", name));
@@ -58,7 +58,7 @@ Status read_matchers(const YamlNode& map, const std::string& prefix, model::Matc
     const auto legacy = [&](const std::string& key, model::Matcher::Op op) -> Status {
         const YamlNode* node = map.find(key);
         if (!node || node->is_null()) return {};
-        if (!node->is_map()) return at_line(*node, key + " is a map of texts");
+        if (!node->is_map()) return at_line(*node, key + " must be a map of strings");
         for (const auto& [name, value] : node->items()) {
             auto made = model::Matcher::make(op, name.text(), value.text());
             if (!made.ok()) return at_line(value, made.error().message);
@@ -114,7 +114,7 @@ class RoutingReader {
         TRY(known_keys(document,
                        {"global", "templates", "route", "receivers", "inhibit_rules", "time_intervals",
                         "mute_time_intervals", "tracing", "event_recorder"},
-                       "the routing"));
+                       "the routing configuration"));
         for (const char* key : {"tracing", "event_recorder"})
             if (const YamlNode* there = document.find(key))
                 out->warnings.push_back(fmt::format("line {}: {} has no effect in Belfry", there->line(), key));
@@ -152,7 +152,7 @@ class RoutingReader {
             const YamlNode *name = item.find("name"), *parts = item.find("time_intervals");
             if (!name || name->text().empty()) return at_line(item, "a time interval needs a name");
             auto& intervals = out.intervals[name->text()];
-            if (!intervals.empty()) return at_line(item, "two time intervals are named " + name->text());
+            if (!intervals.empty()) return at_line(item, "duplicate time interval name " + name->text());
             if (!parts || !parts->is_sequence() || parts->size() == 0)
                 return at_line(item, "time_intervals must be a list with at least one entry");
             for (size_t k = 0; k < parts->size(); ++k)
@@ -168,7 +168,7 @@ class RoutingReader {
             Receiver receiver = TRY(read_receiver(list->at(i), context, config_, out.warnings));
             if (receiver.name.empty()) return at_line(list->at(i), "a receiver needs a name");
             if (out.receivers.contains(receiver.name) && !source_.older)
-                return at_line(list->at(i), "two receivers are named " + receiver.name);
+                return at_line(list->at(i), "duplicate receiver name " + receiver.name);
             out.receivers.insert_or_assign(receiver.name, std::move(receiver));
         }
         return {};
@@ -237,7 +237,7 @@ class RoutingReader {
             routing.used.emplace_back(out.receiver, receiver->line());
         }
         if (root && out.receiver.empty() && !source_.older)
-            return at_line(node, "the top route needs a receiver, which is notified when no other route matches");
+            return at_line(node, "the root route needs a receiver, which is notified when no other route matches");
         if (const YamlNode* labels = node.find("labels"); labels && !labels->is_null()) TRY(read_labels(*labels, out));
         if (node.find("group_by")) {
             TRY(read_texts(node, "group_by", out.group_by));
@@ -247,7 +247,7 @@ class RoutingReader {
                 return at_line(*node.find("group_by"), "group_by must be either ... alone or a list of labels");
         }
         TRY(read_matchers(node, "", out.matchers));
-        if (root && !out.matchers.empty()) return at_line(node, "the top route cannot have matchers");
+        if (root && !out.matchers.empty()) return at_line(node, "the root route cannot have matchers");
         TRY(read_duration(node, "group_wait", false, !source_.older, out.group_wait_ms));
         TRY(read_duration(node, "group_interval", true, !source_.older, out.group_interval_ms));
         TRY(read_duration(node, "repeat_interval", true, !source_.older, out.repeat_interval_ms));
@@ -256,7 +256,7 @@ class RoutingReader {
         if (const YamlNode* goes_on = node.find("continue"); goes_on && !goes_on->is_null()) {
             const auto value = goes_on->as_bool();
             if (!value || root)
-                return at_line(*goes_on, "continue must be true or false, and cannot be set for the top route");
+                return at_line(*goes_on, "continue must be true or false, and cannot be set on the root route");
             out.goes_on = *value;
         }
         const YamlNode* children = node.find("routes");

@@ -56,7 +56,7 @@ Result<std::vector<TextFile>> read_templates(std::string_view yaml,
         if (paths.empty()) missing.push_back(fmt::format("line {}: {}", patterns->at(i).line(), text));
         for (const std::string& path : paths) {
             if (out.size() >= TEMPLATES_MAX)
-                return make_error(Code::invalid, "line {}: more than {} files of templates", patterns->at(i).line(),
+                return make_error(Code::invalid, "line {}: more than {} template files", patterns->at(i).line(),
                                   TEMPLATES_MAX);
             std::string content = TRY(read_text(path, FILE_BYTES_MAX));
             out.push_back({name_of(path), std::move(content)});
@@ -83,7 +83,7 @@ Status RoutingFile::save(const catalog::Document& document) {
     if (before && before->json == document.json) return {};
     TRY(parts_.changes.save_document(document, parts_.path));
     parts_.engine.reroute(document.tenant);
-    log_info("notify", "loaded the routing", {{"file", parts_.path}});
+    log_info("notify", "loaded the routing configuration", {{"file", parts_.path}});
     return {};
 }
 
@@ -102,7 +102,7 @@ void RoutingFile::load_if_changed() {
     if (now == seen_) return;
     const Status done = document.ok() ? save(*document) : Status(document.error());
     if (!done.ok())
-        log_error("notify", "invalid routing; keeping the previous one",
+        log_error("notify", "invalid routing configuration; keeping the previous one",
                   {{"file", parts_.path}, {"error", done.error().message}});
     seen_ = std::move(now);
 }

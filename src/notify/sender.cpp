@@ -170,13 +170,13 @@ Outcome judge(const Telling& telling, const Result<http::FetchResponse>& answer)
     if (out.ok) return out;
     out.final = !may_pass(status);
     if (status / 100 == 3)
-        out.detail = fmt::format("redirects are not followed; it points to {}", shown(answer->header("location")));
+        out.detail = fmt::format("redirects are not followed (redirected to {})", shown(answer->header("location")));
     else
         out.detail = fmt::format("HTTP {}: {}", status, shown(answer->body));
     if (out.final) return out;
     out.wait_ms = retry_after_ms(telling, answer->header("retry-after"));
     if (out.wait_ms > 0)
-        out.detail += fmt::format(" (asks for a pause of {})", format_duration_ms(out.wait_ms));
+        out.detail += fmt::format(" (retry after {})", format_duration_ms(out.wait_ms));
     else if (status == 429)
         out.wait_ms = telling.config.retry_interval_ms;
     return out;

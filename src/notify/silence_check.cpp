@@ -16,11 +16,11 @@ Status check_silence(const catalog::Silence& silence, int64_t now_ms) {
     if (silence.matchers.size() > MATCHERS_MAX) return make_error(Code::invalid, "more than {} matchers", MATCHERS_MAX);
     for (const model::Matcher& matcher : silence.matchers)
         if (matcher.name().empty() || !is_utf8(matcher.name()) || !is_utf8(matcher.value()))
-            return make_error(Code::invalid, "a matcher has a name, and is UTF-8");
+            return make_error(Code::invalid, "a matcher must have a name and be valid UTF-8");
     if (std::all_of(silence.matchers.begin(), silence.matchers.end(), [](const auto& m) { return m.matches_empty(); }))
         return make_error(Code::invalid,
                           "at least one matcher must not match the empty string, or everything would be silenced");
-    if (silence.ends_ms <= silence.starts_ms) return make_error(Code::invalid, "a silence ends after it starts");
+    if (silence.ends_ms <= silence.starts_ms) return make_error(Code::invalid, "a silence must end after it starts");
     if (silence.ends_ms <= now_ms) return make_error(Code::invalid, "the end of the silence is in the past");
     if (silence.starts_ms < 0 || silence.ends_ms > TIME_MS_MAX)
         return make_error(Code::invalid, "a silence must be between the years 1970 and 3000");

@@ -92,12 +92,13 @@ Status SmtpClient::wait(short events) {
     while (true) {
         const int64_t left_ms = deadline_ms_ - clock_.monotonic_ms();
         if (left_ms <= 0)
-            return make_error(Code::timeout, "no answer within {} ({})", format_duration_ms(allowed_ms_), allowed_by_);
+            return make_error(Code::timeout, "no response within {} ({})", format_duration_ms(allowed_ms_),
+                              allowed_by_);
         pollfd fds[2] = {{fd_, events, 0}, {cancel_fd_, POLLIN, 0}};
         const int ready = ::poll(fds, cancel_fd_ < 0 ? 1 : 2, static_cast<int>(std::min<int64_t>(left_ms, 1 << 30)));
         if (ready < 0 && errno != EINTR) return errno_error("poll", errno);
         if (ready > 0 && cancel_fd_ >= 0 && fds[1].revents != 0)
-            return make_error(Code::unavailable, "cancelled because Belfry stops");
+            return make_error(Code::unavailable, "canceled because Belfry is shutting down");
         if (ready > 0 && fds[0].revents != 0) return {};
     }
 }
@@ -147,7 +148,7 @@ Status SmtpClient::connect() {
         ::close(fd_);
         fd_ = -1;
     }
-    return last ? *last : make_error(Code::unavailable, "it has no address");
+    return last ? *last : make_error(Code::unavailable, "the host name has no address");
 }
 
 Status SmtpClient::start_tls() {
@@ -237,7 +238,7 @@ Result<SmtpClient::Answer> SmtpClient::read_answer() {
         const size_t end = received_.find('\n', begin);
         if (end == std::string::npos) {
             if (received_.size() > ANSWER_BYTES_MAX)
-                return make_error(Code::exhausted, "an answer is longer than {} bytes", ANSWER_BYTES_MAX);
+                return make_error(Code::exhausted, "a reply is longer than {} bytes", ANSWER_BYTES_MAX);
             char buffer[4096];
             const size_t got = TRY(read_some(buffer, sizeof buffer));
             received_.append(buffer, got);
@@ -246,7 +247,7 @@ Result<SmtpClient::Answer> SmtpClient::read_answer() {
         std::string_view line = std::string_view(received_).substr(begin, end - begin);
         if (line.ends_with('\r')) line.remove_suffix(1);
         const auto code = line.size() >= 3 ? parse_uint(line.substr(0, 3)) : std::nullopt;
-        if (!code || *code < 200 || *code > 599) return make_error(Code::corrupt, "it is not an SMTP server");
+        if (!code || *code < 200 || *code > 599) return make_error(Code::corrupt, "not an SMTP server");
         out.code = static_cast<int>(*code);
         const bool more = line.size() > 3 && line[3] == '-';
         const std::string_view text = line.size() > 4 ? line.substr(4) : std::string_view();
@@ -336,9 +337,9 @@ Status SmtpClient::log_in() {
         return {};
     }
     if (methods.find("PLAIN") == std::string::npos && methods.find("XOAUTH2") != std::string::npos)
-        return make_error(
-            Code::invalid,
-            "it accepts no passwords but access tokens (option token or token_url, or notify.smtp_token_url)");
+        return make_error(Code::invalid,
+                          "the server accepts only access tokens, not passwords (option token or token_url, or "
+                          "notify.smtp_token_url)");
     const std::string secret = '\0' + server_.user + '\0' + server_.password;
     TRY(ask("AUTH PLAIN " + encode_base64(secret), 2, "AUTH PLAIN"));
     return {};
@@ -349,7 +350,7 @@ Result<std::vector<Refusal>> SmtpClient::name_recipients(const Mail& mail) {
     for (const std::string& to : mail.to) {
         const std::string address = parse_mailbox(to).address;
         if (!is_safe(address)) {
-            out.push_back({.to = to, .code = 553, .answer = "that is not an address"});
+            out.push_back({.to = to, .code = 553, .answer = "invalid address"});
             continue;
         }
         allow(server_.timeout_ms, "notify.smtp_timeout");
@@ -363,7 +364,7 @@ Result<std::vector<Refusal>> SmtpClient::name_recipients(const Mail& mail) {
 
 Result<std::vector<Refusal>> SmtpClient::talk(const Mail& mail) {
     const std::string from = parse_mailbox(mail.from).address;
-    if (!is_safe(from)) return make_error(Code::invalid, "the sender is not an address: {}", mail.from);
+    if (!is_safe(from)) return make_error(Code::invalid, "invalid sender address: {}", mail.from);
     TRY(connect());
     if (server_.security == "tls") TRY(start_tls());
     allow(server_.timeout_ms, "notify.smtp_timeout");
@@ -372,7 +373,7 @@ Result<std::vector<Refusal>> SmtpClient::talk(const Mail& mail) {
     TRY(soften(greet()));
     if (server_.security == "starttls") {
         if (!offers("STARTTLS"))
-            return make_error(Code::unavailable, "it does not offer STARTTLS (notify.smtp_security)");
+            return make_error(Code::unavailable, "the server does not offer STARTTLS (notify.smtp_security)");
         if (const auto may = ask("STARTTLS", 2); !may.ok()) TRY(soften(may.error()));
         received_.clear();  // nothing that came before TLS counts after it
         TRY(start_tls());

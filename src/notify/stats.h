@@ -9,36 +9,34 @@ inline CounterFamily deliveries_total("belfry_notify_deliveries_total",
                                       "inhibited, muted.",
                                       {"type", "status"});
 inline CounterFamily attempts_failed("belfry_notify_attempts_failed_total",
-                                     "Attempts to deliver that failed, whether tried again or not.",
+                                     "Failed delivery attempts, whether or not they were retried.",
                                      {"type"});
 inline Counter transitions_skipped("belfry_notify_transitions_skipped_total",
                                    "Transitions that were not sent because they were older than notify.ttl.");
-inline Counter actions_unknown("belfry_notify_actions_unknown_total",
-                               "Actions that name a notification method that does not exist.");
+inline Counter actions_unknown("belfry_notify_actions_unknown_total", "Actions that refer to a nonexistent receiver.");
 inline Counter template_failures("belfry_notify_template_failures_total",
-                                 "Templates of methods that failed; the default text was sent.");
+                                 "Failed notification templates; the default text was sent.");
 inline Counter outbox_refused("belfry_notify_outbox_refused_total",
                               "Deliveries that failed because of notify.outbox_max.");
 inline Counter repeats_refused("belfry_notify_repeats_refused_total",
                                "Alarms that are not repeated because of notify.repeats_max.");
-inline Counter hushed_refused("belfry_notify_hushed_refused_total",
-                              "Alarms that are not sent when their silence ends because notify.hushed_max wait for "
-                              "that.");
+inline Counter hushed_refused(
+    "belfry_notify_hushed_refused_total",
+    "Silenced alarms that will not be sent when their silence expires, because of notify.hushed_max.");
 inline Counter groups_refused("belfry_notify_groups_refused_total",
-                              "Alarms that were sent alone because of notify.groups_max.");
+                              "Alarms sent individually because of notify.groups_max.");
 inline Counter group_alarms_left_out("belfry_notify_group_alarms_left_out_total",
-                                     "Alarms that a group's message did not list (notify.group_alarms_max).");
+                                     "Alarms omitted from a group's message (notify.group_alarms_max).");
 inline Counter store_failures("belfry_notify_store_failures_total",
-                              "Times that results of deliveries could not be saved; they are saved later.");
+                              "Failed attempts to save delivery results; they are retried.");
 inline Counter outside_refused("belfry_notify_outside_alerts_refused_total",
-                               "Alerts of other programs that were refused: malformed, or beyond "
-                               "notify.outside_alarms_max.");
-inline Gauge deliveries_in_memory("belfry_notify_deliveries_in_memory", "Deliveries that wait or run in memory.");
+                               "External alerts rejected as malformed or because of notify.outside_alarms_max.");
+inline Gauge deliveries_in_memory("belfry_notify_deliveries_in_memory", "Queued or in-flight deliveries in memory.");
 inline Gauge deliveries_in_store("belfry_notify_deliveries_in_store",
-                                 "Deliveries that wait in the store: to be tried again, or for room in memory.");
-inline Gauge worker_count("belfry_notify_workers", "Connections that are open to receivers, or being opened.");
-inline Timing attempt_seconds("belfry_notify_attempt_seconds", "Time of one attempt.");
+                                 "Deliveries queued on disk, waiting for a retry or for space in memory.");
+inline Gauge worker_count("belfry_notify_workers", "Open or opening connections to receivers.");
+inline Timing attempt_seconds("belfry_notify_attempt_seconds", "Duration of delivery attempts.");
 inline Timing first_attempt_seconds("belfry_notify_first_attempt_seconds",
-                                    "From a transition's time to the end of its first attempt.");
+                                    "Time from a transition to the end of its first delivery attempt.");
 
 }  // namespace belfry::notify

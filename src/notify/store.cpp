@@ -35,7 +35,7 @@ constexpr size_t LOG_LIMIT_MAX = 10'000;
 Result<std::shared_ptr<const Notice>> read_notice(const std::string& text, const std::string& events) {
     const JsonView json = TRY(JsonView::parse(text));
     model::AlarmBatch batch = TRY(codec::decode_alarm_batch(events));
-    if (batch.events.empty()) return make_error(Code::corrupt, "a notice without events");
+    if (batch.events.empty()) return make_error(Code::corrupt, "stored notification has no events");
     auto out = std::make_shared<Notice>();
     out->key = json.string_or("key", "");
     out->repeat = json.bool_or("repeat", false);

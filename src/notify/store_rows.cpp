@@ -230,7 +230,7 @@ Result<StoreRows> decode_rows(std::string_view record) {
     ByteReader in(record);
     uint8_t version = 0;
     if (!in.le(&version) || version != VERSION)
-        return make_error(Code::corrupt, "notifications of unknown version {}", version);
+        return make_error(Code::corrupt, "unknown notification format version {}", version);
     StoreRows out;
     uint64_t position = 0;
     const bool read_all = read_table(in, StoreRows::DELIVERY_COLUMNS, &out.deliveries) &&
@@ -238,7 +238,7 @@ Result<StoreRows> decode_rows(std::string_view record) {
                           read_list(in, &out.repeats) && read_list(in, &out.groups) && read_list(in, &out.hushed) &&
                           read_list(in, &out.memory) && read_list(in, &out.forgotten) && in.varint(&position) &&
                           in.zigzag64(&out.next_id) && in.done();
-    if (!read_all) return make_error(Code::corrupt, "notifications that end too early or too late");
+    if (!read_all) return make_error(Code::corrupt, "stored notifications are truncated or have trailing bytes");
     if (position > 0) out.position = position - 1;
     return out;
 }

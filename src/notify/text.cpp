@@ -164,9 +164,9 @@ EventPtr made_up_alarm(const char* host, model::AlarmState state) {
     alarm.source = model::AlarmSource::outside;
     alarm.name = "Test";
     alarm.labels = {{"alertname", "Test"}, {"instance", host}, {"severity", "warning"}};
-    alarm.annotations = {{"description", "Nothing is wrong"}, {"summary", "Nothing is wrong"}};
+    alarm.annotations = {{"description", "This is a sample alarm"}, {"summary", "This is a sample alarm"}};
     alarm.state = state;
-    alarm.reason = "A text is tried";
+    alarm.reason = "Template preview";
     alarm.value = 1;
     alarm.started_ms = alarm.created_ms = out->at_ms - 60'000;
     alarm.state_updated_ms = alarm.updated_ms = out->at_ms;

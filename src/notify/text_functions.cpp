@@ -53,7 +53,7 @@ Function markup_function(Markup::Kind kind) {
 
 Result<Value> decoded(Args args) {
     auto text = decode_base64(TRY(text_of(args[0])), {.standard = false, .url = true});
-    if (!text) return make_error(Code::invalid, "not base64 for URLs");
+    if (!text) return make_error(Code::invalid, "invalid base64url");
     return Value(*std::move(text));
 }
 

@@ -54,7 +54,7 @@ std::optional<int> clock_minute(std::string_view text) {
 
 /// A list of `a` and `a:b`.
 Result<std::vector<Range>> ranges(const YamlNode& node, Read read, std::string_view what) {
-    if (!node.is_sequence()) return at_line(node, fmt::format("{} is a list", what));
+    if (!node.is_sequence()) return at_line(node, fmt::format("{} must be a list", what));
     std::vector<Range> out;
     for (size_t i = 0; i < node.size(); ++i) {
         const YamlNode& item = node.at(i);
@@ -64,7 +64,7 @@ Result<std::vector<Range>> ranges(const YamlNode& node, Read read, std::string_v
         const auto to = colon == std::string::npos ? from : read(trim_blanks(std::string_view(text).substr(colon + 1)));
         const bool mixed = from && to && (*from < 0) == (*to < 0) && *from > *to;
         if (!item.is_scalar() || !from || !to || mixed)
-            return at_line(item, fmt::format("not a value or range of {}: {}", what, item.text()));
+            return at_line(item, fmt::format("invalid value or range for {}: {}", what, item.text()));
         out.push_back({*from, *to});
     }
     return out;
@@ -82,7 +82,7 @@ Result<std::vector<Range>> times(const YamlNode& node) {
         if (!start || !end) return at_line(item, "a time needs start_time and end_time");
         const auto from = clock_minute(start->text()), to = clock_minute(end->text());
         if (!from || !to || *from >= *to)
-            return at_line(item, "times must be like 09:00 and 17:30, the start before the end");
+            return at_line(item, "times must look like 09:00 and 17:30, with the start before the end");
         out.push_back({*from, *to});
     }
     return out;

@@ -50,11 +50,11 @@ Result<Value> index(Args args) {
         const int64_t* at = key.integer();
         const List* list = value.list();
         const std::string* text = value.text();
-        if (!list && !text) return make_error(Code::invalid, "a {} has no elements", value.type_name());
+        if (!list && !text) return make_error(Code::invalid, "a {} cannot be indexed", value.type_name());
         const auto size = static_cast<int64_t>(list ? list->size() : text->size());
         if (!at) return make_error(Code::invalid, "an index must be an int, not a {}", key.type_name());
         if (*at < 0 || *at >= size)
-            return make_error(Code::invalid, "index {} is out of range, there are {}", *at, size);
+            return make_error(Code::invalid, "index {} is out of range for length {}", *at, size);
         value = list ? Value((*list)[static_cast<size_t>(*at)])
                      : Value(static_cast<int64_t>(static_cast<unsigned char>((*text)[static_cast<size_t>(*at)])));
     }
@@ -74,7 +74,7 @@ Result<Value> slice(Args args) {
         (i == 1 ? from : to) = *args[i].integer();
     }
     if (from < 0 || to > size || from > to)
-        return make_error(Code::invalid, "[{}:{}] is out of range, there are {}", from, to, size);
+        return make_error(Code::invalid, "[{}:{}] is out of range for length {}", from, to, size);
     if (text) return Value(text->substr(static_cast<size_t>(from), static_cast<size_t>(to - from)));
     return Value(List(list->begin() + from, list->begin() + to));
 }

@@ -28,7 +28,7 @@ class Runner {
 
     Status print(std::string_view text, uint32_t line) {
         if (out_.size() + text.size() > limits_.output_bytes_max)
-            return make_error(Code::invalid, "line {}: the text grows beyond {} bytes", line, limits_.output_bytes_max);
+            return make_error(Code::invalid, "line {}: the output exceeds {} bytes", line, limits_.output_bytes_max);
         out_.append(text);
         return {};
     }
@@ -93,7 +93,7 @@ class Runner {
         const Template::Body* found = template_.find(node.text);
         if (!found) return make_error(Code::invalid, "line {}: template \"{}\" is not defined", node.line, node.text);
         if (++depth_ > limits_.depth_max)
-            return make_error(Code::invalid, "line {}: templates call each other deeper than {}", node.line,
+            return make_error(Code::invalid, "line {}: template calls are nested deeper than {}", node.line,
                               limits_.depth_max);
         std::vector<std::pair<std::string, Value>> outer = std::exchange(variables_, {{"$", argument}});
         TRY(walk(*found, argument));
@@ -132,7 +132,7 @@ class Runner {
             for (int64_t i = 0; i < *count; ++i)
                 if (!TRY(turn(Value(i), Value(i)))) break;
         } else if (!over.is_nothing()) {
-            return make_error(Code::invalid, "line {}: range cannot go over a {}", node.line, over.type_name());
+            return make_error(Code::invalid, "line {}: range cannot iterate over a {}", node.line, over.type_name());
         }
         if (!any) return walk(node.otherwise, dot);
         return Flow::on;
@@ -164,7 +164,7 @@ class Runner {
             last = TRY(command(c, dot, last ? &*last : nullptr).context("line {}", c.line));
             const std::string* text = last->text();
             if (text && text->size() > limits_.output_bytes_max)
-                return make_error(Code::invalid, "line {}: a text grows beyond {} bytes", c.line,
+                return make_error(Code::invalid, "line {}: a string exceeds {} bytes", c.line,
                                   limits_.output_bytes_max);
         }
         return *last;
@@ -175,7 +175,7 @@ class Runner {
         const bool has_arguments = c.operands.size() > 1 || last != nullptr;
         if (first.kind == Operand::Kind::function) return function(c, dot, last);
         if (!has_arguments) return operand(first, dot);
-        if (first.fields.empty()) return make_error(Code::invalid, "arguments for something that is not a function");
+        if (first.fields.empty()) return make_error(Code::invalid, "cannot pass arguments to a non-function");
         std::vector<Value> arguments;
         for (size_t i = 1; i < c.operands.size(); ++i)
             arguments.push_back(TRY(operand(c.operands[i], dot)));
@@ -226,7 +226,7 @@ class Runner {
     /// What the template of this name writes.
     Result<Value> include(const Command& c, const std::vector<Value>& arguments) {
         if (arguments.empty() || arguments.size() > 2 || !arguments[0].text())
-            return make_error(Code::invalid, "{} takes the name of a template and its data", c.operands[0].name);
+            return make_error(Code::invalid, "{} requires a template name and its data", c.operands[0].name);
         Node node{.kind = Node::Kind::call, .text = *arguments[0].text(), .line = c.line};
         std::string outer = std::exchange(out_, {});
         const HtmlContext outer_html = std::exchange(html_, {});

@@ -156,9 +156,9 @@ Result<Value> field(const Value& value, std::string_view name, std::span<const V
     if (const Map* map = value.map()) {
         if (map->missing == Map::Missing::empty_text)
             if (auto method = text_map_method(*map, name, arguments)) return *std::move(method);
-        if (!arguments.empty()) return make_error(Code::invalid, ".{} takes no such arguments", name);
+        if (!arguments.empty()) return make_error(Code::invalid, "invalid arguments for .{}", name);
         if (const Value* found = map->find(name)) return *found;
-        if (map->missing == Map::Missing::error) return make_error(Code::invalid, "there is no field .{}", name);
+        if (map->missing == Map::Missing::error) return make_error(Code::invalid, "unknown field .{}", name);
         return map->missing == Map::Missing::empty_text ? Value("") : Value();
     }
     if (value.list())

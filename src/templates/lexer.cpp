@@ -77,7 +77,7 @@ class Lexer {
                 out_.push_back({TokenKind::close, "", line_, space});
                 return trim;
             }
-            if (at_ >= s_.size()) return make_error(Code::invalid, "line {}: an action is not closed by }}}}", opened);
+            if (at_ >= s_.size()) return make_error(Code::invalid, "line {}: unclosed action, expected }}}}", opened);
             if (is_space(s_[at_])) {
                 if (s_[at_] == '\n') ++line_;
                 ++at_;
@@ -91,7 +91,7 @@ class Lexer {
 
     Result<bool> comment(size_t begin) {
         const size_t end = s_.find("*/", begin + 2);
-        if (end == std::string_view::npos) return make_error(Code::invalid, "line {}: a comment is not closed", line_);
+        if (end == std::string_view::npos) return make_error(Code::invalid, "line {}: unclosed comment", line_);
         const std::string_view text = s_.substr(at_, end + 2 - at_);
         line_ += static_cast<uint32_t>(std::count(text.begin(), text.end(), '\n'));
         at_ = end + 2;
@@ -100,7 +100,7 @@ class Lexer {
             if (s_[at_++] == '\n') ++line_;
         bool trim = false;
         if (!closes(space, trim))
-            return make_error(Code::invalid, "line {}: a comment ends before the action does", line_);
+            return make_error(Code::invalid, "line {}: comment ends before the closing delimiter", line_);
         at_ += trim ? 3 : 2;
         return trim;
     }
@@ -170,8 +170,7 @@ class Lexer {
 
     Status raw(bool space) {
         const size_t end = s_.find('`', at_ + 1);
-        if (end == std::string_view::npos)
-            return make_error(Code::invalid, "line {}: a raw string is not closed", line_);
+        if (end == std::string_view::npos) return make_error(Code::invalid, "line {}: unterminated raw string", line_);
         const std::string_view text = s_.substr(at_ + 1, end - at_ - 1);
         put(TokenKind::string, std::string(text), space);
         line_ += static_cast<uint32_t>(std::count(text.begin(), text.end(), '\n'));
@@ -182,10 +181,11 @@ class Lexer {
     Status quoted(bool space) {
         std::string value;
         for (++at_; at_ < s_.size() && s_[at_] != '"';) {
-            if (s_[at_] == '\n') return make_error(Code::invalid, "line {}: a string is not closed on its line", line_);
+            if (s_[at_] == '\n')
+                return make_error(Code::invalid, "line {}: unterminated string at the end of the line", line_);
             TRY(one(value));
         }
-        if (at_ >= s_.size()) return make_error(Code::invalid, "line {}: a string is not closed", line_);
+        if (at_ >= s_.size()) return make_error(Code::invalid, "line {}: unterminated string", line_);
         ++at_;
         put(TokenKind::string, std::move(value), space);
         return {};
@@ -196,7 +196,7 @@ class Lexer {
         std::string value;
         if (at_ < s_.size() && s_[at_] != '\'' && s_[at_] != '\n') TRY(one(value));
         if (value.empty() || at_ >= s_.size() || s_[at_] != '\'' || utf8_length(value) != value.size())
-            return make_error(Code::invalid, "line {}: single quotes hold exactly one character", line_);
+            return make_error(Code::invalid, "line {}: a character constant must contain exactly one character", line_);
         ++at_;
         put(TokenKind::character, fmt::format("{}", utf8_code_point(value)), space);
         return {};
@@ -212,7 +212,7 @@ class Lexer {
         }
         static constexpr std::string_view SHORT = "abfnrtv\\\"'";
         static constexpr std::string_view MEANS = "\a\b\f\n\r\t\v\\\"'";
-        if (++at_ >= s_.size()) return make_error(Code::invalid, "line {}: a string is not closed", line_);
+        if (++at_ >= s_.size()) return make_error(Code::invalid, "line {}: unterminated string", line_);
         const char c = s_[at_++];
         if (const size_t i = SHORT.find(c); i != std::string_view::npos) {
             value.push_back(MEANS[i]);

@@ -23,7 +23,7 @@ Error Parser::unexpected(const Token& token, std::string_view where) const {
 
 Status Parser::close() {
     const Token& token = take();
-    if (token.kind != TokenKind::close) return unexpected(token, "an action that should end here");
+    if (token.kind != TokenKind::close) return unexpected(token, "an action, expected the closing delimiter");
     return {};
 }
 
@@ -77,7 +77,7 @@ Result<bool> Parser::action(std::vector<Node>& out, std::string& stopped_by) {
     } else if (word == "template") {
         take();
         const Token& name = take();
-        if (name.kind != TokenKind::string) return unexpected(name, "the name of a template in quotes");
+        if (name.kind != TokenKind::string) return unexpected(name, "a template name, which must be quoted");
         node.kind = Node::Kind::call;
         node.text = name.text;
         if (peek().kind != TokenKind::close) {
@@ -133,7 +133,7 @@ Status Parser::branch(Node& node, std::string_view word) {
             TRY(close());
             node.otherwise = TRY(nodes(stopped_by));
             if (stopped_by.empty()) return missing_end();
-            if (stopped_by == "else") return make_error(Code::invalid, "line {}: a second {{{{else}}}}", peek().line);
+            if (stopped_by == "else") return make_error(Code::invalid, "line {}: duplicate {{{{else}}}}", peek().line);
         }
     }
     variables_.resize(variables);
@@ -142,7 +142,7 @@ Status Parser::branch(Node& node, std::string_view word) {
 
 Status Parser::definition(bool block, std::vector<Node>& out) {
     const Token& name = take();
-    if (name.kind != TokenKind::string) return unexpected(name, "the name of a template in quotes");
+    if (name.kind != TokenKind::string) return unexpected(name, "a template name, which must be quoted");
     Node call{
         .kind = Node::Kind::call, .text = name.text, .pipeline = {}, .body = {}, .otherwise = {}, .line = name.line};
     if (block) {
@@ -221,15 +221,14 @@ Result<Command> Parser::command() {
             kind == TokenKind::end)
             break;
         if (!out.operands.empty() && !peek().space_before)
-            return unexpected(peek(), "a command with operands separated by spaces");
+            return unexpected(peek(), "a command, whose operands must be separated by spaces");
         out.operands.push_back(TRY(operand()));
     }
-    if (out.operands.empty()) return make_error(Code::invalid, "line {}: a command is empty", out.line);
+    if (out.operands.empty()) return make_error(Code::invalid, "line {}: empty command", out.line);
     if (out.operands.size() > 1) {
         const Operand& first = out.operands[0];
         const bool callable = first.kind == Operand::Kind::function || !first.fields.empty();
-        if (!callable)
-            return make_error(Code::invalid, "line {}: arguments after something that is not a function", out.line);
+        if (!callable) return make_error(Code::invalid, "line {}: cannot pass arguments to a non-function", out.line);
     }
     return out;
 }
@@ -286,7 +285,7 @@ Result<Operand> Parser::operand() {
             out.kind = Operand::Kind::pipeline;
             out.pipeline = std::make_shared<const Pipeline>(TRY(pipeline(TokenKind::right_paren, false)));
             if (!out.pipeline->variables.empty())
-                return make_error(Code::invalid, "line {}: a variable is declared in parentheses", token.line);
+                return make_error(Code::invalid, "line {}: a variable cannot be declared in parentheses", token.line);
             take();
             break;
         case TokenKind::word:

@@ -45,7 +45,7 @@ Result<std::string> unescape_query(std::string_view text) {
         }
         if (i + 2 >= text.size() || !std::isxdigit(static_cast<unsigned char>(text[i + 1])) ||
             !std::isxdigit(static_cast<unsigned char>(text[i + 2])))
-            return make_error(Code::invalid, "% without two hexadecimal digits after it");
+            return make_error(Code::invalid, "% must be followed by two hexadecimal digits");
         out += static_cast<char>(digit(text[i + 1]) * 16 + digit(text[i + 2]));
         i += 2;
     }

@@ -365,7 +365,7 @@ TEST_CASE("redirects are failures that say where they point") {
     f.ring();
     f.engine->step();
     REQUIRE(f.network.seen.size() == 1);
-    CHECK(f.rows("pending")[0].detail == "redirects are not followed; it points to http://elsewhere/");
+    CHECK(f.rows("pending")[0].detail == "redirects are not followed (redirected to http://elsewhere/)");
 }
 
 TEST_CASE("Jira: a new issue, a comment on an open one, a closed one is opened again") {

@@ -181,7 +181,7 @@ TEST_CASE("what is wrong with a receiver is told with its line") {
     CHECK(error_of(with("  webhook_configs:\n  - url: http://h/\n    colour: red\n")) ==
           "line 10: unknown key colour in webhook_configs");
     CHECK(error_of(with("  slack_configs:\n  - api_url: http://h/\n    title: '{{ .Nope }}'\n")) ==
-          "line 10: line 1: there is no field .Nope");
+          "line 10: line 1: unknown field .Nope");
     CHECK(error_of(with("  slack_configs:\n  - api_url: http://h/\n    title: '{{ template \"mine\" . }}'\n")) ==
           "line 10: line 1: template \"mine\" is not defined");
     CHECK(error_of(with("  webhook_configs: [{url: 'http://h/', http_config: {proxy_url: 'http://p'}}]\n"))

@@ -112,7 +112,7 @@ TEST_CASE("all members of a cluster of Alertmanagers are told, and one that is a
     CHECK(f.network.seen.size() == 6);
     const auto rows = f.rows("sent");
     REQUIRE(rows.size() == 2);
-    CHECK(rows[0].detail == "not told: two:9093: HTTP 500: ");
+    CHECK(rows[0].detail == "not delivered to: two:9093: HTTP 500: ");
 }
 
 TEST_CASE("an Alertmanager that refuses names of labels gets others") {

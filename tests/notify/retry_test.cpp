@@ -100,14 +100,14 @@ TEST_CASE("a host that asks for a pause gets it from all its alarms, and from no
     }
     f.ring("a1");
     f.engine->step();
-    CHECK(f.rows("pending")[0].detail.find("asks for a pause of 2m") != std::string::npos);
+    CHECK(f.rows("pending")[0].detail.find("retry after 2m") != std::string::npos);
     f.ring("a2");
     f.pass(MINUTE);
     f.pass(59'000);
     CHECK(f.network.seen.size() == 1);
     const auto rows = f.rows("pending");
     REQUIRE(rows.size() == 2);
-    CHECK(rows[0].detail.find("the host asked for a pause") != std::string::npos);
+    CHECK(rows[0].detail.find("backing off at the host's request") != std::string::npos);
     CHECK(rows[0].next_ms == NotifyFixture::START_MS + 2 * MINUTE);
     f.definition({"other"});
     f.ring("a3");

@@ -101,12 +101,12 @@ TEST_CASE("mistakes in the routing name their line") {
     CHECK(error_of("rout: {}").starts_with("line 1: unknown key rout"));
     CHECK(error_of("route:\n  receiver: a\n  group_wait: soon\n").starts_with("line 3: group_wait"));
     CHECK(error_of("route:\n  receiver: a\n  routes:\n  - matchers: ['a=~(']\n").starts_with("line 4:"));
-    CHECK(error_of("route:\n  receiver: a\n  matchers: [a=b]\n").find("top route") != std::string::npos);
+    CHECK(error_of("route:\n  receiver: a\n  matchers: [a=b]\n").find("root route") != std::string::npos);
     CHECK(error_of("route:\n  receiver: a\n  mute_time_intervals: [x]\n").find("unknown time interval x") !=
           std::string::npos);
-    CHECK(error_of("route:\n  group_by: [a]\n").starts_with("line 2: the top route needs a receiver"));
+    CHECK(error_of("route:\n  group_by: [a]\n").starts_with("line 2: the root route needs a receiver"));
     CHECK(error_of("route:\n  receiver: a\n  repeat_interval: 4\n") ==
-          "line 3: repeat_interval is 4, without a unit: write 4s or 4m");
+          "line 3: repeat_interval is 4, which has no unit: use 4s or 4m");
     CHECK(error_of("receivers:\n- name: x\n  fax_configs: []\n") == "line 3: unknown key fax_configs in receiver x");
     CHECK(error_of("inhibit_rules:\n- equal: [a]\n").find("source_matchers") != std::string::npos);
 }

@@ -370,13 +370,13 @@ TEST_CASE("who is refused for now gets the mail later, who has it does not get i
     f.ring();
     f.engine->step();
     CHECK(f.rows("pending")[0].detail ==
-          "the mail server refused 2 of 3 recipients: left@b: 550 User unknown; grey@b: 450 Greylisted");
+          "the mail server rejected 2 of 3 recipients: left@b: 550 User unknown; grey@b: 450 Greylisted");
     f.pass(15'000);
     REQUIRE(f.network.mails.size() == 2);
     CHECK(f.network.mails[1].to == std::vector<std::string>{"grey@b"});
     const auto rows = f.rows("sent");
     REQUIRE(rows.size() == 1);
-    CHECK(rows[0].detail == "refused before: left@b: 550 User unknown");
+    CHECK(rows[0].detail == "previously rejected: left@b: 550 User unknown");
 }
 
 TEST_CASE("a mail that nobody is left for has failed, and one of several is named") {
@@ -394,7 +394,7 @@ TEST_CASE("a mail that nobody is left for has failed, and one of several is name
     f.engine->step();
     const auto rows = f.rows("sent");
     REQUIRE(rows.size() == 1);
-    CHECK(rows[0].detail == "the mail server refused 1 of 2 recipients: left@b: 550 User unknown");
+    CHECK(rows[0].detail == "the mail server rejected 1 of 2 recipients: left@b: 550 User unknown");
 }
 
 TEST_CASE("a greylisting server gets a mail again until it takes it") {

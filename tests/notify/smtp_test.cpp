@@ -183,14 +183,14 @@ TEST_CASE("a mail server has its own time for the whole mail") {
     const auto refusals = send(server.port, {"a@b"}, {.timeout_ms = 10'000, .data_timeout_ms = 20});
     REQUIRE_FALSE(refusals.ok());
     CHECK(refusals.error().code == Code::timeout);
-    CHECK(refusals.error().message.find("no answer within 20ms (notify.smtp_data_timeout)") != std::string::npos);
+    CHECK(refusals.error().message.find("no response within 20ms (notify.smtp_data_timeout)") != std::string::npos);
 }
 
 TEST_CASE("a test of a mail server ends in time, however often it answers slowly") {
     MailServer server([](const std::string& line) { return line.starts_with("MAIL") ? "" : usual(line); });
     const auto refusals = send(server.port, {"a@b"}, {.test_timeout_ms = 50});
     REQUIRE_FALSE(refusals.ok());
-    CHECK(refusals.error().message.find("no answer within 50ms (notify.test_timeout)") != std::string::npos);
+    CHECK(refusals.error().message.find("no response within 50ms (notify.test_timeout)") != std::string::npos);
 }
 
 TEST_CASE("an access token goes by XOAUTH2, and the server's reason is shown") {

@@ -92,27 +92,27 @@ TEST_CASE("what is wrong in a template is told with its line") {
         {"{{ nope 1 }}", "parse: line 1: function \"nope\" is not defined"},
         {"a\n{{ $x }}", "parse: line 2: variable $x is not defined"},
         {"{{ if true }}{{ $y := 1 }}{{ end }}{{ $y }}", "parse: line 1: variable $y is not defined"},
-        {"{{ if }}x{{ end }}", "parse: line 1: a command is empty"},
+        {"{{ if }}x{{ end }}", "parse: line 1: empty command"},
         {"{{ if true }}x", "parse: line 1: {{if}} without {{end}}"},
         {"{{ end }}", "parse: line 1: unexpected {{end}}"},
-        {"{{ if 1 }}{{ else }}{{ else }}{{ end }}", "parse: line 1: a second {{else}}"},
-        {"{{ \"open }}", "parse: line 1: a string is not closed"},
-        {"{{ 1 ", "parse: line 1: an action is not closed by }}"},
-        {"{{ /* c */ x }}", "parse: line 1: a comment ends before the action does"},
+        {"{{ if 1 }}{{ else }}{{ else }}{{ end }}", "parse: line 1: duplicate {{else}}"},
+        {"{{ \"open }}", "parse: line 1: unterminated string"},
+        {"{{ 1 ", "parse: line 1: unclosed action, expected }}"},
+        {"{{ /* c */ x }}", "parse: line 1: comment ends before the closing delimiter"},
         {"{{ 1 | 2 }}", "parse: line 1: a function must follow |"},
-        {"{{ 1 2 }}", "parse: line 1: arguments after something that is not a function"},
+        {"{{ 1 2 }}", "parse: line 1: cannot pass arguments to a non-function"},
         {"{{ break }}", "parse: line 1: {{break}} outside of a range"},
         {"{{ ? }}", "parse: line 1: unexpected \"?\" in an action"},
         {"{{ 1.2.3 }}", "parse: line 1: \"1.2.3\" is not a number"},
         {"{{ template \"x\" }}", "run: line 1: template \"x\" is not defined"},
         {"{{ define \"x\" }}{{ template \"x\" }}{{ end }}{{ template \"x\" }}",
-         "run: line 1: templates call each other deeper than 100"},
+         "run: line 1: template calls are nested deeper than 100"},
         {"{{ gt .Value 5 }}", "run: line 1: gt: a float64 and a int cannot be compared"},
-        {"{{ .Nope }}", "run: line 1: there is no field .Nope"},
+        {"{{ .Nope }}", "run: line 1: unknown field .Nope"},
         {"{{ .Value.x }}", "run: line 1: a float64 has no field .x"},
-        {"{{ index .Samples 3 }}", "run: line 1: index: index 3 is out of range, there are 3"},
+        {"{{ index .Samples 3 }}", "run: line 1: index: index 3 is out of range for length 3"},
         {"{{ len 1 }}", "run: line 1: len: a int has no length"},
-        {"{{ range .Value }}{{ end }}", "run: line 1: range cannot go over a float64"},
+        {"{{ range .Value }}{{ end }}", "run: line 1: range cannot iterate over a float64"},
         {"{{ not 1 2 }}", "run: line 1: not takes 1 argument, not 2"},
     };
     for (const auto& [text, wanted] : cases) {
@@ -124,9 +124,9 @@ TEST_CASE("what is wrong in a template is told with its line") {
 TEST_CASE("a template cannot run for ever or grow without end") {
     const Limits small{.source_bytes_max = 1'000, .output_bytes_max = 100, .steps_max = 1'000, .depth_max = 20};
     CHECK(run("{{ range 1000000000 }}{{ end }}", small) == "run: line 1: more than 1000 steps");
-    CHECK(run("{{ range 500 }}abc{{ end }}", small) == "run: line 1: the text grows beyond 100 bytes");
+    CHECK(run("{{ range 500 }}abc{{ end }}", small) == "run: line 1: the output exceeds 100 bytes");
     CHECK(run("{{ $x := \"abcdefgh\" }}{{ range 60 }}{{ $x = print $x $x }}{{ end }}", small) ==
-          "run: line 1: a text grows beyond 100 bytes");
+          "run: line 1: a string exceeds 100 bytes");
     CHECK(run(std::string(1'001, 'x'), small) == "parse: the template has 1001 bytes, more than 1000");
     std::string nested;
     for (int i = 0; i < 50; ++i)

@@ -9,13 +9,13 @@ using namespace schema;
 Keys<AnomalyConfig> anomaly_keys() {
     return {
         count_key("anomaly.monitors_max", "monitors", {1, 100'000}, &AnomalyConfig::monitors_max,
-                  "Anomaly monitors of all tenants; those beyond it are not evaluated."),
+                  "Maximum anomaly monitors across all tenants; additional monitors are not evaluated."),
         count_key("anomaly.series_max", "series", {1, 1'000'000}, &AnomalyConfig::series_max,
-                  "Series of one anomaly monitor; an evaluation that gives more fails."),
+                  "Maximum series per anomaly monitor; an evaluation that returns more fails."),
         duration_key("anomaly.choose_again", {MINUTE, 365 * DAY}, &AnomalyConfig::choose_again_ms,
-                     "How often models are selected and trained again from the history."),
+                     "How often models are reselected and retrained from history."),
         duration_key("anomaly.forget", {MINUTE, 365 * DAY}, &AnomalyConfig::forget_ms,
-                     "A monitor forgets a series without samples for this long."),
+                     "A monitor drops a series that has had no samples for this long."),
     };
 }
 

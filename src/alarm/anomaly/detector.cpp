@@ -16,28 +16,29 @@ constexpr double NONE = std::numeric_limits<double>::quiet_NaN();
 constexpr double ANY = std::numeric_limits<double>::max();
 constexpr std::array<std::string_view, 4> INTERVALS = {"welford", "additive", "multiplicative", "power_law"};
 
-constexpr ParameterRow WEAK{"weak", 3, 0, ANY, "distance from the expected value that is unusual"};
-constexpr ParameterRow STRONG{"strong", 4, 0, ANY, "distance from the expected value that is an anomaly"};
-constexpr ParameterRow SPREAD{"interval_alpha", 0.15, 0, ANY, "weight of the newest error in the spread"};
+constexpr ParameterRow WEAK{"weak", 3, 0, ANY, "deviation from the expected value that counts as unusual"};
+constexpr ParameterRow STRONG{"strong", 4, 0, ANY, "deviation from the expected value that counts as an anomaly"};
+constexpr ParameterRow SPREAD{"interval_alpha", 0.15, 0, ANY,
+                              "weight of the newest forecast error in the variance estimate"};
 constexpr ParameterRow POWER{"interval_beta", 0.5, 0, 10, "exponent of the power law"};
-constexpr ParameterRow WARMUP{"warmup", 30, 1, 10'000, "values before the first result"};
+constexpr ParameterRow WARMUP{"warmup", 30, 1, 10'000, "number of warm-up values before the first result"};
 constexpr ParameterRow ALPHA{"alpha", 0.15, 0, 1, "weight of the newest value"};
-constexpr ParameterRow CYCLE{"cycle", NONE, 2, 100'000, "values of a season; found in the history when left out"};
+constexpr ParameterRow CYCLE{"cycle", NONE, 2, 100'000, "season length in values; detected from history if omitted"};
 
 constexpr ParameterRow AUTO[] = {WEAK, STRONG, SPREAD, POWER, WARMUP};
-constexpr ParameterRow CONSTANT[] = {{"upper_strong", NONE, -ANY, ANY, "a value above it is an anomaly"},
-                                     {"upper_weak", NONE, -ANY, ANY, "a value above it is unusual"},
-                                     {"lower_weak", NONE, -ANY, ANY, "a value below it is unusual"},
-                                     {"lower_strong", NONE, -ANY, ANY, "a value below it is an anomaly"}};
-constexpr ParameterRow EWMA[] = {ALPHA, {"start", NONE, -ANY, ANY, "the first mean"}, WEAK, STRONG, SPREAD, POWER,
+constexpr ParameterRow CONSTANT[] = {{"upper_strong", NONE, -ANY, ANY, "values above this threshold are anomalies"},
+                                     {"upper_weak", NONE, -ANY, ANY, "values above this threshold are unusual"},
+                                     {"lower_weak", NONE, -ANY, ANY, "values below this threshold are unusual"},
+                                     {"lower_strong", NONE, -ANY, ANY, "values below this threshold are anomalies"}};
+constexpr ParameterRow EWMA[] = {ALPHA, {"start", NONE, -ANY, ANY, "initial mean"}, WEAK, STRONG, SPREAD, POWER,
                                  WARMUP};
 constexpr ParameterRow PEWMA[] = {
-    ALPHA, {"beta", 1, 0, 1, "how much less unlikely values count"}, WEAK, STRONG, SPREAD, POWER, WARMUP};
+    ALPHA, {"beta", 1, 0, 1, "how strongly improbable values are down-weighted"}, WEAK, STRONG, SPREAD, POWER, WARMUP};
 constexpr ParameterRow HOLT_WINTERS[] = {CYCLE,
                                          ALPHA,
                                          {"beta", 0.15, 0, 1, "weight of the newest trend"},
                                          {"gamma", 0.15, 0, 1, "weight of the newest season"},
-                                         {"multiplicative", 0, 0, 1, "1: seasons multiply"},
+                                         {"multiplicative", 0, 0, 1, "1 for multiplicative seasonality"},
                                          WEAK,
                                          STRONG,
                                          SPREAD,
@@ -45,33 +46,34 @@ constexpr ParameterRow HOLT_WINTERS[] = {CYCLE,
                                          WARMUP};
 constexpr ParameterRow SEASONAL[] = {CYCLE, WEAK, STRONG, SPREAD, POWER, WARMUP};
 constexpr ParameterRow AVERAGE[] = {
-    {"window", 12, 1, 100'000, "values that are averaged"}, WEAK, STRONG, SPREAD, POWER, WARMUP};
+    {"window", 12, 1, 100'000, "number of values to average"}, WEAK, STRONG, SPREAD, POWER, WARMUP};
 constexpr ParameterRow NAIVE[] = {WEAK, STRONG, SPREAD, POWER, WARMUP};
-constexpr ParameterRow CUSUM[] = {{"target", NONE, -ANY, ANY, "the mean of the warm-up when left out"},
-                                  {"slack", 0.5, 0, 100, "deviations that do not count"},
-                                  {"weak", 3, 0, ANY, "deviations"},
-                                  {"strong", 4, 0, ANY, "deviations"},
-                                  {"warmup", 25, 2, 10'000, "values before the first result"}};
+constexpr ParameterRow CUSUM[] = {
+    {"target", NONE, -ANY, ANY, "target mean; defaults to the mean of the warm-up values"},
+    {"slack", 0.5, 0, 100, "deviations that are tolerated without accumulating"},
+    {"weak", 3, 0, ANY, "deviations"},
+    {"strong", 4, 0, ANY, "deviations"},
+    {"warmup", 25, 2, 10'000, "number of warm-up values before the first result"}};
 constexpr ParameterRow INDIVIDUALS[] = {{"strong", 3, 0, ANY, "deviations"},
-                                        {"warmup", 30, 2, 10'000, "values before the first result"}};
-constexpr ParameterRow BREAKOUT[] = {{"delta", 6, 2, 100, "the least on each side of a break"},
-                                     {"buffer", 15, 4, 200, "values that are looked at"},
-                                     {"permutations", 99, 19, 999, "shuffles it is compared with"},
+                                        {"warmup", 30, 2, 10'000, "number of warm-up values before the first result"}};
+constexpr ParameterRow BREAKOUT[] = {{"delta", 6, 2, 100, "minimum number of values on each side of a change point"},
+                                     {"buffer", 15, 4, 200, "number of recent values to analyze"},
+                                     {"permutations", 99, 19, 999, "number of permutations in the significance test"},
                                      {"alpha_strong", 0.01, 0, 1, "probability below which a value is an anomaly"},
                                      {"alpha_weak", 0.05, 0, 1, "probability below which a value is unusual"}};
 
 constexpr DetectorRow DETECTORS[] = {
-    {"auto", true, "the one whose forecasts of the history were best", AUTO},
-    {"constant", false, "fixed limits", CONSTANT},
-    {"ewma", true, "exponentially weighted mean", EWMA},
-    {"pewma", true, "exponentially weighted mean that unlikely values move less", PEWMA},
-    {"holt_winters", true, "level, trend and seasons", HOLT_WINTERS},
+    {"auto", true, "selects the detector that forecasts the history best", AUTO},
+    {"constant", false, "fixed thresholds", CONSTANT},
+    {"ewma", true, "exponentially weighted moving average", EWMA},
+    {"pewma", true, "exponentially weighted moving average that down-weights outliers", PEWMA},
+    {"holt_winters", true, "level, trend and seasonality", HOLT_WINTERS},
     {"seasonal_naive", true, "the value one season ago", SEASONAL},
-    {"sma", true, "mean of the last values", AVERAGE},
+    {"sma", true, "moving average of recent values", AVERAGE},
     {"naive", true, "the last value", NAIVE},
-    {"cusum", false, "small shifts that last", CUSUM},
-    {"individuals", false, "single values and their moving ranges", INDIVIDUALS},
-    {"breakout", false, "a break in the level of the last values", BREAKOUT},
+    {"cusum", false, "small, sustained shifts", CUSUM},
+    {"individuals", false, "individual values and their moving ranges", INDIVIDUALS},
+    {"breakout", false, "a level shift in recent values", BREAKOUT},
 };
 
 class Forecasting final : public Detector {
@@ -182,14 +184,14 @@ Status check_detector(const DetectorSpec& spec) {
     if (std::find(INTERVALS.begin(), INTERVALS.end(), spec.interval) == INTERVALS.end())
         return make_error(Code::invalid, "unknown interval \"{}\"", spec.interval);
     if (spec.type == "constant" && spec.numbers.empty())
-        return make_error(Code::invalid, "detector constant needs a limit: upper_strong, upper_weak, ...");
+        return make_error(Code::invalid, "detector constant requires a threshold: upper_strong, upper_weak, ...");
     if (spec.type == "breakout") {
         const auto number = [&](std::string_view name, double fallback) {
             const auto found = spec.numbers.find(name);
             return found == spec.numbers.end() ? fallback : found->second;
         };
         if (2 * number("delta", 6) > number("buffer", 15))
-            return make_error(Code::invalid, "buffer is at least twice delta");
+            return make_error(Code::invalid, "buffer must be at least twice delta");
     }
     return {};
 }

@@ -19,7 +19,7 @@ Result<int64_t> whole(const JsonView& json, std::string_view name, int64_t fallb
     if (!json.has(name) || json.get(name).is_null()) return fallback;
     const std::optional<int64_t> value = json.get(name).as_int();
     if (!value || *value < least || *value > most)
-        return make_error(Code::invalid, "{} is a number from {} to {}", name, least, most);
+        return make_error(Code::invalid, "{} must be a number from {} to {}", name, least, most);
     return *value;
 }
 
@@ -27,13 +27,14 @@ Result<std::optional<Monitor::Forecast>> read_forecast(const JsonView& json) {
     if (json.is_null()) return std::optional<Monitor::Forecast>();
     const std::optional<double> limit = json.get("limit").as_double();
     if (!json.is_object() || !limit || !std::isfinite(*limit))
-        return make_error(Code::invalid, "forecast is {{\"limit\",\"rising\"?,\"window_ms\"?,\"method\"?}}");
+        return make_error(Code::invalid, "forecast must be {{\"limit\",\"rising\"?,\"window_ms\"?,\"method\"?}}");
     Monitor::Forecast out;
     out.limit = *limit;
     out.rising = json.bool_or("rising", true);
     out.window_ms = TRY(whole(json, "window_ms", out.window_ms, 60'000, 366 * 86'400'000LL));
     const std::string method = json.string_or("method", "linear");
-    if (method != "linear" && method != "holt") return make_error(Code::invalid, "forecast.method is linear or holt");
+    if (method != "linear" && method != "holt")
+        return make_error(Code::invalid, "forecast.method must be linear or holt");
     out.smoothed = method == "holt";
     return std::optional(out);
 }
@@ -42,18 +43,19 @@ Result<std::optional<Monitor::Forecast>> read_forecast(const JsonView& json) {
 
 Result<Monitor> read_monitor(const JsonView& json) {
     if (!json.is_object())
-        return make_error(Code::invalid, "a monitor is an object with name, query, step_ms, detector, ...");
+        return make_error(Code::invalid, "a monitor must be an object with name, query, step_ms, detector, ...");
     for (const std::string& key : json.keys())
         if (std::find(std::begin(MEMBERS), std::end(MEMBERS), key) == std::end(MEMBERS))
-            return make_error(Code::invalid, "a monitor has no member \"{}\"", key);
+            return make_error(Code::invalid, "unknown monitor field \"{}\"", key);
     Monitor out;
     out.name = json.string_or("name", "");
-    if (out.name.size() > NAME_BYTES_MAX) return make_error(Code::invalid, "name has at most {} bytes", NAME_BYTES_MAX);
+    if (out.name.size() > NAME_BYTES_MAX)
+        return make_error(Code::invalid, "name must be at most {} bytes", NAME_BYTES_MAX);
     out.description = json.string_or("description", "");
     out.query = json.string_or("query", "");
     const promql::ExprPtr expr = TRY(promql::parse(out.query).context("query"));
     if (expr->type != promql::ValueType::vector && expr->type != promql::ValueType::scalar)
-        return make_error(Code::invalid, "the query gives neither a vector nor a number");
+        return make_error(Code::invalid, "the query must return an instant vector or a scalar");
     out.enabled = json.bool_or("enabled", true);
     out.step_ms = TRY(whole(json, "step_ms", out.step_ms, STEP_MS_MIN, 86'400'000));
     const int64_t longest_ms = TRAINING_STEPS_MAX * out.step_ms;
@@ -61,14 +63,14 @@ Result<Monitor> read_monitor(const JsonView& json) {
     out.detector.type = json.string_or("detector", "auto");
     const std::string tail = json.string_or("tail", "two");
     const std::optional<Tail> parsed_tail = parse_tail(tail);
-    if (!parsed_tail) return make_error(Code::invalid, "tail is two, right or left");
+    if (!parsed_tail) return make_error(Code::invalid, "tail must be two, right or left");
     out.detector.tail = *parsed_tail;
     out.detector.interval = json.string_or("interval", "welford");
     const JsonView parameters = json.get("parameters");
     for (const std::string& key : parameters.keys()) {
         if (parameters.get(key).is_null()) continue;
         const std::optional<double> value = parameters.get(key).as_double();
-        if (!value) return make_error(Code::invalid, "parameters.{} is a number", key);
+        if (!value) return make_error(Code::invalid, "parameters.{} must be a number", key);
         out.detector.numbers[key] = *value;
     }
     TRY(check_detector(out.detector));
@@ -77,7 +79,7 @@ Result<Monitor> read_monitor(const JsonView& json) {
         const auto from = hours.at(0).as_int();
         const auto to = hours.at(1).as_int();
         if (hours.size() != 2 || !from || !to || *from < 0 || *from > 24 || *to < 0 || *to > 24)
-            return make_error(Code::invalid, "hours is [from, to], hours of the day in UTC");
+            return make_error(Code::invalid, "hours must be [from, to], as hours of the day in UTC");
         out.filter.from_hour = static_cast<int>(*from);
         out.filter.to_hour = static_cast<int>(*to);
     }

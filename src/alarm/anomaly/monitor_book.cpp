@@ -42,7 +42,7 @@ void MonitorBook::sync() {
         }
         if (!monitor->enabled) continue;
         if (runs.size() >= parts_.config.monitors_max) {
-            log_error("alarm", "more monitors than anomaly.monitors_max; one is not evaluated",
+            log_error("alarm", "anomaly.monitors_max exceeded; skipping a monitor",
                       {{"id", id}, {"limit", parts_.config.monitors_max}});
             continue;
         }

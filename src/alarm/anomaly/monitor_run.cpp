@@ -64,7 +64,7 @@ Result<MonitorPreview> preview_monitor(const promql::Engine& engine,
     const int64_t step_ms = monitor.step_ms;
     const int64_t steps = (range.to_ms - range.from_ms) / step_ms;
     if (steps < 1 || steps > TRAINING_STEPS_MAX)
-        return make_error(Code::invalid, "from_ms to to_ms is 1 to {} steps, not {}", TRAINING_STEPS_MAX, steps);
+        return make_error(Code::invalid, "from_ms to to_ms must span 1 to {} steps, not {}", TRAINING_STEPS_MAX, steps);
     const int64_t training = monitor.training_ms / step_ms;
     const int64_t start_ms = range.from_ms - training * step_ms;
     const auto count = static_cast<size_t>(steps + 1);
@@ -226,7 +226,7 @@ Status MonitorRun::write(int64_t at_ms, std::vector<RuleSample> samples) {
     const SinkOutcome outcome = TRY(parts_.write(monitor_->tenant, all).context("writing"));
     written_ = std::move(written);
     if (outcome.refused > 0)
-        return make_error(Code::exhausted, "{} samples were refused: {}", outcome.refused, outcome.first_message);
+        return make_error(Code::exhausted, "{} samples were rejected: {}", outcome.refused, outcome.first_message);
     return {};
 }
 

@@ -17,9 +17,9 @@ int64_t BacktestRun::total_ms() const {
 }
 
 Result<Backtest> backtest(const BacktestParts& parts, const BacktestRequest& request, query::Budget& budget) {
-    if (request.range.from_ms >= request.range.to_ms) return make_error(Code::invalid, "from_ms is before to_ms");
+    if (request.range.from_ms >= request.range.to_ms) return make_error(Code::invalid, "from_ms must be before to_ms");
     if (request.also.size() > BACKTEST_THRESHOLDS_MAX)
-        return make_error(Code::invalid, "also has at most {} thresholds", BACKTEST_THRESHOLDS_MAX);
+        return make_error(Code::invalid, "the field also accepts at most {} thresholds", BACKTEST_THRESHOLDS_MAX);
     return request.definition.language == catalog::AlarmLanguage::monasca ? backtest_threshold(parts, request, budget)
                                                                           : backtest_query(parts, request, budget);
 }

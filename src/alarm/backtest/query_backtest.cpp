@@ -32,11 +32,11 @@ struct Run {
 };
 
 std::string reason_of(const Condition& condition, double threshold, AlarmState state, double value) {
-    if (state == AlarmState::undetermined) return fmt::format("There is no value of {}", condition.asked_text());
+    if (state == AlarmState::undetermined) return fmt::format("No data for {}", condition.asked_text());
     if (!condition.split)
         return state == AlarmState::alarm ? fmt::format("The expression gives {:.10g}", value)
-                                          : "The expression gives nothing";
-    if (std::isnan(value)) return fmt::format("There is no value of {}", condition.value_text);
+                                          : "The expression returned no data";
+    if (std::isnan(value)) return fmt::format("No data for {}", condition.value_text);
     return fmt::format("{} is {:.10g}, {}{} {:.10g}", condition.value_text, value,
                        state == AlarmState::alarm ? "" : "not ", promql::to_string(condition.op), threshold);
 }
@@ -48,8 +48,7 @@ Result<Backtest> backtest_query(const BacktestParts& parts, const BacktestReques
     TRY(check_query_definition(definition));
     const Condition condition = TRY(read_condition(definition.expression, definition.language));
     if (!condition.split && !request.also.empty())
-        return make_error(Code::invalid,
-                          "other thresholds can be tried only where the expression is compared with a number");
+        return make_error(Code::invalid, "alternative thresholds require an expression that is compared with a number");
     const int64_t step_ms = std::max<int64_t>(1'000, definition.interval_ms);
     // alarms that are pending or keep firing at the start began before it
     const int64_t lead_steps = (definition.for_ms + definition.keep_firing_for_ms) / step_ms + 1;
@@ -123,7 +122,7 @@ Result<Backtest> backtest_query(const BacktestParts& parts, const BacktestReques
                 }
                 if (run.strip.size() > BACKTEST_SEGMENTS_MAX) {
                     out.complete = false;
-                    out.why = fmt::format("more than {} changes", BACKTEST_SEGMENTS_MAX);
+                    out.why = fmt::format("more than {} state changes", BACKTEST_SEGMENTS_MAX);
                 }
                 if (!out.complete) out.range.to_ms = std::min(out.range.to_ms, std::max(request.range.from_ms, at_ms));
             }

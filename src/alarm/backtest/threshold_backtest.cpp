@@ -106,7 +106,7 @@ Result<Backtest> backtest_threshold(const BacktestParts& parts, const BacktestRe
     const ThresholdConfig& config = parts.threshold;
     const AlarmExpression expression = TRY(parse_alarm_expression(request.definition.expression, config.limits));
     if (expression.subs.size() != 1 && !request.also.empty())
-        return make_error(Code::invalid, "other thresholds can be tried only where the expression is one comparison");
+        return make_error(Code::invalid, "alternative thresholds require an expression with a single comparison");
     int64_t lead_ms = 0;
     for (const SubExpression& sub : expression.subs)
         lead_ms = std::max(lead_ms, (sub.times + 1) * sub.period_s * 1'000);
@@ -171,7 +171,7 @@ Result<Backtest> backtest_threshold(const BacktestParts& parts, const BacktestRe
                 run->engine->advance(now_ms);
                 run->take(now_ms, request.range.from_ms);
                 if (run->strip.size() > BACKTEST_SEGMENTS_MAX)
-                    give_up(fmt::format("more than {} changes", BACKTEST_SEGMENTS_MAX));
+                    give_up(fmt::format("more than {} state changes", BACKTEST_SEGMENTS_MAX));
             }
             played_to_ms = now_ms;
             if (now_ms % 60'000 == 0)

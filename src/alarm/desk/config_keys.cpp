@@ -9,12 +9,12 @@ using namespace schema;
 Keys<DeskConfig> desk_keys() {
     return {
         switch_key("alarms.ready_made", &DeskConfig::ready_made,
-                   "Creates the ready-made alarms for this host and for Belfry itself, each once: one that "
-                   "was deleted stays deleted."),
+                   "Create the built-in alarms for this host and for Belfry itself. Each is created once; a deleted "
+                   "alarm is not recreated."),
         bytes_key("alarms.definition_bytes_max", {KIB, MIB}, &DeskConfig::definition_bytes_max,
-                  "The texts of one alarm definition together; one with more is refused."),
+                  "Maximum total size of the strings in an alarm definition; larger definitions are rejected."),
         count_key("alarms.actions_max", "methods", {1, 10'000}, &DeskConfig::actions_max,
-                  "Notification methods of one list of an alarm definition; a longer list is refused."),
+                  "Maximum receivers in each action list of an alarm definition; longer lists are rejected."),
     };
 }
 

@@ -25,7 +25,7 @@ Status check_text(std::string_view text, size_t characters_min, size_t character
         static_cast<size_t>(std::count_if(text.begin(), text.end(), [](char c) { return (c & 0xC0) != 0x80; }));
     if (characters < characters_min) return make_error(Code::invalid, "{} must not be empty", what);
     if (characters > characters_max)
-        return make_error(Code::invalid, "{} has more than {} characters", what, characters_max);
+        return make_error(Code::invalid, "{} is longer than {} characters", what, characters_max);
     return {};
 }
 
@@ -33,10 +33,10 @@ Status check_text(std::string_view text, size_t characters_min, size_t character
 Status check_match_by(const std::vector<std::string>& match_by) {
     std::set<std::string_view> seen;
     for (const std::string& name : match_by) {
-        TRY(check_text(name, 1, DEFINITION_NAME_CHARACTERS_MAX, "a name of match_by"));
+        TRY(check_text(name, 1, DEFINITION_NAME_CHARACTERS_MAX, "a match_by entry"));
         if (name.starts_with('_') || name.find_first_of("<>={},\"\\;&") != std::string::npos)
-            return make_error(Code::invalid, "match_by has {}, which cannot name a dimension", name);
-        if (!seen.insert(name).second) return make_error(Code::invalid, "match_by names {} twice", name);
+            return make_error(Code::invalid, "match_by contains {}, which is not a valid dimension name", name);
+        if (!seen.insert(name).second) return make_error(Code::invalid, "match_by lists {} twice", name);
     }
     return {};
 }
@@ -52,9 +52,9 @@ bool is_label_name(std::string_view name) {
 Status check_pairs(const model::Dimensions& pairs, std::string_view what) {
     for (const auto& [name, text] : pairs) {
         if (!is_label_name(name))
-            return make_error(Code::invalid, "{} cannot name {}: use letters, digits and _", name, what);
+            return make_error(Code::invalid, "{} is not a valid {} name: use letters, digits and _", name, what);
         if (!is_utf8(text)) return make_error(Code::invalid, "{} {} is not UTF-8", what, name);
-        TRY(parse_alert_text(text).context("the template of {} {} does not parse", what, name));
+        TRY(parse_alert_text(text).context("invalid template in {} {}", what, name));
     }
     return {};
 }
@@ -74,10 +74,11 @@ uint64_t bytes_of(const AlarmDefinition& d) {
 
 Status check_times(const AlarmDefinition& d) {
     if (d.interval_ms < INTERVAL_MS_MIN || d.interval_ms > INTERVAL_MS_MAX)
-        return make_error(Code::invalid, "interval_ms is {} to {}", INTERVAL_MS_MIN, INTERVAL_MS_MAX);
-    if (d.for_ms < 0 || d.for_ms > FOR_MS_MAX) return make_error(Code::invalid, "for_ms is 0 to {}", FOR_MS_MAX);
+        return make_error(Code::invalid, "interval_ms must be from {} to {}", INTERVAL_MS_MIN, INTERVAL_MS_MAX);
+    if (d.for_ms < 0 || d.for_ms > FOR_MS_MAX)
+        return make_error(Code::invalid, "for_ms must be from 0 to {}", FOR_MS_MAX);
     if (d.keep_firing_for_ms < 0 || d.keep_firing_for_ms > FOR_MS_MAX)
-        return make_error(Code::invalid, "keep_firing_for_ms is 0 to {}", FOR_MS_MAX);
+        return make_error(Code::invalid, "keep_firing_for_ms must be from 0 to {}", FOR_MS_MAX);
     return {};
 }
 
@@ -102,14 +103,14 @@ Status Definitions::check_actions(const AlarmDefinition& d) const {
         {"undetermined_actions", d.undetermined_actions}};
     for (const auto& [what, actions] : lists) {
         if (actions.size() > parts_.config.actions_max)
-            return make_error(Code::exhausted, "{} has {} methods, the limit is {} (alarms.actions_max)", what,
+            return make_error(Code::exhausted, "{} has {} receivers, the limit is {} (alarms.actions_max)", what,
                               actions.size(), parts_.config.actions_max);
         std::set<std::string_view> seen;
         for (const std::string& id : actions) {
             TRY(check_text(id, 1, ACTION_CHARACTERS_MAX, what));
-            if (!seen.insert(id).second) return make_error(Code::invalid, "{} names {} twice", what, id);
+            if (!seen.insert(id).second) return make_error(Code::invalid, "{} lists {} twice", what, id);
             if (snapshot->document(catalog::NOTIFICATION_METHOD, id, d.tenant) == nullptr)
-                return make_error(Code::invalid, "{}: there is no notification method {}", what, id);
+                return make_error(Code::invalid, "{}: notification receiver {} not found", what, id);
         }
     }
     return {};
@@ -164,7 +165,7 @@ Result<Definitions::Ptr> Definitions::find(std::string_view tenant, std::string_
     const auto all = read();
     const auto found = all->by_id.find(id);
     if (found != all->by_id.end() && found->second->tenant == tenant) return found->second;
-    return make_error(Code::not_found, "there is no alarm definition {}", id);
+    return make_error(Code::not_found, "alarm definition {} not found", id);
 }
 
 Result<Definitions::Ptr> Definitions::save(const AlarmDefinition& definition, std::string_view by) {
@@ -182,7 +183,7 @@ Result<Definitions::Ptr> Definitions::update(AlarmDefinition definition, ChangeR
     const Ptr before = TRY(find(definition.tenant, definition.id));
     TRY(check(definition));
     if (definition.language != before->language)
-        return make_error(Code::invalid, "language must not change: make another definition");
+        return make_error(Code::invalid, "language cannot be changed: create a new definition");
     definition.ready_made = before->ready_made;
     if (rules == ChangeRules::monasca && definition.language == AlarmLanguage::monasca) {
         auto old_names = before->match_by;

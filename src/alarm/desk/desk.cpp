@@ -20,15 +20,15 @@ size_t characters(std::string_view text) {
 Status check_text(std::string_view text, size_t characters_max, std::string_view what) {
     if (!is_utf8(text)) return make_error(Code::invalid, "{} is not UTF-8", what);
     if (characters(text) > characters_max)
-        return make_error(Code::invalid, "{} has more than {} characters", what, characters_max);
+        return make_error(Code::invalid, "{} is longer than {} characters", what, characters_max);
     return {};
 }
 
 Status check_quiet(const Quiet& quiet, int64_t now_ms) {
-    if (quiet.reason.empty()) return make_error(Code::invalid, "a reason is needed");
+    if (quiet.reason.empty()) return make_error(Code::invalid, "a reason is required");
     TRY(check_text(quiet.reason, REASON_BYTES_MAX, "reason"));
     if (quiet.until_ms != 0 && quiet.until_ms <= now_ms)
-        return make_error(Code::invalid, "until_ms is in the past: it is milliseconds since 1970");
+        return make_error(Code::invalid, "until_ms is in the past: it must be a Unix timestamp in milliseconds");
     return {};
 }
 
@@ -65,7 +65,7 @@ std::string_view muted_alarm(const catalog::Silence& silence) {
 
 Result<AlarmPtr> Desk::find(std::string_view tenant, std::string_view id) const {
     if (AlarmPtr alarm = tenant.empty() ? nullptr : parts_.store.find(tenant, id)) return alarm;
-    return make_error(Code::not_found, "there is no alarm {}", id);
+    return make_error(Code::not_found, "alarm {} not found", id);
 }
 
 AlarmEvent Desk::event_of(Kind kind, const Alarm& alarm, std::string_view by) const {
@@ -78,10 +78,11 @@ AlarmEvent Desk::event_of(Kind kind, const Alarm& alarm, std::string_view by) co
 
 Status Desk::submit(std::vector<AlarmEvent> events) {
     model::AlarmBatch batch{.origin = std::string(catalog::PEOPLE), .covered = 0, .events = std::move(events)};
-    const uint64_t offset = TRY(parts_.log.submit(std::move(batch)).context("write the change to the log"));
+    const uint64_t offset = TRY(parts_.log.submit(std::move(batch)).context("write the change to the write-ahead log"));
     const int64_t wait_ms = parts_.catalog.config().apply_wait_ms;
     if (parts_.store.wait_applied(offset, wait_ms)) return {};
-    return make_error(Code::timeout, "the change is saved and will be applied; it took longer than {} ms", wait_ms);
+    return make_error(Code::timeout,
+                      "the change is saved and will be applied, but applying it is taking longer than {} ms", wait_ms);
 }
 
 Result<AlarmPtr> Desk::change(std::string_view tenant,
@@ -188,7 +189,7 @@ Result<catalog::Silence> Desk::mute(std::string_view tenant,
                                     std::string_view by) {
     const int64_t now_ms = parts_.clock.now_ms();
     TRY(check_quiet(quiet, now_ms));
-    if (quiet.until_ms == 0) return make_error(Code::invalid, "until_ms is needed: a mute has an end");
+    if (quiet.until_ms == 0) return make_error(Code::invalid, "until_ms is required: a mute must have an end time");
     const std::lock_guard lock(mutex_);
     TRY(find(tenant, id));
     catalog::Silence silence{.id = catalog::random_uuid(), .tenant = std::string(tenant), .starts_ms = now_ms};

@@ -98,7 +98,7 @@ bool AlarmOutbox::flush() {
         const bool too_large = taken.error().code == Code::too_large;
         if (too_large && count == 1) {  // it would be refused for ever, and hold back all behind it
             events_lost.add();
-            log_error("alarm", "skipped an alarm transition that is too large for the log",
+            log_error("alarm", "skipped an alarm transition that is too large for the write-ahead log",
                       {{"alarm", kept.front().alarm.name}, {"error", taken.error().message}});
             continue;
         }

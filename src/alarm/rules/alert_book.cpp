@@ -24,7 +24,7 @@ Result<std::vector<Seen>> rows_of(const promql::QueryResult& result) {
         return out;
     }
     if (result.kind != promql::QueryResult::Kind::vector)
-        return make_error(Code::invalid, "the expression gives neither a vector nor a number");
+        return make_error(Code::invalid, "the expression must return an instant vector or a scalar");
     for (const promql::ResultSeries& series : result.series) {
         if (!series.samples.empty())
             out.push_back({.labels = series.labels.view(), .value = series.samples.values.back()});
@@ -88,7 +88,7 @@ Status AlertBook::update(const promql::QueryResult& result,
         alert.active_at_ms = round.at_ms;
         std::string key = alert.labels.bytes();
         if (!now.emplace(std::move(key), std::move(alert)).second)
-            return make_error(Code::internal, "two series have the same labels once the alert's labels are set");
+            return make_error(Code::internal, "two series have the same labels after applying the alert's labels");
     }
     Touched touched;
     for (auto& [key, alert] : now) {

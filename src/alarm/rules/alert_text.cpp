@@ -71,7 +71,7 @@ Result<Value> samples_of(const promql::QueryResult& result) {
             if (!series.samples.empty())
                 out.push_back(sample_value(series.labels.view(), series.samples.values.back()));
     } else {
-        return make_error(Code::invalid, "the query gives neither a vector nor a number");
+        return make_error(Code::invalid, "the query must return an instant vector or a scalar");
     }
     return Value(std::move(out));
 }
@@ -86,7 +86,7 @@ Result<Value> sample_field(const Value& sample, std::string_view name) {
 
 Result<std::string> sample_label(std::string_view name, const Value& sample) {
     const Value labels = TRY(sample_field(sample, "Labels"));
-    if (!labels.map()) return make_error(Code::invalid, "wants a sample");
+    if (!labels.map()) return make_error(Code::invalid, "expected a sample");
     const auto found = labels.map()->entries.find(name);
     return found == labels.map()->entries.end() ? std::string() : *found->second.text();
 }

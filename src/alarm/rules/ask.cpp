@@ -41,7 +41,7 @@ Result<promql::QueryResult> ask_lines(const query::LogSource* lines,
                                       const promql::QueryOptions& options,
                                       query::Budget& budget) {
     using Kind = promql::QueryResult::Kind;
-    if (lines == nullptr) return make_error(Code::unavailable, "no logs are kept here");
+    if (lines == nullptr) return make_error(Code::unavailable, "log storage is not enabled");
     const bool instant = times.start_ms == times.end_ms;
     const query::Grid grid = TRY(query::grid_of(times));
     query::Workers alone(0);  // lines are read by one thread
@@ -71,7 +71,7 @@ Result<promql::QueryResult> ask(const Asked& asked,
                                 const promql::QueryOptions& options,
                                 query::Budget& budget) {
     if (condition.spans) {
-        if (asked.traces == nullptr) return make_error(Code::unavailable, "no spans are kept here");
+        if (asked.traces == nullptr) return make_error(Code::unavailable, "trace storage is not enabled");
         return ask_spans(*asked.traces, condition, times, options, budget);
     }
     if (condition.lines) return ask_lines(asked.lines, *condition.lines, times, options, budget);

@@ -47,17 +47,16 @@ AlertState RuleView::state() const {
 
 struct GroupRun::Gauges {
     explicit Gauges(const std::string& key)
-        : interval("belfry_rule_group_interval_seconds",
-                   "Time between two evaluations of the group.",
-                   {{"rule_group", key}}),
-          rules("belfry_rule_group_rules", "Rules of the group.", {{"rule_group", key}}),
+        : interval("belfry_rule_group_interval_seconds", "Evaluation interval of the group.", {{"rule_group", key}}),
+          rules("belfry_rule_group_rules", "Number of rules in the group.", {{"rule_group", key}}),
           duration(
-              "belfry_rule_group_last_duration_seconds", "How long the last evaluation took.", {{"rule_group", key}}),
+              "belfry_rule_group_last_duration_seconds", "Duration of the last evaluation.", {{"rule_group", key}}),
           evaluated("belfry_rule_group_last_evaluation_timestamp_seconds",
-                    "When the group was evaluated last.",
+                    "Timestamp of the group's last evaluation.",
                     {{"rule_group", key}}),
-          samples(
-              "belfry_rule_group_last_evaluation_samples", "Samples of the last evaluation.", {{"rule_group", key}}) {}
+          samples("belfry_rule_group_last_evaluation_samples",
+                  "Samples returned by the last evaluation.",
+                  {{"rule_group", key}}) {}
     Gauge interval;
     Gauge rules;
     Gauge duration;
@@ -160,7 +159,7 @@ Status GroupRun::record(RuleRun& run,
         series.samples.values = {result.scalar};
         result.series.push_back(std::move(series));
     } else if (result.kind != promql::QueryResult::Kind::vector) {
-        return make_error(Code::invalid, "the expression gives neither a vector nor a number");
+        return make_error(Code::invalid, "the expression must return an instant vector or a scalar");
     }
     if (group_->limit > 0 && result.series.size() > group_->limit)
         return make_error(Code::exhausted, "{} series, more than the limit of {}", result.series.size(), group_->limit);
@@ -177,7 +176,7 @@ Status GroupRun::record(RuleRun& run,
                           .histogram = nullptr};
         if (!series.samples.histograms.empty()) sample.histogram = series.samples.histograms.back();
         if (!seen.insert(sample.labels.bytes()).second)
-            return make_error(Code::internal, "two series have the same labels once the rule's labels are set");
+            return make_error(Code::internal, "two series have the same labels after applying the rule's labels");
         samples.push_back(std::move(sample));
     }
     return {};
@@ -257,10 +256,10 @@ void GroupRun::flush(Pending& pending, int64_t at_ms) {
     if (!all.empty()) {
         const Result<SinkOutcome> outcome = parts_.write(parts_.config.tenant, all);
         if (!outcome.ok())
-            failure = "writing failed: " + outcome.error().message;
+            failure = "write failed: " + outcome.error().message;
         else if (outcome->refused > 0) {
             samples_refused_of_rules.add(outcome->refused);
-            failure = fmt::format("{} samples were refused: {}", outcome->refused, outcome->first_message);
+            failure = fmt::format("{} samples were rejected: {}", outcome->refused, outcome->first_message);
         }
     }
     if (failure.empty()) ended_.clear();
@@ -412,7 +411,7 @@ void GroupRun::restore(int64_t at_ms) {
         if (!run.book) continue;
         const Result<std::vector<StoredForState>> stored = stored_states(*run.rule, at_ms);
         if (!stored.ok())
-            log_warn("alarm", "could not read the states of an alert from before the restart",
+            log_warn("alarm", "could not restore alert state after the restart",
                      {{"rule", run.rule->name}, {"error", stored.error().message}});
         std::vector<std::pair<AlertState, Alert>> changed;
         run.book->restore(stored.ok() ? *stored : std::vector<StoredForState>(), at_ms,

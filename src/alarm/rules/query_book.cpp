@@ -58,7 +58,7 @@ void QueryBook::sync() {
             continue;
         }
         if (runs.size() >= parts_.config.definitions_max) {
-            log_error("alarm", "more alarm definitions with queries than alarm.definitions_max; one is not evaluated",
+            log_error("alarm", "alarm.definitions_max exceeded; skipping an alarm definition",
                       {{"id", id}, {"limit", parts_.config.definitions_max}});
             continue;
         }

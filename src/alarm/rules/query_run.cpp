@@ -52,9 +52,9 @@ Status check_query_definition(const catalog::AlarmDefinition& definition) {
     TRY(read_condition(definition.expression, definition.language).context("expression"));
     TRY(read_texts(definition));
     if (definition.interval_ms < INTERVAL_MS_MIN)
-        return make_error(Code::invalid, "interval_ms is at least {}", INTERVAL_MS_MIN);
+        return make_error(Code::invalid, "interval_ms must be at least {}", INTERVAL_MS_MIN);
     if (definition.for_ms < 0 || definition.keep_firing_for_ms < 0)
-        return make_error(Code::invalid, "for_ms and keep_firing_for_ms are 0 or more");
+        return make_error(Code::invalid, "for_ms and keep_firing_for_ms must not be negative");
     return {};
 }
 
@@ -67,7 +67,7 @@ Result<std::vector<QueryRow>> rows_of(const promql::QueryResult& result,
         return out;
     }
     if (result.kind != promql::QueryResult::Kind::vector)
-        return make_error(Code::invalid, "the expression gives neither a vector nor a number");
+        return make_error(Code::invalid, "the expression must return an instant vector or a scalar");
     std::map<std::string, size_t> by_labels;
     for (const promql::ResultSeries& series : result.series) {
         if (series.samples.empty() || (condition.split && std::isnan(series.samples.values.back()))) continue;
@@ -257,7 +257,7 @@ void QueryRun::look_back(int64_t at_ms) {
     if (question.bad.empty()) return;
     const auto since = bad_since(question, [&](const promql::QueryRange& range) { return ask_condition(range); });
     if (!since.ok()) {
-        log_warn("alarm", "could not read since when an alarm is pending; its `for` starts now",
+        log_warn("alarm", "could not restore an alarm's pending time; its `for` period starts now",
                  {{"definition", definition_->name}, {"error", since.error().message}});
         return;
     }
@@ -273,22 +273,22 @@ void QueryRun::look_back(int64_t at_ms) {
 std::string QueryRun::reason_of(const Entry& entry) const {
     const Condition& condition = *condition_;
     const AlarmState state = entry.machine.state;
-    if (state == AlarmState::undetermined) return fmt::format("There is no value of {}", condition.asked_text());
+    if (state == AlarmState::undetermined) return fmt::format("No data for {}", condition.asked_text());
     const std::string waited =
         definition_->for_ms > 0 ? " for " + promql::print_duration_ms(definition_->for_ms) : std::string();
     if (!condition.split) {
         return state == AlarmState::alarm
                    ? fmt::format("The expression gives {:.10g}{}: {}", entry.last_value, waited, condition.text)
-                   : fmt::format("The expression gives nothing: {}", condition.text);
+                   : fmt::format("The expression returned no data: {}", condition.text);
     }
-    if (!entry.value) return fmt::format("There is no value of {}", condition.value_text);
+    if (!entry.value) return fmt::format("No data for {}", condition.value_text);
     const bool bad = condition.breaches(*entry.value);
     if (state == AlarmState::alarm)
         return fmt::format("{} is {:.10g}, {} {:.10g}{}", condition.value_text, *entry.value,
                            promql::to_string(condition.op), condition.threshold, waited);
     return fmt::format("{} is {:.10g}, {}{} {:.10g}{}", condition.value_text, *entry.value, bad ? "" : "not ",
                        promql::to_string(condition.op), condition.threshold,
-                       bad ? ", but not yet" + waited : std::string());
+                       bad ? ", but still pending" + waited : std::string());
 }
 
 model::Alarm QueryRun::alarm_of(const std::string& id, const Entry& entry, int64_t at_ms) {

@@ -62,7 +62,7 @@ model::Alarm RuleAlarms::alarm_of(const Transition& t) const {
     const bool firing = t.to == AlertState::firing;
     out.state = firing ? AlarmState::alarm : AlarmState::ok;
     out.reason = firing ? fmt::format("The expression gives {:.10g}: {}", t.alert.value, t.expression)
-                        : fmt::format("The expression no longer gives this alert: {}", t.expression);
+                        : fmt::format("The expression no longer returns this alert: {}", t.expression);
     if (firing) out.value = t.alert.value;
     out.state_updated_ms = t.at_ms;
     out.created_ms = t.at_ms;
@@ -135,7 +135,7 @@ void RuleAlarms::settled(const std::string& tenant, const RuleGroup& group, cons
         }
         model::Alarm over = *alarm;
         over.state = AlarmState::ok;
-        over.reason = "The expression no longer gives this alert";
+        over.reason = "The expression no longer returns this alert";
         over.value.reset();
         over.state_updated_ms = now_ms;
         over.updated_ms = now_ms;

@@ -41,7 +41,7 @@ std::vector<std::string> RuleBook::files() const {
 }
 
 Result<std::string> RuleBook::read(const std::string& path) const {
-    Result<std::string> text = path.starts_with(LOKI_PATH) ? make_error(Code::not_found, "{} is no file", path)
+    Result<std::string> text = path.starts_with(LOKI_PATH) ? make_error(Code::not_found, "{} is not a file", path)
                                                            : read_text_file(path, parts_.config.file_bytes_max);
     if (!text.ok() && read_elsewhere_)
         if (Result<std::string> theirs = read_elsewhere_(path); theirs.ok()) return theirs;

@@ -64,7 +64,7 @@ class FileReader {
         const YamlNode* node = map.find(name);
         if (!node || node->is_null()) return "";
         if (!node->is_scalar()) {
-            error(node->line(), fmt::format("{} is a text", name));
+            error(node->line(), fmt::format("{} must be a string", name));
             return "";
         }
         if (!is_utf8(node->text())) error(node->line(), fmt::format("{} is not UTF-8", name));
@@ -79,7 +79,7 @@ class FileReader {
             node->is_scalar() ? promql::parse_duration(node->text()) : make_error(Code::invalid, "");
         if (value.ok()) return *value;
         error(node->line(), fmt::format("{} must be a duration like 5m, not {}", name,
-                                        node->is_scalar() ? node->text() : "a structure"));
+                                        node->is_scalar() ? node->text() : "a list or map"));
         return std::nullopt;
     }
 
@@ -95,7 +95,7 @@ class FileReader {
             if (key.text().empty() || !is_utf8(key.text()) || (labels && key.text() == NAME_LABEL))
                 error(key.line(), fmt::format("invalid {} name: \"{}\"", labels ? "label" : "annotation", key.text()));
             else if (value.is_sequence() || value.is_map())
-                error(value.line(), fmt::format("{} {} is a text", labels ? "label" : "annotation", key.text()));
+                error(value.line(), fmt::format("{} {} must be a string", labels ? "label" : "annotation", key.text()));
             else if (!is_utf8(value.text()))
                 error(value.line(), fmt::format("{} {} is not UTF-8", labels ? "label" : "annotation", key.text()));
             else
@@ -115,7 +115,7 @@ class FileReader {
         group.name = text_of(node, "name");
         if (group.name.empty()) return error(node.line(), "a group needs a name");
         where_ = fmt::format("group \"{}\": ", group.name);
-        if (!names_.insert(group.name).second) return error(node.line(), "the file has two groups of this name");
+        if (!names_.insert(group.name).second) return error(node.line(), "duplicate group name in this file");
         group.interval_ms = duration_of(node, "interval").value_or(0);
         group.query_offset_ms = duration_of(node, "query_offset");
         if (const YamlNode* limit = node.find("limit"); limit && !limit->is_null()) {
@@ -153,7 +153,7 @@ class FileReader {
         rule->line = node.line();
         rule->alerting = !alert.empty();
         rule->name = rule->alerting ? alert : record;
-        if (!record.empty() && !alert.empty()) error(node.line(), "a rule has either record or alert, not both");
+        if (!record.empty() && !alert.empty()) error(node.line(), "a rule must have either record or alert, not both");
         if (record.empty() && alert.empty()) error(node.line(), "a rule needs record or alert");
         rule->expr_text = text_of(node, "expr");
         const YamlNode* expr = node.find("expr");
@@ -161,7 +161,7 @@ class FileReader {
             error(node.line(), "expr must be set");
         } else {
             if (Status read = read_expression(*rule, group.language); !read.ok())
-                error(expr->line(), fmt::format("the expression does not parse: {}", read.error().message));
+                error(expr->line(), fmt::format("invalid expression: {}", read.error().message));
         }
         rule->for_ms = duration_of(node, "for").value_or(0);
         rule->keep_firing_for_ms = duration_of(node, "keep_firing_for").value_or(0);
@@ -178,7 +178,7 @@ class FileReader {
             if (rule->for_ms != 0) error(node.line(), "a recording rule cannot have for");
             if (rule->keep_firing_for_ms != 0) error(node.line(), "a recording rule cannot have keep_firing_for");
             if (record.find_first_of("{}") != std::string::npos)
-                error(node.line(), "the name of a recording rule has braces; do they belong into expr?");
+                error(node.line(), "the recording rule name contains braces; should they be in expr?");
         } else {
             parse_templates(node, "labels", rule->labels, rule->label_templates);
             parse_templates(node, "annotations", rule->annotations, rule->annotation_templates);
@@ -209,7 +209,7 @@ class FileReader {
             return {};
         }
         logql::Query query = TRY(logql::parse(rule.expr_text));
-        if (query.lines()) return make_error(Code::invalid, "it gives lines, not numbers");
+        if (query.lines()) return make_error(Code::invalid, "expected a metric query, not a log query");
         rule.lines = std::make_shared<const logql::Query>(std::move(query));
         return {};
     }
@@ -227,8 +227,8 @@ class FileReader {
             }
             const YamlNode* value = map && map->is_map() ? map->find(name) : nullptr;
             error(value ? value->line() : node.line(),
-                  fmt::format("the template of {} {} does not parse: {}", key == "labels" ? "label" : "annotation",
-                              name, parsed.error().message));
+                  fmt::format("invalid template in {} {}: {}", key == "labels" ? "label" : "annotation", name,
+                              parsed.error().message));
         }
     }
 
@@ -242,7 +242,7 @@ class FileReader {
                 const auto [at, fresh] = seen.emplace(std::move(key), fmt::format("line {}", rule->line));
                 if (!fresh)
                     out_.warnings.push_back(
-                        fmt::format("{}: line {}: group \"{}\", \"{}\" has the name and labels of the rule at {}",
+                        fmt::format("{}: line {}: group \"{}\", \"{}\" has the same name and labels as the rule at {}",
                                     file_, rule->line, group.name, rule->name, at->second));
             }
         }

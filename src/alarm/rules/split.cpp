@@ -71,7 +71,7 @@ BinaryOp operator_of(traceql::Op op) {
 Result<Condition> read_spans_condition(std::string_view text) {
     traceql::SeriesQuery query = TRY(traceql::parse_series(text));
     if (query.root->spans && query.root->spans->function == traceql::SpanFunction::compare)
-        return make_error(Code::invalid, "compare() counts attributes, which makes no alarm");
+        return make_error(Code::invalid, "compare() cannot be used in an alarm");
     Condition out;
     out.text = text;
     if (query.root->kind == traceql::Series::Kind::condition) {
@@ -99,7 +99,9 @@ Result<Condition> read_lines_condition(std::string_view text) {
     logql::Query query = TRY(logql::parse(text));
     auto* root = std::get_if<logql::SeriesPtr>(&query.root);
     if (root == nullptr)
-        return make_error(Code::invalid, "the query gives lines: count them, as in count_over_time({{...}} [5m]) > 10");
+        return make_error(
+            Code::invalid,
+            "an alarm requires a metric query, not a log query; for example count_over_time({{...}} [5m]) > 10");
     Condition out;
     out.text = text;
     const logql::Series& top = **root;
@@ -151,7 +153,7 @@ Result<Condition> read_condition(std::string_view text, catalog::AlarmLanguage l
     out.text = text;
     out.whole = TRY(promql::parse(text));
     if (out.whole->type != promql::ValueType::vector && out.whole->type != promql::ValueType::scalar)
-        return make_error(Code::invalid, "the expression gives neither a vector nor a number");
+        return make_error(Code::invalid, "the expression must return an instant vector or a scalar");
     const auto* binary = promql::try_as<promql::Binary>(promql::unwrap(*out.whole));
     if (!binary || !promql::is_comparison(binary->op) || binary->return_bool) return out;
     const bool left = binary->lhs->type == promql::ValueType::vector;

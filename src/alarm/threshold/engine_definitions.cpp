@@ -47,7 +47,7 @@ void ThresholdEngine::set_definitions(const catalog::Documents& documents, int64
         if (!expression.ok()) {
             threshold_definitions_refused.add();
             refused_.insert(id);
-            log_error("alarm", "cannot read a definition; its alarms stay as they are",
+            log_error("alarm", "cannot read a definition; its alarms keep their state",
                       {{"definition", id}, {"error", expression.error().message}});
             continue;
         }

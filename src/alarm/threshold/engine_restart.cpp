@@ -109,14 +109,14 @@ bool read_body(ByteReader& in, Saved& out) {
 Result<Saved> read_saved(std::string_view bytes) {
     const size_t head = WINDOWS_MAGIC.size() + 4;
     if (bytes.size() < head + 4 || !bytes.starts_with(WINDOWS_MAGIC))
-        return make_error(Code::corrupt, "this is not a file of alarm windows");
+        return make_error(Code::corrupt, "not an alarm window checkpoint");
     const auto version = get_le<uint32_t>(bytes.data() + WINDOWS_MAGIC.size());
     if (version != WINDOWS_VERSION) return make_error(Code::corrupt, "unknown version {}", version);
     const std::string_view checked = bytes.substr(0, bytes.size() - 4);
     if (crc32c(checked) != get_le<uint32_t>(bytes.data() + checked.size())) return make_error(Code::corrupt, "bad crc");
     Saved out;
     ByteReader in(checked.substr(head));
-    if (!read_body(in, out)) return make_error(Code::corrupt, "its end or a counter is wrong");
+    if (!read_body(in, out)) return make_error(Code::corrupt, "invalid length or count");
     return out;
 }
 

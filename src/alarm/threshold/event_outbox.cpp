@@ -136,10 +136,10 @@ bool EventOutbox::submit(model::AlarmBatch batch) {
         const bool later = done.error().code != Code::too_large;
         uint64_t more = 0;
         if (submit_log.allow(&more))
-            log_error(
-                "alarm",
-                later ? "transitions are waiting for the log" : "transitions are too large for the log in one piece",
-                {{"events", batch.events.size()}, {"error", done.error().message}, {"more", more}});
+            log_error("alarm",
+                      later ? "transitions are waiting for the write-ahead log"
+                            : "transition batch is too large for the write-ahead log",
+                      {{"events", batch.events.size()}, {"error", done.error().message}, {"more", more}});
         if (!later) {
             if (batch.events.size() == 1) return true;  // too large for a record: nobody can have it
             model::AlarmBatch rest = batch;

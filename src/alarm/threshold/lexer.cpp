@@ -42,12 +42,12 @@ Error expression_error(size_t at, std::string_view what) {
 Status Lexer::check_characters() const {
     for (size_t i = 0; i < text_.size();) {
         const size_t length = utf8_length(text_.substr(i));
-        if (length == 0) return expression_error(i, "this is not UTF-8");
+        if (length == 0) return expression_error(i, "invalid UTF-8");
         const uint32_t c = utf8_code_point(text_.substr(i, length));
-        if (c > CODE_POINT_MAX) return expression_error(i, "characters past U+FFFF cannot be in a name");
-        if (is_wide_space(c)) return expression_error(i, "only blanks, tabs and line ends can separate words");
-        if (is_curly_quote(c)) return expression_error(i, "names and values stand without quotes");
-        if (c == 0) return expression_error(i, "a zero byte cannot be in an expression");
+        if (c > CODE_POINT_MAX) return expression_error(i, "names must not contain characters above U+FFFF");
+        if (is_wide_space(c)) return expression_error(i, "only spaces, tabs and newlines can separate tokens");
+        if (is_curly_quote(c)) return expression_error(i, "names and values must not be quoted");
+        if (c == 0) return expression_error(i, "an expression must not contain a NUL byte");
         i += length;
     }
     return {};
@@ -121,8 +121,8 @@ std::optional<std::string_view> Lexer::decimal() {
 Error Lexer::expected(std::string_view what) {
     skip_space();
     const std::string_view rest = text_.substr(at_, SHOWN_BYTES_MAX);
-    if (rest.empty()) return expression_error(at_, fmt::format("{} is missing at the end", what));
-    return expression_error(at_, fmt::format("{} should be here, not `{}`", what, rest.substr(0, utf8_prefix(rest))));
+    if (rest.empty()) return expression_error(at_, fmt::format("expected {} at the end of the expression", what));
+    return expression_error(at_, fmt::format("expected {}, found `{}`", what, rest.substr(0, utf8_prefix(rest))));
 }
 
 }  // namespace belfry::alarm

@@ -21,7 +21,7 @@ class Parser {
     Result<AlarmExpression> run() {
         TRY(lexer_.check_characters());
         TRY(either(0));
-        if (!lexer_.at_end()) return lexer_.expected("`and`, `or` or the end");
+        if (!lexer_.at_end()) return lexer_.expected("`and`, `or` or the end of the expression");
         return std::move(out_);
     }
 
@@ -50,15 +50,15 @@ class Parser {
         const size_t begin = (lexer_.skip_space(), lexer_.at());
         if (lexer_.take("(")) {
             if (depth == DEPTH_MAX)
-                return expression_error(begin, fmt::format("more than {} parentheses are open", DEPTH_MAX));
+                return expression_error(begin, fmt::format("parentheses are nested more than {} deep", DEPTH_MAX));
             TRY(either(depth + 1));
             if (!lexer_.take(")")) return lexer_.expected("`and`, `or` or `)`");
             return {};
         }
         if (out_.subs.size() >= limits_.subs_max)
             return make_error(Code::exhausted,
-                              "at byte {}: an expression can have {} comparisons (alarms.expression_subs_max)", begin,
-                              limits_.subs_max);
+                              "at byte {}: an expression can have at most {} comparisons (alarms.expression_subs_max)",
+                              begin, limits_.subs_max);
         SubExpression sub = TRY(comparison());
         out_.steps.push_back({Kind::sub, static_cast<uint32_t>(out_.subs.size())});
         out_.subs.push_back(std::move(sub));
@@ -69,13 +69,13 @@ class Parser {
         SubExpression sub;
         const size_t begin = (lexer_.skip_space(), lexer_.at());
         const std::string_view name = lexer_.name();
-        if (name.empty()) return lexer_.expected("a function or the name of a metric");
+        if (name.empty()) return lexer_.expected("a function or a metric name");
         const bool called = lexer_.next_is("(");
         if (called) {
             const auto function = parse_function(name);
             if (!function)
                 return expression_error(
-                    begin, fmt::format("unknown function {}; there are max, min, avg, count, sum and last", name));
+                    begin, fmt::format("unknown function {}; expected max, min, avg, count, sum or last", name));
             sub.function = *function;
             (void)lexer_.take("(");
             TRY(arguments(sub));
@@ -108,20 +108,20 @@ class Parser {
     Status metric(SubExpression& sub) {
         const size_t begin = (lexer_.skip_space(), lexer_.at());
         const std::string_view name = lexer_.name();
-        if (name.empty()) return lexer_.expected("the name of a metric");
-        TRY(check_length(name, begin, "the name of a metric"));
+        if (name.empty()) return lexer_.expected("a metric name");
+        TRY(check_length(name, begin, "a metric name"));
         sub.metric = std::string(name);
         if (!lexer_.take("{") || lexer_.take("}")) return {};
         do {
             const size_t key_at = (lexer_.skip_space(), lexer_.at());
             const std::string_view key = lexer_.dimension_text();
-            if (key.empty()) return lexer_.expected("the name of a dimension");
-            TRY(check_length(key, key_at, "the name of a dimension"));
+            if (key.empty()) return lexer_.expected("a dimension name");
+            TRY(check_length(key, key_at, "a dimension name"));
             if (!lexer_.take("=")) return lexer_.expected("`=`");
             const size_t value_at = (lexer_.skip_space(), lexer_.at());
             const std::string_view value = lexer_.dimension_text();
-            if (value.empty()) return lexer_.expected("the value of a dimension");
-            TRY(check_length(value, value_at, "the value of a dimension"));
+            if (value.empty()) return lexer_.expected("a dimension value");
+            TRY(check_length(value, value_at, "a dimension value"));
             TRY(add_dimension(sub, key, value, key_at));
         } while (lexer_.take(","));
         if (!lexer_.take("}")) return lexer_.expected("`,` or `}`");
@@ -142,7 +142,7 @@ class Parser {
         const auto text = lexer_.decimal();
         if (!text) return lexer_.expected("a number");
         const auto value = parse_double(*text);
-        if (!value || !std::isfinite(*value)) return expression_error(begin, "this number is too large");
+        if (!value || !std::isfinite(*value)) return expression_error(begin, "number is too large");
         sub.threshold = *value;
         return {};
     }
@@ -155,10 +155,11 @@ class Parser {
                                                      : "`deterministic` or a period in seconds");
         const auto seconds = parse_int(*text);
         if (!seconds || *seconds > limits_.period_ms_max / 1'000)
-            return make_error(Code::exhausted, "at byte {}: a period can be {} s (alarms.expression_period_max)", begin,
+            return make_error(Code::exhausted,
+                              "at byte {}: a period must be at most {} s (alarms.expression_period_max)", begin,
                               limits_.period_ms_max / 1'000);
         if (*seconds == 0 || *seconds % 60 != 0)
-            return expression_error(begin, "a period is a multiple of 60 seconds and not 0");
+            return expression_error(begin, "a period must be a positive multiple of 60 seconds");
         sub.period_s = *seconds;
         return {};
     }
@@ -166,12 +167,12 @@ class Parser {
     Status times(SubExpression& sub) {
         const size_t begin = (lexer_.skip_space(), lexer_.at());
         const auto text = lexer_.digits();
-        if (!text) return lexer_.expected("how many times");
+        if (!text) return lexer_.expected("a number of periods");
         const auto count = parse_int(*text);
         if (!count || static_cast<uint64_t>(*count) > limits_.times_max)
-            return make_error(Code::exhausted, "at byte {}: `times` can be {} (alarms.expression_times_max)", begin,
-                              limits_.times_max);
-        if (*count == 0) return expression_error(begin, "`times` is at least 1");
+            return make_error(Code::exhausted, "at byte {}: `times` must be at most {} (alarms.expression_times_max)",
+                              begin, limits_.times_max);
+        if (*count == 0) return expression_error(begin, "`times` must be at least 1");
         sub.times = *count;
         return {};
     }
@@ -185,7 +186,8 @@ class Parser {
 
 Result<AlarmExpression> parse_alarm_expression(std::string_view text, const ExpressionLimits& limits) {
     if (text.size() > limits.bytes_max)
-        return make_error(Code::exhausted, "at byte {}: an expression can have {} bytes (alarms.expression_bytes_max)",
+        return make_error(Code::exhausted,
+                          "at byte {}: an expression must be at most {} bytes (alarms.expression_bytes_max)",
                           limits.bytes_max, limits.bytes_max);
     return Parser(text, limits).run();
 }

@@ -69,7 +69,7 @@ Status ThresholdRunner::read_saved_windows() {
         } else {
             // All that the log still holds fills the windows again.
             threshold_snapshot_errors.add();
-            log_error("alarm", "cannot read the windows of alarms; rebuilding them from the log",
+            log_error("alarm", "cannot read the alarm window checkpoint; rebuilding from the write-ahead log",
                       {{"file", parts_.path}, {"error", offset.error().message}});
             position_ = parts_.queue.begin_offset(TOPIC);
         }
@@ -137,7 +137,7 @@ void ThresholdRunner::load_engine() {
     if (!saved_.empty()) {
         if (const auto loaded = engine_->load(saved_); !loaded.ok()) {
             threshold_snapshot_errors.add();
-            log_error("alarm", "cannot read the windows of alarms",
+            log_error("alarm", "cannot read the alarm window checkpoint",
                       {{"file", parts_.path}, {"error", loaded.error().message}});
         }
         saved_ = {};
@@ -193,7 +193,8 @@ void ThresholdRunner::step() {
     if (!records.ok()) {
         uint64_t more = 0;
         if (read_log.allow(&more))
-            log_error("alarm", "cannot read the log; retrying", {{"error", records.error().message}, {"more", more}});
+            log_error("alarm", "cannot read the write-ahead log; retrying",
+                      {{"error", records.error().message}, {"more", more}});
         std::this_thread::sleep_for(std::chrono::milliseconds(BROKEN_MS));
         return;
     }
@@ -225,7 +226,7 @@ void ThresholdRunner::follow_clock() {
     const int64_t offset_ms = now_ms - parts_.clock.monotonic_ms();
     const int64_t jump_ms = offset_ms - std::exchange(clock_offset_ms_, offset_ms);
     if (std::abs(jump_ms) < JUMP_MS) return;
-    log_warn("alarm", "the clock was changed; alarms continue with the new time", {{"by_ms", jump_ms}});
+    log_warn("alarm", "the system clock changed; alarm evaluation continues with the new time", {{"by_ms", jump_ms}});
     const std::lock_guard lock(engine_mutex_);
     if (jump_ms < 0)
         engine_->set_back(now_ms);
@@ -342,7 +343,7 @@ void ThresholdRunner::save_when_due(bool now) {
                 threshold_snapshot_errors.add();
                 uint64_t more = 0;
                 if (save_log.allow(&more))
-                    log_warn("alarm", "could not save the windows of alarms; the log keeps their samples",
+                    log_warn("alarm", "could not checkpoint alarm windows; their samples remain in the write-ahead log",
                              {{"error", saved.error().message}, {"more", more}});
             }
         }

@@ -60,7 +60,7 @@ void ThresholdRunner::begin_following() {
     }
     held_.clear();
     if (const Status read = read_saved_windows(); !read.ok())
-        log_error("alarm", "the windows of alarms begin anew", {{"error", read.error().message}});
+        log_error("alarm", "resetting alarm windows", {{"error", read.error().message}});
     live_from_ = UINT64_MAX;
     {
         const std::lock_guard lock(told_mutex_);
@@ -134,7 +134,7 @@ void ThresholdRunner::read_silently(uint64_t below) {
             if (!records.ok()) {
                 uint64_t more = 0;
                 if (read_log.allow(&more))
-                    log_error("alarm", "cannot read the log; retrying",
+                    log_error("alarm", "cannot read the write-ahead log; retrying",
                               {{"error", records.error().message}, {"more", more}});
                 return;
             }
@@ -172,7 +172,7 @@ void ThresholdRunner::take_over() {
         const std::lock_guard lock(engine_mutex_);
         engine_->take_over(parts_.alarms());
     }
-    log_info("alarm", "this node decides alarms of samples", {{"offset", position_}});
+    log_info("alarm", "this node now evaluates threshold alarms", {{"offset", position_}});
     const std::vector<queue::RecordPtr> held(held_.begin(), held_.end());
     held_.clear();
     take(held);
@@ -186,7 +186,7 @@ Status ThresholdRunner::copy_windows(const std::string& path) {
     {
         std::unique_lock lock(told_mutex_);
         told_changed_.wait_for(lock, std::chrono::milliseconds(COPY_MS), [&] { return stopping_ || saved_to_ >= end; });
-        if (saved_to_ < end) return make_error(Code::timeout, "the windows of alarms were not saved in time");
+        if (saved_to_ < end) return make_error(Code::timeout, "timed out waiting for the alarm window checkpoint");
     }
     const std::string bytes = TRY(read_file(parts_.files, parts_.path, COPY_BYTES_MAX));
     return write_file_atomically(parts_.files, path, bytes);

@@ -8,16 +8,15 @@ using namespace schema;
 
 Keys<TransformConfig> transform_keys() {
     return {
-        text_key(
-            "transform.specs_dir", "path", Shown::yes, &TransformConfig::specs_dir,
-            "A directory with monasca-transform's pre_transform_specs.json and transform_specs.json, for all tenants "
-            "that have none of their own; empty has none."),
+        text_key("transform.specs_dir", "path", Shown::yes, &TransformConfig::specs_dir,
+                 "Directory with monasca-transform's pre_transform_specs.json and transform_specs.json, used by "
+                 "tenants without their own specs; empty disables it."),
         duration_key("transform.delay", {0, DAY}, &TransformConfig::delay_ms,
-                     "How long after its end an hour is aggregated, for samples that come late."),
+                     "Delay between the end of an hour and its aggregation, to allow for late samples."),
         duration_key("transform.catch_up", {HOUR, 30 * DAY}, &TransformConfig::catch_up_ms,
-                     "Hours that a stopped server missed are computed afterwards, as far back as this."),
+                     "How far back to backfill hours that were missed while the server was stopped."),
         bytes_key("transform.specs_bytes_max", {KIB, 64 * MIB}, &TransformConfig::specs_bytes_max,
-                  "Specs of one tenant; longer ones are refused."),
+                  "Maximum size of one tenant's specs; larger specs are rejected."),
     };
 }
 

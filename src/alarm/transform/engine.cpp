@@ -15,7 +15,7 @@ Result<int64_t> TransformEngine::read_position() {
     const std::string text = TRY(read_file(real_file_system(), parts_.position_file, 64));
     const auto at = parse_uint(text);
     if (!at)
-        return make_error(Code::corrupt, "{} does not hold a time; remove it to start with the current hour",
+        return make_error(Code::corrupt, "{} does not contain a timestamp; remove it to start from the current hour",
                           parts_.position_file);
     const auto position_ms = static_cast<int64_t>(*at) / HOUR_MS * HOUR_MS;
     // a clock that was set back must not end it for ever
@@ -32,7 +32,7 @@ Status TransformEngine::run_due() {
     if (next_hour_ms_ < oldest_ms) {
         const int64_t missed = (oldest_ms - next_hour_ms_) / HOUR_MS;
         transform_hours_skipped_total.add(static_cast<uint64_t>(missed));
-        log_warn("transform", "skipped hours that are too long ago (transform.catch_up)", {{"hours", missed}});
+        log_warn("transform", "skipped hours older than transform.catch_up", {{"hours", missed}});
         next_hour_ms_ = oldest_ms;
     }
     for (; next_hour_ms_ + HOUR_MS + parts_.config.delay_ms <= now_ms; next_hour_ms_ += HOUR_MS) {
@@ -66,7 +66,7 @@ Status TransformEngine::run_hour(const std::string& tenant, const TransformSpecs
     const SinkOutcome outcome = TRY(parts_.write(tenant, samples));
     transform_samples_total.add(samples.size() - outcome.refused);
     if (outcome.refused > 0)
-        log_warn("transform", "the store refused results",
+        log_warn("transform", "the store rejected aggregation results",
                  {{"samples", outcome.refused}, {"first", outcome.first_message}});
     return {};
 }

@@ -13,16 +13,16 @@ constexpr std::array<std::string_view, 6> OPERATIONS = {"sum", "max",    "min",
                                                         "avg", "latest", "oldest"};  // as TransformOp
 
 Status known_members(const JsonView& json, std::string_view where, Names known) {
-    if (!json.is_object()) return make_error(Code::invalid, "{} is an object", where);
+    if (!json.is_object()) return make_error(Code::invalid, "{} must be an object", where);
     for (const std::string& name : json.keys())
         if (std::find(known.begin(), known.end(), name) == known.end())
-            return make_error(Code::invalid, "{}: unknown member {}", where, name.substr(0, 80));
+            return make_error(Code::invalid, "{}: unknown field {}", where, name.substr(0, 80));
     return {};
 }
 
 Result<std::string> text(const JsonView& json, std::string_view name) {
     auto out = json.get(name).as_string();
-    if (!out || out->empty()) return make_error(Code::invalid, "{} is a text", name);
+    if (!out || out->empty()) return make_error(Code::invalid, "{} must be a string", name);
     return *std::move(out);
 }
 
@@ -57,7 +57,7 @@ Result<TransformOp> operation(const JsonView& json, std::string_view name) {
 Status each_of(const std::vector<std::string>& words, std::string_view name, Names known) {
     for (const std::string& word : words)
         if (std::find(known.begin(), known.end(), word) == known.end())
-            return make_error(Code::invalid, "{} knows no {}", name, word.substr(0, 80));
+            return make_error(Code::invalid, "{} does not support {}", name, word.substr(0, 80));
     return {};
 }
 

@@ -117,7 +117,7 @@ Outcome tell_alertmanager(const Telling& telling) {
         best.final = is_final;
         best.wait_ms = wait_ms;
     }
-    if (!failures.empty()) best.detail = (best.ok ? "not told: " : "") + failures;
+    if (!failures.empty()) best.detail = (best.ok ? "not delivered to: " : "") + failures;
     return best;
 }
 

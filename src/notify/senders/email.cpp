@@ -111,7 +111,7 @@ Outcome fetch_token(const Telling& telling, std::string* token) {
         const auto said = JsonView::parse(answer->body);
         if (said.ok()) *token = said->string_or("access_token", "");
         if (token->empty()) {
-            out = {.ok = false, .code = out.code, .detail = "the answer has no access_token"};
+            out = {.ok = false, .code = out.code, .detail = "the response has no access_token"};
         } else {
             const int64_t seconds = std::clamp<int64_t>(said->int_or("expires_in", 300), 0, 86'400);
             memory.keep(TOKEN, *token, now_ms + std::max<int64_t>(seconds - 60, 0) * 1000);
@@ -143,7 +143,7 @@ Outcome judge_mail(const Telling& telling, const Mail& mail, const std::vector<R
     if (refusals.empty()) return {.ok = true, .code = 250, .detail = {}};
     const bool nobody = refusals.size() == mail.to.size();
     std::string detail =
-        fmt::format("the mail server refused {} of {} recipients: {}", refusals.size(), mail.to.size(), refused);
+        fmt::format("the mail server rejected {} of {} recipients: {}", refusals.size(), mail.to.size(), refused);
     if (later == 0) return {.ok = !nobody, .code = nobody ? 0 : 250, .detail = std::move(detail), .final = nobody};
     const int64_t until_ms = telling.clock.monotonic_ms() + telling.config.ttl_ms;
     for (const std::string& to : mail.to) {
@@ -187,7 +187,7 @@ Outcome tell_email(const Telling& telling) {
     if (refusals.ok()) {
         Outcome out = judge_mail(telling, mail, *refusals);
         if (!refused_before.empty())
-            out.detail += fmt::format("{}refused before: {}", out.detail.empty() ? "" : "; ", refused_before);
+            out.detail += fmt::format("{}previously rejected: {}", out.detail.empty() ? "" : "; ", refused_before);
         return out;
     }
     const bool may_be_old = !server.token.empty() && !telling.method.oauth.token_url.empty();

@@ -44,7 +44,7 @@ Result<Project> project_of(const std::string& target) {
     out.key = params.get("project").value_or("");
     out.component = params.get("component").value_or("");
     if (out.key.empty() || out.key.find_first_of("\"\\") != std::string::npos)
-        return make_error(Code::invalid, "the address names no project: https://host/?project=KEY");
+        return make_error(Code::invalid, "the address has no project: use https://host/?project=KEY");
     return out;
 }
 
@@ -91,7 +91,7 @@ class Jira {
         if (parsed.ok())
             *answer = *parsed;
         else
-            out = {.ok = false, .code = out.code, .detail = "Jira's answer is not JSON"};
+            out = {.ok = false, .code = out.code, .detail = "Jira's response is not JSON"};
         return out;
     }
 

@@ -7,7 +7,8 @@ namespace belfry::notify {
 Outcome tell_payload(const Telling& telling) {
     const Method& method = telling.method;
     const auto body = own_text(telling, "payload");
-    if (!body) return {.ok = false, .code = 0, .detail = "the receiver's template fails; see the log", .final = true};
+    if (!body)
+        return {.ok = false, .code = 0, .detail = "the receiver's template failed; see the server log", .final = true};
     const std::string target = own_text(telling, "target").value_or(method.destination.target);
     std::vector<std::pair<std::string, std::string>> headers;
     constexpr std::string_view HEADER = "header:";
@@ -26,7 +27,7 @@ Outcome tell_payload(const Telling& telling) {
     const auto said = JsonView::parse(answer->body);
     if (!said.ok() || (said->get("ok").as_bool() != false && said->get("success").as_bool() != false)) return out;
     out.ok = false;
-    out.detail = said->string_or("error", said->string_or("description", "the receiver answers with an error"));
+    out.detail = said->string_or("error", said->string_or("description", "the receiver returned an error"));
     return out;
 }
 

@@ -98,7 +98,7 @@ Outcome tell_telegram(const Telling& telling) {
         if (out.ok) telling.lasting.keep(moved, chat);
     }
     if (out.ok && chat != address)
-        out.detail = fmt::format("the group has become a supergroup; the address of this method is now {}", chat);
+        out.detail = fmt::format("the group has become a supergroup; the address of this receiver is now {}", chat);
     return out;
 }
 

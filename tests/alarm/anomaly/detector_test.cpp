@@ -121,8 +121,8 @@ TEST_CASE("what is wrong with a detector is named") {
     CHECK(error(spec("magic")) == "unknown detector \"magic\"");
     CHECK(error(spec("ewma", {{"cycle", 3}})) == "detector ewma has no parameter \"cycle\"");
     CHECK(error(spec("ewma", {{"alpha", 2}})) == "alpha must be from 0 to 1, not 2");
-    CHECK(error(spec("constant")).find("needs a limit") != std::string::npos);
-    CHECK(error(spec("breakout", {{"delta", 9}})) == "buffer is at least twice delta");
+    CHECK(error(spec("constant")).find("requires a threshold") != std::string::npos);
+    CHECK(error(spec("breakout", {{"delta", 9}})) == "buffer must be at least twice delta");
     for (const DetectorRow& row : detectors()) {
         if (row.type == "auto" || row.type == "constant") continue;
         auto d = make_detector(spec(row.type), 4);

@@ -173,12 +173,13 @@ TEST_CASE("monitors are read back as written, and what is wrong is named") {
     CHECK(to_document(*back).json == to_document(m).json);
     CHECK(back->name == "load");
     const auto error = [](std::string_view json) { return read_monitor(*JsonView::parse(json)).error().message; };
-    CHECK(error(R"({"query":"x","colour":1})") == "a monitor has no member \"colour\"");
+    CHECK(error(R"({"query":"x","colour":1})") == "unknown monitor field \"colour\"");
     CHECK(error(R"({"query":"x +"})").find("query: ") == 0);
-    CHECK(error(R"({"query":"x","step_ms":10})") == "step_ms is a number from 1000 to 86400000");
-    CHECK(error(R"({"query":"x","detector":"ewma","parameters":{"alpha":"x"}})") == "parameters.alpha is a number");
-    CHECK(error(R"({"query":"x","m":3,"n":2})") == "m is a number from 1 to 2");
-    CHECK(error(R"({"query":"x","hours":[8]})") == "hours is [from, to], hours of the day in UTC");
+    CHECK(error(R"({"query":"x","step_ms":10})") == "step_ms must be a number from 1000 to 86400000");
+    CHECK(error(R"({"query":"x","detector":"ewma","parameters":{"alpha":"x"}})") ==
+          "parameters.alpha must be a number");
+    CHECK(error(R"({"query":"x","m":3,"n":2})") == "m must be a number from 1 to 2");
+    CHECK(error(R"({"query":"x","hours":[8]})") == "hours must be [from, to], as hours of the day in UTC");
 }
 
 }  // namespace belfry::alarm

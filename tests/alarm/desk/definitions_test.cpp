@@ -93,7 +93,7 @@ TEST_CASE("what is wrong is refused with a sentence that says it") {
          "twice"},
         {with([](D& d) { d.match_by = {"_a"}; }), "_a"},
         {with([](D& d) { d.match_by = {"a;b"}; }), "a;b"},
-        {with([](D& d) { d.alarm_actions = {"m1"}; }), "no notification method m1"},  // of another tenant
+        {with([](D& d) { d.alarm_actions = {"m1"}; }), "notification receiver m1 not found"},  // of another tenant
         {with([](D& d) { d.ok_actions = std::vector<std::string>(101, "x"); }), "alarms.actions_max"},
         {with([](D& d) { d.ok_actions = {std::string(51, 'x')}; }), "50"},
         {with([](D& d) {

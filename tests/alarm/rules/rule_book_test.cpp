@@ -118,7 +118,7 @@ TEST_CASE("rules of Loki's ruler make series and alerts of lines, and later rule
     CHECK(w.book->groups().at(0)->rules.at(1).alerts.size() == 1);
     w.write("logs.yml",
             "groups:\n- name: logs\n  language: logql\n  rules:\n  - {record: errors, expr: '{app=\"a\"}'}\n");
-    CHECK(w.book->load().error().message.find("it gives lines, not numbers") != std::string::npos);
+    CHECK(w.book->load().error().message.find("expected a metric query, not a log query") != std::string::npos);
 }
 
 TEST_CASE("recorded series are stored, and end when they vanish") {
@@ -314,7 +314,7 @@ TEST_CASE("a failed write or expression is shown, and told to nobody as an end")
     w.fails = true;
     w.minute();
     CHECK(w.rule().health == Health::bad);
-    CHECK(w.rule().last_error == "writing failed: the queue is full");
+    CHECK(w.rule().last_error == "write failed: the queue is full");
     w.fails = false;
     w.take();
     w.sample("x", "b", 1);

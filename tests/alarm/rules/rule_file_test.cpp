@@ -77,7 +77,7 @@ TEST_CASE("everything wrong in a file is told, with its line") {
         {"groups:\n- name: a\n  intervall: 1s", "r: line 3: unknown key intervall in a group"},
         {"groups:\n- rules: []", "r: line 2: a group needs a name"},
         {"groups:\n- name: a\n  language: sql", "r: line 3: language must be promql or logql, not sql"},
-        {"groups:\n- name: a\n- name: a", "r: line 3: group \"a\": the file has two groups of this name"},
+        {"groups:\n- name: a\n- name: a", "r: line 3: group \"a\": duplicate group name in this file"},
         {"groups:\n- name: a\n  interval: soon",
          "r: line 3: group \"a\": interval must be a duration like 5m, not soon"},
         {"groups:\n- name: a\n  limit: -1", "r: line 3: group \"a\": limit must be a whole number"},
@@ -86,26 +86,24 @@ TEST_CASE("everything wrong in a file is told, with its line") {
         {"groups:\n- name: a\n  rules:\n  - expr: 1",
          "r: line 4: group \"a\", rule 1, \"\": a rule needs record or alert"},
         {"groups:\n- name: a\n  rules:\n  - {record: x, alert: y, expr: 1}",
-         "r: line 4: group \"a\", rule 1, \"y\": a rule has either record or alert, not both"},
+         "r: line 4: group \"a\", rule 1, \"y\": a rule must have either record or alert, not both"},
         {"groups:\n- name: a\n  rules:\n  - record: x", "r: line 4: group \"a\", rule 1, \"x\": expr must be set"},
         {"groups:\n- name: a\n  rules:\n  - record: x\n    expr: sum(",
-         "r: line 5: group \"a\", rule 1, \"x\": the expression does not parse: 1:5: parse error: unclosed left "
-         "parenthesis"},
+         "r: line 5: group \"a\", rule 1, \"x\": invalid expression: 1:5: parse error: unclosed left parenthesis"},
         {"groups:\n- name: a\n  rules:\n  - {record: x, expr: 1, for: 5m}",
          "r: line 4: group \"a\", rule 1, \"x\": a recording rule cannot have for"},
         {"groups:\n- name: a\n  rules:\n  - {record: x, expr: 1, annotations: {a: b}}",
          "r: line 4: group \"a\", rule 1, \"x\": a recording rule cannot have annotations"},
         {"groups:\n- name: a\n  rules:\n  - {record: 'x{a=\"b\"}', expr: 1}",
-         "r: line 4: group \"a\", rule 1, \"x{a=\"b\"}\": the name of a recording rule has braces; do they belong into "
+         "r: line 4: group \"a\", rule 1, \"x{a=\"b\"}\": the recording rule name contains braces; should they be in "
          "expr?"},
         {"groups:\n- name: a\n  rules:\n  - {record: x, expr: 1, labels: {__name__: y}}",
          "r: line 4: group \"a\", rule 1, \"x\": invalid label name: \"__name__\""},
         {"groups:\n- name: a\n  rules:\n  - alert: x\n    expr: 1\n    annotations:\n      a: '{{ $x }}'",
-         "r: line 7: group \"a\", rule 1, \"x\": the template of annotation a does not parse: line 1: variable $x is "
-         "not defined"},
+         "r: line 7: group \"a\", rule 1, \"x\": invalid template in annotation a: line 1: variable $x is not defined"},
         {"groups:\n- name: a\n  rules:\n  - alert: x\n    expr: 1\n    labels: {b: '{{ nope }}'}",
-         "r: line 6: group \"a\", rule 1, \"x\": the template of label b does not parse: line 1: function \"nope\" is "
-         "not defined"},
+         "r: line 6: group \"a\", rule 1, \"x\": invalid template in label b: line 1: function \"nope\" is not "
+         "defined"},
     };
     for (const auto& [text, wanted] : cases) {
         CAPTURE(text);
@@ -122,7 +120,7 @@ TEST_CASE("two rules that give the same series are allowed, and told") {
         "groups:\n- name: a\n  rules:\n  - {record: x, expr: 1}\n- name: b\n  rules:\n  - {record: x, expr: 2}\n", "r");
     CHECK(file.errors.empty());
     REQUIRE(file.warnings.size() == 1);
-    CHECK(file.warnings[0] == "r: line 7: group \"b\", \"x\" has the name and labels of the rule at line 4");
+    CHECK(file.warnings[0] == "r: line 7: group \"b\", \"x\" has the same name and labels as the rule at line 4");
 }
 
 TEST_CASE("a file beyond the limits is refused by name") {

@@ -27,8 +27,8 @@ TEST_CASE("conditions on spans are taken apart, too") {
     CHECK(split("{} | avg_over_time(duration) >= 1500ms") == "{} | avg_over_time(duration) | >= | 1.5");
     CHECK(split("100 * ({ status = error } | rate()) / ({} | rate()) > 5").ends_with(" | > | 5"));
     CHECK(split("{} | rate() by(name) > 5 | topk(3)") == "whole");
-    CHECK(split("{ status = error } | rate(") == "1:27: parse error: unexpected the end, ) is expected");
-    CHECK(split("{} | compare({}) ").find("makes no alarm") != std::string::npos);
+    CHECK(split("{ status = error } | rate(") == "1:27: parse error: unexpected end of input, expected )");
+    CHECK(split("{} | compare({}) ").find("cannot be used in an alarm") != std::string::npos);
     CHECK(split("x{a=~\"b|c\"} > 1") == "x{a=~\"b|c\"} | > | 1");  // a | in quotes is PromQL's
 }
 
@@ -39,7 +39,7 @@ TEST_CASE("conditions on lines of logs are taken apart, too") {
     CHECK(logql("2 * 5 <= count_over_time({a=\"b\"}[1m])") == "count_over_time({a=\"b\"} [1m]) | >= | 10");
     CHECK(logql("count_over_time({a=\"b\"}[1m]) > bool 1") == "whole");
     CHECK(logql("absent_over_time({a=\"b\"}[1m])") == "whole");
-    CHECK(logql("{a=\"b\"} |= \"x\"").starts_with("the query gives lines"));
+    CHECK(logql("{a=\"b\"} |= \"x\"").starts_with("an alarm requires a metric query"));
     CHECK(logql("rate({a=\"b\"}").starts_with("parse error at line 1, col "));
 }
 
@@ -47,7 +47,7 @@ TEST_CASE("everything else stands as a whole") {
     for (const std::string_view text :
          {"up", "a > b", "a > bool 1", "a > 1 and b > 2", "absent(up)", "a > scalar(b)", "1"})
         CHECK(split(text) == "whole");
-    CHECK(split("up[5m]") == "the expression gives neither a vector nor a number");
+    CHECK(split("up[5m]") == "the expression must return an instant vector or a scalar");
     CHECK(split("up >").find("parse error") != std::string::npos);
 }
 

@@ -226,14 +226,14 @@ TEST_CASE("a line that is not understood is refused with its number") {
         return refusal("", good + text);
     };
     CHECK(with(R"("metric_group")", R"("metric_grp")") ==
-          "transform_specs:2: a transform_spec: unknown member metric_grp");
+          "transform_specs:2: a transform_spec: unknown field metric_grp");
     CHECK(with(R"("hourly")", R"("daily")") == "transform_specs:2: aggregation_period must be hourly");
     CHECK(with(R"("avg")", R"("mean")").find("usage_fetch_operation") != std::string::npos);
-    CHECK(with(R"("rollup_quantity")", R"("rollup")").find("setters knows no rollup") != std::string::npos);
+    CHECK(with(R"("rollup_quantity")", R"("rollup")").find("setters does not support rollup") != std::string::npos);
     CHECK(with("fetch_quantity", "guess").find("usage must be") != std::string::npos);
     CHECK(with("{", "").find("transform_specs:2") == 0);
     CHECK(refusal(R"({"event_type":"m","metric_id_list":["x"],"more":1})", "") ==
-          "pre_transform_specs:1: a pre_transform_spec: unknown member more");
+          "pre_transform_specs:1: a pre_transform_spec: unknown field more");
     CHECK(refusal(R"({"event_type":"m","metric_id_list":[]})", "") != "");
     CHECK(refusal("[]", "") != "");
 }
