@@ -82,7 +82,7 @@ Result<RangeNs> lookback_params(const TraceApiParts& parts, const http::Request&
         const std::string text = request.param(name).value_or("");
         if (text.empty()) continue;
         const auto number = parse_int(text);
-        if (!number || *number < 0) return make_error(Code::invalid, "{} is milliseconds, not {}", name, text);
+        if (!number || *number < 0) return make_error(Code::invalid, "{} must be in milliseconds, not {}", name, text);
         *value = *number;
     }
     return RangeNs{ns_of(end_ms - std::min(end_ms, lookback_ms)), ns_of(end_ms + 1)};

@@ -22,7 +22,7 @@ Result<size_t> limit_up_to(const http::Request& request, size_t fallback, size_t
     if (text.empty()) return fallback;
     const auto value = parse_uint(text);
     if (!value || *value == 0 || *value > most)
-        return make_error(Code::invalid, "{} is 1 to {}, not {}", name, most, text);
+        return make_error(Code::invalid, "{} must be from 1 to {}, not {}", name, most, text);
     return static_cast<size_t>(*value);
 }
 

@@ -39,7 +39,7 @@ Status with_trace(const TraceApiParts& parts, const http::Request& request, std:
     const model::TraceId wanted = TRY(model::parse_trace_id(id));
     query::Budget budget(parts.limits, parts.clock);
     budget.cancel_with(request.disconnected);
-    const Error missing = make_error(Code::not_found, "there is no trace {}", id);
+    const Error missing = make_error(Code::not_found, "trace {} not found", id);
     Status used = missing;
     TRY(parts.source.find(request.identity.tenant, wanted, budget, [&](const model::SpanBatch& trace) {
         if (!trace.spans.empty()) used = use(trace, budget);

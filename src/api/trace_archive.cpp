@@ -30,9 +30,10 @@ Status TraceArchive::keep(std::string_view tenant, const model::SpanBatch& trace
         if (other != id) others += document->json.size();
     const uint64_t size = json.text().size();
     if (size > TRACE_BYTES_MAX)
-        return make_error(Code::exhausted, "the trace has {} bytes, {} can be archived", size, TRACE_BYTES_MAX);
+        return make_error(Code::exhausted, "the trace has {} bytes, the archive limit per trace is {}", size,
+                          TRACE_BYTES_MAX);
     if (others + size > ALL_BYTES_MAX)
-        return make_error(Code::exhausted, "archived traces have {} bytes, {} are allowed: remove some", others,
+        return make_error(Code::exhausted, "archived traces use {} bytes, the limit is {}: delete some", others,
                           ALL_BYTES_MAX);
     catalog::Document document;
     document.kind = KIND;
@@ -46,9 +47,9 @@ Status TraceArchive::keep(std::string_view tenant, const model::SpanBatch& trace
 Status TraceArchive::find(std::string_view tenant, const model::TraceId& id, const Use& use) const {
     const auto snapshot = catalog_.snapshot();
     const catalog::Document* const document = snapshot->document(KIND, id_of(tenant, id), tenant);
-    if (document == nullptr) return make_error(Code::not_found, "there is no archived trace {}", model::hex_of(id));
+    if (document == nullptr) return make_error(Code::not_found, "archived trace {} not found", model::hex_of(id));
     const auto packed = decode_base64(TRY(JsonView::parse(document->json)).string_or("spans", ""));
-    if (!packed) return make_error(Code::damaged, "the archived trace {} cannot be read", model::hex_of(id));
+    if (!packed) return make_error(Code::damaged, "archived trace {} cannot be read", model::hex_of(id));
     const std::string message = TRY(codec::decompress(codec::Coding::zstd, *packed, UNPACKED));
     model::SpanBatch trace;
     TRY(codec::decode_otlp_spans(message, trace));

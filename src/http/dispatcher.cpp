@@ -73,9 +73,8 @@ Response Dispatcher::answer(Job& job) const {
     request.http2 = job.stream != 0;
     std::string route_label = "none";
     const bool grpc = request.http2 && is_grpc(request);
-    Response response = grpc && too_late(job, request)
-                            ? refuse("grpc_deadline", 408, "timeout", "the deadline of the call has expired")
-                            : run(job, request, &route_label);
+    Response response = grpc && too_late(job, request) ? refuse("grpc_deadline", 408, "timeout", "deadline exceeded")
+                                                       : run(job, request, &route_label);
     if (grpc) return finish_grpc(std::move(response), route_label);
     return finish(job, request, std::move(response), route_label);
 }
@@ -206,7 +205,7 @@ std::optional<Response> Dispatcher::check_origin(const Job& job, const Request& 
     const std::string_view site = request.header("sec-fetch-site");
     const bool foreign =
         (!origin.empty() && !origin_fits(origin, job.head.authority)) || site == "cross-site" || site == "same-site";
-    if (foreign) return refuse("origin", 403, "forbidden", "requests of other sites are not allowed");
+    if (foreign) return refuse("origin", 403, "forbidden", "cross-site requests are not allowed");
     return std::nullopt;
 }
 
@@ -225,9 +224,9 @@ std::optional<Response> Dispatcher::identify(Request& request) const {
     if (found == request.headers.end()) return std::nullopt;
     const std::string& tenant = found->second;
     if (!is_tenant_name(tenant))
-        return refuse("tenant", 400, "bad_data", "X-Scope-OrgID must be 1 to 64 of A-Z a-z 0-9 _ . -");
+        return refuse("tenant", 400, "bad_data", "X-Scope-OrgID must be 1 to 64 characters from A-Z a-z 0-9 _ . -");
     if (request.identity.tenant_bound && tenant != request.identity.tenant)
-        return refuse("tenant", 403, "forbidden", "the key is for another tenant than X-Scope-OrgID");
+        return refuse("tenant", 403, "forbidden", "the key's tenant does not match X-Scope-OrgID");
     request.identity.tenant = tenant;
     return std::nullopt;
 }
@@ -236,12 +235,12 @@ std::optional<Response> Dispatcher::check_access(const Request& request, Access 
     switch (authorise(access, request.identity, parts_.policy)) {
         case Verdict::needs_login: return needs_login("log in, or send a key: Authorization: Bearer bf_...");
         case Verdict::forbidden:
-            return refuse("forbidden", 403, "forbidden", "this key or user has no right to do this");
+            return refuse("forbidden", 403, "forbidden", "this key or user does not have permission to do this");
         case Verdict::allowed: break;
     }
     const bool changes = (access == Access::change || access == Access::edit) && !is_safe(request.method);
     if (changes && !request.identity.session_id.empty() && !parts_.authenticator.csrf_fits(request, request.identity))
-        return refuse("csrf", 403, "forbidden", "header X-Belfry-Csrf is missing or of another session");
+        return refuse("csrf", 403, "forbidden", "header X-Belfry-Csrf is missing or belongs to another session");
     return std::nullopt;
 }
 

@@ -44,7 +44,7 @@ Result<FetchResponse> parse_head(std::string_view head, bool* http_1_0) {
     const bool shaped = (first.starts_with("HTTP/1.1 ") || first.starts_with("HTTP/1.0 ")) && first.size() >= 12;
     const auto status = shaped ? parse_uint(first.substr(9, 3)) : std::nullopt;
     if (!status || *status < 100 || *status > 599)
-        return make_error(Code::corrupt, "the answer is not HTTP: {:?}", std::string(first.substr(0, 40)));
+        return make_error(Code::corrupt, "the response is not HTTP: {:?}", std::string(first.substr(0, 40)));
     *http_1_0 = first[7] == '0';
     out.status = static_cast<int>(*status);
     while (end < head.size()) {
@@ -87,12 +87,12 @@ void FetchConnection::close() {
 Status FetchConnection::wait(short events, int64_t deadline_ms) {
     while (true) {
         const int64_t left_ms = deadline_ms - clock_.monotonic_ms();
-        if (left_ms <= 0) return make_error(Code::timeout, "{}: no answer in time", url_.authority());
+        if (left_ms <= 0) return make_error(Code::timeout, "{}: timed out waiting for a response", url_.authority());
         pollfd fds[2] = {{fd_, events, 0}, {cancel_fd_, POLLIN, 0}};
         const int ready = ::poll(fds, cancel_fd_ < 0 ? 1 : 2, static_cast<int>(std::min<int64_t>(left_ms, 1 << 30)));
         if (ready < 0 && errno != EINTR) return errno_error("poll", errno);
         if (ready > 0 && cancel_fd_ >= 0 && fds[1].revents != 0)
-            return make_error(Code::unavailable, "cancelled because Belfry stops");
+            return make_error(Code::unavailable, "canceled because Belfry is shutting down");
         if (ready > 0 && fds[0].revents != 0) return {};
     }
 }
@@ -179,7 +179,7 @@ Result<int64_t> FetchConnection::certificate_end_ms(int64_t timeout_ms) {
     if (done.ok()) {
         X509* certificate = SSL_get1_peer_certificate(ssl_);
         if (certificate == nullptr || ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) != 1)
-            done = make_error(Code::corrupt, "{} has no certificate with an end", url_.authority());
+            done = make_error(Code::corrupt, "{} has no certificate with an expiry date", url_.authority());
         X509_free(certificate);
     }
     close();
@@ -226,12 +226,12 @@ Result<size_t> FetchConnection::read_some(char* out, size_t count, int64_t deadl
             if (why == SSL_ERROR_WANT_WRITE)
                 wanted = POLLOUT;
             else if (why != SSL_ERROR_WANT_READ)
-                return make_error(Code::unavailable, "{}: the connection closed during the answer", url_.authority());
+                return make_error(Code::unavailable, "{}: the connection closed during the response", url_.authority());
         } else {
             const ssize_t got = ::recv(fd_, out, count, 0);
             if (got >= 0) return static_cast<size_t>(got);
             if (errno != EAGAIN && errno != EINTR)
-                return make_error(Code::unavailable, "{}: the connection closed during the answer", url_.authority());
+                return make_error(Code::unavailable, "{}: the connection closed during the response", url_.authority());
         }
         if (Status ready = wait(wanted, deadline_ms); !ready.ok()) return ready.error();
     }
@@ -278,12 +278,12 @@ Status FetchConnection::read_head(int64_t deadline_ms, std::string& head, std::s
             return {};
         }
         if (head.size() > HEAD_BYTES_MAX)
-            return make_error(Code::exhausted, "{}: the head of the answer is longer than {} bytes", url_.authority(),
+            return make_error(Code::exhausted, "{}: the response headers are longer than {} bytes", url_.authority(),
                               HEAD_BYTES_MAX);
         searched = head.size() < 3 ? 0 : head.size() - 3;
         const size_t got = TRY(read_some(buffer, sizeof buffer, deadline_ms));
         if (got == 0)
-            return make_error(Code::unavailable, "{}: the connection closed before the answer", url_.authority());
+            return make_error(Code::unavailable, "{}: the connection closed before the response", url_.authority());
         *untouched = false;
         head.append(buffer, got);
     }
@@ -317,13 +317,13 @@ Result<FetchResponse> FetchConnection::exchange(const FetchRequest& request, int
     const bool empty = request.method == "HEAD" || response.status == 204 || response.status == 304;
     std::string& body = response.body;
     const auto too_long = [&] {
-        return make_error(Code::exhausted, "{}: the answer is longer than {} bytes", url_.authority(),
+        return make_error(Code::exhausted, "{}: the response is longer than {} bytes", url_.authority(),
                           request.body_bytes_max);
     };
     const auto grow = [&](size_t more) -> Status {
         if (body.size() + more > request.body_bytes_max) return too_long();
         if (request.may_grow && !request.may_grow(more))
-            return make_error(Code::exhausted, "{}: too many answers in memory", url_.authority());
+            return make_error(Code::exhausted, "{}: too many responses in memory", url_.authority());
         return {};
     };
     if (empty) {
@@ -346,7 +346,7 @@ Result<FetchResponse> FetchConnection::exchange(const FetchRequest& request, int
             const auto state = decoder.feed(fresh, &taken, request.body_bytes_max, &body);
             if (decoder.too_large()) return too_long();
             if (state == ChunkedDecoder::State::bad)
-                return make_error(Code::corrupt, "{}: the answer's chunks are malformed", url_.authority());
+                return make_error(Code::corrupt, "{}: malformed chunked encoding in the response", url_.authority());
             done = state == ChunkedDecoder::State::done;
             clean = clean && taken == fresh.size();
         } else {
@@ -356,7 +356,7 @@ Result<FetchResponse> FetchConnection::exchange(const FetchRequest& request, int
         if (streamed) {
             handed_on += body.size();
             if (!body.empty() && !request.receive(body))
-                return make_error(Code::unavailable, "{}: the answer was cancelled", url_.authority());
+                return make_error(Code::unavailable, "{}: the response was canceled", url_.authority());
             body.clear();
             deadline_ms = clock_.monotonic_ms() + request.timeout_ms;
         }
@@ -367,7 +367,7 @@ Result<FetchResponse> FetchConnection::exchange(const FetchRequest& request, int
         const size_t got = TRY(read_some(buffer.data(), buffer.size(), deadline_ms));
         if (got == 0) {
             if (chunked || length)
-                return make_error(Code::unavailable, "{}: the connection closed during the answer", url_.authority());
+                return make_error(Code::unavailable, "{}: the connection closed during the response", url_.authority());
             close();
             return response;  // the end of the connection was the end of the body
         }

@@ -35,7 +35,8 @@ std::string parameter(std::string_view text, std::string_view name) {
 
 /// RFC 7578: parts between lines of `--boundary`, each with a head that names it.
 Status parse_multipart(std::string_view body, const std::string& boundary, size_t pairs_max, Params* out) {
-    if (boundary.empty() || boundary.size() > 70) return make_error(Code::invalid, "a multipart body without boundary");
+    if (boundary.empty() || boundary.size() > 70)
+        return make_error(Code::invalid, "the multipart body has no boundary parameter");
     const std::string line = "\r\n--" + boundary;
     // the first boundary stands at the very beginning, or behind a preamble that says nothing
     if (body.starts_with(std::string_view(line).substr(2))) {
@@ -43,19 +44,19 @@ Status parse_multipart(std::string_view body, const std::string& boundary, size_
     } else {
         const size_t first = body.find(line);
         if (first == std::string_view::npos)
-            return make_error(Code::invalid, "the boundary is not in the multipart body");
+            return make_error(Code::invalid, "boundary not found in the multipart body");
         body.remove_prefix(first + line.size());
     }
     for (size_t pairs = 0; !body.starts_with("--"); pairs++) {
         if (pairs == pairs_max) return make_error(Code::exhausted, "more than {} parameters", pairs_max);
         const size_t end = body.find(line);
-        if (end == std::string_view::npos) return make_error(Code::invalid, "a multipart body is cut off");
+        if (end == std::string_view::npos) return make_error(Code::invalid, "the multipart body is truncated");
         std::string_view part = body.substr(0, end);
         body.remove_prefix(end + line.size());
         part.remove_prefix(std::min(part.find("\r\n"), part.size()));  // blanks behind the boundary
         const size_t head_end = part.find("\r\n\r\n");
         if (head_end == std::string_view::npos)
-            return make_error(Code::invalid, "a part of a multipart body has no head");
+            return make_error(Code::invalid, "a part of the multipart body has no headers");
         std::string_view head = part.substr(0, head_end);
         std::string name;
         while (!head.empty()) {
@@ -66,7 +67,7 @@ Status parse_multipart(std::string_view body, const std::string& boundary, size_
             if (equals_ignoring_case(field.substr(0, colon), "content-disposition"))
                 name = parameter(field.substr(colon), "name");
         }
-        if (name.empty()) return make_error(Code::invalid, "a part of a multipart body has no name");
+        if (name.empty()) return make_error(Code::invalid, "a part of the multipart body has no name");
         out->add(std::move(name), std::string(part.substr(head_end + 4)));
     }
     return {};

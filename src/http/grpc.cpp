@@ -43,7 +43,7 @@ Result<std::string> decode_message(const GrpcFrame& frame, const Request& reques
     std::string out;
     const codec::DecompressLimits bounds{.bytes_max = limits.message_bytes_max, .ratio_max = limits.ratio_max};
     if (!frame.compressed || encoding.empty() || encoding == "identity") {
-        if (frame.compressed) return make_error(Code::invalid, "a compressed message without grpc-encoding");
+        if (frame.compressed) return make_error(Code::invalid, "compressed message without grpc-encoding");
         if (frame.message.size() > limits.message_bytes_max)
             return make_error(Code::too_large, "the message is longer than {} bytes (http.decoded_bytes_max)",
                               limits.message_bytes_max);
@@ -62,7 +62,7 @@ struct Adapter {
     Response operator()(const Request& request) const {
         if (!request.http2 || !is_grpc(request))
             return error_response(415, "bad_data",
-                                  "this is a method of gRPC: call it over HTTP/2 with content-type application/grpc");
+                                  "this is a gRPC method: call it over HTTP/2 with content-type application/grpc");
         const Result<GrpcFrame> frame = read_grpc_frame(request.body);
         if (!frame.ok()) return grpc_response(GrpcReply::refuse(GrpcCode::internal, frame.error().message));
         GrpcReply reply;
@@ -169,11 +169,11 @@ Response grpc_refusal(const Response& refusal) {
 Result<GrpcFrame> read_grpc_frame(std::string_view body) {
     if (body.size() < FRAME_HEAD_BYTES) return make_error(Code::invalid, "the call has no message");
     const auto flag = static_cast<uint8_t>(body[0]);
-    if (flag > 1) return make_error(Code::invalid, "a message with an unknown flag {}", flag);
+    if (flag > 1) return make_error(Code::invalid, "unknown message flag {}", flag);
     const uint32_t size = get_be32(body.data() + 1);
     body.remove_prefix(FRAME_HEAD_BYTES);
     if (size > body.size())
-        return make_error(Code::invalid, "a message of {} bytes of which {} came", size, body.size());
+        return make_error(Code::invalid, "truncated message: expected {} bytes, received {}", size, body.size());
     if (size < body.size()) return make_error(Code::invalid, "more than one message in a unary call");
     return GrpcFrame{flag == 1, body};
 }
@@ -241,7 +241,8 @@ void add_grpc_health(Router& router, const Readiness& readiness, GrpcLimits limi
         const bool known = service.empty() || std::any_of(routes.begin(), routes.end(), [&](const Route& route) {
                                return route.options.grpc && route.pattern.starts_with(prefix);
                            });
-        if (!known) return GrpcReply::refuse(GrpcCode::not_found, fmt::format("no service {}", service.substr(0, 200)));
+        if (!known)
+            return GrpcReply::refuse(GrpcCode::not_found, fmt::format("unknown service {}", service.substr(0, 200)));
         GrpcReply reply;
         codec::ProtoWriter(reply.body).varint(1, readiness.reasons().empty() ? 1 : 2);
         return reply;

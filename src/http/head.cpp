@@ -62,7 +62,7 @@ class HeadParser {
 
     bool next_line(std::string_view* line) {
         const size_t end = rest_.find("\r\n");
-        if (end == std::string_view::npos) return refuse(400, "a line that does not end with CRLF");
+        if (end == std::string_view::npos) return refuse(400, "a line does not end with CRLF");
         *line = rest_.substr(0, end);
         rest_.remove_prefix(end + 2);
         return true;
@@ -82,21 +82,21 @@ class HeadParser {
     }
 
     bool header_line(std::string_view line) {
-        if (line.front() == ' ' || line.front() == '\t') return refuse(400, "a folded header line");
+        if (line.front() == ' ' || line.front() == '\t') return refuse(400, "folded header lines are not supported");
         const size_t colon = line.find(':');
-        if (colon == std::string_view::npos) return refuse(400, "a header line without colon");
+        if (colon == std::string_view::npos) return refuse(400, "header line without a colon");
         std::string name = lower(line.substr(0, colon));
-        if (!is_token(name)) return refuse(400, "a bad character in a header name");
+        if (!is_token(name)) return refuse(400, "invalid character in a header name");
         const std::string_view value = trim_blanks(line.substr(colon + 1));
         for (const char c : value)
             if ((static_cast<uint8_t>(c) < 0x20 && c != '\t') || c == 0x7f)
-                return refuse(400, fmt::format("a control character in header {}", name));
+                return refuse(400, fmt::format("control character in header {}", name));
         const bool is_type = name == "content-type";
         auto [at, first] =
             head_.headers.try_emplace(std::move(name), is_type ? plain_content_type(value) : std::string(value));
         if (first) return true;
         if (at->first == "host" || at->first == "content-length" || at->first == "transfer-encoding")
-            return refuse(400, fmt::format("header {} twice", at->first));
+            return refuse(400, fmt::format("duplicate header {}", at->first));
         at->second += at->first == "cookie" ? "; " : ", ";
         at->second += value;
         return true;
@@ -107,11 +107,12 @@ class HeadParser {
     bool framing() {
         const std::string* length = header("content-length");
         const std::string* encoding = header("transfer-encoding");
-        if (length != nullptr && encoding != nullptr) return refuse(400, "both Content-Length and Transfer-Encoding");
+        if (length != nullptr && encoding != nullptr)
+            return refuse(400, "both Content-Length and Transfer-Encoding are set");
         if (encoding != nullptr) {
-            if (head_.minor_version == 0) return refuse(400, "Transfer-Encoding in HTTP/1.0");
+            if (head_.minor_version == 0) return refuse(400, "Transfer-Encoding is not allowed in HTTP/1.0");
             if (!equals_ignoring_case(*encoding, "chunked"))
-                return refuse(501, "a transfer encoding other than chunked");
+                return refuse(501, "only chunked transfer encoding is supported");
             head_.chunked = true;
         }
         if (length != nullptr) {
@@ -138,7 +139,7 @@ class HeadParser {
         }
         if (const std::string* expect = header("expect")) {
             if (!equals_ignoring_case(*expect, "100-continue"))
-                return refuse(417, "an Expect header other than 100-continue");
+                return refuse(417, "only Expect: 100-continue is supported");
             head_.expects_continue = head_.minor_version == 1 && head_.has_body();
         }
         return true;

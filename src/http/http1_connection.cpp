@@ -114,7 +114,7 @@ bool Http1Connection::sniff_first(std::string_view bytes) {
     }
     if (first == net::FirstBytes::http2 && must_be_encrypted()) {
         connections_refused_total.at({"not_encrypted"}).add();
-        send({.bytes = http2_refusal_bytes("this port needs TLS from other machines"), .close = true});
+        send({.bytes = http2_refusal_bytes("this port requires TLS for remote clients"), .close = true});
         return false;
     }
     if (first == net::FirstBytes::http2) {
@@ -147,8 +147,8 @@ bool Http1Connection::sniff_first(std::string_view bytes) {
 
 void Http1Connection::refuse_all_but_links(net::FirstBytes first) {
     static constexpr std::string_view WHY =
-        "from other machines this address takes only the other nodes of the cluster, until there is a key "
-        "(belfry keys create), a user or a certificate";
+        "this address accepts remote connections only from cluster nodes until a key (belfry keys create), a user or a "
+        "certificate exists";
     connections_refused_total.at({"links_only"}).add();
     if (first == net::FirstBytes::tls) return send({.bytes = tls_refusal_bytes(), .close = true});
     if (first == net::FirstBytes::http2) return send({.bytes = http2_refusal_bytes(WHY), .close = true});
@@ -166,7 +166,7 @@ void Http1Connection::refuse_plain() {
     const bool page = (head_.method == "GET" || head_.method == "HEAD") && !head_.authority.empty();
     send({.bytes = page ? redirect_bytes(there)
                         : refusal_bytes(
-                              400, "this port needs TLS from other machines: use https:// in place of http://", false),
+                              400, "this port requires TLS for remote clients: use https:// instead of http://", false),
           .close = true});
 }
 
@@ -178,7 +178,7 @@ size_t Http1Connection::receive_head(std::string_view bytes) {
     bool bare_lf = false;
     const size_t head_bytes = find_head_end(bytes, &scanned_, &bare_lf);
     if (bare_lf) {
-        refuse(400, "bad_head", "a line that does not end with CRLF");
+        refuse(400, "bad_head", "a line does not end with CRLF");
         return 0;
     }
     if ((head_bytes == 0 ? bytes.size() : head_bytes) > front_.config.head_bytes_max) {
@@ -187,7 +187,7 @@ size_t Http1Connection::receive_head(std::string_view bytes) {
         return 0;
     }
     if (bytes.size() > HttpConfig::HEAD_FREE_BYTES && !lease_.grow_to(bytes.size())) {
-        refuse(503, "body_memory", "too many long requests in memory; try again");
+        refuse(503, "body_memory", "too many large requests in memory; try again");
         return 0;
     }
     if (head_bytes == 0) return 0;
@@ -391,7 +391,7 @@ void Http1Connection::send(Reply reply) {
     close_after_reply_ = close_after_reply_ || reply.close || front_.draining();
     if (!front_.add_unsent(reply.bytes.size())) {
         refused_total.at({"unsent_bytes"}).add();
-        reply = {.bytes = refusal_bytes(503, "too many answers are waiting for slow clients; try again", false),
+        reply = {.bytes = refusal_bytes(503, "too many responses are waiting for slow clients; try again", false),
                  .close = true};
         close_after_reply_ = true;
     } else {
@@ -452,7 +452,7 @@ void Http1Connection::on_end() {
 void Http1Connection::time_out(const char* kind, bool answer) {
     timeouts_total.at({kind}).add();
     if (answer)
-        refuse(408, "timeout", "the request was too slow");
+        refuse(408, "timeout", "timed out reading the request");
     else
         connection_.close();
 }

@@ -47,7 +47,8 @@ void Http2Connection::evict() {
     leave_front();
     for (auto& [id, exchange] : exchanges_)
         exchange.lease.release();
-    session_.terminate(Http2Code::no_error, "closed because of too many connections, or because Belfry stops", nullptr);
+    session_.terminate(Http2Code::no_error,
+                       "closed because of too many connections, or because Belfry is shutting down", nullptr);
     std::string last;
     session_.pull(last, WRITE_BYTES);
     if (!last.empty()) connection_.write({std::move(last), {}, {}});
@@ -231,7 +232,7 @@ void Http2Connection::answer(int32_t stream, Exchange& exchange, Response respon
     const size_t bytes = response.static_body.empty() ? response.body.size() : response.static_body.size();
     if (!front_.add_unsent(bytes)) {
         refused_total.at({"unsent_bytes"}).add();
-        response = refusal_response(503, "too many answers are waiting for slow clients; try again");
+        response = refusal_response(503, "too many responses are waiting for slow clients; try again");
         if (exchange.grpc) response = grpc_refusal(response);
     } else {
         exchange.unsent = bytes;
@@ -329,7 +330,7 @@ void Http2Connection::settle() {
     if (connection_.closing()) return;
     if (!leaving_ && front_.draining()) {
         leaving_ = true;
-        session_.go_away(Http2Code::no_error, "Belfry stops");
+        session_.go_away(Http2Code::no_error, "Belfry is shutting down");
         if (!writing_) return pump();
     }
     if (!writing_ && (session_.finished() || (exchanges_.empty() && (leaving_ || ended_)))) return connection_.close();
@@ -405,7 +406,7 @@ void Http2Connection::check_stream(int32_t stream, Exchange& exchange, int64_t n
         if (!late && now - exchange.window_ms < c.body_timeout_ms) return;
         if (late || exchange.window_bytes < HttpConfig::BODY_WINDOW_BYTES) {
             timeouts_total.at({"body"}).add();
-            return refuse(stream, 408, "timeout", "the request was too slow");
+            return refuse(stream, 408, "timeout", "timed out reading the request");
         }
         exchange.window_bytes = 0;
         exchange.window_ms = now;

@@ -237,7 +237,7 @@ void Http2Session::on_field(Stream& stream, std::string_view name, std::string_v
             std::string(name), name == "content-type" ? plain_content_type(value) : std::string(value));
         if (first) return;
         if (name == "host" && at->second == value) return;
-        if (name == "host" || name == "content-length") return refuse(400, fmt::format("header {} twice", name));
+        if (name == "host" || name == "content-length") return refuse(400, fmt::format("duplicate header {}", name));
         at->second += name == "cookie" ? "; " : ", ";
         at->second += value;
     }
@@ -248,7 +248,7 @@ void Http2Session::finish_head(int32_t id, Stream& stream, bool whole) {
     const auto host = head.headers.find("host");
     if (!stream.bad && (host == head.headers.end() || host->second.empty())) {
         stream.bad = true;
-        stream.refusal = {400, "neither :authority nor Host"};
+        stream.refusal = {400, "missing :authority or Host"};
     }
     if (!stream.bad && !resolve_target(&head, &stream.refusal)) stream.bad = true;
     if (!stream.bad) {

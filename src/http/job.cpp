@@ -10,7 +10,7 @@ LogLimiter torn_log;
 void log_torn(std::string_view why) {
     uint64_t suppressed = 0;
     if (torn_log.allow(&suppressed))
-        log_warn("http", "a long answer was aborted", {{"why", why}, {"more", suppressed}});
+        log_warn("http", "a streaming response was aborted", {{"why", why}, {"more", suppressed}});
 }
 
 }  // namespace

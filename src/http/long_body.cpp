@@ -26,13 +26,15 @@ std::optional<Response> LongBody::take(std::string_view part, bool last) {
         const std::string encoding = content_encoding_of(request_);
         const std::optional<codec::Coding> coding = coding_of_body(encoding, part);
         if (coding == codec::Coding::xz || coding == codec::Coding::bzip2)
-            return refuse("unknown_encoding", 415,
-                          fmt::format("the body is compressed by {0}: send what `{0} -dc FILE` writes",
-                                      codec::to_string(*coding)));
+            return refuse(
+                "unknown_encoding", 415,
+                fmt::format(
+                    "the body is compressed with {0}, which is not supported: send the output of `{0} -dc FILE`",
+                    codec::to_string(*coding)));
         if (!coding || !codec::DecompressStream::can_read(*coding))
             return refuse(
                 "unknown_encoding", 415,
-                fmt::format("unknown Content-Encoding {}; there are gzip, deflate and zstd", encoding.substr(0, 40)));
+                fmt::format("unknown Content-Encoding {}; supported: gzip, deflate and zstd", encoding.substr(0, 40)));
         stream_.emplace(*coding);
     }
     sent_bytes_ += part.size();
@@ -55,7 +57,7 @@ std::optional<Response> LongBody::take(std::string_view part, bool last) {
         if (lines == 0) {
             if (text_.size() >= line_bytes_max_)
                 return refuse("body_too_large", 413,
-                              fmt::format("a line of more than {} bytes (http.decoded_bytes_max)", line_bytes_max_));
+                              fmt::format("a line is longer than {} bytes (http.decoded_bytes_max)", line_bytes_max_));
             wanted = std::min<uint64_t>(2 * text_.size(), line_bytes_max_);
             continue;
         }

@@ -145,8 +145,7 @@ bool ProxyWatch::is_proxy(LocalPeer& peer) {
     } else if (socket.error().code != Code::not_found) {
         uint64_t more = 0;
         if (silent_kernel_log.allow(&more))
-            log_warn("http",
-                     "cannot distinguish proxies on this machine from other programs: every request needs a key",
+            log_warn("http", "cannot distinguish local proxies from other local clients: every request requires a key",
                      {{"error", socket.error().message}, {"more", more}});
     }
     // Whoever began after the list was made may hold the other end of this connection, whoever begins later does not.

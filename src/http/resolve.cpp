@@ -77,12 +77,12 @@ Result<std::vector<ResolvedAddress>> resolve(Clock& clock,
     }
     auto question = std::make_unique<Question>(host, port);
     if (const int error = ::getaddrinfo_a(GAI_NOWAIT, question->list, 1, nullptr); error != 0)
-        return make_error(Code::unavailable, "{}: the resolver does not start: {}", host, ::gai_strerror(error));
+        return make_error(Code::unavailable, "{}: cannot start the DNS resolver: {}", host, ::gai_strerror(error));
     while (::gai_error(&question->request) == EAI_INPROGRESS) {
         const int64_t left_ms = deadline_monotonic_ms - clock.monotonic_ms();
         if (left_ms <= 0) {
             if (::gai_cancel(&question->request) != EAI_CANCELED) late_answers().keep(std::move(question));
-            return make_error(Code::timeout, "{}: no answer from the resolver in time", host);
+            return make_error(Code::timeout, "{}: DNS lookup timed out", host);
         }
         timespec wait{};
         wait.tv_sec = left_ms / 1000;

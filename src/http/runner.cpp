@@ -60,7 +60,7 @@ Response exception_response(const std::string& path, std::exception_ptr thrown) 
     }
     uint64_t suppressed = 0;
     if (exception_log.allow(&suppressed))
-        log_error("http", "a handler threw", {{"what", what}, {"path", path}, {"more", suppressed}});
+        log_error("http", "a handler threw an exception", {{"what", what}, {"path", path}, {"more", suppressed}});
     requests_total.at({"exception", "500"}).add();
     return error_response(500, "internal", "internal error; see Belfry's log");
 }

@@ -67,13 +67,13 @@ Result<std::shared_ptr<SSL_CTX>> context_of(const SSL_METHOD* method, std::strin
 
 Result<std::unique_ptr<SecretTls>> SecretTls::open(std::string_view secret) {
     if (secret.size() < SECRET_BYTES_MIN)
-        return make_error(Code::invalid, "the secret has {} characters; it needs {} or more", secret.size(),
+        return make_error(Code::invalid, "the secret has {} characters; at least {} are required", secret.size(),
                           SECRET_BYTES_MIN);
     std::string key(KEY_BYTES, '\0');
     if (EVP_PBE_scrypt(secret.data(), secret.size(), reinterpret_cast<const unsigned char*>(SALT.data()), SALT.size(),
                        SCRYPT_N, SCRYPT_R, SCRYPT_P, SCRYPT_MEMORY_MAX, reinterpret_cast<unsigned char*>(key.data()),
                        key.size()) != 1)
-        return tls_error("derive a key of the secret");
+        return tls_error("derive a key from the secret");
     auto out = std::make_unique<SecretTls>();
     out->server_ = TRY(context_of(TLS_server_method(), key));
     out->client_ = TRY(context_of(TLS_client_method(), key));

@@ -66,7 +66,7 @@ Status add_extension(X509* certificate, int id, const std::string& value) {
     X509V3_set_ctx(&context, certificate, certificate, nullptr, nullptr, 0);
     const std::unique_ptr<X509_EXTENSION, Freed<X509_EXTENSION_free>> made(
         X509V3_EXT_conf_nid(nullptr, &context, id, value.c_str()));
-    if (!made || X509_add_ext(certificate, made.get(), -1) != 1) return tls_error("make a certificate for " + value);
+    if (!made || X509_add_ext(certificate, made.get(), -1) != 1) return tls_error("create a certificate for " + value);
     return {};
 }
 
@@ -76,7 +76,7 @@ Result<Certificate> make_certificate(EVP_PKEY* key, int64_t now_s) {
     FILE* random = std::fopen("/dev/urandom", "rbe");
     const bool read = random != nullptr && std::fread(serial, 1, sizeof serial, random) == sizeof serial;
     if (random != nullptr) std::fclose(random);
-    if (!read) return make_error(Code::unavailable, "no random numbers for a certificate");
+    if (!read) return make_error(Code::unavailable, "cannot generate random numbers for a certificate");
     serial[0] &= 0x7f;  // a serial number is positive
     const std::unique_ptr<BIGNUM, Freed<BN_free>> number(BN_bin2bn(serial, sizeof serial, nullptr));
     BN_to_ASN1_INTEGER(number.get(), X509_get_serialNumber(out.get()));
@@ -105,7 +105,7 @@ Status write_file(const std::string& path, mode_t mode, Write write) {
     if (fd < 0) return errno_error("create " + fresh, errno);
     std::FILE* file = ::fdopen(fd, "wb");
     const bool written = write(file) == 1;
-    if (std::fclose(file) != 0 || !written) return make_error(Code::unavailable, "write {}: it is not whole", fresh);
+    if (std::fclose(file) != 0 || !written) return make_error(Code::unavailable, "write {}: incomplete write", fresh);
     if (::rename(fresh.c_str(), path.c_str()) != 0) return errno_error("rename " + fresh, errno);
     return {};
 }
@@ -118,7 +118,7 @@ Result<TlsServer::Files> self_signed(const std::string& directory, Clock& clock)
     if (::access(files.key.c_str(), R_OK) == 0 && is_good_for_a_while(files.certificate, now_s)) return files;
     if (::mkdir(directory.c_str(), 0700) != 0 && errno != EEXIST) return errno_error("create " + directory, errno);
     const PrivateKey key(EVP_EC_gen("P-256"));
-    if (!key) return tls_error("make a key");
+    if (!key) return tls_error("generate a key");
     const Certificate certificate = TRY(make_certificate(key.get(), now_s));
     TRY(write_file(files.key, 0600, [&](std::FILE* file) {
         return PEM_write_PrivateKey(file, key.get(), nullptr, nullptr, 0, nullptr, nullptr);

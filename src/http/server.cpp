@@ -46,7 +46,7 @@ Result<std::unique_ptr<Server>> Server::start(const Parts& parts) {
     const uint64_t for_connections = files > 2 * FILES_RESERVED ? files - FILES_RESERVED : files / 2;
     const uint64_t connections_max = std::min(parts.config.connections_max, for_connections);
     if (connections_max < CONNECTIONS_EXPECTED)
-        log_warn("http", "the limit of open files allows few connections; raise it",
+        log_warn("http", "the open file limit allows few connections; raise it",
                  {{"connections_max", connections_max}, {"open_files", files}});
     out->loop_ = TRY(net::Loop::start("http-loop"));
     out->dispatcher_ = std::make_unique<Dispatcher>(Dispatcher::Parts{

@@ -127,7 +127,7 @@ std::optional<Response> StaticFiles::find_on_disk(const Request& request) const 
         rest.remove_prefix(std::min(end + 1, rest.size()));
         if (row.size() != 6 || (row[0] != request.path && row[0] != pattern)) continue;
         auto bytes = row[1].find("..") == std::string::npos ? read_file(directory_ + "/" + row[1]) : std::nullopt;
-        if (!bytes) return error_response(404, "not_found", "the manifest names " + row[1] + ", which is not there");
+        if (!bytes) return error_response(404, "not_found", "the manifest lists " + row[1] + ", which does not exist");
         Response out = begin_file(request, row[2], row[3], "no-cache");
         if (out.status == 304) return out;
         if (row[5] == "gzip" && !accepts_gzip(request.header("accept-encoding"))) {

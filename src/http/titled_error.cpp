@@ -64,9 +64,11 @@ Response retitled(Response refusal) {
 
 Result<std::string> delegated_tenant(const Identity& identity, std::string_view tenant) {
     if (tenant.empty() || tenant == identity.tenant) return identity.tenant;
-    if (!is_tenant_name(tenant)) return make_error(Code::invalid, "a tenant's name is 1 to 64 of A-Z a-z 0-9 _ . -");
+    if (!is_tenant_name(tenant))
+        return make_error(Code::invalid, "a tenant name must be 1 to 64 characters from A-Z a-z 0-9 _ . -");
     if (identity.tenant_bound)
-        return make_error(Code::invalid, "acting for tenant {} needs a role of identity.delegate_roles", tenant);
+        return make_error(Code::invalid, "acting on behalf of tenant {} requires a role in identity.delegate_roles",
+                          tenant);
     return std::string(tenant);
 }
 

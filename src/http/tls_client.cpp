@@ -27,7 +27,7 @@ Status trust(SSL_CTX* context, const TlsOptions& options) {
             count++;
         }
         ERR_clear_error();
-        return count > 0 ? Status() : make_error(Code::invalid, "ca holds no certificate");
+        return count > 0 ? Status() : make_error(Code::invalid, "ca contains no certificate");
     }
     if (!options.ca_file.empty()) {
         if (SSL_CTX_load_verify_locations(context, options.ca_file.c_str(), nullptr) != 1)

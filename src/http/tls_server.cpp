@@ -51,13 +51,13 @@ Result<std::shared_ptr<ssl_ctx_st>> TlsServer::load() const {
     if (SSL_CTX_use_certificate_chain_file(made.get(), files_.certificate.c_str()) != 1)
         return tls_error("no certificate in " + files_.certificate);
     if (SSL_CTX_use_PrivateKey_file(made.get(), key.c_str(), SSL_FILETYPE_PEM) != 1)
-        return tls_error("no private key in " + key + " that fits " + files_.certificate);
+        return tls_error("no private key in " + key + " that matches " + files_.certificate);
     std::tm end{};
     if (ASN1_TIME_to_tm(X509_get0_notAfter(SSL_CTX_get0_certificate(made.get())), &end) == 1) {
         const auto end_s = static_cast<int64_t>(::timegm(&end));
         tls_certificate_end.set(static_cast<double>(end_s));
         if (end_s * 1'000 <= clock_.now_ms())
-            log_warn("http", "the certificate has expired; clients will refuse it", {{"file", files_.certificate}});
+            log_warn("http", "the certificate has expired; clients will reject it", {{"file", files_.certificate}});
     }
     return made;
 }

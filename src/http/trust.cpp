@@ -73,8 +73,8 @@ Result<std::shared_ptr<x509_store_st>> load_trust(const TrustPlaces& places) {
     ERR_clear_error();
     if (any) return store;
     return make_error(Code::not_found,
-                      "this machine has no CA certificates: install the package ca-certificates, or "
-                      "name a file (server.ca_file, --ca-file, SSL_CERT_FILE)");
+                      "no system CA certificates found: install the ca-certificates package, or specify a file "
+                      "(server.ca_file, --ca-file, SSL_CERT_FILE)");
 }
 
 void set_ca_file(std::string path) {

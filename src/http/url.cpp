@@ -84,13 +84,14 @@ Result<Target> parse_target(std::string_view text) {
         if (out.authority.empty()) return make_error(Code::invalid, "the request target has no host");
         rest.remove_prefix(authority_end);
     }
-    if (rest.find('#') != std::string_view::npos) return make_error(Code::invalid, "a fragment in the request target");
+    if (rest.find('#') != std::string_view::npos)
+        return make_error(Code::invalid, "the request target contains a fragment");
     const size_t path_end = std::min(rest.find('?'), rest.size());
     out.path = TRY(percent_decode(rest.substr(0, path_end), false).context("path"));
     if (out.path.empty()) out.path = "/";
     for (const char c : out.path)
         if (static_cast<uint8_t>(c) < 0x20 || c == 0x7f)
-            return make_error(Code::invalid, "a control character in the path");
+            return make_error(Code::invalid, "the path contains a control character");
     if (path_end < rest.size()) out.query = rest.substr(path_end + 1);
     return out;
 }

@@ -25,7 +25,8 @@ Result<Url> parse_url(std::string_view text) {
     while (url.path.ends_with('/'))
         url.path.pop_back();
     if (authority.find('@') != std::string_view::npos)
-        return make_error(Code::invalid, "a URL cannot have a user and password here; use the keys for them: {}",
+        return make_error(Code::invalid,
+                          "the URL must not contain a user and password; use the separate settings for them: {}",
                           hide_url_passwords(text));
     const size_t bracket = authority.starts_with('[') ? authority.find(']') : std::string_view::npos;
     if (authority.starts_with('[') && bracket == std::string_view::npos) return bad;

@@ -96,10 +96,11 @@ Response accept_web_socket(const Request& request, const std::shared_ptr<WebSock
         out.set_header("Sec-WebSocket-Version", VERSION);
         return out;
     };
-    if (request.http2) return refuse(400, "a WebSocket begins with a request of HTTP/1.1");
+    if (request.http2) return refuse(400, "a WebSocket upgrade requires HTTP/1.1");
     if (request.method != "GET" || !asks_for_web_socket(request) || !lists(request.header("connection"), "upgrade"))
-        return refuse(426, "this address is a WebSocket");
-    if (request.header("sec-websocket-version") != VERSION) return refuse(426, "WebSockets are of version 13 here");
+        return refuse(426, "this endpoint requires a WebSocket upgrade");
+    if (request.header("sec-websocket-version") != VERSION)
+        return refuse(426, "only WebSocket version 13 is supported");
     const std::string_view key = request.header("sec-websocket-key");
     const auto decoded = decode_base64(key);
     if (!decoded || decoded->size() != KEY_BYTES) return refuse(400, "Sec-WebSocket-Key must be 16 bytes in base64");

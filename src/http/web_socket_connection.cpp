@@ -100,7 +100,7 @@ void WebSocketConnection::evict() {
     leave_front();
     if (!ending_) {
         std::string last;
-        append_close_frame(last, SocketEnd::going_away, "the server stops or needs the connection");
+        append_close_frame(last, SocketEnd::going_away, "the server is shutting down or has too many connections");
         connection_.write({std::move(last), {}, {}});  // as far as it can be taken at once
     }
     connection_.close();

@@ -25,12 +25,12 @@ bool may_be_sent(uint16_t code) {
 
 std::optional<SocketFault> read_close(std::string_view payload, SocketMessage& out) {
     if (payload.empty()) return std::nullopt;
-    if (payload.size() == 1) return SocketFault{SocketEnd::protocol_error, "a close frame with half a code"};
+    if (payload.size() == 1) return SocketFault{SocketEnd::protocol_error, "close frame with a truncated status code"};
     const auto code = static_cast<uint16_t>(byte_of(payload, 0) << 8 | byte_of(payload, 1));
-    if (!may_be_sent(code)) return SocketFault{SocketEnd::protocol_error, "a close frame with an unknown code"};
+    if (!may_be_sent(code)) return SocketFault{SocketEnd::protocol_error, "close frame with an unknown status code"};
     out.end = static_cast<SocketEnd>(code);
     out.bytes = payload.substr(2);
-    if (!is_utf8(out.bytes)) return SocketFault{SocketEnd::not_text, "the reason of a close frame is not UTF-8"};
+    if (!is_utf8(out.bytes)) return SocketFault{SocketEnd::not_text, "the close reason is not UTF-8"};
     return std::nullopt;
 }
 
@@ -45,8 +45,8 @@ size_t SocketReader::head_bytes() const {
 std::optional<SocketFault> SocketReader::begin_frame() {
     const auto fault = [](std::string_view reason) { return SocketFault{SocketEnd::protocol_error, reason}; };
     const uint8_t first = byte_of(head_, 0);
-    if ((first & RESERVED) != 0) return fault("a frame of an extension that was not offered");
-    if ((byte_of(head_, 1) & MASKED) == 0) return fault("a client's frames must be masked");
+    if ((first & RESERVED) != 0) return fault("frame uses an extension that was not negotiated");
+    if ((byte_of(head_, 1) & MASKED) == 0) return fault("client frames must be masked");
     left_ = byte_of(head_, 1) & ~MASKED;
     size_t at = 2;
     if (left_ >= IN_TWO_BYTES) {
@@ -55,7 +55,7 @@ std::optional<SocketFault> SocketReader::begin_frame() {
         for (size_t i = 0; i < count; ++i)
             left_ = left_ << 8 | byte_of(head_, at++);
         if (left_ < IN_TWO_BYTES || (count == 8 && left_ <= UINT16_MAX))
-            return fault("the length of a frame takes more bytes than it needs");
+            return fault("frame length is not minimally encoded");
     }
     for (uint8_t& part : mask_)
         part = byte_of(head_, at++);
@@ -64,13 +64,14 @@ std::optional<SocketFault> SocketReader::begin_frame() {
     const uint8_t kind = first & 0x0f;
     is_control_ = kind >= static_cast<uint8_t>(Kind::close);
     if (is_control_) {
-        if (kind > static_cast<uint8_t>(Kind::pong)) return fault("a frame of an unknown kind");
-        if (!is_last_ || left_ > CONTROL_BYTES_MAX) return fault("a control frame is whole and has at most 125 bytes");
+        if (kind > static_cast<uint8_t>(Kind::pong)) return fault("unknown frame opcode");
+        if (!is_last_ || left_ > CONTROL_BYTES_MAX)
+            return fault("a control frame must be unfragmented and at most 125 bytes");
         control_kind_ = static_cast<Kind>(kind);
         return std::nullopt;
     }
-    if (kind > static_cast<uint8_t>(Kind::binary)) return fault("a frame of an unknown kind");
-    if ((kind == CONTINUES) != message_.has_value()) return fault("the frames of two messages are mixed");
+    if (kind > static_cast<uint8_t>(Kind::binary)) return fault("unknown frame opcode");
+    if ((kind == CONTINUES) != message_.has_value()) return fault("frames of two messages are interleaved");
     if (!message_) message_ = SocketMessage{.kind = static_cast<Kind>(kind), .bytes = {}};
     if (left_ > message_bytes_max_ - message_->bytes.size())
         return SocketFault{SocketEnd::too_large, "the message is too long"};

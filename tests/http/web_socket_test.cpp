@@ -37,15 +37,15 @@ TEST_CASE("messages are put together from frames, with control frames between th
 }
 
 TEST_CASE("frames that the protocol does not have end the socket with the right code") {
-    CHECK(read(std::string("\x81\x01x", 3)) == "1002 a client's frames must be masked");
-    CHECK(read(client_frame(0xc1, "x")).starts_with("1002 a frame of an extension"));
-    CHECK(read(client_frame(0x83, "x")) == "1002 a frame of an unknown kind");
-    CHECK(read(client_frame(0x8b, "x")) == "1002 a frame of an unknown kind");
-    CHECK(read(client_frame(0x80, "x")) == "1002 the frames of two messages are mixed");
-    CHECK(read(client_frame(0x01, "x") + client_frame(TEXT, "y")) == "1002 the frames of two messages are mixed");
+    CHECK(read(std::string("\x81\x01x", 3)) == "1002 client frames must be masked");
+    CHECK(read(client_frame(0xc1, "x")).starts_with("1002 frame uses an extension"));
+    CHECK(read(client_frame(0x83, "x")) == "1002 unknown frame opcode");
+    CHECK(read(client_frame(0x8b, "x")) == "1002 unknown frame opcode");
+    CHECK(read(client_frame(0x80, "x")) == "1002 frames of two messages are interleaved");
+    CHECK(read(client_frame(0x01, "x") + client_frame(TEXT, "y")) == "1002 frames of two messages are interleaved");
     CHECK(read(client_frame(0x09, "x")).starts_with("1002 a control frame"));
     CHECK(read(client_frame(0x89, std::string(126, 'x'))).starts_with("1002 a control frame"));
-    CHECK(read(std::string("\x81\xfe\x00\x05", 4) + "maskhello").starts_with("1002 the length"));
+    CHECK(read(std::string("\x81\xfe\x00\x05", 4) + "maskhello").starts_with("1002 frame length"));
     CHECK(read(client_frame(TEXT, "\xff")) == "1007 a text message is not UTF-8");
     CHECK(read(client_frame(TEXT, "0123456789"), SIZE_MAX, 9).starts_with("1009"));
     CHECK(read(client_frame(0x01, "01234") + client_frame(0x80, "56789"), SIZE_MAX, 9).starts_with("1009"));

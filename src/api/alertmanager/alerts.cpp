@@ -19,9 +19,10 @@ Result<model::Dimensions> read_texts(const JsonView& json, std::string_view what
     if (json.size() > LABELS_MAX) return make_error(Code::invalid, "more than {} {}", LABELS_MAX, what);
     for (const std::string& name : json.keys()) {
         auto value = json.get(name).as_string();
-        if (!value) return make_error(Code::invalid, "{} {} is a text", what, name);
+        if (!value) return make_error(Code::invalid, "{} {} must be a string", what, name);
         if (name.empty() || !is_utf8(name) || !is_utf8(*value) || value->size() > TEXT_BYTES_MAX)
-            return make_error(Code::invalid, "{} need a name, UTF-8 text and at most {} bytes", what, TEXT_BYTES_MAX);
+            return make_error(Code::invalid, "{} must have a name and a UTF-8 value of at most {} bytes", what,
+                              TEXT_BYTES_MAX);
         if (!value->empty()) out.emplace_back(name, *std::move(value));
     }
     std::sort(out.begin(), out.end());
@@ -49,7 +50,7 @@ Result<OutsideAlert> read_alert(const JsonView& json) {
         out.generator_url.clear();  // it becomes a link
     if (out.labels.empty()) return make_error(Code::invalid, "an alert needs at least one label");
     if (out.starts_ms > 0 && out.ends_ms > 0 && out.ends_ms < out.starts_ms)
-        return make_error(Code::invalid, "an alert ends after it starts");
+        return make_error(Code::invalid, "an alert must not end before it starts");
     return out;
 }
 

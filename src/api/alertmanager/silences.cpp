@@ -32,7 +32,7 @@ std::string id_of(const http::Request& request) {
 Result<Silence> find(const AlertmanagerParts& parts, const std::string& id, const std::string& tenant) {
     const auto snapshot = parts.catalog.snapshot();
     const catalog::Document* document = snapshot->document(catalog::SILENCE, id, tenant);
-    if (!document) return make_error(Code::not_found, "there is no silence {}", id);
+    if (!document) return make_error(Code::not_found, "silence {} not found", id);
     return catalog::read_silence(*document);
 }
 

@@ -16,7 +16,7 @@ http::Role role_of(catalog::Scope scope) {
 }
 
 Error wrong_key() {
-    return make_error(Code::invalid, "unknown key: it is wrong, revoked or expired");
+    return make_error(Code::invalid, "unknown key: it is invalid, revoked or expired");
 }
 
 }  // namespace
@@ -36,10 +36,10 @@ Result<std::optional<std::string>> presented_key(const http::Request& request) {
             const auto pair = decode_base64(rest);
             const size_t colon = pair ? pair->find(':') : std::string::npos;
             if (colon == std::string::npos)
-                return make_error(Code::invalid, "Authorization: Basic needs base64 of user:key");
+                return make_error(Code::invalid, "Authorization: Basic requires base64 of user:key");
             key = pair->substr(colon + 1);
         } else {
-            return make_error(Code::invalid, "Authorization takes Bearer KEY, or Basic with the key as password");
+            return make_error(Code::invalid, "Authorization must be Bearer KEY, or Basic with the key as the password");
         }
     } else if (request.headers.contains("x-api-key")) {
         key = request.header("x-api-key");

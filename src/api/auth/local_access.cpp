@@ -68,7 +68,7 @@ Result<LocalServer> LocalAccess::read(const std::string& data_dir) {
     if (!json.ok()) return std::move(json).error().context("{}", path);
     LocalServer server{
         .url = json->string_or("url", ""), .key = json->string_or("key", ""), .pid = json->int_or("pid", 0)};
-    if (server.url.empty() || server.key.empty()) return make_error(Code::corrupt, "{}: no url or key", path);
+    if (server.url.empty() || server.key.empty()) return make_error(Code::corrupt, "{}: missing url or key", path);
     return server;
 }
 

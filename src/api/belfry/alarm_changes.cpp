@@ -18,10 +18,10 @@ http::Response answer(const AlarmApiParts& parts, const http::Request& request, 
 Result<alarm::Quiet> read_quiet(const http::Request& request) {
     const auto body = JsonView::parse(request.body);
     if (!body.ok() || !body->is_object() || (body->has("reason") && !body->get("reason").is_string()))
-        return make_error(Code::invalid, "the body is {{\"reason\":\"...\",\"until_ms\":...}}");
+        return make_error(Code::invalid, "the body must be {{\"reason\":\"...\",\"until_ms\":...}}");
     const JsonView until = body->get("until_ms");
     if (!until.is_null() && !until.as_int())
-        return make_error(Code::invalid, "until_ms must be in milliseconds since 1970");
+        return make_error(Code::invalid, "until_ms must be a Unix timestamp in milliseconds");
     return alarm::Quiet{.reason = body->string_or("reason", ""), .until_ms = until.as_int().value_or(0)};
 }
 

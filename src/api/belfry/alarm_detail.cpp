@@ -91,7 +91,7 @@ Result<http::Response> history(const AlarmApiParts& parts, const http::Request& 
     const int64_t limit = TRY(number_param(request, "limit", HISTORY_DEFAULT));
     const int64_t before = TRY(number_param(request, "before", 0));
     if (limit > HISTORY_MAX)
-        return make_error(Code::invalid, "limit is at most {}; use before for the next page", HISTORY_MAX);
+        return make_error(Code::invalid, "limit must be at most {}; use before for the next page", HISTORY_MAX);
     const std::string id = path_id(request);
     const auto entries = TRY(parts.store.history({.tenant = tenant,
                                                   .alarm_id = id,
@@ -101,7 +101,7 @@ Result<http::Response> history(const AlarmApiParts& parts, const http::Request& 
                                                   .limit = static_cast<size_t>(limit)}));
     // what happened to an alarm is kept longer than the alarm
     const alarm::AlarmPtr alarm = parts.store.find(tenant, id);
-    if (entries.empty() && !alarm) return make_error(Code::not_found, "there is no alarm {}", id);
+    if (entries.empty() && !alarm) return make_error(Code::not_found, "alarm {} not found", id);
     std::map<std::string, std::vector<NotifiedFacts>, std::less<>> told;
     if (!entries.empty())
         for (NotifiedFacts& n : notified(parts, entries.front().event.alarm, NOTIFIED_HISTORY_MAX))

@@ -16,7 +16,7 @@ Result<std::string> text_member(const JsonView& json, std::string_view name) {
     const JsonView member = json.get(name);
     if (member.is_null()) return std::string();
     if (auto text = member.as_string()) return std::move(*text);
-    return make_error(Code::invalid, "{} is a text", name);
+    return make_error(Code::invalid, "{} must be a string", name);
 }
 
 Result<std::vector<std::string>> texts_member(const JsonView& json, std::string_view name) {
@@ -45,7 +45,7 @@ Result<int64_t> length_member(const JsonView& json, std::string_view name, int64
     const JsonView member = json.get(name);
     if (member.is_null()) return fallback;
     if (const auto number = member.as_int()) return *number;
-    return make_error(Code::invalid, "{} is milliseconds", name);
+    return make_error(Code::invalid, "{} must be a number of milliseconds", name);
 }
 
 }  // namespace
@@ -210,7 +210,7 @@ Result<int64_t> number_param(const http::Request& request, std::string_view name
     if (!text || text->empty()) return fallback;
     const auto number = parse_int(*text);
     if (!number || *number < 0)
-        return make_error(Code::invalid, "{} must be a whole number from 0, not {}", name, *text);
+        return make_error(Code::invalid, "{} must be a non-negative integer, not {}", name, *text);
     return *number;
 }
 

@@ -114,10 +114,9 @@ Result<std::vector<SortKey>> sort_of(const http::Request& request) {
         if (descending) field.remove_prefix(1);
         const Compare compare = compare_of(field);
         if (compare == nullptr)
-            return make_error(Code::invalid,
-                              "sort must be state, severity, name, since, created or updated (with - for the "
-                              "reverse), not {}",
-                              field);
+            return make_error(
+                Code::invalid,
+                "sort must be state, severity, name, since, created or updated (prefix - to reverse), not {}", field);
         out.push_back({compare, descending});
         at = end + 1;
     }
@@ -130,7 +129,7 @@ Result<http::Response> list(const AlarmApiParts& parts, const http::Request& req
     const int64_t offset = TRY(number_param(request, "offset", 0));
     const int64_t limit = TRY(number_param(request, "limit", LIMIT_DEFAULT));
     if (limit > LIMIT_MAX)
-        return make_error(Code::invalid, "limit is at most {}; use offset for the next page", LIMIT_MAX);
+        return make_error(Code::invalid, "limit must be at most {}; use offset for the next page", LIMIT_MAX);
     const uint64_t version = parts.store.version();
     std::vector<AlarmPtr> found = parts.store.alarms(request.identity.tenant);
     StateCounts counts{};

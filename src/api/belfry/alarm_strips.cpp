@@ -80,7 +80,8 @@ Result<http::Response> strips(const AlarmApiParts& parts, const http::Request& r
     span.to_ms = std::min(now_ms, TRY(number_param(request, "to", now_ms)));
     span.from_ms = TRY(number_param(request, "from", std::max<int64_t>(0, span.to_ms - SPAN_MS_DEFAULT)));
     if (span.from_ms >= span.to_ms)
-        return make_error(Code::invalid, "from must be in milliseconds since 1970, before to and now");
+        return make_error(Code::invalid,
+                          "from must be a Unix timestamp in milliseconds, earlier than both to and the current time");
     std::vector<std::string> ids;
     const std::string text = request.query.get("ids").value_or("");
     for (size_t at = 0; at < text.size();) {
@@ -88,7 +89,8 @@ Result<http::Response> strips(const AlarmApiParts& parts, const http::Request& r
         if (end > at) ids.push_back(text.substr(at, end - at));
         at = end + 1;
     }
-    if (ids.size() > IDS_MAX) return make_error(Code::invalid, "ids names {} alarms, at most {}", ids.size(), IDS_MAX);
+    if (ids.size() > IDS_MAX)
+        return make_error(Code::invalid, "ids lists {} alarms, the limit is {}", ids.size(), IDS_MAX);
     std::vector<std::string> cut;
     JsonWriter json;
     json.begin_object().field("from_ms", span.from_ms).field("to_ms", span.to_ms).key("watch");

@@ -244,7 +244,7 @@ std::string words_of(const model::Alarm& alarm,
     }
     if (!value) value = alarm.value;
     if (value && chart)
-        out += fmt::format(": the value is {:.6g}, the limit is {} {:.6g}", *value, chart->op, chart->threshold);
+        out += fmt::format(": the value is {:.6g}, the threshold is {} {:.6g}", *value, chart->op, chart->threshold);
     else if (value)
         out += fmt::format(": the value is {:.6g}", *value);
     else if (!alarm.reason.empty())

@@ -122,7 +122,7 @@ http::Response one(const AnomalyApi& api, const http::Request& request) {
     const std::string id = id_of(request);
     const auto snapshot = api.catalog.snapshot();
     const catalog::Document* document = snapshot->document(catalog::ANOMALY_MONITOR, id, request.identity.tenant);
-    if (!document) return http::error_response(make_error(Code::not_found, "there is no anomaly monitor {}", id));
+    if (!document) return http::error_response(make_error(Code::not_found, "anomaly monitor {} not found", id));
     const auto monitor = alarm::read_monitor(*document);
     if (!monitor.ok()) return http::error_response(monitor.error());
     const auto views = api.book.views();
@@ -144,7 +144,7 @@ http::Response save(const AnomalyApi& api, const http::Request& request, bool fr
     if (!monitor.ok()) return http::error_response(monitor.error());
     monitor->id = fresh ? catalog::random_uuid() : id_of(request);
     if (!fresh && !api.catalog.snapshot()->document(catalog::ANOMALY_MONITOR, monitor->id, monitor->tenant))
-        return http::error_response(make_error(Code::not_found, "there is no anomaly monitor {}", monitor->id));
+        return http::error_response(make_error(Code::not_found, "anomaly monitor {} not found", monitor->id));
     const auto saved = api.changes.save_document(alarm::to_document(*monitor), request.identity.user);
     if (!saved.ok()) return http::error_response(saved.error());
     monitor->created_ms = saved->created_ms;

@@ -9,7 +9,8 @@ namespace {
 Result<alarm::BacktestRequest> read_request(const http::Request& request) {
     const JsonView body = TRY(JsonView::parse(request.body));
     if (!body.is_object())
-        return make_error(Code::invalid, "a back-test is {{\"language\",\"expression\",\"from_ms\",\"to_ms\",...}}");
+        return make_error(Code::invalid,
+                          "a backtest must be {{\"language\",\"expression\",\"from_ms\",\"to_ms\",...}}");
     const catalog::Document document{.kind = std::string(catalog::ALARM_DEFINITION),
                                      .id = "backtest",
                                      .tenant = request.identity.tenant,
@@ -18,18 +19,19 @@ Result<alarm::BacktestRequest> read_request(const http::Request& request) {
     auto definition = catalog::read_alarm_definition(document);
     if (!definition.ok())
         return make_error(Code::invalid,
-                          "language is monasca, promql or logql, expression is not empty, severity and no_data "
-                          "are as in a definition");
+                          "language must be monasca, promql or logql, expression must not be empty, and severity and "
+                          "no_data must be valid for an alarm definition");
     alarm::BacktestRequest out;
     out.definition = std::move(*definition);
     const auto from_ms = body.get("from_ms").as_int();
     const auto to_ms = body.get("to_ms").as_int();
-    if (!from_ms || !to_ms) return make_error(Code::invalid, "from_ms and to_ms must be in milliseconds since 1970");
+    if (!from_ms || !to_ms)
+        return make_error(Code::invalid, "from_ms and to_ms must be Unix timestamps in milliseconds");
     out.range = {.from_ms = *from_ms, .to_ms = *to_ms};
     const JsonView also = body.get("also");
     for (size_t i = 0; i < also.size(); ++i) {
         const auto threshold = also.at(i).as_double();
-        if (!threshold) return make_error(Code::invalid, "also must be a list of numbers");
+        if (!threshold) return make_error(Code::invalid, "the field also must be a list of numbers");
         out.also.push_back(*threshold);
     }
     return out;

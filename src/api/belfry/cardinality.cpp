@@ -113,7 +113,7 @@ Result<http::Response> report(const Parts& parts, const http::Request& request) 
     if (const auto text = request.query.get("limit")) {
         const auto given = parse_uint(*text);
         if (!given || *given == 0 || *given > CARDINALITY_ROWS_MAX)
-            return make_error(Code::invalid, "limit is 1 to {}, not {}", CARDINALITY_ROWS_MAX, *text);
+            return make_error(Code::invalid, "limit must be from 1 to {}, not {}", CARDINALITY_ROWS_MAX, *text);
         limit = static_cast<size_t>(*given);
     }
     const std::string& tenant = request.identity.tenant;

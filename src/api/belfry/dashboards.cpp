@@ -67,7 +67,7 @@ std::string id_of(const http::Request& request) {
 }
 
 http::Response not_found(std::string_view id) {
-    return http::error_response(make_error(Code::not_found, "there is no dashboard {}", id));
+    return http::error_response(make_error(Code::not_found, "dashboard {} not found", id));
 }
 
 /// The head of this tenant's dashboard of that id, or nothing.
@@ -103,7 +103,7 @@ http::Response read(const BelfryParts& parts, const http::Request& request, std:
     if (found.ok() && !*found && !version) found = parts.catalog.dashboard(head->id, head->version + 1);
     if (!found.ok()) return http::error_response(found.error());
     if (!*found) {
-        return http::error_response(make_error(Code::not_found, "version {} of dashboard {} is no longer kept",
+        return http::error_response(make_error(Code::not_found, "version {} of dashboard {} is no longer retained",
                                                version.value_or(head->version), head->id));
     }
     return dashboard_answer(**found);
@@ -116,7 +116,7 @@ http::Response newest(const BelfryParts& parts, const http::Request& request) {
 http::Response one_version(const BelfryParts& parts, const http::Request& request) {
     const auto text = request.path_params.find("version");
     const auto version = parse_version(text == request.path_params.end() ? "" : text->second);
-    if (!version) return http::error_response(make_error(Code::invalid, "a version must be a whole number from 1"));
+    if (!version) return http::error_response(make_error(Code::invalid, "version must be a positive integer"));
     return read(parts, request, version);
 }
 
@@ -151,8 +151,8 @@ http::Response versions(const BelfryParts& parts, const http::Request& request) 
 http::Response conflict(const DashboardHead& theirs) {
     JsonWriter json;
     json.begin_object().field("status", "error").field("errorType", "conflict");
-    json.field("error", theirs.id.empty() ? std::string("the dashboard was deleted in the meantime")
-                                          : fmt::format("the dashboard is at version {} already, changed by {}",
+    json.field("error", theirs.id.empty() ? std::string("the dashboard has since been deleted")
+                                          : fmt::format("the dashboard is already at version {}, changed by {}",
                                                         theirs.version, theirs.updated_by));
     json.field("version", theirs.version).field("updated_by", theirs.updated_by);
     json.field("updated_ms", theirs.updated_ms).end_object();
@@ -184,7 +184,7 @@ http::Response update(const BelfryParts& parts, const http::Request& request) {
     const auto version = parse_version(request.query.get("version"));
     if (!version) {
         return http::error_response(
-            make_error(Code::invalid, "a change needs the version it was made from: ?version=3"));
+            make_error(Code::invalid, "an update requires the version it is based on, such as ?version=3"));
     }
     return save(parts, request, id_of(request), *version);
 }
@@ -192,8 +192,7 @@ http::Response update(const BelfryParts& parts, const http::Request& request) {
 http::Response remove(const BelfryParts& parts, const http::Request& request) {
     const auto asked = request.query.get("version");
     const auto version = parse_version(asked);
-    if (asked && !version)
-        return http::error_response(make_error(Code::invalid, "version must be a whole number from 1"));
+    if (asked && !version) return http::error_response(make_error(Code::invalid, "version must be a positive integer"));
     auto removed = parts.changes.remove_dashboard(id_of(request), request.identity.tenant, version.value_or(0),
                                                   request.identity.user);
     if (!removed.ok()) return http::error_response(removed.error());

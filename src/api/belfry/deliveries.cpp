@@ -24,7 +24,7 @@ http::Response list(const NotificationParts& parts, const http::Request& request
     }
     if (const auto before = request.query.get("before")) {
         const auto value = parse_int(*before);
-        if (!value) return http::error_response(make_error(Code::invalid, "before must be the id of a delivery"));
+        if (!value) return http::error_response(make_error(Code::invalid, "before must be a delivery ID"));
         query.before = *value;
     }
     const auto rows = parts.engine.deliveries(query);

@@ -22,7 +22,7 @@ http::Response state_answer(const DemoControl& demo) {
 http::Response exporter(DemoControl* const& demo, const http::Request& request) {
     const auto name = request.path_params.find("name");
     auto text = demo->exposition(name == request.path_params.end() ? "" : name->second);
-    if (!text) return http::error_response(503, "unavailable", "this exporter of the demo is out of order");
+    if (!text) return http::error_response(503, "unavailable", "simulated failure of a demo exporter");
     http::Response out;
     out.content_type = "text/plain; version=0.0.4; charset=utf-8";
     out.body = *std::move(text);
@@ -44,7 +44,8 @@ Result<http::Response> remove(DemoControl* const& demo, const http::Request& req
 }
 
 http::Response inbox(DemoControl* const& demo, const http::Request&) {
-    return demo->state().running ? http::empty_response() : http::error_response(404, "not_found", "the demo is off");
+    return demo->state().running ? http::empty_response()
+                                 : http::error_response(404, "not_found", "demo mode is disabled");
 }
 
 }  // namespace

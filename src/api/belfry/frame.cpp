@@ -67,7 +67,7 @@ http::Response host_live(const BelfryParts& parts, const http::Request& request)
         const auto given = parse_int(*text);
         if (!given)
             return http::error_response(
-                make_error(Code::invalid, "since_ms must be in milliseconds since 1970, not {}", *text));
+                make_error(Code::invalid, "since_ms must be a Unix timestamp in milliseconds, not {}", *text));
         since_ms = std::max(since_ms, *given);
     }
     HostLive live = parts.host.live(since_ms);

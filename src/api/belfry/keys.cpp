@@ -36,12 +36,13 @@ http::Response list(const BelfryParts& parts, const http::Request&) {
 http::Response create(const BelfryParts& parts, const http::Request& request) {
     auto body = JsonView::parse(request.body);
     if (!body.ok() || !body->is_object())
-        return http::error_response(make_error(Code::invalid, "a key is {{\"name\",\"scope\",\"expires_ms\"?}}"));
+        return http::error_response(
+            make_error(Code::invalid, "the body must be {{\"name\",\"scope\",\"expires_ms\"?}}"));
     const auto scope = catalog::parse_scope(body->string_or("scope", ""));
     if (!scope) return http::error_response(make_error(Code::invalid, "scope must be ingest, read or admin"));
     const JsonView expires = body->get("expires_ms");
     if (!expires.is_null() && !expires.as_int())
-        return http::error_response(make_error(Code::invalid, "expires_ms must be in milliseconds since 1970"));
+        return http::error_response(make_error(Code::invalid, "expires_ms must be a Unix timestamp in milliseconds"));
     auto made = parts.changes.create_key({.name = body->string_or("name", ""),
                                           .tenant = request.identity.tenant,
                                           .scope = *scope,

@@ -57,24 +57,24 @@ Result<NotificationMethod> find(const NotificationParts& parts, const http::Requ
     const std::string id = method_or_silence_id(request);
     const auto snapshot = parts.catalog.snapshot();
     const catalog::Document* document = snapshot->document(catalog::NOTIFICATION_METHOD, id, request.identity.tenant);
-    if (!document) return make_error(Code::not_found, "there is no notification method {}", id);
+    if (!document) return make_error(Code::not_found, "notification receiver {} not found", id);
     return catalog::read_notification_method(*document);
 }
 
 Result<NotificationMethod> read_body(const http::Request& request) {
     const JsonView json = TRY(JsonView::parse(request.body));
-    if (!json.is_object()) return make_error(Code::invalid, "a notification method must be a JSON object");
+    if (!json.is_object()) return make_error(Code::invalid, "a notification receiver must be a JSON object");
     for (const std::string& key : json.keys()) {
         constexpr std::array<std::string_view, 9> KNOWN = {"id",      "name",       "type",       "address", "period_s",
                                                            "options", "created_ms", "updated_ms", "health"};
         if (std::find(KNOWN.begin(), KNOWN.end(), key) == KNOWN.end())
-            return make_error(Code::invalid, "unknown member of a notification method: {}", key);
+            return make_error(Code::invalid, "unknown notification receiver field: {}", key);
     }
     NotificationMethod out;
     out.tenant = request.identity.tenant;
     for (const auto& [name, field] : {std::pair{"name", &out.name}, {"type", &out.type}, {"address", &out.address}}) {
         const auto text = json.get(name).as_string();
-        if (!text) return make_error(Code::invalid, "{} is a text", name);
+        if (!text) return make_error(Code::invalid, "{} must be a string", name);
         *field = *text;
     }
     if (json.has("period_s")) {

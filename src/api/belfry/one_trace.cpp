@@ -173,10 +173,10 @@ struct PlacedEvent {
 Result<http::Response> one_trace(const TraceApiParts& parts, const http::Request& request) {
     const std::string format = request.param("format").value_or("");
     if (!format.empty() && format != "otlp" && format != "shape")
-        return make_error(Code::invalid, "format is otlp, shape or nothing, not {}", format);
+        return make_error(Code::invalid, "format must be otlp, shape or omitted, not {}", format);
     const TracePart part = TRY(trace_part_params(request));
     if (format == "otlp" && !part.is_whole())
-        return make_error(Code::invalid, "format=otlp has the whole trace: leave out root, depth and limit");
+        return make_error(Code::invalid, "format=otlp returns the whole trace: omit root, depth and limit");
     JsonWriter json;
     TRY(with_trace(parts, request, request.path_params.at("id"),
                    [&](const model::SpanBatch& trace, query::Budget& budget) -> Status {
@@ -229,7 +229,7 @@ Result<http::Response> trace_events(const TraceApiParts& parts, const http::Requ
 
 Result<http::Response> find_in_trace(const TraceApiParts& parts, const http::Request& request) {
     WordFinder words(request.param("text").value_or(""));
-    if (words.is_empty()) return make_error(Code::invalid, "text has the words to find");
+    if (words.is_empty()) return make_error(Code::invalid, "text is required: the words to search for");
     JsonWriter json;
     TRY(with_trace(parts, request, request.path_params.at("id"),
                    [&](const model::SpanBatch& trace, query::Budget& budget) -> Status {

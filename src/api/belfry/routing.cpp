@@ -60,7 +60,8 @@ http::Response write(const NotificationParts& parts, const http::Request& reques
     const notify::NotifyConfig& config = parts.engine.config();
     if (!config.routing_file.empty() && tenant == "default")
         return http::error_response(make_error(
-            Code::conflict, "the routing comes from {} (alarms.routing_file): change the file", config.routing_file));
+            Code::conflict, "the routing configuration is loaded from {} (alarms.routing_file): edit that file",
+            config.routing_file));
     auto source = read_body(request);
     if (!source.ok()) return http::error_response(source.error());
     std::vector<std::string> missing, warnings;
@@ -69,8 +70,9 @@ http::Response write(const NotificationParts& parts, const http::Request& reques
     source->templates.insert(source->templates.begin(), files->begin(), files->end());
     if (source->templates.empty())
         for (const std::string& pattern : missing)
-            warnings.push_back(pattern +
-                               ": no such file; send the templates along, or name them in alarms.template_files");
+            warnings.push_back(
+                pattern +
+                ": no such file; include the templates in the request, or list them in alarms.template_files");
     const auto routing = notify::parse_routing(*source, config);
     if (!routing.ok()) return http::error_response(routing.error());
     if (Status known = parts.engine.catalog_view().check_receivers(tenant, **routing); !known.ok())

@@ -69,7 +69,7 @@ http::Response found(const ScrapeJobParts& parts, const http::Request&) {
 Status read_text(const JsonView& json, std::string_view name, std::string& out) {
     if (!json.has(name)) return {};
     const auto text = json.get(name).as_string();
-    if (!text) return make_error(Code::invalid, "{} is a text", name);
+    if (!text) return make_error(Code::invalid, "{} must be a string", name);
     out = *text;
     return {};
 }
@@ -81,7 +81,7 @@ Result<ScrapeJob> read_body(const http::Request& request, const ScrapeJob* befor
         constexpr std::array<std::string_view, 13> KNOWN = {
             "id",       "name",     "targets", "scheme",          "path",       "interval_ms", "labels",
             "username", "password", "token",   "any_certificate", "created_ms", "updated_ms"};
-        if (!catalog::index_of(KNOWN, key)) return make_error(Code::invalid, "unknown member of a scrape job: {}", key);
+        if (!catalog::index_of(KNOWN, key)) return make_error(Code::invalid, "unknown scrape job field: {}", key);
     }
     ScrapeJob out;  // of the default tenant, as all that is scraped
     for (const auto& [name, field] :
@@ -117,7 +117,7 @@ Result<ScrapeJob> find(const ScrapeJobParts& parts, const http::Request& request
     const std::string id = id_of(request);
     const auto snapshot = parts.catalog.snapshot();
     const catalog::Document* document = snapshot->document(catalog::SCRAPE_JOB, id, model::DEFAULT_TENANT);
-    if (!document) return make_error(Code::not_found, "there is no scrape job {}", id);
+    if (!document) return make_error(Code::not_found, "scrape job {} not found", id);
     return catalog::read_scrape_job(*document);
 }
 

@@ -64,24 +64,24 @@ http::Response login(const BelfryParts& parts, const http::Request& request) {
     auto body = JsonView::parse(request.body);
     if (!body.ok() || !body->is_object())
         return http::error_response(
-            make_error(Code::invalid, "login takes {{\"token\"}} or {{\"user\",\"password\"}}"));
+            make_error(Code::invalid, "login requires {{\"token\"}} or {{\"user\",\"password\"}}"));
     if (auth.off()) return session_answer(auth, request.identity, "");
     auto secret = begin_session(auth, *body, request.remote_address);
     if (!secret.ok()) {
         if (secret.error().code == Code::exhausted)
             return http::error_response(429, "too_many_requests", secret.error().message);
         if (secret.error().code != Code::not_found) return http::error_response(secret.error());
-        log_info("api", "login refused", {{"from", request.remote_address}});
+        log_info("api", "login rejected", {{"from", request.remote_address}});
         return http::error_response(401, "unauthorized", secret.error().message);
     }
     const auto session = auth.sessions().find(*secret);
-    if (!session) return http::error_response(make_error(Code::internal, "the new session has expired already"));
+    if (!session) return http::error_response(make_error(Code::internal, "the new session has already expired"));
     log_info("api", "login", {{"user", session->user}, {"session", session->id}, {"from", request.remote_address}});
     http::Identity identity;
     identity.loopback = request.identity.loopback;
     if (!auth.describe_session(*session, request.header("x-scope-orgid"), identity)) {
         auth.sessions().logout(*secret);
-        return http::error_response(401, "unauthorized", "this user belongs to no project");
+        return http::error_response(401, "unauthorized", "this user does not belong to any project");
     }
     http::Response response = session_answer(auth, identity, *secret);
     const int64_t age_s = parts.catalog.config().session_ms / 1000;

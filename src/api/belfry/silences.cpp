@@ -55,7 +55,7 @@ Result<Silence> find(const NotificationParts& parts, const http::Request& reques
     const std::string id = method_or_silence_id(request);
     const auto snapshot = parts.catalog.snapshot();
     const catalog::Document* document = snapshot->document(catalog::SILENCE, id, request.identity.tenant);
-    if (!document) return make_error(Code::not_found, "there is no silence {}", id);
+    if (!document) return make_error(Code::not_found, "silence {} not found", id);
     return catalog::read_silence(*document);
 }
 
@@ -80,7 +80,7 @@ Result<Silence> read_body(const http::Request& request, int64_t now_ms) {
     out.tenant = request.identity.tenant;
     out.starts_ms = json.int_or("starts_ms", now_ms);
     const auto ends_ms = json.get("ends_ms").as_int();
-    if (!ends_ms) return make_error(Code::invalid, "ends_ms must be a time in milliseconds");
+    if (!ends_ms) return make_error(Code::invalid, "ends_ms must be a Unix timestamp in milliseconds");
     out.ends_ms = *ends_ms;
     out.comment = json.string_or("comment", "");
     out.created_by = changer(request);

@@ -275,10 +275,10 @@ Judgement judge(const StatusFacts& facts) {
     for (const ConsumerFacts& c : facts.consumers) {
         if (c.state == ConsumerState::stopped)
             return {"error",
-                    fmt::format("The {} has stopped: {}.", c.title, c.error.empty() ? "see the log" : c.error)};
+                    fmt::format("The {} has stopped: {}.", c.title, c.error.empty() ? "see the server log" : c.error)};
     }
     if (facts.disk.guard == DiskGuard::full)
-        return {"error", "The disk is full: new data is refused until there is room."};
+        return {"error", "The disk is full: new data is rejected until space is freed."};
     for (const StoreFacts& s : facts.stores) {
         if (s.damaged > 0)
             return {"error",
@@ -286,14 +286,15 @@ Judgement judge(const StatusFacts& facts) {
                                 s.title, s.damaged)};
     }
     if (facts.disk.guard == DiskGuard::low)
-        return {"warn", "The disk is nearly full: the log keeps only what stores still need."};
+        return {"warn", "The disk is nearly full: the write-ahead log retains only records that are not yet stored."};
     for (const ConsumerFacts& c : facts.consumers) {
         if (c.lag_ms > LAG_WARN_MS)
             return {"warn",
-                    fmt::format("All accepted data is safe; the {} lags {} s behind.", c.title, c.lag_ms / 1000)};
+                    fmt::format("All accepted data is safe; the {} is lagging by {} s.", c.title, c.lag_ms / 1000)};
     }
     if (const uint64_t refused = refused_last_hour(facts); refused > 0)
-        return {"warn", fmt::format("All accepted data is stored; {} records were refused in the last hour.", refused)};
+        return {"warn",
+                fmt::format("All accepted data is stored; {} records were rejected in the last hour.", refused)};
     return {"ok", "All accepted data is stored."};
 }
 

@@ -95,7 +95,8 @@ Result<Selection> selection_param(const http::Request& request, RangeNs others) 
     const int64_t from_ms = TRY(time_param(request, "selection_start", TIME_MIN_MS));
     const int64_t to_ms = TRY(time_param(request, "selection_end", TIME_MAX_MS));
     if (text.empty() && from_ms == TIME_MIN_MS && to_ms == TIME_MAX_MS)
-        return make_error(Code::invalid, "selection says in TraceQL what is compared with the others");
+        return make_error(Code::invalid,
+                          "selection is required: a TraceQL query for the spans to compare with the baseline");
     traceql::Query query = TRY(traceql::parse(text.empty() ? "{}" : text));
     return Selection{
         std::move(query),

@@ -46,7 +46,7 @@ Result<Sort> sort_param(const http::Request& request) {
     const std::string text = request.param("sort").value_or("newest");
     for (size_t i = 0; i < std::size(NAMES); ++i)
         if (text == NAMES[i]) return static_cast<Sort>(i);
-    return make_error(Code::invalid, "sort is newest, oldest, duration, spans or errors, not {}", text);
+    return make_error(Code::invalid, "sort must be newest, oldest, duration, spans or errors, not {}", text);
 }
 
 struct ServiceCount {
@@ -241,7 +241,7 @@ Result<http::Response> list_traces(const TraceApiParts& parts, const http::Reque
 Result<http::Response> list_spans(const TraceApiParts& parts, const http::Request& request) {
     const Sort sort = TRY(sort_param(request));
     if (sort == Sort::spans || sort == Sort::errors)
-        return make_error(Code::invalid, "spans are sorted by newest, oldest or duration");
+        return make_error(Code::invalid, "spans can only be sorted by newest, oldest or duration");
     BestRows best(TRY(limit_up_to(request, LIMIT_DEFAULT, LIMIT_MAX)));
     TRY(search(parts, request, [&](const Match& match, const auto& shown) {
         const std::vector<model::Span>& spans = match.trace.batch().spans;

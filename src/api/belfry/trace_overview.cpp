@@ -109,7 +109,7 @@ Result<uint32_t> columns_param(const http::Request& request) {
     if (text.empty()) return COLUMNS_DEFAULT;
     const auto value = parse_uint(text);
     if (!value || *value == 0 || *value > COLUMNS_MAX)
-        return make_error(Code::invalid, "columns is 1 to {}, not {}", COLUMNS_MAX, text);
+        return make_error(Code::invalid, "columns must be from 1 to {}, not {}", COLUMNS_MAX, text);
     return static_cast<uint32_t>(*value);
 }
 
@@ -117,7 +117,8 @@ Result<uint32_t> columns_param(const http::Request& request) {
 
 Result<bool> of_spans_param(const http::Request& request) {
     const std::string of = request.param("of").value_or("traces");
-    if (of != "traces" && of != "spans") return make_error(Code::invalid, "of is traces or spans, not {}", of);
+    if (of != "traces" && of != "spans")
+        return make_error(Code::invalid, "parameter 'of' must be traces or spans, not {}", of);
     return of == "spans";
 }
 
@@ -126,12 +127,12 @@ Result<http::Response> trace_overview(const TraceApiParts& parts, const http::Re
     const traceql::Query query = TRY(traceql::parse(text.empty() ? "{}" : text));
     const bool of_spans = TRY(of_spans_param(request));
     if (!request.param("start") || !request.param("end"))
-        return make_error(Code::invalid, "an overview needs start and end");
+        return make_error(Code::invalid, "an overview requires start and end");
     const RangeNs range = TRY(range_ns_params(request));
     int64_t length_ns = 0;
     if (range.to_ns <= range.from_ns || __builtin_sub_overflow(range.to_ns, range.from_ns, &length_ns) ||
         length_ns > INT64_MAX - COLUMNS_MAX)
-        return make_error(Code::invalid, "end lies behind start, and not by centuries");
+        return make_error(Code::invalid, "end must be after start, and the range must not span centuries");
     Overview overview(range, TRY(columns_param(request)));
     query::Budget budget(parts.limits, parts.clock);
     budget.cancel_with(request.disconnected);

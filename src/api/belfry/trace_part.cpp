@@ -14,7 +14,7 @@ Result<size_t> count_param(const http::Request& request, std::string_view name) 
     const std::string text = request.param(std::string(name)).value_or("");
     if (text.empty()) return SIZE_MAX;
     const auto value = parse_uint(text);
-    if (!value) return make_error(Code::invalid, "{} is a whole number, not {}", name, text);
+    if (!value) return make_error(Code::invalid, "{} must be an integer, not {}", name, text);
     return static_cast<size_t>(*value);
 }
 
@@ -37,12 +37,12 @@ Result<TracePart> trace_part_params(const http::Request& request) {
     TracePart out;
     out.depth = TRY(count_param(request, "depth"));
     out.limit = TRY(count_param(request, "limit"));
-    if (out.limit == 0) return make_error(Code::invalid, "limit is at least 1");
+    if (out.limit == 0) return make_error(Code::invalid, "limit must be at least 1");
     const std::string root = request.param("root").value_or("");
     if (root.empty()) return out;
     constexpr size_t HEX_DIGITS = 16;
     const auto id = model::parse_trace_id(root);  // its last half
-    if (!id || root.size() > HEX_DIGITS) return make_error(Code::invalid, "root is the id of a span, not {}", root);
+    if (!id || root.size() > HEX_DIGITS) return make_error(Code::invalid, "root must be a span ID, not {}", root);
     out.root.emplace();
     std::copy(id->begin() + HEX_DIGITS / 2, id->end(), out.root->begin());
     return out;
@@ -56,7 +56,7 @@ Result<std::vector<uint32_t>> spans_of(const TracePart& part, const model::SpanB
         if (level >= counts.size()) counts.resize(level + 1);
         ++counts[level];
     }
-    if (counts.empty()) return make_error(Code::not_found, "the trace has no such span");
+    if (counts.empty()) return make_error(Code::not_found, "span not found in this trace");
     size_t left = part.limit;
     for (size_t& count : counts) {  // now how many of each level come
         count = std::min(count, left);

@@ -26,7 +26,7 @@ Result<query::AttributeScope> scope_param(const http::Request& request) {
     const std::string text = request.param("scope").value_or("any");
     for (size_t i = 0; i < std::size(NAMES); ++i)
         if (text == NAMES[i]) return static_cast<query::AttributeScope>(i);
-    return make_error(Code::invalid, "scope is any, span, resource, event, link or instrumentation, not {}", text);
+    return make_error(Code::invalid, "scope must be any, span, resource, event, link or instrumentation, not {}", text);
 }
 
 Answer services(const TraceApiParts& parts, const http::Request& request) {
@@ -37,7 +37,7 @@ Answer services(const TraceApiParts& parts, const http::Request& request) {
 Answer operations(const TraceApiParts& parts, const http::Request& request) {
     const RangeNs range = TRY(range_ns_params(request));
     const auto service = request.param("service");
-    if (!service) return make_error(Code::invalid, "operations are those of a service: ?service=NAME");
+    if (!service) return make_error(Code::invalid, "listing operations requires a service: ?service=NAME");
     return seen_response("operations",
                          TRY(parts.source.operations(request.identity.tenant, *service, range.from_ns, range.to_ns)));
 }

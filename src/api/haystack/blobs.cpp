@@ -86,7 +86,7 @@ Result<Wanted> wanted_of(const http::Request& request) {
     out.trace_id = TRY(model::parse_trace_id(request.param("trace").value_or("")));
     if (const auto text = request.param("span")) {
         const model::TraceId id = TRY(model::parse_trace_id(*text));
-        if (text->size() > 16) return make_error(Code::invalid, "a span id has 1 to 16 hexadecimal digits");
+        if (text->size() > 16) return make_error(Code::invalid, "a span ID must be 1 to 16 hexadecimal digits");
         std::copy(id.begin() + 8, id.end(), out.span_id.emplace().begin());
     }
     return out;
@@ -201,7 +201,8 @@ http::GrpcReply read_as_string(const BlobParts& parts, const http::Request& requ
     const Status found =
         parts.blobs.find(request.identity.tenant, wanted_key(message), [&](const BlobRecord& blob) -> Status {
             const std::string content = TRY(codec::blob_content(blob));
-            if (!is_utf8(content)) return make_error(Code::invalid, "{} is no text: ask for it by read", blob.key);
+            if (!is_utf8(content))
+                return make_error(Code::invalid, "{} is not UTF-8 text: fetch it with the read method", blob.key);
             codec::ProtoWriter(out.body).bytes(1, content);
             return {};
         });

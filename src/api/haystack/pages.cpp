@@ -76,14 +76,14 @@ Answer raw_span(const TraceApiParts& parts, const http::Request& request) {
         if (span != trace.spans.end()) write_span(json, trace, *span);
         return json.text().size();
     }));
-    if (json.text().empty()) return make_error(Code::not_found, "the trace has no span {}", id);
+    if (json.text().empty()) return make_error(Code::not_found, "span {} not found in this trace", id);
     return http::json_response(json.take());
 }
 
 /// The spans of all in one list; `traceIds` is a JSON list.
 Answer raw_traces(const TraceApiParts& parts, const http::Request& request) {
     const auto ids = JsonView::parse(request.param("traceIds").value_or(""));
-    if (!ids || !ids->is_array()) return make_error(Code::invalid, "traceIds is a JSON list of texts");
+    if (!ids || !ids->is_array()) return make_error(Code::invalid, "traceIds must be a JSON list of strings");
     JsonWriter json;
     json.begin_array();
     for (size_t i = 0; i < ids->size(); ++i) {

@@ -105,7 +105,7 @@ Result<Search> read_search(std::string_view message) {
             default: break;
         }
     }
-    if (!ok || !reader.ok()) return make_error(Code::invalid, "the message is no search of Haystack");
+    if (!ok || !reader.ok()) return make_error(Code::invalid, "malformed Haystack search request");
     if (!tree.empty())
         out.query = tree;
     else if (!fields.empty())
@@ -128,11 +128,11 @@ Field field_of(std::string name, std::string_view value) {
 /// A JSON list of texts, each a JSON object of fields that one span meets.
 Status add_span_filters(std::string_view text, std::string& to) {
     const auto list = JsonView::parse(text);
-    if (!list || !list->is_array()) return make_error(Code::invalid, "spanLevelFilters is a JSON list of texts");
+    if (!list || !list->is_array()) return make_error(Code::invalid, "spanLevelFilters must be a JSON list of strings");
     for (size_t i = 0; i < list->size(); ++i) {
         const auto filter = JsonView::parse(list->at(i).as_string().value_or(""));
         if (!filter || !filter->is_object())
-            return make_error(Code::invalid, "each text of spanLevelFilters is a JSON object");
+            return make_error(Code::invalid, "each string in spanLevelFilters must be a JSON object");
         std::string conditions;
         for (const std::string& name : filter->keys()) {
             const JsonView value = filter->get(name);
@@ -167,7 +167,7 @@ Result<Search> read_search(const http::Params& query, std::string_view name_of_n
                                                      : nullptr;
         if (to == nullptr || value.empty()) continue;
         const auto number = parse_int(value);
-        if (!number) return make_error(Code::invalid, "{} is a whole number, not {}", name, value);
+        if (!number) return make_error(Code::invalid, "{} must be an integer, not {}", name, value);
         *to = *number;
     }
     if (!filters.empty()) out.query = filters;

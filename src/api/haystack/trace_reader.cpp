@@ -29,7 +29,7 @@ int64_t ns_of(int64_t us) {
 
 Result<api::RangeNs> range_of(const Search& search) {
     if (search.from_us <= 0 || search.to_us < search.from_us)
-        return make_error(Code::invalid, "a search has a start and an end, in microseconds since 1970");
+        return make_error(Code::invalid, "a search requires a start and an end, as Unix timestamps in microseconds");
     return api::RangeNs{ns_of(search.from_us), ns_of(search.to_us)};
 }
 
@@ -57,7 +57,7 @@ Status for_each_match(const TraceApiParts& parts,
 
 Status read_trace(
     const TraceApiParts& parts, const http::Request& request, std::string_view id, Form form, const UseWireTrace& use) {
-    if (id.empty()) return make_error(Code::invalid, "the id of a trace is needed");
+    if (id.empty()) return make_error(Code::invalid, "a trace ID is required");
     const std::string digits = model::hex_of(model::trace_id_of_text(id).id);
     return api::with_trace(parts, request, digits, [&](const model::SpanBatch& batch, query::Budget& budget) {
         WireTrace trace(batch);
@@ -71,7 +71,7 @@ Status search_traces(const TraceApiParts& parts,
                      const Search& search,
                      const UseWireTrace& use) {
     if (search.number < 0 || search.number > TRACES_MAX)
-        return make_error(Code::invalid, "limit is 1 to {}, not {}", TRACES_MAX, search.number);
+        return make_error(Code::invalid, "limit must be from 1 to {}, not {}", TRACES_MAX, search.number);
     int64_t left = search.number == 0 ? TRACES_DEFAULT : search.number;
     return for_each_match(parts, request, search,
                           [&](const traceql::Match& match, query::Budget& budget) -> Result<bool> {
@@ -86,12 +86,12 @@ Result<std::vector<TraceCount>> count_traces(const TraceApiParts& parts,
                                              const http::Request& request,
                                              const Search& search) {
     const int64_t step_us = search.number;
-    if (step_us <= 0) return make_error(Code::invalid, "an interval is needed, in microseconds");
+    if (step_us <= 0) return make_error(Code::invalid, "an interval in microseconds is required");
     TRY(range_of(search));
     const int64_t first = search.from_us / step_us;
     const int64_t steps = search.to_us / step_us - first + 1;
     if (steps > COUNTS_MAX)
-        return make_error(Code::invalid, "{} intervals, at most {}: take longer ones", steps, COUNTS_MAX);
+        return make_error(Code::invalid, "{} intervals, the limit is {}: use a longer interval", steps, COUNTS_MAX);
     std::vector<TraceCount> out(static_cast<size_t>(steps));
     for (int64_t i = 0; i < steps; ++i)
         out[static_cast<size_t>(i)].begin_us = (first + i) * step_us;
@@ -196,7 +196,7 @@ Answer get_raw_span(const Asked& call) {
             if (span.id == id) ProtoWriter(out).bytes(1, encode_span(trace, span));
         return out.size();
     }));
-    if (out.empty()) return make_error(Code::not_found, "the trace has no span {}", id);
+    if (out.empty()) return make_error(Code::not_found, "span {} not found in this trace", id);
     return out;
 }
 

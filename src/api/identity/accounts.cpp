@@ -84,14 +84,14 @@ Status Accounts::save(const catalog::Account& account, std::string_view by) {
     }
     auto saved = changes_.save_document(catalog::to_document(account), by);
     if (saved.ok()) return {};
-    if (saved.error().code == Code::conflict) return make_error(Code::conflict, "user {} exists already", account.name);
+    if (saved.error().code == Code::conflict) return make_error(Code::conflict, "user {} already exists", account.name);
     return saved.error();
 }
 
 Status Accounts::remove(std::string_view name, std::string_view by) {
     const auto now = index();
     const auto account = now->find("", name);
-    if (!account) return make_error(Code::not_found, "there is no user {}", name);
+    if (!account) return make_error(Code::not_found, "user {} not found", name);
     TRY(changes_.remove_document(catalog::ACCOUNT, account->id, catalog::ACCOUNTS_TENANT, by));
     for (const auto& credential : now->credentials_of(account->id))
         TRY(remove_credential(credential->id, by));
@@ -102,7 +102,7 @@ Status Accounts::save(const catalog::Credential& credential, std::string_view by
     auto saved = changes_.save_document(catalog::to_document(credential), by);
     if (saved.ok()) return {};
     if (saved.error().code == Code::conflict)
-        return make_error(Code::conflict, "application credential {} exists already", credential.name);
+        return make_error(Code::conflict, "application credential {} already exists", credential.name);
     return saved.error();
 }
 

@@ -9,7 +9,7 @@ Result<std::string> text(const JsonView& json, std::string_view name, std::strin
     const JsonView value = json.get(name);
     if (value.is_null()) return std::string();
     if (auto out = value.as_string()) return *std::move(out);
-    return make_error(Code::invalid, "{}.{} is a text", where, name);
+    return make_error(Code::invalid, "{}.{} must be a string", where, name);
 }
 
 Result<std::string> needed(const JsonView& json, std::string_view name, std::string_view where) {
@@ -84,8 +84,9 @@ Status read_scope(const JsonView& scope, AuthRequest& out) {
 Result<AuthRequest> parse_auth_request(std::string_view body) {
     auto json = JsonView::parse(body);
     if (!json.ok() || !json->is_object())
-        return make_error(Code::invalid,
-                          "the body is JSON like {{\"auth\":{{\"identity\":{{\"methods\":[\"password\"],...}}}}}}");
+        return make_error(
+            Code::invalid,
+            "the body must be JSON like {{\"auth\":{{\"identity\":{{\"methods\":[\"password\"],...}}}}}}");
     const JsonView auth = TRY(object(*json, "auth", "body"));
     const JsonView identity = TRY(object(auth, "identity", "auth"));
     const JsonView methods = identity.get("methods");
@@ -97,9 +98,9 @@ Result<AuthRequest> parse_auth_request(std::string_view body) {
         const std::string method = methods.at(i).as_string().value_or("");
         if (method != "password" && method != "token" && method != "application_credential")
             return make_error(Code::invalid,
-                              "auth.identity.methods may have password, token and application_credential");
+                              "auth.identity.methods supports only password, token and application_credential");
         if (std::find(out.methods.begin(), out.methods.end(), method) != out.methods.end())
-            return make_error(Code::invalid, "auth.identity.methods names {} twice", method);
+            return make_error(Code::invalid, "auth.identity.methods lists {} twice", method);
         TRY(read_method(identity, method, out));
         out.methods.push_back(method);
     }

@@ -64,10 +64,10 @@ http::Response create(const IdentityParts& parts, const http::Request& request, 
     if (!caller.grant->credential_id.empty()) return forbidden();
     if (!service.accounts().index()->find(user_id, "")) return identity_error(404, "Could not find user: " + user_id);
     if (request.body.size() > service.config().body_bytes_max)
-        return identity_error(413, "the body is too long (identity.body_bytes_max)");
+        return identity_error(413, "the body is too large (identity.body_bytes_max)");
     const auto json = JsonView::parse(request.body);
     if (!json.ok() || !json->get("application_credential").is_object())
-        return identity_error(400, "the body is {\"application_credential\":{\"name\":\"...\"}}");
+        return identity_error(400, "the body must be {\"application_credential\":{\"name\":\"...\"}}");
     const JsonView body = json->get("application_credential");
     Credential made{.id = catalog::random_hex_id(),
                     .user_id = user_id,
@@ -79,7 +79,7 @@ http::Response create(const IdentityParts& parts, const http::Request& request, 
                     .expires_ms = std::nullopt,
                     .created_ms = service.clock().now_ms()};
     if (made.name.empty() || made.name.size() > 255 || made.description.size() > 1024)
-        return identity_error(400, "name has 1 to 255 bytes, description at most 1024");
+        return identity_error(400, "name must be 1 to 255 bytes, and description at most 1024");
     auto roles = wanted_roles(body, caller.grant->roles);
     if (!roles.ok()) return identity_error(400, roles.error().message);
     made.roles = *std::move(roles);
@@ -91,7 +91,8 @@ http::Response create(const IdentityParts& parts, const http::Request& request, 
             return identity_error(400, "expires_at must be in the future, like 2030-01-01T00:00:00Z");
     }
     if (service.accounts().index()->credentials_of(user_id).size() >= service.config().credentials_max)
-        return identity_error(403, "this user has the most application credentials allowed (identity.credentials_max)");
+        return identity_error(403,
+                              "this user has reached the limit of application credentials (identity.credentials_max)");
     std::string secret = body.string_or("secret", "");
     if (secret.empty()) secret = catalog::random_text(catalog::SECRET_LETTERS);
     if (auto fine = service.check_new_password(secret); !fine.ok()) return identity_error(400, fine.error().message);

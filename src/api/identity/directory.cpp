@@ -207,10 +207,10 @@ http::Response domain(const IdentityParts& parts, const http::Request& request, 
 http::Response change_password(const IdentityParts& parts, const http::Request& request) {
     if (!parts.ready()) return identity_error(503, "not ready yet");
     if (request.body.size() > parts.service.config().body_bytes_max)
-        return identity_error(413, "the body is too long (identity.body_bytes_max)");
+        return identity_error(413, "the body is too large (identity.body_bytes_max)");
     const auto body = JsonView::parse(request.body);
     if (!body.ok() || !body->get("user").is_object())
-        return identity_error(400, "the body is {\"user\":{\"original_password\",\"password\"}}");
+        return identity_error(400, "the body must be {\"user\":{\"original_password\",\"password\"}}");
     const JsonView user = body->get("user");
     const std::string password = user.string_or("password", "");
     NamedThing who;

@@ -24,7 +24,7 @@ bool is_header_value(std::string_view text) {
 }  // namespace
 
 Result<Grant> parse_token_answer(std::string_view body) {
-    const JsonView json = TRY(JsonView::parse(body).context("the identity service's answer"));
+    const JsonView json = TRY(JsonView::parse(body).context("the identity service's response"));
     const JsonView token = json.get("token");
     const JsonView user = token.get("user");
     const JsonView project = token.get("project");
@@ -37,9 +37,9 @@ Result<Grant> parse_token_answer(std::string_view body) {
               .roles = {},
               .methods = {},
               .credential_id = {}};
-    if (out.user_id.empty()) return make_error(Code::corrupt, "the identity service's answer names no user");
+    if (out.user_id.empty()) return make_error(Code::corrupt, "the identity service's response has no user");
     if (!out.project.empty() && !catalog::Changes::is_tenant_name(out.project))
-        return make_error(Code::corrupt, "the identity service's project {} cannot be a tenant",
+        return make_error(Code::corrupt, "the identity service's project {} is not a valid tenant name",
                           out.project.substr(0, 80));
     const JsonView roles = token.get("roles");
     for (size_t i = 0; i < roles.size(); ++i)
@@ -48,7 +48,7 @@ Result<Grant> parse_token_answer(std::string_view body) {
     for (size_t i = 0; i < methods.size(); ++i)
         out.methods.push_back(methods.at(i).as_string().value_or(""));
     const auto expires = parse_rfc3339_ms(token.string_or("expires_at", ""));
-    if (!expires) return make_error(Code::corrupt, "the identity service's answer has no expires_at");
+    if (!expires) return make_error(Code::corrupt, "the identity service's response has no expires_at");
     out.expires_ms = *expires;
     out.issued_ms = parse_rfc3339_ms(token.string_or("issued_at", "")).value_or(0);
     return out;
@@ -135,7 +135,7 @@ Result<Grant> Keystone::check(std::string_view token) {
     const bool done = answered_.wait_for(lock, std::chrono::milliseconds(2 * config_.keystone_timeout_ms),
                                          [&] { return entry->answered || stopping_; });
     --waiting_;
-    if (!done || !entry->answered) return make_error(Code::unavailable, "the identity service does not answer");
+    if (!done || !entry->answered) return make_error(Code::unavailable, "the identity service is not responding");
     return entry->result;
 }
 
@@ -170,15 +170,15 @@ Result<Grant> Keystone::ask(const std::string& token) {
     const auto response = connection_.send(request);
     if (!response.ok()) {
         keystone_requests_total.at({"unreachable"}).add();
-        return make_error(Code::unavailable, "the identity service does not answer: {}", response.error().message);
+        return make_error(Code::unavailable, "the identity service is not responding: {}", response.error().message);
     }
     if (response->status == 401 || response->status == 404) {
         keystone_requests_total.at({"refused"}).add();
-        return make_error(Code::invalid, "the identity service rejects this token");
+        return make_error(Code::invalid, "the identity service rejected this token");
     }
     if (response->status != 200) {
         keystone_requests_total.at({"failed"}).add();
-        return make_error(Code::unavailable, "the identity service answers with status {}", response->status);
+        return make_error(Code::unavailable, "the identity service returned status {}", response->status);
     }
     auto grant = parse_token_answer(response->body);
     keystone_requests_total.at({grant.ok() ? "accepted" : "failed"}).add();

@@ -37,7 +37,7 @@ class Keystone {
     struct Entry {
         std::string token;  // only while it is asked about
         bool answered = false;
-        Result<Grant> result = make_error(Code::unavailable, "not asked yet");
+        Result<Grant> result = make_error(Code::unavailable, "not validated yet");
         int64_t until_ms = 0;  // monotonic
         int64_t used_ms = 0;
     };

@@ -40,7 +40,7 @@ Status LoginLimit::begin(std::string_view user, std::string_view address) {
     http::TokenBucket look = found->second.tokens;
     if (look.take(now_ms)) return {};
     return make_error(Code::exhausted,
-                      "too many wrong passwords for this user from {}; wait a minute (identity.login_failures_max)",
+                      "too many failed logins for this user from {}; wait a minute (identity.login_failures_max)",
                       address);
 }
 
@@ -62,8 +62,7 @@ Result<LoginLimit::Turn> LoginLimit::take_turn() {
     std::unique_lock lock(turns_mutex_);
     const bool free = turn_ended_.wait_for(lock, std::chrono::milliseconds(config_.hash_wait_ms),
                                            [&] { return running_ < config_.hashes_max; });
-    if (!free)
-        return make_error(Code::unavailable, "too many logins at the same time; try again (identity.hashes_max)");
+    if (!free) return make_error(Code::unavailable, "too many concurrent logins; try again (identity.hashes_max)");
     ++running_;
     return Turn(this);
 }

@@ -70,10 +70,10 @@ void IdentityService::keep_scram_keys(const Account& proven, std::string_view pa
 
 Status IdentityService::check_new_password(std::string_view password) const {
     if (password.size() < parts_.config.password_length_min) {
-        return make_error(Code::invalid, "a password has at least {} characters (identity.password_length_min)",
+        return make_error(Code::invalid, "a password must be at least {} characters (identity.password_length_min)",
                           parts_.config.password_length_min);
     }
-    if (password.size() > 1024) return make_error(Code::invalid, "a password has at most 1024 bytes");
+    if (password.size() > 1024) return make_error(Code::invalid, "a password must be at most 1024 bytes");
     return {};
 }
 
@@ -239,7 +239,7 @@ Result<IdentityService::Issued> IdentityService::issue(const AuthRequest& reques
 
 Result<Grant> IdentityService::check_own(std::string_view token) const {
     Grant grant = TRY(parts_.key.read(token));
-    const Error wrong = make_error(Code::invalid, "the token is wrong, has expired or was revoked");
+    const Error wrong = make_error(Code::invalid, "the token is invalid, expired or revoked");
     if (grant.expires_ms <= parts_.clock.now_ms() || parts_.accounts.is_revoked(grant.audit_id)) return wrong;
     const auto index = parts_.accounts.index();
     const auto account = index->find(grant.user_id, "");

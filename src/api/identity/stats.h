@@ -5,18 +5,17 @@
 namespace belfry::api {
 
 inline CounterFamily identity_logins_total("belfry_identity_logins_total",
-                                           "Attempts to prove an identity, by method and outcome.",
+                                           "Authentication attempts, by method and outcome.",
                                            {"method", "outcome"});
 inline Counter identity_tokens_refused_total("belfry_identity_tokens_refused_total",
-                                             "Tokens that were wrong, expired or revoked.");
-inline Counter identity_tokens_remembered_total("belfry_identity_tokens_remembered_total",
-                                                "Tokens that had been checked before and were remembered.");
-inline Counter identity_tokens_revoked_total("belfry_identity_tokens_revoked_total", "Tokens that were revoked.");
-inline Timing identity_hash_duration("belfry_identity_hash_duration_seconds", "What checking a password took.");
+                                             "Tokens rejected as invalid, expired or revoked.");
+inline Counter identity_tokens_remembered_total("belfry_identity_tokens_remembered_total", "Token cache hits.");
+inline Counter identity_tokens_revoked_total("belfry_identity_tokens_revoked_total", "Tokens revoked.");
+inline Timing identity_hash_duration("belfry_identity_hash_duration_seconds", "Duration of password checks.");
 inline CounterFamily keystone_requests_total("belfry_keystone_requests_total",
-                                             "Tokens asked about at the other identity service, by outcome.",
+                                             "Token validation requests to the external Keystone, by outcome.",
                                              {"outcome"});
 inline Counter keystone_cache_hits_total("belfry_keystone_cache_hits_total",
-                                         "Tokens of the other identity service that were remembered.");
+                                         "Cache hits for external Keystone tokens.");
 
 }  // namespace belfry::api

@@ -14,7 +14,7 @@ namespace {
 constexpr size_t SIGNATURE_LETTERS = 64;
 
 Error not_a_token() {
-    return make_error(Code::invalid, "the token is not from this server");
+    return make_error(Code::invalid, "the token was not issued by this server");
 }
 
 }  // namespace
@@ -40,7 +40,8 @@ Result<TokenKey> TokenKey::open(const std::string& path) {
     }
     const std::string secret = TRY(read_file(files, path, 1024));
     if (secret.size() < catalog::SECRET_LETTERS)
-        return make_error(Code::corrupt, "{} does not hold a key; remove it to get a new one, which ends all tokens",
+        return make_error(Code::corrupt,
+                          "{} does not contain a key; remove it to generate a new one, which invalidates all tokens",
                           path);
     return TokenKey(secret);
 }

@@ -71,13 +71,13 @@ std::string token_json(const IdentityParts& parts, const Grant& grant, const Sho
 http::Response create(const IdentityParts& parts, const http::Request& request) {
     if (!parts.ready()) return identity_error(503, "not ready yet");
     if (request.body.size() > parts.service.config().body_bytes_max)
-        return identity_error(413, "the body is too long (identity.body_bytes_max)");
+        return identity_error(413, "the body is too large (identity.body_bytes_max)");
     const auto asked = parse_auth_request(request.body);
     if (!asked.ok()) return identity_error(400, asked.error().message);
     const auto issued = parts.service.issue(*asked, request.remote_address);
     if (!issued.ok()) {
         if (issued.error().code == Code::invalid)
-            log_info("identity", "login refused",
+            log_info("identity", "login rejected",
                      {{"from", request.remote_address}, {"user", asked->user.name.substr(0, 64)}});
         return identity_error(issued.error());
     }

@@ -62,7 +62,7 @@ Result<std::vector<std::string>> read_roles(const JsonView& json) {
 /// "projects":{"p":["role"]} replaces all; "project" with "roles" (or "role") that one; its roles [] leave it.
 Status read_projects(const JsonView& body, Account& account) {
     if (const JsonView projects = body.get("projects"); !projects.is_null()) {
-        if (!projects.is_object()) return make_error(Code::invalid, "projects is {{\"project\":[\"role\"]}}");
+        if (!projects.is_object()) return make_error(Code::invalid, "projects must be {{\"project\":[\"role\"]}}");
         account.projects.clear();
         for (const std::string& project : projects.keys())
             account.projects[project] = TRY(read_roles(projects.get(project)).context("project {}", project));
@@ -78,7 +78,7 @@ Status read_projects(const JsonView& body, Account& account) {
     }
     for (const auto& [name, roles] : account.projects)
         if (!catalog::Changes::is_tenant_name(name))
-            return make_error(Code::invalid, "a project's name is 1 to 64 of letters, digits and _ - .");
+            return make_error(Code::invalid, "a project name must be 1 to 64 letters, digits or _ - .");
     return {};
 }
 
@@ -91,9 +91,9 @@ Status read_password(const JsonView& body, IdentityService& service, Account& ac
 Result<Account> make(const JsonView& body, const http::Request& request, IdentityService& service) {
     Account account{.id = catalog::random_hex_id(), .name = body.string_or("name", "")};
     if (!catalog::is_account_name(account.name))
-        return make_error(Code::invalid, "a user's name is 1 to 64 of letters, digits and _ - . @ +");
+        return make_error(Code::invalid, "a user name must be 1 to 64 letters, digits or _ - . @ +");
     if (service.accounts().index()->find("", account.name))
-        return make_error(Code::conflict, "user {} exists already", account.name);
+        return make_error(Code::conflict, "user {} already exists", account.name);
     account.enabled = body.bool_or("enabled", true);
     TRY(read_projects(body, account));
     if (account.projects.empty())
@@ -108,7 +108,7 @@ Result<Account> make(const JsonView& body, const http::Request& request, Identit
 
 Result<Account> change(const JsonView& body, const http::Request& request, IdentityService& service) {
     const auto found = service.accounts().index()->find("", name_of(request));
-    if (!found) return make_error(Code::not_found, "there is no user {}", name_of(request));
+    if (!found) return make_error(Code::not_found, "user {} not found", name_of(request));
     Account account = *found;
     account.enabled = body.bool_or("enabled", account.enabled);
     TRY(read_projects(body, account));
@@ -128,7 +128,7 @@ auto with_body(Act act) {
         const auto body = JsonView::parse(request.body);
         if (!body.ok() || !body->is_object()) {
             return http::error_response(
-                make_error(Code::invalid, "a user is {{\"name\",\"project\",\"roles\":[],\"password\"}}"));
+                make_error(Code::invalid, "the body must be {{\"name\",\"project\",\"roles\":[],\"password\"}}"));
         }
         const auto account = act(*body, request, parts.service);
         return account.ok() ? user_answer(*account) : http::error_response(account.error());

@@ -64,13 +64,13 @@ Result<Reference> reference_of(const JsonView& term) {
     for (const Field& field : FIELDS)
         if (!attribute && field.level == level && field.name == name)
             return Reference{std::string(field.traceql), field.kind};
-    return make_error(Code::invalid, "malformed parameter query.filter: {} cannot be searched for", term.dump());
+    return make_error(Code::invalid, "malformed parameter query.filter: {} is not searchable", term.dump());
 }
 
 /// A constant in the forms that it may have been stored in.
 Result<std::vector<std::string>> literals_of(const std::string& value, const std::string& type, Kind kind) {
     const auto refuse = [&](std::string_view wanted) {
-        return make_error(Code::invalid, "malformed parameter query.filter: {} is no {}", value, wanted);
+        return make_error(Code::invalid, "malformed parameter query.filter: {} is not a valid {}", value, wanted);
     };
     if (kind == Kind::duration) {
         const auto ns = query::parse_duration_ns(value);
@@ -112,7 +112,7 @@ Text comparison(const Comparison& found, const JsonView& args) {
     const JsonView constant = args.at(swap ? 0 : 1).get("scalar");
     const std::string_view op = swap ? found.swapped : found.traceql;
     if (args.size() != 2 || !constant.has("value") || op.empty())
-        return make_error(Code::invalid, "malformed parameter query.filter: {} compares a value with a constant",
+        return make_error(Code::invalid, "malformed parameter query.filter: {} must compare a value with a constant",
                           found.op);
     const Reference reference = TRY(reference_of(args.at(swap ? 1 : 0)));
     const std::string value = constant.string_or("value", "");
@@ -125,7 +125,7 @@ Text membership(bool in, const JsonView& args) {
     const JsonView list = args.at(1).get("list");
     const JsonView values = list.get("values");
     if (args.size() != 2 || values.size() == 0)
-        return make_error(Code::invalid, "malformed parameter query.filter: in and not_in need a list");
+        return make_error(Code::invalid, "malformed parameter query.filter: 'in' and 'not_in' require a list");
     const Reference reference = TRY(reference_of(args.at(0)));
     std::vector<std::string> literals;
     for (size_t i = 0; i < values.size(); ++i)
@@ -141,9 +141,10 @@ Text some(const JsonView& args) {
     const std::string op = call.string_or("op", "");
     if (args.size() != 2 || !args.at(0).has("nested"))
         return make_error(Code::invalid,
-                          "malformed parameter query.filter: some needs events or links, and a condition");
+                          "malformed parameter query.filter: 'some' requires events or links, and a condition");
     if (op == "and" || op == "not")
-        return make_error(Code::invalid, "query.filter: some takes one condition, or several with or, not {}", op);
+        return make_error(Code::invalid,
+                          "query.filter: 'some' accepts one condition, or several joined by 'or', not {}", op);
     return condition_of(call);
 }
 
@@ -165,7 +166,7 @@ Text condition_of(const JsonView& call) {
     if (op == "in" || op == "not_in") return membership(op == "in", args);
     for (const Comparison& known : COMPARISONS)
         if (known.op == op) return comparison(known, args);
-    return make_error(Code::invalid, "malformed parameter query.filter: {} is no operation that can be searched for",
+    return make_error(Code::invalid, "malformed parameter query.filter: unsupported operation {}",
                       op.empty() ? call.dump() : op);
 }
 

@@ -61,7 +61,7 @@ Result<RangeNs> range_of(const TraceApiParts& parts, const http::Request& reques
     RangeNs out{INT64_MIN, INT64_MAX};
     if (const std::string text = request.param("lookback").value_or(""); !text.empty() && text != "custom") {
         const auto ms = parse_duration_ms(text);
-        if (!ms) return make_error(Code::invalid, "unable to parse param 'lookback': {} is no duration", text);
+        if (!ms) return make_error(Code::invalid, "unable to parse param 'lookback': {} is not a duration", text);
         out.from_ns = ns_of(parts.clock.now_ms() - *ms);
     }
     for (const std::string_view name : {"start", "end"}) {
@@ -69,7 +69,8 @@ Result<RangeNs> range_of(const TraceApiParts& parts, const http::Request& reques
         if (text.empty()) continue;
         const auto us = parse_int(text);
         if (!us || *us < 0 || *us >= INT64_MAX / US_NS)
-            return make_error(Code::invalid, "unable to parse param '{}': {} is no time in microseconds", name, text);
+            return make_error(Code::invalid, "unable to parse param '{}': {} is not a timestamp in microseconds", name,
+                              text);
         (name == "start" ? out.from_ns : out.to_ns) = (*us + (name == "end" ? 1 : 0)) * US_NS;
     }
     return out;
@@ -86,7 +87,7 @@ Result<std::string> query_of(const http::Request& request) {
         const std::string text = request.param(name).value_or("");
         if (text.empty()) continue;
         const auto ns = query::parse_duration_ns(text);
-        if (!ns) return make_error(Code::invalid, "unable to parse param '{}': {} is no duration", name, text);
+        if (!ns) return make_error(Code::invalid, "unable to parse param '{}': {} is not a duration", name, text);
         filter.duration(comparison, *ns);
     }
     for (const std::string& tag : request.params("tag")) {
@@ -105,7 +106,7 @@ Result<bool> raw_param(const http::Request& request) {
     const std::string text = request.param("raw").value_or("");
     if (text.empty() || text == "false" || text == "0") return false;
     if (text == "true" || text == "1") return true;
-    return make_error(Code::invalid, "unable to parse param 'raw': {} is no bool", text);
+    return make_error(Code::invalid, "unable to parse param 'raw': {} is not a boolean", text);
 }
 
 Answer search(const TraceApiParts& parts, const http::Request& request) {
@@ -167,7 +168,7 @@ Answer dependency_list(const TraceApiParts& parts, const http::Request& request)
 }
 
 Result<const TraceArchive*> archive_of(const TraceApiParts& parts) {
-    if (parts.archive == nullptr) return make_error(Code::unavailable, "there is no archive of traces");
+    if (parts.archive == nullptr) return make_error(Code::unavailable, "the trace archive is not available");
     return parts.archive;
 }
 

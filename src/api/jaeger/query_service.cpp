@@ -80,7 +80,7 @@ Answer get_trace(const TraceApiParts& parts, const http::Request& request, std::
     if (!text_id) {
         model::TraceId bytes{};
         if (id.empty() || id.size() > bytes.size())
-            return make_error(Code::invalid, "trace_id has {} bytes", id.size());
+            return make_error(Code::invalid, "invalid trace_id length: {} bytes", id.size());
         std::copy(id.begin(), id.end(), bytes.end() - static_cast<std::ptrdiff_t>(id.size()));
         id = model::hex_of(bytes);
     }

@@ -54,7 +54,7 @@ Status time_param(const http::Request& request, std::string_view name, int64_t& 
     const std::string text = any_param(request, name);
     if (text.empty()) return {};
     const auto ms = parse_rfc3339_ms(text);
-    if (!ms) return make_error(Code::invalid, "malformed parameter {}: {} is no time of RFC 3339", name, text);
+    if (!ms) return make_error(Code::invalid, "malformed parameter {}: {} is not an RFC 3339 timestamp", name, text);
     ns = api::ns_of(*ms);
     return {};
 }
@@ -75,7 +75,7 @@ Result<Search> search_params(const http::Request& request) {
         const std::string text = any_param(request, name);
         if (text.empty()) continue;
         const auto ns = query::parse_duration_ns(text);
-        if (!ns) return make_error(Code::invalid, "malformed parameter query.{}: {} is no duration", name, text);
+        if (!ns) return make_error(Code::invalid, "malformed parameter query.{}: {} is not a duration", name, text);
         filter.duration(comparison, *ns);
     }
     if (const std::string attributes = any_param(request, "attributes"); !attributes.empty())
@@ -88,7 +88,7 @@ Result<Search> search_params(const http::Request& request) {
     if (const std::string text = any_param(request, "searchDepth", "num_traces"); !text.empty()) {
         const auto depth = parse_uint(text);
         if (!depth || *depth == 0 || *depth > DEPTH_MAX)
-            return make_error(Code::invalid, "malformed parameter query.searchDepth: {} is not 1 to {}", text,
+            return make_error(Code::invalid, "malformed parameter query.searchDepth: {} is not between 1 and {}", text,
                               DEPTH_MAX);
         out.depth = static_cast<size_t>(*depth);
     }
@@ -129,7 +129,7 @@ Result<Search> search_message(std::string_view message) {
                 break;
             case 8:
                 if (fields.uint64() > DEPTH_MAX)
-                    return make_error(Code::invalid, "search_depth is more than {}", DEPTH_MAX);
+                    return make_error(Code::invalid, "search_depth must be at most {}", DEPTH_MAX);
                 if (fields.uint64() > 0) out.depth = fields.uint64();
                 break;
             case 10: {
@@ -149,7 +149,7 @@ Result<Search> search_message(std::string_view message) {
 Status add_attributes(std::string_view text, std::string_view name, api::SpanFilter& filter) {
     const auto json = JsonView::parse(text);
     if (!json || !json->is_object())
-        return make_error(Code::invalid, "malformed '{}' parameter, a JSON object of texts is expected", name);
+        return make_error(Code::invalid, "malformed '{}' parameter, expecting a JSON object of strings", name);
     for (const std::string& key : json->keys()) {
         const JsonView value = json->get(key);
         filter.attribute(key, value.as_string() ? *value.as_string() : value.dump());

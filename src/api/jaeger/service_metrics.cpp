@@ -34,7 +34,7 @@ Result<int64_t> ms_param(const http::Request& request, std::string_view name, in
     if (text.empty()) return fallback;
     const auto ms = parse_int(text);
     if (!ms || *ms <= 0)
-        return make_error(Code::invalid, "unable to parse param '{}': {} is no time in ms", name, text);
+        return make_error(Code::invalid, "unable to parse param '{}': {} is not a time in milliseconds", name, text);
     return *ms;
 }
 
@@ -63,7 +63,7 @@ Result<Asked> asked_of(const TraceApiParts& parts, const http::Request& request)
     if (kinds.empty()) kinds.emplace_back("SPAN_KIND_SERVER");
     const std::string grouped = request.param("groupByOperation").value_or("");
     if (!grouped.empty() && grouped != "true" && grouped != "false" && grouped != "1" && grouped != "0")
-        return make_error(Code::invalid, "unable to parse param 'groupByOperation': {} is no bool", grouped);
+        return make_error(Code::invalid, "unable to parse param 'groupByOperation': {} is not a boolean", grouped);
     Asked out;
     out.operations = grouped == "true" || grouped == "1";
     out.by = out.operations ? "service, span_name" : "service";
@@ -103,7 +103,7 @@ Answer answer(const TraceApiParts& parts,
               const std::string& query,
               std::string_view subject,
               std::string_view help) {
-    if (parts.metrics == nullptr) return make_error(Code::unavailable, "no metrics are made of spans");
+    if (parts.metrics == nullptr) return make_error(Code::unavailable, "span metrics are disabled");
     query::Budget budget(parts.limits, parts.clock);
     budget.cancel_with(request.disconnected);
     const auto found = TRY(parts.metrics->run_range(query, asked.range, {.tenant = request.identity.tenant}, budget));
@@ -126,7 +126,7 @@ Answer latencies(const TraceApiParts& parts, const http::Request& request) {
     const std::string text = request.param("quantile").value_or("");
     const auto quantile = parse_double(text);
     if (!quantile || !(*quantile >= 0 && *quantile <= 1))
-        return make_error(Code::invalid, "unable to parse param 'quantile': {} is not 0 to 1", text);
+        return make_error(Code::invalid, "unable to parse param 'quantile': {} is not between 0 and 1", text);
     const Asked asked = TRY(asked_of(parts, request));
     const std::string query = fmt::format(
         "1000 * histogram_quantile({}, sum by ({}, le) (rate(traces_spanmetrics_latency_bucket{{{}}}[{}])))",

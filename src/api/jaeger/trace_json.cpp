@@ -72,7 +72,7 @@ void write_span(JsonWriter& json, const model::SpanBatch& trace, const model::Sp
         json.null();
     else
         json.begin_array()
-            .string(fmt::format("This span was moved by {} ms, because its clock differs from its caller's.",
+            .string(fmt::format("This span was shifted by {} ms to correct clock skew relative to its caller.",
                                 moved_ns / 1'000'000))
             .end_array();
     json.end_object();

@@ -19,9 +19,10 @@ Result<codec::LogDeletion> read_deletion(const LogDeletionParts& parts, const ht
     const logql::Query query = TRY(logql::parse(request.param("query").value_or("")));
     const logql::LineQuery* lines = query.lines();
     if (lines == nullptr || !lines->stages.empty())
-        return make_error(Code::invalid, "lines are deleted by the labels of their source alone: {{app=\"shop\"}}");
+        return make_error(Code::invalid, "deletion supports only a stream selector, such as {{app=\"shop\"}}");
     if (lines->streams.empty())
-        return make_error(Code::invalid, "the selector needs a label: without any all lines would be deleted");
+        return make_error(Code::invalid,
+                          "the selector needs at least one label; an empty selector would delete all logs");
     const std::string start = request.param("start").value_or("");
     if (start.empty()) return make_error(Code::invalid, "start time not set");
     const std::string end = request.param("end").value_or("");

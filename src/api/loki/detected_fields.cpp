@@ -106,7 +106,7 @@ Result<FieldFinder> find_fields(const LokiParts& parts, const http::Request& req
     const std::string text = request.param("line_limit").value_or("");
     const auto lines = text.empty() ? std::optional(LINES_DEFAULT) : parse_uint(text);
     if (!lines || *lines == 0 || *lines > LINES_MAX)
-        return make_error(Code::invalid, "line_limit is a number from 1 to {}", LINES_MAX);
+        return make_error(Code::invalid, "line_limit must be a number from 1 to {}", LINES_MAX);
     query::Budget budget(parts.limits, parts.clock);
     FieldFinder finder = TRY(FieldFinder::make());
     const logql::LineRequest wanted{request.identity.tenant, range.from_ns, range.to_ns, *lines};

@@ -42,7 +42,7 @@ Result<int64_t> parse_time_ns(std::string_view text) {
     if (const auto precise = parse_with_fraction(text)) return *precise;
     constexpr int64_t MS_MAX = INT64_MAX / MS_NS;
     const int64_t ms = TRY(api::parse_time_ms(text));
-    if (ms > MS_MAX || ms < -MS_MAX) return make_error(Code::invalid, "{} is no time that logs have", text);
+    if (ms > MS_MAX || ms < -MS_MAX) return make_error(Code::invalid, "timestamp {} is out of range", text);
     return ms * MS_NS;
 }
 
@@ -50,7 +50,7 @@ Result<int64_t> length_of(const http::Request& request, std::string_view name) {
     const std::string text = request.param(name).value_or("");
     if (text.empty()) return 0;
     const int64_t ms = TRY(api::parse_length_ms(text).context("could not parse '{}' parameter", name));
-    if (ms < 0 || ms > INT64_MAX / MS_NS) return make_error(Code::invalid, "'{}' is no length of time", name);
+    if (ms < 0 || ms > INT64_MAX / MS_NS) return make_error(Code::invalid, "'{}' is not a valid duration", name);
     return ms * MS_NS;
 }
 

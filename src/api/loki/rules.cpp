@@ -83,12 +83,12 @@ Result<std::string> LokiRules::read(const std::string& path) const {
         const auto* found = snapshot->document(KIND, path.substr(alarm::LOKI_PATH.size()), config_.tenant);
         if (found != nullptr) return text_of(*found);
     }
-    return make_error(Code::not_found, "there is no rule file {}", path);
+    return make_error(Code::not_found, "rule file {} not found", path);
 }
 
 Status LokiRules::check_tenant(const http::Request& request) const {
     if (request.identity.tenant == config_.tenant) return {};
-    return make_error(Code::invalid, "rules read and write the tenant {} alone (rules.tenant)", config_.tenant);
+    return make_error(Code::invalid, "rules are available only for tenant {} (rules.tenant)", config_.tenant);
 }
 
 http::Response LokiRules::list(const http::Request& request) const {

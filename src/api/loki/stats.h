@@ -4,8 +4,8 @@
 
 namespace belfry::loki {
 
-inline Gauge tails_open{"belfry_log_tails", "Clients that follow logs."};
+inline Gauge tails_open{"belfry_log_tails", "Active live tail clients."};
 inline Counter lines_dropped{"belfry_log_tail_lines_dropped_total",
-                             "Lines that clients who follow logs were told to have missed."};
+                             "Log lines reported to live tail clients as dropped."};
 
 }  // namespace belfry::loki

@@ -45,10 +45,10 @@ Result<std::vector<LineJson>> earlier_lines(const LokiParts& parts,
 }  // namespace
 
 Answer tail(const LokiParts& parts, const http::Request& request) {
-    if (parts.tails == nullptr) return make_error(Code::unavailable, "logs cannot be followed here");
+    if (parts.tails == nullptr) return make_error(Code::unavailable, "live tail is not available");
     logql::Query query = TRY(logql::parse(request.param("query").value_or("")));
     if (query.lines() == nullptr)
-        return make_error(Code::invalid, "only queries for lines can be followed, not those for numbers");
+        return make_error(Code::invalid, "live tail supports only log queries, not metric queries");
     const auto socket = std::make_shared<http::WebSocket>();
     http::Response answer = http::accept_web_socket(request, socket);
     if (answer.status != 101) return answer;

@@ -16,7 +16,7 @@ void write_texts(JsonWriter& json, std::string_view name, const std::vector<std:
 Status take_text(const JsonView& body, std::string_view name, std::string& out) {
     if (!body.has(name)) return {};
     const auto text = body.get(name).as_string();
-    if (!text) return make_error(Code::invalid, "{} is not a text", name);
+    if (!text) return make_error(Code::invalid, "{} must be a string", name);
     out = *text;
     return {};
 }
@@ -24,11 +24,11 @@ Status take_text(const JsonView& body, std::string_view name, std::string& out) 
 Status take_texts(const JsonView& body, std::string_view name, std::vector<std::string>& out) {
     if (!body.has(name)) return {};
     const JsonView list = body.get(name);
-    if (!list.is_array()) return make_error(Code::invalid, "{} is not a list", name);
+    if (!list.is_array()) return make_error(Code::invalid, "{} must be a list", name);
     out.clear();
     for (size_t i = 0; i < list.size(); i++) {
         const auto text = list.at(i).as_string();
-        if (!text) return make_error(Code::invalid, "{} has an element that is not a text", name);
+        if (!text) return make_error(Code::invalid, "{} must contain only strings", name);
         out.push_back(*text);
     }
     return {};
@@ -92,7 +92,7 @@ Result<AlarmApi::DefinitionPtr> AlarmApi::definition_of(const http::Request& req
     const std::string id = id_param(request);
     DefinitionPtr found = TRY(parts_.definitions.find(request.identity.tenant, id));
     if (found->language != catalog::AlarmLanguage::monasca)
-        return make_error(Code::not_found, "there is no alarm definition {}", id);
+        return make_error(Code::not_found, "alarm definition {} not found", id);
     return found;
 }
 

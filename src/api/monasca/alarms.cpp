@@ -65,7 +65,7 @@ Result<alarm::AlarmChange> read_change(const JsonView& body) {
          {std::pair{"lifecycle_state", &out.lifecycle_state}, std::pair{"link", &out.link}}) {
         if (!body.has(name)) continue;
         const JsonView value = body.get(name);
-        if (!value.is_string() && !value.is_null()) return make_error(Code::invalid, "{} is not a text", name);
+        if (!value.is_string() && !value.is_null()) return make_error(Code::invalid, "{} must be a string", name);
         *member = value.as_string().value_or("");
     }
     return out;
@@ -141,7 +141,7 @@ Result<alarm::AlarmPtr> AlarmApi::alarm_of(const http::Request& request) const {
     parts_.catch_up();
     const std::string id = id_param(request);
     alarm::AlarmPtr found = TRY(parts_.desk.find(request.identity.tenant, id));
-    if (found->source != model::AlarmSource::threshold) return make_error(Code::not_found, "there is no alarm {}", id);
+    if (found->source != model::AlarmSource::threshold) return make_error(Code::not_found, "alarm {} not found", id);
     return found;
 }
 
@@ -158,7 +158,7 @@ AlarmApi::Answer AlarmApi::replace_alarm(const http::Request& request) const {
     TRY(alarm_of(request));
     for (const std::string_view member : {"state", "lifecycle_state", "link"})
         if (body->string_or(member, "").empty())
-            return make_error(Code::invalid, "{} is missing, or not a text", member);
+            return make_error(Code::invalid, "{} is missing or not a string", member);
     return change_alarm(request);
 }
 

@@ -33,7 +33,7 @@ Status take_period(const JsonView& period, int64_t& out) {
                number && std::floor(*number) == *number && std::abs(*number) < 1e15) {
         seconds = static_cast<int64_t>(*number);
     }
-    if (!seconds) return make_error(Code::invalid, "period is not a whole number of seconds");
+    if (!seconds) return make_error(Code::invalid, "period must be a whole number of seconds");
     out = *seconds;
     return {};
 }
@@ -44,7 +44,7 @@ Status take_members(const JsonView& body, NotificationMethod& out) {
          {std::pair{"name", &out.name}, std::pair{"type", &out.type}, std::pair{"address", &out.address}}) {
         if (!body.has(name)) continue;
         const auto text = body.get(name).as_string();
-        if (!text) return make_error(Code::invalid, "{} is not a text", name);
+        if (!text) return make_error(Code::invalid, "{} must be a string", name);
         *member = *text;
     }
     return body.has("period") ? take_period(body.get("period"), out.period_s) : Status();
@@ -65,7 +65,7 @@ Result<NotificationMethod> AlarmApi::method_of(const http::Request& request) con
     const std::string id = id_param(request);
     const auto document =
         parts_.catalog.snapshot()->document(catalog::NOTIFICATION_METHOD, id, request.identity.tenant);
-    if (document == nullptr) return make_error(Code::not_found, "there is no notification method {}", id);
+    if (document == nullptr) return make_error(Code::not_found, "notification receiver {} not found", id);
     return catalog::read_notification_method(*document);
 }
 

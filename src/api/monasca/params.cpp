@@ -78,7 +78,7 @@ Result<DimensionFilter> parse_dimension_filter(std::string_view text) {
             return make_error(Code::invalid, "dimension key {:?} must have 1 to {} characters and not begin with _",
                               one.key.substr(0, 80), TEXT_CHARACTERS_MAX);
         if (pair.find_first_of(NOT_IN_DIMENSIONS) != std::string_view::npos)
-            return make_error(Code::invalid, "dimension {:?} has one of the characters {}, which are not allowed",
+            return make_error(Code::invalid, "dimension {:?} must not contain any of the characters {}",
                               pair.substr(0, 80), NOT_IN_DIMENSIONS);
         if (colon != std::string_view::npos && colon + 1 < pair.size()) {
             for (const std::string& value : split(pair.substr(colon + 1), '|')) {
@@ -96,9 +96,9 @@ Result<DimensionFilter> parse_dimension_filter(std::string_view text) {
 Result<std::string> metric_name_param(const http::Request& request) {
     std::string name = request.query.get("name").value_or("");
     if (characters_of(name) > TEXT_CHARACTERS_MAX)
-        return make_error(Code::invalid, "name has more than {} characters", TEXT_CHARACTERS_MAX);
+        return make_error(Code::invalid, "name is longer than {} characters", TEXT_CHARACTERS_MAX);
     if (const size_t at = name.find_first_of(NOT_IN_NAMES); at != std::string::npos)
-        return make_error(Code::invalid, "name {:?} has the character {:?}, which is not allowed", name.substr(0, 80),
+        return make_error(Code::invalid, "name {:?} must not contain the character {:?}", name.substr(0, 80),
                           std::string(1, name[at]));
     return name;
 }
@@ -131,7 +131,7 @@ Result<size_t> limit_param(const http::Request& request) {
     if (!text) return LIMIT_MAX;
     const auto number = parse_int(*text);
     if (!number || *number < 1)
-        return make_error(Code::invalid, "limit {:?} is not a number of 1 or more", text->substr(0, 40));
+        return make_error(Code::invalid, "limit {:?} is not a positive integer", text->substr(0, 40));
     return std::min(LIMIT_MAX, static_cast<size_t>(*number));
 }
 
@@ -197,7 +197,7 @@ Result<std::vector<SortKey>> sort_param(const http::Request& request, const std:
         if (words.size() == 2) {
             const std::string direction = lower(words[1]);
             if (direction != "asc" && direction != "desc")
-                return make_error(Code::invalid, "sort_by {:?}: the direction is asc or desc", part.substr(0, 80));
+                return make_error(Code::invalid, "sort_by {:?}: the direction must be asc or desc", part.substr(0, 80));
             key.descending = direction == "desc";
         }
         out.push_back(std::move(key));

@@ -24,7 +24,7 @@ Result<std::vector<Statistic>> statistics_param(const http::Request& request) {
         const std::string name = lower(trim_blanks(part));
         const auto found = std::find(std::begin(NAMES), std::end(NAMES), name);
         if (found == std::end(NAMES))
-            return make_error(Code::invalid, "statistics {:?}: there are avg, min, max, sum and count",
+            return make_error(Code::invalid, "statistics {:?}: expected avg, min, max, sum or count",
                               part.substr(0, 40));
         out.push_back(static_cast<Statistic>(found - std::begin(NAMES)));
     }
@@ -36,7 +36,7 @@ Result<int64_t> period_param_ms(const http::Request& request) {
     if (!text) return PERIOD_S_DEFAULT * 1000;
     const auto seconds = parse_int(*text);
     if (!seconds || *seconds < 1 || *seconds > INT64_MAX / 2000)
-        return make_error(Code::invalid, "period {:?} is not a number of seconds, 1 or more", text->substr(0, 40));
+        return make_error(Code::invalid, "period {:?} is not a positive number of seconds", text->substr(0, 40));
     return *seconds * 1000;
 }
 

@@ -15,9 +15,10 @@ constexpr size_t FRAME_BYTES_MAX = 1 << 20;         // of chunks in one frame, a
 
 Result<std::string> request_bytes(const http::Request& request) {
     if (!request.content_encoding.empty() && request.content_encoding != "snappy")
-        return make_error(Code::invalid, "Content-Encoding {}: remote read uses snappy", request.content_encoding);
+        return make_error(Code::invalid, "Content-Encoding {}: remote read requires snappy", request.content_encoding);
     auto out = codec::decompress(codec::Coding::snappy, request.body, {.bytes_max = REQUEST_BYTES_MAX});
-    if (!out.ok()) return make_error(Code::invalid, "not a remote read request in snappy: {}", out.error().message);
+    if (!out.ok())
+        return make_error(Code::invalid, "not a snappy-compressed remote read request: {}", out.error().message);
     return out;
 }
 
@@ -161,11 +162,10 @@ BulkApi::Answer BulkApi::read_whole(const http::Request& request, const ReadRequ
             }
             sample_count += samples.size();
             if (sample_count > options_.config.whole_samples_max)
-                return make_error(
-                    Code::exhausted,
-                    "the answer has more than {} samples (bulk.whole_samples_max): ask for less, or accept "
-                    "STREAMED_XOR_CHUNKS",
-                    options_.config.whole_samples_max);
+                return make_error(Code::exhausted,
+                                  "the response has more than {} samples (bulk.whole_samples_max): narrow the query, "
+                                  "or accept STREAMED_XOR_CHUNKS",
+                                  options_.config.whole_samples_max);
             codec::append_prometheus_labels(one, 1, labels_out(set->series()[i].labels, options_.external_labels));
             for (size_t k = 0; k < samples.size(); ++k) {
                 if (!samples.histograms.empty() && samples.histograms[k])
@@ -176,8 +176,8 @@ BulkApi::Answer BulkApi::read_whole(const http::Request& request, const ReadRequ
             codec::ProtoWriter(result).bytes(1, one);
             if (response.size() + result.size() > options_.config.whole_bytes_max)
                 return make_error(Code::exhausted,
-                                  "the answer has more than {} bytes (bulk.whole_bytes_max): ask for less, or accept "
-                                  "STREAMED_XOR_CHUNKS",
+                                  "the response has more than {} bytes (bulk.whole_bytes_max): narrow the query, or "
+                                  "accept STREAMED_XOR_CHUNKS",
                                   options_.config.whole_bytes_max);
         }
         codec::ProtoWriter(response).bytes(1, result);

@@ -93,7 +93,8 @@ Result<ReadRequest> decode_read_request(std::string_view bytes, uint64_t queries
                 ByteReader packed(message.bytes());
                 uint64_t type = 0;
                 while (!packed.done() && accepted.size() <= ACCEPTED_TYPES_MAX) {
-                    if (!packed.varint(&type)) return make_error(Code::invalid, "the accepted types are cut off");
+                    if (!packed.varint(&type))
+                        return make_error(Code::invalid, "the accepted response types are truncated");
                     accepted.push_back(type);
                 }
             }
@@ -105,9 +106,9 @@ Result<ReadRequest> decode_read_request(std::string_view bytes, uint64_t queries
     if (accepted.empty()) return out;
     const auto known = std::find_if(accepted.begin(), accepted.end(), [](uint64_t type) { return type <= 1; });
     if (known == accepted.end())
-        return make_error(Code::invalid,
-                          "none of the accepted response types is supported: SAMPLES (0) and "
-                          "STREAMED_XOR_CHUNKS (1) are");
+        return make_error(
+            Code::invalid,
+            "none of the accepted response types is supported; use SAMPLES (0) or STREAMED_XOR_CHUNKS (1)");
     out.answer = *known == 1 ? ReadAnswer::streamed_chunks : ReadAnswer::samples;
     return out;
 }

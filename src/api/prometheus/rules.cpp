@@ -134,7 +134,7 @@ Result<Filter> parse_filter(const http::Request& request) {
     out.recording = type != "alert";
     const std::string exclude = request.param("exclude_alerts").value_or("");
     if (!exclude.empty() && exclude != "true" && exclude != "false" && exclude != "1" && exclude != "0")
-        return make_error(Code::invalid, "invalid parameter \"exclude_alerts\": neither true nor false");
+        return make_error(Code::invalid, "invalid parameter \"exclude_alerts\": must be true or false");
     out.with_alerts = exclude != "true" && exclude != "1";
     out.names = param_set(request, "rule_name[]");
     out.groups = param_set(request, "rule_group[]");
@@ -148,7 +148,7 @@ Result<Filter> parse_filter(const http::Request& request) {
             return make_error(Code::invalid, "invalid parameter \"group_limit\": must be a positive number");
         out.group_limit = static_cast<size_t>(*count);
     } else if (!out.token.empty()) {
-        return make_error(Code::invalid, "invalid parameter \"group_limit\": group_next_token needs it");
+        return make_error(Code::invalid, "invalid parameter \"group_limit\": required with group_next_token");
     }
     return out;
 }
@@ -175,7 +175,7 @@ Result<http::Response> rules(const RuleParts& parts, const http::Request& reques
             ++first;
         if (first == groups.size())
             return make_error(Code::invalid,
-                              "invalid parameter \"group_next_token\": no group has it; the rules may have changed");
+                              "invalid parameter \"group_next_token\": no matching group; the rules may have changed");
     }
     JsonWriter json;
     json.begin_object().key("groups").begin_array();

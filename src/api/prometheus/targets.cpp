@@ -46,7 +46,7 @@ Result<http::Response> targets(const ScrapeSource& source, const http::Request& 
     const std::string wanted = request.query.get("scrapePool").value_or("");
     const bool active = state.empty() || state == "any" || state == "active";
     const bool dropped = state.empty() || state == "any" || state == "dropped";
-    if (!active && !dropped) return make_error(Code::invalid, "state is active, dropped or any, not {}", state);
+    if (!active && !dropped) return make_error(Code::invalid, "state must be active, dropped or any, not {}", state);
     const std::vector<PoolRow> pools = source.pools();
     JsonWriter json;
     json.begin_object().key("activeTargets").begin_array();
@@ -162,7 +162,7 @@ class NothingScraped final : public ScrapeSource {
     void each_metadata(const std::function<bool(const TargetMetadata&)>&) const override {}
     [[nodiscard]] Result<std::vector<RelabelOutcome>> relabel_steps(std::string_view pool,
                                                                     const model::Labels&) const override {
-        return make_error(Code::not_found, "there is no scrape pool {}", pool);
+        return make_error(Code::not_found, "scrape pool {} not found", pool);
     }
     [[nodiscard]] std::string config_file() const override { return {}; }
     [[nodiscard]] std::string config_text() const override { return {}; }

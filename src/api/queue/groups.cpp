@@ -63,8 +63,10 @@ Result<http::Response> remove(const QueueApiParts& parts, const http::Request& r
     const kafka::GroupKey key{request.identity.tenant, request.path_params.at("group")};
     const auto group = parts.groups.find(key);
     if (group && !group->members.empty())
-        return make_error(Code::conflict, "{} has {} members; stop them first", key.group, group->members.size());
-    if (parts.broker.offsets_of(key).empty()) return make_error(Code::not_found, "there is no group {}", key.group);
+        return make_error(Code::conflict, "consumer group {} has {} active members; stop them first", key.group,
+                          group->members.size());
+    if (parts.broker.offsets_of(key).empty())
+        return make_error(Code::not_found, "consumer group {} not found", key.group);
     TRY(parts.broker.forget_group(key));
     return http::empty_response();
 }
@@ -75,7 +77,8 @@ Result<http::Response> set_positions(const QueueApiParts& parts, const http::Req
     const kafka::Broker::Offsets offsets = TRY(read_positions(parts, request, json.get("positions")));
     const kafka::GroupKey key{request.identity.tenant, request.path_params.at("group")};
     if (parts.groups.may_commit({.group = key, .id = "", .instance = std::nullopt}) != kafka::Fault::none)
-        return make_error(Code::conflict, "{} has members, which say where it goes on", key.group);
+        return make_error(Code::conflict, "consumer group {} has active members; stop them before changing its offsets",
+                          key.group);
     TRY(parts.broker.save_offsets(key, offsets));
     return http::empty_response();
 }
@@ -118,7 +121,7 @@ Result<kafka::Broker::Offsets> read_positions(const QueueApiParts& parts,
         const int64_t offset = at.int_or("offset", -1);
         if (!topic || partition < 0 || static_cast<uint64_t>(partition) >= topic->partitions.size())
             return make_error(Code::not_found, "{} has no partition {}", name, partition);
-        if (offset < 0) return make_error(Code::invalid, "position {}: offset is the next record to read", i);
+        if (offset < 0) return make_error(Code::invalid, "position {}: offset is required and must not be negative", i);
         out[{topic->info.id, static_cast<uint32_t>(partition)}] = {
             .offset = offset, .metadata = "", .time_ms = parts.broker.clock().now_ms()};
     }

@@ -22,7 +22,7 @@ void write_bytes(JsonWriter& json, std::string_view name, std::optional<std::str
 Result<std::optional<std::string>> bytes_of(const JsonView& json, const std::string& name) {
     if (const auto coded = json.get(name + "_base64").as_string()) {
         auto out = decode_base64(*coded);
-        if (!out) return make_error(Code::invalid, "{}_base64 is no base64", name);
+        if (!out) return make_error(Code::invalid, "{}_base64 is not valid base64", name);
         return out;
     }
     const JsonView value = json.get(name);
@@ -31,13 +31,13 @@ Result<std::optional<std::string>> bytes_of(const JsonView& json, const std::str
 }
 
 Result<NewRecord> read_record(const JsonView& json, int64_t now_ms) {
-    if (!json.is_object()) return make_error(Code::invalid, "a record is an object with key, value and headers");
+    if (!json.is_object()) return make_error(Code::invalid, "a record must be an object with key, value and headers");
     NewRecord out;
     out.key = TRY(bytes_of(json, "key"));
     out.value = TRY(bytes_of(json, "value"));
     out.time_ms = json.int_or("time_ms", now_ms);
     if (const auto partition = json.get("partition").as_int()) {
-        if (*partition < 0) return make_error(Code::invalid, "partition: at least 0");
+        if (*partition < 0) return make_error(Code::invalid, "partition must not be negative");
         out.partition = static_cast<uint32_t>(std::min<int64_t>(*partition, UINT32_MAX));
     }
     const JsonView headers = json.get("headers");
@@ -92,7 +92,7 @@ Result<std::vector<RecordBatch>> make_batches(const std::vector<NewRecord>& reco
                                               const kafka::Topic& topic,
                                               const kafka::Broker& broker,
                                               const kafka::BatchProducer& producer) {
-    if (topic.is_own) return make_error(Code::conflict, "{} is Belfry's own: it can only be read", topic.info.name);
+    if (topic.is_own) return make_error(Code::conflict, "{} is an internal topic and is read-only", topic.info.name);
     const auto count = static_cast<uint32_t>(topic.partitions.size());
     static std::atomic<uint32_t> turn{0};
     const uint32_t without_key = turn++ % count;
@@ -101,10 +101,10 @@ Result<std::vector<RecordBatch>> make_batches(const std::vector<NewRecord>& reco
         const uint32_t partition =
             record.partition.value_or(record.key ? kafka::partition_of(*record.key, count) : without_key);
         if (partition >= count)
-            return make_error(Code::invalid, "{} has {} partitions, and none numbered {}", topic.info.name, count,
-                              partition);
+            return make_error(Code::invalid, "{} has {} partitions; partition {} does not exist", topic.info.name,
+                              count, partition);
         if (!record.key && topic.info.is_compacted())
-            return make_error(Code::invalid, "{} is compacted: its records need a key", topic.info.name);
+            return make_error(Code::invalid, "{} is compacted: its records require a key", topic.info.name);
         kafka::BatchRecord& to = by_partition[partition].emplace_back();
         to.timestamp_ms = record.time_ms;
         if (record.key) to.key = *record.key;
@@ -117,7 +117,8 @@ Result<std::vector<RecordBatch>> make_batches(const std::vector<NewRecord>& reco
     for (const auto& [partition, batch] : by_partition) {
         out.push_back({partition, batch.size(), kafka::make_batch(batch, producer)});
         if (out.back().bytes.size() > limit)
-            return make_error(Code::too_large, "{} bytes for one partition, limit {}: send fewer records at once",
+            return make_error(Code::too_large,
+                              "{} bytes for one partition, the limit is {}: send fewer records per request",
                               out.back().bytes.size(), limit);
     }
     return out;

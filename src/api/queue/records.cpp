@@ -21,7 +21,7 @@ Result<uint64_t> begin_of(const http::Request& request, const kafka::Partition& 
     }
     const std::string from = request.param("from").value_or("newest");
     if (from == "oldest") return partition.begin();
-    if (from != "newest") return make_error(Code::invalid, "from is oldest or newest, not {}", from);
+    if (from != "newest") return make_error(Code::invalid, "from must be oldest or newest, not {}", from);
     const uint64_t end = partition.stable_end();
     return std::max(partition.begin(), end - std::min(end, limit));
 }
@@ -29,7 +29,7 @@ Result<uint64_t> begin_of(const http::Request& request, const kafka::Partition& 
 Result<http::Response> read(const QueueApiParts& parts, const http::Request& request) {
     const kafka::TopicPtr topic = TRY(topic_of(parts, request));
     const uint64_t limit = TRY(number_param(request, "limit", LIMIT_DEFAULT));
-    if (limit > LIMIT_MAX) return make_error(Code::invalid, "limit: at most {}", LIMIT_MAX);
+    if (limit > LIMIT_MAX) return make_error(Code::invalid, "limit must be at most {}", LIMIT_MAX);
     const bool committed = request.param("committed").value_or("true") != "false";
     const uint64_t only = TRY(number_param(request, "partition", UINT64_MAX));
     if (only != UINT64_MAX && only >= topic->partitions.size())
@@ -67,21 +67,22 @@ Result<http::Response> write(const QueueApiParts& parts, const http::Request& re
                                              .name = name,
                                              .partitions = parts.broker.config().partitions,
                                              .settings = {}}));
-    if (!topic) return make_error(Code::not_found, "there is no topic {}", name);
+    if (!topic) return make_error(Code::not_found, "topic {} not found", name);
     return write_batches(TRY(make_batches(records, *topic, parts.broker)), *topic, parts.broker);
 }
 
 Result<http::Response> subscribe(const QueueApiParts& parts, const http::Request& request) {
     const std::string from = request.param("from").value_or("newest");
     if (from != "oldest" && from != "newest")
-        return make_error(Code::invalid, "from is oldest or newest, not {}", from);
+        return make_error(Code::invalid, "from must be oldest or newest, not {}", from);
     std::set<uint32_t> partitions;
     const std::string list = request.param("partitions").value_or("");
     std::string_view left = list;
     while (!left.empty()) {
         const size_t comma = std::min(left.find(','), left.size());
         const auto number = parse_uint(left.substr(0, comma));
-        if (!number || *number > UINT32_MAX) return make_error(Code::invalid, "partitions is a list of numbers: 0,2");
+        if (!number || *number > UINT32_MAX)
+            return make_error(Code::invalid, "partitions must be a list of numbers, such as 0,2");
         partitions.insert(static_cast<uint32_t>(*number));
         left.remove_prefix(std::min(comma + 1, left.size()));
     }
@@ -98,7 +99,7 @@ Result<uint64_t> number_param(const http::Request& request, std::string_view nam
     const auto text = request.param(name);
     if (!text) return fallback;
     const auto number = parse_uint(*text);
-    if (!number) return make_error(Code::invalid, "{} is a number, not {}", name, *text);
+    if (!number) return make_error(Code::invalid, "{} must be a number, not {}", name, *text);
     return *number;
 }
 

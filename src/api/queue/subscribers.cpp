@@ -29,12 +29,12 @@ Subscribers::~Subscribers() {
     stopping_ = true;
     if (thread_.joinable()) thread_.join();
     for (const auto& one : all_)
-        one->socket->close(http::SocketEnd::going_away, "the server stops");
+        one->socket->close(http::SocketEnd::going_away, "the server is shutting down");
 }
 
 Result<http::Response> Subscribers::add(const http::Request& request, Wanted wanted) {
     const kafka::TopicPtr topic = broker_.find(wanted.tenant, wanted.topic);
-    if (!topic) return make_error(Code::not_found, "there is no topic {}", wanted.topic);
+    if (!topic) return make_error(Code::not_found, "topic {} not found", wanted.topic);
     const auto one = std::make_shared<Subscriber>();
     one->wanted = std::move(wanted);
     const auto saved = broker_.offsets_of({one->wanted.tenant, one->wanted.group});
@@ -59,7 +59,8 @@ Result<http::Response> Subscribers::add(const http::Request& request, Wanted wan
     http::Response answer = http::accept_web_socket(request, one->socket);
     if (answer.status != 101) return answer;
     const std::lock_guard lock(mutex_);
-    if (all_.size() >= COUNT_MAX) return make_error(Code::exhausted, "{} programs subscribe, the limit", COUNT_MAX);
+    if (all_.size() >= COUNT_MAX)
+        return make_error(Code::exhausted, "the limit of {} subscribers is reached", COUNT_MAX);
     all_.push_back(one);
     if (!thread_.joinable())
         thread_ = std::thread([this] {
@@ -73,7 +74,7 @@ Result<http::Response> Subscribers::add(const http::Request& request, Wanted wan
 bool Subscribers::push(Subscriber& to) const {
     const kafka::TopicPtr topic = broker_.find(to.wanted.tenant, to.wanted.topic);
     if (!topic) {
-        to.socket->close(http::SocketEnd::going_away, "the topic was removed");
+        to.socket->close(http::SocketEnd::going_away, "the topic was deleted");
         return false;
     }
     bool sent = false;
@@ -114,7 +115,7 @@ void Subscribers::save_acknowledged(Subscriber& of) {
     if (saved.ok()) return;
     uint64_t more = 0;
     if (unsaved_.allow(&more))
-        log_warn("queue", "the position of a subscriber was not saved, tried again",
+        log_warn("queue", "could not commit a subscriber's offset; retrying",
                  {{"error", saved.error().message}, {"suppressed", more}});
     const std::lock_guard lock(of.mutex);
     for (const auto& [partition, offset] : done) {

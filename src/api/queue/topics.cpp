@@ -49,7 +49,7 @@ std::map<std::string, std::string, std::less<>> settings_from(const JsonView& js
 Result<http::Response> make(const QueueApiParts& parts, const http::Request& request) {
     const JsonView json = TRY(JsonView::parse(request.body));
     const int64_t partitions = json.int_or("partitions", parts.broker.config().partitions);
-    if (partitions < 1 || partitions > UINT32_MAX) return make_error(Code::invalid, "partitions: at least 1");
+    if (partitions < 1 || partitions > UINT32_MAX) return make_error(Code::invalid, "partitions must be at least 1");
     const kafka::TopicPtr made = TRY(parts.broker.make_topic({.tenant = request.identity.tenant,
                                                               .name = json.string_or("name", ""),
                                                               .partitions = static_cast<uint32_t>(partitions),
@@ -69,7 +69,7 @@ Result<http::Response> remove(const QueueApiParts& parts, const http::Request& r
 Result<kafka::TopicPtr> topic_of(const QueueApiParts& parts, const http::Request& request) {
     const std::string& name = request.path_params.at("topic");
     kafka::TopicPtr topic = parts.broker.find(request.identity.tenant, name);
-    if (!topic) return make_error(Code::not_found, "there is no topic {}", name);
+    if (!topic) return make_error(Code::not_found, "topic {} not found", name);
     return topic;
 }
 

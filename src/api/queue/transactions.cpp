@@ -21,11 +21,12 @@ Status status_of(Fault fault) {
         case Fault::none: return {};
         case Fault::invalid_producer_epoch:
         case Fault::producer_fenced:
-            return make_error(Code::conflict, "another program has this transaction now, or it was open for too long");
+            return make_error(Code::conflict, "the producer was fenced by a newer one, or the transaction timed out");
         case Fault::invalid_transaction_state:
-            return make_error(Code::conflict, "it is not open, or has ended otherwise");
-        case Fault::invalid_producer_id_mapping: return make_error(Code::not_found, "there is no such transaction");
-        default: return make_error(Code::try_again, "the transaction is being ended, or the disk is full: try again");
+            return make_error(Code::conflict, "the transaction is not open, or ended with a different outcome");
+        case Fault::invalid_producer_id_mapping: return make_error(Code::not_found, "transaction not found");
+        default:
+            return make_error(Code::try_again, "the transaction is still completing, or the disk is full: try again");
     }
 }
 
@@ -34,9 +35,10 @@ Result<Transactions::Producer> producer_of(const QueueApiParts& parts, const htt
     Transactions::Producer out;
     out.key = {request.identity.tenant, request.path_params.at("id")};
     const auto info = parts.broker.transaction(out.key);
-    if (!info) return make_error(Code::not_found, "there is no transaction {}", out.key.id);
+    if (!info) return make_error(Code::not_found, "transaction {} not found", out.key.id);
     const auto epoch = parse_int(request.query.get("epoch").value_or(""));
-    if (!epoch) return make_error(Code::invalid, "epoch: the number that opening the transaction gave");
+    if (!epoch)
+        return make_error(Code::invalid, "epoch is required: use the value returned when the transaction was opened");
     out.epoch = static_cast<int16_t>(*epoch);
     const bool has_ended = info->ended_id >= 0 && info->ended_epoch == out.epoch;
     out.id = has_ended ? info->ended_id : info->producer_id;
@@ -55,9 +57,9 @@ Result<Transactions::Begun> open_next(const QueueApiParts& parts,
             TRY(status_of(begun.fault));
             return begun;
         }
-        if (on_open == "error") return make_error(Code::conflict, "{} is open", key.id);
+        if (on_open == "error") return make_error(Code::conflict, "transaction {} is already open", key.id);
         if (parts.broker.clock().monotonic_ms() > until_ms)
-            return make_error(Code::try_again, "{} is still open after {} ms", key.id, QUEUE_MS);
+            return make_error(Code::try_again, "transaction {} is still open after {} ms", key.id, QUEUE_MS);
         const auto open = on_open == "queue" ? std::nullopt : parts.broker.transaction(key);
         const bool ended =
             open &&
@@ -72,10 +74,10 @@ Result<http::Response> open(const QueueApiParts& parts, const http::Request& req
     const kafka::TransactionKey key{request.identity.tenant, request.path_params.at("id")};
     const std::string on_open = json.string_or("on_open", "queue");
     if (on_open != "queue" && on_open != "commit" && on_open != "cancel" && on_open != "error")
-        return make_error(Code::invalid, "on_open is queue, commit, cancel or error, not {}", on_open);
+        return make_error(Code::invalid, "on_open must be queue, commit, cancel or error, not {}", on_open);
     const int64_t timeout_ms = json.int_or("timeout_ms", TIMEOUT_MS_DEFAULT);
     if (timeout_ms < 500 || timeout_ms > TIMEOUT_MS_MAX)
-        return make_error(Code::invalid, "timeout_ms: 500 to {}", TIMEOUT_MS_MAX);
+        return make_error(Code::invalid, "timeout_ms must be from 500 to {}", TIMEOUT_MS_MAX);
     const Transactions::Begun begun = TRY(open_next(parts, key, on_open, timeout_ms));
     JsonWriter out;
     out.begin_object().field("id", key.id).field("epoch", begun.epoch).field("timeout_ms", timeout_ms).end_object();
@@ -101,7 +103,7 @@ Result<http::Response> write(const QueueApiParts& parts, const http::Request& re
 Result<http::Response> show(const QueueApiParts& parts, const http::Request& request) {
     const kafka::TransactionKey key{request.identity.tenant, request.path_params.at("id")};
     const auto info = parts.broker.transaction(key);
-    if (!info) return make_error(Code::not_found, "there is no transaction {}", key.id);
+    if (!info) return make_error(Code::not_found, "transaction {} not found", key.id);
     const auto ended = [&]() -> std::string_view {
         if (info->ended_by == TransactionInfo::Stage::committing) return "committed";
         return info->ended_by == TransactionInfo::Stage::aborting ? "cancelled" : "none";
@@ -122,7 +124,8 @@ Result<http::Response> add_positions(const QueueApiParts& parts, const http::Req
     const Transactions::Producer producer = TRY(producer_of(parts, request));
     const JsonView json = TRY(JsonView::parse(request.body));
     const kafka::GroupKey group{request.identity.tenant, json.string_or("group", "")};
-    if (group.group.empty()) return make_error(Code::invalid, "group: whose positions these are");
+    if (group.group.empty())
+        return make_error(Code::invalid, "group is required: the consumer group to commit offsets for");
     const kafka::Broker::Offsets offsets = TRY(read_positions(parts, request, json.get("positions")));
     TRY(status_of(parts.transactions.add_offsets(producer, group, offsets)));
     return http::empty_response();
@@ -142,14 +145,15 @@ Result<http::Response> end(const QueueApiParts& parts, const http::Request& requ
         return http::empty_response();
     }
     const kafka::TopicPtr topic = parts.broker.find(request.identity.tenant, *name);
-    if (!topic) return make_error(Code::not_found, "there is no topic {}", *name);
+    if (!topic) return make_error(Code::not_found, "topic {} not found", *name);
     const auto only = request.param("partition");
     std::vector<kafka::PartitionKey> partitions;
     const auto info = parts.broker.transaction(producer.key);
     for (uint32_t i = 0; i < topic->partitions.size(); ++i)
         if (only ? *only == std::to_string(i) : info && info->partitions.contains({topic->info.id, i}))
             partitions.push_back({topic->info.id, i});
-    if (partitions.empty()) return make_error(Code::not_found, "the transaction has nothing there");
+    if (partitions.empty())
+        return make_error(Code::not_found, "the transaction has no records in that topic or partition");
     TRY(status_of(parts.transactions.end_partitions(producer, partitions, committed)));
     return http::empty_response();
 }

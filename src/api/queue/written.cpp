@@ -84,7 +84,7 @@ Result<http::Response> list(const QueueApiParts& parts, const http::Request& req
         return make_error(Code::not_found, "{} has no partition {}", topic->info.name, number);
     const kafka::Partition& partition = *topic->partitions[number];
     const uint64_t limit = TRY(number_param(request, "limit", LIMIT_DEFAULT));
-    if (limit == 0 || limit > LIMIT_MAX) return make_error(Code::invalid, "limit: 1 to {}", LIMIT_MAX);
+    if (limit == 0 || limit > LIMIT_MAX) return make_error(Code::invalid, "limit must be from 1 to {}", LIMIT_MAX);
     uint64_t from = TRY(number_param(request, "from", partition.begin()));
     const uint64_t to = TRY(number_param(request, "to", UINT64_MAX));
     if (request.param("time_ms")) {

@@ -26,12 +26,12 @@ constexpr int INVALID_PARAMS = -32'602;
 constexpr int UNSUPPORTED_VERSION = -32'022;
 
 constexpr std::string_view LANGUAGE =
-    R"({ span.http.status_code >= 500 && resource.service.name = "shop" } finds traces with a span that meets all of it.
+    R"({ span.http.status_code >= 500 && resource.service.name = "shop" } finds traces with a span that matches every condition.
 Attributes: span.a, resource.a, event.a, link.a, instrumentation.a; .a is the span's or its resource's.
 Fields: name, kind, status (error, ok, unset), duration, statusMessage, rootName, rootServiceName, traceDuration, childCount.
-Operators: = != < <= > >= =~ !~ && || ! and + - * / % ^; durations are 10ms, 1.5s, 2m; a = nil is missing.
-Between braces: {a} && {b}, {a} || {b}; {a} > {b} children, {a} >> {b} descendants, {a} ~ {b} siblings.
-Behind |: count() > 2, avg(duration) > 1s, min, max, sum; by(resource.service.name); select(span.http.url).
+Operators: = != < <= > >= =~ !~ && || ! and + - * / % ^; durations are 10ms, 1.5s, 2m; a = nil matches a missing attribute.
+Spanset operators: {a} && {b}, {a} || {b}; {a} > {b} children, {a} >> {b} descendants, {a} ~ {b} siblings.
+Pipeline stages after |: count() > 2, avg(duration) > 1s, min, max, sum; by(resource.service.name); select(span.http.url).
 Metrics end with rate(), count_over_time(), min_over_time(duration), max_over_time, avg_over_time, sum_over_time,
 quantile_over_time(duration, 0.5, 0.99), histogram_over_time(duration), each with by(span.http.route), | topk(5).
 Example: { status = error } | rate() by(resource.service.name))";
@@ -70,8 +70,8 @@ struct Tool {
 
 const std::vector<Tool>& tools() {
     constexpr std::string_view QUERY = "query";
-    constexpr std::string_view START = "Begin, as RFC 3339; an hour before the end when missing.";
-    constexpr std::string_view END = "End, as RFC 3339; now when missing.";
+    constexpr std::string_view START = "Start time in RFC 3339 format. Default: one hour before the end.";
+    constexpr std::string_view END = "End time in RFC 3339 format. Default: now.";
     static const std::vector<Tool> all = {
         {"traceql-search",
          "Find traces with a TraceQL query.",
@@ -79,31 +79,32 @@ const std::vector<Tool>& tools() {
          search,
          true},
         {"traceql-metrics-instant",
-         "One number for each series of a TraceQL metrics query, over the whole range. Answers most questions.",
+         "Run an instant TraceQL metrics query: one value per series over the whole range. Sufficient for most "
+         "questions.",
          {{QUERY, "q", "{ status = error } | count_over_time()", true}, {"start", "start", START}, {"end", "end", END}},
          query_instant,
          true},
         {"traceql-metrics-range",
-         "How the series of a TraceQL metrics query went over the range.",
+         "Run a TraceQL metrics range query: the values of each series over time.",
          {{QUERY, "q", "{} | rate() by(resource.service.name)", true}, {"start", "start", START}, {"end", "end", END}},
          query_range,
          true},
         {"get-trace",
-         "All spans of one trace, as OpenTelemetry's JSON.",
-         {{"trace_id", "trace_id", "The id of the trace, in hex.", true}},
+         "Get all spans of a trace as OTLP JSON.",
+         {{"trace_id", "trace_id", "The trace ID, in hex.", true}},
          whole_trace},
         {"get-attribute-names",
-         "The attributes and fields that queries may use.",
-         {{"scope", "scope", "Only those of span, resource, event, link, instrumentation or intrinsic."}},
+         "List the attributes and intrinsics available in queries.",
+         {{"scope", "scope", "Filter by scope: span, resource, event, link, instrumentation or intrinsic."}},
          scoped_tags},
         {"get-attribute-values",
-         "The values of an attribute, the most frequent first.",
-         {{"name", "tag", "With its scope: resource.service.name", true},
-          {"filter-query", "q", "Only of spans that match: { status = error }"}},
+         "List the values of an attribute, most frequent first.",
+         {{"name", "tag", "The attribute name with its scope, such as resource.service.name", true},
+          {"filter-query", "q", "Only include spans that match this query, such as { status = error }"}},
          typed_tag_values},
         {"docs-traceql",
-         "How TraceQL is written, in a page.",
-         {{"name", "name", "basic, aggregates, structural or metrics: all are on the same page."}},
+         "Get a one-page TraceQL syntax reference.",
+         {{"name", "name", "basic, aggregates, structural or metrics; all return the same page."}},
          language},
     };
     return all;
@@ -135,7 +136,7 @@ Result<int64_t> seconds_of(const http::Request& asked, std::string_view name, in
     const std::string text = asked.param(name).value_or("");
     if (text.empty()) return fallback;
     const auto ms = parse_rfc3339_ms(text);
-    if (!ms) return make_error(Code::invalid, "{} is no time of RFC 3339: {}", name, text);
+    if (!ms) return make_error(Code::invalid, "{} is not an RFC 3339 timestamp: {}", name, text);
     return *ms / 1'000;
 }
 
@@ -197,7 +198,7 @@ Answer mcp(const TraceApiParts& parts, const http::Request& request) {
     if (!message) return failure("null", 400, PARSE_ERROR, message.error().message);
     const std::string method = message->string_or("method", "");
     if (!message->is_object() || method.empty())
-        return failure("null", 400, INVALID_REQUEST, "one JSON-RPC request is expected");
+        return failure("null", 400, INVALID_REQUEST, "expected a single JSON-RPC request");
     if (!message->has("id")) return http::empty_response(202);  // a notification
     const std::string id = message->get("id").dump();
     const JsonView params = message->get("params");
@@ -228,13 +229,13 @@ Answer mcp(const TraceApiParts& parts, const http::Request& request) {
     } else if (method == "tools/call") {
         const std::string name = params.string_or("name", "");
         const auto tool = std::find_if(tools().begin(), tools().end(), [&](const Tool& t) { return t.name == name; });
-        if (tool == tools().end()) return failure(id, 200, INVALID_PARAMS, "there is no tool " + name);
+        if (tool == tools().end()) return failure(id, 200, INVALID_PARAMS, "unknown tool " + name);
         const auto found = run(parts, request, *tool, params.get("arguments"));
         json.key("content").begin_array().begin_object().field("type", "text");
         json.field("text", found ? *found : found.error().message).end_object().end_array();
         json.field("isError", !found.ok());
     } else if (method != "ping") {
-        return failure(id, stateless ? 404 : 200, NO_SUCH_METHOD, "there is no method " + method);
+        return failure(id, stateless ? 404 : 200, NO_SUCH_METHOD, "unknown method " + method);
     }
     json.end_object().end_object();
     return http::json_response(json.take());

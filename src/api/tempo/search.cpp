@@ -126,10 +126,10 @@ Result<RangeNs> range_of(const http::Request& request) {
         if (text.empty() || text == "0") continue;
         const auto seconds = parse_int(text);
         if (!seconds || *seconds < 0 || *seconds > SECONDS_MAX)
-            return make_error(Code::invalid, "invalid {}: {} is no Unix time in seconds", name, text);
+            return make_error(Code::invalid, "invalid {}: {} is not a Unix timestamp in seconds", name, text);
         (name == "start" ? out.from_ns : out.to_ns) = ns_of((*seconds + (name == "end" ? 1 : 0)) * SECOND_MS);
     }
-    if (out.to_ns <= out.from_ns) return make_error(Code::invalid, "invalid end: it is before start");
+    if (out.to_ns <= out.from_ns) return make_error(Code::invalid, "invalid end: must not be before start");
     return out;
 }
 
@@ -148,7 +148,8 @@ Result<std::string> query_of_tags(std::string_view text) {
             size_t end = 1;
             while (end < text.size() && text[end] != '"')
                 end += text[end] == '\\' ? 2 : 1;
-            if (end >= text.size()) return make_error(Code::invalid, "invalid tags: the value of {} has no end", key);
+            if (end >= text.size())
+                return make_error(Code::invalid, "invalid tags: the value of {} has no closing quote", key);
             value = TRY(query::unquote(text.substr(0, end + 1)));
             text.remove_prefix(end + 1);
         } else {

@@ -86,7 +86,7 @@ Result<std::string> query_of(const http::Request& request) {
         constexpr int64_t US_NS = 1'000;
         const auto us = parse_int(text);
         if (!us || *us < 0 || *us > INT64_MAX / US_NS)
-            return make_error(Code::invalid, "{} is microseconds, not {}", name, text);
+            return make_error(Code::invalid, "{} must be in microseconds, not {}", name, text);
         filter.duration(comparison, *us * US_NS);
     }
     const std::string remote = param("remoteServiceName");

@@ -142,9 +142,9 @@ TEST_CASE("an alarm in detail: its definition, what to draw, a sentence, its sib
           R"(sum(sum_over_time({__name__="cpu",env="prod",host="web-1"}[2m])) / )"
           R"(sum(count_over_time({__name__="cpu",env="prod",host="web-1"}[2m])))");
     CHECK(detail.get("chart").double_or("threshold", 0) == 90);
-    CHECK(
-        detail.string_or("words", "") ==
-        "cpu busy (host=web-1) is in ALARM since 2023-11-14 22:13:21 UTC (1m): the value is 91.5, the limit is > 90.");
+    CHECK(detail.string_or("words", "") ==
+          "cpu busy (host=web-1) is in ALARM since 2023-11-14 22:13:21 UTC (1m): the value is 91.5, the threshold is > "
+          "90.");
     CHECK(detail.get("siblings").dump() == R"({"ringing":1,"total":2})");
     CHECK(detail.get("metrics").at(0).get("dimensions").string_or("host", "") == "web-1");
     CHECK(detail.get("notified").at(0).string_or("method", "") == "mail");

@@ -162,7 +162,7 @@ TEST_CASE("what is no dashboard is refused with its place") {
         {R"({"format":1,"title":"x","variables":[{"name":"a b","type":"query"}],"panels":[]})", "variables[0]: name"},
         {R"({"format":1,"title":"x","variables":[{"name":"a","type":"odd"}],"panels":[]})", "type \"odd\""},
         {R"({"format":1,"title":"x","variables":[{"name":"a","type":"custom"},{"name":"a","type":"custom"}],"panels":[]})",
-         "variable a is given twice"},
+         "duplicate variable a"},
         {panel("1"), "panels[0]: is not an object"},
         {panel("{}"), "panels[0]: id"},
         {panel(R"({"id":0,"type":"text","x":0,"y":0,"w":1,"h":1})"), "panels[0]: id"},

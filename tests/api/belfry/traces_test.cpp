@@ -101,7 +101,7 @@ TEST_CASE("what cannot be answered is refused with a sentence") {
     CHECK(f.get("", {{"start", "soon"}}).status == 400);
     CHECK(f.get("/xyz").status == 400);
     CHECK(f.get("/0123").status == 404);
-    CHECK(f.get("/0123").body.find("there is no trace 0123") != std::string::npos);
+    CHECK(f.get("/0123").body.find("trace 0123 not found") != std::string::npos);
     CHECK(f.get("/operations").status == 400);
     CHECK(f.get("/attributes", {{"scope", "galaxy"}}).status == 400);
 }

@@ -63,7 +63,7 @@ TEST_CASE("a trace that is too large for the archive is refused") {
     f.traces.add({.trace = 0xef, .name = std::move(noise)});
     const http::Response answer = Fixture::ask(f.router, "POST", "/api/archive/ef");
     CHECK(answer.status == 422);
-    CHECK(answer.body.find("4194304 can be archived") != std::string::npos);
+    CHECK(answer.body.find("the archive limit per trace is 4194304") != std::string::npos);
 }
 
 TEST_CASE("other tenants do not see an archived trace") {

@@ -33,7 +33,7 @@ TEST_CASE("a trace has tags, logs and references as Jaeger's pages read them") {
     const http::Response none = f.get("/api/traces/99");
     CHECK(none.status == 404);
     CHECK(none.body ==
-          R"({"data":null,"total":0,"limit":0,"offset":0,"errors":[{"code":404,"msg":"there is no trace 99"}]})");
+          R"({"data":null,"total":0,"limit":0,"offset":0,"errors":[{"code":404,"msg":"trace 99 not found"}]})");
 }
 
 TEST_CASE("a span whose clock is off is moved into its caller, unless the trace is asked for raw") {
@@ -127,7 +127,7 @@ TEST_CASE("the third version speaks OpenTelemetry's JSON") {
     const JsonView span = trace->get("result").get("resourceSpans").at(0).get("scopeSpans").at(0).get("spans").at(0);
     CHECK(span.string_or("traceId", "") == "000000000000000000000000000000cd");
     CHECK(span.int_or("kind", 0) == 1);
-    CHECK(f.get("/api/v3/traces/99").body == R"({"error":{"httpCode":404,"message":"there is no trace 99"}})");
+    CHECK(f.get("/api/v3/traces/99").body == R"({"error":{"httpCode":404,"message":"trace 99 not found"}})");
     const tests::Parameters times = {{"query.startTimeMin", "1970-01-01T00:00:00Z"},
                                      {"query.start_time_max", "1970-01-01T00:00:04Z"}};
     CHECK(f.get("/api/v3/trace-summaries", times).body ==

@@ -204,7 +204,7 @@ TEST_CASE("a bad remote read is refused with what is wrong with it") {
     raw.body = "not snappy";
     CHECK(server.send(raw).status == 400);
     raw.content_encoding = "gzip";
-    CHECK(server.send(raw).body.find("uses snappy") != std::string::npos);
+    CHECK(server.send(raw).body.find("requires snappy") != std::string::npos);
 }
 
 }  // namespace

@@ -74,7 +74,7 @@ TEST_CASE("mistakes of assistants are told to them") {
     CHECK(f.call("traceql-search", R"({"query":"{ status = "})", true).size() > 10);
     CHECK(f.call("traceql-search", "{}", true) == "query is missing");
     CHECK(f.call("traceql-search", R"({"query":"{}","start":"x"})", true).find("RFC 3339") != std::string::npos);
-    CHECK(f.call("get-trace", R"({"trace_id":"99"})", true) == "there is no trace 99");
+    CHECK(f.call("get-trace", R"({"trace_id":"99"})", true) == "trace 99 not found");
     CHECK(f.post("{").status == 400);
     CHECK(f.post("[]").status == 400);
     CHECK(f.post(R"({"id":1,"method":"x"})").body.find("-32601") != std::string::npos);

@@ -28,7 +28,7 @@ TEST_CASE("Grafana gets a trace as protobuf, and its second version in a message
     REQUIRE(codec::decode_otlp_spans(fields.bytes(), trace).ok());
     CHECK(trace.spans.size() == 3);
     CHECK(f.get("/tempo/api/traces/99").status == 404);
-    CHECK(f.get("/tempo/api/traces/99").body == "there is no trace 99");
+    CHECK(f.get("/tempo/api/traces/99").body == "trace 99 not found");
     CHECK(f.get("/api/v2/traces/xyz").status == 400);
 }
 
@@ -68,8 +68,8 @@ TEST_CASE("a search answers with sets of spans") {
     CHECK(few->get("traces").at(0).get("spanSets").at(0).get("spans").size() == 2);
     CHECK(few->get("traces").at(0).get("spanSets").at(0).int_or("matched", 0) == 3);
     CHECK(f.get("/api/search", {{"limit", "0"}, {"spss", "0"}}).status == 200);  // the defaults
-    CHECK(f.get("/api/search", {{"limit", "10001"}}).body == "limit is 1 to 10000, not 10001");
-    CHECK(f.get("/api/search", {{"spss", "many"}}).body == "spss is 1 to 10000, not many");
+    CHECK(f.get("/api/search", {{"limit", "10001"}}).body == "limit must be from 1 to 10000, not 10001");
+    CHECK(f.get("/api/search", {{"spss", "many"}}).body == "spss must be from 1 to 10000, not many");
 }
 
 TEST_CASE("the older search by tags and durations becomes TraceQL") {
