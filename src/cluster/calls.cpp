@@ -40,7 +40,7 @@ std::string CallDesk::message_of(Call call, std::string_view body) {
 void CallDesk::take(NodeId from, std::string message, std::function<void(Result<std::string>)> answered) {
     const auto copy = answered;
     if (!tasks_.try_push({from, std::move(message), std::move(answered)}))
-        copy(make_error(Code::try_again, "too many calls of other nodes wait already"));
+        copy(make_error(Code::try_again, "too many pending calls from other nodes"));
 }
 
 void CallDesk::work() {
@@ -51,9 +51,9 @@ void CallDesk::work() {
 
 Result<std::string> CallDesk::answer(NodeId from, std::string message) {
     const size_t call = message.empty() ? places_.size() : static_cast<uint8_t>(message[0]);
-    if (call >= places_.size()) return make_error(Code::invalid, "a call that this version does not know");
+    if (call >= places_.size()) return make_error(Code::invalid, "this version does not support the call");
     if (from == 0 && call != static_cast<size_t>(Call::join))
-        return make_error(Code::invalid, "only members of the cluster may ask that");
+        return make_error(Code::invalid, "only cluster members may make this call");
     calls_total.at({std::string(CALL_NAMES[call])}).add();
     std::shared_ptr<const Handler> handler;
     {
@@ -85,7 +85,7 @@ Result<std::string> WaitingCalls::wait(uint32_t id, const std::shared_ptr<One>& 
     std::unique_lock lock(mutex_);
     const bool done = changed_.wait_for(lock, std::chrono::milliseconds(timeout_ms), [&] { return one->done; });
     waiting_.erase(id);
-    if (!done) return make_error(Code::timeout, "node {} has not answered within {} ms", one->to, timeout_ms);
+    if (!done) return make_error(Code::timeout, "node {} did not respond within {} ms", one->to, timeout_ms);
     return std::move(one->answer);
 }
 

@@ -8,14 +8,13 @@ using namespace schema;
 
 Keys<ClusterConfig> cluster_keys() {
     return {
-        text_key(
-            "cluster.secret_file", "path", Shown::yes, &ClusterConfig::secret_file,
-            "A file with a secret of 32 characters or more that all nodes of a cluster share; the first node makes "
-            "it when it is missing; empty: this server is alone."),
+        text_key("cluster.secret_file", "path", Shown::yes, &ClusterConfig::secret_file,
+                 "File with the secret (at least 32 characters) shared by all cluster nodes; the first node creates it "
+                 "if it is missing. Empty runs a single node."),
         list_key("cluster.join", "host:port", &ClusterConfig::join,
-                 "Nodes of a cluster that this one joins at its first start; any one of them is enough."),
+                 "Existing cluster nodes to join at first startup; one reachable node is enough."),
         text_key("cluster.address", "host:port", Shown::yes, &ClusterConfig::address,
-                 "Where the other nodes reach this one; empty: at server.listen."),
+                 "Address at which other nodes reach this node; empty uses server.listen."),
     };
 }
 

@@ -78,7 +78,7 @@ void Link::add_content(std::string_view bytes) {
 }
 
 Status Link::take_greeting(std::string_view content) {
-    if (greeted_) return make_error(Code::corrupt, "greeted twice");
+    if (greeted_) return make_error(Code::corrupt, "duplicate handshake");
     peer_ = TRY(decode_greeting(content));
     greeted_ = true;
     connection_.set_deadline_ms(PING_MS);
@@ -98,8 +98,8 @@ Status Link::take_greeting(std::string_view content) {
 Status Link::take_piece() {
     const std::string words = std::exchange(words_, {});
     if (piece_.kind == PieceKind::greeting) return take_greeting(words);
-    if (piece_.kind == PieceKind::refusal) return make_error(Code::conflict, "refused: {}", words.substr(0, 1000));
-    if (!greeted_) return why_.empty() ? Status(make_error(Code::corrupt, "no greeting")) : Status();
+    if (piece_.kind == PieceKind::refusal) return make_error(Code::conflict, "rejected: {}", words.substr(0, 1000));
+    if (!greeted_) return why_.empty() ? Status(make_error(Code::corrupt, "missing handshake")) : Status();
     if (piece_.kind == PieceKind::ping) {
         send(PieceKind::pong, 0, words);
         return {};
@@ -110,7 +110,7 @@ Status Link::take_piece() {
         return {};
     }
     if (incomplete_bytes_ > INCOMPLETE_BYTES_MAX)
-        return make_error(Code::too_large, "more than {} bytes of unfinished messages", INCOMPLETE_BYTES_MAX);
+        return make_error(Code::too_large, "more than {} bytes of incomplete messages", INCOMPLETE_BYTES_MAX);
     if (!piece_.last) return {};
     auto whole = incomplete_.extract({piece_.kind, piece_.id});
     incomplete_bytes_ -= whole.mapped().size();
@@ -129,9 +129,9 @@ void Link::hand_on(std::string message) {
 }
 
 void Link::on_deadline() {
-    if (!greeted_) return close(why_.empty() ? "no greeting in time" : why_);
+    if (!greeted_) return close(why_.empty() ? "handshake timed out" : why_);
     const int64_t now_ms = connection_.loop().now_ms();
-    if (now_ms - heard_ms_ > SILENCE_MS) return close(fmt::format("heard nothing for {} ms", now_ms - heard_ms_));
+    if (now_ms - heard_ms_ > SILENCE_MS) return close(fmt::format("no data received for {} ms", now_ms - heard_ms_));
     std::string time;
     put_le(time, now_ms);
     send(PieceKind::ping, 0, std::move(time));

@@ -47,7 +47,7 @@ class Link final : public net::StreamHandler {
     [[nodiscard]] std::weak_ptr<net::Connection> weak() { return connection_.weak_from_this(); }
 
     void on_bytes(std::string_view bytes) override;
-    void on_end() override { close("the other side has closed the link"); }
+    void on_end() override { close("the peer closed the connection"); }
     void on_written() override { write_on(); }
     void on_deadline() override;
     void on_closed() override { owner_.on_link_closed(*this); }

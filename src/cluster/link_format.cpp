@@ -33,10 +33,10 @@ Result<PieceHeader> read_piece_header(std::string_view bytes) {
     uint16_t reserved = 0;
     if (!reader.le(&out.bytes) || !reader.le(&kind) || !reader.le(&flags) || !reader.le(&reserved) ||
         !reader.le(&out.id))
-        return make_error(Code::corrupt, "a piece of {} bytes", bytes.size());
+        return make_error(Code::corrupt, "truncated frame header: {} bytes", bytes.size());
     if (out.bytes > PIECE_BYTES_MAX || kind < static_cast<uint8_t>(PieceKind::greeting) ||
         kind > static_cast<uint8_t>(PieceKind::pong) || flags > LAST || reserved != 0)
-        return make_error(Code::corrupt, "no piece of a message: {} bytes of kind {}", out.bytes, kind);
+        return make_error(Code::corrupt, "invalid frame: {} bytes of kind {}", out.bytes, kind);
     out.kind = static_cast<PieceKind>(kind);
     out.last = flags == LAST;
     return out;
@@ -67,7 +67,7 @@ Result<Greeting> decode_greeting(std::string_view text) {
     const int64_t oldest = formats.at(0).as_int().value_or(-1);
     const int64_t newest = formats.at(1).as_int().value_or(-1);
     if (node < 0 || node > UINT32_MAX || oldest < 0 || newest < oldest || newest > UINT32_MAX)
-        return make_error(Code::corrupt, "a greeting without a node's number and range of formats");
+        return make_error(Code::corrupt, "the handshake has no node ID or format version range");
     Greeting out{.node = static_cast<NodeId>(node),
                  .clock_ms = json.int_or("clock_ms", 0),
                  .formats = {static_cast<uint32_t>(oldest), static_cast<uint32_t>(newest)},
@@ -79,7 +79,8 @@ Result<Greeting> decode_greeting(std::string_view text) {
                                       {"shared_keys", &Greeting::shared_keys},
                                       {"kafka", &Greeting::kafka}}) {
         out.*field = json.string_or(name, "");
-        if ((out.*field).size() > TEXT_BYTES_MAX) return make_error(Code::corrupt, "a greeting with a long {}", name);
+        if ((out.*field).size() > TEXT_BYTES_MAX)
+            return make_error(Code::corrupt, "handshake field {} is too long", name);
     }
     return out;
 }
@@ -95,7 +96,8 @@ Result<std::string> decode_answer(std::string_view bytes) {
     ByteReader reader(bytes);
     std::string_view name;
     std::string_view rest;
-    if (!reader.sized(&name) || !reader.bytes(reader.left(), &rest)) return make_error(Code::corrupt, "no answer");
+    if (!reader.sized(&name) || !reader.bytes(reader.left(), &rest))
+        return make_error(Code::corrupt, "malformed response");
     if (name.empty()) return std::string(rest);
     const auto code = std::find_if(std::begin(CODES), std::end(CODES), [&](Code c) { return to_string(c) == name; });
     return Error{code == std::end(CODES) ? Code::internal : *code, std::string(rest)};

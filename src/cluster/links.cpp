@@ -100,8 +100,8 @@ void Links::Impl::set_peers(const std::vector<Peer>& peers) {
         }
     }
     for (const auto& [node, other] : before) {
-        waiting.broken(node, make_error(Code::unavailable, "node {} is no longer there", node));
-        if (other->link != nullptr) other->link->close("no longer at that address, or no longer a member");
+        waiting.broken(node, make_error(Code::unavailable, "node {} is no longer available", node));
+        if (other->link != nullptr) other->link->close("the node changed its address or is no longer a member");
     }
 }
 
@@ -129,7 +129,7 @@ void Links::Impl::lost(Other& other, const std::string& why) {
     const int64_t pause_ms = other.pauses.failed(now_ms, why);
     // who has connected to this node opens its port in a moment
     other.again->once(accepted.contains(other.peer.node) ? PAUSE_MIN_MS : pause_ms);
-    const std::string reason = why.empty() ? "the connection broke, or the secrets differ" : why;
+    const std::string reason = why.empty() ? "the connection failed, or the cluster secrets differ" : why;
     change_state(other.peer.node, [&](LinkState& state) {
         state.open = false;
         state.error = reason;
@@ -137,7 +137,7 @@ void Links::Impl::lost(Other& other, const std::string& why) {
     waiting.broken(other.peer.node, make_error(Code::unavailable, "node {}: {}", other.peer.node, reason));
     if (other.logged == reason) return;
     other.logged = reason;
-    log_warn("cluster", other.connecting ? "no link to a node" : "lost the link to a node",
+    log_warn("cluster", other.connecting ? "cannot connect to a node" : "lost the connection to a node",
              {{"node", other.peer.node == ASKED ? "?" : std::to_string(other.peer.node)},
               {"address", other.peer.address.to_string()},
               {"error", reason}});
@@ -152,12 +152,13 @@ Links::Impl::Other* Links::Impl::other_of(const Link& link) {
 Status Links::Impl::look_at(const Greeting& greeting) const {
     const Greeting& self = parts.self;
     if (greeting.formats.oldest > self.formats.newest || greeting.formats.newest < self.formats.oldest)
-        return make_error(Code::conflict, "versions {} and {} of Belfry have no format in common", self.version,
+        return make_error(Code::conflict, "Belfry versions {} and {} have no wire format in common", self.version,
                           greeting.version);
     if (!greeting.cluster.empty() && !self.cluster.empty() && greeting.cluster != self.cluster)
-        return make_error(Code::conflict, "nodes of different clusters: {} and {}", self.cluster, greeting.cluster);
+        return make_error(Code::conflict, "the nodes belong to different clusters: {} and {}", self.cluster,
+                          greeting.cluster);
     if (greeting.node != 0 && greeting.node == self.node)
-        return make_error(Code::conflict, "two nodes with the number {}", self.node);
+        return make_error(Code::conflict, "two nodes have the ID {}", self.node);
     return parts.admits ? parts.admits(greeting) : Status();
 }
 
@@ -165,21 +166,21 @@ Status Links::Impl::on_greeting(Link& link, const Greeting& greeting) {
     TRY(look_at(greeting));
     const int64_t ahead_ms = greeting.clock_ms - parts.clock.now_ms();
     if (std::abs(ahead_ms) > CLOCK_DIFFERENCE_MS)
-        log_warn("cluster", "the clocks of two nodes differ", {{"node", greeting.node}, {"ahead_ms", ahead_ms}});
+        log_warn("cluster", "clock skew between nodes", {{"node", greeting.node}, {"ahead_ms", ahead_ms}});
     if (!link.connected_by_us()) {
         if (greeting.node == 0) return {};
         Link*& newest = accepted[greeting.node];
         // what the older connection still holds is from before
-        if (newest != nullptr) newest->close("the node has connected anew");
+        if (newest != nullptr) newest->close("the node reconnected");
         newest = &link;
         if (const auto found = others.find(greeting.node); found != others.end() && found->second->link == nullptr)
             found->second->again->once(0);  // it is back
         return {};
     }
     Other* other = other_of(link);
-    if (other == nullptr) return make_error(Code::conflict, "no longer wanted");
+    if (other == nullptr) return make_error(Code::conflict, "the connection is no longer needed");
     if (other->peer.node != ASKED && other->peer.node != greeting.node)
-        return make_error(Code::conflict, "node {} answers where node {} should be", greeting.node, other->peer.node);
+        return make_error(Code::conflict, "reached node {} at the address of node {}", greeting.node, other->peer.node);
     other->connecting = false;
     other->opened_ms = loop->now_ms();
     links_open.add(1);
@@ -193,13 +194,14 @@ Status Links::Impl::on_greeting(Link& link, const Greeting& greeting) {
 }
 
 void Links::Impl::on_message(Link& link, Channel channel, std::string message) {
-    if (link.connected_by_us() || link.peer().node == 0) return link.close("a message on the wrong link");
+    if (link.connected_by_us() || link.peer().node == 0)
+        return link.close("received a message on the wrong connection");
     if (const auto found = receivers.find(channel); found != receivers.end())
         found->second(link.peer().node, std::move(message));
 }
 
 void Links::Impl::on_call(Link& link, uint32_t id, std::string call) {
-    if (link.connected_by_us()) return link.close("a call on the wrong link");
+    if (link.connected_by_us()) return link.close("received a call on the wrong connection");
     desk.take(link.peer().node, std::move(call), [this, id, weak = link.weak()](const Result<std::string>& answer) {
         auto message = std::make_shared<std::string>(encode_answer(answer));
         loop->post([id, weak, message] {
@@ -232,7 +234,7 @@ Links::Links(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 Result<std::unique_ptr<Links>> Links::start(Parts parts) {
     auto impl = std::make_unique<Impl>(std::move(parts));
-    impl->tls = TRY(http::SecretTls::open(impl->parts.secret).context("the secret of the cluster"));
+    impl->tls = TRY(http::SecretTls::open(impl->parts.secret).context("cluster secret"));
     impl->loop = TRY(net::Loop::start("cluster-links"));
     return std::unique_ptr<Links>(new Links(std::move(impl)));
 }
@@ -287,9 +289,9 @@ Result<std::string> Links::call(NodeId to, Call call, std::string_view body, int
         const auto found = impl_->others.find(to);
         Link* link = found == impl_->others.end() ? nullptr : found->second->link;
         if (link == nullptr || !link->greeted())
-            return impl_->waiting.answered(id, make_error(Code::unavailable, "no link to node {}", to));
+            return impl_->waiting.answered(id, make_error(Code::unavailable, "no connection to node {}", to));
         if (link->unsent_bytes() > UNSENT_BYTES_MAX)
-            return impl_->waiting.answered(id, make_error(Code::try_again, "too much waits for node {}", to));
+            return impl_->waiting.answered(id, make_error(Code::try_again, "the send queue for node {} is full", to));
         link->send(PieceKind::call, id, std::move(*message));
     });
     return impl_->waiting.wait(id, one, timeout_ms);

@@ -51,7 +51,7 @@ class Fields {
         }
     }
     [[nodiscard]] Status end() const {
-        return good_ && reader_.done() ? Status() : make_error(Code::corrupt, "a passed request that cannot be read");
+        return good_ && reader_.done() ? Status() : make_error(Code::corrupt, "malformed forwarded request");
     }
 
   private:
@@ -109,7 +109,7 @@ std::string encode_request(const PassedRequest& passed) {
 Result<PassedRequest> decode_request(std::string_view bytes) {
     Fields fields(bytes);
     if (const uint64_t version = fields.number(); version != VERSION)
-        return make_error(Code::corrupt, "a passed request of version {}", version);
+        return make_error(Code::corrupt, "unsupported forwarded request version {}", version);
     PassedRequest out{.pattern = fields.text(), .upload = fields.number()};
     http::Request& request = out.request;
     for (std::string* text :
@@ -152,11 +152,12 @@ std::string encode_passed_answer(const PassedAnswer& answer) {
 Result<PassedAnswer> decode_passed_answer(std::string_view bytes) {
     Fields fields(bytes);
     if (const uint64_t version = fields.number(); version != VERSION)
-        return make_error(Code::corrupt, "a passed answer of version {}", version);
+        return make_error(Code::corrupt, "unsupported forwarded response version {}", version);
     PassedAnswer out;
     http::Response& response = out.response;
     const uint64_t status = fields.number();
-    if (status < 100 || status > 999) return make_error(Code::corrupt, "a passed answer with the status {}", status);
+    if (status < 100 || status > 999)
+        return make_error(Code::corrupt, "invalid status {} in a forwarded response", status);
     response.status = static_cast<int>(status);
     response.content_type = fields.text();
     for (auto* pairs : {&response.headers, &response.trailers})

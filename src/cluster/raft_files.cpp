@@ -78,10 +78,10 @@ Result<RaftFiles> RaftFiles::open(FileSystem& files, std::string directory) {
     const std::string path = start_path(out.directory_);
     const std::string start = TRY(read_file(files, path, 64 << 10));
     if (start.size() < START_BYTES || !is_good(start, START_MAGIC))
-        return make_error(Code::corrupt, "{} is damaged: this copy of the log has to be made anew", path);
+        return make_error(Code::corrupt, "{} is corrupt: this replica of the log must be rebuilt", path);
     if (get_le<uint32_t>(&start[8]) != VERSION)
-        return make_error(Code::invalid, "{} has version {}, this program reads {}", path, get_le<uint32_t>(&start[8]),
-                          VERSION);
+        return make_error(Code::invalid, "{} has format version {}, but this release reads {}", path,
+                          get_le<uint32_t>(&start[8]), VERSION);
     const RaftMembers members = TRY(decode_members(std::string_view(start).substr(START_BYTES)).context("{}", path));
     out.start_ = {.index = get_le<uint64_t>(&start[16]),
                   .term = get_le<uint32_t>(&start[12]),
@@ -98,7 +98,7 @@ Result<RaftFiles> RaftFiles::open(FileSystem& files, std::string directory) {
         out.vote_ = get_le<uint32_t>(&bytes[20]);
     }
     if (out.sequence_ == 0)
-        return make_error(Code::corrupt, "{} is damaged: this node may have voted, and has to join as a new one",
+        return make_error(Code::corrupt, "{} is corrupt: this node may have voted, so it must rejoin as a new node",
                           vote_path(out.directory_));
     return out;
 }

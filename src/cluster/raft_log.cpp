@@ -38,17 +38,17 @@ Result<LogStart> LogStart::decode(std::string_view bytes) {
     if (!in.le(&out.term) || !in.le(&out.index) || !in.le(&out.members_index) || !in.le(&size) ||
         !in.bytes(size, &who) || !in.le(&count) || count > journal::PARTITIONS_MAX || count == 0 || out.term == 0 ||
         out.index == 0)
-        return make_error(Code::corrupt, "{} bytes do not say where a log begins", bytes.size());
+        return make_error(Code::corrupt, "invalid log start position ({} bytes)", bytes.size());
     out.members = TRY(decode_members(who));
     for (uint32_t id = 0; id < count; ++id) {
         journal::PartitionBase partition{.id = id};
         std::string_view name;
         if (!in.le(&partition.next_offset) || !in.le(&size) || !in.bytes(size, &name))
-            return make_error(Code::corrupt, "the table of partitions ends early");
+            return make_error(Code::corrupt, "the partition table is truncated");
         partition.name = name;
         out.partitions.push_back(std::move(partition));
     }
-    if (!in.done()) return make_error(Code::corrupt, "{} bytes too many", in.left());
+    if (!in.done()) return make_error(Code::corrupt, "{} trailing bytes", in.left());
     return out;
 }
 
@@ -142,16 +142,15 @@ Status RaftLog::adopt_copy(FileSystem& files, const std::string& directory, cons
 Result<std::unique_ptr<RaftLog>> RaftLog::open(
     FileSystem& files, Clock& clock, Transport& transport, RaftLogConfig config, SegmentLog::FatalHook on_fatal) {
     if (config.journal.sync_policy != journal::SyncPolicy::batch)
-        return make_error(
-            Code::invalid,
-            "journal.sync must be batch in a cluster: a node that forgets what it acknowledged breaks the "
-            "data of the others");
+        return make_error(Code::invalid,
+                          "journal.sync must be batch in a cluster: a node that loses acknowledged writes can corrupt "
+                          "the other replicas");
     RaftFiles files_of_raft = TRY(RaftFiles::open(files, config.journal.directory));
     const RaftStart& start = files_of_raft.start();
     config.journal.committed_below = start.index + 1;
     auto log = TRY(SegmentLog::open(files, clock, config.journal, on_fatal));
     if (log->tail() <= start.index)
-        return make_error(Code::corrupt, "the log ends with block {}, {} was committed: this copy has to be made anew",
+        return make_error(Code::corrupt, "the log ends at block {}, but {} was committed: this replica must be rebuilt",
                           log->tail() - 1, start.index);
 
     RaftMemory memory{.term = files_of_raft.term(), .vote = files_of_raft.vote(), .start = start, .entries = {}};
@@ -212,8 +211,7 @@ void RaftLog::Impl::stop() {
     if (!failed) {
         // The next start sees at once all that is known to be committed.
         const Status saved = save_place(core->place_at(core->committed_index()));
-        if (!saved.ok())
-            log_warn("cluster", "the place to begin from was not saved", {{"error", saved.error().message}});
+        if (!saved.ok()) log_warn("cluster", "could not save the Raft checkpoint", {{"error", saved.error().message}});
     }
     core.reset();  // it still answers who waits for a change
 }
@@ -278,7 +276,7 @@ Status RaftLog::Impl::change_member(NodeId node, RaftCore::Change kind) {
     TRY(Status(begun));
     std::unique_lock lock(mutex);
     changed.wait_for(lock, std::chrono::milliseconds(config.commit_wait_ms), [&] { return outcome || closing; });
-    if (!outcome) return make_error(Code::timeout, "it is not known yet whether the members have changed");
+    if (!outcome) return make_error(Code::timeout, "the outcome of the membership change is not known yet");
     return *outcome;
 }
 
@@ -304,7 +302,7 @@ Status RaftLog::Impl::hand_on(NodeId to, int64_t wait_ms) {
     std::unique_lock lock(mutex);
     const bool moved = changed.wait_for(lock, std::chrono::milliseconds(wait_ms),
                                         [&] { return leadership.leader != 0 && leadership.leader != config.self; });
-    return moved ? Status() : make_error(Code::timeout, "no other node has taken over");
+    return moved ? Status() : make_error(Code::timeout, "no other node took over leadership");
 }
 
 Status RaftLog::move_leadership(NodeId to) {

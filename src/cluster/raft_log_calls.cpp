@@ -9,7 +9,7 @@ using journal::LogSlice;
 
 namespace {
 Error not_leading() {
-    return make_error(Code::unavailable, "another node leads: writes go there");
+    return make_error(Code::unavailable, "this node is not the leader: send writes to the leader");
 }
 }  // namespace
 
@@ -75,11 +75,11 @@ Status RaftLog::commit(uint64_t index) {
         return m.log->high_watermark() > std::min(index, m.lost_from - 1) || m.closing || m.failed;
     };
     const bool done = m.changed.wait_for(lock, std::chrono::milliseconds(m.config.commit_wait_ms), known);
-    if (m.lost_from <= index) return make_error(Code::unavailable, "another node leads now, and the block is lost");
+    if (m.lost_from <= index) return make_error(Code::unavailable, "leadership changed and the block was lost");
     if (!done || m.log->high_watermark() <= index) {
         // Nothing is appended behind it before its fate is known: the next leader settles that.
         m.on_raft([&m] { m.core->resign(); });
-        return make_error(Code::unavailable, "a majority of the nodes does not answer: the block may be lost");
+        return make_error(Code::unavailable, "no response from a quorum of nodes: the block may be lost");
     }
     m.followed = std::max(m.followed, index + 1);
     return {};
@@ -91,7 +91,8 @@ uint64_t RaftLog::kept_below() const {
 }
 
 Status RaftLog::cut_from(uint64_t index) {
-    return make_error(Code::invalid, "block {} cannot be taken back: the nodes agree on what is cut", index);
+    return make_error(Code::invalid,
+                      "cannot truncate at block {}: truncation of a replicated log is decided by consensus", index);
 }
 
 uint32_t RaftLog::term() const {
@@ -163,13 +164,13 @@ Result<std::vector<journal::PartitionId>> RaftLog::open_partitions(std::span<con
         std::vector<LogEntry> entries;
         for (const std::string& name : names) {
             if (name.empty() || name.size() > journal::PARTITION_NAME_BYTES_MAX)
-                return make_error(Code::invalid, "a partition's name has 1 to {} bytes",
+                return make_error(Code::invalid, "a partition name must be 1 to {} bytes",
                                   journal::PARTITION_NAME_BYTES_MAX);
             const auto [at, is_new] = ids.try_emplace(name, static_cast<journal::PartitionId>(ids.size()));
             out.push_back(at->second);
             if (!is_new) continue;
             if (at->second >= journal::PARTITIONS_MAX)
-                return make_error(Code::exhausted, "{} partitions, the limit", journal::PARTITIONS_MAX);
+                return make_error(Code::exhausted, "the limit of {} partitions is reached", journal::PARTITIONS_MAX);
             journal::encode_declaration(at->second, name, bodies.emplace_back());
             entries.push_back({.flags = LogEntry::DECLARES, .time_ms = m.clock.now_ms(), .body = bodies.back()});
         }

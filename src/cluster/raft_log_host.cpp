@@ -32,7 +32,7 @@ void RaftLog::Impl::receive(NodeId from, std::string bytes) {
         uint64_t suppressed = 0;
         bad_messages.add();
         if (limiter.allow(&suppressed))
-            log_warn("cluster", "message refused",
+            log_warn("cluster", "message rejected",
                      {{"from", from}, {"error", message.error().message}, {"suppressed", suppressed}});
         return;
     }
@@ -91,15 +91,14 @@ void RaftLog::Impl::tell_changes() {
 
 void RaftLog::Impl::save_vote(uint32_t new_term, NodeId vote) {
     const Status saved = memory.save_vote(new_term, vote);
-    if (!saved.ok()) fail(Error(saved.error()).context("the vote cannot be saved"));
+    if (!saved.ok()) fail(Error(saved.error()).context("cannot persist the vote"));
 }
 
 void RaftLog::Impl::save_start(const RaftStart& place) {
     disk.post([this, place] {
         const Status saved = save_place(place);
         // The one before is as good, only longer to replay.
-        if (!saved.ok())
-            log_warn("cluster", "the place to begin from was not saved", {{"error", saved.error().message}});
+        if (!saved.ok()) log_warn("cluster", "could not save the Raft checkpoint", {{"error", saved.error().message}});
         on_raft([this] { core->start_saved(); });
     });
 }
@@ -135,7 +134,7 @@ void RaftLog::Impl::cut_from(uint64_t index) {
     Status cut;
     // It is rare, and no write is under way.
     disk.run([&] { cut = log->cut_from(index); });
-    if (!cut.ok()) return fail(Error(cut.error()).context("the log cannot be cut"));
+    if (!cut.ok()) return fail(Error(cut.error()).context("cannot truncate the log"));
     {
         const std::lock_guard lock(mutex);
         recent.cut_from(index);
@@ -216,7 +215,7 @@ void RaftLog::Impl::read_older(NodeId to, uint64_t index) {
             batch->bodies = std::move(bodies);
             entries_read_back.add(batch->entries.size());
         } else if (slice.error().code != Code::not_found) {
-            log_error("cluster", "the log cannot be read for another node",
+            log_error("cluster", "cannot read the log for replication",
                       {{"node", to}, {"error", slice.error().message}});
         }
         on_raft([this, to, batch] {
@@ -251,9 +250,9 @@ void RaftLog::Impl::role_changed(const RaftRole& role) {
     if (role.leads) elections_won.add();
     log_info(
         "cluster",
-        role.leads         ? "this node leads"
-        : role.leader != 0 ? "another node leads"
-                           : "nobody leads",
+        role.leads         ? "this node is the leader"
+        : role.leader != 0 ? "another node is the leader"
+                           : "there is no leader",
         {{"log", config.channel == Channel::own_log ? "own" : "topics"}, {"term", role.term}, {"leader", role.leader}});
 }
 
@@ -296,11 +295,11 @@ void RaftLog::Impl::write() {
         const auto appended = log->append(batch.entries, batch.offsets);
         if (!appended.ok()) {
             if (appended.error().code != Code::try_again)
-                return fail(Error(appended.error()).context("this node's log differs from the others'"));
+                return fail(Error(appended.error()).context("this node's log has diverged from the cluster"));
             static LogLimiter limiter;
             uint64_t suppressed = 0;
             if (limiter.allow(&suppressed))
-                log_warn("cluster", "the log waits for room on the disk", {{"error", appended.error().message}});
+                log_warn("cluster", "the log is waiting for disk space", {{"error", appended.error().message}});
             break;
         }
         ++written;

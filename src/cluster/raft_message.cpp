@@ -33,13 +33,13 @@ Result<RaftMembers> decode_members(std::string_view bytes) {
     ByteReader in(bytes);
     uint8_t count = 0;
     if (!in.le(&count) || count > RAFT_MEMBERS_MAX || in.left() != count * 5U)
-        return make_error(Code::corrupt, "{} bytes are no list of members", bytes.size());
+        return make_error(Code::corrupt, "invalid member list ({} bytes)", bytes.size());
     RaftMembers members;
     while (!in.done()) {
         RaftMember member;
         uint8_t role = 0;
         if (!in.le(&member.node) || !in.le(&role) || role > VOTES || member.node == 0)
-            return make_error(Code::corrupt, "member {} with role {}", member.node, role);
+            return make_error(Code::corrupt, "invalid member {} with role {}", member.node, role);
         member.votes = role == VOTES;
         member.follows = role != NAMED;
         members.push_back(member);
@@ -85,12 +85,13 @@ Result<RaftMessage> decode_message(std::string bytes) {
     uint32_t count = 0;
     if (!in.le(&version) || !in.le(&kind) || !in.le(&flags) || !in.le(&zero) || !in.le(&out.term) ||
         !in.le(&out.index_term) || !in.le(&out.index) || !in.le(&out.commit) || !in.le(&out.sent_ms) || !in.le(&count))
-        return make_error(Code::corrupt, "a message of {} bytes ends early", kept->size());
-    if (version != VERSION) return make_error(Code::invalid, "a message of version {}", version);
+        return make_error(Code::corrupt, "truncated message ({} bytes)", kept->size());
+    if (version != VERSION) return make_error(Code::invalid, "unsupported message version {}", version);
     if (kind > static_cast<uint8_t>(RaftMessage::Kind::needs_copy))
-        return make_error(Code::corrupt, "a message of kind {}", kind);
-    if (count > in.left() / ENTRY_BYTES) return make_error(Code::corrupt, "{} entries in {} bytes", count, in.left());
-    if (out.index >= UINT64_MAX - count) return make_error(Code::corrupt, "an entry behind the last possible one");
+        return make_error(Code::corrupt, "unknown message kind {}", kind);
+    if (count > in.left() / ENTRY_BYTES)
+        return make_error(Code::corrupt, "{} entries do not fit in {} bytes", count, in.left());
+    if (out.index >= UINT64_MAX - count) return make_error(Code::corrupt, "entry index is out of range");
     out.kind = static_cast<RaftMessage::Kind>(kind);
     out.pre_vote = (flags & PRE_VOTE) != 0;
     out.granted = (flags & GRANTED) != 0;
@@ -104,12 +105,12 @@ Result<RaftMessage> decode_message(std::string bytes) {
         if (!in.le(&size) || !in.le(&entry.partition) || !in.le(&entry.record_count) || !in.le(&entry.flags) ||
             !in.le(&entry.term) || !in.le(&out.batch.offsets[i]) || !in.le(&entry.time_ms) ||
             !in.bytes(size, &entry.body))
-            return make_error(Code::corrupt, "an entry ends early");
+            return make_error(Code::corrupt, "truncated entry");
         if (entry.term == 0 || entry.term > out.term)
             return make_error(Code::corrupt, "an entry of term {} in a message of term {}", entry.term, out.term);
         if ((entry.flags & journal::MEMBERS_BLOCK) != 0) TRY(decode_members(entry.body));
     }
-    if (!in.done()) return make_error(Code::corrupt, "{} bytes too many", in.left());
+    if (!in.done()) return make_error(Code::corrupt, "{} trailing bytes", in.left());
     if (count > 0) out.batch.bodies = std::move(kept);
     return out;
 }

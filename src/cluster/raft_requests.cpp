@@ -6,7 +6,7 @@ namespace belfry::cluster {
 namespace {
 
 Error not_leading() {
-    return make_error(Code::unavailable, "this node does not lead");
+    return make_error(Code::unavailable, "this node is not the leader");
 }
 
 template <typename Request>
@@ -47,7 +47,7 @@ Result<uint64_t> RaftCore::propose(EntryBatch batch) {
         raft_free(request);
         for (const raft_buffer& index : indexes)
             raft_free(index.base);
-        return make_error(Code::unavailable, "leadership is being moved");
+        return make_error(Code::unavailable, "a leadership transfer is in progress");
     }
     m.settle();
     return first_index;
@@ -59,26 +59,28 @@ Status RaftCore::change_member(NodeId node, Change change) {
     const raft_configuration& now = m.core.configuration;
     const unsigned place = m.place_of(node);
     const bool known = place < now.n;
-    if (change != Change::name && !known) return make_error(Code::not_found, "node {} is no member", node);
+    if (change != Change::name && !known) return make_error(Code::not_found, "node {} is not a member", node);
     if (change == Change::name && now.n >= RAFT_MEMBERS_MAX)
-        return make_error(Code::exhausted, "{} members, the limit", RAFT_MEMBERS_MAX);
+        return make_error(Code::exhausted, "the limit of {} members is reached", RAFT_MEMBERS_MAX);
     const int role = known ? now.servers[place].role : RAFT_SPARE;
     if ((change == Change::name && known) || (change == Change::follow && role == RAFT_STANDBY) ||
         (change == Change::vote && role == RAFT_VOTER))
-        return make_error(Code::conflict, "node {} is that already", node);
+        return make_error(Code::conflict, "node {} already has that role", node);
     if (change == Change::remove && node == m.self)
-        return make_error(Code::conflict, "node {} leads: move leadership first", node);
+        return make_error(Code::conflict, "node {} is the leader: transfer leadership first", node);
     // It would stay with the last entries of a leader that is lost, refuse the others for having less, and never stand itself.
     if (change == Change::follow && role == RAFT_VOTER)
-        return make_error(Code::conflict, "node {} votes, and can only be removed", node);
+        return make_error(Code::conflict, "node {} is a voter and can only be removed", node);
     if (change == Change::remove && role == RAFT_VOTER && voters_of(now) == 3)
-        return make_error(Code::conflict, "of two voters neither could fail: add another node before this one goes");
+        return make_error(
+            Code::conflict,
+            "a cluster of two voters cannot tolerate a failure: add another node before removing this one");
     bool stored = settled() && m.core.configuration_uncommitted_index == 0 && m.core.leader_state.promotee_id == 0;
     for (unsigned i = 0; i < now.n && m.guards.pace; ++i)
         stored = stored && (now.servers[i].role != RAFT_VOTER ||
                             m.core.leader_state.progress[i].match_index >= m.core.configuration_index ||
                             m.has_been_silent(narrow<NodeId>(now.servers[i].id)));
-    if (!stored) return make_error(Code::try_again, "not all voters have stored the last change of members");
+    if (!stored) return make_error(Code::try_again, "not all voters have stored the last membership change");
 
     auto* request = new_request<raft_change>(&m);
     const raft_change_cb done = [](struct raft_change* r, int status) {
@@ -87,7 +89,7 @@ Status RaftCore::change_member(NodeId node, Change change) {
         impl.host.change_done(status == 0
                                   ? Status()
                                   : make_error(status == RAFT_NOCONNECTION ? Code::try_again : Code::unavailable,
-                                               "members were not changed: {}", raft_strerror(status)));
+                                               "membership change failed: {}", raft_strerror(status)));
     };
     int refused = 0;
     switch (change) {
@@ -98,7 +100,7 @@ Status RaftCore::change_member(NodeId node, Change change) {
     }
     if (refused != 0) {
         raft_free(request);
-        return make_error(Code::try_again, "members cannot be changed now: {}", raft_strerror(refused));
+        return make_error(Code::try_again, "membership cannot be changed now: {}", raft_strerror(refused));
     }
     m.settle();
     return {};
@@ -116,7 +118,7 @@ Status RaftCore::move_leadership(NodeId to) {
     if (refused != 0) {
         raft_free(request);
         return make_error(refused == RAFT_NOTLEADER ? Code::try_again : Code::not_found,
-                          "leadership cannot be moved to node {}: {}", to, raft_strerror(refused));
+                          "cannot transfer leadership to node {}: {}", to, raft_strerror(refused));
     }
     if (m.core.transfer != nullptr) m.moved_to = narrow<NodeId>(m.core.transfer->id);
     m.settle();

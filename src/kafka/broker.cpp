@@ -19,7 +19,7 @@ constexpr uint32_t OWN_TOPIC_ID = 0xffff'0000;     // the first of Belfry's own 
 
 Status check_editable(const Topic& topic) {
     if (!topic.is_own) return {};
-    return make_error(Code::conflict, "{} is Belfry's own: it can only be read", topic.info.name);
+    return make_error(Code::conflict, "{} is an internal topic and is read-only", topic.info.name);
 }
 
 }  // namespace
@@ -45,7 +45,8 @@ Broker::~Broker() {
     if (ask_leader_) return;  // the other nodes go on with what is in the log
     const Status saved = save_all();
     if (!saved.ok())
-        log_warn("kafka", "could not save what makes the next start short", {{"error", saved.error().message}});
+        log_warn("kafka", "could not save the shutdown checkpoint; the next startup will be slower",
+                 {{"error", saved.error().message}});
 }
 
 Result<TopicPtr> Broker::open_topic(const TopicInfo& info, const Topic* before) {
@@ -79,7 +80,7 @@ Result<queue::Ticket> Broker::append(std::string record) {
 }
 
 Status Broker::write(const Change& change) {
-    if (!leads_) return make_error(Code::unavailable, "another node leads: writes go there");
+    if (!leads_) return make_error(Code::unavailable, "this node is not the leader: send writes to the leader");
     std::string record = encode(change);
     const uint64_t bytes = record.size();
     queue::Ticket ticket;
@@ -87,7 +88,8 @@ Status Broker::write(const Change& change) {
         const std::lock_guard lock(mutex_);
         if (whole_bytes_ + unsaved_bytes_ > STATE_BYTES_MAX && state_.grows_by(change)) {
             refused_positions.add();
-            return make_error(Code::exhausted, "groups and transactions take {} bytes, the limit: remove old groups",
+            return make_error(Code::exhausted,
+                              "consumer groups and transactions have reached the limit of {} bytes: delete old groups",
                               STATE_BYTES_MAX);
         }
         ticket = TRY(append(std::move(record)));
@@ -168,8 +170,7 @@ void Broker::tick() {
         if (!is_due) return;
     }
     const Status saved = save_all();
-    if (!saved.ok())
-        log_warn("kafka", "could not save the state of topics, tried again", {{"error", saved.error().message}});
+    if (!saved.ok()) log_warn("kafka", "could not save topic state; retrying", {{"error", saved.error().message}});
 }
 
 // ---------------------------------------------------------------- topics
@@ -220,12 +221,12 @@ Status Broker::check_partitions(uint64_t more) const {
     for (const auto& [key, topic] : topics_)
         more += topic->partitions.size();
     if (more <= PARTITIONS_MAX) return {};
-    return make_error(Code::exhausted, "all topics may have {} partitions together", PARTITIONS_MAX);
+    return make_error(Code::exhausted, "the limit is {} partitions across all topics", PARTITIONS_MAX);
 }
 
 Result<TopicPtr> Broker::make_topic(TopicInfo wanted) {
     if (!is_topic_name(wanted.name))
-        return make_error(Code::invalid, "a topic's name has letters, digits, '.', '_' and '-', not \"{}\"",
+        return make_error(Code::invalid, "a topic name may contain only letters, digits, '.', '_' and '-', not \"{}\"",
                           wanted.name);
     for (const auto& [name, value] : wanted.settings)
         TRY(check_setting(name, value));
@@ -234,11 +235,11 @@ Result<TopicPtr> Broker::make_topic(TopicInfo wanted) {
     {
         const std::lock_guard lock(mutex_);
         if (topics_.contains(key_of(wanted)) || find_own(wanted.tenant, wanted.name))
-            return make_error(Code::conflict, "there is a topic {}", wanted.name);
+            return make_error(Code::conflict, "topic {} already exists", wanted.name);
         TRY(check_partitions(wanted.partitions));
         wanted.id = state_.next_topic_id;
     }
-    if (wanted.partitions == 0) return make_error(Code::exhausted, "a topic has at least one partition");
+    if (wanted.partitions == 0) return make_error(Code::exhausted, "a topic must have at least one partition");
     Change change;
     change.topic = wanted;
     TRY(write(change));
@@ -253,11 +254,10 @@ Status Broker::change_topic(TopicInfo wanted) {
         TRY(check_setting(name, value));
     const std::lock_guard one_at_a_time(topics_mutex_);
     const TopicPtr before = find(wanted.tenant, wanted.name);
-    if (!before || before->info.id != wanted.id)
-        return make_error(Code::not_found, "there is no topic {}", wanted.name);
+    if (!before || before->info.id != wanted.id) return make_error(Code::not_found, "topic {} not found", wanted.name);
     TRY(check_editable(*before));
     if (wanted.partitions < before->info.partitions)
-        return make_error(Code::invalid, "{} has {} partitions, and can only get more", wanted.name,
+        return make_error(Code::invalid, "{} has {} partitions; the count can only be increased", wanted.name,
                           before->info.partitions);
     {
         const std::lock_guard lock(mutex_);
@@ -275,7 +275,7 @@ Status Broker::change_topic(TopicInfo wanted) {
 Status Broker::remove_topic(std::string_view tenant, std::string_view name) {
     const std::lock_guard one_at_a_time(topics_mutex_);
     const TopicPtr topic = find(tenant, name);
-    if (!topic) return make_error(Code::not_found, "there is no topic {}", name);
+    if (!topic) return make_error(Code::not_found, "topic {} not found", name);
     TRY(check_editable(*topic));
     Change change;
     change.topic_gone = topic->info.id;
@@ -332,7 +332,7 @@ Result<int64_t> Broker::new_producer_id() {
         Change any;
         any.next_producer_id = INT64_MAX;
         const auto number = parse_uint(TRY(ask_leader_(encode(any))));
-        if (!number) return make_error(Code::internal, "the node that leads gave no number");
+        if (!number) return make_error(Code::internal, "the leader did not return a producer ID");
         return static_cast<int64_t>(*number);
     }
     const std::lock_guard one_at_a_time(topics_mutex_);

@@ -188,7 +188,7 @@ Status Broker::take_news() {
 }
 
 Result<std::string> Broker::change_for_other(std::string_view change) {
-    if (!leads_) return make_error(Code::unavailable, "another node leads");
+    if (!leads_) return make_error(Code::unavailable, "another node is the leader");
     State wanted;
     wanted.next_producer_id = 0;
     TRY(apply_record(change, wanted));
@@ -209,7 +209,9 @@ Result<TopicPtr> Broker::make_at_leader(const TopicInfo& wanted) {
         TRY(take_news());
         if (TopicPtr made = find(wanted.tenant, wanted.name)) return made;
         const int64_t left_ms = until_ms - clock_.monotonic_ms();
-        if (left_ms <= 0) return make_error(Code::try_again, "topic {} is made, and not known here yet", wanted.name);
+        if (left_ms <= 0)
+            return make_error(Code::try_again, "topic {} was created, but has not replicated to this node yet",
+                              wanted.name);
         seen = queue_.wait_for_commit(seen, left_ms);
     }
 }

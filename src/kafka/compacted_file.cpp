@@ -15,7 +15,7 @@ constexpr uint64_t WRITE_BYTES = 1ULL << 20;
 constexpr uint64_t READ_BYTES = 1ULL << 20;
 
 Error damaged(std::string_view what) {
-    return make_error(Code::damaged, "the compacted records have a wrong {}", what);
+    return make_error(Code::damaged, "invalid {} in the compacted records", what);
 }
 
 }  // namespace

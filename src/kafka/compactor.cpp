@@ -95,7 +95,7 @@ void Compactor::start() {
             if (left_ms > 0) continue;
             left_ms = PAUSE_MS;
             if (const Status done = run_once(false); !done.ok() && !stopping_)
-                log_warn("kafka", "topics are not compacted, tried again", {{"error", done.error().message}});
+                log_warn("kafka", "topic compaction failed; retrying", {{"error", done.error().message}});
         }
     });
 }
@@ -195,7 +195,7 @@ Status Compactor::compact(const Topic& topic, PartitionKey key, Partition& parti
         }));
         return !stopping_;
     }));
-    if (stopping_) return make_error(Code::unavailable, "the server stops");
+    if (stopping_) return make_error(Code::unavailable, "the server is shutting down");
 
     const int64_t now_ms = broker_.clock().settled_ms();
     const int64_t keep_ms = keep_compacted_ms(topic.info, broker_.config());

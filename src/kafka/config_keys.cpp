@@ -41,9 +41,10 @@ Result<TopicIntake> read_intake(const RawTable& table) {
         else if (name == "tenant")
             out.tenant = value;
         else if (!read_outside(name, value, out.outside))
-            return make_error(Code::invalid, "unknown member of kafka.ingest: {}", name);
+            return make_error(Code::invalid, "unknown field in kafka.ingest: {}", name);
     }
-    if (out.topic.empty() || out.as.empty()) return make_error(Code::invalid, "kafka.ingest needs a topic and as");
+    if (out.topic.empty() || out.as.empty())
+        return make_error(Code::invalid, "kafka.ingest requires the fields 'topic' and 'as'");
     return out;
 }
 
@@ -63,10 +64,10 @@ Result<TopicOutlet> read_outlet(const RawTable& table) {
         else if (name == "tenant")
             out.tenant = value;
         else if (!read_outside(name, value, out.outside))
-            return make_error(Code::invalid, "unknown member of kafka.send: {}", name);
+            return make_error(Code::invalid, "unknown field in kafka.send: {}", name);
     }
     if (out.from.empty() || out.outside.brokers.empty())
-        return make_error(Code::invalid, "kafka.send needs from and brokers");
+        return make_error(Code::invalid, "kafka.send requires the fields 'from' and 'brokers'");
     if (out.topic.empty()) out.topic = out.from;
     return out;
 }
@@ -82,38 +83,37 @@ RawTable write_outlet(const TopicOutlet& one) {
 Keys<KafkaConfig> kafka_keys() {
     return {
         text_key("kafka.listen", "host:port", Shown::yes, &KafkaConfig::listen,
-                 "Kafka's protocol; empty is off, a busy port is a warning."),
+                 "Listen address for the Kafka protocol; empty disables it. A port in use causes only a warning."),
         text_key("kafka.advertised", "host:port", Shown::yes, &KafkaConfig::advertised,
-                 "Where clients are told to connect; empty is the address that they have found."),
+                 "Address advertised to clients; empty uses the address the client connected to."),
         switch_key("kafka.makes_topics", &KafkaConfig::makes_topics,
-                   "Make a topic when a client asks for one that does not exist."),
+                   "Create a topic automatically when a client requests one that does not exist."),
         count_key("kafka.partitions", "partitions", {1, 1'000}, &KafkaConfig::partitions,
-                  "Of a topic whose maker does not say."),
-        tables_key(
-            "kafka.ingest", "tables {topic, as, tenant, brokers, properties}", &KafkaConfig::ingest, read_intake,
-            write_intake,
-            "Topics whose records are taken in as otlp_metrics, otlp_traces, otlp_logs, zipkin, haystack, "
-            "monasca_metrics, influx, prometheus, metric_json or log_json; with brokers those of an outside Kafka."),
+                  "Default number of partitions for new topics."),
+        tables_key("kafka.ingest", "tables {topic, as, tenant, brokers, properties}", &KafkaConfig::ingest, read_intake,
+                   write_intake,
+                   "Topics to ingest as otlp_metrics, otlp_traces, otlp_logs, zipkin, haystack, monasca_metrics, "
+                   "influx, prometheus, metric_json or log_json; set brokers to consume from an external Kafka."),
         tables_key("kafka.send", "tables {from, topic, tenant, brokers, properties}", &KafkaConfig::send, read_outlet,
-                   write_outlet, "Topics, also Belfry's own, whose records are sent on to an outside Kafka."),
+                   write_outlet, "Topics, including Belfry's internal topics, to forward to an external Kafka."),
         bytes_key("kafka.write_rate", {0, 1ULL << 50}, &KafkaConfig::write_rate,
-                  "Records that one user may write a second; 0 is no limit."),
+                  "Produce quota: record bytes per second per user; 0 is unlimited."),
         bytes_key("kafka.read_rate", {0, 1ULL << 50}, &KafkaConfig::read_rate,
-                  "Records that one user may read a second; 0 is no limit."),
+                  "Fetch quota: record bytes per second per user; 0 is unlimited."),
         duration_key("kafka.retention", {MINUTE, 1000 * YEAR}, &KafkaConfig::retention_ms,
-                     "How long records are kept, unless the topic says otherwise (retention.ms)."),
+                     "Default topic retention; a topic's retention.ms overrides it."),
         bytes_key("kafka.retention_bytes", {16 * MIB, 1ULL << 50}, &KafkaConfig::retention_bytes,
-                  "All topics together; beyond it the oldest records are removed."),
+                  "Maximum total size of all topics; above it, the oldest records are deleted."),
         bytes_key("kafka.record_bytes_max", {KIB, 32 * MIB}, &KafkaConfig::record_bytes_max,
-                  "One batch of records as it is sent; a larger one is refused."),
+                  "Maximum size of a record batch as sent; larger batches are rejected."),
         bytes_key("kafka.request_bytes_max", {MIB, GIB}, &KafkaConfig::request_bytes_max,
-                  "One request; a connection that sends a larger one is closed."),
+                  "Maximum request size; a connection that sends a larger request is closed."),
         bytes_key("kafka.waiting_bytes_max", {MIB, 64 * GIB}, &KafkaConfig::waiting_bytes_max,
-                  "Requests of all connections that are being answered; beyond it connections wait."),
+                  "Memory limit for in-flight requests across all connections; at the limit, connections wait."),
         count_key("kafka.connections_max", "connections", {1, 100'000}, &KafkaConfig::connections_max,
-                  "Open connections; one more is closed."),
+                  "Maximum open connections; further connections are closed."),
         duration_key("kafka.idle", {SECOND, 365 * DAY}, &KafkaConfig::idle_ms,
-                     "A connection that asks nothing for so long is closed."),
+                     "Idle connections are closed after this time."),
     };
 }
 

@@ -189,10 +189,11 @@ void Partition::settle(Producer& producer) {
 Sent Partition::judge(const Producer& producer, const BatchHeader& header, bool& is_new) {
     is_new = false;
     if (header.producer_epoch < producer.epoch)
-        return refuse(Fault::invalid_producer_epoch, "a newer producer has this id");
+        return refuse(Fault::invalid_producer_epoch, "the producer was fenced by a newer producer with the same ID");
     if (header.producer_epoch > producer.epoch) {
         is_new = header.base_sequence == 0;
-        return is_new ? Sent() : refuse(Fault::out_of_order_sequence, "the first batch of an epoch has number 0");
+        return is_new ? Sent()
+                      : refuse(Fault::out_of_order_sequence, "the first batch of an epoch must have sequence number 0");
     }
     for (const Batch& batch : producer.batches)
         if (batch.first == header.base_sequence && batch.last == last_sequence(header))
@@ -203,14 +204,14 @@ Sent Partition::judge(const Producer& producer, const BatchHeader& header, bool&
     if (is_new) return {};
     const bool is_old = (static_cast<uint32_t>(expected - header.base_sequence) & 0x7fffffff) < 1U << 30;
     return refuse(is_old ? Fault::duplicate_sequence : Fault::out_of_order_sequence,
-                  fmt::format("batch {} came where {} was expected", header.base_sequence, expected));
+                  fmt::format("received sequence number {}, expected {}", header.base_sequence, expected));
 }
 
 Sent Partition::append(std::string_view batch, const BatchHeader& header, int64_t now_ms) {
-    if (show_) return refuse(Fault::topic_authorization_failed, "only Belfry itself writes this topic");
+    if (show_) return refuse(Fault::topic_authorization_failed, "this is an internal topic and is read-only");
     const bool is_numbered = header.producer_id >= 0 && header.base_sequence >= 0;
     const std::lock_guard lock(mutex_);
-    if (follows_) return refuse(Fault::not_leader, "another node leads");
+    if (follows_) return refuse(Fault::not_leader, "another node is the leader");
     if (is_numbered) {
         const auto known = producers_.find(header.producer_id);
         if (known != producers_.end()) {  // one that is not known, or was forgotten, may begin with any number
@@ -252,7 +253,7 @@ Status Partition::end_transaction(int64_t producer_id, int16_t epoch, bool commi
     queue::Ticket ticket;
     {
         const std::lock_guard lock(mutex_);
-        if (follows_) return make_error(Code::unavailable, "another node leads");
+        if (follows_) return make_error(Code::unavailable, "another node is the leader");
         if (!open_.contains(producer_id)) return {};
         queue::Append record;
         record.topic = queue_topic_;

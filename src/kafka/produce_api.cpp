@@ -68,15 +68,16 @@ Sent append(const Service& service, const Topic& topic, uint32_t number, std::st
     const CheckedBatch batch = check_batch(records);
     if (batch.fault != Fault::none) return refuse(batch.fault, std::string(batch.reason));
     if (batch.header.size != records.size())
-        return refuse(Fault::invalid_record, "a request has one batch for each partition");
+        return refuse(Fault::invalid_record, "a request must have exactly one batch per partition");
     const uint64_t limit = record_bytes_max(topic.info, service.broker.config());
     if (records.size() > limit)
-        return refuse(Fault::message_too_large, fmt::format("a batch of {} bytes, limit {}", records.size(), limit));
+        return refuse(Fault::message_too_large,
+                      fmt::format("the batch has {} bytes, the limit is {}", records.size(), limit));
     if (topic.info.is_compacted() && has_no_key(records))
-        return refuse(Fault::invalid_record, "records of a compacted topic need a key");
+        return refuse(Fault::invalid_record, "records in a compacted topic require a key");
     const Transactions::Writing writing = begin_write(service, from, batch.header, {topic.info.id, number});
     if (writing.fault() != Fault::none)
-        return refuse(writing.fault(), "the transaction is not open, or has not this partition");
+        return refuse(writing.fault(), "the transaction is not open, or does not include this partition");
     return topic.partitions[number]->append(records, batch.header, service.broker.clock().now_ms());
 }
 
@@ -103,13 +104,13 @@ Produced begin_produce(Service& service, Call& call) {
             Sent sent;
             Partition* const partition = topic ? topic->partition(number) : nullptr;
             if (!service.broker.leads())
-                sent = {Fault::not_leader, "another node leads", {}, 0};
+                sent = {Fault::not_leader, "another node is the leader", {}, 0};
             else if (!call.client.rights.writes)
-                sent = {Fault::topic_authorization_failed, "this client may not write", {}, 0};
+                sent = {Fault::topic_authorization_failed, "this client is not authorized to write", {}, 0};
             else if (call.version < FIRST_VERSION)
-                sent = {Fault::unsupported_version, "Produce is understood from version 3 on", {}, 0};
+                sent = {Fault::unsupported_version, "Produce requires API version 3 or later", {}, 0};
             else if (partition == nullptr)
-                sent = {Fault::unknown_topic_or_partition, "there is no such partition", {}, 0};
+                sent = {Fault::unknown_topic_or_partition, "unknown partition", {}, 0};
             else if (call.in.ok())
                 sent = append(service, *topic, static_cast<uint32_t>(number), records, from);
             place.partitions.emplace_back(number, std::move(sent));

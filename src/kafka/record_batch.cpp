@@ -139,23 +139,24 @@ BatchHeader read_batch_header(std::string_view batch) {
 }
 
 CheckedBatch check_batch(std::string_view records) {
-    if (records.size() < CHECKED_FROM) return refuse(Fault::corrupt_message, "the batch is cut off");
+    if (records.size() < CHECKED_FROM) return refuse(Fault::corrupt_message, "the batch is truncated");
     const char* const p = records.data();
     if (p[16] != VERSION)
-        return refuse(Fault::unsupported_for_message_format, "batches of records have version 2, since Kafka 0.11");
+        return refuse(Fault::unsupported_for_message_format,
+                      "only record batch format version 2 (Kafka 0.11 or later) is supported");
     const uint64_t size = uint64_t{get_be32(p + 8)} + LENGTH_FROM;
     if (size < BATCH_HEADER_BYTES || size > records.size())
-        return refuse(Fault::corrupt_message, "the batch is cut off");
+        return refuse(Fault::corrupt_message, "the batch is truncated");
     if (crc32c(records.substr(CHECKED_FROM, size - CHECKED_FROM)) != get_be32(p + 17))
-        return refuse(Fault::corrupt_message, "the checksum of the batch is wrong");
+        return refuse(Fault::corrupt_message, "batch checksum mismatch");
     CheckedBatch out;
     out.header = read_batch_header(records.substr(0, size));
-    if (out.header.is_control()) return refuse(Fault::invalid_record, "only brokers write control batches");
+    if (out.header.is_control()) return refuse(Fault::invalid_record, "only brokers may write control batches");
     if (out.header.compression() > COMPRESSION_MAX)
-        return refuse(Fault::unsupported_compression_type, "no reader knows this compression");
+        return refuse(Fault::unsupported_compression_type, "unknown compression codec");
     if (out.header.record_count == 0 || out.header.record_count > BATCH_RECORDS_MAX ||
         get_be32(p + 23) != out.header.record_count - 1)
-        return refuse(Fault::invalid_record, "the number of records does not fit their offsets");
+        return refuse(Fault::invalid_record, "the record count does not match the offsets");
     return out;
 }
 
@@ -169,7 +170,7 @@ Status each_record(std::string_view batch,
                    size_t bytes_max,
                    const std::function<bool(const BatchRecord&)>& visit) {
     const BatchHeader header = read_batch_header(batch);
-    if (header.size == 0 || header.size > batch.size()) return make_error(Code::invalid, "the batch is cut off");
+    if (header.size == 0 || header.size > batch.size()) return make_error(Code::invalid, "the batch is truncated");
     std::string_view records = batch.substr(BATCH_HEADER_BYTES, header.size - BATCH_HEADER_BYTES);
     std::string plain;
     if (header.compression() != 0) {

@@ -16,7 +16,7 @@ Result<std::string> from_snappy(std::string_view bytes, const codec::DecompressL
     bytes.remove_prefix(std::min(bytes.size(), SNAPPY_HEAD_BYTES));
     while (!bytes.empty()) {
         if (bytes.size() < 4 || get_be32(bytes.data()) > bytes.size() - 4)
-            return make_error(Code::invalid, "a block of snappy is cut off");
+            return make_error(Code::invalid, "a snappy block is truncated");
         const uint32_t size = get_be32(bytes.data());
         out += TRY(codec::decompress(codec::Coding::snappy, bytes.substr(4, size), limits));
         if (out.size() > limits.bytes_max)
@@ -35,7 +35,7 @@ Result<std::string> decompress_records(int compression, std::string_view bytes, 
         case 2: return from_snappy(bytes, limits);
         case 3: return codec::decompress_lz4(bytes, bytes_max);
         case 4: return codec::decompress(codec::Coding::zstd, bytes, limits);
-        default: return make_error(Code::invalid, "there is no compression {}", compression);
+        default: return make_error(Code::invalid, "unknown compression codec {}", compression);
     }
 }
 

@@ -91,7 +91,7 @@ void alter_configs(Service& service, Call& call, bool one_by_one) {
             else if (operation <= 1)
                 one.topic.settings.erase(name);
             else
-                one.done = make_error(Code::invalid, "{} is no list", name);
+                one.done = make_error(Code::invalid, "{} is not a list", name);
         });
         in.end_struct();
     });

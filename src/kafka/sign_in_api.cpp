@@ -30,7 +30,7 @@ Result<std::string> continue_sign_in(const Service& service, Client& client, std
     std::string_view user;
     std::string_view password;
     if (!read_plain(message, user, password))
-        return make_error(Code::invalid, "a name and a password are needed; the password may be an API key");
+        return make_error(Code::invalid, "a user name and a password are required; the password may be an API key");
     client.rights = TRY(service.sign_in(user, password, client.peer));
     client.signs_in = false;
     return std::string();
@@ -53,7 +53,7 @@ void answer_sasl_handshake(Service& service, Call& call) {
 void answer_sasl_authenticate(Service& service, Call& call) {
     const std::string_view bytes = call.in.bytes();
     call.in.end_struct();
-    Result<std::string> reply = make_error(Code::invalid, "a handshake comes first");
+    Result<std::string> reply = make_error(Code::invalid, "a SASL handshake is required first");
     Fault fault = Fault::illegal_sasl_state;
     if (call.client.signs_in) {
         reply = continue_sign_in(service, call.client, bytes);

@@ -143,7 +143,7 @@ Status each_field(std::string_view bytes, const Read& read) {
     ProtoReader in(bytes);
     while (in.next())
         read(in.field(), in);
-    return in.ok() ? Status() : make_error(Code::invalid, "a record of the broker is malformed");
+    return in.ok() ? Status() : make_error(Code::invalid, "malformed broker state record");
 }
 
 Status read_topic(std::string_view bytes, TopicInfo& out) {

@@ -4,13 +4,12 @@
 
 namespace belfry::kafka {
 
-inline Counter requests{"belfry_kafka_requests_total", "Requests of Kafka's protocol that were answered."};
-inline CounterFamily refused{
-    "belfry_kafka_refused_total", "Connections of Kafka's protocol that were closed, by reason.", {"reason"}};
+inline Counter requests{"belfry_kafka_requests_total", "Kafka protocol requests handled."};
+inline CounterFamily refused{"belfry_kafka_refused_total", "Kafka protocol connections closed, by reason.", {"reason"}};
 inline Counter refused_positions{
     "belfry_kafka_positions_refused_total",
-    "New positions of groups and new transactions that were refused, for there were too many."};
-inline Counter compactions{"belfry_kafka_compactions_total", "Partitions of topics that were compacted."};
-inline Gauge connections_now{"belfry_kafka_connections", "Open connections of Kafka's protocol."};
+    "New consumer group offsets and transactions rejected because the state size limit was reached."};
+inline Counter compactions{"belfry_kafka_compactions_total", "Topic partition compactions."};
+inline Gauge connections_now{"belfry_kafka_connections", "Open Kafka protocol connections."};
 
 }  // namespace belfry::kafka

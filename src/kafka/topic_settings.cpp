@@ -53,20 +53,20 @@ Status check_setting(std::string_view name, std::string_view value) {
     if (name == CLEANUP) {
         if (value == "delete" || value == "compact" || value == "compact,delete" || value == "delete,compact")
             return {};
-        return make_error(Code::invalid, "{} is delete or compact, not {}", name, value);
+        return make_error(Code::invalid, "{} must be delete or compact, not {}", name, value);
     }
     if (name == DIRTY) {
         const auto ratio = parse_double(value);
         if (ratio && *ratio >= 0 && *ratio <= 1) return {};
-        return make_error(Code::invalid, "{} is 0 to 1, not {}", name, value);
+        return make_error(Code::invalid, "{} must be from 0 to 1, not {}", name, value);
     }
     if (name == RETENTION || name == BATCH_BYTES || name == DELETED) {
         const auto number = parse_int(value);
         if (number && *number >= -1) return {};
-        return make_error(Code::invalid, "{} is a number, or -1 for no limit, not {}", name, value);
+        return make_error(Code::invalid, "{} must be a number, or -1 for no limit, not {}", name, value);
     }
     if (std::find(std::begin(WITHOUT_EFFECT), std::end(WITHOUT_EFFECT), name) != std::end(WITHOUT_EFFECT)) return {};
-    return make_error(Code::invalid, "there is no setting {}", name);
+    return make_error(Code::invalid, "unknown setting {}", name);
 }
 
 std::vector<TopicSetting> settings_of(const TopicInfo& topic, const KafkaConfig& config) {

@@ -48,7 +48,7 @@ Result<TopicPtr> find_or_make(const Service& service, const Call& call, std::str
     Broker& broker = service.broker;
     if (TopicPtr there = broker.find(call.client.rights.tenant, name)) return there;
     if (!may_make || !broker.config().makes_topics || !call.client.rights.writes)
-        return make_error(Code::not_found, "there is no topic {}", name);
+        return make_error(Code::not_found, "topic {} not found", name);
     Result<TopicPtr> made = broker.make_topic({.tenant = call.client.rights.tenant,
                                                .name = std::string(name),
                                                .partitions = broker.config().partitions,
@@ -176,19 +176,19 @@ void answer_create_topics(Service& service, Call& call) {
             one.done = Error{Code::invalid, std::move(message)};
         };
         if (!call.client.rights.writes) {
-            refuse(Fault::topic_authorization_failed, "this client may not make topics");
+            refuse(Fault::topic_authorization_failed, "this client is not authorized to create topics");
         } else if (!is_topic_name(one.info.name)) {
-            refuse(Fault::invalid_topic, "letters, digits, '.', '_' and '-' are allowed, at most 249");
+            refuse(Fault::invalid_topic, "a topic name must be at most 249 letters, digits, '.', '_' or '-'");
         } else if (one.replicas > nodes) {
             refuse(Fault::invalid_replication_factor,
-                   fmt::format("each topic is on all nodes, which are {}; ask for -1 copies", nodes));
+                   fmt::format("every topic is replicated to all nodes ({}); use replication factor -1", nodes));
         } else if (one.info.partitions == 0) {
-            refuse(Fault::invalid_partitions, "a topic has at least one partition");
+            refuse(Fault::invalid_partitions, "a topic must have at least one partition");
         } else if (only_check) {
             for (const auto& [name, value] : one.info.settings)
                 if (one.done.ok()) one.done = check_setting(name, value);
             if (one.done.ok() && service.broker.find(one.info.tenant, one.info.name))
-                one.done = make_error(Code::conflict, "there is a topic {}", one.info.name);
+                one.done = make_error(Code::conflict, "topic {} already exists", one.info.name);
             if (!one.done.ok()) one.fault = fault_of(one.done.error());
         } else if (const Result<TopicPtr> made = service.broker.make_topic(one.info); !made.ok()) {
             one.done = made.error();
@@ -236,7 +236,7 @@ void answer_delete_topics(Service& service, Call& call) {
     out.begin_list(names.size());
     for (const std::string_view name : names) {
         Fault fault = Fault::topic_authorization_failed;
-        Status done = make_error(Code::invalid, "topics are removed by those who sign in and may edit");
+        Status done = make_error(Code::invalid, "deleting topics requires an authenticated user with edit permission");
         if (call.client.rights.edits) {
             done = service.broker.remove_topic(call.client.rights.tenant, name);
             fault = done.ok() ? Fault::none : fault_of_change(done.error());
@@ -278,8 +278,8 @@ void answer_create_partitions(Service& service, Call& call) {
             fault = Fault::unknown_topic_or_partition;
         } else if (count <= static_cast<int32_t>(topic->info.partitions)) {
             fault = Fault::invalid_partitions;
-            done =
-                make_error(Code::invalid, "the topic has {} partitions, and can only get more", topic->info.partitions);
+            done = make_error(Code::invalid, "the topic has {} partitions; the count can only be increased",
+                              topic->info.partitions);
         } else if (!only_check) {
             TopicInfo changed = topic->info;
             changed.partitions = static_cast<uint32_t>(count);

@@ -312,7 +312,7 @@ void Transactions::tick() {
             done = finish(key, *entry);
         }
         if (!done.ok())
-            log_warn("kafka", "a transaction is not ended yet, tried again", {{"error", done.error().message}});
+            log_warn("kafka", "could not complete a transaction; retrying", {{"error", done.error().message}});
     }
 }
 

@@ -65,18 +65,19 @@ std::string TrendEngine::save(Position position) const {
 Result<TrendEngine::Position> TrendEngine::load(std::string_view bytes) {
     constexpr size_t HEAD_BYTES = STATE_MAGIC.size() + sizeof STATE_VERSION;
     if (bytes.size() < HEAD_BYTES + SUM_BYTES || !bytes.starts_with(STATE_MAGIC))
-        return make_error(Code::corrupt, "these are no counts of trends");
+        return make_error(Code::corrupt, "not a span metrics checkpoint");
     const auto version = get_le<uint32_t>(bytes.data() + STATE_MAGIC.size());
     if (version != STATE_VERSION)
-        return make_error(Code::invalid, "counts of version {}, this program reads {}", version, STATE_VERSION);
+        return make_error(Code::invalid, "the checkpoint has format version {}, but this release reads {}", version,
+                          STATE_VERSION);
     const size_t sum_at = bytes.size() - SUM_BYTES;
     if (get_le<uint32_t>(bytes.data() + sum_at) != crc32c(bytes.substr(0, sum_at)))
-        return make_error(Code::corrupt, "wrong checksum");
+        return make_error(Code::corrupt, "checksum mismatch");
     Position position;
     if (read(bytes.substr(HEAD_BYTES, sum_at - HEAD_BYTES), position)) return position;
     tenants_.clear();
     time_ms_ = written_ms_ = 0;
-    return make_error(Code::corrupt, "the counts of trends are malformed");
+    return make_error(Code::corrupt, "malformed span metrics checkpoint");
 }
 
 bool TrendEngine::read(std::string_view body, Position& position) {

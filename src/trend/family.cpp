@@ -17,26 +17,26 @@ constexpr std::string_view BOUNDS[BUCKET_COUNT] = {"0.0005", "0.001", "0.002", "
 constexpr std::string_view SPAN_LABELS[] = {"service", "span_name", "span_kind", "status_code", "metric_overflow"};
 constexpr Measure SPAN_MEASURES[] = {
     {"traces_spanmetrics_calls_total", model::MetricType::counter, SPAN_CALLS, "", "Spans."},
-    {"traces_spanmetrics_latency", model::MetricType::histogram, SPAN_LATENCY, "seconds", "How long spans took."},
+    {"traces_spanmetrics_latency", model::MetricType::histogram, SPAN_LATENCY, "seconds", "Span duration."},
     {"traces_spanmetrics_size_total", model::MetricType::counter, SPAN_BYTES, "bytes",
-     "Size of spans in OpenTelemetry's protocol."},
+     "Size of spans in OTLP encoding."},
     {"traces_spanmetrics_latency_min", model::MetricType::gauge, SPAN_SPREAD, "seconds",
-     "The shortest span since the sample before."},
+     "Shortest span duration since the previous sample."},
     {"traces_spanmetrics_latency_max", model::MetricType::gauge, SPAN_SPREAD + 1, "seconds",
-     "The longest span since the sample before."},
+     "Longest span duration since the previous sample."},
     {"traces_spanmetrics_latency_squares_total", model::MetricType::counter, SPAN_SPREAD + 2, "",
-     "Squares of the seconds that spans took: for their standard deviation."},
+     "Sum of squared span durations in seconds, for computing the standard deviation."},
 };
 
 constexpr std::string_view EDGE_LABELS[] = {"client", "server", "connection_type", "virtual_node", "metric_overflow"};
 constexpr Measure EDGE_MEASURES[] = {
     {"traces_service_graph_request_total", model::MetricType::counter, EDGE_CALLS, "", "Calls between services."},
     {"traces_service_graph_request_failed_total", model::MetricType::counter, EDGE_FAILED, "",
-     "Calls between services that failed."},
+     "Failed calls between services."},
     {"traces_service_graph_request_server_seconds", model::MetricType::histogram, EDGE_SERVER, "seconds",
-     "How long calls took, as the server saw it."},
+     "Call duration as measured by the server."},
     {"traces_service_graph_request_client_seconds", model::MetricType::histogram, EDGE_CLIENT, "seconds",
-     "How long calls took, as the client saw it."},
+     "Call duration as measured by the client."},
 };
 
 constexpr Family FAMILIES[] = {
@@ -78,13 +78,13 @@ class Decoder final : public ingest::LabelDecoder {
         uint8_t place = 0;
         if (!in.le(&number) || !in.le(&place) || number >= std::size(FAMILIES) ||
             place >= columns_of(FAMILIES[number]).size())
-            return make_error(Code::invalid, "no series of a trend");
+            return make_error(Code::invalid, "invalid span metrics series");
         const Column& column = columns_of(FAMILIES[number])[place];
         labels.push_back({model::METRIC_NAME, column.metric});
         if (!column.bound.empty()) labels.push_back({"le", column.bound});
         for (const std::string_view name : FAMILIES[number].labels) {
             std::string_view value;
-            if (!in.sized(&value)) return make_error(Code::invalid, "labels of a trend are cut off");
+            if (!in.sized(&value)) return make_error(Code::invalid, "span metrics labels are truncated");
             labels.push_back({name, value});
         }
         return {};

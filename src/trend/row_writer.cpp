@@ -61,7 +61,7 @@ bool RowWriter::flush(std::string_view tenant, const Family& family, int64_t tim
             trend_writes_failed.add();
             uint64_t more = 0;
             if (write_log.allow(&more))
-                log_warn("trend", "trends could not be written; the next samples have their counts",
+                log_warn("trend", "could not write span metrics; the next samples will include their counts",
                          {{"error", outcome.error().message}, {"more", more}});
         }
     }

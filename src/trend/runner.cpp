@@ -52,7 +52,7 @@ Result<std::unique_ptr<TrendRunner>> TrendRunner::open(Parts parts) {
         } else {
             // Samples of spans that are in the log were written already, with counts that are lost: no second time.
             trend_save_errors.add();
-            log_error("trend", "cannot read the counts of trends; they begin again at 0",
+            log_error("trend", "cannot read the span metrics checkpoint; counters reset to 0",
                       {{"file", p.path}, {"error", position.error().message}});
         }
     }
@@ -88,7 +88,7 @@ void TrendRunner::run() {
         if (!records.ok()) {
             uint64_t more = 0;
             if (read_log.allow(&more))
-                log_error("trend", "cannot read the log; retrying",
+                log_error("trend", "cannot read the write-ahead log; retrying",
                           {{"error", records.error().message}, {"more", more}});
             std::this_thread::sleep_for(std::chrono::milliseconds(BROKEN_MS));
             continue;
@@ -143,7 +143,7 @@ void TrendRunner::save_when_due(int64_t pause_ms) {
         trend_save_errors.add();
         uint64_t more = 0;
         if (save_log.allow(&more))
-            log_warn("trend", "could not save the counts of trends; the log keeps their spans",
+            log_warn("trend", "could not checkpoint span metrics; their spans remain in the write-ahead log",
                      {{"error", saved.error().message}, {"more", more}});
     }
 }

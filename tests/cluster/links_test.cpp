@@ -96,7 +96,7 @@ TEST_CASE("nodes of different clusters, and one at another's address, are refuse
         return greeting;
     }());
     old.links().set_peers({{1, one.address()}});
-    CHECK(eventually([&] { return old.error_of(1).find("no format in common") != std::string::npos; }));
+    CHECK(eventually([&] { return old.error_of(1).find("no wire format in common") != std::string::npos; }));
 }
 
 TEST_CASE("a link comes back when the other node does") {

@@ -62,7 +62,7 @@ TEST_CASE("records of a batch come back with their offsets, times and headers, w
         blocks += block;
     }
     CHECK(describe(compressed(batch, 2, blocks), 7) == EXPECTED);
-    CHECK(describe(compressed(batch, 7, records), 7) == "there is no compression 7");
+    CHECK(describe(compressed(batch, 7, records), 7) == "unknown compression codec 7");
 }
 
 TEST_CASE("what is no sound batch is refused with Kafka's own numbers") {
