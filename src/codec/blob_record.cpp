@@ -120,9 +120,9 @@ bool is_span_deletion(std::string_view bytes) {
 
 Result<BlobRecord> read_blob_record(std::string_view bytes) {
     BlobRecord out;
-    if (!is_blob_record(bytes)) return bad("no record of a blob");
+    if (!is_blob_record(bytes)) return bad("not a blob record");
     ByteReader reader(bytes.substr(2));
-    if (!reader.sized(&out.tenant) || !read_message({reader.position(), reader.left()}, out)) return bad("torn");
+    if (!reader.sized(&out.tenant) || !read_message({reader.position(), reader.left()}, out)) return bad("truncated");
     return out;
 }
 
@@ -131,7 +131,7 @@ Result<std::string> blob_content(const BlobRecord& record) {
     Result<std::string> out =
         decompress(Coding::zstd, record.stored_content, {.bytes_max = record.content_bytes, .ratio_max = UINT64_MAX});
     if (!out) return bad(out.error().message);
-    if (out->size() != record.content_bytes) return bad("its content has another size");
+    if (out->size() != record.content_bytes) return bad("content size mismatch");
     return out;
 }
 

@@ -265,7 +265,7 @@ Status decode_chunk(std::string_view bytes, std::span<double> out) {
             uint64_t gap = 0;
             uint64_t raw = 0;
             if (!reader.varint(&gap) || ((gap & 1) == 0 && !reader.le(&raw)))
-                return make_error(Code::corrupt, "chunk: ends in its exceptions");
+                return make_error(Code::corrupt, "chunk: truncated exceptions");
             if (gap >> 1 >= out.size() - next)
                 return make_error(Code::corrupt, "chunk: exception outside of {} samples", out.size());
             next += (gap >> 1) + 1;

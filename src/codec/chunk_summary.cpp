@@ -151,7 +151,7 @@ void encode_summary(const ChunkSummary& s, std::string& out) {
 }
 
 Result<ChunkSummary> decode_summary(ByteReader& reader) {
-    const auto torn = [] { return make_error(Code::corrupt, "chunk summary: torn"); };
+    const auto torn = [] { return make_error(Code::corrupt, "chunk summary: truncated"); };
     uint8_t header = 0;
     uint64_t count = 0;
     uint64_t stale = 0;
@@ -160,7 +160,7 @@ Result<ChunkSummary> decode_summary(ByteReader& reader) {
     if ((header & FLAG_STALE) != 0 && !reader.varint(&stale)) return torn();
     if ((header & FLAG_RESETS) != 0 && !reader.varint(&resets)) return torn();
     if (count > UINT32_MAX || stale > UINT32_MAX || resets > count)
-        return make_error(Code::corrupt, "chunk summary: counts");
+        return make_error(Code::corrupt, "chunk summary: invalid counts");
     ChunkSummary s{.count = static_cast<uint32_t>(count),
                    .stale = static_cast<uint32_t>(stale),
                    .resets = static_cast<uint32_t>(resets)};

@@ -54,7 +54,7 @@ struct Inflater {
 Status inflate_all(
     Coding coding, int window, std::string_view bytes, const DecompressLimits& limits, std::string& out) {
     Inflater inflater(window);
-    if (!inflater.open) return make_error(Code::internal, "zlib: no memory");
+    if (!inflater.open) return make_error(Code::internal, "zlib: out of memory");
     z_stream& z = inflater.stream;
     const uint64_t allowed = allowed_bytes(bytes.size(), limits);
     size_t used = 0;
@@ -75,14 +75,15 @@ Status inflate_all(
             if (read == bytes.size()) break;
             // A gzip body may be several members after one another.
             if (window != GZIP_WINDOW || inflateReset(&z) != Z_OK)
-                return make_error(Code::invalid, "{} body is followed by {} bytes", to_string(coding),
+                return make_error(Code::invalid, "{} body has {} trailing bytes", to_string(coding),
                                   bytes.size() - read);
             continue;
         }
         if (rc == Z_BUF_ERROR && z.avail_out == 0) continue;
         if (rc == Z_OK && (read < bytes.size() || z.avail_out == 0)) continue;
-        if (rc == Z_OK || rc == Z_BUF_ERROR) return make_error(Code::invalid, "{} body ends early", to_string(coding));
-        if (rc == Z_MEM_ERROR) return make_error(Code::internal, "zlib: no memory");
+        if (rc == Z_OK || rc == Z_BUF_ERROR)
+            return make_error(Code::invalid, "{} body is truncated", to_string(coding));
+        if (rc == Z_MEM_ERROR) return make_error(Code::internal, "zlib: out of memory");
         return make_error(Code::invalid, "{} body: {}", to_string(coding), z.msg != nullptr ? z.msg : "malformed");
     }
     out.resize(used);
@@ -106,7 +107,7 @@ Status unzstd(std::string_view bytes, const DecompressLimits& limits, std::strin
     };
     // Kept a thread: making one costs as much as a small body.
     thread_local const std::unique_ptr<ZSTD_DCtx, Free> context(ZSTD_createDCtx());
-    if (!context) return make_error(Code::internal, "zstd: no memory");
+    if (!context) return make_error(Code::internal, "zstd: out of memory");
     ZSTD_DCtx_reset(context.get(), ZSTD_reset_session_and_parameters);
     ZSTD_DCtx_setParameter(context.get(), ZSTD_d_windowLogMax, ZSTD_WINDOW_LOG_MAX);
     const uint64_t allowed = allowed_bytes(bytes.size(), limits);
@@ -122,7 +123,7 @@ Status unzstd(std::string_view bytes, const DecompressLimits& limits, std::strin
         used += room.pos;
         if (used > allowed) return too_large(Coding::zstd, bytes.size(), limits);
         if (hint != 0 && in.pos == in.size && in.pos == in_before && room.pos == 0)
-            return make_error(Code::invalid, "zstd body ends early");
+            return make_error(Code::invalid, "zstd body is truncated");
     }
     out.resize(used);
     return {};
@@ -131,7 +132,7 @@ Status unzstd(std::string_view bytes, const DecompressLimits& limits, std::strin
 Status unsnappy(std::string_view bytes, const DecompressLimits& limits, std::string& out) {
     size_t size = 0;
     if (!snappy::GetUncompressedLength(bytes.data(), bytes.size(), &size))
-        return make_error(Code::invalid, "snappy body: no length in front");
+        return make_error(Code::invalid, "snappy body: missing length prefix");
     if (size > allowed_bytes(bytes.size(), limits)) return too_large(Coding::snappy, bytes.size(), limits);
     out.resize(size);
     if (!snappy::RawUncompress(bytes.data(), bytes.size(), out.data()))
@@ -230,7 +231,8 @@ Status decompress(Coding coding, std::string_view bytes, const DecompressLimits&
         case Coding::xz:
         case Coding::bzip2: break;
     }
-    return make_error(Code::invalid, "a body compressed by {} is not read; send gzip or zstd", to_string(coding));
+    return make_error(Code::invalid, "{} compression is not supported for request bodies; use gzip or zstd",
+                      to_string(coding));
 }
 
 Result<std::string> decompress(Coding coding, std::string_view bytes, const DecompressLimits& limits) {

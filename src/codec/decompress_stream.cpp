@@ -22,7 +22,7 @@ bool has_zlib_header(std::string_view bytes) {
 }
 
 Error no_memory(Coding coding) {
-    return make_error(Code::internal, "{}: no memory", to_string(coding));
+    return make_error(Code::internal, "{}: out of memory", to_string(coding));
 }
 
 }  // namespace
@@ -74,7 +74,7 @@ struct Inflater final : Decoder {
         if (whole) {
             // a gzip body may be several members after one another
             if (!bytes.empty() && coding != Coding::gzip)
-                return make_error(Code::invalid, "{} body is followed by {} bytes", to_string(coding), bytes.size());
+                return make_error(Code::invalid, "{} body has {} trailing bytes", to_string(coding), bytes.size());
             inflateReset(&zlib);
         } else if (rc != Z_OK && rc != Z_BUF_ERROR) {
             return make_error(Code::invalid, "{} body: {}", to_string(coding),
@@ -134,9 +134,9 @@ struct Unxz final : Decoder {
             case LZMA_BUF_ERROR: return size - xz.avail_out;  // the last: more input is needed
             case LZMA_MEM_ERROR: return no_memory(Coding::xz);
             case LZMA_MEMLIMIT_ERROR:
-                return make_error(Code::invalid, "xz body takes {} MiB of memory to read; {} are allowed",
+                return make_error(Code::invalid, "xz body needs {} MiB of memory to decompress; the limit is {} MiB",
                                   lzma_memusage(&xz) >> 20, XZ_MEMORY_BYTES_MAX >> 20);
-            case LZMA_OPTIONS_ERROR: return make_error(Code::invalid, "xz body: a filter that is not known");
+            case LZMA_OPTIONS_ERROR: return make_error(Code::invalid, "xz body: unsupported filter");
             default: return make_error(Code::invalid, "xz body: malformed");
         }
     }
@@ -187,7 +187,7 @@ std::unique_ptr<Decoder> decoder_of(Coding coding) {
 }  // namespace
 
 DecompressStream::DecompressStream(Coding coding) : coding_(coding), decoder_(decoder_of(coding)) {
-    INVARIANT(can_read(coding), "a snappy block cannot be read piece by piece");
+    INVARIANT(can_read(coding), "snappy block format does not support streaming decompression");
 }
 
 DecompressStream::~DecompressStream() = default;
@@ -220,7 +220,7 @@ Result<bool> DecompressStream::read(std::string_view& bytes, size_t out_bytes, s
 
 Status DecompressStream::finish() const {
     const bool is_whole = !decoder_ || decoder_->whole;
-    return is_whole ? Status() : make_error(Code::invalid, "{} body ends early", to_string(coding_));
+    return is_whole ? Status() : make_error(Code::invalid, "{} body is truncated", to_string(coding_));
 }
 
 }  // namespace belfry::codec

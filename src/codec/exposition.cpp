@@ -96,13 +96,12 @@ Status take_series(std::string_view& s,
     if (behind_blanks.empty() || behind_blanks.front() != '{')
         return named && name_rule == Name::required
                    ? Status()
-                   : make_error(Code::invalid, "a metric name or {{ was expected at {:?}",
-                                std::string(s.substr(0, 20)));
+                   : make_error(Code::invalid, "expected a metric name or {{ at {:?}", std::string(s.substr(0, 20)));
     s = behind_blanks.substr(1);
     skip_blanks(s);
     bool first = true;
     while (true) {
-        if (s.empty()) return make_error(Code::invalid, "labels are not closed by }}");
+        if (s.empty()) return make_error(Code::invalid, "missing }} after the labels");
         if (s.front() == '}') break;
         if (!first && s.front() == ',') {  // Prometheus takes labels without one, too
             s.remove_prefix(1);
@@ -113,13 +112,13 @@ Status take_series(std::string_view& s,
         std::string_view name;
         if (!s.empty() && s.front() == '"') {
             const std::string_view quoted = take_quoted(s);
-            if (quoted.empty()) return make_error(Code::invalid, "a quoted name is not closed");
+            if (quoted.empty()) return make_error(Code::invalid, "unterminated quoted name");
             name = quoted_content(quoted, arena);
             skip_blanks(s);
             if (s.empty() || s.front() != '=') {
                 // Alone it is the metric's name.
-                if (named) return make_error(Code::invalid, "a second metric name, {}", quoted);
-                if (name.empty()) return make_error(Code::invalid, "an empty metric name");
+                if (named) return make_error(Code::invalid, "unexpected second metric name {}", quoted);
+                if (name.empty()) return make_error(Code::invalid, "empty metric name");
                 add(model::METRIC_NAME, name);
                 named = true;
                 continue;
@@ -129,24 +128,23 @@ Status take_series(std::string_view& s,
             while (n < s.size() && is_name_char(s[n]))
                 n++;
             if (n == 0 || !is_name_start(s.front()))
-                return make_error(Code::invalid, "a label name was expected at {:?}", std::string(s.substr(0, 20)));
+                return make_error(Code::invalid, "expected a label name at {:?}", std::string(s.substr(0, 20)));
             name = s.substr(0, n);
             s.remove_prefix(n);
             skip_blanks(s);
         }
-        if (s.empty() || s.front() != '=') return make_error(Code::invalid, "= was expected after label name {}", name);
-        if (name.empty()) return make_error(Code::invalid, "an empty label name");
+        if (s.empty() || s.front() != '=') return make_error(Code::invalid, "expected = after label name {}", name);
+        if (name.empty()) return make_error(Code::invalid, "empty label name");
         s.remove_prefix(1);
         skip_blanks(s);
-        if (s.empty() || s.front() != '"')
-            return make_error(Code::invalid, "a quoted value was expected after {}=", name);
+        if (s.empty() || s.front() != '"') return make_error(Code::invalid, "expected a quoted value after {}=", name);
         const std::string_view quoted = take_quoted(s);
-        if (quoted.empty()) return make_error(Code::invalid, "the value of label {} is not closed by a quote", name);
+        if (quoted.empty()) return make_error(Code::invalid, "unterminated value of label {}", name);
         add(name, quoted_content(quoted, arena));
         skip_blanks(s);
     }
     s.remove_prefix(1);
-    return named ? Status() : make_error(Code::invalid, "a series without a metric name");
+    return named ? Status() : make_error(Code::invalid, "series has no metric name");
 }
 
 std::optional<int64_t> parse_time_ms(std::string_view token, ExpositionFormat format) {
@@ -251,7 +249,7 @@ Result<std::optional<ExpositionLine>> ExpositionParser::read_line(std::string_vi
     out.series = line.substr(0, line.size() - rest.size());
     skip_blanks(rest);
     const std::string_view value = take_token(rest);
-    if (value.empty()) return make_error(Code::invalid, "a value is missing after {}", out.series);
+    if (value.empty()) return make_error(Code::invalid, "missing value after {}", out.series);
     const std::optional<double> number = parse_double(value);
     if (!number) return make_error(Code::invalid, "{:?} is not a number", std::string(value.substr(0, 40)));
     out.value = *number;
@@ -266,7 +264,7 @@ Result<std::optional<ExpositionLine>> ExpositionParser::read_line(std::string_vi
     }
     if (!rest.empty()) {
         if (!rest.starts_with("# {"))
-            return make_error(Code::invalid, "something follows the sample: {:?}", std::string(rest.substr(0, 40)));
+            return make_error(Code::invalid, "unexpected text after the sample: {:?}", std::string(rest.substr(0, 40)));
         if (Status status = take_exemplar(rest.substr(2), format_, out); !status)
             return std::move(status).error().context("exemplar");
     }
@@ -293,7 +291,7 @@ Result<std::optional<ExpositionLine>> ExpositionParser::read_comment(std::string
     skip_blanks(line);
     if (!line.empty() && line.front() == '"') {
         const std::string_view quoted = take_quoted(line);
-        if (quoted.empty()) return make_error(Code::invalid, "the name after {} is not closed by a quote", word);
+        if (quoted.empty()) return make_error(Code::invalid, "unterminated quoted name after {}", word);
         out.name = quoted.substr(1, quoted.size() - 2);
         if (out.name.find('\\') != std::string_view::npos) {
             unescape(out.name, unescaped_name_);
@@ -302,7 +300,7 @@ Result<std::optional<ExpositionLine>> ExpositionParser::read_comment(std::string
     } else {
         out.name = take_token(line);
     }
-    if (out.name.empty()) return make_error(Code::invalid, "a metric name is missing after {}", word);
+    if (out.name.empty()) return make_error(Code::invalid, "missing metric name after {}", word);
     skip_blanks(line);
     if (out.kind == ExpositionLine::Kind::type) {
         const std::string_view type = take_token(line);
@@ -330,7 +328,7 @@ Status decode_exposition_labels(std::string_view series,
     skip_blanks(rest);
     return rest.empty()
                ? Status()
-               : make_error(Code::invalid, "something follows the labels: {:?}", std::string(rest.substr(0, 20)));
+               : make_error(Code::invalid, "unexpected text after the labels: {:?}", std::string(rest.substr(0, 20)));
 }
 
 Status decode_exemplar_labels(std::string_view text,

@@ -80,7 +80,7 @@ Status decode_columns(
         uint64_t more = 0;
         if (!in.le(&hint) || hint > static_cast<uint8_t>(Histogram::ResetHint::gauge) || !in.varint(&more) ||
             more >= count - i)
-            return bad("reset hints");
+            return bad("invalid reset hints");
         for (const size_t end = i + more + 1; i < end; i++)
             if (i >= low && i < low + made.size()) made[i - low]->reset_hint = static_cast<Histogram::ResetHint>(hint);
     }
@@ -90,7 +90,7 @@ Status decode_columns(
         std::string_view chunk;
         if (!done) return;
         if (!in.sized(&chunk)) {
-            done = bad("column cut");
+            done = bad("truncated column");
             return;
         }
         if (chunk.empty()) return;  // all zero, as they were made
@@ -100,7 +100,7 @@ Status decode_columns(
             get(*made[i]) = values[low + i];
     });
     TRY(std::move(done));
-    if (!in.done()) return bad("bytes behind it");
+    if (!in.done()) return bad("trailing bytes");
     for (size_t i = 0; i < made.size(); i++) {
         if ((flags & NO_COUNTS) != 0) made[i]->count = sum_of_buckets(*made[i]);
         out[i] = std::move(made[i]);
@@ -111,12 +111,12 @@ Status decode_columns(
 Status decode_each(ByteReader in, size_t count, size_t low, std::span<const double> sums, std::span<HistogramPtr> out) {
     for (size_t i = 0; i < count; i++) {
         auto histogram = std::make_shared<Histogram>();
-        if (!get_histogram(in, *histogram)) return bad("histogram cut");
+        if (!get_histogram(in, *histogram)) return bad("truncated histogram");
         if (i < low || i >= low + out.size()) continue;
         histogram->sum = sums[i - low];
         out[i - low] = std::move(histogram);
     }
-    return in.done() ? Status() : bad("bytes behind it");
+    return in.done() ? Status() : bad("trailing bytes");
 }
 
 }  // namespace

@@ -310,7 +310,7 @@ void get_rice_group(BitReader& in, unsigned k, int64_t centre, int64_t* r, size_
 
 Status get_group(BitReader& in, int64_t* r, size_t n) {
     const auto centre_width = static_cast<unsigned>(in.get(7));
-    if (centre_width > 64) return make_error(Code::corrupt, "integer column: centre of {} bits", centre_width);
+    if (centre_width > 64) return make_error(Code::corrupt, "integer column: center of {} bits", centre_width);
     const int64_t centre = unzigzag(in.get(centre_width));
     const auto k = static_cast<unsigned>(in.get(6));
     if (k == K_EQUAL || k == K_SPARSE) std::fill_n(r, n, centre);
@@ -370,8 +370,8 @@ void encode_integers(std::span<const int64_t> v, std::string& out, std::span<con
 Status decode_integers(std::string_view bytes, std::span<int64_t> out) {
     if (out.empty())
         return bytes.empty() ? Status()
-                             : make_error(Code::corrupt, "integer column: {} bytes for nothing", bytes.size());
-    const auto torn = [] { return make_error(Code::corrupt, "integer column: ends in its header"); };
+                             : make_error(Code::corrupt, "integer column: {} bytes in an empty column", bytes.size());
+    const auto torn = [] { return make_error(Code::corrupt, "integer column: truncated header"); };
     ByteReader reader(bytes);
     uint8_t raw_kind = 0;
     if (!reader.le(&raw_kind)) return torn();
@@ -385,7 +385,7 @@ Status decode_integers(std::string_view bytes, std::span<int64_t> out) {
         int64_t value = start;
         for (int64_t& v : out)
             v = value, value = add(value, step);
-        return reader.done() ? Status() : make_error(Code::corrupt, "integer column: {} bytes too many", reader.left());
+        return reader.done() ? Status() : make_error(Code::corrupt, "integer column: {} trailing bytes", reader.left());
     }
     const size_t first = first_coded(kind);
     if (first > out.size())
@@ -398,7 +398,8 @@ Status decode_integers(std::string_view bytes, std::span<int64_t> out) {
     for (size_t s = first; s < out.size(); s += GROUP) {
         const size_t e = std::min(out.size(), s + GROUP);
         if (Status status = get_group(in, &out[s], e - s); !status) return status;
-        if (in.overrun()) return make_error(Code::corrupt, "integer column: ends in value {} of {}", s, out.size());
+        if (in.overrun())
+            return make_error(Code::corrupt, "integer column: truncated at value {} of {}", s, out.size());
         if (kind == ORDER_1) {
             for (size_t i = s; i < e; i++)
                 out[i] = value = add(value, out[i]);
@@ -413,7 +414,7 @@ Status decode_integers(std::string_view bytes, std::span<int64_t> out) {
         }
     }
     if (in.bytes_read() != stream.size())
-        return make_error(Code::corrupt, "integer column: {} bytes too many", stream.size() - in.bytes_read());
+        return make_error(Code::corrupt, "integer column: {} trailing bytes", stream.size() - in.bytes_read());
     return {};
 }
 

@@ -146,12 +146,12 @@ class Transcoder {
             case '{': return members(depth, [&](const std::string&) { return skip_value(depth + 1); });
             case '[': return items(depth, [&] { return skip_value(depth + 1); });
             case '"': scratch_.clear(); return text(&scratch_);
-            case 't': return literal("true") || fail("a bad word");
-            case 'f': return literal("false") || fail("a bad word");
-            case 'n': return literal("null") || fail("a bad word");
+            case 't': return literal("true") || fail("invalid literal");
+            case 'f': return literal("false") || fail("invalid literal");
+            case 'n': return literal("null") || fail("invalid literal");
             default: {
                 std::string_view token;
-                return number_token(&token) && (parse_double(token) || fail("a bad number"));
+                return number_token(&token) && (parse_double(token) || fail("invalid number"));
             }
         }
     }
@@ -264,20 +264,20 @@ class Transcoder {
 
     /// Appends a string without its quotes and escapes.
     bool text(std::string* out) {
-        if (at_ == end_ || *at_ != '"') return fail("a string was expected");
+        if (at_ == end_ || *at_ != '"') return fail("expected a string");
         ++at_;
         for (;;) {
             const char* begin = at_;
             while (at_ != end_ && *at_ != '"' && *at_ != '\\' && static_cast<uint8_t>(*at_) >= 0x20)
                 ++at_;
             out->append(begin, at_);
-            if (at_ == end_) return fail("an unterminated string");
+            if (at_ == end_) return fail("unterminated string");
             if (*at_ == '"') {
                 ++at_;
                 return true;
             }
-            if (*at_ != '\\') return fail("a control character in a string");
-            if (++at_ == end_ || !escape(out)) return fail("a bad escape in a string");
+            if (*at_ != '\\') return fail("control character in a string");
+            if (++at_ == end_ || !escape(out)) return fail("invalid escape sequence in a string");
         }
     }
 

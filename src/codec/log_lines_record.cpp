@@ -131,14 +131,14 @@ Result<LogDeletion> decode_deletion(ByteReader& reader) {
     LogDeletion out;
     uint64_t count = 0;
     if (!reader.le(&out.from_ns) || !reader.le(&out.to_ns) || !reader.varint(&count) || count > reader.left())
-        return bad("a torn deletion");
+        return bad("truncated deletion");
     for (uint64_t i = 0; i < count; ++i) {
         uint8_t op = 0;
         std::string_view name;
         std::string_view value;
         if (!reader.le(&op) || op > static_cast<uint8_t>(model::Matcher::Op::not_regex) || !reader.sized(&name) ||
             !reader.sized(&value))
-            return bad("a torn deletion");
+            return bad("truncated deletion");
         auto matcher = model::Matcher::make(static_cast<model::Matcher::Op>(op), std::string(name), std::string(value));
         if (!matcher) return bad(matcher.error().message);
         out.streams.push_back(std::move(*matcher));
@@ -225,7 +225,7 @@ Result<DecodedLogs> decode_log_record(std::string_view bytes) {
         if (!reader.sized(&mark)) return bad("too short");
         coding -= MARKED;
     }
-    if (format != FORMAT || coding > DELETION) return bad("of a format that is not known");
+    if (format != FORMAT || coding > DELETION) return bad("unknown format");
     auto lines = std::make_shared<model::LogLines>();
     lines->tenant = tenant;
     if (coding == DELETION) {
@@ -239,7 +239,7 @@ Result<DecodedLogs> decode_log_record(std::string_view bytes) {
     } else {
         body.assign(reader.position(), reader.left());
     }
-    if (!LineReader(body, *lines).read()) return bad("torn");
+    if (!LineReader(body, *lines).read()) return bad("truncated");
     return DecodedLogs{std::move(lines), std::nullopt};
 }
 

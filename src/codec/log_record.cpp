@@ -121,13 +121,13 @@ std::string encode_log_batch(const model::LogBatch& batch) {
 
 Result<model::LogBatch> decode_log_batch(std::string_view bytes) {
     if (bytes.size() < 3) return bad("too short");
-    if (static_cast<uint8_t>(bytes[0]) != FORMAT) return bad("of a format that is not known");
+    if (static_cast<uint8_t>(bytes[0]) != FORMAT) return bad("unknown format");
     const auto coding = static_cast<uint8_t>(bytes[1]);
-    if (coding > ZSTD) return bad("of a coding that is not known");
+    if (coding > ZSTD) return bad("unknown encoding");
     ByteReader reader(bytes.substr(2));
     model::LogBatch out;
     uint64_t size = 0;
-    if (!reader.varint(&size) || size > reader.left()) return bad("torn");
+    if (!reader.varint(&size) || size > reader.left()) return bad("truncated");
     out.tenant.assign(reader.position(), static_cast<size_t>(size));
     std::string_view data(reader.position() + size, reader.left() - static_cast<size_t>(size));
     std::string unpacked;
@@ -139,9 +139,9 @@ Result<model::LogBatch> decode_log_batch(std::string_view bytes) {
     ProtoReader message(data);
     while (message.next()) {
         if (message.field() != 1) continue;
-        if (!read_stream(message.bytes(), out.streams.emplace_back())) return bad("no LogsData");
+        if (!read_stream(message.bytes(), out.streams.emplace_back())) return bad("invalid LogsData message");
     }
-    if (!message.ok()) return bad("no LogsData");
+    if (!message.ok()) return bad("invalid LogsData message");
     return out;
 }
 

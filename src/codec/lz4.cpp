@@ -9,7 +9,7 @@ namespace belfry::codec {
 Result<std::string> decompress_lz4(std::string_view bytes, size_t bytes_max) {
     LZ4F_dctx* made = nullptr;
     if (LZ4F_isError(LZ4F_createDecompressionContext(&made, LZ4F_VERSION)) != 0)
-        return make_error(Code::internal, "no memory for LZ4");
+        return make_error(Code::internal, "LZ4: out of memory");
     const std::unique_ptr<LZ4F_dctx, decltype(&LZ4F_freeDecompressionContext)> context(made,
                                                                                        &LZ4F_freeDecompressionContext);
     std::string out;
@@ -24,7 +24,7 @@ Result<std::string> decompress_lz4(std::string_view bytes, size_t bytes_max) {
         out.append(room, made_bytes);
         bytes.remove_prefix(taken);
     }
-    if (wanted != 0) return make_error(Code::invalid, "LZ4: the frame is cut off");
+    if (wanted != 0) return make_error(Code::invalid, "LZ4: truncated frame");
     return out;
 }
 

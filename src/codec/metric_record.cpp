@@ -112,8 +112,9 @@ Error bad(const char* what) {
 Status get_series(ByteReader in, MetricBatch& batch) {
     int64_t day = 0;
     uint64_t count = 0;
-    if (!in.zigzag64(&day) || day != static_cast<int32_t>(day) || !in.varint(&count)) return bad("series head");
-    if (count > METRIC_RECORD_SERIES_MAX || count > in.left()) return bad("series count");
+    if (!in.zigzag64(&day) || day != static_cast<int32_t>(day) || !in.varint(&count))
+        return bad("invalid series header");
+    if (count > METRIC_RECORD_SERIES_MAX || count > in.left()) return bad("invalid series count");
     batch.series_day = static_cast<int32_t>(day);
     batch.series.reserve(batch.series.size() + count);
     HeadId id = 0;
@@ -123,12 +124,12 @@ Status get_series(ByteReader in, MetricBatch& batch) {
         int64_t delta = 0;
         uint64_t shared = 0;
         std::string_view rest;
-        if (!in.zigzag64(&delta) || !in.varint(&shared) || !in.sized(&rest)) return bad("series cut");
-        if (shared > last_size) return bad("shared label bytes");
+        if (!in.zigzag64(&delta) || !in.varint(&shared) || !in.sized(&rest)) return bad("truncated series");
+        if (shared > last_size) return bad("invalid shared label bytes");
         const size_t at = batch.label_bytes.size();
         // Front coding could make a small record huge: what a batch may hold in memory is bounded.
         constexpr size_t LABEL_BYTES_MAX = 1ULL << 30;
-        if (at + shared + rest.size() > LABEL_BYTES_MAX) return bad("label bytes");
+        if (at + shared + rest.size() > LABEL_BYTES_MAX) return bad("invalid label bytes");
         batch.label_bytes.append(batch.label_bytes, last_at, shared);
         batch.label_bytes.append(rest);
         if (!model::Labels::is_canonical(std::string_view(batch.label_bytes).substr(at))) return bad("labels");
@@ -137,24 +138,24 @@ Status get_series(ByteReader in, MetricBatch& batch) {
         last_size = shared + rest.size();
         batch.series.push_back({id, static_cast<uint32_t>(at), static_cast<uint32_t>(last_size)});
     }
-    return in.done() ? Status() : bad("bytes behind the series");
+    return in.done() ? Status() : bad("trailing bytes after the series");
 }
 
 Status get_samples(ByteReader in, MetricBatch& batch) {
     uint64_t time_count = 0;
-    if (!in.varint(&time_count) || time_count > in.left()) return bad("time count");
+    if (!in.varint(&time_count) || time_count > in.left()) return bad("invalid timestamp count");
     const size_t first_time = batch.times_ms.size();
     uint64_t time = 0;
     for (uint64_t i = 0; i < time_count; ++i) {
         int64_t delta = 0;
-        if (!in.zigzag64(&delta)) return bad("times cut");
+        if (!in.zigzag64(&delta)) return bad("truncated timestamps");
         time += static_cast<uint64_t>(delta);
         batch.times_ms.push_back(static_cast<int64_t>(time));
     }
     uint64_t count = 0;
     // Each sample has at least one byte of value: a short record cannot ask for much memory.
     if (!in.varint(&count) || count > in.left() || batch.ids.size() + count > METRIC_RECORD_SAMPLES_MAX)
-        return bad("sample count");
+        return bad("invalid sample count");
     const size_t first = batch.ids.size();
     batch.ids.resize(first + count);
     batch.time_index.resize(first + count);
@@ -163,8 +164,8 @@ Status get_samples(ByteReader in, MetricBatch& batch) {
     for (uint64_t i = 0; i < count;) {
         uint64_t token = 0;
         uint64_t run = 0;
-        if (!in.varint(&token) || ((token & 1) != 0 && !in.varint(&run))) return bad("ids cut");
-        if (run >= count - i) return bad("id run");
+        if (!in.varint(&token) || ((token & 1) != 0 && !in.varint(&run))) return bad("truncated ids");
+        if (run >= count - i) return bad("invalid id run");
         const auto delta = static_cast<uint64_t>(unzigzag(token >> 1));
         for (uint64_t k = 0; k <= run; ++k)
             batch.ids[first + i++] = id += delta;
@@ -172,20 +173,20 @@ Status get_samples(ByteReader in, MetricBatch& batch) {
     for (uint64_t i = 0; i < count;) {
         uint64_t place = 0;
         uint64_t run = 0;
-        if (!in.varint(&place) || !in.varint(&run)) return bad("time places cut");
-        if (place >= time_count || run == 0 || run > count - i) return bad("time place");
+        if (!in.varint(&place) || !in.varint(&run)) return bad("truncated timestamp indexes");
+        if (place >= time_count || run == 0 || run > count - i) return bad("invalid timestamp index");
         const auto index = static_cast<uint32_t>(first_time + place);
         std::fill_n(batch.time_index.begin() + static_cast<std::ptrdiff_t>(first + i), run, index);
         i += run;
     }
     for (uint64_t i = 0; i < count; ++i)
-        if (!get_plain_value(in, &batch.values[first + i])) return bad("values cut");
-    return in.done() ? Status() : bad("bytes behind the samples");
+        if (!get_plain_value(in, &batch.values[first + i])) return bad("truncated values");
+    return in.done() ? Status() : bad("trailing bytes after the samples");
 }
 
 Status get_metadata(ByteReader in, MetricBatch& batch) {
     uint64_t count = 0;
-    if (!in.varint(&count) || count > in.left()) return bad("metadata count");
+    if (!in.varint(&count) || count > in.left()) return bad("invalid metadata count");
     for (uint64_t i = 0; i < count; ++i) {
         std::string_view tenant;
         std::string_view name;
@@ -193,12 +194,12 @@ Status get_metadata(ByteReader in, MetricBatch& batch) {
         std::string_view help;
         uint8_t type = 0;
         if (!in.sized(&tenant) || !in.sized(&name) || !in.le(&type) || !in.sized(&unit) || !in.sized(&help))
-            return bad("metadata cut");
+            return bad("truncated metadata");
         if (type > static_cast<uint8_t>(model::MetricType::stateset)) type = 0;
         batch.metadata.push_back({std::string(tenant), std::string(name), static_cast<model::MetricType>(type),
                                   std::string(unit), std::string(help)});
     }
-    return in.done() ? Status() : bad("bytes behind the metadata");
+    return in.done() ? Status() : bad("trailing bytes after the metadata");
 }
 
 void put_deletions(const MetricBatch& batch, std::string& body) {
@@ -217,12 +218,12 @@ void put_deletions(const MetricBatch& batch, std::string& body) {
 
 Status get_deletions(ByteReader in, MetricBatch& batch) {
     uint64_t count = 0;
-    if (!in.varint(&count) || count > in.left()) return bad("deletion count");
+    if (!in.varint(&count) || count > in.left()) return bad("invalid deletion count");
     for (uint64_t i = 0; i < count; ++i) {
         std::string_view tenant;
         uint64_t matchers = 0;
         if (!in.sized(&tenant) || !in.varint(&matchers) || matchers == 0 || matchers > in.left())
-            return bad("deletion cut");
+            return bad("truncated deletion");
         model::MetricDeletion deletion{.tenant = std::string(tenant), .matchers = {}};
         for (uint64_t k = 0; k < matchers; ++k) {
             uint8_t op = 0;
@@ -230,23 +231,23 @@ Status get_deletions(ByteReader in, MetricBatch& batch) {
             std::string_view value;
             if (!in.le(&op) || op > static_cast<uint8_t>(model::Matcher::Op::not_regex) || !in.sized(&name) ||
                 !in.sized(&value))
-                return bad("deletion's matcher cut");
+                return bad("truncated deletion matcher");
             auto matcher =
                 model::Matcher::make(static_cast<model::Matcher::Op>(op), std::string(name), std::string(value));
-            if (!matcher.ok()) return bad("deletion's matcher");
+            if (!matcher.ok()) return bad("invalid deletion matcher");
             deletion.matchers.push_back(std::move(matcher).value());
         }
         batch.deletions.push_back(std::move(deletion));
     }
-    return in.done() ? Status() : bad("bytes behind the deletions");
+    return in.done() ? Status() : bad("trailing bytes after the deletions");
 }
 
 Status get_deletion_ranges(ByteReader in, MetricBatch& batch) {
     for (model::MetricDeletion& d : batch.deletions) {
-        if (!in.zigzag64(&d.range.from_ms) || !in.zigzag64(&d.range.to_ms)) return bad("range of a deletion cut");
-        if (d.range.from_ms >= d.range.to_ms) return bad("range of a deletion");
+        if (!in.zigzag64(&d.range.from_ms) || !in.zigzag64(&d.range.to_ms)) return bad("truncated deletion range");
+        if (d.range.from_ms >= d.range.to_ms) return bad("invalid deletion range");
     }
-    return in.done() ? Status() : bad("bytes behind the ranges of deletions");
+    return in.done() ? Status() : bad("trailing bytes after the deletion ranges");
 }
 
 // ---------------------------------------------------------------- sparse columns
@@ -292,14 +293,14 @@ void put_histograms(const MetricBatch& batch, std::string& body) {
 }
 
 Status get_histograms(ByteReader in, MetricBatch& batch) {
-    if (!get_rows(in, batch.ids.size(), batch.histogram_rows)) return bad("histogram rows");
+    if (!get_rows(in, batch.ids.size(), batch.histogram_rows)) return bad("invalid histogram rows");
     for (const uint32_t row : batch.histogram_rows) {
         auto histogram = std::make_shared<model::Histogram>();
         if (!get_histogram(in, *histogram)) return bad("histogram");
         histogram->sum = batch.values[row];
         batch.histograms.push_back(std::move(histogram));
     }
-    return in.done() ? Status() : bad("bytes behind the histograms");
+    return in.done() ? Status() : bad("trailing bytes after the histograms");
 }
 
 void put_start_times(const MetricBatch& batch, std::string& body) {
@@ -319,17 +320,17 @@ void put_start_times(const MetricBatch& batch, std::string& body) {
 }
 
 Status get_start_times(ByteReader in, MetricBatch& batch) {
-    if (!get_rows(in, batch.ids.size(), batch.start_rows)) return bad("start rows");
+    if (!get_rows(in, batch.ids.size(), batch.start_rows)) return bad("invalid start time rows");
     uint64_t time = 0;
     while (batch.start_times_ms.size() < batch.start_rows.size()) {
         int64_t delta = 0;
         uint64_t more = 0;
         if (!in.zigzag64(&delta) || !in.varint(&more) || more >= batch.start_rows.size() - batch.start_times_ms.size())
-            return bad("start times");
+            return bad("invalid start times");
         time += static_cast<uint64_t>(delta);
         batch.start_times_ms.insert(batch.start_times_ms.end(), more + 1, static_cast<int64_t>(time));
     }
-    return in.done() ? Status() : bad("bytes behind the start times");
+    return in.done() ? Status() : bad("trailing bytes after the start times");
 }
 
 void put_exemplars(const MetricBatch& batch, std::string& body) {
@@ -349,7 +350,7 @@ void put_exemplars(const MetricBatch& batch, std::string& body) {
 
 Status get_exemplars(ByteReader in, MetricBatch& batch) {
     uint64_t count = 0;
-    if (!in.varint(&count) || count > in.left()) return bad("exemplar count");
+    if (!in.varint(&count) || count > in.left()) return bad("invalid exemplar count");
     HeadId id = 0;
     uint64_t time = 0;
     for (uint64_t i = 0; i < count; ++i) {
@@ -359,14 +360,14 @@ Status get_exemplars(ByteReader in, MetricBatch& batch) {
         model::SeriesExemplar e;
         if (!in.zigzag64(&id_delta) || !in.zigzag64(&time_delta) || !get_plain_value(in, &e.exemplar.value) ||
             !in.sized(&labels))
-            return bad("exemplar cut");
-        if (!model::Labels::is_canonical(labels)) return bad("exemplar's labels");
+            return bad("truncated exemplar");
+        if (!model::Labels::is_canonical(labels)) return bad("invalid exemplar labels");
         e.id = id += static_cast<uint64_t>(id_delta);
         e.exemplar.time_ms = static_cast<int64_t>(time += static_cast<uint64_t>(time_delta));
         e.exemplar.labels = model::Labels(model::LabelsView(labels));
         batch.exemplars.push_back(std::move(e));
     }
-    return in.done() ? Status() : bad("bytes behind the exemplars");
+    return in.done() ? Status() : bad("trailing bytes after the exemplars");
 }
 
 }  // namespace
@@ -420,7 +421,7 @@ Status decode_metric_record(std::string_view bytes, MetricBatch& batch) {
     while (!in.done()) {
         uint8_t kind = 0;
         std::string_view body;
-        if (!in.le(&kind) || !in.sized(&body)) return bad("section cut");
+        if (!in.le(&kind) || !in.sized(&body)) return bad("truncated section");
         switch (kind) {
             case SERIES: TRY(get_series(ByteReader(body), batch)); break;
             case SAMPLES: TRY(get_samples(ByteReader(body), batch)); break;

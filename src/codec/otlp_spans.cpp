@@ -51,15 +51,14 @@ class Decoder {
     Status append(std::vector<T>& list) {
         bytes_ += sizeof(T);
         if (bytes_ > SPAN_LISTS_BYTES_MAX || list.size() == UINT32_MAX)
-            return make_error(Code::too_large, "spans that take more than {} bytes in memory", SPAN_LISTS_BYTES_MAX);
+            return make_error(Code::too_large, "decoded spans exceed {} bytes", SPAN_LISTS_BYTES_MAX);
         list.emplace_back();
         return {};
     }
 
     template <size_t N>
     static Status read_id(std::string_view bytes, std::array<uint8_t, N>& out, std::string_view name) {
-        if (bytes.size() > N)
-            return make_error(Code::invalid, "a {} of {} bytes, there are {} at most", name, bytes.size(), N);
+        if (bytes.size() > N) return make_error(Code::invalid, "{} has {} bytes, limit {}", name, bytes.size(), N);
         out = {};
         if (!bytes.empty()) std::memcpy(out.data() + N - bytes.size(), bytes.data(), bytes.size());
         return {};

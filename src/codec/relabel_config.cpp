@@ -24,7 +24,7 @@ Result<model::Relabel> read_step(const YamlNode& entry) {
 }  // namespace
 
 Result<model::RelabelSteps> read_relabel_steps(const YamlNode& list) {
-    if (!list.is_sequence()) return make_error(Code::invalid, "line {}: relabelling must be a list", list.line());
+    if (!list.is_sequence()) return make_error(Code::invalid, "line {}: relabel configs must be a list", list.line());
     model::RelabelSteps steps;
     for (size_t i = 0; i < list.size(); i++)
         steps.push_back(TRY(read_step(list.at(i))));

@@ -39,18 +39,18 @@ void encode_starts(std::span<const int64_t> starts, std::string& out) {
 Status decode_starts(std::string_view bytes, std::vector<int64_t>& starts) {
     ByteReader in(bytes);
     uint8_t form = 0;
-    if (!in.le(&form) || form > TIMES) return bad("form of the start times");
+    if (!in.le(&form) || form > TIMES) return bad("invalid start time encoding");
     if (form == TIMES) return decode_times({in.position(), in.left()}, starts);
     uint64_t value = 0;
     for (size_t i = 0; i < starts.size();) {
         int64_t delta = 0;
         uint64_t more = 0;
-        if (!in.zigzag64(&delta) || !in.varint(&more) || more >= starts.size() - i) return bad("start times");
+        if (!in.zigzag64(&delta) || !in.varint(&more) || more >= starts.size() - i) return bad("invalid start times");
         value += static_cast<uint64_t>(delta);
         for (const size_t end = i + more + 1; i < end; i++)
             starts[i] = static_cast<int64_t>(value);
     }
-    return in.done() ? Status() : bad("bytes behind the start times");
+    return in.done() ? Status() : bad("trailing bytes after the start times");
 }
 
 }  // namespace
@@ -109,7 +109,7 @@ Status decode_side(
     INVARIANT(low <= high && high <= count && at + (high - low) <= out.size(), "the rows are there");
     ByteReader in(bytes);
     std::string_view starts;
-    if (!in.sized(&starts)) return bad("start times cut");
+    if (!in.sized(&starts)) return bad("truncated start times");
     if (!starts.empty()) {
         std::vector<int64_t> column(count);
         TRY(decode_starts(starts, column));
@@ -119,7 +119,7 @@ Status decode_side(
     }
     uint64_t pieces = 0;
     if (!in.varint(&pieces) || pieces > count) return bad("pieces");
-    if (pieces == 0) return in.done() ? Status() : bad("bytes behind it");
+    if (pieces == 0) return in.done() ? Status() : bad("trailing bytes");
     out.histograms.resize(out.size());
     struct Piece {
         size_t begin;
@@ -133,14 +133,14 @@ Status decode_side(
         uint64_t more = 0;
         uint64_t size = 0;
         if (!in.varint(&gap) || !in.varint(&more) || !in.varint(&size) || gap > count || more >= HISTOGRAM_CHUNK_MAX)
-            return bad("head of a piece");
+            return bad("invalid piece header");
         list.push_back({next + gap, more + 1, size});
         next += gap + more + 1;
-        if (next > count) return bad("rows of a piece");
+        if (next > count) return bad("invalid piece rows");
     }
     for (const Piece& piece : list) {
         std::string_view chunk;
-        if (!in.bytes(piece.bytes, &chunk)) return bad("piece cut");
+        if (!in.bytes(piece.bytes, &chunk)) return bad("truncated piece");
         const size_t from = std::max(low, piece.begin);
         const size_t to = std::min(high, piece.begin + piece.count);
         if (from >= to) continue;
@@ -149,7 +149,7 @@ Status decode_side(
                               std::span<const double>(out.values).subspan(row, to - from),
                               std::span(out.histograms).subspan(row, to - from)));
     }
-    return in.done() ? Status() : bad("bytes behind the pieces");
+    return in.done() ? Status() : bad("trailing bytes after the pieces");
 }
 
 }  // namespace belfry::codec

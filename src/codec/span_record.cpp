@@ -27,14 +27,14 @@ Status open_record(std::string_view bytes,
     ByteReader reader(bytes);
     uint8_t version = 0;
     uint8_t coding = 0;
-    if (!reader.le(&version) || version != SPAN_RECORD_VERSION) return bad("of a version that is not known");
-    if (!reader.le(&coding) || coding > SPAN_RECORD_BLOB) return bad("of a coding that is not known");
-    if (!reader.sized(&tenant)) return bad("torn");
+    if (!reader.le(&version) || version != SPAN_RECORD_VERSION) return bad("unknown version");
+    if (!reader.le(&coding) || coding > SPAN_RECORD_BLOB) return bad("unknown encoding");
+    if (!reader.sized(&tenant)) return bad("truncated");
     if (coding == SPAN_RECORD_BLOB) return {};
     if (coding == DELETION) {
         std::string_view key;
         std::string_view value;
-        if (!reader.sized(&key) || !reader.sized(&value) || reader.left() != 0) return bad("a torn deletion");
+        if (!reader.sized(&key) || !reader.sized(&value) || reader.left() != 0) return bad("truncated deletion");
         deletion = {std::string(key), std::string(value)};
         return {};
     }

@@ -104,17 +104,17 @@ class Decoder {
         if (!text(&batch.origin) || !in_.varint(&batch.covered) || !in_.varint(&count) || count > in_.left())
             return bad("head");
         batch.events.resize(static_cast<size_t>(std::min<uint64_t>(count, in_.left() / EVENT_BYTES_MIN)));
-        if (batch.events.size() != count) return bad("count of events");
+        if (batch.events.size() != count) return bad("invalid event count");
         for (AlarmEvent& e : batch.events)
             if (!event(&e)) return bad("event");
-        if (!in_.done()) return bad("bytes behind the last event");
+        if (!in_.done()) return bad("trailing bytes after the last event");
         return batch;
     }
 
   private:
     static constexpr size_t EVENT_BYTES_MIN = 20;  // an event without any text has more
 
-    static Error bad(const char* what) { return make_error(Code::corrupt, "record of transitions: {}", what); }
+    static Error bad(const char* what) { return make_error(Code::corrupt, "transition record: {}", what); }
 
     bool text(std::string* out) {
         std::string_view view;

@@ -33,10 +33,10 @@ Status read_zstd_frames(std::string_view frames, std::span<char> out) {
     };
     // Kept a thread: making one costs as much as a small column.
     thread_local const std::unique_ptr<ZSTD_DCtx, Free> context(ZSTD_createDCtx());
-    if (!context) return make_error(Code::try_again, "zstd: no memory");
+    if (!context) return make_error(Code::try_again, "zstd: out of memory");
     const size_t got = ZSTD_decompressDCtx(context.get(), out.data(), out.size(), frames.data(), frames.size());
     if (ZSTD_isError(got) != 0) return make_error(Code::corrupt, "zstd: {}", ZSTD_getErrorName(got));
-    if (got != out.size()) return make_error(Code::corrupt, "a column holds {} bytes and not {}", got, out.size());
+    if (got != out.size()) return make_error(Code::corrupt, "column has {} bytes, expected {}", got, out.size());
     return {};
 }
 

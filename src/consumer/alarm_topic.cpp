@@ -90,7 +90,7 @@ Result<std::optional<AlarmTopicStage::Source>> AlarmTopicStage::find_newest() co
 
 Status AlarmTopicStage::apply(const queue::Record& record, const void* decoded) {
     INVARIANT(decoded != nullptr, "records of topic transitions come decoded");
-    if (!broker_.leads()) return make_error(Code::unavailable, "another node leads the topics at the moment");
+    if (!broker_.leads()) return make_error(Code::unavailable, "another node is currently the leader");
     if (!is_known_) TRY(look());
     const auto& batch = *static_cast<const model::AlarmBatch*>(decoded);
     for (uint32_t i = 0; i < batch.events.size(); ++i) {

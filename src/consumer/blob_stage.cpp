@@ -11,7 +11,7 @@ Status BlobStage::apply(const queue::Record& record, const void* /*decoded*/) {
         Status done = store_.apply(record.payload, record.offset);
         if (done.ok() || done.error().code != Code::corrupt) return done;
         undecodable_records.add();
-        log_error("consumer", "a blob cannot be decoded and is passed over",
+        log_error("consumer", "skipping a blob that cannot be decoded",
                   {{"offset", record.offset}, {"error", done.error().message}});
     } else if (codec::is_span_deletion(record.payload)) {
         codec::DecodedSpans spans;

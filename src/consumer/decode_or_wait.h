@@ -10,7 +10,7 @@ template <Decoder decode>
 [[nodiscard]] Result<std::shared_ptr<const void>> decode_or_wait(std::string_view payload) {
     Result<std::shared_ptr<const void>> out = decode(payload);
     if (out.ok()) return out;
-    return make_error(Code::unavailable, "this version of Belfry cannot read it: {}", out.error().message);
+    return make_error(Code::unavailable, "unreadable by this version of Belfry: {}", out.error().message);
 }
 
 /// For a stage on this node, which is `alone` or one of a cluster's.

@@ -59,7 +59,7 @@ struct TopicConsumer::Impl {
         const int64_t pause_ms = slot.retry.failed(now_ms(), error.message);
         stage_errors.add();
         const bool passes = may_pass(error.code) && now_ms() - slot.retry.since_ms() < PASSING_MS;
-        (passes ? log_debug : log_error)("consumer", "a stage cannot go on and is tried again",
+        (passes ? log_debug : log_error)("consumer", "stage failed; retrying",
                                          {{"stage", slot.stage.name()},
                                           {"offset", slot.next},
                                           {"attempts", slot.retry.attempts()},
@@ -74,7 +74,7 @@ struct TopicConsumer::Impl {
 
     void goes_on(Slot& slot) {
         if (!slot.retry.failing()) return;
-        log_info("consumer", "a stage goes on",
+        log_info("consumer", "stage recovered",
                  {{"stage", slot.stage.name()}, {"attempts", slot.retry.attempts()}, {"error", slot.retry.error()}});
         slot.retry.succeeded();
         const std::lock_guard lock(mutex);
@@ -100,7 +100,7 @@ struct TopicConsumer::Impl {
             } else {
                 // The log's checksum held, so these are the producer's bytes: one bad record must not hold up the rest.
                 undecodable_records.add();
-                log_error("consumer", "record cannot be decoded and is passed over",
+                log_error("consumer", "skipping a record that cannot be decoded",
                           {{"stage", slot.stage.name()}, {"offset", record->offset}, {"error", value.error().message}});
             }
             next = record->next_offset();
@@ -149,7 +149,7 @@ struct TopicConsumer::Impl {
                 slot.flush_retry.succeeded();
             } else {
                 const int64_t pause_ms = slot.flush_retry.failed(now_ms(), done.error().message);
-                log_warn("consumer", "a store could not be flushed and is tried again",
+                log_warn("consumer", "store flush failed; retrying",
                          {{"stage", slot.stage.name()}, {"pause_ms", pause_ms}, {"error", done.error().message}});
             }
         }

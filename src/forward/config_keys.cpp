@@ -8,22 +8,23 @@ using namespace schema;
 
 Keys<ForwardConfig> forward_keys() {
     return {
-        text_key(
-            "forward.file", "path", Shown::yes, &ForwardConfig::file,
-            "A Prometheus configuration; what comes in is sent on to every destination of its remote_write section, "
-            "traces to those of belfry_traces, logs to those of belfry_logs."),
-        text_key(
-            "forward.to", "URL", Shown::yes, &ForwardConfig::to,
-            "Another Belfry, like https://belfry.example.org:2353; all metrics, traces and logs are sent on to it."),
-        text_key("forward.to_key", "text", Shown::no, &ForwardConfig::to_key, "Its API key, of scope ingest."),
+        text_key("forward.file", "path", Shown::yes, &ForwardConfig::file,
+                 "A Prometheus configuration file. Metrics are forwarded to the destinations in its remote_write "
+                 "section, traces to those in belfry_traces, and logs to those in belfry_logs."),
+        text_key("forward.to", "URL", Shown::yes, &ForwardConfig::to,
+                 "URL of another Belfry server, such as https://belfry.example.org:2353. All metrics, traces and logs "
+                 "are forwarded to it."),
+        text_key("forward.to_key", "text", Shown::no, &ForwardConfig::to_key,
+                 "API key for forward.to, with the ingest scope."),
         text_key("forward.to_key_file", "path", Shown::yes, &ForwardConfig::to_key_file,
-                 "A file that holds that key; read for each request."),
+                 "File that contains the API key for forward.to. Read on every request."),
         bytes_key("forward.keep_bytes", {MIB, 1024 * GIB}, &ForwardConfig::keep_bytes,
-                  "The log is kept for a destination that is behind up to this size, and up to half of "
-                  "queue.log_bytes_max; beyond it the oldest records are given up."),
-        duration_key("forward.keep", {MINUTE, DAY}, &ForwardConfig::keep_ms, "The same by the age of the records."),
+                  "Maximum WAL size retained for a lagging destination, capped at half of queue.log_bytes_max. Beyond "
+                  "it, the oldest unsent records are dropped."),
+        duration_key("forward.keep", {MINUTE, DAY}, &ForwardConfig::keep_ms,
+                     "Maximum age of the WAL records retained for a lagging destination."),
         bytes_key("forward.labels_bytes_max", {MIB, 2 * GIB}, &ForwardConfig::labels_bytes_max,
-                  "Memory of a destination for the labels of the series it sends; what does not fit is made again."),
+                  "Size of each destination's cache of series labels. Labels that do not fit are recomputed."),
     };
 }
 

@@ -21,7 +21,7 @@ Error at(const YamlNode& node, std::string_view message) {
 }
 
 Result<std::string> text_of(const YamlNode& node, std::string_view key) {
-    if (!node.is_scalar()) return at(node, fmt::format("{} must be a text", key));
+    if (!node.is_scalar()) return at(node, fmt::format("{} must be a string", key));
     return node.text();
 }
 Result<bool> flag_of(const YamlNode& node, std::string_view key) {
@@ -32,13 +32,13 @@ Result<bool> flag_of(const YamlNode& node, std::string_view key) {
 Result<int64_t> duration_of(const YamlNode& node, std::string_view key) {
     const auto value = node.is_scalar() ? parse_duration_ms(node.text()) : std::nullopt;
     if (!value || *value < 1 || *value > DURATION_MS_MAX)
-        return at(node, fmt::format("{} must be a duration like 30s, of at most a day", key));
+        return at(node, fmt::format("{} must be a duration such as 30s, at most 1d", key));
     return *value;
 }
 Result<uint64_t> count_of(const YamlNode& node, std::string_view key, int64_t min, int64_t max) {
     const auto value = node.as_int();
     if (!value || *value < min || *value > max)
-        return at(node, fmt::format("{} must be a whole number from {} to {}", key, min, max));
+        return at(node, fmt::format("{} must be an integer from {} to {}", key, min, max));
     return static_cast<uint64_t>(*value);
 }
 
@@ -219,7 +219,8 @@ Result<bool> EntryReader::read_span_key(const std::string& name, const YamlNode&
         out_.protocol = Protocol::span_lines;
     } else if (name == "file_bytes_max") {
         const auto bytes = parse_bytes(TRY(text_of(value, name)));
-        if (!bytes || *bytes < 1'000) return at(value, "file_bytes_max must be a size like 100MiB, of at least 1000");
+        if (!bytes || *bytes < 1'000)
+            return at(value, "file_bytes_max must be a size such as 100MiB, at least 1000 bytes");
         out_.file_bytes_max = *bytes;
     } else if (name == "old_files_max") {
         out_.old_files_max = TRY(count_of(value, name, 0, 10'000));
@@ -282,7 +283,7 @@ Result<DestinationConfig> EntryReader::read(const YamlNode& map) {
         } else if (name == "protobuf_message") {
             if (const std::string message = TRY(text_of(value, name)); message != "prometheus.WriteRequest")
                 warnings_.push_back(
-                    fmt::format("line {}: {} is not supported; prometheus.WriteRequest is sent", key.line(), message));
+                    fmt::format("line {}: {} is not supported; using prometheus.WriteRequest", key.line(), message));
         } else if (name == "oauth2" || name == "sigv4" || name == "azuread" || name == "google_iam") {
             return at(key, fmt::format("{} is not supported", name));
         } else if (name == "proxy_url" || name == "proxy_from_environment") {
@@ -320,9 +321,9 @@ std::string name_of(const DestinationConfig& destination) {
 Status settle_name(const YamlNode& node, const std::vector<DestinationConfig>& others, DestinationConfig& one) {
     if (one.name.empty()) one.name = name_of(one);
     if (!is_plain_name(one.name))
-        return at(node, fmt::format("the name {} must be 1 to 64 of A-Z a-z 0-9 _ . -", one.name));
+        return at(node, fmt::format("name {} must be 1 to 64 characters from A-Z a-z 0-9 _ . -", one.name));
     for (const DestinationConfig& other : others)
-        if (other.name == one.name) return at(node, fmt::format("the name {} is given twice", one.name));
+        if (other.name == one.name) return at(node, fmt::format("duplicate name {}", one.name));
     return {};
 }
 
@@ -346,7 +347,7 @@ Result<Destinations> parse_destinations(std::string_view yaml, const std::string
             if (one.ok())
                 out.list.push_back(*std::move(one));
             else
-                out.warnings.push_back(one.error().message + "; this destination is not used");
+                out.warnings.push_back(one.error().message + "; this destination is ignored");
         }
     }
     return out;

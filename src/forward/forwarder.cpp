@@ -56,7 +56,7 @@ class Forwarder::Destination {
         const uint64_t end = parts_.queue.end_offset(topic_);
         auto saved = position_.load();
         if (!saved.ok()) {
-            log_error("forward", "a position is lost; sending everything in the log again",
+            log_error("forward", "forwarding offset lost; resending the whole WAL",
                       {{"destination", config.name}, {"error", saved.error().message}});
             done_ = parts_.queue.begin_offset(topic_);
         } else {
@@ -78,7 +78,8 @@ class Forwarder::Destination {
         if (parts_.positions_in_log && parts_.queue.positions_of(consumer_name).empty()) {
             // another node may lead before anything was sent
             const auto saved = parts_.queue.save_position({.group = consumer_name, .topic = topic_, .offset = done_});
-            if (!saved.ok()) log_warn("forward", "could not save a position", {{"error", saved.error().message}});
+            if (!saved.ok())
+                log_warn("forward", "could not save the forwarding offset", {{"error", saved.error().message}});
         }
         thread_ = std::thread([this] {
             ::pthread_setname_np(::pthread_self(), "forward");
@@ -112,7 +113,7 @@ class Forwarder::Destination {
             if (!records.ok()) {
                 uint64_t more = 0;
                 if (read_log.allow(&more))
-                    log_error("forward", "cannot read the log; retrying",
+                    log_error("forward", "cannot read the WAL; retrying",
                               {{"destination", config.name}, {"error", records.error().message}, {"more", more}});
                 sender.pause(BROKEN_MS);
                 continue;
@@ -149,7 +150,7 @@ class Forwarder::Destination {
         if (Status saved = parts_.positions_in_log ? Status() : position_.save(done_); !saved.ok()) {
             uint64_t more = 0;
             if (position_log.allow(&more))
-                log_warn("forward", "could not save a position; after a crash more samples are sent twice",
+                log_warn("forward", "could not save the forwarding offset; a crash would resend more samples",
                          {{"destination", config.name}, {"error", saved.error().message}, {"more", more}});
             return;
         }
@@ -164,7 +165,7 @@ class Forwarder::Destination {
         const uint64_t skipped = consumer_->skipped();
         if (skipped == skipped_) return;
         records_given_up.at({config.name}).add(skipped - skipped_);
-        log_error("forward", "records were removed before they could be sent to a destination",
+        log_error("forward", "records were dropped before they could be forwarded",
                   {{"destination", config.name}, {"records", skipped - skipped_}});
         skipped_ = skipped;
     }

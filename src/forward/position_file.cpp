@@ -18,7 +18,7 @@ Result<std::optional<uint64_t>> PositionFile::load() const {
     if (!bytes.ok() && bytes.error().code != Code::too_large) return bytes.error();
     const bool whole = bytes.ok() && bytes->size() == FILE_BYTES && bytes->starts_with(MAGIC) &&
                        get_le<uint32_t>(bytes->data() + SUM_AT) == crc32c(std::string_view(*bytes).substr(0, SUM_AT));
-    if (!whole) return make_error(Code::corrupt, "{} is damaged", path_);
+    if (!whole) return make_error(Code::corrupt, "{} is corrupt", path_);
     return std::optional<uint64_t>(get_le<uint64_t>(bytes->data() + MAGIC.size()));
 }
 

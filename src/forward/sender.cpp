@@ -103,7 +103,7 @@ void Sender::stop() {
     const uint64_t one = 1;
     // without the event a request under way runs into its timeout
     if (cancel_fd_ >= 0 && ::write(cancel_fd_, &one, sizeof one) < 0)
-        log_warn("forward", "a request was not cancelled", {});
+        log_warn("forward", "a request was not canceled", {});
     const std::lock_guard lock(mutex_);
     stopped_ = true;
     changed_.notify_all();
@@ -170,9 +170,9 @@ Sender::Outcome Sender::send(const std::string& message, uint64_t items) {
                     counters.dropped.at({config_.name, "refused"}).add(items);
                     if (refused_log.allow(&more))
                         log_warn(
-                            "forward", "a destination refuses a request; it is not sent again",
+                            "forward", "destination rejected a request; not retrying",
                             {{"destination", config_.name}, {counters.items, items}, {"answer", said}, {"more", more}});
-                    set_trouble(fmt::format("refuses {}: {}", counters.items, said));
+                    set_trouble(fmt::format("rejects {}: {}", counters.items, said));
                     return Outcome::dropped;
                 case Verdict::again: set_trouble(said); break;
             }
@@ -181,7 +181,7 @@ Sender::Outcome Sender::send(const std::string& message, uint64_t items) {
         }
         requests_retried.at({config_.name}).add();
         if (failed_log.allow(&more))
-            log_warn("forward", "a destination does not accept requests; retrying",
+            log_warn("forward", "request to destination failed; retrying",
                      {{"destination", config_.name}, {"error", trouble()}, {"more", more}});
         const auto asked_ms = answer.ok() ? retry_after_ms(answer->retry_after, clock_.now_ms()) : std::nullopt;
         pause(asked_ms ? std::clamp(*asked_ms, config_.min_backoff_ms, RETRY_AFTER_MS_MAX) : backoff_ms);

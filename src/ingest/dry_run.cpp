@@ -62,11 +62,11 @@ Result<WriteOutcome> DryRun::look(const WireBatch& batch) {
             if (wrong) {
                 refuse(wrong->reason, wrong->message);
             } else if (s.time_ms < now_ms_ - limits_.retention_ms) {
-                refuse(Refusal::too_old, fmt::format("{} is older than the retention of {} (server.retention)", name,
-                                                     format_duration_ms(limits_.retention_ms)));
+                refuse(Refusal::too_old, fmt::format("{} is older than the retention period of {} (server.retention)",
+                                                     name, format_duration_ms(limits_.retention_ms)));
             } else if (s.time_ms > now_ms_ + limits_.future_ms_max) {
-                refuse(Refusal::too_far_ahead, fmt::format("{} is more than {} ahead of the clock (metric.future_max)",
-                                                           name, format_duration_ms(limits_.future_ms_max)));
+                refuse(Refusal::too_far_ahead, fmt::format("{} is more than {} in the future (metric.future_max)", name,
+                                                           format_duration_ms(limits_.future_ms_max)));
             } else {
                 out.accepted_samples++;
                 first_ms_ = std::min(first_ms_, s.time_ms);

@@ -39,7 +39,7 @@ WriteAnswer judge_write(const WriteOutcome& outcome, const http::Request& reques
 WriteAnswer answer_of(const WriteOutcome& outcome) {
     if (outcome.rejected_samples == 0) return {};
     return {400, "bad_data",
-            fmt::format("{} of {} samples refused, the others are stored; first: {}", outcome.rejected_samples,
+            fmt::format("{} of {} samples rejected, the rest were stored; first error: {}", outcome.rejected_samples,
                         outcome.rejected_samples + outcome.accepted_samples, outcome.first_message)};
 }
 

@@ -83,10 +83,8 @@ void SocketIntake::count_loss(net::FrameLoss loss, const MessageLimit& limit, co
     if (loss == net::FrameLoss::cut_short)
         return stats_.refused("cut_short", 1, "the connection closed in the middle of a message", sender);
     if (loss == net::FrameLoss::http)
-        return stats_.refused("http", 1, "received an HTTP request on a port for lines; closing the connection",
-                              sender);
-    stats_.refused("too_large", 1, fmt::format("a message of more than {} bytes ({})", limit.bytes_max, limit.key),
-                   sender);
+        return stats_.refused("http", 1, "received an HTTP request on a non-HTTP port; closing the connection", sender);
+    stats_.refused("too_large", 1, fmt::format("message exceeds {} bytes ({})", limit.bytes_max, limit.key), sender);
 }
 
 std::optional<net::Address> SocketIntake::open_tcp(std::string_view address, const Stream& stream, MessageLimit limit) {
@@ -136,7 +134,7 @@ void SocketIntake::add_door(std::string_view kind,
               {{"receiver", section_}, {"address", address}, {"error", opened.error().message}});
     if (wanted == Wanted::if_possible) return;
     not_open_.push_back(opened.error().message);
-    doors_.push_back(fmt::format("{} not open: {}", kind, opened.error().message));
+    doors_.push_back(fmt::format("{} not listening: {}", kind, opened.error().message));
 }
 
 std::string SocketIntake::listens_on() const {
@@ -152,7 +150,7 @@ void SocketIntake::accept(const std::shared_ptr<net::Connection>& connection,
                           const std::shared_ptr<const net::FramedStreamOptions>& options) {
     if (connections_ >= limits_.connections_max) {
         stats_.refused("connections", 1,
-                       fmt::format("{} connections are open ({}.connections_max)", connections_, section_),
+                       fmt::format("limit of {} connections reached ({}.connections_max)", connections_, section_),
                        connection->peer().host);
         connection->close();
         return;
@@ -170,11 +168,12 @@ void SocketIntake::take_datagrams(net::Datagrams datagrams) {
               .ends = std::move(datagrams.ends),
               .sender = std::move(datagrams.sender)}))
         return;
-    stats_.refused("overloaded", count,
-                   fmt::format("datagrams arrive faster than they can be stored; {} bytes are waiting, the limit "
-                               "({}.waiting_bytes_max)",
-                               waiting_bytes_.load(), section_),
-                   "");
+    stats_.refused(
+        "overloaded", count,
+        fmt::format(
+            "datagrams arrive faster than they can be stored; the buffer of {} bytes is full ({}.waiting_bytes_max)",
+            waiting_bytes_.load(), section_),
+        "");
 }
 
 bool SocketIntake::push(Chunk chunk) {

@@ -69,7 +69,7 @@ WriteAnswer judge_text(const TextWritten& written,
     const uint64_t taken = total.outcome.accepted_samples;
     if (written.stopped_by) {
         Error error = *written.stopped_by;
-        return answer_of(std::move(error).context("{} samples were stored, then", taken));
+        return answer_of(std::move(error).context("failed after storing {} samples", taken));
     }
     if (!request.block.last) {
         *memory = std::move(total);
@@ -77,7 +77,7 @@ WriteAnswer judge_text(const TextWritten& written,
     }
     if (total.bad.count == 0) return answer_of(total.outcome);
     return {400, "bad_data",
-            fmt::format("{}; {} lines refused, {} samples stored", total.bad.first_message, total.bad.count, taken)};
+            fmt::format("{}; {} lines rejected, {} samples stored", total.bad.first_message, total.bad.count, taken)};
 }
 
 }  // namespace belfry::ingest

@@ -24,9 +24,9 @@ Status get_table(ByteReader& in, uint32_t count, std::vector<PartitionBase>& tab
         uint16_t size = 0;
         std::string_view name;
         if (!in.le(&p.id) || !in.le(&p.next_offset) || !in.le(&size) || !in.bytes(size, &name))
-            return make_error(Code::damaged, "partition table ends early");
+            return make_error(Code::damaged, "partition table is truncated");
         p.name = name;
-        if (p.id != i) return make_error(Code::damaged, "partition {} at place {}", p.id, i);
+        if (p.id != i) return make_error(Code::damaged, "partition {} at index {}", p.id, i);
         table.push_back(std::move(p));
     }
     return {};
@@ -58,7 +58,7 @@ uint64_t SegmentHeader::bytes_needed(std::string_view bytes) {
 }
 
 Result<SegmentHeader> SegmentHeader::decode(std::string_view bytes) {
-    if (bytes.size() < SEGMENT_HEADER_ALIGN) return make_error(Code::damaged, "segment header is cut");
+    if (bytes.size() < SEGMENT_HEADER_ALIGN) return make_error(Code::damaged, "segment header is truncated");
     if (get_le<uint32_t>(bytes.data()) != SEGMENT_MAGIC) return make_error(Code::damaged, "not a segment");
     SegmentHeader h;
     h.header_bytes = get_le<uint32_t>(&bytes[12]);
@@ -69,8 +69,8 @@ Result<SegmentHeader> SegmentHeader::decode(std::string_view bytes) {
         return make_error(Code::damaged, "segment header: bad crc");
     h.version = get_le<uint32_t>(&bytes[8]);
     if (h.version != JOURNAL_VERSION && h.version != JOURNAL_VERSION_SHARED)
-        return make_error(Code::invalid, "segment of version {}, this program reads {} and {}", h.version,
-                          JOURNAL_VERSION, JOURNAL_VERSION_SHARED);
+        return make_error(Code::invalid, "segment has format version {}; this version of Belfry reads {} and {}",
+                          h.version, JOURNAL_VERSION, JOURNAL_VERSION_SHARED);
     h.salt = get_le<uint32_t>(&bytes[16]);
     h.term = get_le<uint32_t>(&bytes[20]);
     h.sequence = get_le<uint64_t>(&bytes[24]);
@@ -194,7 +194,7 @@ Result<SegmentIndex> SegmentIndex::decode(std::string_view bytes,
     if (crc32c(bytes.substr(8)) != crc) return bad("bad crc");
     if (!in.le(&version) || version != JOURNAL_VERSION) return bad("unknown version");
     if (!in.le(&salt) || !in.le(&sequence) || salt != segment.salt || sequence != segment.sequence)
-        return bad("of another segment");
+        return bad("belongs to another segment");
     if (!in.le(&out.used_bytes) || !in.le(&out.next_index) || !in.le(&out.oldest_ms) || !in.le(&out.newest_ms) ||
         !in.le(&table_count))
         return bad("cut");
@@ -214,7 +214,7 @@ Result<SegmentIndex> SegmentIndex::decode(std::string_view bytes,
             uint64_t offset = 0;
             uint64_t position = 0;
             int64_t time_ms = 0;
-            if (!in.varint(&offset) || !in.varint(&position) || !in.zigzag64(&time_ms)) return bad("cut entry");
+            if (!in.varint(&offset) || !in.varint(&position) || !in.zigzag64(&time_ms)) return bad("truncated entry");
             last.offset += offset;
             last.position += position;
             last.time_ms = static_cast<int64_t>(static_cast<uint64_t>(last.time_ms) + static_cast<uint64_t>(time_ms));
@@ -228,10 +228,10 @@ Result<SegmentIndex> SegmentIndex::decode(std::string_view bytes,
     for (uint64_t i = 0; i < hole_count; ++i) {
         Hole h;
         if (!in.varint(&h.from_byte) || !in.varint(&h.to_byte) || !in.varint(&h.from_index) || !in.varint(&h.to_index))
-            return bad("cut hole");
+            return bad("truncated hole");
         out.holes.push_back(h);
     }
-    if (!in.done()) return bad("bytes behind the end");
+    if (!in.done()) return bad("trailing bytes");
     return out;
 }
 

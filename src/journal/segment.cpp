@@ -27,7 +27,7 @@ void report_damage(const Segment& segment, uint64_t position, std::string_view w
     bad_blocks.add();
     uint64_t suppressed = 0;
     if (!limiter.allow(&suppressed)) return;
-    log_error("journal", "damaged block skipped",
+    log_error("journal", "corrupt block skipped",
               {{"file", segment.path}, {"byte", position}, {"what", what}, {"suppressed", suppressed}});
 }
 

@@ -30,7 +30,7 @@ Result<std::unique_ptr<SegmentLog>> SegmentLog::open(FileSystem& files,
                                                      JournalConfig config,
                                                      FatalHook on_fatal) {
     auto log = std::unique_ptr<SegmentLog>(new SegmentLog(files, clock, std::move(config), std::move(on_fatal)));
-    TRY(log->impl_->recover(log->recovery_).context("open log {}", log->impl_->config.directory));
+    TRY(log->impl_->recover(log->recovery_).context("open WAL {}", log->impl_->config.directory));
     return log;
 }
 
@@ -69,15 +69,16 @@ Status SegmentLog::Impl::load(Segment& segment,
     report.torn_bytes_cut += scan.torn_bytes;
     for (const auto& hole : scan.index.holes) {
         report.quarantined.push_back({segment.path, hole.from_byte, hole.to_byte, hole.from_index, hole.to_index,
-                                      "acknowledged blocks are damaged"});
-        log_error("journal", "damaged range quarantined",
+                                      "acknowledged blocks are corrupt"});
+        log_error("journal", "corrupt range quarantined",
                   {{"file", segment.path},
                    {"from_byte", hole.from_byte},
                    {"to_byte", hole.to_byte},
                    {"blocks", hole.to_index - hole.from_index}});
     }
     if (config.shared() && !scan.index.holes.empty())
-        return make_error(Code::corrupt, "{}: this copy of the log is damaged, and has to be copied anew",
+        return make_error(Code::corrupt,
+                          "{}: this replica of the WAL is corrupt and must be copied again from another node",
                           segment.path);
     loose = std::move(scan.loose);
     segment.index = std::move(scan.index);
@@ -120,9 +121,9 @@ Status SegmentLog::Impl::recover(RecoveryReport& report) {
             // A version from the future or a failing disk must not be passed over; a damaged file is set aside.
             if (loaded.error().code != Code::damaged) return loaded;
             if (config.shared())
-                return make_error(Code::corrupt, "{}; this copy of the log has to be made anew",
+                return make_error(Code::corrupt, "{}; this replica of the WAL must be copied again from another node",
                                   loaded.error().message);
-            log_error("journal", "segment set aside", {{"file", segment->path}, {"error", loaded.error().message}});
+            log_error("journal", "segment quarantined", {{"file", segment->path}, {"error", loaded.error().message}});
             report.quarantined.push_back(
                 {segment->path + ".bad", 0, segment->allocated_bytes.load(), 0, 0, loaded.error().message});
             TRY(files.rename(segment->path, segment->path + ".bad"));
@@ -170,7 +171,7 @@ Status SegmentLog::Impl::recover(RecoveryReport& report) {
         if (!clean) TRY(shorten_to(write_at));
     }
     if (report.torn_bytes_cut > 0 || !report.quarantined.empty() || report.blocks_scanned > 0)
-        log_info("journal", "log recovered",
+        log_info("journal", "WAL recovered",
                  {{"segments", report.segments},
                   {"blocks_scanned", report.blocks_scanned},
                   {"torn_bytes_cut", report.torn_bytes_cut},
@@ -288,7 +289,8 @@ Status SegmentLog::Impl::make_room(uint64_t bytes) {
 void SegmentLog::Impl::drop_spares() {
     for (const std::string& spare : spares) {
         const Status removed = files.remove(spare);
-        if (!removed.ok()) log_warn("journal", "spare segment stays", {{"error", removed.error().message}});
+        if (!removed.ok())
+            log_warn("journal", "could not delete a spare segment", {{"error", removed.error().message}});
     }
     spares.clear();
     spare_bytes = 0;
@@ -304,7 +306,7 @@ Result<std::vector<LogPosition>> SegmentLog::append(std::span<const LogEntry> en
 
 Result<std::vector<LogPosition>> SegmentLog::Impl::append(std::span<const LogEntry> entries,
                                                           std::span<const uint64_t> offsets) {
-    if (failed) return make_error(Code::unavailable, "the log has failed");
+    if (failed) return make_error(Code::unavailable, "the WAL has failed");
     std::vector<LogPosition> positions;
     if (entries.empty()) return positions;
     std::vector<BlockHeader> headers(entries.size());
@@ -321,11 +323,12 @@ Result<std::vector<LogPosition>> SegmentLog::Impl::append(std::span<const LogEnt
                 return make_error(Code::invalid, "partition {} is declared out of order", declared.back().id);
         }
         if (!offsets.empty() && e.partition >= table.size() + declared.size())
-            return make_error(Code::conflict, "a block of partition {}, which is not known here", e.partition);
+            return make_error(Code::conflict, "block belongs to unknown partition {}", e.partition);
         INVARIANT(e.partition < table.size() + declared.size(), "partitions are opened before they are appended to");
         headers[i].term = e.term != 0 ? e.term : term.load();
         if (headers[i].term < newest_term)
-            return make_error(Code::conflict, "a block of term {} behind one of term {}", headers[i].term, newest_term);
+            return make_error(Code::conflict, "block of term {} follows a block of term {}", headers[i].term,
+                              newest_term);
         newest_term = headers[i].term;
         headers[i].body_bytes = static_cast<uint32_t>(e.body.size());
         total += headers[i].total_bytes();
@@ -353,7 +356,8 @@ Result<std::vector<LogPosition>> SegmentLog::Impl::append(std::span<const LogEnt
         h.salt = open.header.salt;
         h.offset = slot->second;
         if (!offsets.empty() && offsets[i] != h.offset)
-            return make_error(Code::conflict, "block {} of partition {} begins with record {} here, and {} elsewhere",
+            return make_error(Code::conflict,
+                              "block {} of partition {} starts at offset {} on this node, but at {} on another",
                               h.index, e.partition, h.offset, offsets[i]);
         h.time_ms = e.time_ms;
         h.partition = e.partition;
@@ -379,7 +383,8 @@ Result<std::vector<LogPosition>> SegmentLog::Impl::append(std::span<const LogEnt
     if (!written.ok()) {
         remains = true;
         const Status cut = shorten_to(write_at);  // else before the next write
-        if (!cut.ok()) log_warn("journal", "a failed write could not be cut off yet", {{"error", cut.error().message}});
+        if (!cut.ok())
+            log_warn("journal", "a failed write has not been truncated yet", {{"error", cut.error().message}});
         return written.error();
     }
     unsynced = true;
@@ -409,8 +414,8 @@ Status SegmentLog::Impl::sync_now() {
     if (!synced.ok()) {
         // The kernel may have dropped the pages: what was written is unknown, and a second try would only hide it.
         failed = true;
-        on_fatal(Error(synced.error()).context("the log cannot be synced"));
-        return make_error(Code::unavailable, "the log has failed: {}", synced.error().message);
+        on_fatal(Error(synced.error()).context("WAL sync failed"));
+        return make_error(Code::unavailable, "the WAL has failed: {}", synced.error().message);
     }
     sync_timing.observe_ns(clock.monotonic_ns() - start_ns);
     unsynced = false;
@@ -421,7 +426,7 @@ Status SegmentLog::Impl::sync_now() {
 
 Status SegmentLog::commit(uint64_t index) {
     Impl& m = *impl_;
-    if (m.failed) return make_error(Code::unavailable, "the log has failed");
+    if (m.failed) return make_error(Code::unavailable, "the WAL has failed");
     if (m.config.sync_policy == SyncPolicy::batch && m.unsynced) TRY(m.sync_now());
     if (m.config.sync_policy == SyncPolicy::interval && m.unsynced &&
         m.clock.monotonic_ms() - m.last_sync_ms >= m.config.sync_interval_ms)
@@ -438,7 +443,7 @@ Status SegmentLog::commit(uint64_t index) {
 
 Status SegmentLog::cut_from(uint64_t index) {
     Impl& m = *impl_;
-    if (m.failed) return make_error(Code::unavailable, "the log has failed");
+    if (m.failed) return make_error(Code::unavailable, "the WAL has failed");
     INVARIANT(index >= m.high_watermark, "what is committed stays");
     if (index >= m.tail) return {};
     const size_t kept = index - m.high_watermark;
@@ -475,7 +480,7 @@ Result<std::vector<PartitionId>> SegmentLog::open_partitions(std::span<const std
     std::vector<LogEntry> entries;
     for (const std::string& name : names) {
         if (name.empty() || name.size() > PARTITION_NAME_BYTES_MAX)
-            return make_error(Code::invalid, "a partition's name has 1 to {} bytes", PARTITION_NAME_BYTES_MAX);
+            return make_error(Code::invalid, "a partition name must be 1 to {} bytes", PARTITION_NAME_BYTES_MAX);
         if (const auto known = m.ids.find(name); known != m.ids.end()) {
             out.push_back(known->second);
             continue;
@@ -484,7 +489,7 @@ Result<std::vector<PartitionId>> SegmentLog::open_partitions(std::span<const std
         out.push_back(at->second);
         if (!added) continue;
         if (at->second >= PARTITIONS_MAX)
-            return make_error(Code::exhausted, "{} partitions, the limit", PARTITIONS_MAX);
+            return make_error(Code::exhausted, "limit of {} partitions reached", PARTITIONS_MAX);
         encode_declaration(at->second, name, bodies.emplace_back());
         entries.push_back(
             {.partition = 0, .flags = LogEntry::DECLARES, .time_ms = m.clock.now_ms(), .body = bodies.back()});
@@ -599,7 +604,7 @@ std::vector<LogPart> SegmentLog::parts() const {
 
 Status SegmentLog::forget_below(uint64_t index) {
     Impl& m = *impl_;
-    if (m.failed) return make_error(Code::unavailable, "the log has failed");
+    if (m.failed) return make_error(Code::unavailable, "the WAL has failed");
     std::vector<std::shared_ptr<Segment>> gone;
     {
         const std::unique_lock lock(m.mutex);
@@ -629,7 +634,7 @@ Status SegmentLog::forget_below(uint64_t index) {
 
 Status SegmentLog::end_part() {
     Impl& m = *impl_;
-    if (m.failed) return make_error(Code::unavailable, "the log has failed");
+    if (m.failed) return make_error(Code::unavailable, "the WAL has failed");
     if (m.write_at == m.open_segment().header.header_bytes || !m.loose.empty()) return {};
     TRY(m.close_segment(false));
     return m.begin_segment();
@@ -643,7 +648,7 @@ std::optional<int64_t> SegmentLog::next_tick_ms() const {
 
 Status SegmentLog::tick() {
     Impl& m = *impl_;
-    if (m.failed) return make_error(Code::unavailable, "the log has failed");
+    if (m.failed) return make_error(Code::unavailable, "the WAL has failed");
     const int64_t now_ms = m.clock.monotonic_ms();
     if (m.config.sync_policy == SyncPolicy::interval && m.unsynced &&
         now_ms - m.last_sync_ms >= m.config.sync_interval_ms)

@@ -32,7 +32,7 @@ class BlockWalk {
   private:
     Error damaged(uint64_t at) const {
         bad_blocks.add();
-        return make_error(Code::corrupt, "{}: the block at byte {} is damaged", segment_.path, at);
+        return make_error(Code::corrupt, "{}: the block at byte {} is corrupt", segment_.path, at);
     }
     Result<const char*> bytes(uint64_t at, uint64_t count) {
         if (!buffer_ || at < begin_ || at + count > begin_ + buffer_->size()) {
@@ -89,7 +89,8 @@ Status SegmentLog::begin_behind(FileSystem& files, Clock& clock, JournalConfig c
     Impl log(files, clock, std::move(config), nullptr);
     TRY(files.make_dirs(log.config.directory));
     for (const std::string& name : TRY(files.list(log.config.directory)))
-        if (name.ends_with(".seg")) return make_error(Code::conflict, "{} has a log already", log.config.directory);
+        if (name.ends_with(".seg"))
+            return make_error(Code::conflict, "{} already contains a WAL", log.config.directory);
     log.tail = end.index + 1;
     log.last_term = end.term;
     log.table = end.partitions;
@@ -102,7 +103,7 @@ Status SegmentLog::append(std::span<const LogEntry> entries, std::span<const uin
 }
 
 Status SegmentLog::sync() {
-    if (impl_->failed) return make_error(Code::unavailable, "the log has failed");
+    if (impl_->failed) return make_error(Code::unavailable, "the WAL has failed");
     return impl_->unsynced ? impl_->sync_now() : Status();
 }
 
@@ -131,7 +132,7 @@ Result<LogSlice> SegmentLog::read_blocks(const ReadBlocks& from) const {
     {
         const std::shared_lock lock(m.mutex);
         if (from.index < m.segments.front()->header.first_index || from.index >= m.tail)
-            return make_error(Code::not_found, "block {} is not in the log", from.index);
+            return make_error(Code::not_found, "block {} is not in the WAL", from.index);
         uint64_t bytes = 0;
         for (size_t i = 0; i < m.segments.size(); ++i) {
             const std::shared_ptr<Segment>& segment = m.segments[i];

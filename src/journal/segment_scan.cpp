@@ -137,7 +137,7 @@ Result<SegmentScan> scan_segment(const File& file, const SegmentHeader& header, 
         }
         if (h->partition >= scan.table.size()) {
             if (hole_bytes == 0 || h->partition >= PARTITIONS_MAX)
-                return make_error(Code::damaged, "block at byte {} is of unknown partition {}", at, h->partition);
+                return make_error(Code::damaged, "block at byte {} belongs to unknown partition {}", at, h->partition);
             while (scan.table.size() <= h->partition) {
                 const auto id = static_cast<PartitionId>(scan.table.size());
                 scan.table.push_back({id, 0, fmt::format("lost-{}", id)});

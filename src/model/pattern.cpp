@@ -91,7 +91,7 @@ Result<std::string> Pattern::replace_all(std::string_view text, std::string_view
         const size_t end = begin + groups[0].size();
         out.append(text.substr(copied, begin - copied));
         if (end > begin || begin > copied || begin == 0 || copied == 0) expand(re, replacement, groups, out);
-        if (out.size() > bytes_max) return make_error(Code::exhausted, "the text grows beyond {} bytes", bytes_max);
+        if (out.size() > bytes_max) return make_error(Code::exhausted, "the result exceeds {} bytes", bytes_max);
         copied = end;
         if (end > begin) {
             at = end;

@@ -153,17 +153,17 @@ Result<Relabel> Relabel::make(RelabelRule rule) {
     if (needs_target && rule.target_label.empty())
         return make_error(Code::invalid, "action {} needs target_label", name);
     if (action == Action::hash_mod && rule.modulus == 0)
-        return make_error(Code::invalid, "action hashmod needs a modulus above zero");
+        return make_error(Code::invalid, "action hashmod needs a modulus greater than zero");
     if (action == Action::label_drop || action == Action::label_keep) {
         RelabelRule only = rule;
         only.action = plain.action;
         only.regex = plain.regex;
-        if (only != plain) return make_error(Code::invalid, "action {} takes regex and nothing else", name);
+        if (only != plain) return make_error(Code::invalid, "action {} accepts only regex", name);
     }
     if (action == Action::keep_equal || action == Action::drop_equal) {
         if (rule.regex != plain.regex || rule.modulus != 0 || rule.separator != plain.separator ||
             rule.replacement != plain.replacement)
-            return make_error(Code::invalid, "action {} takes source_labels and target_label and nothing else", name);
+            return make_error(Code::invalid, "action {} accepts only source_labels and target_label", name);
     }
     if (needs_target && !is_label_name(rule.target_label))
         return make_error(Code::invalid, "target_label \"{}\" is not a label name", rule.target_label);

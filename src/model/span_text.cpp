@@ -31,14 +31,14 @@ Result<TraceId> parse_trace_id(std::string_view text) {
         text = digits;
     }
     if (text.empty() || text.size() > 2 * out.size())
-        return make_error(Code::invalid, "a trace id has 1 to {} hexadecimal digits", 2 * out.size());
+        return make_error(Code::invalid, "a trace ID must be 1 to {} hexadecimal digits", 2 * out.size());
     for (size_t i = 0; i < text.size(); ++i) {
         const char c = text[text.size() - 1 - i];
         const int digit = c >= '0' && c <= '9'   ? c - '0'
                           : c >= 'a' && c <= 'f' ? c - 'a' + 10
                           : c >= 'A' && c <= 'F' ? c - 'A' + 10
                                                  : -1;
-        if (digit < 0) return make_error(Code::invalid, "a trace id has hexadecimal digits only");
+        if (digit < 0) return make_error(Code::invalid, "a trace ID must contain only hexadecimal digits");
         uint8_t& byte = out[out.size() - 1 - i / 2];
         byte = static_cast<uint8_t>(byte | digit << (i % 2 == 0 ? 0 : 4));
     }

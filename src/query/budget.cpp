@@ -9,7 +9,7 @@ Status Budget::charge_samples(uint64_t count) {
     const uint64_t used = samples_.fetch_add(count, std::memory_order_relaxed) + count;
     if (limits_.samples_max != 0 && used > limits_.samples_max) {
         return make_error(Code::exhausted,
-                          "the query reads too much: more than {} samples. Choose a shorter time or add a filter",
+                          "the query reads more than {} samples. Use a shorter time range or add a filter",
                           limits_.samples_max);
     }
     return check();
@@ -18,8 +18,7 @@ Status Budget::charge_samples(uint64_t count) {
 Status Budget::charge_series(uint64_t count) {
     const uint64_t used = series_.fetch_add(count, std::memory_order_relaxed) + count;
     if (limits_.series_max != 0 && used > limits_.series_max) {
-        return make_error(Code::exhausted, "the query selects too much: more than {} series. Add a filter",
-                          limits_.series_max);
+        return make_error(Code::exhausted, "the query selects more than {} series. Add a filter", limits_.series_max);
     }
     return check();
 }
@@ -35,18 +34,16 @@ Status Budget::charge_memory(uint64_t bytes) {
     if (all != nullptr) bytes_max = std::min(bytes_max, all->bytes_max());
     if (bytes > bytes_max || held > bytes_max - bytes) {
         const bool own_limit = bytes_max == limits_.memory_bytes_max;
-        return make_error(
-            Code::exhausted,
-            "the query needs too much memory: more than {} MiB ({}). Choose a shorter time, a longer step "
-            "or add a filter",
-            bytes_max >> 20, own_limit ? "query.memory_bytes_max" : "query.all_memory_bytes_max");
+        return make_error(Code::exhausted,
+                          "the query needs too much memory: more than {} MiB ({}). Use a shorter time range or a "
+                          "longer step, or add a filter",
+                          bytes_max >> 20, own_limit ? "query.memory_bytes_max" : "query.all_memory_bytes_max");
     }
     if (all != nullptr && !all->take(bytes)) {
-        return make_error(
-            Code::try_again,
-            "other queries use the memory: all together may hold {} MiB (query.all_memory_bytes_max). Ask "
-            "again in a moment",
-            all->bytes_max() >> 20);
+        return make_error(Code::try_again,
+                          "concurrent queries reached their shared memory limit of {} MiB "
+                          "(query.all_memory_bytes_max). Retry shortly",
+                          all->bytes_max() >> 20);
     }
     memory_bytes_.fetch_add(bytes, std::memory_order_relaxed);
     return check();
@@ -60,7 +57,7 @@ void Budget::release_memory(uint64_t bytes) {
 Status Budget::check() const {
     const bool left = cancel_flag_ && cancel_flag_->load(std::memory_order_relaxed);
     if (left || cancelled_.load(std::memory_order_relaxed))
-        return make_error(Code::unavailable, "the query was cancelled");
+        return make_error(Code::unavailable, "the query was canceled");
     if (limits_.wall_ms_max != 0 && elapsed_ms() > limits_.wall_ms_max) {
         return make_error(Code::timeout, "the query took longer than {} ms", limits_.wall_ms_max);
     }

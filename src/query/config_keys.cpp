@@ -9,18 +9,16 @@ using namespace schema;
 Keys<BudgetLimits> query_keys() {
     return {
         count_key("query.samples_max", "samples", {0, 1'000'000'000'000}, &BudgetLimits::samples_max,
-                  "Samples that one query may read; 0 sets no limit."),
+                  "Maximum number of samples that a query may read. 0 disables the limit."),
         count_key("query.series_max", "series", {0, 1'000'000'000}, &BudgetLimits::series_max,
-                  "Series that one query may select; 0 sets no limit."),
+                  "Maximum number of series that a query may select. 0 disables the limit."),
         bytes_key("query.memory_bytes_max", {0, 1024 * GIB}, &BudgetLimits::memory_bytes_max,
-                  "Memory that one query may hold, estimated, and by default at most a quarter of what there is; 0 "
-                  "sets no limit."),
+                  "Maximum estimated memory per query. The default is capped at a quarter of the available memory. 0 "
+                  "disables the limit."),
         bytes_key(
             "query.all_memory_bytes_max", {0, 1024 * GIB}, &BudgetLimits::all_memory_bytes_max,
-            "The same for all queries that run at one time; 0 takes two fifths of the memory that this machine or "
-            "its control group has."),
-        duration_key("query.wall_max", {0, DAY}, &BudgetLimits::wall_ms_max,
-                     "How long one query may run; 0s sets no limit."),
+            "Maximum estimated memory of all concurrent queries. 0 uses 40% of the memory of the machine or cgroup."),
+        duration_key("query.wall_max", {0, DAY}, &BudgetLimits::wall_ms_max, "Query timeout. 0s disables it."),
     };
 }
 

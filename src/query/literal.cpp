@@ -102,7 +102,7 @@ void append_duration(std::string& out, int64_t ns) {
 }
 
 Result<std::string> unquote(std::string_view text) {
-    if (text.size() < 2 || text.front() != text.back()) return make_error(Code::invalid, "a text without its end");
+    if (text.size() < 2 || text.front() != text.back()) return make_error(Code::invalid, "unterminated string");
     const char mark = text.front();
     text = text.substr(1, text.size() - 2);
     if (mark == '`') return std::string(text);

@@ -9,7 +9,7 @@ void Queue::Impl::take_news() {
     while (true) {
         const auto slice = shared->follow();
         if (!slice.ok()) {
-            log_error("queue", "the log cannot be followed, tried again", {{"error", slice.error().message}});
+            log_error("queue", "cannot read the replicated WAL; retrying", {{"error", slice.error().message}});
             break;
         }
         if (slice->blocks.empty()) break;
@@ -33,7 +33,7 @@ void Queue::Impl::take_block(const journal::LogBlock& block, const std::shared_p
         if ((block.flags & journal::LogEntry::DECLARES) == 0) return;
         const auto declared = journal::decode_declaration(block.body);
         const Status added = declared.ok() ? add_known(declared->name) : Status(declared.error());
-        if (!added.ok()) log_error("queue", "a new topic cannot be read", {{"error", added.error().message}});
+        if (!added.ok()) log_error("queue", "cannot read a new topic", {{"error", added.error().message}});
         return;
     }
     const std::lock_guard lock(mutex);
@@ -46,7 +46,8 @@ void Queue::Impl::take_block(const journal::LogBlock& block, const std::shared_p
     if (at->second == groups_place) {
         if (GroupPositions::holds_all(block.body)) groups_begin = block.offset;
         const Status applied = groups.apply(block.body);
-        if (!applied.ok()) log_warn("queue", "positions of groups passed over", {{"error", applied.error().message}});
+        if (!applied.ok())
+            log_warn("queue", "skipping unreadable consumer group offsets", {{"error", applied.error().message}});
         return;
     }
     auto record = std::make_shared<Record>();

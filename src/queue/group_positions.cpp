@@ -32,7 +32,7 @@ std::string GroupPositions::encode() const {
 
 Status GroupPositions::apply(std::string_view record) {
     if (record.size() < 2 || record[0] != VERSION)
-        return make_error(Code::corrupt, "positions of groups in an unknown format");
+        return make_error(Code::corrupt, "consumer group offsets have an unknown format");
     std::map<Place, std::optional<uint64_t>> changes;
     ByteReader in(record.substr(2));
     while (!in.done()) {
@@ -42,7 +42,7 @@ Status GroupPositions::apply(std::string_view record) {
         uint64_t next = 0;
         if (!in.sized(&group) || !in.sized(&topic) || !in.varint(&partition) || partition > UINT32_MAX ||
             !in.varint(&next))
-            return make_error(Code::corrupt, "positions of groups end early");
+            return make_error(Code::corrupt, "consumer group offsets are truncated");
         changes[{std::string(group), std::string(topic), static_cast<uint32_t>(partition)}] =
             next == 0 ? std::nullopt : std::optional(next - 1);
     }

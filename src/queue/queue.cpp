@@ -126,7 +126,7 @@ Status Queue::Impl::load_groups() {
         for (const journal::LogBlock& block : slice.blocks) {
             const Status applied = groups.apply(block.body);
             if (!applied.ok())
-                log_warn("queue", "positions of groups passed over, some may read records again",
+                log_warn("queue", "skipping unreadable consumer group offsets; some groups may reread records",
                          {{"offset", block.offset}, {"error", applied.error().message}});
             else if (GroupPositions::holds_all(block.body))
                 groups_begin = block.offset;
@@ -173,8 +173,10 @@ Result<uint32_t> Queue::Impl::add_topic(std::string_view name, uint32_t partitio
 Result<uint32_t> Queue::open_topic(std::string_view name, uint32_t partitions) {
     Impl& m = *impl_;
     if (name.empty() || name.find(PARTITION_MARK) != std::string_view::npos || partitions == 0)
-        return make_error(Code::invalid, "topic \"{}\" with {} partitions: a name without {} and at least 1 are needed",
-                          name, partitions, PARTITION_MARK);
+        return make_error(
+            Code::invalid,
+            "invalid topic \"{}\" with {} partitions: it needs a name without {} and at least 1 partition", name,
+            partitions, PARTITION_MARK);
     {
         const std::lock_guard lock(m.mutex);
         for (uint32_t i = 0; i < m.topics.size(); ++i) {
@@ -230,7 +232,7 @@ Result<Ticket> Queue::save_position(const GroupPosition& position) {
             return make_error(Code::not_found, "topic {} has no partition {}", position.topic, position.partition);
         const GroupPositions::Place place{position.group, m.topics[position.topic].name, position.partition};
         if (m.groups.all().size() >= GroupPositions::COUNT_MAX && !m.groups.find(place))
-            return make_error(Code::exhausted, "groups have {} positions, the limit", GroupPositions::COUNT_MAX);
+            return make_error(Code::exhausted, "limit of {} consumer group offsets reached", GroupPositions::COUNT_MAX);
         ticket = TRY(m.take_position(place, position.offset));
     }
     m.work.notify_one();
@@ -297,13 +299,13 @@ Status Queue::Impl::check_lag(const PartitionState& partition) const {
         if (lag <= config.lag_bytes_max / 8) continue;
         if (lag > config.lag_bytes_max) {
             refused_lag.add();
-            return make_error(Code::try_again, "{} is {} bytes behind (queue.lag_bytes_max {}): send later",
+            return make_error(Code::try_again, "{} is {} bytes behind (queue.lag_bytes_max {}): retry later",
                               c->options.name, lag, config.lag_bytes_max);
         }
         const int64_t age_ms = lag_ms(*c, partition);
         if (age_ms > config.lag_ms_max) {
             refused_lag.add();
-            return make_error(Code::try_again, "{} is {} ms behind (queue.lag_max {}): send later", c->options.name,
+            return make_error(Code::try_again, "{} is {} ms behind (queue.lag_max {}): retry later", c->options.name,
                               age_ms, config.lag_ms_max);
         }
     }
@@ -312,8 +314,8 @@ Status Queue::Impl::check_lag(const PartitionState& partition) const {
 
 Status Queue::Impl::check_global(uint64_t more_bytes) const {
     if (closing) return make_error(Code::unavailable, "the queue is closing");
-    if (failed) return make_error(Code::unavailable, "the log has failed; restart to recover");
-    if (follows) return make_error(Code::unavailable, "another node leads: writes go there");
+    if (failed) return make_error(Code::unavailable, "the WAL has failed; restart to recover");
+    if (follows) return make_error(Code::unavailable, "this node is not the leader: send writes to the leader");
     if (disk_guard == DiskGuard::full) {
         refused_disk.add();
         return make_error(Code::try_again, "the disk is full ({} bytes free): free space or shorten retention",
@@ -322,12 +324,13 @@ Status Queue::Impl::check_global(uint64_t more_bytes) const {
     if (log_used_bytes > config.log_bytes_max) {
         refused_log_size.add();
         return make_error(Code::try_again,
-                          "the log holds {} bytes that stores have not taken yet (queue.log_bytes_max {})",
+                          "the WAL holds {} bytes that stores have not flushed yet (queue.log_bytes_max {})",
                           log_used_bytes, config.log_bytes_max);
     }
     if (pending_bytes + more_bytes > config.pending_bytes_max) {
         refused_pending.add();
-        return make_error(Code::try_again, "{} bytes wait for the disk (queue.pending_bytes_max {}): send later",
+        return make_error(Code::try_again,
+                          "{} bytes are waiting to be written to disk (queue.pending_bytes_max {}): retry later",
                           pending_bytes, config.pending_bytes_max);
     }
     return {};
@@ -376,7 +379,7 @@ Result<Ticket> Queue::append(Append record) {
             return std::move(allowed).error();
         }
         if (taken.record.expected_epoch != 0 && taken.record.expected_epoch != m.epoch)
-            return make_error(Code::unavailable, "records before this one were lost: send again");
+            return make_error(Code::unavailable, "earlier records were lost: retry");
         ticket = m.take(std::move(taken));
     }
     m.work.notify_one();
@@ -569,7 +572,7 @@ void Queue::Impl::commit_group(Ticket::Group& group) {
 /// A failed write takes with it all that was accepted behind it: later records may build on lost ones.
 void Queue::Impl::fail_pending(Ticket::Group& group, const Error& error) {
     commit_failures.add();
-    log_error("queue", "commit failed, records refused", {{"error", error.message}});
+    log_error("queue", "commit failed, records rejected", {{"error", error.message}});
     std::deque<std::shared_ptr<Ticket::Group>> lost;
     {
         const std::lock_guard lock(mutex);

@@ -34,12 +34,12 @@ void Queue::Impl::check_disk() {
     }
     if (before == guard) return;
     if (guard == DiskGuard::full)
-        log_error("queue", "disk is full, writes are refused", {{"free_bytes", space->free_bytes}});
+        log_error("queue", "disk is full; rejecting writes", {{"free_bytes", space->free_bytes}});
     else if (guard == DiskGuard::low)
-        log_warn("queue", "disk is getting full, the log keeps only what stores need",
+        log_warn("queue", "disk is almost full; the WAL retains only what stores need",
                  {{"free_bytes", space->free_bytes}});
     else
-        log_info("queue", "disk has room again", {{"free_bytes", space->free_bytes}});
+        log_info("queue", "disk space recovered", {{"free_bytes", space->free_bytes}});
 }
 
 void Queue::Impl::measure_log() {
@@ -145,7 +145,7 @@ void Queue::Impl::retire(const std::vector<LogPart>& parts) {
     if (end_last) done = log->end_part();
     if (done.ok() && renew) done = renew_groups();
     if (done.ok()) done = log->forget_below(below);
-    if (!done.ok()) log_warn("queue", "retention failed, tried again later", {{"error", done.error().message}});
+    if (!done.ok()) log_warn("queue", "retention failed; retrying later", {{"error", done.error().message}});
 }
 
 void Queue::Impl::housekeep() {

@@ -44,7 +44,7 @@ Result<uint64_t> as_count(const RawValue& raw, uint64_t min, uint64_t max) {
     std::optional<uint64_t> value;
     if (const int64_t* v = std::get_if<int64_t>(&raw); v != nullptr && *v >= 0) value = static_cast<uint64_t>(*v);
     if (const std::string* text = std::get_if<std::string>(&raw)) value = parse_uint(trim_blanks(*text));
-    if (!value) return expected("a whole number", raw);
+    if (!value) return expected("an integer", raw);
     return in_range(*value, min, max, [](uint64_t v) { return std::to_string(v); });
 }
 

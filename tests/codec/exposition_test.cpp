@@ -117,17 +117,17 @@ TEST_CASE("a bad line is refused with its number and the next one is read") {
 
 TEST_CASE("malformed lines say what was expected") {
     CHECK(error_of("1abc 5").find("metric name") != std::string::npos);
-    CHECK(error_of("a").find("value is missing") != std::string::npos);
-    CHECK(error_of("a{b=\"c\" 1").find("a label name was expected") != std::string::npos);
-    CHECK(error_of("a{b=\"c 1").find("not closed") != std::string::npos);
+    CHECK(error_of("a").find("missing value") != std::string::npos);
+    CHECK(error_of("a{b=\"c\" 1").find("expected a label name") != std::string::npos);
+    CHECK(error_of("a{b=\"c 1").find("unterminated value") != std::string::npos);
     CHECK(error_of("a{b=c} 1").find("quoted value") != std::string::npos);
     CHECK(error_of("a{=\"c\"} 1").find("label name") != std::string::npos);
     CHECK(error_of("a{\"\"=\"c\"} 1").find("empty label name") != std::string::npos);
-    CHECK(error_of("{b=\"c\"} 1").find("without a metric name") != std::string::npos);
+    CHECK(error_of("{b=\"c\"} 1").find("has no metric name") != std::string::npos);
     CHECK(error_of("a{\"b\"} 1").find("second metric name") != std::string::npos);
     CHECK(error_of("a one").find("not a number") != std::string::npos);
     CHECK(error_of("a 1 1.5").find("timestamp") != std::string::npos);
-    CHECK(error_of("a 1 2 3").find("something follows") != std::string::npos);
+    CHECK(error_of("a 1 2 3").find("unexpected text after the sample") != std::string::npos);
     CHECK(error_of("# TYPE a thing").find("metric type") != std::string::npos);
 }
 

@@ -148,7 +148,7 @@ TEST_CASE("short ids stand at the end, long ones are refused") {
     const model::SpanBatch batch = decoded(request({Message().text(1, "\x01\x02").text(2, "\x03")}));
     CHECK(batch.spans[0].trace_id == model::TraceId{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 2});
     CHECK(batch.spans[0].span_id == model::SpanId{0, 0, 0, 0, 0, 0, 0, 3});
-    CHECK(refusal(request({Message().text(2, "123456789")})) == "a span id of 9 bytes, there are 8 at most");
+    CHECK(refusal(request({Message().text(2, "123456789")})) == "span id has 9 bytes, limit 8");
 }
 
 TEST_CASE("kinds and codes that this version does not know are the first ones") {
@@ -175,7 +175,7 @@ TEST_CASE("a short message cannot fill the memory with spans") {
     std::string scope;
     for (size_t i = 0; i < 3'000'000; ++i)
         scope += std::string_view("\x12\x00", 2);
-    CHECK(refusal(Message().add(1, Message().text(2, scope)).bytes).ends_with("bytes in memory"));
+    CHECK(refusal(Message().add(1, Message().text(2, scope)).bytes).find("decoded spans exceed ") != std::string::npos);
 }
 
 TEST_CASE("values are walked and written as JSON") {

@@ -33,10 +33,10 @@ TEST_CASE("relabelling steps are read with Prometheus' defaults") {
 
 TEST_CASE("a mistake in a relabelling step is an error with its line") {
     const auto message = [](std::string_view yaml) { return read(yaml).error().message; };
-    CHECK(message("a: b") == "line 1: relabelling must be a list");
+    CHECK(message("a: b") == "line 1: relabel configs must be a list");
     CHECK(message("- {regexp: secret, action: drop}").find("did you mean regex?") != std::string::npos);
     CHECK(message("- {action: drop}\n- {colour: red}") == "line 2: relabel config has no key \"colour\"");
     CHECK(message("- {action: fly}").starts_with("line 1: "));
     CHECK(message("- {action: drop}\n- {action: drop, source_labels: [a], regex: '(('}").starts_with("line 2: "));
-    CHECK(message("- {modulus: -1}").find("must be a number, zero or above") != std::string::npos);
+    CHECK(message("- {modulus: -1}").find("must be a non-negative number") != std::string::npos);
 }

@@ -71,13 +71,13 @@ TEST_CASE("a value of the wrong type or out of range names its line and says wha
           ":2: server.retention: expected a duration like \"30m\" or \"15d\", not \"30\"");
     check("[server]\nretention = \"1s\"\n", ":2: server.retention: must be between \"1h\" and \"1000y\", not \"1s\"");
     check("auth.mode = \"maybe\"\n", ":1: auth.mode: expected \"on\" or \"off\", not \"maybe\"");
-    check("catalog.keys_max = -1\n", ":1: catalog.keys_max: expected a whole number, not -1");
+    check("catalog.keys_max = -1\n", ":1: catalog.keys_max: expected an integer, not -1");
     check("catalog.keys_max = 0\n", ":1: catalog.keys_max: must be between 1 and 100000, not 0");
     check("server.allow_open = 3\n", ":1: server.allow_open: expected true or false, not 3");
     check("server.listen = 2353\n", ":1: server.listen: expected a string in quotes, not 2353");
     check("server.listen = 2001-01-01\n", ":1: server.listen: dates are not supported");
     CHECK(failure({.environment = {{"BELFRY_CATALOG__KEYS_MAX", "many"}}}) ==
-          "environment BELFRY_CATALOG__KEYS_MAX: expected a whole number, not \"many\"");
+          "environment BELFRY_CATALOG__KEYS_MAX: expected an integer, not \"many\"");
 }
 
 TEST_CASE("a file that is no TOML, or is missing, or is huge, is an error that names it") {
@@ -188,7 +188,7 @@ TEST_CASE("rules are tables of a list, in a file, the environment and flags; a w
     CHECK(flag("metric.retention", "[{match = \"x\"}]").find("needs keep") != std::string::npos);
     CHECK(flag("metric.retention", "[{keep = \"3\"}]").find("duration") != std::string::npos);
     CHECK(flag("metric.downsample", "[{after = \"7d\", to = \"7m\"}]").find("\"1h\"") != std::string::npos);
-    CHECK(flag("metric.downsample", "[{after = \"7d\", two = \"7m\"}]").find("member of a rule: two") !=
+    CHECK(flag("metric.downsample", "[{after = \"7d\", two = \"7m\"}]").find("field in a rule: two") !=
           std::string::npos);
     CHECK(flag("metric.retention", "x").find("list of tables") != std::string::npos);
     CHECK(flag("metric.retention", "[]").empty());

@@ -166,7 +166,7 @@ TEST_CASE("in a cluster a stage waits at a record that it cannot read, for other
         append(*queue, payload);
     while (consumer.status()[0].state == consumer::StageState::running)
         (void)consumer.catch_up(1);
-    CHECK(consumer.status()[0].error.find("cannot read it") != std::string::npos);
+    CHECK(consumer.status()[0].error.find("unreadable by this version") != std::string::npos);
     consumer.stop();
     CHECK(stage.seen == std::vector<std::string>{"decoded a"});
 }

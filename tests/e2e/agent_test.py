@@ -100,4 +100,4 @@ def test_the_agent_reports_with_a_token_and_waits_for_a_server_that_is_away():
         finally:
             agent.send_signal(signal.SIGTERM)
             out, err = agent.communicate(timeout=15)
-        check(agent.returncode == 0 and "metrics sent, 0 refused, 0 dropped" in out, f"{agent.returncode} {out} {err}")
+        check(agent.returncode == 0 and "metrics sent, 0 rejected, 0 dropped" in out, f"{agent.returncode} {out} {err}")

@@ -218,7 +218,7 @@ def test_the_command_line_lists_and_looks_after_alarms():
         check(status == 0 and "-> ALARM" in out and "changed" in out, out + err)
         check(cli(s, "alarms", "show", "ffffffff")[0] == 1, "an alarm that is not there")
         status, out, err = cli(s, "alarms", "test", short)
-        check(status == 0 and "no notification methods" in out, out + err)
+        check(status == 0 and "has no receivers" in out, out + err)
 
 
 def test_ready_made_alarms_are_there_once_and_are_judged():

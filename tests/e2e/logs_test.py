@@ -44,7 +44,7 @@ def test_lines_of_both_protocols_are_found_by_loki_s_api():
         ]
         code, body, _ = push(server, {"app": "shop"}, lines)
         check(
-            code == 400 and b"1 of 3 lines refused, the others are stored" in body,
+            code == 400 and b"1 of 3 lines rejected, the rest were stored" in body,
             f"HTTP {code} {body!r}",
         )
         record = {

@@ -232,7 +232,7 @@ def test_a_host_that_asks_for_a_pause_gets_it_and_a_final_answer_is_final():
             },
         )
         alert(s, "One")
-        wait_until(lambda: any("pause" in row["detail"] for row in deliveries(s, status="pending")), "it waits")
+        wait_until(lambda: any("retry after" in row["detail"] for row in deliveries(s, status="pending")), "it waits")
         hook.status, hook.retry_after = 200, None
         alert(s, "Two")
         wait_until(lambda: len(hook.seen) == 3, "both arrive")
@@ -345,7 +345,7 @@ def test_routing_that_cannot_be_read_is_refused_with_its_line():
     with Server(env=OPEN) as s:
         for yaml, words in [
             ("rout: {}", "line 1: unknown key rout"),
-            ("route:\n  receiver: nobody\n", "no notification method named nobody"),
+            ("route:\n  receiver: nobody\n", "no receiver named nobody"),
             ("route:\n  receiver: nobody\n  group_wait: soon\n", "line 3: group_wait"),
         ]:
             status, answer, _ = s.request("PUT", API + "routing", json.dumps({"yaml": yaml}))

@@ -180,8 +180,8 @@ def test_targets_that_misbehave_are_down_with_their_reason():
             for job in ("plain", "gzip", "moved"):
                 s.up(job)
             for job, words in [
-                ("slow", "in time"),
-                ("torn", "closed during the answer"),
+                ("slow", "timed out waiting for a response"),
+                ("torn", "closed during the response"),
                 ("bomb", "scrape.body_bytes_max"),
                 ("endless", "body_size_limit"),
                 ("bad", "line 2"),
@@ -332,7 +332,7 @@ def test_a_bad_configuration_leaves_the_old_one_and_says_why():
             s.up("j")
             s.write(job + "- {job_name: j}\n")
             overview = lambda: json.loads(s.server.request("GET", "/api/v1/belfry/scrape")[1])
-            s.until("the reason", lambda: 'job_name "j" is given twice' in overview()["error"])
+            s.until("the reason", lambda: 'duplicate job_name "j"' in overview()["error"])
             before = e.requests
             s.until("it goes on", lambda: e.requests > before + 2)
             s.write(job + f"- {{job_name: k, static_configs: [{{targets: ['127.0.0.1:{e.port}']}}]}}\n")

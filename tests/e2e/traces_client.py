@@ -193,7 +193,7 @@ def refusals(server):
         ("/v1/traces", as_json, json.dumps(request).encode(), 400, b"server.retention"),
         ("/v1/traces", {"Content-Type": "application/x-protobuf"}, b"\xff", 400, b""),
         ("/api/v2/spans", as_json, b"[]", 202, b""),
-        ("/api/v2/spans", as_json, b"[{}]", 400, b"trace id"),
+        ("/api/v2/spans", as_json, b"[{}]", 400, b"trace ID"),
         ("/api/v1/spans", as_json, b"{}", 400, b"list of spans"),
         ("/api/traces", {"Content-Type": "application/x-thrift"}, b"{}", 400, b"Thrift"),
     ]:
@@ -248,7 +248,7 @@ def questions(server, address):
     names = {name for name, service, _ in found["spans"] if service == "shop"}
     check(failed["rootTraceName"] in names, f"spans of a trace: {found['spans']}")
     check(all(tags for _, _, tags in found["spans"]), f"tags: {found['spans']}")
-    check(found["refused"] == ["NOT_FOUND", "there is no trace 99"], found["refused"])
+    check(found["refused"] == ["NOT_FOUND", "trace 99 not found"], found["refused"])
 
 
 def sampling(server):

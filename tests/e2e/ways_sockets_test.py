@@ -102,7 +102,7 @@ def test_a_busy_port_is_a_warning_and_stands_on_the_status_page():
         with Server(env=dict(PORTS, BELFRY_STATSD__LISTEN=f"127.0.0.1:{tcp}")) as second:
             rows = json.loads(second.request("GET", "/api/v1/belfry/receivers")[1])["receivers"]
             text = next(r["listens_on"] for r in rows if r["id"] == "statsd")
-            check("not open" in text and f"pid {first.process.pid}" in text, text)
+            check("not listening" in text and f"pid {first.process.pid}" in text, text)
             check(any("could not open a port" in line for line in second.output), "said in the log")
             check(second.write([({"__name__": "up"}, [(NOW * 1000, 1)])])[0] == 204, "the rest works")
 

@@ -346,22 +346,22 @@ TEST_CASE("what is not known of a destination is told, and one that cannot work 
         const auto read = parse_destinations("remote_write:\n" + yaml + "\n- {url: 'http://other'}\n", "");
         REQUIRE(read.ok());
         CHECK(read->list.back().url == "http://other");
-        CHECK(read->list.size() == (read->warnings.at(0).ends_with("is not used") ? 1U : 2U));
+        CHECK(read->list.size() == (read->warnings.at(0).ends_with("is ignored") ? 1U : 2U));
         return read->warnings.at(0);
     };
-    CHECK(warning("- {name: x}") == "line 2: an entry of remote_write needs a url; this destination is not used");
+    CHECK(warning("- {name: x}") == "line 2: an entry of remote_write needs a url; this destination is ignored");
     CHECK(warning("- {url: 'http://a', colour: red}") == "line 2: colour of remote_write is not supported");
     CHECK(warning("- {url: 'ftp//a'}").find("not a URL") != std::string::npos);
-    CHECK(warning("- {url: 'http://a', name: '../x'}").find("the name ../x must be") != std::string::npos);
+    CHECK(warning("- {url: 'http://a', name: '../x'}").find("name ../x must be") != std::string::npos);
     CHECK(warning("- {url: 'http://a', sigv4: {region: x}}").find("sigv4 is not supported") != std::string::npos);
     CHECK(warning("- {url: 'http://a', protobuf_message: io.prometheus.write.v2.Request}").find("is not supported") !=
           std::string::npos);
-    CHECK(warning("- {url: 'http://a', write_relabel_configs: [{action: fly}]}").ends_with("is not used"));
+    CHECK(warning("- {url: 'http://a', write_relabel_configs: [{action: fly}]}").ends_with("is ignored"));
     CHECK(warning("- {url: 'http://a', write_relabel_configs: [{regexp: secret, action: drop}]}")
-              .ends_with("is not used"));
+              .ends_with("is ignored"));
     const auto twice = parse_destinations("remote_write:\n- {url: 'http://a'}\n- {url: 'http://a'}", "");
     CHECK(twice->list.size() == 1);
-    CHECK(twice->warnings.at(0).find("is given twice") != std::string::npos);
+    CHECK(twice->warnings.at(0).find("duplicate name") != std::string::npos);
     CHECK(parse_destinations("scrape_configs: []", "")->list.empty());
 }
 

@@ -149,8 +149,8 @@ belfry_traces:
     CHECK(got->list[2].file_bytes_max == 10 << 20);
     CHECK(got->list[2].old_files_max == 0);
     CHECK(got->warnings == std::vector<std::string>{
-                               "line 6: an entry of belfry_traces needs a url or a file; this destination is not used",
-                               "line 7: format must be otlp or json_lines, not xml; this destination is not used"});
+                               "line 6: an entry of belfry_traces needs a url or a file; this destination is ignored",
+                               "line 7: format must be otlp or json_lines, not xml; this destination is ignored"});
 }
 
 TEST_CASE("another Belfry gets samples, spans and lines") {

@@ -279,7 +279,7 @@ TEST_CASE("the counts say who makes series and what was refused, also at the lim
     auto outcome = b.writer->write(b.batch, "influx");
     REQUIRE(outcome.ok());
     CHECK(outcome->rejected[static_cast<size_t>(Refusal::series_limit)] == 3);
-    CHECK(outcome->first_message == "label pod has 3 values, the limit (metric.max_values_per_label)");
+    CHECK(outcome->first_message == "label pod reached its limit of 3 values (metric.max_values_per_label)");
     const auto r = b.dictionary->cardinality("default", b.clock.now_ms(), 10);
     CHECK(r.series == 7);
     REQUIRE(r.metrics.size() == 2);
@@ -487,10 +487,10 @@ TEST_CASE("histograms, start times and exemplars reach the log beside floats; ba
     CHECK(outcome.accepted_histograms == 3);
     CHECK(outcome.rejected_samples == 1);
     CHECK(outcome.rejected[static_cast<size_t>(Refusal::invalid_histogram)] == 1);
-    CHECK(outcome.first_message == "histogram refused: 4 observations, but the buckets hold 3");
+    CHECK(outcome.first_message == "histogram rejected: count is 4, but the buckets sum to 3");
     CHECK(outcome.accepted_exemplars == 2);
     CHECK(outcome.rejected_exemplars == 2);
-    CHECK(outcome.first_exemplar_message == "latency: an exemplar's labels have 208 characters: limit 128");
+    CHECK(outcome.first_exemplar_message == "latency: exemplar labels have 208 characters, limit 128");
     const auto log = b.log();
     REQUIRE(log.size() == 1);
     CHECK(log[0].series.size() == 3);
@@ -511,28 +511,29 @@ TEST_CASE("a histogram that no query could work with is refused with the reason"
     using H = model::Histogram;
     const Case cases[] = {
         {"unknown schema 9", [](H& h) { h.schema = 9; }},
-        {"spans hold 3 buckets, but there are 2", [](H& h) { h.positive_spans[0].length = 3; }},
+        {"spans cover 3 buckets, but 2 were given", [](H& h) { h.positive_spans[0].length = 3; }},
         {"negative offset -1",
          [](H& h) {
              h.positive_spans = {{0, 1}, {-1, 1}};
          }},
-        {"bucket 1 has the count -2", [](H& h) { h.positive_buckets[1] = -2; }},
-        {"bucket 0 has the count nan", [](H& h) { h.positive_buckets[0] = std::numeric_limits<double>::quiet_NaN(); }},
-        {"the count is nan", [](H& h) { h.count = std::numeric_limits<double>::quiet_NaN(); }},
-        {"the zero threshold is -1", [](H& h) { h.zero_threshold = -1; }},
-        {"no custom bounds", [](H& h) { h.custom_bounds = {1}; }},
+        {"bucket 1 has invalid count -2", [](H& h) { h.positive_buckets[1] = -2; }},
+        {"bucket 0 has invalid count nan",
+         [](H& h) { h.positive_buckets[0] = std::numeric_limits<double>::quiet_NaN(); }},
+        {"rejected: invalid count nan", [](H& h) { h.count = std::numeric_limits<double>::quiet_NaN(); }},
+        {"invalid zero threshold -1", [](H& h) { h.zero_threshold = -1; }},
+        {"must not have custom bounds", [](H& h) { h.custom_bounds = {1}; }},
         {"ends at bucket 2147483649",
          [](H& h) {
              h.positive_spans = {{INT32_MAX, 1}, {1, 1}};
          }},
-        {"not above the one before",
+        {"not greater than the previous bound",
          [](H& h) {
              h.schema = H::CUSTOM_BOUNDS, h.custom_bounds = {1, 1};
          }},
         {"custom bound 0 is inf",
          [](H& h) { h.schema = H::CUSTOM_BOUNDS, h.custom_bounds = {std::numeric_limits<double>::infinity()}; }},
         {"ends at bucket 1; the highest is 0", [](H& h) { h.schema = H::CUSTOM_BOUNDS; }},
-        {"no negative side",
+        {"must not have negative buckets",
          [](H& h) {
              h.schema = H::CUSTOM_BOUNDS, h.custom_bounds = {1}, h.negative_spans = {{0, 1}};
          }},

@@ -154,11 +154,11 @@ TEST_CASE("a step that cannot work says what it needs") {
         return step.error().message;
     };
     CHECK(message({}) == "action replace needs target_label");
-    CHECK(message({.action = Action::hash_mod, .target_label = "x"}) == "action hashmod needs a modulus above zero");
-    CHECK(message({.action = Action::label_drop, .target_label = "x"}) ==
-          "action labeldrop takes regex and nothing else");
+    CHECK(message({.action = Action::hash_mod, .target_label = "x"}) ==
+          "action hashmod needs a modulus greater than zero");
+    CHECK(message({.action = Action::label_drop, .target_label = "x"}) == "action labeldrop accepts only regex");
     CHECK(message({.action = Action::keep_equal, .regex = "x", .target_label = "x"}) ==
-          "action keepequal takes source_labels and target_label and nothing else");
+          "action keepequal accepts only source_labels and target_label");
     CHECK(message({.action = Action::keep, .regex = "(("}).starts_with("regex \"((\": "));
     CHECK(relabel_action("KEEP").value() == Action::keep);
     CHECK(relabel_action("burn").error().message == "unknown relabel action \"burn\"");

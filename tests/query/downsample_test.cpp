@@ -104,7 +104,7 @@ struct Fixture {
                 CHECK((std::isnan(a) ? std::isnan(b) : a == doctest::Approx(b).epsilon(1e-9)));
             }
         }
-        const auto coarse = [](const std::string& info) { return info.find("down-sampled") != std::string::npos; };
+        const auto coarse = [](const std::string& info) { return info.find("downsampled") != std::string::npos; };
         CHECK(std::none_of(got.infos.begin(), got.infos.end(), coarse) == exact);
     }
     uint64_t samples_read = 0;

@@ -47,15 +47,15 @@ void read_plugin(
     const auto pass_over = [&](const YamlNode& where, std::string_view why) {
         out.warnings.push_back(fmt::format("{}: {}: {}", place(file, where), plugin, why));
     };
-    if (!instances->is_sequence()) return pass_over(*instances, "instances must be a list; none of them runs");
+    if (!instances->is_sequence()) return pass_over(*instances, "instances must be a list; skipping this check");
     if (find_plugin(plugin) == nullptr && !is_system(plugin))
-        return pass_over(node, fmt::format("unsupported check; {} of it not run",
+        return pass_over(node, fmt::format("unsupported check; {} skipped",
                                            instances->size() == 1 ? "1 instance is" : "all instances are"));
     const YamlNode* init = node.find("init_config");
     for (size_t i = 0; i < instances->size(); ++i) {
         const YamlNode& fields = instances->at(i);
         if (!fields.is_map()) {
-            pass_over(fields, "an instance must be a map; this one does not run");
+            pass_over(fields, "an instance must be a map; skipping it");
             continue;
         }
         CheckInstance made{.plugin = std::string(plugin),
@@ -75,7 +75,7 @@ void read_plugin(
         }
         out.system.emplace(plugin);
         if (const auto unused = read.unused(); !unused.empty())
-            pass_over(fields, fmt::format("{} has no effect here", joined(unused)));
+            pass_over(fields, fmt::format("{} is ignored", joined(unused)));
     }
 }
 
@@ -89,7 +89,7 @@ Result<CheckFile> parse_checks(std::string_view text, std::string_view file_name
     const YamlNode document = TRY(parse_yaml_document(text).context("{}", file_name));
     CheckFile out;
     if (document.is_null()) return out;
-    if (!document.is_map()) return make_error(Code::invalid, "{}: a file of checks must be a map", file_name);
+    if (!document.is_map()) return make_error(Code::invalid, "{}: a check configuration file must be a map", file_name);
     if (document.find("instances") != nullptr || document.find("init_config") != nullptr) {
         std::string_view plugin = file_name.substr(file_name.rfind('/') + 1);
         plugin = plugin.substr(0, plugin.rfind('.'));
@@ -110,8 +110,7 @@ Result<ScheduledCheck> make_check(const CheckInstance& instance,
     // not among the members below: a return from there leaks those before it
     std::unique_ptr<Check> check = TRY(plugin->make(fields));
     if (const auto unused = fields.unused(); !unused.empty())
-        warnings.push_back(
-            fmt::format("{}: {}: {} has no effect here", instance.place, instance.plugin, joined(unused)));
+        warnings.push_back(fmt::format("{}: {}: {} is ignored", instance.place, instance.plugin, joined(unused)));
     return ScheduledCheck{
         .plugin = instance.plugin, .place = instance.place, .period_ms = instance.period_ms, .check = std::move(check)};
 }
@@ -147,7 +146,7 @@ Result<std::string> Fields::needed(std::string_view name) const {
 Result<std::string> Fields::text(std::string_view name, std::string_view fallback) const {
     const YamlNode* node = find(name);
     if (node == nullptr) return std::string(fallback);
-    if (!node->is_scalar()) return wrong(name, "is a text");
+    if (!node->is_scalar()) return wrong(name, "must be a string");
     return node->text();
 }
 
@@ -175,7 +174,7 @@ Result<int64_t> Fields::integer(std::string_view name, int64_t fallback) const {
     if (node == nullptr) return fallback;
     if (const auto value = node->as_int()) return *value;
     if (const auto value = parse_int(trim_blanks(node->text()))) return *value;
-    return wrong(name, "is a whole number");
+    return wrong(name, "must be an integer");
 }
 
 Result<std::vector<std::string>> Fields::list(std::string_view name) const {
@@ -184,7 +183,7 @@ Result<std::vector<std::string>> Fields::list(std::string_view name) const {
     if (node == nullptr) return out;
     if (node->is_scalar()) return std::vector<std::string>{node->text()};
     for (size_t i = 0; i < node->size(); ++i) {
-        if (!node->is_sequence() || !node->at(i).is_scalar()) return wrong(name, "is a list of strings");
+        if (!node->is_sequence() || !node->at(i).is_scalar()) return wrong(name, "must be a list of strings");
         out.push_back(node->at(i).text());
     }
     return out;
@@ -194,9 +193,9 @@ Result<Dimensions> Fields::map(std::string_view name) const {
     const YamlNode* node = find(name);
     Dimensions out;
     if (node == nullptr) return out;
-    if (!node->is_map()) return wrong(name, "is a map of texts");
+    if (!node->is_map()) return wrong(name, "must be a map of strings");
     for (const auto& [key, value] : node->items()) {
-        if (!value.is_scalar()) return wrong(name, "is a map of texts");
+        if (!value.is_scalar()) return wrong(name, "must be a map of strings");
         out.emplace(key.text(), value.text());
     }
     return out;

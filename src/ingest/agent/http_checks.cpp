@@ -53,7 +53,7 @@ class HttpCheck final : public Check {
         else if (response->status >= 400)
             error = fmt::format("{} is down: status {}", dimensions_["url"], response->status);
         else if (pattern && !pattern->found_in(response->body))
-            error = fmt::format("{} answers, but match_pattern is not found in it", dimensions_["url"]);
+            error = fmt::format("{} responded, but the body does not match match_pattern", dimensions_["url"]);
         if (response_time && response.ok()) out.push_back({"http_response_time", dimensions_, took_s, now_ms, {}});
         out.push_back({"http_status", dimensions_, error.empty() ? 0.0 : 1.0, now_ms, std::move(error)});
         return {};
@@ -85,7 +85,7 @@ class PrometheusCheck final : public Check {
         request.timeout_ms = request.connect_timeout_ms = timeout_ms;
         request.body_bytes_max = BODY_BYTES_MAX;
         const auto response = TRY(connection_.send(request));
-        if (response.status != 200) return make_error(Code::unavailable, "it answers with status {}", response.status);
+        if (response.status != 200) return make_error(Code::unavailable, "unexpected HTTP status {}", response.status);
         codec::ExpositionParser parser(response.body,
                                        codec::exposition_format(response.header("content-type"), response.body));
         const int64_t now_ms = clock_.now_ms();
@@ -156,7 +156,7 @@ Result<std::unique_ptr<Check>> make_http_check(const Fields& fields) {
     Target target = TRY(make_target(fields, "url", {.skip_verify = TRY(fields.flag("disable_ssl_validation", true))}));
     TRY(fields.needed("name"));
     if (TRY(fields.flag("use_keystone", false)))
-        return fields.wrong("use_keystone", "is not supported: send a token or key by headers");
+        return fields.wrong("use_keystone", "is not supported: set a token or key in headers");
     const std::string url = hide_url_passwords(TRY(fields.needed("url")));
     auto out =
         std::make_unique<HttpCheck>(fields.context().clock, std::move(target), TRY(fields.dimensions({{"url", url}})));
@@ -164,7 +164,7 @@ Result<std::unique_ptr<Check>> make_http_check(const Fields& fields) {
     out->response_time = TRY(fields.flag("collect_response_time", false));
     for (auto& [name, value] : TRY(fields.map("headers"))) {
         if ((name + value).find_first_of("\r\n") != std::string::npos)
-            return fields.wrong("headers", "hold a line break");
+            return fields.wrong("headers", "must not contain line breaks");
         out->headers.emplace_back(name, value);
     }
     const std::string user = TRY(fields.text("username", ""));
@@ -182,7 +182,7 @@ Result<std::unique_ptr<Check>> make_http_check(const Fields& fields) {
 
 Result<std::unique_ptr<Check>> make_prometheus_check(const Fields& fields) {
     if (TRY(fields.flag("auto_detect_endpoints", false)))
-        return fields.wrong("auto_detect_endpoints", "is not supported: name each metric_endpoint");
+        return fields.wrong("auto_detect_endpoints", "is not supported: list each metric_endpoint");
     Target target = TRY(make_target(fields, "metric_endpoint", {}));
     Dimensions dimensions = TRY(fields.map("default_dimensions"));
     for (auto& [name, value] : TRY(fields.map("dimensions")))

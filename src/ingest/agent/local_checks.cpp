@@ -293,7 +293,7 @@ std::string without_last_slash(std::string path) {
 Result<std::unique_ptr<Check>> make_process_check(const Fields& fields) {
     std::vector<std::string> search = TRY(fields.list("search_string"));
     const std::string user = TRY(fields.text("username", ""));
-    if (search.empty() == user.empty()) return fields.wrong("search_string", "or username is needed, one of both");
+    if (search.empty() == user.empty()) return fields.wrong("search_string", "or username is required, but not both");
     const std::string name = TRY(fields.needed("name"));
     Dimensions own = {{"process_name", name}};
     if (!user.empty()) own.emplace("process_user", user);

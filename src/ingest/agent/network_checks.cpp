@@ -64,7 +64,7 @@ class HostAlive final : public Check {
             if (!found.ok())
                 error = found.error().message;
             else if (test_ == Test::ssh && !found->starts_with("SSH"))
-                error = "the answer is not SSH";
+                error = "the response is not an SSH banner";
         }
         if (!error.empty()) error = fmt::format("{} is down: {}", probe_.host, error);
         out.push_back({"host_alive_status", dimensions_, error.empty() ? 0.0 : 1.0, clock_.now_ms(), std::move(error)});
@@ -103,8 +103,8 @@ class NtpCheck final : public Check {
         request[0] = static_cast<char>(version_ << 3 | 3);
         const DatagramAnswer answer = TRY(probe_datagram(clock_, probe_, request));
         if (answer.bytes.size() < 48 || (answer.bytes[0] & 7) != 4)
-            return make_error(Code::corrupt, "{} does not answer as an NTP server", probe_.host);
-        if (answer.bytes[1] == 0) return make_error(Code::unavailable, "{} is not synchronised", probe_.host);
+            return make_error(Code::corrupt, "{} did not send a valid NTP response", probe_.host);
+        if (answer.bytes[1] == 0) return make_error(Code::unavailable, "{} is not synchronized", probe_.host);
         const double sent = static_cast<double>(answer.sent_ns) / 1e9;
         const double received = static_cast<double>(answer.received_ns) / 1e9;
         const double offset = ((time_at(answer.bytes, 32) - sent) + (time_at(answer.bytes, 40) - received)) / 2;
@@ -181,7 +181,7 @@ Result<std::unique_ptr<Check>> make_ntp_check(const Fields& fields) {
     const std::string port = TRY(fields.text("port", "ntp"));
     if (port != "ntp") probe.port = TRY(port_of(fields, "port", 123));
     const int64_t version = TRY(fields.integer("version", 3));
-    if (version < 1 || version > 4) return fields.wrong("version", "is 1 to 4");
+    if (version < 1 || version > 4) return fields.wrong("version", "must be 1 to 4");
     return std::unique_ptr<Check>(std::make_unique<NtpCheck>(fields.context().clock, std::move(probe),
                                                              static_cast<uint8_t>(version), TRY(fields.dimensions())));
 }

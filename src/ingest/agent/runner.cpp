@@ -53,7 +53,7 @@ void CheckRunner::stop() {
         shared_->stopping = true;
         shared_->wake.notify_all();
         if (!shared_->ended.wait_for(lock, std::chrono::milliseconds(STOP_MS), [&] { return shared_->threads == 0; }))
-            log_warn("agent", "stopping without waiting for checks that hang", {{"checks", shared_->threads}});
+            log_warn("agent", "stopping without waiting for hung checks", {{"checks", shared_->threads}});
     }
     const std::lock_guard lock(shared_->sink_mutex);
     shared_->sink = nullptr;
@@ -74,7 +74,7 @@ void CheckRunner::run(const std::shared_ptr<Shared>& shared, ScheduledCheck chec
         checks_running.add(-1);
         checks_total.at({check.plugin, done.ok() ? "done" : "failed"}).add();
         if (!done.ok() && was_well)  // logged when it begins, counted each time
-            log_warn("agent", "a check could not run",
+            log_warn("agent", "check failed to run",
                      {{"check", check.place}, {"plugin", check.plugin}, {"error", done.error().message}});
         was_well = done.ok();
         if (!found.empty()) {

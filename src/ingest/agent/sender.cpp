@@ -27,7 +27,7 @@ std::string to_json(const Measurement& m) {
 }
 
 Result<std::unique_ptr<Sender>> Sender::open(const SenderConfig& config, Clock& clock) {
-    const http::Url url = TRY(http::parse_url(config.url).context("where to send"));
+    const http::Url url = TRY(http::parse_url(config.url).context("server URL"));
     if (!config.auth_url.empty()) (void)TRY(http::parse_url(config.auth_url).context("OS_AUTH_URL"));
     std::unique_ptr<Sender> out(new Sender(config, clock, url));
     out->thread_ = std::thread([raw = out.get()] { raw->run(); });
@@ -121,7 +121,7 @@ void Sender::run() {
 Sender::Fate Sender::send(const std::string& body, uint64_t count) {
     const auto failed = [&](const std::string& why) {
         if (std::exchange(was_well_, false))
-            log_warn("agent", "could not send; retrying", {{"metrics", count}, {"error", why}});
+            log_warn("agent", "send failed; retrying", {{"metrics", count}, {"error", why}});
         return Fate::later;
     };
     // a token that has ended is renewed once
@@ -135,7 +135,7 @@ Sender::Fate Sender::send(const std::string& body, uint64_t count) {
         const auto response = connection_.send(request);
         if (!response.ok()) return failed(response.error().message);
         if (response->status / 100 == 2) {
-            if (!std::exchange(was_well_, true)) log_info("agent", "sending again");
+            if (!std::exchange(was_well_, true)) log_info("agent", "sending resumed");
             return Fate::sent;
         }
         if (response->status == 401 && config_.key.empty() && !config_.auth_url.empty() && attempt == 0) {
@@ -146,10 +146,10 @@ Sender::Fate Sender::send(const std::string& body, uint64_t count) {
         const bool for_good = response->status / 100 == 4 && response->status != 401 && response->status != 408 &&
                               response->status != 429;
         if (!for_good) return failed(why);
-        log_warn("agent", "the server refused metrics", {{"metrics", count}, {"error", why}});
+        log_warn("agent", "the server rejected metrics", {{"metrics", count}, {"error", why}});
         return Fate::refused;
     }
-    return failed("the server rejects the token");
+    return failed("the server rejected the token");
 }
 
 Status Sender::get_token() {
@@ -189,7 +189,7 @@ Status Sender::get_token() {
     if (response.status != 201)
         return make_error(Code::invalid, "token: status {}: {}", response.status, response.body.substr(0, 200));
     token_ = std::string(response.header("x-subject-token"));
-    return token_.empty() ? Status(make_error(Code::corrupt, "the answer has no token")) : Status();
+    return token_.empty() ? Status(make_error(Code::corrupt, "the response has no token")) : Status();
 }
 
 }  // namespace belfry::ingest::agent

@@ -44,13 +44,13 @@ Status read_column(std::string_view text, Format& format) {
         return {};
     }
     if (kind != "time")
-        return make_error(Code::invalid, "format: unknown kind {:?}; there are metric, label and time", text);
-    if (format.time_index) return make_error(Code::invalid, "format: a second column for the time");
+        return make_error(Code::invalid, "format: unknown kind {:?}; expected metric, label or time", text);
+    if (format.time_index) return make_error(Code::invalid, "format: more than one time column");
     const auto* known =
         std::find_if(std::begin(TIMES), std::end(TIMES), [&](const TimeName& t) { return t.name == rest; });
     if (known == std::end(TIMES))
         return make_error(Code::invalid,
-                          "format: unknown time {:?}; there are unix_s, unix_ms, unix_us, unix_ns, date and auto",
+                          "format: unknown time format {:?}; expected unix_s, unix_ms, unix_us, unix_ns, date or auto",
                           rest.substr(0, 80));
     format.time_index = index;
     format.time = known->format;
@@ -99,7 +99,7 @@ Result<Format> parse_format(std::string_view text) {
     Format format;
     while (!text.empty())
         TRY(read_column(take_part(text, ','), format));
-    if (format.metrics.empty()) return make_error(Code::invalid, "format: no column is a metric (N:metric:NAME)");
+    if (format.metrics.empty()) return make_error(Code::invalid, "format: no metric column (N:metric:NAME)");
     if (format.metrics.size() + format.labels.size() > Format::COLUMNS_MAX)
         return make_error(Code::invalid, "format: more than {} columns", Format::COLUMNS_MAX);
     return format;
@@ -177,12 +177,12 @@ Result<bool> RowReader::next_row(std::vector<std::string_view>& fields) {
             fields.push_back(trim_blanks(field));
         }
         if (at_ - begin > ROW_BYTES_MAX || fields.size() > Format::COLUMNS_MAX)
-            return refuse(make_error(Code::invalid, "a row of more than {} bytes or {} fields", ROW_BYTES_MAX,
-                                     Format::COLUMNS_MAX));
+            return refuse(
+                make_error(Code::invalid, "row exceeds {} bytes or {} fields", ROW_BYTES_MAX, Format::COLUMNS_MAX));
         if (at_ + 1 < text_.size() && text_[at_] == '\r' && text_[at_ + 1] == '\n') at_++;
         if (at_ == text_.size() || text_[at_] == '\n') break;
         if (text_[at_] != separator_)
-            return refuse(make_error(Code::invalid, "{:?} is missing after a quote", separator_));
+            return refuse(make_error(Code::invalid, "expected {:?} after the closing quote", separator_));
         at_++;
     }
     next_number_ += static_cast<uint64_t>(std::count(text_.begin() + static_cast<std::ptrdiff_t>(begin),
@@ -196,7 +196,7 @@ Result<std::string_view> RowReader::quoted() {
     bool doubled = false;
     for (size_t quote = text_.find('"', at_);; quote = text_.find('"', at_)) {
         if (quote == std::string_view::npos || quote - begin > ROW_BYTES_MAX)
-            return make_error(Code::invalid, "a quote is not closed");
+            return make_error(Code::invalid, "unterminated quoted field");
         at_ = quote + 1;
         if (at_ == text_.size() || text_[at_] != '"') break;
         at_++;

@@ -46,8 +46,10 @@ Result<Told> read_told(const http::Request& request) {
         } else {
             auto place = TimeZone::find(text);
             if (!place.ok())
-                return make_error(Code::invalid, "zone={} must be UTC, local, like +01:00 or like Europe/Berlin",
-                                  text.substr(0, 40));
+                return make_error(
+                    Code::invalid,
+                    "zone={} must be UTC, local, an offset such as +01:00, or a name such as Europe/Berlin",
+                    text.substr(0, 40));
             out.zone.place = *std::move(place);
         }
     }
@@ -60,8 +62,8 @@ Result<MapOptions> read_options(const http::Request& request, const Clock& clock
     if (format.empty()) {
         if (!is_dry_run(request))
             return make_error(Code::invalid,
-                              "parameter format is missing: what each column is, like "
-                              "format=1:time:date,2:label:host,3:metric:temperature; with dry=1 one is suggested");
+                              "the format parameter is missing; it describes the columns, as in "
+                              "format=1:time:date,2:label:host,3:metric:temperature; use dry=1 to get a suggestion");
         format = TRY(suggest_format(request.body, told));
     }
     MapOptions out;

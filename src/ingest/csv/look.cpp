@@ -170,8 +170,8 @@ Result<Dialect> look_at(std::string_view text, const Format& format, const Told&
     if (out.separator == ',' && marks.value == DecimalMark::unknown)
         if (const auto example = number_in_two_columns(text, format))
             return make_error(Code::invalid,
-                              "{} may be one number or two columns; put numbers with a comma in quotes, or add "
-                              "decimal=point when these are two columns",
+                              "{} could be one number or two columns; quote numbers that contain a comma, or add "
+                              "decimal=point if these are two columns",
                               *example);
     return out;
 }
@@ -191,7 +191,7 @@ Result<std::string> suggest_format(std::string_view text, const Told& told) {
         widest = width;
         separator = candidate;
     }
-    if (separator == 0) return make_error(Code::invalid, "found no columns; name them with format=");
+    if (separator == 0) return make_error(Code::invalid, "no columns found; specify them with format=");
     std::vector<std::vector<std::string>> rows;
     each_row(text, separator, [&](const Fields& fields) {
         rows.emplace_back(fields.begin(), fields.end());
@@ -204,7 +204,7 @@ Result<std::string> suggest_format(std::string_view text, const Told& told) {
     };
     const auto first = std::find_if(rows.begin(), rows.end(), holds_values);
     if (first == rows.begin() || first == rows.end())
-        return make_error(Code::invalid, "there is no title row to name the columns by; name them with format=");
+        return make_error(Code::invalid, "no header row found; specify the columns with format=");
     const std::vector<std::string>& titles = *std::prev(first);
     std::string out;
     bool with_time = false;
@@ -231,7 +231,7 @@ Result<std::string> suggest_format(std::string_view text, const Told& told) {
         }
         out += fmt::format("{}{}:{}", out.empty() ? "" : ",", i + 1, kind);
     }
-    if (!with_metric) return make_error(Code::invalid, "no column holds numbers; name the columns with format=");
+    if (!with_metric) return make_error(Code::invalid, "no numeric column found; specify the columns with format=");
     return out;
 }
 

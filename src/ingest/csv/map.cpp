@@ -48,7 +48,7 @@ bool RowMapper::has_no_value() const {
 Status RowMapper::add_row(WireBatch& batch) {
     const Format& format = options_.format;
     if (fields_.size() < format.fields)
-        return make_error(Code::invalid, "{} fields, the format asks for {}", fields_.size(), format.fields);
+        return make_error(Code::invalid, "row has {} fields, but the format needs {}", fields_.size(), format.fields);
     int64_t time_ms = options_.default_time_ms;
     if (format.time_index) {
         const std::string_view field = fields_[*format.time_index];

@@ -20,10 +20,10 @@ class Growth {
     bool add_text(size_t bytes) { return (text_bytes_ += bytes) <= TEXT_BYTES_MAX; }
     /// Nothing while the request is within its limits.
     [[nodiscard]] Status check() const {
-        if (spans_ > SPANS_MAX) return make_error(Code::too_large, "a request of more than {} spans", SPANS_MAX);
-        if (tags_ > TAGS_MAX) return make_error(Code::too_large, "a request of more than {} tags", TAGS_MAX);
+        if (spans_ > SPANS_MAX) return make_error(Code::too_large, "request has more than {} spans", SPANS_MAX);
+        if (tags_ > TAGS_MAX) return make_error(Code::too_large, "request has more than {} tags", TAGS_MAX);
         if (text_bytes_ > TEXT_BYTES_MAX)
-            return make_error(Code::too_large, "spans of more than {} MiB of text", TEXT_BYTES_MAX >> 20);
+            return make_error(Code::too_large, "spans contain more than {} MiB of strings", TEXT_BYTES_MAX >> 20);
         return {};
     }
 
@@ -56,7 +56,7 @@ class Decoder {
             if (is_good() && growth_.check().ok()) to_.add_trace({trace_.data(), count});
         });
         TRY(growth_.check());
-        if (!is_good()) return Error{Code::invalid, "the body is no list of traces of Datadog's in MessagePack"};
+        if (!is_good()) return Error{Code::invalid, "the body is not a Datadog trace list in MessagePack"};
         return {};
     }
 
@@ -64,7 +64,7 @@ class Decoder {
         return traces([&](TracerSpan& span) { read_map(span); });
     }
     Status rows() {
-        if (reader_.list_size() != 2) return Error{Code::invalid, "a list of texts and one of traces are expected"};
+        if (reader_.list_size() != 2) return Error{Code::invalid, "expected a string table and a list of traces"};
         reader_.list([&] { texts_.push_back(reader_.text()); });
         return traces([&](TracerSpan& span) { read_row(span); });
     }
@@ -237,13 +237,13 @@ Status decode_rows(std::string_view body, TraceMapper& to) {
 }
 
 Status decode_json(const JsonView& traces, TraceMapper& to) {
-    if (!traces.is_array()) return Error{Code::invalid, "a list of traces is expected, each a list of spans"};
+    if (!traces.is_array()) return Error{Code::invalid, "expected a list of traces, each a list of spans"};
     for (size_t i = 0; i < traces.size(); ++i) {
         const JsonView trace = traces.at(i);
         std::vector<TracerSpan> spans(trace.size());
         for (size_t j = 0; j < trace.size(); ++j) {
             if (!trace.is_array() || !trace.at(j).is_object())
-                return Error{Code::invalid, "a trace is a list of spans, and a span an object"};
+                return Error{Code::invalid, "a trace must be a list of spans, and a span must be an object"};
             read_span(trace.at(j), spans[j], to.builder());
         }
         to.add_trace(spans);

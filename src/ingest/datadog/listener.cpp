@@ -24,7 +24,7 @@ Status decode(const Version& version, const http::Request& request, TraceMapper&
     const bool json = version.takes_json && request.header("content-type").starts_with("application/json");
     const uint64_t bytes_max = json ? JSON_BODY_BYTES_MAX : BODY_BYTES_MAX;
     if (request.body.size() > bytes_max)
-        return make_error(Code::too_large, "a body of {} bytes, limit {}; send fewer spans per request",
+        return make_error(Code::too_large, "body has {} bytes, limit {}; send fewer spans per request",
                           request.body.size(), bytes_max);
     return json ? decode_json(TRY(JsonView::parse(request.body)), to) : version.decode(request.body, to);
 }

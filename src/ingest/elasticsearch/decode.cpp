@@ -35,7 +35,7 @@ Result<std::vector<Item>> decode_bulk(std::string_view body,
             return one == "create" || one == "index" || one == "update" || one == "delete";
         });
         if (known == names.end())
-            return make_error(Code::invalid, "an action like {{\"create\":{{}}}} is expected, not {}",
+            return make_error(Code::invalid, "expected an action such as {{\"create\":{{}}}}, got {}",
                               line.substr(0, utf8_prefix(line.substr(0, 100))));
         const std::string& name = *known;
         Item item{.action = name, .index = action->get(name).string_or("_index", index)};
@@ -43,9 +43,9 @@ Result<std::vector<Item>> decode_bulk(std::string_view body,
         const Result<JsonView> record = parse_record(record_text);
         const uint64_t refused_before = to.outcome().refused;
         if (name == "update" || name == "delete") {
-            item.reason = "logs are only added";
+            item.reason = "logs are append-only; update and delete are not supported";
         } else if (!record.ok() || !record->is_object()) {
-            item.reason = "the record is no JSON object";
+            item.reason = "the record is not a JSON object";
         } else {
             reader.add(*record);
             if (to.outcome().refused > refused_before) item.reason = to.outcome().first_message;

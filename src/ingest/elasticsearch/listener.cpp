@@ -61,7 +61,7 @@ http::Response take_document(const Parts& parts, const http::Request& request) {
     if (!fields.ok()) return refuse_lines(fields.error(), parts.stats);
     const Result<JsonView> record = parse_record(request.body);
     if (!record.ok() || !record->is_object())
-        return refuse_lines(make_error(Code::invalid, "the document is no JSON object"), parts.stats);
+        return refuse_lines(make_error(Code::invalid, "the document is not a JSON object"), parts.stats);
     LineBuilder lines = parts.sink.begin(request.identity.tenant);
     RecordReader(*fields, lines).add(*record);
     http::Response stored = store_lines(parts.sink, std::move(lines), request, parts.stats);

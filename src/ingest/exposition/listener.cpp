@@ -53,7 +53,7 @@ struct Handler {
         const WriteAnswer answer = judge_text(written, mapper.bad_lines(), request, stats);
         if (answer.ok() && form.has_end && !mapper.saw_eof()) {
             const std::string message =
-                fmt::format("OpenMetrics text ends without # EOF and may be cut off; {} samples stored",
+                fmt::format("OpenMetrics text ends without # EOF and may be truncated; {} samples stored",
                             written.outcome.accepted_samples);
             stats.refused("no_eof", 1, message, "");
             return http::error_response(400, "bad_data", message);

@@ -53,7 +53,7 @@ Status ExpositionMapper::add_sample(const codec::ExpositionLine& line, WireBatch
         for (size_t i = 0; i < labels_.size(); i++) {
             for (size_t k = 0; k < i; k++) {
                 if (labels_[i].name == labels_[k].name)
-                    return make_error(Code::invalid, "label {} is given twice", labels_[i].name);
+                    return make_error(Code::invalid, "duplicate label {}", labels_[i].name);
             }
         }
         for (const auto& extra : options_.extra_labels) {

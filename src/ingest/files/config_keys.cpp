@@ -19,7 +19,7 @@ Result<FileSource> read_source(const RawTable& table) {
         const auto* const member = std::find_if(std::begin(MEMBERS), std::end(MEMBERS),
                                                 [&, &key = name](const auto& one) { return one.first == key; });
         if (member == std::end(MEMBERS))
-            return make_error(Code::invalid, "{} is none of path, service, first_line, charset", name);
+            return make_error(Code::invalid, "unknown field {}; expected path, service, first_line or charset", name);
         out.*(member->second) = value;
     }
     if (out.path.empty()) return make_error(Code::invalid, "an entry of files.sources needs a path");
@@ -38,18 +38,18 @@ RawTable write_source(const FileSource& source) {
 Keys<FilesConfig> files_keys() {
     return {
         list_key("files.paths", "patterns", &FilesConfig::paths,
-                 "Files that are followed: what programs add to them is stored. Those that may not be read are passed "
-                 "over; an empty list is off."),
-        tables_key(
-            "files.sources", "files {path, service, first_line, charset}", &FilesConfig::sources, read_source,
-            write_source,
-            "More of them: {path = \"/srv/shop/*.log\", service = \"shop\", first_line = \"[0-9]{4}-\", charset = "
-            "\"latin1\"}. first_line is a regular expression for the first line of a record that has several."),
-        list_key("files.except", "patterns", &FilesConfig::except, "Files that are not followed."),
+                 "Log files to tail. Unreadable files are skipped. An empty list disables tailing."),
+        tables_key("files.sources", "files {path, service, first_line, charset}", &FilesConfig::sources, read_source,
+                   write_source,
+                   "Additional log files, with options: {path = \"/srv/shop/*.log\", service = \"shop\", first_line = "
+                   "\"[0-9]{4}-\", charset = \"latin1\"}. first_line is a regular expression that matches the first "
+                   "line of a multiline record."),
+        list_key("files.except", "patterns", &FilesConfig::except, "Files to exclude from tailing."),
         bytes_key("files.history_bytes", {0, 1ULL << 50}, &FilesConfig::history_bytes,
-                  "The newest part of a file that was there before Belfry was first started; the rest is not read."),
+                  "How much to read from the end of a file that existed before Belfry first started. Older content is "
+                  "skipped."),
         count_key("files.files_max", "files", {1, 100'000}, &FilesConfig::files_max,
-                  "Files that are followed at one time."),
+                  "Maximum number of files tailed at once."),
     };
 }
 

@@ -40,7 +40,7 @@ bool is_binary(std::string_view begin) {
 
 Result<FileLook> look_at(const std::string& path) {
     struct stat found {};
-    if (::stat(path.c_str(), &found) != 0) return errno_error("look at " + path, errno);
+    if (::stat(path.c_str(), &found) != 0) return errno_error("stat " + path, errno);
     return look_of(found);
 }
 
@@ -53,11 +53,11 @@ Result<FilePosition> FilePosition::parse(std::string_view text) {
     for (uint64_t* number : {&out.offset, &out.begin_bytes, &out.begin_hash}) {
         const size_t end = std::min(text.find(' '), text.size());
         const std::optional<uint64_t> value = parse_uint(text.substr(0, end));
-        if (!value) return make_error(Code::corrupt, "no position of a file: {}", text);
+        if (!value) return make_error(Code::corrupt, "invalid file position: {}", text);
         *number = *value;
         text.remove_prefix(std::min(end + 1, text.size()));
     }
-    if (out.begin_bytes > FollowedFile::BEGIN_BYTES) return make_error(Code::corrupt, "no position of a file");
+    if (out.begin_bytes > FollowedFile::BEGIN_BYTES) return make_error(Code::corrupt, "invalid file position");
     out.path = text;
     return out;
 }
@@ -75,7 +75,8 @@ Result<std::unique_ptr<FollowedFile>> FollowedFile::open(const std::string& path
         out->unpacked_ = std::make_unique<CompressedText>(fd, coding);
         out->old_size_ = UINT64_MAX;
     }
-    if (is_binary(TRY(out->bytes_at(0, BINARY_LOOK_BYTES)))) return make_error(Code::invalid, "{} is no text", path);
+    if (is_binary(TRY(out->bytes_at(0, BINARY_LOOK_BYTES))))
+        return make_error(Code::invalid, "{} is not a text file", path);
     out->rest();
     return out;
 }
@@ -86,9 +87,9 @@ FollowedFile::~FollowedFile() {
 
 Status FollowedFile::look(int64_t now_ms) {
     struct stat found {};
-    if (::fstat(fd_, &found) != 0) return errno_error("look at " + path, errno);
+    if (::fstat(fd_, &found) != 0) return errno_error("stat " + path, errno);
     FileLook now = look_of(found);
-    if (!now.is_regular) return make_error(Code::invalid, "{} is no file", path);
+    if (!now.is_regular) return make_error(Code::invalid, "{} is not a regular file", path);
     if (unpacked_) now.size = unpacked_->size();
     if (!unpacked_ && (now.size < position_.offset || (now.size != size_ && !begins_with(position_)))) {
         emptied_ = std::exchange(position_, {});

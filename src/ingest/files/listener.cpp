@@ -176,7 +176,7 @@ bool FileFollower::waits(FollowedFile& file) {
 void FileFollower::tell_damage(FollowedFile& file) {
     const std::optional<Error> damage = file.take_damage();
     if (!damage) return;
-    log_warn("ingest", "a compressed file is damaged; what stands before is read",
+    log_warn("ingest", "compressed file is corrupt; reading up to the corruption",
              {{"file", file.path}, {"bytes", file.size()}, {"error", damage->message}});
     parts_.stats.refused("damaged_file", 1, damage->message, file.path);
 }
@@ -194,13 +194,13 @@ void FileFollower::close_gone(int64_t now_ms) {
 
 void FileFollower::tell_state() {
     std::string state = fmt::format("{} files", files_.size());
-    if (is_full_) state += ", there are more (files.files_max)";
+    if (is_full_) state += ", limit reached (files.files_max)";
     const auto tell = [&state](size_t count, const char* what, const std::string& first) {
         if (count > 0) state += fmt::format("; {} {}: {}{}", count, what, first, count > 1 ? ", ..." : "");
     };
-    tell(unreadable_.size(), "may not be read", unreadable_.empty() ? "" : *unreadable_.begin());
-    tell(archives_.size(), "are compressed and have to be imported", archives_.empty() ? "" : *archives_.begin());
-    tell(no_texts_.size(), "hold no text", no_texts_.empty() ? "" : no_texts_.begin()->second);
+    tell(unreadable_.size(), "unreadable", unreadable_.empty() ? "" : *unreadable_.begin());
+    tell(archives_.size(), "compressed (import required)", archives_.empty() ? "" : *archives_.begin());
+    tell(no_texts_.size(), "binary", no_texts_.empty() ? "" : no_texts_.begin()->second);
     parts_.stats.set_listens_on(std::move(state));
     files_open.set(static_cast<double>(files_.size()));
 }

@@ -4,8 +4,8 @@
 
 namespace belfry::ingest::files {
 
-inline Gauge files_open("belfry_files_followed", "Files that are followed.");
+inline Gauge files_open("belfry_files_followed", "Files being tailed.");
 inline Counter lines_too_old("belfry_files_lines_too_old_total",
-                             "Records of files that were left out because they are older than server.retention.");
+                             "File records skipped because they are older than server.retention.");
 
 }  // namespace belfry::ingest::files

@@ -15,7 +15,7 @@ constexpr int64_t SECOND_NS = 1'000'000'000;
 constexpr int DEPTH_MAX = 32;
 
 Error bad(std::string_view what) {
-    return make_error(Code::invalid, "no message of the forward protocol: {}", what);
+    return make_error(Code::invalid, "invalid forward protocol message: {}", what);
 }
 
 /// A value as JSON, which all records are read as. False when it is torn or too deep.
@@ -130,7 +130,7 @@ Result<Option> read_option(MsgpackReader& in) {
     });
     if (compressed == "text") return out;  // that is, not
     const std::optional<codec::Coding> known = codec::coding_from_name(compressed);
-    if (!known) return bad(fmt::format("{} is no known compression", compressed));
+    if (!known) return bad(fmt::format("unknown compression {}", compressed));
     out.compressed = *known;
     return out;
 }
@@ -138,31 +138,31 @@ Result<Option> read_option(MsgpackReader& in) {
 Status add_packed(std::string_view packed, Events& events) {
     MsgpackReader in(packed);
     while (!in.done())
-        if (!events.add_entry(in)) return bad("a torn event in a packed chunk");
+        if (!events.add_entry(in)) return bad("truncated event in a packed chunk");
     return {};
 }
 
 Status decode_message(MsgpackReader& in, const codec::DecompressLimits& limits, LineBuilder& to, std::string& answers) {
-    if (in.kind() != Kind::list) return bad("a list is expected");
+    if (in.kind() != Kind::list) return bad("expected an array");
     uint32_t parts = in.list_size();
-    if (parts < 2 || parts > 4 || in.kind() != Kind::text) return bad("a list of a tag and events is expected");
+    if (parts < 2 || parts > 4 || in.kind() != Kind::text) return bad("expected an array of a tag and events");
     Events events(in.text(), to);
     parts -= 2;
     std::string_view packed;
     const Kind kind = in.kind();
     if (kind == Kind::list) {
         for (uint32_t left = in.list_size(); left > 0; --left)
-            if (!events.add_entry(in)) return bad("a torn event");
+            if (!events.add_entry(in)) return bad("truncated event");
     } else if (kind == Kind::text) {
         packed = in.text();
     } else {
         const int64_t time_ns = read_time_ns(in);
-        if (parts == 0 || !events.add(time_ns, in)) return bad("a torn event");
+        if (parts == 0 || !events.add(time_ns, in)) return bad("truncated event");
         --parts;
     }
     Option option;
     if (parts > 0) option = TRY(read_option(in));
-    if (!in.ok()) return bad("torn");
+    if (!in.ok()) return bad("truncated");
     if (option.compressed == codec::Coding::identity)
         TRY(add_packed(packed, events));
     else

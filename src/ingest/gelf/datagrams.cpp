@@ -23,11 +23,11 @@ void Datagrams::forget(std::map<Key, Parts>::iterator which) {
 
 Result<std::optional<std::string>> Datagrams::add(std::string_view datagram, std::string_view sender, int64_t now_ms) {
     if (!datagram.starts_with(PART)) return std::optional(TRY(unpack(datagram)));
-    if (datagram.size() <= HEAD_BYTES) return make_error(Code::invalid, "a part of a message without bytes");
+    if (datagram.size() <= HEAD_BYTES) return make_error(Code::invalid, "empty GELF chunk");
     const size_t number = static_cast<uint8_t>(datagram[10]);
     const size_t count = static_cast<uint8_t>(datagram[11]);
     if (count == 0 || count > PARTS_MAX || number >= count)
-        return make_error(Code::invalid, "part {} of {} parts of a message", number, count);
+        return make_error(Code::invalid, "invalid GELF chunk number {} of {}", number, count);
     const Key key(sender, datagram.substr(PART.size(), 8));
     const auto [at, is_new] = waiting_.try_emplace(key);
     Parts& parts = at->second;
@@ -38,7 +38,8 @@ Result<std::optional<std::string>> Datagrams::add(std::string_view datagram, std
         parts.bytes = count * sizeof(std::string);
         waiting_bytes_ += parts.bytes;
     }
-    if (parts.list.size() != count) return make_error(Code::invalid, "a message has two numbers of parts");
+    if (parts.list.size() != count)
+        return make_error(Code::invalid, "chunks of one message have different chunk counts");
     std::string& part = parts.list[number];
     if (!part.empty()) return std::optional<std::string>();  // it came twice
     part = datagram.substr(HEAD_BYTES);

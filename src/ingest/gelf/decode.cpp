@@ -24,7 +24,7 @@ Status decode(std::string_view json, std::string_view host, int64_t arrived_ns, 
     std::string text = message.string_or("short_message", "");
     std::string whole = message.string_or("full_message", "");
     if (!message.is_object() || (text.empty() && whole.empty()))
-        return make_error(Code::invalid, "a message of GELF has a short_message");
+        return make_error(Code::invalid, "a GELF message needs a short_message");
     if (whole.starts_with(text))
         text = std::move(whole);
     else if (!whole.empty())

@@ -39,7 +39,7 @@ class Unpacker {
             }
         }
         if (const uint64_t late = datagrams_.drop_late(now_ms); late > 0)
-            stats_.refused("incomplete", late, "parts of a message did not come within 5 s", from.sender);
+            stats_.refused("incomplete", late, "chunks of a message did not arrive within 5 s", from.sender);
         return out;
     }
 

@@ -58,7 +58,7 @@ Result<Point> decode_line(std::string_view line, int64_t now_ms) {
     point.series = take_word(rest);
     std::string_view value = take_word(rest);
     std::string_view time = take_word(rest);
-    if (value.empty()) return make_error(Code::invalid, "a line is `path value timestamp`; the value is missing");
+    if (value.empty()) return make_error(Code::invalid, "expected `path value timestamp`; the value is missing");
     // A tag's value may have blanks: value and time are then the last words.
     const bool blanks = !decode_value(value) || rest.find_first_not_of(BLANKS) != std::string_view::npos;
     if (blanks && point.series.find(';') != std::string_view::npos) {

@@ -26,7 +26,7 @@ void PointMapper::add_lines(std::string_view lines, int64_t now_ms, WireBatch& b
         if (line.size() > line_bytes_max_) {
             bad_.add(
                 line_number_,
-                fmt::format("a line of {} bytes, limit {} (graphite.message_bytes_max)", line.size(), line_bytes_max_),
+                fmt::format("line has {} bytes, limit {} (graphite.message_bytes_max)", line.size(), line_bytes_max_),
                 line);
             continue;
         }
@@ -57,7 +57,7 @@ Result<double> PointMapper::number_of(Pickle::Index value) const {
         case Pickle::Kind::text: out = decode_value(pickle_.text(value)); break;
         default: break;
     }
-    if (!out || std::isnan(*out)) return make_error(Code::invalid, "a value or time that is not a number");
+    if (!out || std::isnan(*out)) return make_error(Code::invalid, "value or time is not a number");
     return *out;
 }
 
@@ -67,7 +67,7 @@ Status PointMapper::add_item(Pickle::Index item, int64_t now_ms, WireBatch& batc
     };
     if (!is_pair(item) || !is_pair(pickle_.items(item)[1]) ||
         pickle_.kind(pickle_.items(item)[0]) != Pickle::Kind::text)
-        return make_error(Code::invalid, "a point is (path, (time, value))");
+        return make_error(Code::invalid, "a point must be (path, (time, value))");
     const std::string_view path = pickle_.text(pickle_.items(item)[0]);
     const std::vector<Pickle::Index>& sample = pickle_.items(pickle_.items(item)[1]);
     const double seconds = TRY(number_of(sample[0]));

@@ -8,7 +8,7 @@ namespace belfry::ingest::graphite {
 namespace {
 
 Error cut() {
-    return make_error(Code::invalid, "the pickle is cut off");
+    return make_error(Code::invalid, "the pickle is truncated");
 }
 
 // Up to a line feed, which is taken away.
@@ -94,8 +94,7 @@ Status Pickle::push_sequence(size_t first) {
 Status Pickle::append(size_t first) {
     if (first == 0 || first > stack_.size()) return make_error(Code::invalid, "append without a list");
     const Index list = stack_[first - 1];
-    if (values_[list].kind != Kind::sequence)
-        return make_error(Code::invalid, "append to something that is not a list");
+    if (values_[list].kind != Kind::sequence) return make_error(Code::invalid, "append target is not a list");
     std::vector<Index>& items = sequences_[values_[list].sequence];
     items.insert(items.end(), stack_.begin() + static_cast<std::ptrdiff_t>(first), stack_.end());
     stack_.resize(first);
@@ -110,14 +109,14 @@ Result<size_t> Pickle::pop_mark() {
 }
 
 Status Pickle::put(uint64_t key) {
-    if (stack_.empty()) return make_error(Code::invalid, "nothing to remember");
+    if (stack_.empty()) return make_error(Code::invalid, "memoize on an empty stack");
     memo_[key] = stack_.back();
     return {};
 }
 
 Status Pickle::get(uint64_t key) {
     const auto at = memo_.find(key);
-    if (at == memo_.end()) return make_error(Code::invalid, "value {} was not remembered", key);
+    if (at == memo_.end()) return make_error(Code::invalid, "memo entry {} not found", key);
     if (stack_.size() >= STACK_MAX) return make_error(Code::invalid, "more than {} values on the stack", STACK_MAX);
     stack_.push_back(at->second);
     return {};
@@ -128,14 +127,14 @@ Status Pickle::decimal(std::string_view word, bool booleans) {
         return push({.kind = Kind::boolean, .number = word == "01" ? 1.0 : 0.0});
     if (word.ends_with('L')) word.remove_suffix(1);
     const std::optional<int64_t> number = parse_int(word);
-    if (!number) return make_error(Code::invalid, "{:?} is not an integer of 64 bits", word.substr(0, 40));
+    if (!number) return make_error(Code::invalid, "{:?} is not a 64-bit integer", word.substr(0, 40));
     return push_number(static_cast<double>(*number));
 }
 
 // 'text' or "text" as Python prints it.
 Status Pickle::quoted(std::string_view word) {
     if (word.size() < 2 || word.front() != word.back() || (word.front() != '\'' && word.front() != '"'))
-        return make_error(Code::invalid, "a text without its quotes");
+        return make_error(Code::invalid, "unquoted string");
     word = word.substr(1, word.size() - 2);
     if (word.find('\\') == std::string_view::npos) return push_text(word);
     std::string& out = texts_.emplace_back();
@@ -144,14 +143,14 @@ Status Pickle::quoted(std::string_view word) {
             out += word[i];
             continue;
         }
-        if (++i == word.size()) return make_error(Code::invalid, "a text ends with a backslash");
+        if (++i == word.size()) return make_error(Code::invalid, "string ends with a backslash");
         switch (word[i]) {
             case 'n': out += '\n'; break;
             case 't': out += '\t'; break;
             case 'r': out += '\r'; break;
             case 'x': {
                 const std::optional<uint32_t> byte = i + 2 < word.size() ? hex(word.substr(i + 1, 2)) : std::nullopt;
-                if (!byte) return make_error(Code::invalid, "a bad \\x in a text");
+                if (!byte) return make_error(Code::invalid, "invalid \\x escape in a string");
                 out += static_cast<char>(*byte);
                 i += 2;
                 break;
@@ -175,7 +174,7 @@ Status Pickle::escaped(std::string_view word) {
         const std::optional<uint32_t> point =
             i + 2 + digits <= word.size() ? hex(word.substr(i + 2, digits)) : std::nullopt;
         if (!point || *point >= 0x110000 || (*point >= 0xD800 && *point < 0xE000))
-            return make_error(Code::invalid, "a bad \\u in a text");
+            return make_error(Code::invalid, "invalid \\u escape in a string");
         append_utf8(out, *point);
         i += 1 + digits;
     }
@@ -191,13 +190,13 @@ Status Pickle::run(std::string_view rest) {
         switch (opcode) {
             case 0x80:  // PROTO
                 if (!take_number(rest, 1, number)) return cut();
-                if (number > 5) return make_error(Code::invalid, "pickle protocol {} is not known", number);
+                if (number > 5) return make_error(Code::invalid, "unknown pickle protocol {}", number);
                 break;
             case 0x95:  // FRAME: its size says nothing that is needed
                 if (!take_number(rest, 8, number)) return cut();
                 break;
             case '.':  // STOP
-                if (stack_.empty()) return make_error(Code::invalid, "an empty pickle");
+                if (stack_.empty()) return make_error(Code::invalid, "empty pickle");
                 root_ = stack_.back();
                 return {};
             case '(':  // MARK
@@ -205,7 +204,7 @@ Status Pickle::run(std::string_view rest) {
                 marks_.push_back(stack_.size());
                 break;
             case '0':  // POP
-                if (stack_.empty()) return make_error(Code::invalid, "nothing to drop");
+                if (stack_.empty()) return make_error(Code::invalid, "pop from an empty stack");
                 stack_.pop_back();
                 break;
             case '1': stack_.resize(TRY(pop_mark())); break;                    // POP_MARK
@@ -230,8 +229,7 @@ Status Pickle::run(std::string_view rest) {
             case 0x8b:  // LONG4
                 if (!take_sized(rest, opcode == 0x8a ? 1 : 4, bytes)) return cut();
                 if (bytes.size() > INTEGER_BYTES_MAX)
-                    return make_error(Code::invalid, "an integer of {} bytes, limit {}", bytes.size(),
-                                      INTEGER_BYTES_MAX);
+                    return make_error(Code::invalid, "integer has {} bytes, limit {}", bytes.size(), INTEGER_BYTES_MAX);
                 TRY(push_number(signed_number(bytes)));
                 break;
             case 'F': {  // FLOAT
@@ -278,7 +276,7 @@ Status Pickle::run(std::string_view rest) {
             case 0x86:    // TUPLE2
             case 0x87: {  // TUPLE3
                 const size_t count = opcode - 0x84U;
-                if (stack_.size() < count) return make_error(Code::invalid, "a tuple of more than there is");
+                if (stack_.size() < count) return make_error(Code::invalid, "tuple is larger than the stack");
                 TRY(push_sequence(stack_.size() - count));
                 break;
             }
@@ -297,7 +295,7 @@ Status Pickle::run(std::string_view rest) {
             case 'g': {  // GET
                 if (!take_line(rest, bytes)) return cut();
                 const std::optional<uint64_t> key = parse_uint(bytes);
-                if (!key) return make_error(Code::invalid, "{:?} is not a place to remember", bytes.substr(0, 40));
+                if (!key) return make_error(Code::invalid, "{:?} is not a valid memo index", bytes.substr(0, 40));
                 TRY(opcode == 'p' ? put(*key) : get(*key));
                 break;
             }
@@ -313,11 +311,10 @@ Status Pickle::run(std::string_view rest) {
                 break;
             case 0x94: TRY(put(memo_.size())); break;  // MEMOIZE
             default:
-                return make_error(
-                    Code::invalid,
-                    "opcode 0x{:02x} is not accepted; a pickle here is a list of (path, (time, value)) of "
-                    "plain texts and numbers",
-                    opcode);
+                return make_error(Code::invalid,
+                                  "opcode 0x{:02x} is not supported; the pickle must be a list of (path, (time, "
+                                  "value)) with plain strings and numbers",
+                                  opcode);
         }
     }
     return cut();

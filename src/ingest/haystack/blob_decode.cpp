@@ -11,7 +11,7 @@ using codec::ProtoReader;
 constexpr uint32_t TRACE_OF_OLDER = 4;  // a field that today's message does not have
 
 Error bad_message() {
-    return make_error(Code::invalid, "the message is no Blob of Haystack");
+    return make_error(Code::invalid, "the message is not a Haystack Blob");
 }
 
 bool is_of_older_client(std::string_view message) {

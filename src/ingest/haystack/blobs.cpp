@@ -45,7 +45,7 @@ Result<model::Blob> blob_of(const http::Request& request) {
     if (const auto type = request.query.get("type")) out.metadata.emplace_back("blob-type", *type);
     const auto trace = request.query.get("trace");
     const auto span = request.query.get("span");
-    if (span && !trace) return make_error(Code::invalid, "a span needs its trace beside it");
+    if (span && !trace) return make_error(Code::invalid, "the span parameter requires the trace parameter");
     if (trace) out.trace_id = model::trace_id_of_text(*trace).id;
     if (span) out.span_id = model::span_id_of_text(*span).id;
     return out;

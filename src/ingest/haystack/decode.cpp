@@ -89,13 +89,13 @@ Status decode_span(std::string_view message, SpanBuilder& to) {
             default: break;
         }
     }
-    if (!ok || !reader.ok()) return Error{Code::invalid, "the message is no Span of Haystack"};
+    if (!ok || !reader.ok()) return Error{Code::invalid, "the message is not a Haystack Span"};
     add_span(std::move(out), to);
     return {};
 }
 
 Status decode_json(const JsonView& span, SpanBuilder& to) {
-    if (!span.is_object()) return make_error(Code::invalid, "a span is expected, a JSON object");
+    if (!span.is_object()) return make_error(Code::invalid, "expected a span as a JSON object");
     const auto text = [&](std::string_view name) { return to.keep(span.string_or(name, "")); };
     TextSpan out;
     out.trace_id = text("traceId");

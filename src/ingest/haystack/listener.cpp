@@ -11,7 +11,7 @@ namespace {
 
 Status decode(std::string_view body, bool json, SpanBuilder& to) {
     if (body.size() > BODY_BYTES_MAX)
-        return make_error(Code::too_large, "a span of {} bytes, limit {}", body.size(), BODY_BYTES_MAX);
+        return make_error(Code::too_large, "span has {} bytes, limit {}", body.size(), BODY_BYTES_MAX);
     return json ? decode_json(TRY(JsonView::parse(body)), to) : decode_span(body, to);
 }
 

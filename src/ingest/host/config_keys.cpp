@@ -8,15 +8,15 @@ using namespace schema;
 
 Keys<HostConfig> host_keys() {
     return {
-        switch_key("host.enabled", &HostConfig::enabled, "Measures the machine Belfry runs on."),
+        switch_key("host.enabled", &HostConfig::enabled, "Collect metrics of the host that Belfry runs on."),
         text_key("host.root", "path", Shown::yes, &HostConfig::root,
-                 "A directory that holds this machine's proc and sys, for a server in a container; empty takes /."),
+                 "Directory that contains the host's proc and sys, for a server in a container. Empty uses /."),
         text_key("host.instance", "name", Shown::yes, &HostConfig::instance,
-                 "The instance label of this machine's series; empty takes its host name."),
+                 "Value of the instance label on host metrics. Empty uses the host name."),
         duration_key("host.store_interval", {SECOND, HOUR}, &HostConfig::store_interval_ms,
-                     "Time between two stored samples of this machine; the live page has one a second from memory."),
+                     "Interval between stored host samples. The live page shows one sample per second from memory."),
         count_key("host.processes_top", "processes", {0, 100}, &HostConfig::processes_top,
-                  "Processes that are shown and stored, the top ones by CPU and by memory."),
+                  "Number of top processes, by CPU and by memory, to show and store."),
     };
 }
 

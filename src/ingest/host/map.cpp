@@ -29,28 +29,25 @@ struct DiskMetric {
 };
 using DiskUnit = DiskMetric::Unit;
 constexpr DiskMetric DISK_METRICS[] = {
-    {READS, "node_disk_reads_completed_total", "Reads the device has finished.", DiskUnit::count},
-    {READS_MERGED, "node_disk_reads_merged_total", "Reads merged with a neighbour before they were sent.",
-     DiskUnit::count},
+    {READS, "node_disk_reads_completed_total", "Reads completed.", DiskUnit::count},
+    {READS_MERGED, "node_disk_reads_merged_total", "Adjacent reads merged.", DiskUnit::count},
     {READ_SECTORS, "node_disk_read_bytes_total", "Bytes read from the device.", DiskUnit::sectors_to_bytes},
-    {READ_MS, "node_disk_read_time_seconds_total", "Time spent by all reads, added up.", DiskUnit::ms_to_seconds},
-    {WRITES, "node_disk_writes_completed_total", "Writes the device has finished.", DiskUnit::count},
-    {WRITES_MERGED, "node_disk_writes_merged_total", "Writes merged with a neighbour before they were sent.",
-     DiskUnit::count},
+    {READ_MS, "node_disk_read_time_seconds_total", "Total time spent on reads.", DiskUnit::ms_to_seconds},
+    {WRITES, "node_disk_writes_completed_total", "Writes completed.", DiskUnit::count},
+    {WRITES_MERGED, "node_disk_writes_merged_total", "Adjacent writes merged.", DiskUnit::count},
     {WRITE_SECTORS, "node_disk_written_bytes_total", "Bytes written to the device.", DiskUnit::sectors_to_bytes},
-    {WRITE_MS, "node_disk_write_time_seconds_total", "Time spent by all writes, added up.", DiskUnit::ms_to_seconds},
-    {IO_NOW, "node_disk_io_now", "Requests under way.", DiskUnit::count, true},
-    {IO_MS, "node_disk_io_time_seconds_total", "Time in which at least one request was under way.",
+    {WRITE_MS, "node_disk_write_time_seconds_total", "Total time spent on writes.", DiskUnit::ms_to_seconds},
+    {IO_NOW, "node_disk_io_now", "I/O requests in progress.", DiskUnit::count, true},
+    {IO_MS, "node_disk_io_time_seconds_total", "Time with at least one I/O request in progress.",
      DiskUnit::ms_to_seconds},
-    {IO_WEIGHTED_MS, "node_disk_io_time_weighted_seconds_total", "Time of all requests under way, added up.",
-     DiskUnit::ms_to_seconds},
-    {DISCARDS, "node_disk_discards_completed_total", "Discards the device has finished.", DiskUnit::count},
-    {DISCARDS_MERGED, "node_disk_discards_merged_total", "Discards merged with a neighbour.", DiskUnit::count},
+    {IO_WEIGHTED_MS, "node_disk_io_time_weighted_seconds_total",
+     "Time spent on I/O, weighted by the number of requests in progress.", DiskUnit::ms_to_seconds},
+    {DISCARDS, "node_disk_discards_completed_total", "Discards completed.", DiskUnit::count},
+    {DISCARDS_MERGED, "node_disk_discards_merged_total", "Adjacent discards merged.", DiskUnit::count},
     {DISCARD_SECTORS, "node_disk_discarded_sectors_total", "Sectors discarded.", DiskUnit::count},
-    {DISCARD_MS, "node_disk_discard_time_seconds_total", "Time spent by all discards, added up.",
-     DiskUnit::ms_to_seconds},
-    {FLUSHES, "node_disk_flush_requests_total", "Flushes the device has finished.", DiskUnit::count},
-    {FLUSH_MS, "node_disk_flush_requests_time_seconds_total", "Time spent by all flushes, added up.",
+    {DISCARD_MS, "node_disk_discard_time_seconds_total", "Total time spent on discards.", DiskUnit::ms_to_seconds},
+    {FLUSHES, "node_disk_flush_requests_total", "Flush requests completed.", DiskUnit::count},
+    {FLUSH_MS, "node_disk_flush_requests_time_seconds_total", "Total time spent on flush requests.",
      DiskUnit::ms_to_seconds},
 };
 
@@ -134,12 +131,12 @@ void HostMapper::map(const HostSnapshot& snapshot,
     with_metadata_ = with_metadata;
     wires_.clear();
     described_.clear();
-    gauge("up", "1 while the host is being read.", 1);
+    gauge("up", "1 while host metrics are being collected.", 1);
     map_stat(snapshot.stat);
     if (snapshot.load) {
-        gauge("node_load1", "Load average of 1 minute.", snapshot.load->one);
-        gauge("node_load5", "Load average of 5 minutes.", snapshot.load->five);
-        gauge("node_load15", "Load average of 15 minutes.", snapshot.load->fifteen);
+        gauge("node_load1", "1-minute load average.", snapshot.load->one);
+        gauge("node_load5", "5-minute load average.", snapshot.load->five);
+        gauge("node_load15", "15-minute load average.", snapshot.load->fifteen);
     }
     map_memory(snapshot);
     map_disks(snapshot);
@@ -165,23 +162,24 @@ void HostMapper::map_stat(const KernelStat& stat) {
             counter("node_cpu_seconds_total", "Time each CPU spent in each mode.", seconds_from_ticks(ticks[mode]),
                     {{"cpu", number}, {"mode", CPU_MODES[mode]}});
         }
-        constexpr std::string_view GUEST_HELP = "Time each CPU spent running guests; part of modes user and nice, too.";
+        constexpr std::string_view GUEST_HELP =
+            "Time each CPU spent running guests; also counted in the user and nice modes.";
         counter("node_cpu_guest_seconds_total", GUEST_HELP, seconds_from_ticks(ticks[GUEST]),
                 {{"cpu", number}, {"mode", "user"}});
         counter("node_cpu_guest_seconds_total", GUEST_HELP, seconds_from_ticks(ticks[GUEST_NICE]),
                 {{"cpu", number}, {"mode", "nice"}});
     }
-    gauge("node_boot_time_seconds", "When the host was started, Unix time.", static_cast<double>(stat.boot_s));
+    gauge("node_boot_time_seconds", "Boot time, as a Unix timestamp.", static_cast<double>(stat.boot_s));
     counter("node_context_switches_total", "Context switches.", static_cast<double>(stat.context_switches));
-    counter("node_forks_total", "Processes and threads ever started.", static_cast<double>(stat.forks));
-    counter("node_intr_total", "Interrupts served.", static_cast<double>(stat.interrupts));
-    gauge("node_procs_running", "Tasks that run or could run.", static_cast<double>(stat.running));
+    counter("node_forks_total", "Processes and threads created since boot.", static_cast<double>(stat.forks));
+    counter("node_intr_total", "Interrupts serviced.", static_cast<double>(stat.interrupts));
+    gauge("node_procs_running", "Runnable tasks.", static_cast<double>(stat.running));
     gauge("node_procs_blocked", "Tasks waiting for I/O.", static_cast<double>(stat.blocked));
 }
 
 void HostMapper::map_memory(const HostSnapshot& snapshot) {
     for (const MemoryField& field : snapshot.memory)
-        gauge(memory_name(field), fmt::format("{} of /proc/meminfo.", field.name), static_cast<double>(field.value));
+        gauge(memory_name(field), fmt::format("{} from /proc/meminfo.", field.name), static_cast<double>(field.value));
 }
 
 void HostMapper::map_disks(const HostSnapshot& snapshot) {
@@ -201,13 +199,13 @@ void HostMapper::map_disks(const HostSnapshot& snapshot) {
 void HostMapper::map_network(const HostSnapshot& snapshot, const HostDetails& details) {
     for (const NetworkDevice& device : snapshot.network) {
         for (size_t i = 0; i < std::size(NETWORK_METRICS); i++)
-            counter(NETWORK_METRICS[i], "Counter of /proc/net/dev.", static_cast<double>(device.counters[i]),
+            counter(NETWORK_METRICS[i], "Counter from /proc/net/dev.", static_cast<double>(device.counters[i]),
                     {{"device", device.device}});
     }
     for (const HostDetails::Interface& i : details.interfaces) {
         gauge("node_network_up", "1 when the interface's operstate is up.", i.state == "up" ? 1 : 0,
               {{"device", i.device}});
-        gauge("node_network_info", "Texts of /sys/class/net/<device>; always 1.", 1,
+        gauge("node_network_info", "Non-numeric attributes from /sys/class/net/<device>; always 1.", 1,
               {{"device", i.device},
                {"operstate", i.state},
                {"address", i.address},
@@ -215,13 +213,13 @@ void HostMapper::map_network(const HostSnapshot& snapshot, const HostDetails& de
                {"duplex", i.duplex},
                {"ifalias", i.alias}});
         if (i.mtu_bytes)
-            gauge("node_network_mtu_bytes", "Largest packet of the interface.", static_cast<double>(*i.mtu_bytes),
+            gauge("node_network_mtu_bytes", "MTU of the interface.", static_cast<double>(*i.mtu_bytes),
                   {{"device", i.device}});
         if (i.carrier)
-            gauge("node_network_carrier", "1 when a cable, or its like, is there.", static_cast<double>(*i.carrier),
+            gauge("node_network_carrier", "1 when the interface has a carrier.", static_cast<double>(*i.carrier),
                   {{"device", i.device}});
         if (i.speed_mbit)
-            gauge("node_network_speed_bytes", "Speed of the link in bytes a second; negative when unknown.",
+            gauge("node_network_speed_bytes", "Link speed in bytes per second; negative when unknown.",
                   static_cast<double>(*i.speed_mbit) * 125'000, {{"device", i.device}});
     }
 }
@@ -250,12 +248,14 @@ void HostMapper::map_file_systems(const HostDetails& details) {
             gauge(name, help, value,
                   {{"device", f.mount.device}, {"fstype", f.mount.type}, {"mountpoint", f.mount.mount_point}});
         };
-        put("node_filesystem_device_error", "1 when the file system could not be asked.", f.failed ? 1 : 0);
-        put("node_filesystem_readonly", "1 when it is mounted read-only.", f.mount.read_only ? 1 : 0);
+        put("node_filesystem_device_error", "1 when the file system's statistics could not be read.", f.failed ? 1 : 0);
+        put("node_filesystem_readonly", "1 when the file system is mounted read-only.", f.mount.read_only ? 1 : 0);
         if (f.failed) continue;
         put("node_filesystem_size_bytes", "Size of the file system.", static_cast<double>(f.size_bytes));
-        put("node_filesystem_free_bytes", "Free, what only root may use included.", static_cast<double>(f.free_bytes));
-        put("node_filesystem_avail_bytes", "Free for everybody.", static_cast<double>(f.available_bytes));
+        put("node_filesystem_free_bytes", "Free space, including space reserved for root.",
+            static_cast<double>(f.free_bytes));
+        put("node_filesystem_avail_bytes", "Space available to non-root users.",
+            static_cast<double>(f.available_bytes));
         put("node_filesystem_files", "Inodes.", static_cast<double>(f.files));
         put("node_filesystem_files_free", "Free inodes.", static_cast<double>(f.files_free));
     }
@@ -264,7 +264,7 @@ void HostMapper::map_file_systems(const HostDetails& details) {
 void HostMapper::map_protocols(const std::vector<ProtocolCounter>& protocols) {
     for (const ProtocolCounter& c : protocols) {
         if (!is_selected(c)) continue;
-        untyped(fmt::format("node_netstat_{}_{}", c.protocol, c.name), "Counter of /proc/net/snmp, netstat or snmp6.",
+        untyped(fmt::format("node_netstat_{}_{}", c.protocol, c.name), "Counter from /proc/net/snmp, netstat or snmp6.",
                 static_cast<double>(c.value));
     }
 }
@@ -273,29 +273,30 @@ void HostMapper::map_sockets(const HostDetails& details) {
     const auto page_bytes = static_cast<double>(::sysconf(_SC_PAGESIZE));
     for (const ProtocolCounter& c : details.sockets) {
         const auto value = static_cast<double>(c.value);
-        gauge(fmt::format("node_sockstat_{}_{}", c.protocol, c.name), "Number of /proc/net/sockstat.", value);
+        gauge(fmt::format("node_sockstat_{}_{}", c.protocol, c.name), "Value from /proc/net/sockstat.", value);
         if (c.name == "mem")
-            gauge(fmt::format("node_sockstat_{}_mem_bytes", c.protocol), "Memory of the protocol's sockets.",
+            gauge(fmt::format("node_sockstat_{}_mem_bytes", c.protocol), "Memory used by the protocol's sockets.",
                   value * page_bytes);
     }
 }
 
 void HostMapper::map_kernel(const HostDetails& details) {
     for (const NamedValue& v : details.vm) {
-        if (is_selected_vm(v.name)) untyped(fmt::format("node_vmstat_{}", v.name), "Counter of /proc/vmstat.", v.value);
+        if (is_selected_vm(v.name))
+            untyped(fmt::format("node_vmstat_{}", v.name), "Counter from /proc/vmstat.", v.value);
     }
     const auto put = [&](std::string_view name, std::string_view help, std::optional<uint64_t> value) {
         if (value) gauge(name, help, static_cast<double>(*value));
     };
-    put("node_filefd_allocated", "Open files of all processes.", details.files_allocated);
-    put("node_filefd_maximum", "Open files the kernel permits.", details.files_maximum);
+    put("node_filefd_allocated", "Allocated file descriptors.", details.files_allocated);
+    put("node_filefd_maximum", "Maximum number of file descriptors.", details.files_maximum);
     put("node_entropy_available_bits", "Entropy in the kernel's pool.", details.entropy_bits);
-    put("node_nf_conntrack_entries", "Connections the packet filter tracks.", details.conntrack_entries);
-    put("node_nf_conntrack_entries_limit", "Connections it can track.", details.conntrack_limit);
+    put("node_nf_conntrack_entries", "Entries in the connection tracking table.", details.conntrack_entries);
+    put("node_nf_conntrack_entries_limit", "Maximum size of the connection tracking table.", details.conntrack_limit);
 }
 
 void HostMapper::map_identity() {
-    gauge("node_uname_info", "The kernel's names; always 1.", 1,
+    gauge("node_uname_info", "System information from uname; always 1.", 1,
           {{"sysname", identity_.kernel_name},
            {"release", identity_.kernel_release},
            {"version", identity_.kernel_version},
@@ -304,7 +305,7 @@ void HostMapper::map_identity() {
            {"domainname", identity_.domain_name}});
     if (identity_.os_release.empty()) return;
     const auto value = [&](std::string_view key) { return os_release_value(identity_.os_release, key); };
-    gauge("node_os_info", "/etc/os-release; always 1.", 1,
+    gauge("node_os_info", "Operating system information from /etc/os-release; always 1.", 1,
           {{"build_id", value("BUILD_ID")},
            {"id", value("ID")},
            {"id_like", value("ID_LIKE")},
@@ -320,17 +321,17 @@ void HostMapper::map_identity() {
 }
 
 void HostMapper::map_clock() {
-    gauge("node_time_seconds", "The host's clock, Unix time.", static_cast<double>(time_ms_) / 1000);
+    gauge("node_time_seconds", "System time, as a Unix timestamp.", static_cast<double>(time_ms_) / 1000);
     timex t{};  // modes 0: only asks
     const int state = ::adjtimex(&t);
     if (state < 0) return;
     const double unit = (t.status & STA_NANO) != 0 ? 1e9 : 1e6;
-    gauge("node_timex_offset_seconds", "How far the clock is from its reference.",
+    gauge("node_timex_offset_seconds", "Offset between the system clock and its reference clock.",
           static_cast<double>(t.offset) / unit);
-    gauge("node_timex_sync_status", "1 when the clock is synchronised.", state == TIME_ERROR ? 0 : 1);
+    gauge("node_timex_sync_status", "1 when the clock is synchronized.", state == TIME_ERROR ? 0 : 1);
     gauge("node_timex_estimated_error_seconds", "Estimated error of the clock.",
           seconds_from_us(static_cast<uint64_t>(std::max<long>(t.esterror, 0))));
-    gauge("node_timex_maxerror_seconds", "Largest error of the clock.",
+    gauge("node_timex_maxerror_seconds", "Maximum error of the clock.",
           seconds_from_us(static_cast<uint64_t>(std::max<long>(t.maxerror, 0))));
 }
 
@@ -357,13 +358,12 @@ void HostMapper::map_processes(const ProcessScan& processes) {
         sum.memory_bytes += g.memory_bytes;
     }
     for (const auto& [name, g] : groups) {
-        gauge("belfry_process_cpu_ratio",
-              "CPU of all processes of one name, in cores; the names with most CPU or memory.", g.cpu_ratio,
-              {{"name", name}});
+        gauge("belfry_process_cpu_ratio", "CPU usage by process name, in cores, for the top names by CPU or memory.",
+              g.cpu_ratio, {{"name", name}});
         gauge("belfry_process_memory_bytes",
-              "Resident memory of all processes of one name; shared pages count in each.",
+              "Resident memory by process name; shared pages are counted once per process.",
               static_cast<double>(g.memory_bytes), {{"name", name}});
-        gauge("belfry_process_count", "Processes of one name.", static_cast<double>(g.count), {{"name", name}});
+        gauge("belfry_process_count", "Number of processes by name.", static_cast<double>(g.count), {{"name", name}});
     }
 }
 

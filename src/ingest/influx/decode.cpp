@@ -113,7 +113,7 @@ Status LineReader::read(Line& line) {
         if (line.fields.size() > FIELDS_MAX)
             return make_error(Code::invalid, "more than {} fields (FIELDS_MAX)", FIELDS_MAX);
         if (line.fields.size() * line.series.size() > LINE_SERIES_BYTES_MAX)
-            return make_error(Code::invalid, "measurement and tags times fields come to more than {} bytes",
+            return make_error(Code::invalid, "measurement and tags, repeated for each field, exceed {} bytes",
                               LINE_SERIES_BYTES_MAX);
         if (at_break()) return {};
         const char c = text_[at_++];
@@ -130,7 +130,7 @@ Status LineReader::read_series(Line& line) {
     size_t part = at_;  // where the present part begins
     for (;; at_++) {
         if (at_ - begin > SERIES_BYTES_MAX)
-            return make_error(Code::invalid, "measurement and tags of more than {} bytes", SERIES_BYTES_MAX);
+            return make_error(Code::invalid, "measurement and tags exceed {} bytes", SERIES_BYTES_MAX);
         const bool ends = at_break() || text_[at_] == ' ';
         const char c = ends ? ' ' : text_[at_];
         if (c == '\\' && at_ + 1 < text_.size() && is_special(text_[at_ + 1])) {
@@ -138,13 +138,13 @@ Status LineReader::read_series(Line& line) {
             continue;
         }
         if (c == '=' && in == In::key) {
-            if (at_ == part) return make_error(Code::invalid, "a tag without a name");
+            if (at_ == part) return make_error(Code::invalid, "missing tag name");
             in = In::value;
             part = at_ + 1;
             continue;
         }
         if (c == '=' && in == In::value)
-            return make_error(Code::invalid, "a second = in a tag; in a value it is written \\=");
+            return make_error(Code::invalid, "unescaped = in a tag value; write it as \\=");
         if (c != ',' && c != ' ') continue;
         if (in == In::measurement && at_ == part) return make_error(Code::invalid, "the measurement is missing");
         if (in == In::key)
@@ -165,7 +165,7 @@ Status LineReader::read_field(Line& line) {
     while (!at_break() && text_[at_] != '=' && text_[at_] != ',' && text_[at_] != ' ')
         at_ += text_[at_] == '\\' && at_ + 1 < text_.size() && is_special(text_[at_ + 1]) ? 2 : 1;
     Field field{.key = text_.substr(begin, at_ - begin)};
-    if (field.key.empty()) return make_error(Code::invalid, "a field without a name");
+    if (field.key.empty()) return make_error(Code::invalid, "missing field name");
     if (at_break() || text_[at_] != '=') return make_error(Code::invalid, "field {:?} has no value", shown(field.key));
     const size_t value = ++at_;
     if (at_ < text_.size() && text_[at_] == '"') {
@@ -173,7 +173,7 @@ Status LineReader::read_field(Line& line) {
         for (at_++; at_ < limit && text_[at_] != '"'; at_++)
             at_ += text_[at_] == '\\' && at_ + 1 < limit;
         if (at_ >= limit)
-            return make_error(Code::invalid, "the text of field {:?} is not closed by a quote within {} bytes",
+            return make_error(Code::invalid, "string value of field {:?} has no closing quote within {} bytes",
                               shown(field.key), TEXT_BYTES_MAX);
         field.is_text = true;
         field.text = text_.substr(value, ++at_ - value);
@@ -183,7 +183,7 @@ Status LineReader::read_field(Line& line) {
         const std::string_view token = text_.substr(value, at_ - value);
         const std::optional<double> number = parse_value(token);
         if (!number)
-            return make_error(Code::invalid, "{:?} of field {:?} is not a number, a boolean or a quoted text",
+            return make_error(Code::invalid, "{:?} in field {:?} is not a number, a boolean or a quoted string",
                               shown(token), shown(field.key));
         field.value = *number;
     }
@@ -216,7 +216,7 @@ Status InfluxLabels::decode(std::string_view wire,
     ByteReader in(wire);
     std::string_view db;
     std::string_view field;
-    if (!in.sized(&db) || !in.sized(&field)) return make_error(Code::invalid, "the series is cut off");
+    if (!in.sized(&db) || !in.sized(&field)) return make_error(Code::invalid, "the series is truncated");
     std::string_view rest(in.position(), in.left());
     // Views into the arena must not move: one string a tag's name, one a value, one for the metric's name.
     arena.reserve(arena.size() + 1 + 2 * static_cast<size_t>(std::count(rest.begin(), rest.end(), ',')));

@@ -80,7 +80,7 @@ struct Handler {
         const std::optional<Precision> precision = precision_from_name(name);
         if (!precision) {
             const std::string problem =
-                fmt::format("unknown precision {}; there are ns, us, ms, s, m and h", name.substr(0, 40));
+                fmt::format("unknown precision {}; expected ns, us, ms, s, m or h", name.substr(0, 40));
             stats.refused("parameter", 1, problem, "");
             return refuse(problem, api);
         }
@@ -92,8 +92,8 @@ struct Handler {
         });
         const TextFields& texts = mapper.text_fields();
         if (texts.count > 0)
-            stats.refused("text_field", texts.count, "text fields are not stored; the other fields of their lines are",
-                          texts.first);
+            stats.refused("text_field", texts.count,
+                          "string fields are not stored; the other fields of those lines are stored", texts.first);
         const WriteAnswer answer = judge_text(written, mapper.bad_lines(), request, stats);
         return render(answer, mapper.bad_lines(), written.outcome.accepted_samples, api);
     }

@@ -9,13 +9,15 @@ using namespace schema;
 Keys<JaegerConfig> jaeger_keys() {
     return {
         text_key("jaeger.listen", "host:port", Shown::yes, &JaegerConfig::listen,
-                 "Jaeger's agent, UDP, unauthenticated; empty is off, a busy port is a warning."),
+                 "UDP address for the Jaeger agent protocol (compact Thrift), unauthenticated. Empty disables it. A "
+                 "port in use logs a warning."),
         text_key("jaeger.binary_listen", "host:port", Shown::yes, &JaegerConfig::binary_listen,
-                 "The same where Jaeger's client for Node sends."),
+                 "UDP address for the Jaeger agent protocol in binary Thrift, which Jaeger's Node.js client uses. "
+                 "Empty disables it."),
         ratio_key("jaeger.sampling_ratio", {0, 1}, &JaegerConfig::sampling_ratio,
-                  "The share of traces that Jaeger's clients send when they ask for it, as they do by default."),
+                  "Sampling rate returned to Jaeger clients that use remote sampling, which is their default."),
         bytes_key("jaeger.waiting_bytes_max", {64 * KIB, 16 * GIB}, &JaegerConfig::waiting_bytes_max,
-                  "Datagrams received and not read yet; beyond it they are dropped."),
+                  "Maximum size of received datagrams awaiting processing. Beyond it, datagrams are dropped."),
     };
 }
 

@@ -109,7 +109,7 @@ Status read_batch(ThriftReader& reader, SpanBuilder& to) {
         });
     });
     if (spans > BATCH_SPANS_MAX)
-        return make_error(Code::too_large, "a batch of {} spans, limit {}", spans, BATCH_SPANS_MAX);
+        return make_error(Code::too_large, "batch has {} spans, limit {}", spans, BATCH_SPANS_MAX);
     return {};
 }
 
@@ -118,7 +118,7 @@ Status read_batch(ThriftReader& reader, SpanBuilder& to) {
 Status decode_batch(std::string_view batch, SpanBuilder& to) {
     ThriftReader reader(batch);
     TRY(read_batch(reader, to));
-    if (!reader.ok()) return Error{Code::invalid, "the body is no Batch of Jaeger in Thrift's binary protocol"};
+    if (!reader.ok()) return Error{Code::invalid, "the body is not a Jaeger Batch in the Thrift binary protocol"};
     return {};
 }
 
@@ -127,7 +127,7 @@ Status decode_call(std::string_view message, SpanBuilder& to) {
     ThriftReader reader = ThriftReader::call(message, method);
     Status read;
     if (reader.ok() && method != "emitBatch")
-        return make_error(Code::invalid, "the method {} is not known here; Jaeger's clients call emitBatch",
+        return make_error(Code::invalid, "unknown method {}; expected emitBatch",
                           method.substr(0, utf8_prefix(method.substr(0, 40))));
     bool found = false;
     reader.structure([&](int16_t field) {
@@ -136,7 +136,7 @@ Status decode_call(std::string_view message, SpanBuilder& to) {
         read = read_batch(reader, to);
     });
     TRY(std::move(read));
-    if (!reader.ok() || !found) return Error{Code::invalid, "the datagram is no call of Jaeger's agent in Thrift"};
+    if (!reader.ok() || !found) return Error{Code::invalid, "the datagram is not a Jaeger agent Thrift call"};
     return {};
 }
 

@@ -29,7 +29,7 @@ class Decoder {
         while (reader.next() && ok_) {
             if (reader.field() != 1) continue;
             if (++spans > BATCH_SPANS_MAX)
-                return make_error(Code::too_large, "a batch of more than {} spans", BATCH_SPANS_MAX);
+                return make_error(Code::too_large, "batch has more than {} spans", BATCH_SPANS_MAX);
             if (!has_common) {
                 common = to_.resource("");
                 has_common = true;
@@ -157,7 +157,7 @@ Status decode_post_spans(std::string_view request, SpanBuilder& to) {
     ProtoReader reader(request);
     while (reader.next())
         if (reader.field() == 1) TRY(decoder.batch(reader.bytes()));
-    if (!reader.ok() || !decoder.ok()) return Error{Code::invalid, "the message is no PostSpansRequest of Jaeger"};
+    if (!reader.ok() || !decoder.ok()) return Error{Code::invalid, "the message is not a Jaeger PostSpansRequest"};
     return {};
 }
 

@@ -15,7 +15,7 @@ using Decode = Status (*)(std::string_view body, SpanBuilder& to);
 Status take(
     Decode decode, std::string_view body, const http::Request& request, const SpanSink& sink, ReceiverStats& stats) {
     if (body.size() > BODY_BYTES_MAX)
-        return report_request(make_error(Code::too_large, "a body of {} bytes, limit {}; send fewer spans per request",
+        return report_request(make_error(Code::too_large, "body has {} bytes, limit {}; send fewer spans per request",
                                          body.size(), BODY_BYTES_MAX),
                               stats);
     SpanBuilder builder;
@@ -31,7 +31,7 @@ struct Parts {
 http::Response take_thrift(const Parts& parts, const http::Request& request) {
     const std::string_view type = request.header("content-type");
     if (!type.starts_with("application/x-thrift") && !type.starts_with("application/vnd.apache.thrift.binary")) {
-        const std::string message = "the content type has to be application/x-thrift";
+        const std::string message = "the content type must be application/x-thrift";
         parts.stats.refused("content_type", 1, message, "");
         return text_answer(415, message);
     }

@@ -16,7 +16,7 @@ constexpr size_t READ_BYTES = 64 * 1024;
 
 Result<std::unique_ptr<Child>> Child::start(const std::vector<std::string>& arguments) {
     int pipe[2]{};
-    if (::pipe2(pipe, O_CLOEXEC) != 0) return errno_error("make a pipe", errno);
+    if (::pipe2(pipe, O_CLOEXEC) != 0) return errno_error("create a pipe", errno);
     posix_spawn_file_actions_t files{};
     ::posix_spawn_file_actions_init(&files);
     ::posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);

@@ -9,9 +9,9 @@ using namespace schema;
 Keys<JournaldConfig> journald_keys() {
     return {
         text_key("journald.command", "path", Shown::yes, &JournaldConfig::command,
-                 "journalctl, which reads this machine's journal; empty is off."),
+                 "The journalctl command used to read the local systemd journal. Empty disables journal collection."),
         duration_key("journald.history", {0, YEAR}, &JournaldConfig::history_ms,
-                     "How far back the journal is read when Belfry is started for the first time."),
+                     "How far back to read the journal when Belfry starts for the first time."),
     };
 }
 

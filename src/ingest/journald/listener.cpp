@@ -34,7 +34,7 @@ int64_t us_of(std::string_view cursor) {
 
 JournalReader::JournalReader(JournaldConfig config, const Parts& parts)
     : config_(std::move(config)), parts_(parts), wake_fd_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
-    parts_.stats.set_listens_on(config_.command.empty() ? "off" : "this machine's journal");
+    parts_.stats.set_listens_on(config_.command.empty() ? "off" : "local systemd journal");
 }
 
 JournalReader::~JournalReader() {
@@ -121,7 +121,8 @@ JournalReader::Written JournalReader::write(std::string& waiting) {
         if (const std::string_view at = entry.get(CURSOR); !at.empty()) cursor = at;
     }
     if (!reader.ok()) {
-        parts_.stats.refused("malformed", 1, "what the command writes is no journal", config_.command);
+        parts_.stats.refused("malformed", 1, "the command's output is not in the journal export format",
+                             config_.command);
         return Written::broken;
     }
     if (entries == 0) return Written::done;

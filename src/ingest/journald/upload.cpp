@@ -25,11 +25,10 @@ http::Response take(const Routes& parts, const http::Request& request) {
         if (!add(entry, lines) && !entry.get("MESSAGE").empty()) ++left_out;
     if (!reader.ok())
         return refuse_lines(
-            make_error(Code::invalid, "the body is not in the journal's export format, or has an entry without end"),
+            make_error(Code::invalid, "the body is not in the journal export format, or has an unterminated entry"),
             parts.stats);
     // a refusal would make the sender stop at them for good
-    if (left_out > 0)
-        parts.stats.refused("too_old", left_out, "entries of the journal that are older than server.retention", "");
+    if (left_out > 0) parts.stats.refused("too_old", left_out, "journal entries are older than server.retention", "");
     if (!request.block.last) *memory = std::string(kept.substr(reader.position()));
     http::Response answer = store_lines(parts.sink, std::move(lines), request, parts.stats);
     if (answer.status == 204) answer.status = 202;  // systemd-journal-upload takes it for its mark

@@ -22,7 +22,7 @@ Result<model::Labels> labels_of(const JsonView& metric, const ExtraLabels& extra
     std::vector<std::pair<std::string, std::string>> texts;
     for (std::string& name : metric.keys()) {
         std::optional<std::string> value = metric.get(name).as_string();
-        if (!value) return make_error(Code::invalid, "the value of label {:?} is not a text", name.substr(0, 80));
+        if (!value) return make_error(Code::invalid, "the value of label {:?} is not a string", name.substr(0, 80));
         texts.emplace_back(std::move(name), *std::move(value));
     }
     std::vector<model::Label> labels;
@@ -31,7 +31,7 @@ Result<model::Labels> labels_of(const JsonView& metric, const ExtraLabels& extra
             labels.push_back({name, value});
     }
     model::Labels out = model::Labels::from(std::move(labels));
-    if (out.empty()) return make_error(Code::invalid, "a series without labels");
+    if (out.empty()) return make_error(Code::invalid, "series has no labels");
     return out;
 }
 
@@ -43,19 +43,19 @@ Status read_spans(const JsonView& list, std::vector<model::Histogram::Span>& spa
         const std::optional<int64_t> length = span.at(1).as_int();
         const bool fits = offset && length && *offset >= INT32_MIN && *offset <= INT32_MAX && *length >= 0 &&
                           static_cast<uint64_t>(*length) <= buckets;
-        if (!fits) return make_error(Code::invalid, "a span of a histogram is not [offset,length]");
+        if (!fits) return make_error(Code::invalid, "a histogram span must be [offset,length]");
         spans.push_back({static_cast<int32_t>(*offset), static_cast<uint32_t>(*length)});
         sum += static_cast<size_t>(*length);
     }
     return sum == buckets
                ? Status()
-               : make_error(Code::invalid, "spans of a histogram have {} buckets, there are {}", sum, buckets);
+               : make_error(Code::invalid, "histogram spans cover {} buckets, but {} were given", sum, buckets);
 }
 
 Status read_numbers(const JsonView& list, std::vector<double>& out) {
     for (size_t i = 0; i < list.size(); i++) {
         const std::optional<double> number = list.at(i).as_double();
-        if (!number) return make_error(Code::invalid, "a bucket or bound of a histogram is not a number");
+        if (!number) return make_error(Code::invalid, "a histogram bucket or bound is not a number");
         out.push_back(*number);
     }
     return {};
@@ -68,7 +68,7 @@ Result<std::shared_ptr<const model::Histogram>> histogram_of(const JsonView& vie
     const std::optional<double> sum = number_of(view.get("sum"));
     if (!view.is_object() || !schema || *schema < INT8_MIN || *schema > INT8_MAX || !view.has("count") || !count ||
         !view.has("sum") || !sum)
-        return make_error(Code::invalid, "a histogram is an object with schema, count and sum");
+        return make_error(Code::invalid, "a histogram must be an object with schema, count and sum");
     out->schema = static_cast<int8_t>(*schema);
     out->count = *count;
     out->sum = *sum;
@@ -149,7 +149,7 @@ class LineReader {
                 return text;
             }
         }
-        return make_error(Code::invalid, "a text is not closed by a quote");
+        return make_error(Code::invalid, "unterminated string");
     }
 
     /// Whatever stands here, as text.
@@ -182,7 +182,7 @@ class LineReader {
         do {
             skip_blanks();
             const size_t size = rest_.find_first_of(",]");
-            if (size == std::string_view::npos) return make_error(Code::invalid, "a list is not closed by ]");
+            if (size == std::string_view::npos) return make_error(Code::invalid, "missing ] at the end of an array");
             std::string_view item = rest_.substr(0, size);
             rest_.remove_prefix(size);
             while (!item.empty() && (item.back() == ' ' || item.back() == '\t'))

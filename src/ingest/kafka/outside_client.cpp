@@ -16,7 +16,7 @@ LogLimiter client_log;
 void log_line(const rd_kafka_t*, int level, const char* facility, const char* text) {
     uint64_t more = 0;
     if (level > WARNING || !client_log.allow(&more)) return;
-    log_warn("kafka", "an outside broker", {{"what", facility}, {"text", text}, {"more", more}});
+    log_warn("kafka", "external broker client message", {{"what", facility}, {"text", text}, {"more", more}});
 }
 
 Status set(rd_kafka_conf_t& conf, const std::string& name, const std::string& value) {
@@ -36,7 +36,8 @@ Status read_properties(rd_kafka_conf_t& conf, const std::string& path) {
         one = trim_blanks(one);
         if (one.empty() || one[0] == '#') continue;
         const size_t equals = one.find('=');
-        if (equals == std::string_view::npos) return make_error(Code::invalid, "{}:{}: name=value", path, line);
+        if (equals == std::string_view::npos)
+            return make_error(Code::invalid, "{}:{}: expected name=value", path, line);
         TRY(set(conf, std::string(trim_blanks(one.substr(0, equals))), std::string(trim_blanks(one.substr(equals + 1))))
                 .context("{}:{}", path, line));
     }

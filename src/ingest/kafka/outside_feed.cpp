@@ -55,7 +55,7 @@ Places OutsideFeed::take(RecordIntake& to) const {
             uint64_t others = 0;
             if (error_log.allow(&others))
                 log_warn(
-                    "kafka", "a topic of an outside broker cannot be read",
+                    "kafka", "cannot consume a topic from an external broker",
                     {{"topic", intake_.topic}, {"error", rd_kafka_message_errstr(message.get())}, {"more", others}});
             break;
         }

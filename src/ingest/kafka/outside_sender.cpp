@@ -26,7 +26,7 @@ constexpr int64_t FIRST_PAUSE_MS = 500;
 constexpr int64_t PAUSE_MS_MAX = 30'000;
 
 CounterFamily sent_records{
-    "belfry_kafka_sent_records_total", "Records that were sent on to outside brokers, by topic there.", {"topic"}};
+    "belfry_kafka_sent_records_total", "Records forwarded to external brokers, by destination topic.", {"topic"}};
 
 /// Takes `error`.
 Status status_of(rd_kafka_error_t* error, std::string_view what) {
@@ -70,7 +70,7 @@ void OutsideSender::run() {
         const Status done = send_all();
         if (done.ok()) return;
         int64_t left_ms = pause.failed(broker_.clock().monotonic_ms(), done.error().message);
-        log_warn("kafka", "records are not sent on, tried again",
+        log_warn("kafka", "forwarding records failed; retrying",
                  {{"topic", outlet_.topic}, {"error", done.error().message}, {"pause_ms", left_ms}});
         for (; left_ms > 0 && !stopping_; left_ms -= WAIT_MS)
             std::this_thread::sleep_for(std::chrono::milliseconds(WAIT_MS));
@@ -84,14 +84,16 @@ Result<OutsideSender::Positions> OutsideSender::read_positions() const {
     rd_kafka_topic_partition_list_add(asked.get(), outlet_.topic.c_str(), 0);
     const rd_kafka_resp_err_t error = rd_kafka_committed(reader.get(), asked.get(), ANSWER_MS);
     if (error != RD_KAFKA_RESP_ERR_NO_ERROR)
-        return make_error(Code::unavailable, "ask for the position: {}", rd_kafka_err2str(error));
+        return make_error(Code::unavailable, "fetch the committed offset: {}", rd_kafka_err2str(error));
     const rd_kafka_topic_partition_t& found = asked->elems[0];
     std::string_view left(static_cast<const char*>(found.metadata), found.metadata_size);
     Positions out;
     while (found.offset >= 0 && !left.empty()) {
         const size_t comma = std::min(left.find(','), left.size());
         const auto one = parse_uint(left.substr(0, comma));
-        if (!one) return make_error(Code::corrupt, "the group {} there is somebody else's", id_);
+        if (!one)
+            return make_error(Code::corrupt, "consumer group {} on the external broker is used by another application",
+                              id_);
         out.push_back(*one);
         left.remove_prefix(std::min(comma + 1, left.size()));
     }
@@ -126,7 +128,7 @@ Status OutsideSender::produce(rd_kafka_t* producer, const BatchRecord& record) c
     put(fields[4], record.key);
     rd_kafka_error_t* const error = rd_kafka_produceva(producer, fields, std::size(fields));
     if (error != nullptr) rd_kafka_headers_destroy(headers);
-    return status_of(error, "write a record");
+    return status_of(error, "produce a record");
 }
 
 Status OutsideSender::commit(rd_kafka_t* producer, const Positions& positions) const {
@@ -137,18 +139,19 @@ Status OutsideSender::commit(rd_kafka_t* producer, const Positions& positions) c
         sum += position;
     }
     if (text.size() > POSITIONS_BYTES_MAX)
-        return make_error(Code::too_large, "{} has more partitions than a broker keeps positions of", outlet_.from);
+        return make_error(Code::too_large, "{} has too many partitions to store their offsets on the external broker",
+                          outlet_.from);
     const Places places(rd_kafka_topic_partition_list_new(1));
     rd_kafka_topic_partition_t* const place = rd_kafka_topic_partition_list_add(places.get(), outlet_.topic.c_str(), 0);
     place->offset = static_cast<int64_t>(sum);
     place->metadata = std::malloc(text.size());  // librdkafka frees it
-    if (place->metadata == nullptr) return make_error(Code::try_again, "no memory");
+    if (place->metadata == nullptr) return make_error(Code::try_again, "out of memory");
     std::memcpy(place->metadata, text.data(), text.size());
     place->metadata_size = text.size();
     const std::unique_ptr<rd_kafka_consumer_group_metadata_t, decltype(&rd_kafka_consumer_group_metadata_destroy)>
         group(rd_kafka_consumer_group_metadata_new(id_.c_str()), rd_kafka_consumer_group_metadata_destroy);
     TRY(status_of(rd_kafka_send_offsets_to_transaction(producer, places.get(), group.get(), ANSWER_MS),
-                  "write the position"));
+                  "commit the offset"));
     return status_of(rd_kafka_commit_transaction(producer, ANSWER_MS), "commit");
 }
 

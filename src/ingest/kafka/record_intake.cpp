@@ -13,7 +13,7 @@ constexpr size_t BYTES = 1UL << 20;  // that are sent together
 constexpr size_t BODIES = 100;
 
 CounterFamily feed_records{"belfry_kafka_feed_records_total",
-                           "Records of users' topics that were taken in, by topic and outcome.",
+                           "Records ingested from user topics, by topic and outcome.",
                            {"topic", "outcome"}};
 LogLimiter refusal_log;
 
@@ -60,7 +60,7 @@ RecordIntake::Outcome RecordIntake::send(const std::string& body) const {
     if (answer.status == 429 || answer.status >= 500) return Outcome::later;
     uint64_t more = 0;
     if (refusal_log.allow(&more))
-        log_warn("kafka", "records of a topic are refused",
+        log_warn("kafka", "records from a topic were rejected",
                  {{"path", format_.path}, {"answer", std::string_view(answer.body).substr(0, 300)}, {"more", more}});
     return Outcome::refused;
 }

@@ -51,7 +51,7 @@ Result<std::optional<std::string_view>> JsonList::next() {
     at_ = std::min(text_.find_first_not_of(" \t\r\n[],", at_), text_.size());
     if (at_ == text_.size()) return std::optional<std::string_view>();
     if (text_[at_] != '{')
-        return make_error(Code::invalid, "the list has something else than objects: {}", rest().substr(0, 40));
+        return make_error(Code::invalid, "the array contains a value that is not an object: {}", rest().substr(0, 40));
     const size_t size = end_of_object(rest());
     if (size != std::string_view::npos) {
         const std::string_view object = rest().substr(0, size);
@@ -59,7 +59,7 @@ Result<std::optional<std::string_view>> JsonList::next() {
         return std::optional(object);
     }
     if (rest().size() > OBJECT_BYTES_MAX)
-        return make_error(Code::too_large, "an object of the list has more than {} MiB", OBJECT_BYTES_MAX >> 20);
+        return make_error(Code::too_large, "an object in the array exceeds {} MiB", OBJECT_BYTES_MAX >> 20);
     return std::optional<std::string_view>();
 }
 

@@ -33,7 +33,7 @@ struct Total {
     }
     [[nodiscard]] std::string refusals() const {
         if (bad.count == 0) return describe_refusals(lines);
-        return fmt::format("{}; {} lines refused, {} stored", bad.first_message, bad.count + lines.refused,
+        return fmt::format("{}; {} lines rejected, {} stored", bad.first_message, bad.count + lines.refused,
                            lines.accepted);
     }
 };
@@ -67,7 +67,7 @@ void read_block(std::string_view text, uint64_t lines_before, PlainLines* plain,
         else if (plain != nullptr)
             plain->add(line, to);
         else
-            bad.add(number, fmt::format("line {}: no JSON object", number), line);
+            bad.add(number, fmt::format("line {}: not a JSON object", number), line);
     }
 }
 
@@ -80,7 +80,7 @@ Status read_list(std::string_view text, std::string& rest, RecordReader& to, Bad
         if (record.ok())
             to.add(*record);
         else
-            bad.add(0, "an object of the list cannot be read: " + record.error().message, *object);
+            bad.add(0, "invalid object in the array: " + record.error().message, *object);
     }
     rest = list.rest();
     return {};
@@ -101,9 +101,9 @@ http::Response take(bool takes_text, const Parts& parts, const http::Request& re
     if (total.is_list) {
         const std::string_view text = lines.keep(std::exchange(total.rest, {}) + request.body);
         if (Status read = read_list(text, total.rest, reader, bad); !read.ok())
-            return refuse_lines(std::move(read).error().context("{} lines were stored, then", total.lines.accepted),
+            return refuse_lines(std::move(read).error().context("failed after storing {} lines", total.lines.accepted),
                                 parts.stats);
-        if (request.block.last && !total.rest.empty()) bad.add(0, "the list has no end", total.rest);
+        if (request.block.last && !total.rest.empty()) bad.add(0, "unterminated JSON array", total.rest);
     } else {
         PlainLines plain{.lines = lines, .time_ns = total.time_ns};
         read_block(lines.keep(request.body), request.block.lines_before, takes_text ? &plain : nullptr, reader, bad);
@@ -115,7 +115,7 @@ http::Response take(bool takes_text, const Parts& parts, const http::Request& re
         total.bad.count += bad.count;
     Result<LineOutcome> written = parts.sink.write(std::move(lines));
     if (!written.ok())
-        return refuse_lines(std::move(written).error().context("{} lines were stored, then", total.lines.accepted),
+        return refuse_lines(std::move(written).error().context("failed after storing {} lines", total.lines.accepted),
                             parts.stats);
     report_lines(*written, request.body.size(), request.remote_address, parts.stats);
     total.add(*written);

@@ -32,9 +32,9 @@ void report_refused_lines(const LineOutcome& outcome, ReceiverStats& stats) {
 }
 
 std::string describe_refusals(const LineOutcome& outcome) {
-    return fmt::format("{} of {} lines refused{}; first: {}: {:?}", outcome.refused, outcome.refused + outcome.accepted,
-                       outcome.accepted > 0 ? ", the others are stored" : "", outcome.first_message,
-                       outcome.first_line);
+    return fmt::format("{} of {} lines rejected{}; first error: {}: {:?}", outcome.refused,
+                       outcome.refused + outcome.accepted, outcome.accepted > 0 ? ", the rest were stored" : "",
+                       outcome.first_message, outcome.first_line);
 }
 
 http::Response store_lines(LogSink& sink, LineBuilder lines, const http::Request& request, ReceiverStats& stats) {

@@ -114,7 +114,7 @@ void LineBuilder::add(int64_t time_ns, std::string_view text) {
     if (time_ns == 0) time_ns = times_.now_ns;
     if (stream_is_bad_)
         return refuse(LineRefusal::bad_labels,
-                      fmt::format("a stream has more than {} labels, or one of more than {} bytes (logs.labels_max, "
+                      fmt::format("stream has more than {} labels, or a label longer than {} bytes (logs.labels_max, "
                                   "logs.label_bytes_max)",
                                   config_.labels_max, config_.label_bytes_max),
                       text);
@@ -122,11 +122,11 @@ void LineBuilder::add(int64_t time_ns, std::string_view text) {
         const DateTime at = date_time_at(time_ns / MS_NS);
         return refuse(
             LineRefusal::too_old,
-            fmt::format("of {:04}-{:02}-{:02}, which is older than server.retention", at.year, at.month, at.day), text);
+            fmt::format("timestamp {:04}-{:02}-{:02} is older than server.retention", at.year, at.month, at.day), text);
     }
     if (time_ns > times_.newest_ns)
         return refuse(LineRefusal::too_far_ahead,
-                      fmt::format("{} minutes ahead of this machine's clock (logs.future_max)",
+                      fmt::format("timestamp is {} minutes in the future (logs.future_max)",
                                   (time_ns - times_.now_ns) / MINUTE_NS),
                       text);
     const size_t original_bytes = text.size();

@@ -106,13 +106,13 @@ bool LineCounts::write(Lines::iterator begin, Lines::iterator end) {
             batch.metadata.push_back({.name = std::string(name),
                                       .type = model::MetricType::gauge,
                                       .unit = "",
-                                      .help = "Lines of logs with this level: 1 for each"});
+                                      .help = "Log lines of this level; each line is a sample of value 1"});
     const Result<WriteOutcome> written = sink_(batch);
     is_described_ = is_described_ || written.ok();
     if (written.ok() || may_pass(written.error().code)) return written.ok();
     uint64_t more = 0;
     if (write_log.allow(&more))
-        log_warn("ingest", "metrics of errors in logs are not taken",
+        log_warn("ingest", "could not write the log.warn and log.error metrics",
                  {{"error", written.error().message}, {"more", more}});
     return true;
 }

@@ -42,7 +42,7 @@ SourceMark decode_mark(std::string_view bytes) {
 Result<std::unique_ptr<SourceMarks>> SourceMarks::open(queue::Queue& queue, FileSystem& files, std::string path) {
     std::unique_ptr<SourceMarks> out(new SourceMarks(queue, files, std::move(path)));
     if (const Status loaded = out->load(); !loaded.ok() && loaded.error().code != Code::not_found)
-        log_warn("ingest", "what other nodes have read is lost; it is taken from the log again",
+        log_warn("ingest", "read positions of other nodes were lost; rebuilding them from the WAL",
                  {{"file", out->path_}, {"error", loaded.error().message}});
     out->offset_ = std::max(out->offset_, queue.begin_offset(TOPIC));
     out->consumer_ = TRY(queue.add_consumer({.name = "log_marks",
@@ -63,8 +63,7 @@ Status SourceMarks::load() {
     const JsonView saved = TRY(JsonView::parse(text));
     const JsonView nodes = saved.get("nodes");
     const auto as_of = saved.get("offset").as_int();
-    if (!as_of || *as_of < 0 || !nodes.is_object())
-        return make_error(Code::corrupt, "{} is not what Belfry writes there", path_);
+    if (!as_of || *as_of < 0 || !nodes.is_object()) return make_error(Code::corrupt, "{} has an invalid format", path_);
     for (const std::string& id : nodes.keys()) {
         const JsonView sources = nodes.get(id);
         for (const std::string& source : sources.keys()) {
@@ -95,7 +94,7 @@ void SourceMarks::run() {
     const auto save_own = [&] {
         uint64_t offset = 0;
         if (const Status saved = save(path_, &offset); !saved.ok()) {
-            log_warn("ingest", "could not save what other nodes have read; it will be tried again",
+            log_warn("ingest", "could not save the read positions of other nodes; retrying",
                      {{"error", saved.error().message}});
             return;
         }
@@ -105,7 +104,7 @@ void SourceMarks::run() {
     while (!stopping_) {
         const auto records = consumer_->poll(POLL_MS);
         if (!records.ok()) {
-            log_warn("ingest", "cannot read what other nodes have read; trying again",
+            log_warn("ingest", "cannot load the read positions of other nodes; retrying",
                      {{"error", records.error().message}});
             std::this_thread::sleep_for(std::chrono::milliseconds(POLL_MS));
             continue;
@@ -167,7 +166,8 @@ Status SourceMarks::copy_to(const std::string& path) {
             const std::lock_guard lock(mutex_);
             if (offset_ >= wanted) break;
         }
-        if (waited.count() >= COPY_WAIT_MS) return make_error(Code::timeout, "the log of lines is read too slowly");
+        if (waited.count() >= COPY_WAIT_MS)
+            return make_error(Code::timeout, "timed out waiting for read positions to catch up with the WAL");
         std::this_thread::sleep_for(LOOK_AGAIN);
     }
     return save(path);

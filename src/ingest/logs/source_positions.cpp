@@ -30,7 +30,7 @@ Result<std::unique_ptr<SourcePositions>> SourcePositions::open(queue::Queue& que
     const uint64_t end = queue.end_offset(TOPIC);
     uint64_t offset = end;
     if (const Status loaded = out->load(offset); !loaded.ok() && loaded.error().code != Code::not_found)
-        log_error("ingest", "it is lost how far files and the journal were read; reading them again",
+        log_error("ingest", "read positions of log files and the journal were lost; reading them again",
                   {{"file", out->path_}, {"error", loaded.error().message}});
     if (marks != nullptr) out->move(marks->of(out->id_, offset));
     out->consumer_ = TRY(queue.add_consumer({.name = "log_sources",
@@ -39,7 +39,7 @@ Result<std::unique_ptr<SourcePositions>> SourcePositions::open(queue::Queue& que
                                              .position = std::min(offset, end),
                                              .keep_bytes = KEEP_BYTES,
                                              .keep_ms = KEEP_MS}));
-    TRY(out->replay(end).context("read how far files and the journal were read"));
+    TRY(out->replay(end).context("load the read positions of log files and the journal"));
     if (out->id_.empty()) {
         out->id_ = new_id();
         out->changed_ = true;
@@ -55,7 +55,7 @@ Status SourcePositions::load(uint64_t& offset) {
     const auto as_of = saved.get("offset").as_int();
     std::string id = saved.string_or("id", "");
     if (id.empty() || !as_of || *as_of < 0 || !sources.is_object())
-        return make_error(Code::corrupt, "{} is not what Belfry writes there", path_);
+        return make_error(Code::corrupt, "{} has an invalid format", path_);
     for (const std::string& source : sources.keys())
         positions_[source] = sources.string_or(source, "");
     id_ = std::move(id);
@@ -121,7 +121,7 @@ void SourcePositions::keep_up() {
     consumer_->applied_up_to(queue_.end_offset(TOPIC));
     if (++calls_ % SAVE_EVERY != 0) return;
     if (const Status saved = save(); !saved.ok())
-        log_warn("ingest", "could not save how far files and the journal are read; it will be tried again",
+        log_warn("ingest", "could not save the read positions of log files and the journal; retrying",
                  {{"error", saved.error().message}});
 }
 

@@ -4,16 +4,15 @@
 
 namespace belfry::ingest {
 
-inline Counter lines_accepted{"belfry_ingest_lines_total", "Lines of logs that were made durable"};
-inline Counter lines_cut{"belfry_ingest_lines_cut_total",
-                         "Lines of which only the beginning was kept (logs.line_bytes_max)"};
-inline Counter lines_past_streams{"belfry_ingest_lines_past_streams_total",
-                                  "Lines whose labels became fields, as there were too many sources "
-                                  "(logs.streams_max)"};
+inline Counter lines_accepted{"belfry_ingest_lines_total", "Log lines durably written"};
+inline Counter lines_cut{"belfry_ingest_lines_cut_total", "Log lines truncated (logs.line_bytes_max)"};
+inline Counter lines_past_streams{
+    "belfry_ingest_lines_past_streams_total",
+    "Log lines whose labels were stored as fields because the stream limit was reached (logs.streams_max)"};
 inline Counter lines_scrubbed{"belfry_ingest_lines_scrubbed_total",
-                              "Lines in which secrets were replaced (span.secrets)"};
+                              "Log lines in which secrets were redacted (span.secrets)"};
 inline Counter line_counts_lost{"belfry_ingest_line_counts_lost_total",
-                                "Warnings and errors that log.warn and log.error do not count"};
-inline CounterFamily lines_refused{"belfry_ingest_lines_refused_total", "Lines that were refused", {"reason"}};
+                                "Warning and error lines missing from the log.warn and log.error metrics"};
+inline CounterFamily lines_refused{"belfry_ingest_lines_refused_total", "Log lines rejected, by reason", {"reason"}};
 
 }  // namespace belfry::ingest

@@ -36,7 +36,7 @@ Result<LineRecord> LogWriter::prepare(LineBuilder lines) const {
     const uint64_t ahead = out.outcome.by_reason[static_cast<size_t>(LineRefusal::too_far_ahead)];
     if (out.outcome.accepted == 0 && ahead > 0 && ahead == out.outcome.refused && clock_.behind())
         return make_error(Code::try_again,
-                          "this machine's clock seems to be behind that of the lines (logs.future_max): send later");
+                          "the server's clock appears to be behind the log timestamps (logs.future_max): retry later");
     if (out.outcome.accepted == 0) return out;
     auto decoded = std::make_shared<codec::DecodedLogs>();
     decoded->lines = all;

@@ -39,7 +39,7 @@ Status take_entry(std::string_view message, LineBuilder& to) {
             codec::ProtoReader timestamp(entry.bytes());
             while (timestamp.next())
                 time_ns += timestamp.int64() * (timestamp.field() == 1 ? SECOND_NS : 1);
-            if (!timestamp.ok()) return bad("a torn timestamp");
+            if (!timestamp.ok()) return bad("malformed timestamp");
         } else if (entry.field() == 2) {
             text = entry.bytes();
         } else if (entry.field() == 3) {
@@ -47,10 +47,10 @@ Status take_entry(std::string_view message, LineBuilder& to) {
             model::Label& label = metadata.emplace_back();
             while (pair.next())
                 (pair.field() == 1 ? label.name : label.value) = pair.bytes();
-            if (!pair.ok()) return bad("torn metadata");
+            if (!pair.ok()) return bad("malformed structured metadata");
         }
     }
-    if (!entry.ok()) return bad("a torn entry");
+    if (!entry.ok()) return bad("malformed entry");
     to.add(time_ns, text);
     for (const model::Label& label : metadata)
         to.add_label(label.name, label.value);
@@ -61,7 +61,7 @@ Result<int64_t> time_of(const JsonView& value) {
     if (const auto number = value.as_int()) return *number;
     const auto text = value.as_string();
     const auto number = text ? parse_int(*text) : std::nullopt;
-    if (!number) return bad("the time of a line is not a number of nanoseconds");
+    if (!number) return bad("the timestamp of a line is not a number of nanoseconds");
     return *number;
 }
 
@@ -78,7 +78,7 @@ Status take_old_stream(const JsonView& stream, LineBuilder& to) {
         const JsonView entry = entries.at(i);
         const std::optional<int64_t> time_ns = record_time_ns(text_of(entry.get("ts")));
         auto line = entry.get("line").as_string();
-        if (!line || !time_ns) return bad("an entry is {\"ts\": \"2026-12-23T10:00:00Z\", \"line\": \"...\"}");
+        if (!line || !time_ns) return bad("an entry must be {\"ts\": \"2026-12-23T10:00:00Z\", \"line\": \"...\"}");
         to.add(*time_ns, to.keep(*std::move(line)));
     }
     return {};
@@ -88,18 +88,18 @@ Status take_stream(const JsonView& stream, LineBuilder& to) {
     if (stream.get("labels").is_string() && stream.get("entries").is_array()) return take_old_stream(stream, to);
     const JsonView source = stream.get("stream");
     const JsonView values = stream.get("values");
-    if (!source.is_object() || !values.is_array()) return bad("a stream has an object `stream` and a list `values`");
+    if (!source.is_object() || !values.is_array()) return bad("a stream needs a `stream` object and a `values` array");
     std::vector<model::Label> labels;
     for (const std::string& name : source.keys()) {
         auto value = source.get(name).as_string();
-        if (!value) return bad("the value of a label is not a text");
+        if (!value) return bad("a label value is not a string");
         labels.push_back({to.keep(name), to.keep(*std::move(value))});
     }
     to.begin_stream(std::move(labels));
     for (size_t i = 0; i < values.size(); ++i) {
         const JsonView value = values.at(i);
         auto line = value.at(1).as_string();
-        if (!line) return bad("a value is [\"time in nanoseconds\", \"line\"]");
+        if (!line) return bad("a value must be [\"time in nanoseconds\", \"line\"]");
         to.add(TRY(time_of(value.at(0))), to.keep(*std::move(line)));
         const JsonView metadata = value.at(2);
         for (const std::string& name : metadata.keys())
@@ -119,20 +119,20 @@ Status decode_protobuf(std::string_view message, LineBuilder& to) {
         codec::ProtoReader head(stream);
         while (head.next())
             if (head.field() == 1) labels = head.bytes();
-        if (!head.ok()) return bad("a torn stream");
+        if (!head.ok()) return bad("malformed stream");
         TRY(begin_stream(labels, to));
         codec::ProtoReader entries(stream);
         while (entries.next())
             if (entries.field() == 2) TRY(take_entry(entries.bytes(), to));
     }
-    if (!request.ok()) return bad("no PushRequest of Loki");
+    if (!request.ok()) return bad("the body is not a Loki PushRequest");
     return {};
 }
 
 Status decode_json(std::string_view message, LineBuilder& to) {
     const JsonView request = TRY(JsonView::parse(message));
     const JsonView streams = request.get("streams");
-    if (!streams.is_array()) return bad("the list `streams` is missing");
+    if (!streams.is_array()) return bad("the `streams` array is missing");
     for (size_t i = 0; i < streams.size(); ++i)
         TRY(take_stream(streams.at(i), to));
     return {};

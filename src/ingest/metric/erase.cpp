@@ -5,8 +5,8 @@
 namespace belfry::ingest {
 
 Result<uint64_t> MetricWriter::erase(std::string_view tenant, const model::Matchers& matchers, model::TimeRange range) {
-    if (matchers.empty()) return make_error(Code::invalid, "name the series to erase");
-    if (range.from_ms >= range.to_ms) return make_error(Code::invalid, "the range of what to erase is empty");
+    if (matchers.empty()) return make_error(Code::invalid, "specify the series to delete");
+    if (range.from_ms >= range.to_ms) return make_error(Code::invalid, "the time range to delete is empty");
     auto record = std::make_shared<model::MetricBatch>();
     record->deletions.push_back({.tenant = std::string(tenant), .matchers = matchers, .range = range});
     queue::Append append;

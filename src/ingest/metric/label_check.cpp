@@ -39,16 +39,16 @@ std::optional<LabelRefusal> canonical_labels(std::vector<model::Label>& labels,
         named != labels.end() && named->name == model::METRIC_NAME ? named->value : std::string_view();
     for (size_t i = 0; i < labels.size(); ++i) {
         const auto& [name, value] = labels[i];
-        if (name.empty()) return refuse(Refusal::invalid_labels, "a label without a name");
+        if (name.empty()) return refuse(Refusal::invalid_labels, "empty label name");
         if (i > 0 && labels[i - 1].name == name)
-            return refuse(Refusal::duplicate_label, fmt::format("label \"{}\" is given twice", shown(name)));
+            return refuse(Refusal::duplicate_label, fmt::format("duplicate label \"{}\"", shown(name)));
         if (name.size() > limits.label_name_bytes_max)
             return refuse(Refusal::too_large,
-                          fmt::format("label name \"{}\" of {} bytes, limit {} (metric.label_name_bytes_max)",
+                          fmt::format("label name \"{}\" has {} bytes, limit {} (metric.label_name_bytes_max)",
                                       shown(name), name.size(), limits.label_name_bytes_max));
         if (value.size() > limits.label_value_bytes_max)
             return refuse(Refusal::too_large,
-                          fmt::format("value of label \"{}\" of {} bytes, limit {} (metric.label_value_bytes_max)",
+                          fmt::format("value of label \"{}\" has {} bytes, limit {} (metric.label_value_bytes_max)",
                                       shown(name), value.size(), limits.label_value_bytes_max));
         if (!is_utf8(name))
             return refuse(Refusal::invalid_labels, fmt::format("label name \"{}\" is not UTF-8", shown(name)));
@@ -59,7 +59,7 @@ std::optional<LabelRefusal> canonical_labels(std::vector<model::Label>& labels,
         const std::optional<std::string> bound = model::canonical_bound(metric_name, name, value);
         put_sized(canonical, bound ? std::string_view(*bound) : value);
     }
-    if (canonical.size() == before) return refuse(Refusal::invalid_labels, "a series without labels");
+    if (canonical.size() == before) return refuse(Refusal::invalid_labels, "series has no labels");
     return std::nullopt;
 }
 

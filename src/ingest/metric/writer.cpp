@@ -36,7 +36,7 @@ class CanonicalDecoder final : public LabelDecoder {
         while (!in.done()) {
             model::Label label;
             if (!in.sized(&label.name) || !in.sized(&label.value))
-                return make_error(Code::invalid, "labels are cut off");
+                return make_error(Code::invalid, "labels are truncated");
             labels.push_back(label);
         }
         return {};
@@ -193,9 +193,9 @@ void check_exemplars(const WireBatch& batch, Scratch& s, WriteOutcome& outcome) 
         const model::Exemplar& exemplar = batch.exemplars[place];
         std::string wrong;
         if (exemplar.time_ms < s.oldest_ms)
-            wrong = fmt::format("exemplar at {} is older than the retention", exemplar.time_ms);
+            wrong = fmt::format("exemplar at {} is older than the retention period", exemplar.time_ms);
         else if (exemplar.time_ms >= s.newest_ms)
-            wrong = fmt::format("exemplar at {} is too far ahead of the clock: limit {} (metric.future_max)",
+            wrong = fmt::format("exemplar at {} is too far in the future: limit {} (metric.future_max)",
                                 exemplar.time_ms, s.newest_ms);
         else
             wrong = check_exemplar(exemplar);
@@ -226,9 +226,9 @@ void hash_rows(const WireBatch& batch, const uint64_t seeds[2], Scratch& s, Writ
             refuse(
                 outcome, old ? Refusal::too_old : Refusal::too_far_ahead, 1,
                 [&] {
-                    return old ? fmt::format("sample at {} is older than the retention, which begins at {}", time_ms,
-                                             s.oldest_ms)
-                               : fmt::format("sample at {} is too far ahead of the clock: limit {} (metric.future_max)",
+                    return old ? fmt::format("sample at {} is older than the retention period, which begins at {}",
+                                             time_ms, s.oldest_ms)
+                               : fmt::format("sample at {} is too far in the future: limit {} (metric.future_max)",
                                              time_ms, s.newest_ms);
                 },
                 [&] { return show_series(batch, series.wire); });
@@ -327,19 +327,19 @@ std::optional<OverLimit> over_limit(
     const Tables& t, const SeriesLimits& limits, model::LabelsView labels, uint32_t metric, uint32_t tenant) {
     if (t.series.size() >= limits.max_series)
         return OverLimit{
-            fmt::format("{} series, the limit (metric.max_series)", limits.max_series), "metric.max_series", {}};
+            fmt::format("limit of {} series reached (metric.max_series)", limits.max_series), "metric.max_series", {}};
     if (limits.max_series_per_tenant != 0 && tenant != NONE && t.tenants[tenant].series >= limits.max_series_per_tenant)
-        return OverLimit{
-            fmt::format("tenant has {} series, the limit (metric.max_series_per_tenant)", limits.max_series_per_tenant),
-            "metric.max_series_per_tenant",
-            {}};
+        return OverLimit{fmt::format("tenant reached its limit of {} series (metric.max_series_per_tenant)",
+                                     limits.max_series_per_tenant),
+                         "metric.max_series_per_tenant",
+                         {}};
     if (limits.max_series_per_metric != 0 && metric != NONE && t.metrics[metric].series >= limits.max_series_per_metric)
-        return OverLimit{fmt::format("metric {} has {} series, the limit (metric.max_series_per_metric)",
+        return OverLimit{fmt::format("metric {} reached its limit of {} series (metric.max_series_per_metric)",
                                      t.metrics[metric].name, limits.max_series_per_metric),
                          "metric.max_series_per_metric",
                          {}};
     if (const std::string_view label = t.cardinality.over_limit(labels.tenant(), labels); !label.empty())
-        return OverLimit{fmt::format("label {} has {} values, the limit (metric.max_values_per_label)", label,
+        return OverLimit{fmt::format("label {} reached its limit of {} values (metric.max_values_per_label)", label,
                                      limits.max_values_per_label),
                          "metric.max_values_per_label", label};
     return std::nullopt;
@@ -472,7 +472,7 @@ void fill_samples(const WireBatch& batch, const Scratch& s, model::MetricBatch& 
         const uint32_t series = batch.exemplar_rows[place];
         const Scratch::Row& row = s.rows[series - s.first_row];
         if (row.refused) {
-            refuse_exemplar(batch, series, outcome, "the exemplar's series is refused");
+            refuse_exemplar(batch, series, outcome, "the exemplar's series was rejected");
             continue;
         }
         record.exemplars.push_back({row.id, batch.exemplars[place]});
@@ -580,7 +580,7 @@ Result<queue::Ticket> MetricWriter::append_rows(const WireBatch& batch,
         series_created.add(outcome.new_series - before.new_series);
         return ticket;
     }
-    return make_error(Code::unavailable, "the log keeps losing records: send later");
+    return make_error(Code::unavailable, "WAL writes keep failing: retry later");
 }
 
 /// All samples are ahead of a clock that is known to be behind: the sender is right, and is to come again.
@@ -590,9 +590,10 @@ std::optional<Error> MetricWriter::check_clock(const WireBatch& batch, const Wri
         return std::nullopt;
     const int64_t ahead_ms = batch.samples.front().time_ms - clock_.now_ms();
     if (ahead_ms > CENTURY_MS) return std::nullopt;
-    return make_error(Code::try_again,
-                      "this machine's clock seems to be {} s behind the samples (metric.future_max): send later",
-                      ahead_ms / 1'000);
+    return make_error(
+        Code::try_again,
+        "the server's clock appears to be {} s behind the sample timestamps (metric.future_max): retry later",
+        ahead_ms / 1'000);
 }
 
 Result<WriteOutcome> MetricWriter::write(const WireBatch& batch, std::string_view receiver) {

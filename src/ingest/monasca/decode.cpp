@@ -55,7 +55,7 @@ std::string check_text(std::string_view what, std::string_view text, uint8_t for
     for (const char c : text)
         seen |= BYTES[static_cast<uint8_t>(c)];
     if ((seen & forbidden) != 0)
-        return fmt::format("{} \"{}\" has one of the characters {}", what, shown(text),
+        return fmt::format("{} \"{}\" contains one of the forbidden characters {}", what, shown(text),
                            forbidden == IN_NAME ? NAME_FORBIDDEN : DIMENSION_FORBIDDEN);
     if (text.size() > TEXT_CHARACTERS_MAX && characters_of(text) > TEXT_CHARACTERS_MAX)
         return fmt::format("{} \"{}...\" has {} characters, limit {}", what, shown(text), characters_of(text),
@@ -124,8 +124,8 @@ std::string check_dimension_key(std::string_view key, std::string_view more_forb
     std::string wrong = check_text("dimension key", key, IN_DIMENSION);
     if (wrong.empty() && key.front() == '_') wrong = fmt::format("dimension key \"{}\" begins with _", shown(key));
     if (wrong.empty() && key.find_first_of(more_forbidden) != std::string_view::npos)
-        wrong = fmt::format("dimension key \"{}\" has one of the characters {}{}", shown(key), DIMENSION_FORBIDDEN,
-                            more_forbidden);
+        wrong = fmt::format("dimension key \"{}\" contains one of the forbidden characters {}{}", shown(key),
+                            DIMENSION_FORBIDDEN, more_forbidden);
     return wrong;
 }
 
@@ -144,14 +144,14 @@ void MetricReader::skip_space() {
 
 Status MetricReader::expect(char c) {
     skip_space();
-    if (p_ == end_ || *p_ != c) return broken(fmt::format("no '{}'", c));
+    if (p_ == end_ || *p_ != c) return broken(fmt::format("expected '{}'", c));
     p_++;
     return {};
 }
 
 Status MetricReader::read_text(std::string_view& out) {
     const char* from = p_;
-    if (p_ == end_ || *p_ != '"') return broken("no text");
+    if (p_ == end_ || *p_ != '"') return broken("expected a string");
     p_++;
     plain_ = true;
     seen_ = 0;
@@ -163,22 +163,22 @@ Status MetricReader::read_text(std::string_view& out) {
         if (c == '"') {
             out = {from, static_cast<size_t>(p_ - from)};
             if (plain_) return {};
-            return unquoted(out).ok() ? Status() : broken("a string with a bad escape or bytes that are not UTF-8");
+            return unquoted(out).ok() ? Status() : broken("string has an invalid escape sequence or invalid UTF-8");
         }
-        if (c < 0x20) return broken("a control character in a string");
+        if (c < 0x20) return broken("control character in a string");
         plain_ = false;
         if (c == '\\') {
             if (p_ == end_) break;
             p_++;
         }
     }
-    return broken("an unterminated string");
+    return broken("unterminated string");
 }
 
 Result<std::string_view> MetricReader::unquoted(std::string_view quoted) {
     const std::string_view inside = quoted.substr(1, quoted.size() - 2);
     if (plain_) return inside;
-    if (!unescape(inside, scratch_)) return broken("a string with a bad escape or bytes that are not UTF-8");
+    if (!unescape(inside, scratch_)) return broken("string has an invalid escape sequence or invalid UTF-8");
     return std::string_view(scratch_);
 }
 
@@ -200,7 +200,7 @@ Status MetricReader::read_number(double& out, bool& is_number) {
         is_number = true;
         return {};
     }
-    if (p_ == end_ || *p_ == 'N' || *p_ == 'I') return broken("no value");
+    if (p_ == end_ || *p_ == 'N' || *p_ == 'I') return broken("expected a value");
     if (*p_ != '-' && (*p_ < '0' || *p_ > '9')) return skip_value(DEPTH_MAX);
     const auto digits = [&] {
         const char* start = p_;
@@ -211,15 +211,15 @@ Status MetricReader::read_number(double& out, bool& is_number) {
     if (*p_ == '-') p_++;
     const char* whole = p_;
     const auto whole_digits = digits();
-    if (whole_digits == 0 || (whole_digits > 1 && *whole == '0')) return broken("a bad number");
+    if (whole_digits == 0 || (whole_digits > 1 && *whole == '0')) return broken("invalid number");
     if (p_ != end_ && *p_ == '.') {
         p_++;
-        if (digits() == 0) return broken("a bad number");
+        if (digits() == 0) return broken("invalid number");
     }
     if (p_ != end_ && (*p_ == 'e' || *p_ == 'E')) {
         p_++;
         if (p_ != end_ && (*p_ == '+' || *p_ == '-')) p_++;
-        if (digits() == 0) return broken("a bad number");
+        if (digits() == 0) return broken("invalid number");
     }
     const auto [at, bad] = std::from_chars(from, p_, out);
     // too small for a double is 0, too large infinite
@@ -230,8 +230,8 @@ Status MetricReader::read_number(double& out, bool& is_number) {
 
 Status MetricReader::skip_value(int depth) {
     skip_space();
-    if (p_ == end_) return broken("no value");
-    if (depth == 0) return broken("too deep");
+    if (p_ == end_) return broken("expected a value");
+    if (depth == 0) return broken("nested too deeply");
     std::string_view text;
     if (*p_ == '"') return read_text(text);
     if (*p_ == '{' || *p_ == '[') {
@@ -266,9 +266,9 @@ Status MetricReader::skip_value(int depth) {
     }
     double number = 0;
     bool is_number = false;
-    if (*p_ != '-' && *p_ != 'N' && *p_ != 'I' && (*p_ < '0' || *p_ > '9')) return broken("no value");
+    if (*p_ != '-' && *p_ != 'N' && *p_ != 'I' && (*p_ < '0' || *p_ > '9')) return broken("expected a value");
     TRY(read_number(number, is_number));
-    return is_number ? Status() : broken("no value");
+    return is_number ? Status() : broken("expected a value");
 }
 
 Status MetricReader::read_dimensions(std::string_view& out) {
@@ -345,7 +345,7 @@ Status MetricReader::read_metric(Metric& metric) {
     skip_space();
     if (p_ == end_ || *p_ != '{') {
         TRY(skip_value(DEPTH_MAX));
-        return make_error(Code::invalid, "it is not an object");
+        return make_error(Code::invalid, "not an object");
     }
     p_++;
     bool has_time = false;
@@ -360,7 +360,7 @@ Status MetricReader::read_metric(Metric& metric) {
         const std::string_view member = text.substr(1, text.size() - 2);
         TRY(expect(':'));
         skip_space();
-        if (p_ == end_) return broken("no value");
+        if (p_ == end_) return broken("expected a value");
         if (member == "name") {
             if (*p_ != '"') {
                 TRY(skip_value(DEPTH_MAX));
@@ -455,11 +455,11 @@ Status MonascaLabels::decode(std::string_view wire,
             i += wire[i] == '\\' ? 2 : 1;
         std::string text;
         if (i >= wire.size() || !unescape(wire.substr(from, i - from), text))
-            return make_error(Code::invalid, "a series that is no JSON");
+            return make_error(Code::invalid, "series is not valid JSON");
         texts.push_back(std::move(text));
         i++;
     }
-    if (texts.size() % 2 != 1) return make_error(Code::invalid, "a series that is no JSON");
+    if (texts.size() % 2 != 1) return make_error(Code::invalid, "series is not valid JSON");
     const auto keep = [&](std::string text) -> std::string_view { return arena.emplace_back(std::move(text)); };
     const size_t first = labels.size();
     arena.reserve(arena.size() + texts.size());

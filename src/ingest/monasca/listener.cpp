@@ -183,7 +183,7 @@ struct Handler {
                                              std::string_view key) {
         if (request.body.size() <= limit) return std::nullopt;
         return refuse(stats, 413, "too_large",
-                      fmt::format("a body of {} bytes, limit {} ({})", request.body.size(), limit, key));
+                      fmt::format("body has {} bytes, limit {} ({})", request.body.size(), limit, key));
     }
 };
 

@@ -50,7 +50,7 @@ struct Handler {
 
     http::Response take(const http::Request& request) const {
         if (request.body.size() > BODY_BYTES_MAX) {
-            const std::string message = fmt::format("a body of {} bytes, limit {}; send fewer points per request",
+            const std::string message = fmt::format("body has {} bytes, limit {}; send fewer points per request",
                                                     request.body.size(), BODY_BYTES_MAX);
             stats.refused("too_large", 1, message, "");
             return error_answer({413, "too_large", message});
@@ -72,9 +72,10 @@ struct Handler {
         }
         WriteAnswer answer = judge_write(outcome, request, stats);
         if (bad.count > 0)
-            answer = {400, "bad_data",
-                      fmt::format("{} points refused, {} taken; first: {}", bad.count + outcome.rejected_samples,
-                                  outcome.accepted_samples, bad.first[0].message)};
+            answer = {
+                400, "bad_data",
+                fmt::format("{} points rejected, {} accepted; first error: {}", bad.count + outcome.rejected_samples,
+                            outcome.accepted_samples, bad.first[0].message)};
         const bool details = request.query.has("details");
         if (details || request.query.has("summary")) return counted_answer(answer, outcome, bad, details);
         return answer.ok() ? http::empty_response(204) : error_answer(answer);

@@ -147,7 +147,7 @@ std::string make_distribution(const DistributionPoint& point, bool exponential, 
         if (point.bucket_counts.empty() && !point.bounds.empty()) return "bounds without bucket counts";
         for (size_t i = 0; i < point.bounds.size(); ++i)
             if (std::isnan(point.bounds[i]) || (i > 0 && point.bounds[i] <= point.bounds[i - 1]))
-                return "bucket bounds that do not ascend";
+                return "bucket bounds are not in ascending order";
         out.bounds = point.bounds;
         out.bucket_counts = point.bucket_counts;
         // Some SDKs read count and buckets one after the other while others observe: what one is behind is a matter of a
@@ -167,7 +167,7 @@ std::string make_distribution(const DistributionPoint& point, bool exponential, 
         return "";
     }
     if (point.scale < SCALE_MIN) return fmt::format("scale {} is coarser than {}", point.scale, SCALE_MIN);
-    if (std::isnan(point.zero_threshold) || point.zero_threshold < 0) return "a zero threshold below zero";
+    if (std::isnan(point.zero_threshold) || point.zero_threshold < 0) return "negative zero threshold";
     // here no bucket can take what the count is ahead; the next point has it
     out.count = sum_of(point.positive.counts) + sum_of(point.negative.counts) + point.zero_count;
     out.scale = point.scale;
@@ -177,7 +177,7 @@ std::string make_distribution(const DistributionPoint& point, bool exponential, 
     out.negative = point.negative;
     for (Buckets* side : {&out.positive, &out.negative}) {
         const int64_t end = static_cast<int64_t>(side->offset) + static_cast<int64_t>(side->counts.size());
-        if (end > INT32_MAX - 1) return "bucket indexes beyond those of any double";
+        if (end > INT32_MAX - 1) return "bucket indexes exceed the range of a double";
         trim(*side);
     }
     if (out.scale > SCALE_MAX) {

@@ -101,12 +101,12 @@ http::Response take_http(const Signal& signal, const http::Request& request) {
     };
     if (!json && type != PROTOBUF && type != "application/protobuf")
         return refuse(415, http::GrpcCode::invalid_argument, "content_type",
-                      fmt::format("content type {} is not OTLP's; expected application/x-protobuf or application/json",
+                      fmt::format("unsupported content type {}; expected application/x-protobuf or application/json",
                                   type.empty() ? "(none)" : type.substr(0, 100)));
     const std::optional<codec::Coding> coding = codec::coding_from_name(request.content_encoding);
     if (!coding)
         return refuse(415, http::GrpcCode::invalid_argument, "content_encoding",
-                      fmt::format("unknown Content-Encoding {}; there are gzip, deflate, zstd and snappy",
+                      fmt::format("unknown Content-Encoding {}; expected gzip, deflate, zstd or snappy",
                                   request.content_encoding.substr(0, 40)));
     Scratch& own = scratch();
     std::string_view message = request.body;

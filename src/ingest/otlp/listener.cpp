@@ -78,7 +78,8 @@ ExportOutcome MetricsReceiver::judge(const WriteOutcome& written, const MappedCo
     // a point may be several samples
     const uint64_t refused = std::min(counts.points, counts.refused + written.rejected_samples);
     std::string text = counts.first_message.empty() ? written.first_message : counts.first_message;
-    text = fmt::format("{} of {} data points refused, the others are stored; first: {}", refused, counts.points, text);
+    text = fmt::format("{} of {} data points rejected, the rest were stored; first error: {}", refused, counts.points,
+                       text);
     if (written.accepted_samples > 0) return {.refused = refused, .message = std::move(text)};
     // Nothing at all was taken. A limit does not pass by itself either: an exporter that repeats keeps its newer points.
     return {.error = Error{Code::invalid, std::move(text)}, .reason = "refused"};

@@ -44,7 +44,7 @@ const std::set<std::string_view> STREAM_ATTRIBUTES = {
 constexpr std::string_view LEVELS[] = {"", "trace", "debug", "info", "warn", "error", "fatal"};
 
 Error torn() {
-    return make_error(Code::invalid, "no ExportLogsServiceRequest");
+    return make_error(Code::invalid, "malformed ExportLogsServiceRequest message");
 }
 
 class Decoder {

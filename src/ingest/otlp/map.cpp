@@ -277,9 +277,9 @@ Status MetricsMapper::map_metric(Context& c, std::string_view message) {
         if (points.field() != 1) continue;
         ++c.counts.points;
         if (metric.name.empty()) {
-            refuse(c, metric, PointRefusal::no_name, "a metric without a name");
+            refuse(c, metric, PointRefusal::no_name, "metric has no name");
         } else if (!good_temporality) {
-            refuse(c, metric, PointRefusal::temporality, "a temporality that is neither delta nor cumulative");
+            refuse(c, metric, PointRefusal::temporality, "temporality is neither delta nor cumulative");
         } else if (metric.type == GAUGE || metric.type == SUM) {
             TRY(map_number(c, metric, points.bytes()));
         } else if (metric.type == SUMMARY) {
@@ -288,10 +288,10 @@ Status MetricsMapper::map_metric(Context& c, std::string_view message) {
             TRY(map_distribution(c, metric, points.bytes()));
         }
         if (arena_.bytes() > c.parts.series_bytes_max)
-            return make_error(Code::too_large,
-                              "the names and labels of all its series take more than {} bytes "
-                              "(http.decoded_bytes_max); send smaller batches",
-                              c.parts.series_bytes_max);
+            return make_error(
+                Code::too_large,
+                "the request's series names and labels exceed {} bytes (http.decoded_bytes_max); send smaller batches",
+                c.parts.series_bytes_max);
     }
     if (c.counts.points - points_before > c.counts.refused - refused_before) add_metadata(c, metric);
     return {};
@@ -345,12 +345,12 @@ std::optional<PointRefusal> MetricsMapper::judge(DeltaVerdict verdict, Context&)
 namespace {
 
 std::string why(PointRefusal reason) {
-    return reason == PointRefusal::late_delta ? "a point of delta temporality that is older than the current sum"
-                                              : "too many streams of delta temporality (otlp.delta_streams_max)";
+    return reason == PointRefusal::late_delta ? "out-of-order delta point: older than the current sum"
+                                              : "too many delta streams (otlp.delta_streams_max)";
 }
 
 Error busy_error() {
-    return make_error(Code::unavailable, "another request with the same delta streams is being stored; send again");
+    return make_error(Code::unavailable, "another request with the same delta streams is being stored; retry");
 }
 
 }  // namespace
@@ -365,7 +365,7 @@ Status MetricsMapper::map_number(Context& c, const Metric& metric, std::string_v
         return {};
     }
     if (!point.value) {
-        refuse(c, metric, PointRefusal::no_value, "a data point without a value");
+        refuse(c, metric, PointRefusal::no_value, "data point has no value");
         return {};
     }
     double value = *point.value;

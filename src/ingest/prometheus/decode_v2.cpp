@@ -75,7 +75,7 @@ Result<model::Exemplar> decode_exemplar_v2(std::string_view message, const Symbo
     for (const uint32_t ref : refs)
         bytes += symbols[ref].size();
     if (bytes > EXEMPLAR_BYTES_MAX || refs.size() > EXEMPLAR_BYTES_MAX)
-        return make_error(Code::invalid, "labels of an exemplar of more than {} bytes", EXEMPLAR_BYTES_MAX);
+        return make_error(Code::invalid, "exemplar labels exceed {} bytes", EXEMPLAR_BYTES_MAX);
     std::vector<model::Label> labels;
     for (size_t i = 0; i < refs.size(); i += 2)
         labels.push_back({symbols[refs[i]], symbols[refs[i + 1]]});
@@ -104,9 +104,11 @@ bool read_refs(std::string_view packed, std::vector<uint32_t>& refs) {
 }
 
 std::string check_refs(const std::vector<uint32_t>& refs, const Symbols& symbols) {
-    if (refs.size() % 2 != 0) return fmt::format("{} label references, names and values come in pairs", refs.size());
+    if (refs.size() % 2 != 0)
+        return fmt::format("odd number of label references ({}); names and values must come in pairs", refs.size());
     for (const uint32_t ref : refs) {
-        if (ref >= symbols.size()) return fmt::format("label reference {} of {} symbols", ref, symbols.size());
+        if (ref >= symbols.size())
+            return fmt::format("label reference {} is out of range for {} symbols", ref, symbols.size());
     }
     return "";
 }

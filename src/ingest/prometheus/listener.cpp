@@ -39,7 +39,7 @@ std::string content_type_problem(std::string_view content_type, bool& is_v2) {
     const std::string_view type = trim(content_type.substr(0, end));
     if (type != "application/x-protobuf")
         return fmt::format(
-            "content type {} is not that of remote write; expected application/x-protobuf with a snappy body", type);
+            "unsupported content type {} for remote write; expected application/x-protobuf with a snappy body", type);
     while (end < content_type.size()) {
         content_type.remove_prefix(end + 1);
         end = std::min(content_type.find(';'), content_type.size());

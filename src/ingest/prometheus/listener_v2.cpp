@@ -26,11 +26,11 @@ http::Response answer_v2(const WriteOutcome& outcome,
         if (bad->count > 0) stats.refused(bad->first_reason, bad->count, bad->first_message, "");
     if (series.count > 0)
         return http::error_response(400, "bad_data",
-                                    fmt::format("{} series or histograms refused, {} samples stored; first: {}",
+                                    fmt::format("{} series or histograms rejected, {} samples stored; first error: {}",
                                                 series.count, outcome.accepted_samples, series.first_message));
     if (exemplars.count > 0 && out.status == 204)
         return http::error_response(400, "bad_data",
-                                    fmt::format("{} exemplars cannot be read, all samples are stored; first: {}",
+                                    fmt::format("{} exemplars are invalid, all samples were stored; first error: {}",
                                                 exemplars.count, exemplars.first_message));
     return out;
 }

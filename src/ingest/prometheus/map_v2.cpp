@@ -61,13 +61,13 @@ Status WriteRequestMapperV2::read_symbols(std::string_view message) {
         const std::string_view symbol = request.bytes();
         const size_t begin = sized_bytes_.size();
         put_sized(sized_bytes_, symbol);
-        if (sized_bytes_.size() > UINT32_MAX) return make_error(Code::invalid, "symbols of more than 4 GiB");
+        if (sized_bytes_.size() > UINT32_MAX) return make_error(Code::invalid, "symbol table exceeds 4 GiB");
         symbols_.push_back(symbol);
         sized_.push_back({static_cast<uint32_t>(begin), static_cast<uint32_t>(sized_bytes_.size() - begin)});
     }
     sized_bytes_.append(COPY_BYTES, '\0');
     if (!request.ok()) return make_error(Code::invalid, "malformed Request message");
-    if (!symbols_.empty() && !symbols_[0].empty()) return make_error(Code::invalid, "symbol 0 is not the empty text");
+    if (!symbols_.empty() && !symbols_[0].empty()) return make_error(Code::invalid, "symbol 0 is not the empty string");
     return {};
 }
 
@@ -123,7 +123,7 @@ bool WriteRequestMapperV2::append_labels() {
     for (const uint32_t ref : parts_.refs)
         bytes += sized_[ref].size;
     if (bytes > SERIES_BYTES_MAX || wire_size_ + bytes > LABEL_BYTES_MAX) {
-        bad_.add("too_large", fmt::format("labels of {} bytes; a series may have {}, all of a request {}", bytes,
+        bad_.add("too_large", fmt::format("labels have {} bytes; the limit is {} per series and {} per request", bytes,
                                           SERIES_BYTES_MAX, LABEL_BYTES_MAX));
         return false;
     }

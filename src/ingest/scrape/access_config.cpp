@@ -92,7 +92,7 @@ Status read_headers(const YamlNode& node, const std::string& directory, HttpAcce
         for (const std::string& value : header.values)
             if (value.find_first_of("\r\n") != std::string::npos ||
                 header.name.find_first_of("\r\n: ") != std::string::npos)
-                fields.fail(item.first.line(), "a header of one line is expected");
+                fields.fail(item.first.line(), "a header needs a valid name and a single-line value");
         for (std::string& file : header.files)
             file = join_path(directory, file);
         if (Status status = fields.finish(); !status.ok()) return status;

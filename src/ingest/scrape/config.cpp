@@ -67,7 +67,7 @@ void read_protocols(YamlFields& fields, std::vector<Protocol>& out, std::vector<
         if (!protocol) {
             warnings.push_back(fmt::format("line {}: scrape_protocols: {} is not supported", fields.line(), name));
         } else if (std::find(out.begin(), out.end(), *protocol) != out.end()) {
-            fields.fail(fields.line(), fmt::format("scrape_protocols: {} is given twice", name));
+            fields.fail(fields.line(), fmt::format("scrape_protocols: duplicate {}", name));
         } else {
             out.push_back(*protocol);
         }
@@ -99,9 +99,9 @@ void read_static(YamlFields& fields, JobConfig& job) {
             if (job.relabel.empty() && target.find('/') != std::string::npos)
                 group.fail(
                     node->at(i).line(),
-                    fmt::format("target \"{}\" must be host:port; the path belongs into metrics_path, http or https "
-                                "into scheme",
-                                target));
+                    fmt::format(
+                        "target \"{}\" must be host:port; put the path in metrics_path, and http or https in scheme",
+                        target));
         for (const auto& [name, value] : out.labels)
             if (!model::is_label_name(name))
                 group.fail(node->at(i).line(), fmt::format("\"{}\" is not a label name", name));
@@ -148,7 +148,7 @@ void Reader::read_common(YamlFields& fields, Defaults& values) {
                         fields.line()));
     if (fields.take("scrape_failure_log_file") != nullptr)
         out.warnings.push_back(
-            fmt::format("line {}: scrape_failure_log_file is not supported: see the page Targets", fields.line()));
+            fmt::format("line {}: scrape_failure_log_file is not supported: see the Targets page", fields.line()));
 }
 
 Status Reader::read_global(const YamlNode& node) {
@@ -165,9 +165,9 @@ Status Reader::read_global(const YamlNode& node) {
         if (!model::is_label_name(name)) fields.fail(node.line(), fmt::format("\"{}\" is not a label name", name));
         value = expand_environment(value);
     }
-    if (defaults.interval_ms <= 0) fields.fail(node.line(), "scrape_interval must be above zero");
+    if (defaults.interval_ms <= 0) fields.fail(node.line(), "scrape_interval must be greater than zero");
     if (with_timeout && defaults.timeout_ms > defaults.interval_ms)
-        fields.fail(node.line(), "scrape_timeout of global is longer than its scrape_interval");
+        fields.fail(node.line(), "global scrape_timeout is longer than global scrape_interval");
     defaults.timeout_ms = std::min(defaults.timeout_ms, defaults.interval_ms);
     return fields.finish(&out.warnings);
 }
@@ -180,7 +180,7 @@ void Reader::read_discoveries(const YamlNode& node, YamlFields& fields, JobConfi
             FileDiscovery found;
             entry.list("files", found.files);
             entry.duration_ms("refresh_interval", found.refresh_ms);
-            if (found.files.empty()) entry.fail(list->at(i).line(), "files of a file discovery must not be empty");
+            if (found.files.empty()) entry.fail(list->at(i).line(), "files in file_sd_configs must not be empty");
             for (std::string& file : found.files) {
                 const std::string_view name = std::string_view(file).substr(std::min(file.rfind('.'), file.size()));
                 if (name != ".json" && name != ".yml" && name != ".yaml")
@@ -210,7 +210,7 @@ void Reader::read_discoveries(const YamlNode& node, YamlFields& fields, JobConfi
     for (const YamlNode::Item& item : node.items()) {
         const std::string& key = item.first.text();
         if (key.ends_with("_sd_configs") && key != "file_sd_configs" && key != "http_sd_configs")
-            warn_unused(fields, key, fmt::format(": job {} does not get the targets of this discovery", job.name));
+            warn_unused(fields, key, fmt::format(": job {} gets no targets from this service discovery", job.name));
     }
 }
 
@@ -220,14 +220,13 @@ Status Reader::read_job(const YamlNode& node) {
     Defaults values = defaults;
     fields.text("job_name", job->name);
     if (job->name.empty()) fields.fail(node.line(), "a scrape config needs a job_name");
-    if (!names.insert(job->name).second)
-        fields.fail(node.line(), fmt::format("job_name \"{}\" is given twice", job->name));
+    if (!names.insert(job->name).second) fields.fail(node.line(), fmt::format("duplicate job_name \"{}\"", job->name));
     fields.duration_ms("scrape_interval", values.interval_ms);
     const bool with_timeout = fields.duration_ms("scrape_timeout", values.timeout_ms);
-    if (values.interval_ms <= 0) fields.fail(node.line(), "scrape_interval must be above zero");
+    if (values.interval_ms <= 0) fields.fail(node.line(), "scrape_interval must be greater than zero");
     if (with_timeout && values.timeout_ms > values.interval_ms)
         fields.fail(node.line(), fmt::format("scrape_timeout of job {} is longer than its scrape_interval", job->name));
-    if (values.timeout_ms <= 0) fields.fail(node.line(), "scrape_timeout must be above zero");
+    if (values.timeout_ms <= 0) fields.fail(node.line(), "scrape_timeout must be greater than zero");
     values.timeout_ms = std::min(values.timeout_ms, values.interval_ms);
     read_common(fields, values);
     job->interval_ms = values.interval_ms;
@@ -321,7 +320,7 @@ Result<ScrapeFile> read_scrape_config(std::string_view text, const std::string& 
     if (files != nullptr && !fields.failed()) fields.check(reader.read_more_files(*files), files->line());
     (void)fields.take("rule_files");  // the rules take them from here
     for (const char* key : {"alerting", "storage", "remote_write", "remote_read", "tracing", "otlp", "runtime"})
-        reader.warn_unused(fields, key, ": only scraping is read from this file");
+        reader.warn_unused(fields, key, ": only scrape settings are read from this file");
     if (Status status = fields.finish(&reader.out.warnings); !status.ok()) return status.error();
     reader.out.shown = hide_url_passwords(print_yaml(root, is_secret));
     return std::move(reader.out);

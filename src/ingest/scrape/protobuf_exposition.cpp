@@ -220,7 +220,7 @@ bool fill_side(const std::vector<model::Histogram::Span>& spans,
 
 Result<std::shared_ptr<const model::Histogram>> native_of(const HistogramMessage& m, bool gauge) {
     if (m.schema < -4 || m.schema > 8)
-        return make_error(Code::corrupt, "a native histogram of schema {}; -4 to 8 are known", m.schema);
+        return make_error(Code::corrupt, "unsupported native histogram schema {}; expected -4 to 8", m.schema);
     auto out = std::make_shared<model::Histogram>();
     out->schema = static_cast<int8_t>(m.schema);
     out->reset_hint = gauge ? model::Histogram::ResetHint::gauge : model::Histogram::ResetHint::unknown;
@@ -243,7 +243,7 @@ Result<std::shared_ptr<const model::Histogram>> native_of(const HistogramMessage
     out->negative_spans = spans_of(m.negative_spans);
     if (!fill_side(out->positive_spans, m.positive_deltas, m.positive_counts, out->positive_buckets) ||
         !fill_side(out->negative_spans, m.negative_deltas, m.negative_counts, out->negative_buckets))
-        return make_error(Code::corrupt, "a native histogram whose spans and buckets do not fit");
+        return make_error(Code::corrupt, "native histogram spans do not match its buckets");
     return std::shared_ptr<const model::Histogram>(std::move(out));
 }
 
@@ -294,7 +294,7 @@ class Walker {
             }
         }
         ok = ok && in.ok() && is_utf8(metadata.name) && is_utf8(metadata.help) && is_utf8(metadata.unit);
-        if (!ok || metadata.name.empty()) return make_error(Code::corrupt, "a metric family that cannot be read");
+        if (!ok || metadata.name.empty()) return make_error(Code::corrupt, "malformed metric family");
         static constexpr model::MetricType TYPES[] = {model::MetricType::counter,   model::MetricType::gauge,
                                                       model::MetricType::summary,   model::MetricType::unknown,
                                                       model::MetricType::histogram, model::MetricType::gauge_histogram};
@@ -329,7 +329,7 @@ class Walker {
                 default: break;
             }
         }
-        if (!ok || !in.ok()) return make_error(Code::corrupt, "a metric that cannot be read");
+        if (!ok || !in.ok()) return make_error(Code::corrupt, "malformed metric");
         if (sample_.time_ms == 0) sample_.time_ms.reset();
         switch (kind) {
             case 2:
@@ -346,7 +346,7 @@ class Walker {
         double value = 0;
         while (in.next())
             if (in.field() == 1) value = in.float64();
-        if (!in.ok()) return make_error(Code::corrupt, "a value that cannot be read");
+        if (!in.ok()) return make_error(Code::corrupt, "malformed value");
         return emit("", value);
     }
 
@@ -363,7 +363,7 @@ class Walker {
             else if (in.field() == 3)
                 sample_.start_ms = read_timestamp(in.bytes(), ok);
         }
-        if (!ok || !in.ok()) return make_error(Code::corrupt, "a counter that cannot be read");
+        if (!ok || !in.ok()) return make_error(Code::corrupt, "malformed counter");
         return emit("", value, {}, {}, std::move(exemplars));
     }
 
@@ -392,7 +392,7 @@ class Walker {
                 ok = ok && quantile.ok();
             }
         }
-        if (!ok || !in.ok()) return make_error(Code::corrupt, "a summary that cannot be read");
+        if (!ok || !in.ok()) return make_error(Code::corrupt, "malformed summary");
         for (const auto& [quantile, value] : quantiles)
             if (Status status = emit("", value, "quantile", model::format_bound(quantile)); !status.ok()) return status;
         if (Status status = emit("_sum", sum); !status.ok()) return status;
@@ -402,7 +402,7 @@ class Walker {
     Status histogram(std::string_view message) {
         bool ok = true;
         HistogramMessage m = read_histogram(message, ok);
-        if (!ok) return make_error(Code::corrupt, "a histogram that cannot be read");
+        if (!ok) return make_error(Code::corrupt, "malformed histogram");
         sample_.start_ms = m.created_ms;
         if (m.is_native() && options_.native_histograms) {
             sample_.histogram = TRY(native_of(m, gauge_histogram_));
@@ -486,13 +486,13 @@ Status walk_protobuf_exposition(std::string_view body,
         size_t n = 0;
         for (unsigned shift = 0;; shift += 7) {
             if (n == body.size() || shift > 35)
-                return make_error(Code::corrupt, "the size of a metric family is cut off");
+                return make_error(Code::corrupt, "the length prefix of a metric family is truncated");
             const auto byte = static_cast<uint8_t>(body[n++]);
             size |= static_cast<uint64_t>(byte & 127) << shift;
             if (byte < 128) break;
         }
         body.remove_prefix(n);
-        if (size > body.size()) return make_error(Code::corrupt, "the last metric family is cut off");
+        if (size > body.size()) return make_error(Code::corrupt, "the last metric family is truncated");
         if (Status status = walker.family(body.substr(0, size)); !status.ok()) return status;
         body.remove_prefix(size);
     }

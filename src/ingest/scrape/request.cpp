@@ -21,7 +21,7 @@ Result<std::string> secret_of(const std::string& text, const std::string& file) 
     while (!secret.empty() && (secret.back() == '\n' || secret.back() == '\r' || secret.back() == ' '))
         secret.pop_back();
     if (secret.find_first_of("\r\n") != std::string::npos)
-        return make_error(Code::invalid, "{} has several lines", file);
+        return make_error(Code::invalid, "{} must contain a single line", file);
     return secret;
 }
 
@@ -31,7 +31,7 @@ Result<std::pair<http::Url, std::string>> redirected(const http::Url& from,
                                                      std::string_view location) {
     if (location.find("://") == std::string_view::npos) {
         std::string path(location);
-        if (location.starts_with("//")) return make_error(Code::invalid, "a redirect to {}", location);
+        if (location.starts_with("//")) return make_error(Code::invalid, "unsupported redirect to {}", location);
         if (!location.starts_with('/')) {
             const std::string_view base = target.substr(0, target.find('?'));
             path = std::string(base.substr(0, base.rfind('/') + 1)) + path;
@@ -105,12 +105,12 @@ Result<Protocol> protocol_of_answer(std::string_view content_type, const JobConf
     if (media == "application/vnd.google.protobuf") {
         if (content_type.find("io.prometheus.client.MetricFamily") == std::string_view::npos ||
             content_type.find("delimited") == std::string_view::npos)
-            return make_error(Code::invalid, "protobuf of another kind: {}", content_type);
+            return make_error(Code::invalid, "unsupported protobuf content type: {}", content_type);
         return Protocol::protobuf;
     }
     if (job.fallback_protocol) return *job.fallback_protocol;
     if (media.empty())
-        return make_error(Code::invalid, "the answer has no Content-Type; set fallback_scrape_protocol to accept it");
+        return make_error(Code::invalid, "the response has no Content-Type; set fallback_scrape_protocol to accept it");
     return make_error(Code::invalid, "unknown Content-Type {}; set fallback_scrape_protocol to accept it",
                       media.substr(0, 100));
 }

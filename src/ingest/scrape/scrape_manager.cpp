@@ -74,7 +74,7 @@ Status ScrapeManager::reload() {
     }
     if (!read.ok()) return read;
     for (const std::string& warning : file.warnings)
-        log_warn("scrape", "not used", {{"file", parts_.config.config_file}, {"what", warning}});
+        log_warn("scrape", "setting ignored", {{"file", parts_.config.config_file}, {"what", warning}});
     {
         const std::lock_guard lock(mutex_);
         file_ = std::move(file);
@@ -167,12 +167,13 @@ void ScrapeManager::sync(Pool& pool) {
     for (const auto& other : pools_)
         if (other.get() != &pool) others += other->targets.size();
     if (job.limits.targets > 0 && next.size() > job.limits.targets) {
-        pool.error =
-            fmt::format("target_limit: {} targets, {} are allowed; none is scraped", next.size(), job.limits.targets);
+        pool.error = fmt::format("target_limit exceeded: {} targets, limit {}; no target of this job is scraped",
+                                 next.size(), job.limits.targets);
         next.clear();
     } else if (others + next.size() > parts_.config.targets_max) {
-        pool.error = fmt::format("scrape.targets_max: {} targets of all jobs, {} are allowed; this job is not scraped",
-                                 others + next.size(), parts_.config.targets_max);
+        pool.error =
+            fmt::format("scrape.targets_max exceeded: {} targets across all jobs, limit {}; this job is not scraped",
+                        others + next.size(), parts_.config.targets_max);
         next.clear();
     }
     for (const auto& [key, target] : pool.targets)
@@ -339,7 +340,7 @@ void ScrapeManager::look() {
         if (Status status = reload(); !status.ok())
             log_warn("scrape", "invalid configuration; keeping the previous one", {{"error", status.error().message}});
         else
-            log_info("scrape", "configuration read", {{"file", parts_.config.config_file}});
+            log_info("scrape", "configuration loaded", {{"file", parts_.config.config_file}});
     }
     const std::lock_guard one(reload_mutex_);
     // Pools change under reload_mutex_ alone, so they may be walked without the other; files and servers are slow.

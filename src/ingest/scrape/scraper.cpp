@@ -184,7 +184,7 @@ class Scraper::Session {
             sample.exemplars.clear();
         }
         if (open_metrics && !saw_end)
-            return make_error(Code::corrupt, "OpenMetrics text ends without # EOF and may be cut off");
+            return make_error(Code::corrupt, "OpenMetrics text ends without # EOF and may be truncated");
         return {};
     }
 
@@ -272,7 +272,8 @@ class Scraper::Session {
         }
         kept++;
         if (job.limits.samples > 0 && kept > job.limits.samples)
-            return make_error(Code::exhausted, "sample_limit: the answer has more than {} samples", job.limits.samples);
+            return make_error(Code::exhausted, "sample_limit: the response has more than {} samples",
+                              job.limits.samples);
         if (sample.histogram && job.limits.native_buckets > 0 &&
             sample.histogram->bucket_count() > job.limits.native_buckets)
             return make_error(Code::exhausted, "native_histogram_bucket_limit: {} has {} buckets", sample.series,
@@ -334,7 +335,7 @@ Result<http::FetchResponse> Scraper::fetch(Target& target, InFlight& held) {
         return answer;
     }
     if (answer->status != 200)
-        return make_error(Code::unavailable, "the server answered HTTP status {}", status_text(answer->status));
+        return make_error(Code::unavailable, "server returned HTTP status {}", status_text(answer->status));
     const std::string_view encoding = answer->header("content-encoding");
     const std::optional<codec::Coding> coding = codec::coding_from_name(encoding);
     if (!coding) return make_error(Code::invalid, "unknown Content-Encoding {}", encoding);
@@ -344,7 +345,7 @@ Result<http::FetchResponse> Scraper::fetch(Target& target, InFlight& held) {
             {.bytes_max = body_max, .ratio_max = UINT64_MAX});  // a proxy's page shrinks to a hundredth
         if (!plain.ok()) return std::move(plain).error().context("{}: Content-Encoding {}", key, encoding);
         if (!held.grow(plain->size()))
-            return make_error(Code::exhausted, "scrape.in_flight_bytes_max: too many answers in memory");
+            return make_error(Code::exhausted, "scrape.in_flight_bytes_max: too many responses in memory");
         answer->body = std::move(plain).value();
     }
     return answer;
@@ -401,8 +402,8 @@ void Scraper::take(Target& target, int64_t time_ms, int64_t start_ns, const Resu
         if (written->accepted_samples > 0) parts_.stats.accepted(written->accepted_samples, body_bytes, sender);
         report_refusals(*written, parts_.stats);
         if (shown.empty() && written->rejected_samples > 0)
-            shown =
-                fmt::format("{} samples were refused, first: {}", written->rejected_samples, written->first_message);
+            shown = fmt::format("{} samples were rejected; first error: {}", written->rejected_samples,
+                                written->first_message);
     }
     if (error) parts_.stats.fetch_failed("scrape_failed", fmt::format("{}: {}", target.plan.url(), error->message));
     scrapes.at({error ? "failed" : written.ok() ? "stored" : "not_stored"}).add();

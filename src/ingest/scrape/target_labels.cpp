@@ -40,7 +40,7 @@ Result<model::Labels> TargetLabels::labels_of(std::string_view wire) const {
         return std::move(status).error();
     for (const model::Label& label : exposed) {
         if (!builder.get(label.name).empty())
-            return make_error(Code::invalid, "label {} is given twice in {}", label.name, wire.substr(0, 200));
+            return make_error(Code::invalid, "duplicate label {} in {}", label.name, wire.substr(0, 200));
         builder.set(label.name, label.value);
     }
     write_bounds_one_way(builder);
@@ -62,7 +62,7 @@ Result<model::Labels> TargetLabels::labels_of(std::string_view wire) const {
     }
     if (!model::relabel(job_->metric_relabel, builder)) return model::Labels();
     if (builder.get(model::METRIC_NAME).empty())
-        return make_error(Code::invalid, "relabelling removes the metric name of {}", wire.substr(0, 200));
+        return make_error(Code::invalid, "relabeling removes the metric name of {}", wire.substr(0, 200));
     return builder.build();
 }
 

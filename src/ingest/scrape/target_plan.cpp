@@ -46,7 +46,7 @@ std::string encoded_path(std::string_view path) {
 Result<int64_t> duration_label(const model::LabelsBuilder& labels, std::string_view name) {
     const std::string text(labels.get(name));
     const std::optional<int64_t> ms = strict_duration_ms(text);
-    if (!ms || *ms <= 0) return make_error(Code::invalid, "label {}=\"{}\" is not a duration above zero", name, text);
+    if (!ms || *ms <= 0) return make_error(Code::invalid, "label {}=\"{}\" is not a positive duration", name, text);
     return *ms;
 }
 
@@ -78,9 +78,9 @@ Result<TargetPlan> plan_target(const JobConfig& job, const TargetGroup& group, c
         return plan;
     }
     const std::string host_port(builder.get("__address__"));
-    if (host_port.empty()) return make_error(Code::invalid, "a target without __address__");
+    if (host_port.empty()) return make_error(Code::invalid, "target has no __address__");
     if (host_port.find('/') != std::string::npos)
-        return make_error(Code::invalid, "\"{}\" is not host:port; a path belongs into metrics_path", host_port);
+        return make_error(Code::invalid, "\"{}\" is not host:port; put the path in metrics_path", host_port);
     const std::string scheme(builder.get("__scheme__"));
     if (scheme != "http" && scheme != "https")
         return make_error(Code::invalid, "scheme \"{}\" of {} is neither http nor https", scheme, host_port);

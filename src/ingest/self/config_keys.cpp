@@ -8,9 +8,9 @@ using namespace schema;
 
 Keys<SelfConfig> self_keys() {
     return {
-        switch_key("self.enabled", &SelfConfig::enabled, "Stores Belfry's own counters."),
+        switch_key("self.enabled", &SelfConfig::enabled, "Store Belfry's own metrics (self-monitoring)."),
         duration_key("self.interval", {SECOND, HOUR}, &SelfConfig::interval_ms,
-                     "Time between two stored samples of Belfry's own counters."),
+                     "Interval between stored samples of Belfry's own metrics."),
     };
 }
 

@@ -50,7 +50,8 @@ Status read_section(std::string_view section, Line& line) {
     if (section.starts_with('@')) {
         const std::optional<double> rate = plain_number(section.substr(1));
         if (!rate || !(*rate > 0 && *rate <= 1))
-            return make_error(Code::invalid, "rate {:?} is not above 0 and up to 1", shown(section.substr(1)));
+            return make_error(Code::invalid, "sample rate {:?} must be greater than 0 and at most 1",
+                              shown(section.substr(1)));
         line.rate = *rate;
     } else if (section.starts_with('#')) {
         line.tags = section.substr(1);
@@ -115,7 +116,7 @@ Result<Line> decode_service_check(std::string_view rest) {
     line.name = take_section(rest);
     line.values = take_section(rest);
     if (line.name.empty() || line.values.empty())
-        return make_error(Code::invalid, "a service check is `_sc|name|status`");
+        return make_error(Code::invalid, "a service check must be `_sc|name|status`");
     line.kind = Kind::last_value;
     while (!rest.empty()) {
         const std::string_view section = take_section(rest);
@@ -154,7 +155,7 @@ Status decode_values(std::string_view& rest, Line& line) {
     const auto* known =
         std::find_if(std::begin(TYPES), std::end(TYPES), [&](const TypeName& t) { return t.name == type; });
     if (known == std::end(TYPES))
-        return make_error(Code::invalid, "unknown type {:?}; there are c, g, ms, h, d, s and r", shown(type));
+        return make_error(Code::invalid, "unknown type {:?}; expected c, g, ms, h, d, s or r", shown(type));
     line.kind = known->kind;
     if (ends) return rest.empty() ? make_error(Code::invalid, "the value is missing") : Status();
     while (!rest.empty()) {
@@ -183,7 +184,7 @@ Status decode_line(std::string_view text, Dialect dialect, std::vector<Line>& li
         return {};
     }
     const size_t colon = colon_behind_name(text);
-    if (colon == std::string_view::npos) return make_error(Code::invalid, "a line is `name:value|type`");
+    if (colon == std::string_view::npos) return make_error(Code::invalid, "expected `name:value|type`");
     Line named;
     split_name(text.substr(0, colon), named);
     if (named.name.empty() && named.name_end.empty()) return make_error(Code::invalid, "the name is missing");
@@ -193,7 +194,7 @@ Status decode_line(std::string_view text, Dialect dialect, std::vector<Line>& li
         TRY(decode_values(rest, line));
         line.is_monasca = dialect == Dialect::monasca || line.tags_are_dict;
         if (line.is_monasca) {
-            if (line.kind == Kind::set) return make_error(Code::invalid, "Monasca's dialect has no sets");
+            if (line.kind == Kind::set) return make_error(Code::invalid, "the Monasca dialect does not support sets");
             line.kind = monasca_kind(line.kind);
         }
         lines.push_back(line);

@@ -6,7 +6,7 @@ namespace belfry::ingest::statsd {
 namespace {
 
 Error malformed(std::string_view what) {
-    return make_error(Code::invalid, "dimensions are like {{'name': 'value'}}: {}", what);
+    return make_error(Code::invalid, "dimensions must look like {{'name': 'value'}}: {}", what);
 }
 
 int hex_digit(char c) {
@@ -53,7 +53,7 @@ class Reader {
     }
     Status end() {
         skip_blanks();
-        return at_ == text_.size() ? Status() : malformed("unexpected text after them");
+        return at_ == text_.size() ? Status() : malformed("unexpected text after the dimensions");
     }
 
     Result<std::string_view> value_text() {
@@ -64,7 +64,7 @@ class Reader {
         while (at_ < text_.size() && (std::isalnum(static_cast<unsigned char>(peek())) || peek() == '.' ||
                                       peek() == '-' || peek() == '+' || peek() == '_'))
             ++at_;
-        if (at_ == begin) return malformed("a value is a text, a number, True, False or None");
+        if (at_ == begin) return malformed("a value must be a string, a number, True, False or None");
         return text_.substr(begin, at_ - begin);
     }
 
@@ -84,11 +84,11 @@ class Reader {
             else
                 out += text_[at_++];
         }
-        return malformed("an unterminated string");
+        return malformed("unterminated string");
     }
 
     Status escape(std::string& out) {
-        if (at_ >= text_.size()) return malformed("an unterminated string");
+        if (at_ >= text_.size()) return malformed("unterminated string");
         const char c = text_[at_++];
         switch (c) {
             case '\\':
@@ -100,7 +100,7 @@ class Reader {
             case 'x': return code_point(2, out);
             case 'u': return code_point(4, out);
             case 'U': return code_point(8, out);
-            default: return malformed("an unknown escape");
+            default: return malformed("unknown escape sequence");
         }
     }
 
@@ -108,12 +108,12 @@ class Reader {
         uint32_t value = 0;
         for (size_t i = 0; i < digits; ++i) {
             const int digit = hex_digit(peek());
-            if (digit < 0 || value > 0x10FFFF) return malformed("an escape that is not a character");
+            if (digit < 0 || value > 0x10FFFF) return malformed("escape sequence is not a valid character");
             value = value << 4 | static_cast<uint32_t>(digit);
             ++at_;
         }
         if (value > 0x10FFFF || (value >= 0xD800 && value < 0xE000))
-            return malformed("an escape that is not a character");
+            return malformed("escape sequence is not a valid character");
         append_utf8(out, value);
         return {};
     }

@@ -89,7 +89,7 @@ void StatsdReceiver::take(const SocketIntake::Chunk& chunk) {
 uint64_t StatsdReceiver::take_line(std::string_view line, int64_t now_ms) {
     if (line.size() > config_.sockets.message_bytes_max) {
         stats_.refused("too_large", 1,
-                       fmt::format("a line of {} bytes, limit {} (statsd.message_bytes_max)", line.size(),
+                       fmt::format("line has {} bytes, limit {} (statsd.message_bytes_max)", line.size(),
                                    config_.sockets.message_bytes_max),
                        line);
         return 0;
@@ -123,9 +123,8 @@ void StatsdReceiver::flush(int64_t time_ms) {
             report_refusals(*outcome, stats_);
             return true;
         }
-        stats_.refused(
-            refusal_reason(outcome.error()), batch.samples.size(),
-            "an interval could not be stored; its counts are added to the next one: " + outcome.error().message, "");
+        stats_.refused(refusal_reason(outcome.error()), batch.samples.size(),
+                       "flush failed; the counts carry over to the next interval: " + outcome.error().message, "");
         return false;
     });
 }

@@ -15,8 +15,8 @@ std::string_view type_name(Kind kind) {
         case Kind::gauge: return "gauge";
         case Kind::distribution: return "timer or histogram";
         case Kind::set: return "set";
-        case Kind::interval_sum: return "counter of Monasca";
-        case Kind::last_value: return "gauge or timer of Monasca";
+        case Kind::interval_sum: return "Monasca counter";
+        case Kind::last_value: return "Monasca gauge or timer";
         case Kind::rate: return "rate";
     }
     return "";
@@ -64,7 +64,7 @@ std::optional<Problem> Aggregator::read_values(const Line& line) {
         if (!value.ok()) return Problem{"malformed", value.error().message};
         // Monasca's client has decrement(), and its counters are what an interval brought.
         if (line.kind == Kind::counter && value->number < 0)
-            return Problem{"negative_counter", "a counter that decreases: send it as a gauge"};
+            return Problem{"negative_counter", "negative counter increment: send it as a gauge"};
         values_.push_back(*value);
     }
     return std::nullopt;
@@ -108,7 +108,7 @@ std::optional<Problem> Aggregator::find_key(const Line& line, int64_t now_ms, Ke
         } else {
             if (by_labels_.size() >= config_.keys_max)
                 return Problem{"keys_limit",
-                               fmt::format("{} combinations of name and tags are counted, the limit (statsd.keys_max)",
+                               fmt::format("limit of {} combinations of name and tags reached (statsd.keys_max)",
                                            by_labels_.size())};
             if (free_.empty()) {
                 place = static_cast<uint32_t>(keys_.size());
@@ -140,9 +140,9 @@ std::optional<Problem> Aggregator::add_member(const Line& line, Key& key) {
     const uint64_t member = hash64(line.values);
     if (key.members->contains(member)) return std::nullopt;
     if (set_members_ >= config_.set_members_max)
-        return Problem{"set_members_limit", fmt::format("{} members of sets in this interval, the limit "
-                                                        "(statsd.set_members_max)",
-                                                        set_members_)};
+        return Problem{
+            "set_members_limit",
+            fmt::format("limit of {} set members per interval reached (statsd.set_members_max)", set_members_)};
     key.members->insert(member);
     set_members_++;
     return std::nullopt;
@@ -183,9 +183,8 @@ std::optional<double> Aggregator::interval_value(const Key& key) {
 
 std::optional<Problem> Aggregator::add_timed(const Line& line) {
     if (timed_.size() >= config_.keys_max)
-        return Problem{
-            "keys_limit",
-            fmt::format("{} gauges with their own time are waiting, the limit (statsd.keys_max)", timed_.size())};
+        return Problem{"keys_limit",
+                       fmt::format("limit of {} pending timestamped gauges reached (statsd.keys_max)", timed_.size())};
     std::string labels;
     if (auto problem = make_labels(line, labels)) return problem;
     timed_.push_back({std::move(labels), *line.time_ms, values_.back().number});

@@ -20,7 +20,7 @@ Result<SecretException> read_exception(const RawTable& table) {
         } else if (name == "attribute") {
             out.attribute = value;
         } else {
-            return make_error(Code::invalid, "unknown member of span.secrets_kept: {}", name);
+            return make_error(Code::invalid, "unknown field in span.secrets_kept: {}", name);
         }
     }
     if (out.service.empty() && out.operation.empty() && out.attribute.empty())
@@ -53,7 +53,8 @@ Result<AttributeChange> read_change(const RawTable& table) {
         if (name == "service") {
             out.service = value;
         } else if (kind != std::end(CHANGES)) {
-            if (!out.attribute.empty()) return make_error(Code::invalid, "a change of span.changes has one attribute");
+            if (!out.attribute.empty())
+                return make_error(Code::invalid, "a rule in span.changes must have only one of add, rename and drop");
             out.kind = static_cast<AttributeChange::Kind>(kind - std::begin(CHANGES));
             out.attribute = value;
             wanted = kind->value;
@@ -61,11 +62,11 @@ Result<AttributeChange> read_change(const RawTable& table) {
             found = name;
             out.value = value;
         } else {
-            return make_error(Code::invalid, "unknown member of span.changes: {}", name);
+            return make_error(Code::invalid, "unknown field in span.changes: {}", name);
         }
     }
     if (out.attribute.empty() || wanted != found)
-        return make_error(Code::invalid, "a change of span.changes has add and value, rename and to, or drop");
+        return make_error(Code::invalid, "a rule in span.changes needs add and value, rename and to, or drop");
     return out;
 }
 
@@ -96,11 +97,11 @@ Result<ServiceLimit> read_limit(const RawTable& table) {
             const std::string word = TRY(as_choice(raw, {BEYOND, BEYOND + std::size(BEYOND)}).context("beyond"));
             out.beyond = word == BEYOND[0] ? ServiceLimit::Beyond::refuse : ServiceLimit::Beyond::thin;
         } else {
-            return make_error(Code::invalid, "unknown member of span.limits: {}", name);
+            return make_error(Code::invalid, "unknown field in span.limits: {}", name);
         }
     }
     if (out.spans_per_s == 0 && out.bytes_per_s == 0)
-        return make_error(Code::invalid, "a rule of span.limits needs spans or bytes, a number a second");
+        return make_error(Code::invalid, "a rule in span.limits needs spans or bytes, as a rate per second");
     return out;
 }
 
@@ -119,20 +120,22 @@ RawTable write_limit(const ServiceLimit& one) {
 Keys<SpanConfig> span_keys() {
     return {
         count_key("span.attributes_max", "attributes", {16, 1'000'000}, &SpanConfig::attributes_max,
-                  "Attributes of one span with those of its events and links; a span with more is refused."),
+                  "Maximum number of attributes per span, including those of its events and links. Spans with more are "
+                  "rejected."),
         bytes_key("span.bytes_max", {KIB, 64 * MIB}, &SpanConfig::span_bytes_max,
-                  "All text of one span; a span with more is refused."),
+                  "Maximum total size of the strings in a span. Larger spans are rejected."),
         duration_key("span.future_max", {0, 1000 * YEAR}, &SpanConfig::future_ms_max,
-                     "Spans that end further ahead of the clock are refused."),
+                     "Spans that end further in the future than this are rejected."),
     };
 }
 
 Keys<SpanLimitsConfig> span_limit_keys() {
     return {
-        tables_key("span.limits", "tables {service, tenant, spans, bytes, beyond}", &SpanLimitsConfig::limits,
-                   read_limit, write_limit,
-                   "How many spans and bytes a service may send a second; a table without a service is for each of the "
-                   "others alone. Beyond it spans are refused (refuse) or whole traces are left out (thin)."),
+        tables_key(
+            "span.limits", "tables {service, tenant, spans, bytes, beyond}", &SpanLimitsConfig::limits, read_limit,
+            write_limit,
+            "Rate limits per service, in spans and bytes per second. A rule without a service applies to each other "
+            "service separately. Above the limit, spans are rejected (refuse) or whole traces are sampled out (thin)."),
     };
 }
 
@@ -140,16 +143,16 @@ Keys<SpanRulesConfig> span_rule_keys() {
     return {
         tables_key("span.changes", "tables {add, value}, {rename, to} or {drop}, and service",
                    &SpanRulesConfig::changes, read_change, write_change,
-                   "Attributes that spans get, have under another name, or lose before they are stored; with a service "
-                   "those of that service alone."),
+                   "Span attributes to add, rename or drop before storage. A rule with a service applies to that "
+                   "service only."),
         list_key("span.secrets", "card, mail, token", &SpanRulesConfig::secrets,
-                 "Secrets that are replaced before spans are stored: card numbers, mail addresses, and tokens with the "
-                 "values of attributes such as password or authorization."),
+                 "Kinds of secrets to redact before spans are stored: card numbers, email addresses, and tokens, "
+                 "including the values of attributes such as password or authorization."),
         list_key("span.secret_patterns", "regular expression", &SpanRulesConfig::secret_patterns,
-                 "Further secrets, as RE2 reads them."),
+                 "Additional patterns to redact, in RE2 syntax."),
         tables_key("span.secrets_kept", "tables {service, operation, attribute}", &SpanRulesConfig::secrets_kept,
                    read_exception, write_exception,
-                   "Where secrets stay as they are; a table fits where all that it names does."),
+                   "Exemptions from redaction. A rule applies when all of its fields match."),
     };
 }
 

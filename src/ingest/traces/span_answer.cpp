@@ -17,9 +17,9 @@ void report_spans(const SpanOutcome& outcome, size_t wire_bytes, std::string_vie
 }
 
 std::string describe_refusals(const SpanOutcome& outcome) {
-    return fmt::format("{} of {} spans refused{}; first: {}: {}", outcome.refused, outcome.refused + outcome.accepted,
-                       outcome.accepted > 0 ? ", the others are stored" : "", outcome.first_span,
-                       outcome.first_message);
+    return fmt::format("{} of {} spans rejected{}; first error: {}: {}", outcome.refused,
+                       outcome.refused + outcome.accepted, outcome.accepted > 0 ? ", the rest were stored" : "",
+                       outcome.first_span, outcome.first_message);
 }
 
 std::string_view span_refusal_reason(const Error& error) {

@@ -54,20 +54,20 @@ std::optional<SpanRefusal> check_span(const model::SpanBatch& batch,
 
 std::string explain(SpanRefusal reason, const SpanConfig& config) {
     switch (reason) {
-        case SpanRefusal::invalid_id: return "a trace id and a span id are needed, and not of zeros";
-        case SpanRefusal::invalid_time: return "it has no start time, or one outside of 1970 to 2262";
+        case SpanRefusal::invalid_id: return "trace ID and span ID are required and must not be all zeros";
+        case SpanRefusal::invalid_time: return "start time is missing or outside the years 1970 to 2262";
         case SpanRefusal::too_old:
-            return fmt::format("it began longer ago than {} (server.retention)",
+            return fmt::format("span started more than {} ago (server.retention)",
                                format_duration_ms(config.retention_ms));
         case SpanRefusal::too_far_ahead:
-            return fmt::format("it ends more than {} ahead of this machine's clock (span.future_max)",
+            return fmt::format("span ends more than {} in the future (span.future_max)",
                                format_duration_ms(config.future_ms_max));
         case SpanRefusal::too_many_attributes:
-            return fmt::format("more than {} attributes, with those of its events and links (span.attributes_max)",
+            return fmt::format("more than {} attributes, including those of events and links (span.attributes_max)",
                                config.attributes_max);
         case SpanRefusal::too_large:
-            return fmt::format("more than {} bytes of text (span.bytes_max)", config.span_bytes_max);
-        case SpanRefusal::over_limit: return "its service sends more than it may (span.limits)";
+            return fmt::format("more than {} bytes of strings (span.bytes_max)", config.span_bytes_max);
+        case SpanRefusal::over_limit: return "the service exceeded its rate limit (span.limits)";
     }
     return "";
 }

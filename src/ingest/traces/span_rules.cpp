@@ -60,7 +60,7 @@ Result<SpanRules> SpanRules::make(SpanRulesConfig config) {
     };
     for (const std::string& kind : config.secrets) {
         if (std::find(std::begin(KINDS), std::end(KINDS), kind) == std::end(KINDS))
-            return make_error(Code::invalid, "span.secrets: there are card, mail and token, not {}", kind);
+            return make_error(Code::invalid, "span.secrets: expected card, mail or token, got {}", kind);
         if (kind == "card") out.cards_ = true;
         if (kind == "mail") TRY(add(MAIL, "mail"));
         if (kind == "token") {

@@ -74,7 +74,7 @@ Result<SpanOutcome> SpanWriter::write(std::string_view tenant, std::string messa
     const uint64_t ahead = outcome.by_reason[static_cast<size_t>(SpanRefusal::too_far_ahead)];
     if (outcome.accepted == 0 && ahead > 0 && ahead == outcome.refused && clock_.behind())
         return make_error(Code::try_again,
-                          "this machine's clock seems to be behind that of the spans (span.future_max): send later");
+                          "the server's clock appears to be behind the span timestamps (span.future_max): retry later");
     if (outcome.accepted > 0) {
         std::deque<std::string> texts;
         changed |= rules_.apply(spans->batch, texts);

@@ -9,11 +9,12 @@ using namespace schema;
 Keys<XrayConfig> xray_keys() {
     return {
         text_key("xray.listen", "host:port", Shown::yes, &XrayConfig::listen,
-                 "The daemon of AWS X-Ray, UDP, unauthenticated; empty is off, a busy port is a warning."),
+                 "UDP address for the AWS X-Ray daemon protocol, unauthenticated. Empty disables it. A port in use "
+                 "logs a warning."),
         ratio_key("xray.sampling_ratio", {0, 1}, &XrayConfig::sampling_ratio,
-                  "The share of requests that X-Ray's SDKs trace when they ask for it, as they do by default."),
+                  "Sampling rate returned to X-Ray SDKs that use centralized sampling, which is their default."),
         bytes_key("xray.waiting_bytes_max", {64 * KIB, 16 * GIB}, &XrayConfig::waiting_bytes_max,
-                  "Datagrams received and not read yet; beyond it they are dropped."),
+                  "Maximum size of received datagrams awaiting processing. Beyond it, datagrams are dropped."),
     };
 }
 

@@ -15,7 +15,7 @@ Result<JsonView> decode_datagram(std::string_view datagram) {
     model::TraceId trace{};
     const std::string trace_id = document.string_or("trace_id", "");
     if (!read_trace_id(trace_id, trace))
-        return make_error(Code::invalid, "'{}' is no trace id of X-Ray's; 1-581cf771-a006649127e371903a2de979 is one",
+        return make_error(Code::invalid, "'{}' is not an X-Ray trace ID, such as 1-581cf771-a006649127e371903a2de979",
                           trace_id.substr(0, utf8_prefix(trace_id.substr(0, 40))));
     return document;
 }

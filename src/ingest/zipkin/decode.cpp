@@ -24,10 +24,10 @@ std::string_view text_of(const JsonView& value, SpanBuilder& to) {
 
 Status read_ids(const JsonView& span, size_t index, model::Span& to) {
     if (!read_hex_id(span.string_or("traceId", ""), to.trace_id))
-        return bad(index, "traceId has to be of up to 32 hex digits");
-    if (!read_hex_id(span.string_or("id", ""), to.span_id)) return bad(index, "id has to be of up to 16 hex digits");
+        return bad(index, "traceId must be 1 to 32 hex digits");
+    if (!read_hex_id(span.string_or("id", ""), to.span_id)) return bad(index, "id must be 1 to 16 hex digits");
     if (!read_hex_id(span.string_or("parentId", ""), to.parent_id))
-        return bad(index, "parentId has to be of up to 16 hex digits");
+        return bad(index, "parentId must be 1 to 16 hex digits");
     return {};
 }
 
@@ -50,9 +50,9 @@ SpanKind kind_of(std::string_view name) {
 }
 
 Status read_list(const JsonView& spans, SpanBuilder& to, Status (*read)(const JsonView&, size_t, SpanBuilder&)) {
-    if (!spans.is_array()) return make_error(Code::invalid, "a list of spans is expected");
+    if (!spans.is_array()) return make_error(Code::invalid, "expected a list of spans");
     if (spans.size() > SPANS_MAX)
-        return make_error(Code::too_large, "a list of {} spans, limit {}", spans.size(), SPANS_MAX);
+        return make_error(Code::too_large, "list has {} spans, limit {}", spans.size(), SPANS_MAX);
     for (size_t i = 0; i < spans.size(); ++i)
         TRY(read(spans.at(i), i, to));
     return {};

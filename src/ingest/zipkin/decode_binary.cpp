@@ -14,7 +14,7 @@ using model::SpanKind;
 using model::ValueKind;
 
 Error too_many() {
-    return make_error(Code::too_large, "a list of more than {} spans", SPANS_MAX);
+    return make_error(Code::too_large, "list has more than {} spans", SPANS_MAX);
 }
 
 Endpoint read_endpoint(std::string_view message, SpanBuilder& to, bool& ok) {
@@ -182,7 +182,7 @@ void read_span(ThriftReader& reader, SpanBuilder& to) {
 }  // namespace
 
 Status decode_v2_protobuf(std::string_view body, SpanBuilder& to) {
-    const Error malformed{Code::invalid, "the body is no ListOfSpans of Zipkin in protobuf"};
+    const Error malformed{Code::invalid, "the body is not a Zipkin ListOfSpans in protobuf"};
     size_t spans = 0;
     ProtoReader reader(body);
     while (reader.next()) {
@@ -200,7 +200,8 @@ Status decode_v1_thrift(std::string_view body, SpanBuilder& to) {
         if (++spans <= SPANS_MAX) read_span(reader, to);
     });
     if (spans > SPANS_MAX) return too_many();
-    if (!reader.ok()) return Error{Code::invalid, "the body is no list of Zipkin's spans in Thrift's binary protocol"};
+    if (!reader.ok())
+        return Error{Code::invalid, "the body is not a list of Zipkin spans in the Thrift binary protocol"};
     return {};
 }
 

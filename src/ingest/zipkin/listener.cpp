@@ -21,7 +21,7 @@ constexpr Version VERSIONS[] = {
 
 Status decode(const Version& version, std::string_view type, std::string_view body, SpanBuilder& to) {
     if (body.size() > BODY_BYTES_MAX)
-        return make_error(Code::too_large, "a body of {} bytes, limit {}; send fewer spans per request", body.size(),
+        return make_error(Code::too_large, "body has {} bytes, limit {}; send fewer spans per request", body.size(),
                           BODY_BYTES_MAX);
     if (type.starts_with(version.binary_type)) return version.binary(body, to);
     return version.json(TRY(JsonView::parse(body)), to);
@@ -35,7 +35,8 @@ struct Parts {
 http::Response take(const Version& version, const Parts& parts, const http::Request& request) {
     const std::string_view type = request.header("content-type");
     if (type.starts_with("application/x-") && !type.starts_with(version.binary_type)) {
-        const std::string message = fmt::format("{} takes application/json and {}", version.path, version.binary_type);
+        const std::string message =
+            fmt::format("{} accepts application/json and {}", version.path, version.binary_type);
         parts.stats.refused("content_type", 1, message, "");
         return text_answer(415, message);
     }

@@ -10,7 +10,7 @@ namespace {
 constexpr std::string_view ERROR = "JSONParserErr";
 
 void fail(Entry& entry, const JsonCursor& cursor) {
-    entry.fail(ERROR, fmt::format("no JSON object from character {} on", std::max<size_t>(cursor.error_at(), 1)));
+    entry.fail(ERROR, fmt::format("invalid JSON object at character {}", std::max<size_t>(cursor.error_at(), 1)));
 }
 
 /// What the next stage asks of one label. Once it has a value no field of the line changes that, and a line that is left out for
@@ -109,7 +109,7 @@ class JsonPathStep final : public Step {
             bool broken = false;
             const auto value = wanted.path.find(entry.text(), broken);
             if (broken || (!value && !begins_as_json(entry.text())))
-                entry.fail(ERROR, "the line is no JSON");
+                entry.fail(ERROR, "the line is not valid JSON");
             else if (value || !entry.find(wanted.label))
                 entry.extract(wanted.label, value.value_or(""), true);
         }

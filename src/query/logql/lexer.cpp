@@ -96,10 +96,10 @@ Token Lexer::quoted() {
     size_t end = at_ + 1;
     while (end < text_.size() && text_[end] != mark)
         end += mark == '"' && text_[end] == '\\' ? 2 : 1;
-    if (end >= text_.size()) return fail("syntax error: a text in quotes has no end");
+    if (end >= text_.size()) return fail("syntax error: unterminated string");
     auto value = query::unquote(text_.substr(at_, end + 1 - at_));
     if (!value) return fail("syntax error: " + value.error().message);
-    if (!is_utf8(*value)) return fail("syntax error: a text is not UTF-8");
+    if (!is_utf8(*value)) return fail("syntax error: string is not valid UTF-8");
     Token out = make(TokenKind::text, end + 1 - at_);
     out.text = std::move(*value);
     return out;
@@ -142,7 +142,7 @@ Token Lexer::range() {
     constexpr int64_t MS_NS = 1'000'000;
     const auto ns = query::parse_duration_ns(inner);
     if (!ns) return fail(fmt::format("not a valid duration string: {:?}", inner));
-    if (*ns < MS_NS) return fail("a range is at least a millisecond long");
+    if (*ns < MS_NS) return fail("a range must be at least 1ms");
     Token out = make(TokenKind::range, end + 1);
     out.integer = *ns / MS_NS;
     return out;

@@ -39,7 +39,8 @@ class Parser {
     template <typename Node>
     [[nodiscard]] Status join(Node& out, std::unique_ptr<Node> left, std::unique_ptr<Node> right) const {
         out.height = std::max(left ? left->height : 0, right ? right->height : 0) + 1;
-        if (out.height > HEIGHT_MAX) return fail(token_.at, fmt::format("more than {} parts in a row", HEIGHT_MAX));
+        if (out.height > HEIGHT_MAX)
+            return fail(token_.at, fmt::format("expression has more than {} chained operations", HEIGHT_MAX));
         out.left = std::move(left);
         out.right = std::move(right);
         return {};

@@ -118,7 +118,7 @@ Status check(const Stage& stage) {
 
 Status check(const Entry& entry) {
     if (entry.error().empty()) return {};
-    return make_error(Code::invalid, "pipeline error: {} for a line of {}: {}. Add | {}=\"\" to leave out such lines",
+    return make_error(Code::invalid, "pipeline error: {} for a line of {}: {}. Add | {}=\"\" to skip such lines",
                       entry.error(), entry.stream().to_string(), entry.error_details(), ERROR_LABEL);
 }
 

@@ -182,7 +182,7 @@ class RangeRun {
         const auto value = sample_of(text, range_.unwrap->conversion);
         if (!value)
             entry.fail("SampleExtractionErr",
-                       fmt::format("{}={:?} is no number", range_.unwrap->label, text.substr(0, 100)));
+                       fmt::format("{}={:?} is not a number", range_.unwrap->label, text.substr(0, 100)));
         return behind.run(entry) ? std::optional(value.value_or(0)) : std::nullopt;
     }
 

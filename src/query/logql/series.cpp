@@ -119,7 +119,7 @@ class Run {
 
     Result<RowsPtr> rows_of(const Series& series) {
         Operand out = TRY(evaluate(series));
-        if (!out.rows) return make_error(Code::invalid, "a number stands where series are needed");
+        if (!out.rows) return make_error(Code::invalid, "expected series, got a number");
         return std::move(out.rows);
     }
 

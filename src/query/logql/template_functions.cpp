@@ -48,7 +48,7 @@ int64_t integer_of(const Value& value) {
 
 Result<Time> time_of(const Value& value) {
     if (const Time* time = value.time()) return *time;
-    return make_error(Code::invalid, "needs a time, not a {}", value.type_name());
+    return make_error(Code::invalid, "expected a time, got {}", value.type_name());
 }
 
 // ------------------------------------------------------------------ characters
@@ -117,7 +117,7 @@ Result<Value> replaced(std::string_view text, std::string_view from, std::string
          next = text.find(from, at), --times) {
         ((out += text.substr(at, next - at)) += to);
         at = next + from.size();
-        if (out.size() > TEXT_BYTES_MAX) return make_error(Code::invalid, "the text grows too long");
+        if (out.size() > TEXT_BYTES_MAX) return make_error(Code::invalid, "the result is too long");
     }
     return Value(out += text.substr(at));
 }
@@ -125,7 +125,7 @@ Result<Value> replaced(std::string_view text, std::string_view from, std::string
 Result<Value> repeated(int64_t count, const std::string& text) {
     std::string out;
     if (count > 0 && text.size() * static_cast<uint64_t>(std::min<int64_t>(count, TEXT_BYTES_MAX)) > TEXT_BYTES_MAX)
-        return make_error(Code::invalid, "the text grows too long");
+        return make_error(Code::invalid, "the result is too long");
     for (int64_t i = 0; i < count && !text.empty(); ++i)
         out += text;
     return Value(std::move(out));
@@ -312,16 +312,16 @@ void add_numbers(Functions& out) {
     out["bytes"] = {1, 1, [](Args args) -> Result<Value> {
                         const std::string text = TRY(text_of(args[0]));
                         const auto bytes = parse_logged_bytes(text);
-                        if (!bytes) return make_error(Code::invalid, "{:?} is no size", text);
+                        if (!bytes) return make_error(Code::invalid, "{:?} is not a size", text);
                         return Value(static_cast<double>(*bytes));
                     }};
-    out["duration"] = out["duration_seconds"] = {1, 1, [](Args args) -> Result<Value> {
-                                                     const std::string text = TRY(text_of(args[0]));
-                                                     const auto ns = parse_logged_duration(text);
-                                                     if (!ns)
-                                                         return make_error(Code::invalid, "{:?} is no duration", text);
-                                                     return Value(static_cast<double>(*ns) / 1e9);
-                                                 }};
+    out["duration"] =
+        out["duration_seconds"] = {1, 1, [](Args args) -> Result<Value> {
+                                       const std::string text = TRY(text_of(args[0]));
+                                       const auto ns = parse_logged_duration(text);
+                                       if (!ns) return make_error(Code::invalid, "{:?} is not a duration", text);
+                                       return Value(static_cast<double>(*ns) / 1e9);
+                                   }};
 }
 
 void add_times(Functions& out) {

@@ -28,7 +28,7 @@ class LogfmtStep final : public Step {
                 if (!name.empty() && take(entry, name, reader.value()) && !stage_.strict && wanted_.are_in(entry))
                     break;
             } else if (stage_.strict) {
-                entry.fail("LogfmtParserErr", fmt::format("no logfmt from character {} on", reader.error_at()));
+                entry.fail("LogfmtParserErr", fmt::format("invalid logfmt at character {}", reader.error_at()));
                 break;
             }
         }

@@ -76,8 +76,7 @@ Result<RangeRowsPtr> eval_subquery(Exec& exec, const Subquery& node, const Grid&
     if (start <= end) {
         const Grid inner{start, step_ms, static_cast<size_t>((end - start) / step_ms) + 1};
         if (inner.count > SUBQUERY_STEPS_MAX) {
-            return make_error(Code::exhausted,
-                              "a subquery of more than {} steps: choose a longer step or a shorter range",
+            return make_error(Code::exhausted, "subquery has more than {} steps: use a longer step or a shorter range",
                               SUBQUERY_STEPS_MAX);
         }
         const Exec::ObserveResets scope(exec, false);

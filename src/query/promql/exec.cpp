@@ -43,7 +43,7 @@ Result<std::vector<double>> Exec::scalar(const Expr& expr, const Grid& grid) {
         case ExprKind::call: return eval_scalar_call(*this, as<Call>(expr), grid);
         default: break;
     }
-    return make_error(Code::internal, "unexpected expression where a scalar stands");
+    return make_error(Code::internal, "unexpected expression where a scalar is required");
 }
 
 Result<RowsPtr> Exec::vector(const Expr& expr, const Grid& grid) {
@@ -64,7 +64,7 @@ Result<RowsPtr> Exec::vector(const Expr& expr, const Grid& grid) {
         }
         default: break;
     }
-    return make_error(Code::internal, "unexpected expression where an instant vector stands");
+    return make_error(Code::internal, "unexpected expression where an instant vector is required");
 }
 
 Result<RowsPtr> Exec::vector_at_all_steps(const Expr& expr, const Grid& grid) {
@@ -86,7 +86,7 @@ Result<RangeRowsPtr> Exec::range(const Expr& expr, const Grid& grid, bool by_rec
         case ExprKind::subquery: return eval_subquery(*this, as<Subquery>(expr), grid);
         default: break;
     }
-    return make_error(Code::internal, "unexpected expression where a range vector stands");
+    return make_error(Code::internal, "unexpected expression where a range vector is required");
 }
 
 const std::string& Exec::string(const Expr& expr) {

@@ -59,13 +59,13 @@ Result<RowsPtr> eval_call(Exec& exec, const Call& node, const Grid& grid) {
     if (binding->math)
         return map_rows(TRY(exec.vector(*node.args[0], grid)), true,
                         [f = binding->math](double v, size_t) { return f(v); });
-    return make_error(Code::internal, "function {} gives no vector", node.function->name);
+    return make_error(Code::internal, "function {} does not return a vector", node.function->name);
 }
 
 Result<std::vector<double>> eval_scalar_call(Exec& exec, const Call& node, const Grid& grid) {
     const Binding* binding = find_binding(node.function->id);
     if (binding == nullptr || !binding->scalar)
-        return make_error(Code::internal, "function {} gives no scalar", node.function->name);
+        return make_error(Code::internal, "function {} does not return a scalar", node.function->name);
     return binding->scalar(exec, node, grid);
 }
 

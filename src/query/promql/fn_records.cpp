@@ -140,7 +140,7 @@ void rate(const RangeCall& call, Records records, Cells out) {
 }  // namespace
 
 void note_resolution(Annotations& annotations, int64_t span_ms, model::LabelsView labels, Span at) {
-    annotations.info(fmt::format("older samples were down-sampled: the answer has a resolution of {}{}",
+    annotations.info(fmt::format("older samples were downsampled: the result has a resolution of {}{}",
                                  format_duration_ms(span_ms), for_metric(labels.metric_name())),
                      at);
 }

@@ -20,7 +20,7 @@ constexpr AggregationHelp AGGREGATIONS[] = {
      "How many series of each group have the same value; the value becomes the named label."},
     {AggregateOp::group, "", false, "1 for each group."},
     {AggregateOp::limit_ratio, "scalar", true,
-     "A steady sample of about the given share of the series; a negative share is the rest."},
+     "A deterministic sample of about the given ratio of the series; a negative ratio selects the complement."},
     {AggregateOp::limitk, "scalar", true, "Any k series of each group, the same ones every time."},
     {AggregateOp::max, "", false, "The largest value of each group."},
     {AggregateOp::min, "", false, "The smallest value of each group."},

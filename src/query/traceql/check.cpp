@@ -8,7 +8,7 @@ namespace {
 std::string_view word_for(Type type) {
     switch (type) {
         case Type::nil: return "nil";
-        case Type::text: return "a text";
+        case Type::text: return "a string";
         case Type::boolean: return "true or false";
         case Type::status: return "a status";
         case Type::kind: return "a kind";
@@ -53,11 +53,11 @@ Status check_operands(Op op, const Field& left, const Field& right) {
     const auto b = static_type(right);
     for (const auto& type : {a, b})
         if (type && !takes(op, *type))
-            return make_error(Code::invalid, "{} cannot stand beside {}", to_string(op), word_for(*type));
+            return make_error(Code::invalid, "operator {} cannot be applied to {}", to_string(op), word_for(*type));
     if ((op == Op::matches || op == Op::not_matches) && (right.kind != Field::Kind::literal))
-        return make_error(Code::invalid, "behind {} stands a regular expression in quotes", to_string(op));
+        return make_error(Code::invalid, "{} must be followed by a quoted regular expression", to_string(op));
     const bool fit = !a || !b || *a == *b || (is_number(*a) && is_number(*b)) || *a == Type::nil || *b == Type::nil;
-    if (!fit) return make_error(Code::invalid, "{} never is {}", word_for(*a), word_for(*b));
+    if (!fit) return make_error(Code::invalid, "type mismatch between {} and {}", word_for(*a), word_for(*b));
     return {};
 }
 
@@ -65,29 +65,30 @@ Status check_operand(Field::Kind kind, const Field& operand) {
     const auto type = static_type(operand);
     if (!type) return {};
     if (kind == Field::Kind::negate && *type != Type::boolean)
-        return make_error(Code::invalid, "behind ! stands a condition, not {}", word_for(*type));
+        return make_error(Code::invalid, "! must be followed by a condition, not {}", word_for(*type));
     if (kind == Field::Kind::minus && !is_number(*type))
-        return make_error(Code::invalid, "behind - stands a number, not {}", word_for(*type));
+        return make_error(Code::invalid, "- must be followed by a number, not {}", word_for(*type));
     return {};
 }
 
 Status check_condition(const Field& field) {
     const auto type = static_type(field);
     if (!type || *type == Type::boolean) return {};
-    return make_error(Code::invalid, "braces hold a condition, not {}", word_for(*type));
+    return make_error(Code::invalid, "braces must contain a condition, not {}", word_for(*type));
 }
 
 Status check_aggregated(std::string_view function, const Field& field) {
     const auto type = static_type(field);
     if (type && !is_number(*type))
-        return make_error(Code::invalid, "{}() takes a number, not {}", function, word_for(*type));
-    if (!names_span(field)) return make_error(Code::invalid, "{}() takes something of the spans", function);
+        return make_error(Code::invalid, "{}() needs a number, not {}", function, word_for(*type));
+    if (!names_span(field))
+        return make_error(Code::invalid, "{}() needs a span attribute or intrinsic, such as duration", function);
     return {};
 }
 
 Status check_group(const Field& field) {
     if (names_span(field)) return {};
-    return make_error(Code::invalid, "by() takes something of the spans");
+    return make_error(Code::invalid, "by() needs a span attribute or intrinsic, such as by(name)");
 }
 
 }  // namespace belfry::traceql

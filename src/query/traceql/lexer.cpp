@@ -115,7 +115,7 @@ Token Lexer::attribute(AttributeScope scope, bool of_parent) {
         size_t end = at_ + 1;  // of the quoted part
         while (end < text_.size() && text_[end] != '"')
             end += text_[end] == '\\' ? 2 : 1;
-        if (end >= text_.size()) return fail("the quoted name of an attribute has no end");
+        if (end >= text_.size()) return fail("unterminated quoted attribute name");
         auto part = query::unquote(text_.substr(at_, end + 1 - at_));
         if (!part) return fail(part.error().message);
         key += *part;
@@ -134,7 +134,7 @@ Token Lexer::quoted() {
     size_t end = at_ + 1;
     while (end < text_.size() && text_[end] != mark)
         end += mark == '"' && text_[end] == '\\' ? 2 : 1;
-    if (end >= text_.size()) return fail("a text in quotes has no end");
+    if (end >= text_.size()) return fail("unterminated string");
     auto value = query::unquote(text_.substr(at_, end + 1 - at_));
     if (!value) return fail(value.error().message);
     Token out = make(TokenKind::text, end + 1 - at_);

@@ -13,7 +13,7 @@ bool is_structural(Op op) {
 }
 
 std::string describe(const Token& token, std::string_view text) {
-    if (token.kind == TokenKind::end) return "the end";
+    if (token.kind == TokenKind::end) return "end of input";
     constexpr size_t SHOWN = 40;
     const std::string_view raw = text.substr(token.at.from, token.at.to - token.at.from);
     return raw.size() <= SHOWN ? std::string(raw) : std::string(raw.substr(0, SHOWN)) + "...";
@@ -27,7 +27,7 @@ Error Parser::fail(Place at, std::string_view sentence) const {
 }
 
 Error Parser::unexpected(std::string_view wanted) const {
-    return fail(token_.at, fmt::format("unexpected {}, {} is expected", describe(token_, text_), wanted));
+    return fail(token_.at, fmt::format("unexpected {}, expected {}", describe(token_, text_), wanted));
 }
 
 Status Parser::placed(Status status, Place at) const {
@@ -55,7 +55,7 @@ Status Parser::check_nesting() const {
 Result<FieldPtr> Parser::join_fields(Op op, FieldPtr left, FieldPtr right) const {
     const Place at{left->at.from, right->at.to};
     if (is_structural(op) && !is_comparison(op) && op != Op::not_matches)
-        return fail(at, fmt::format("{} stands between braces, not inside them", to_string(op)));
+        return fail(at, fmt::format("operator {} is only allowed between spansets, not inside braces", to_string(op)));
     TRY(placed(check_operands(op, *left, *right), at));
     auto out = std::make_unique<Field>();
     out->kind = Field::Kind::binary;
@@ -67,7 +67,8 @@ Result<FieldPtr> Parser::join_fields(Op op, FieldPtr left, FieldPtr right) const
         out->pattern = std::move(*pattern);
     }
     out->height = height_over(left, right);
-    if (out->height > HEIGHT_MAX) return fail(at, fmt::format("more than {} parts in a row", HEIGHT_MAX));
+    if (out->height > HEIGHT_MAX)
+        return fail(at, fmt::format("expression has more than {} chained operations", HEIGHT_MAX));
     out->left = std::move(left);
     out->right = std::move(right);
     return out;
@@ -148,7 +149,8 @@ Result<FieldPtr> Parser::name() {
         out->kind = Field::Kind::intrinsic;
         out->intrinsic = row->intrinsic;
     } else {
-        return fail(token_.at, fmt::format("{0} is unknown; an attribute is written .{0}", describe(token_, text_)));
+        return fail(token_.at,
+                    fmt::format("unknown identifier {0}; write an attribute as .{0}", describe(token_, text_)));
     }
     TRY(advance());
     return out;
@@ -159,23 +161,25 @@ Result<StagePtr> Parser::join_stages(Op op, StagePtr left, StagePtr right) const
     for (const StagePtr& side : {std::cref(left), std::cref(right)})
         if (side->kind == Stage::Kind::condition)
             return fail(side->at,
-                        fmt::format("a condition on numbers stands alone between two |, not beside {}", to_string(op)));
+                        fmt::format("a scalar filter must be its own pipeline stage and cannot be an operand of {}",
+                                    to_string(op)));
     auto out = std::make_unique<Stage>();
     out->at = at;
     out->op = op;
     if (left->is_scalar() && right->is_scalar()) {
         if (!is_arithmetic(op) && !is_comparison(op))
-            return fail(at, fmt::format("{} does not stand between numbers", to_string(op)));
+            return fail(at, fmt::format("operator {} is not allowed between numbers", to_string(op)));
         out->kind = is_arithmetic(op) ? Stage::Kind::arithmetic : Stage::Kind::condition;
     } else if (!left->is_scalar() && !right->is_scalar()) {
         if (op != Op::any && op != Op::both && !is_structural(op))
-            return fail(at, fmt::format("{} does not stand between sets of spans", to_string(op)));
+            return fail(at, fmt::format("operator {} is not allowed between spansets", to_string(op)));
         out->kind = Stage::Kind::join;
     } else {
-        return fail(at, fmt::format("{} stands between a set of spans and a number", to_string(op)));
+        return fail(at, fmt::format("operator {} is not allowed between a spanset and a number", to_string(op)));
     }
     out->height = height_over(left, right);
-    if (out->height > HEIGHT_MAX) return fail(at, fmt::format("more than {} parts in a row", HEIGHT_MAX));
+    if (out->height > HEIGHT_MAX)
+        return fail(at, fmt::format("expression has more than {} chained operations", HEIGHT_MAX));
     out->left = std::move(left);
     out->right = std::move(right);
     return out;
@@ -245,7 +249,7 @@ Result<StagePtr> Parser::select(StagePtr out) {
         const Place at = token_.at;
         FieldPtr one = TRY(field(SUM));
         if (one->kind != Field::Kind::attribute && one->kind != Field::Kind::intrinsic)
-            return fail(at, "select() takes attributes");
+            return fail(at, "select() accepts only attributes and intrinsics");
         out->fields.push_back(std::move(one));
         more = is(TokenKind::comma);
         if (more) TRY(advance());
@@ -260,8 +264,8 @@ Result<StagePtr> Parser::stage(bool first) {
     const Place at = token_.at;
     const std::string word = token_.text;
     if (find_span_function(word) || word == "topk" || word == "bottomk")
-        return fail(at, fmt::format("{}() makes series, and this search gives traces", word));
-    if (word != "by" && word != "coalesce" && word != "select") return unexpected("a stage");
+        return fail(at, fmt::format("{}() is a metrics function and is not allowed in a trace search", word));
+    if (word != "by" && word != "coalesce" && word != "select") return unexpected("a pipeline stage");
     TRY(advance());
     TRY(expect(TokenKind::left_paren, "("));
     auto out = std::make_unique<Stage>();
@@ -272,7 +276,7 @@ Result<StagePtr> Parser::stage(bool first) {
         out->field = TRY(field(LOGIC));
         TRY(placed(check_group(*out->field), out->field->at));
     } else {
-        if (first) return fail(at, "coalesce() joins what a stage before it has parted");
+        if (first) return fail(at, "coalesce() cannot be the first stage of a pipeline");
         out->kind = Stage::Kind::coalesce;
     }
     TRY(expect(TokenKind::right_paren, ")"));
@@ -284,11 +288,11 @@ Status Parser::pipeline(std::vector<StagePtr>& out, TokenKind end) {
     for (;;) {
         out.push_back(TRY(stage(out.empty())));
         if (!is(TokenKind::pipe)) break;
-        if (out.back()->is_scalar()) return fail(out.back()->at, "a number is compared with another before the next |");
+        if (out.back()->is_scalar()) return fail(out.back()->at, "a number needs a comparison before the next |");
         TRY(advance());
     }
     if (end == TokenKind::end && out.back()->is_scalar())
-        return fail(out.back()->at, "a number has to be compared with another: count() > 2");
+        return fail(out.back()->at, "a number needs a comparison, such as count() > 2");
     return {};
 }
 
@@ -298,11 +302,11 @@ Status Parser::hints(const TakeHint& take) {
     TRY(expect(TokenKind::left_paren, "("));
     for (bool more = true; more;) {
         const std::string name = token_.text;
-        TRY(expect(TokenKind::word, "the name of a hint"));
+        TRY(expect(TokenKind::word, "a hint name"));
         if (!is_op(Op::equal)) return unexpected("=");
         TRY(advance());
         const FieldPtr value = TRY(operand());
-        if (value->kind != Field::Kind::literal) return fail(value->at, "a hint has a plain value");
+        if (value->kind != Field::Kind::literal) return fail(value->at, "a hint value must be a literal");
         TRY(placed(take(name, *value), value->at));
         more = is(TokenKind::comma);
         if (more) TRY(advance());
@@ -320,7 +324,7 @@ Result<Query> Parser::query() {
         if (name == "most_recent") out.most_recent = value.value.is_true();  // hints for other systems change nothing
         return {};
     }));
-    if (!is(TokenKind::end)) return unexpected("| or the end");
+    if (!is(TokenKind::end)) return unexpected("| or end of input");
     return out;
 }
 
@@ -328,8 +332,8 @@ Result<FieldPtr> Parser::lone_field() {
     TRY(advance());
     if (!is(TokenKind::word) && !is(TokenKind::attribute)) return unexpected("an attribute");
     FieldPtr out = TRY(name());
-    if (!is(TokenKind::end)) return unexpected("the end");
-    if (out->kind == Field::Kind::literal) return fail(out->at, "a value is no attribute");
+    if (!is(TokenKind::end)) return unexpected("end of input");
+    if (out->kind == Field::Kind::literal) return fail(out->at, "expected an attribute, got a literal");
     return out;
 }
 

@@ -148,7 +148,7 @@ class Run {
             }
             case Series::Kind::number: break;
         }
-        return make_error(Code::invalid, "a number alone makes no series");
+        return make_error(Code::invalid, "a metrics query cannot be only a number");
     }
 
     /// What is not a finite number, as after a division by zero, is no sample.

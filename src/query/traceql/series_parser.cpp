@@ -19,7 +19,7 @@ Result<double> share_of(std::string_view name, const Value& value) {
     if (value.type == Type::boolean) return 1.0;  // as much as is needed: everything
     const double share = value.as_double();
     if (is_number(value.type) && share > 0 && share <= 1) return share;
-    return make_error(Code::invalid, "{} is a share between 0 and 1", name);
+    return make_error(Code::invalid, "{} must be a fraction between 0 and 1", name);
 }
 
 Status take_hint(SeriesQuery& out, std::string_view name, const Value& value) {
@@ -29,7 +29,7 @@ Status take_hint(SeriesQuery& out, std::string_view name, const Value& value) {
     if (name == "extrapolate") out.sampling.extrapolate = value.is_true();
     if (name != "exemplars" || value.is_true()) return {};  // hints for other systems change nothing
     if (value.type != Type::boolean && value.type != Type::integer)
-        return make_error(Code::invalid, "exemplars is true, false or a number");
+        return make_error(Code::invalid, "exemplars must be true, false or an integer");
     out.exemplars_max = static_cast<uint32_t>(std::clamp<int64_t>(value.integer, 0, EXEMPLARS_MAX));
     return {};
 }
@@ -63,11 +63,11 @@ Result<SeriesPtr> Parser::series_of_spans() {
     std::optional<SpanFunction> function;
     while (!(function = is(TokenKind::word) ? find_span_function(token_.text) : std::nullopt)) {
         stages.push_back(TRY(stage(stages.empty())));
-        if (stages.back()->is_scalar())
-            return fail(stages.back()->at, "a number is compared with another before the next |");
+        if (stages.back()->is_scalar()) return fail(stages.back()->at, "a number needs a comparison before the next |");
         TRY(expect(TokenKind::pipe, "| and a function such as rate()"));
     }
-    if (stages.empty()) return fail(token_.at, fmt::format("{0}() needs spans before it: {{}} | {0}()", token_.text));
+    if (stages.empty())
+        return fail(token_.at, fmt::format("{0}() needs a spanset before it: {{}} | {0}()", token_.text));
     out->spans->function = *function;
     TRY(advance());
     TRY(expect(TokenKind::left_paren, "("));
@@ -76,7 +76,7 @@ Result<SeriesPtr> Parser::series_of_spans() {
     for (const StagePtr& one : stages)
         out->height = std::max(out->height, one->height + 1);
     if (is(TokenKind::op) && is_arithmetic(token_.op))
-        return fail(token_.at, fmt::format("series stand in brackets beside {}: ({{}} | rate()) {} 2",
+        return fail(token_.at, fmt::format("a metrics query used with {} must be in parentheses: ({{}} | rate()) {} 2",
                                            to_string(token_.op), to_string(token_.op)));
     return out;
 }
@@ -92,7 +92,8 @@ Status Parser::measured(SpanSeries& out) {
         TRY(advance());
         const Place at = token_.at;
         const Value quantile = TRY(constant());
-        if (!(quantile.as_double() >= 0 && quantile.as_double() <= 1)) return fail(at, "a quantile is between 0 and 1");
+        if (!(quantile.as_double() >= 0 && quantile.as_double() <= 1))
+            return fail(at, "a quantile must be between 0 and 1");
         out.quantiles.push_back(quantile.as_double());
     }
     if (out.function == SpanFunction::quantile_over_time && out.quantiles.empty())
@@ -117,19 +118,22 @@ Status Parser::compared(SpanSeries& out) {
     std::vector<int64_t> numbers;
     while (is(TokenKind::comma)) {
         TRY(advance());
-        if (!is(TokenKind::integer)) return unexpected("a whole number");
+        if (!is(TokenKind::integer)) return unexpected("an integer");
         numbers.push_back(token_.value.integer);
         TRY(advance());
     }
     const Place at{end_, end_};
     TRY(expect(TokenKind::right_paren, ", or )"));
     if (numbers.size() == 2 || numbers.size() > 3)
-        return fail(at, "compare() takes a selection, how many values to list, and begin and end of the selection");
+        return fail(
+            at,
+            "compare() expects a spanset filter, an optional number of values, and optional start and end timestamps");
     if (!numbers.empty() && (numbers[0] < 1 || numbers[0] > VALUES_MAX))
-        return fail(at, fmt::format("compare() lists 1 to {} values", VALUES_MAX));
+        return fail(at, fmt::format("the number of values in compare() must be 1 to {}", VALUES_MAX));
     if (!numbers.empty()) out.values_max = static_cast<uint32_t>(numbers[0]);
     if (numbers.size() < 3 || (numbers[1] == 0 && numbers[2] == 0)) return {};
-    if (numbers[1] <= 0 || numbers[2] <= numbers[1]) return fail(at, "the selection ends after it begins");
+    if (numbers[1] <= 0 || numbers[2] <= numbers[1])
+        return fail(at, "the start timestamp must be positive and before the end timestamp");
     out.from_ns = numbers[1];
     out.to_ns = numbers[2];
     return {};
@@ -138,10 +142,11 @@ Status Parser::compared(SpanSeries& out) {
 Result<SeriesPtr> Parser::join_series(Op op, SeriesPtr left, SeriesPtr right) const {
     const Place at{left->at.from, right->at.to};
     const bool known = op == Op::add || op == Op::subtract || op == Op::multiply || op == Op::divide;
-    if (!known) return fail(at, fmt::format("{} does not stand between series", to_string(op)));
+    if (!known) return fail(at, fmt::format("operator {} is not allowed between series", to_string(op)));
     for (const SeriesPtr& side : {std::cref(left), std::cref(right)}) {
-        if (has_compare(*side)) return fail(side->at, "compare() stands alone");
-        if (side->number.type == Type::duration) return fail(side->at, "series are calculated with plain numbers");
+        if (has_compare(*side)) return fail(side->at, "compare() cannot be combined with other operations");
+        if (side->number.type == Type::duration)
+            return fail(side->at, "arithmetic on series needs plain numbers, not durations");
     }
     auto out = std::make_unique<Series>();
     out->at = at;
@@ -149,13 +154,14 @@ Result<SeriesPtr> Parser::join_series(Op op, SeriesPtr left, SeriesPtr right) co
         out->kind = Series::Kind::number;
         out->number = calculate(op, left->number, right->number);
         if (out->number.type == Type::nil || !std::isfinite(out->number.as_double()))
-            return fail(at, "this number cannot be calculated");
+            return fail(at, "the result is not a finite number");
         return out;
     }
     out->kind = Series::Kind::arithmetic;
     out->op = op;
     out->height = height_over(left, right);
-    if (out->height > HEIGHT_MAX) return fail(at, fmt::format("more than {} parts in a row", HEIGHT_MAX));
+    if (out->height > HEIGHT_MAX)
+        return fail(at, fmt::format("expression has more than {} chained operations", HEIGHT_MAX));
     out->left = std::move(left);
     out->right = std::move(right);
     return out;
@@ -190,13 +196,13 @@ Result<SeriesPtr> Parser::series_operand() {
         TRY(check_nesting());
         TRY(advance());
         const SeriesPtr inner = TRY(series_operand());
-        if (inner->kind != Series::Kind::number) return fail(inner->at, "series are negated by 0 - (...)");
+        if (inner->kind != Series::Kind::number) return fail(inner->at, "series cannot be negated; use 0 - (...)");
         out->number = calculate(Op::subtract, Value::of_integer(0), inner->number);
-        if (out->number.type == Type::nil) return fail(inner->at, "this number has no opposite");
+        if (out->number.type == Type::nil) return fail(inner->at, "this number cannot be negated");
     } else {
         const auto word = is(TokenKind::word) ? find_constant(token_.text) : std::nullopt;
         out->number = word ? *word : token_.value;
-        if (!is_number(out->number.type)) return unexpected("a number, or series in brackets");
+        if (!is_number(out->number.type)) return unexpected("a number, or a metrics query in parentheses");
         TRY(advance());
     }
     out->at = {from, end_};
@@ -206,7 +212,7 @@ Result<SeriesPtr> Parser::series_operand() {
 Result<Value> Parser::constant() {
     const Place at = token_.at;
     const SeriesPtr number = TRY(calculation(SUM));
-    if (number->kind != Series::Kind::number) return fail(at, "a plain number is expected");
+    if (number->kind != Series::Kind::number) return fail(at, "expected a plain number");
     return number->number;
 }
 
@@ -214,8 +220,8 @@ Result<Value> Parser::constant() {
 Result<SeriesPtr> Parser::selected(SeriesPtr from) {
     while (is(TokenKind::pipe) || (is(TokenKind::op) && is_comparison(token_.op))) {
         auto out = std::make_unique<Series>();
-        if (from->kind == Series::Kind::number) return fail(from->at, "a number alone makes no series");
-        if (has_compare(*from)) return fail(from->at, "compare() stands alone");
+        if (from->kind == Series::Kind::number) return fail(from->at, "a metrics query cannot be only a number");
+        if (has_compare(*from)) return fail(from->at, "compare() cannot be combined with other operations");
         if (is(TokenKind::pipe)) {
             TRY(advance());
             if (!is_word("topk") && !is_word("bottomk")) return unexpected("topk() or bottomk()");
@@ -235,7 +241,8 @@ Result<SeriesPtr> Parser::selected(SeriesPtr from) {
         }
         out->at = {from->at.from, end_};
         out->height = from->height + 1;
-        if (out->height > HEIGHT_MAX) return fail(out->at, fmt::format("more than {} parts in a row", HEIGHT_MAX));
+        if (out->height > HEIGHT_MAX)
+            return fail(out->at, fmt::format("expression has more than {} chained operations", HEIGHT_MAX));
         out->left = std::move(from);
         from = std::move(out);
     }
@@ -249,11 +256,11 @@ Result<SeriesQuery> Parser::series_query() {
     find_functions();
     TRY(advance());
     if (with_function_.empty())
-        return fail(token_.at, "this query finds traces; a function such as rate() makes series of them: {} | rate()");
+        return fail(token_.at, "this is a trace search; a metrics query needs a function such as rate(): {} | rate()");
     out.root = TRY(series(WHOLE_TEXT));
     TRY(hints([&](std::string_view name, const Field& value) { return take_hint(out, name, value.value); }));
-    if (!is(TokenKind::end)) return unexpected("| or the end");
-    if (out.root->kind == Series::Kind::number) return fail(out.root->at, "a number alone makes no series");
+    if (!is(TokenKind::end)) return unexpected("| or end of input");
+    if (out.root->kind == Series::Kind::number) return fail(out.root->at, "a metrics query cannot be only a number");
     return out;
 }
 

@@ -50,7 +50,7 @@ Result<std::shared_ptr<const BlobFile>> BlobFile::open(const std::string& direct
     const auto version = TRY(out->file_->get(META, VERSION_KEY));
     if (!version || version->size() != 1) return make_error(Code::damaged, "{}: bad version", name);
     if (static_cast<uint8_t>(version->front()) > BLOB_FILE_VERSION)
-        return make_error(Code::invalid, "{}: written by a newer Belfry: start that one", name);
+        return make_error(Code::invalid, "{}: written by a newer version of Belfry: run that version", name);
     return std::shared_ptr<const BlobFile>(std::move(out));
 }
 

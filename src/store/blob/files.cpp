@@ -23,7 +23,7 @@ Status BlobStoreImpl::seal_now() {
         if (shelf_.view()->heads.size() == 1) end_head();
         Status written = write_head(shelf_.view()->heads.front());
         sealing_fails_ = !written.ok();
-        if (!written) return std::move(written).error().context("seal the newest blobs");
+        if (!written) return std::move(written).error().context("flush blobs");
     }
     last_seal_ms_ = clock_.monotonic_ms();
     return {};
@@ -158,8 +158,7 @@ Status BlobStoreImpl::drop_expired() {
     bytes_past_size_ += bytes_by_size;
     blob_stats::shelf.files_past_retention.add(by_time);
     blob_stats::shelf.bytes_past_size.add(bytes_by_size);
-    log_info("store", "files of blobs are past the retention",
-             {{"by_time", by_time}, {"by_size", gone.size() - by_time}});
+    log_info("store", "retention deleted blob files", {{"by_time", by_time}, {"by_size", gone.size() - by_time}});
     return {};
 }
 

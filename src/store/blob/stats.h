@@ -5,17 +5,16 @@
 
 namespace belfry::store::blob_stats {
 
-inline Counter blobs_applied{"belfry_blob_store_blobs_total", "Blobs taken into the head."};
-inline Counter bytes_written{"belfry_blob_store_written_bytes_total", "Bytes of all files written."};
-inline Gauge head_bytes{"belfry_blob_store_head_bytes", "Memory of the head's blobs."};
+inline Counter blobs_applied{"belfry_blob_store_blobs_total", "Blobs appended to the head."};
+inline Counter bytes_written{"belfry_blob_store_written_bytes_total", "Bytes written to files."};
+inline Gauge head_bytes{"belfry_blob_store_head_bytes", "Memory used by blobs in the head."};
 
-inline ShelfStats shelf{.files_bytes = {"belfry_blob_store_files_bytes", "Bytes of all files of the store."},
-                        .work_failing = {"belfry_blob_store_work_failing",
-                                         "Kinds of housekeeping of the blob store that fail and are tried again."},
-                        .files_past_retention = {"belfry_blob_store_files_past_retention_total",
-                                                 "Files removed because all in them was too old."},
-                        .bytes_past_size = {"belfry_blob_store_bytes_past_size_total",
-                                            "Bytes of the oldest files removed because all took too much."},
-                        .corrupt_reads = {"belfry_blob_store_corrupt_reads_total", "Reads that met a damaged blob."}};
+inline ShelfStats shelf{
+    .files_bytes = {"belfry_blob_store_files_bytes", "Size of the store's files."},
+    .work_failing = {"belfry_blob_store_work_failing",
+                     "Background tasks of the blob store that are failing and being retried."},
+    .files_past_retention = {"belfry_blob_store_files_past_retention_total", "Files deleted by time-based retention."},
+    .bytes_past_size = {"belfry_blob_store_bytes_past_size_total", "Bytes deleted by size-based retention."},
+    .corrupt_reads = {"belfry_blob_store_corrupt_reads_total", "Reads that encountered a corrupt blob."}};
 
 }  // namespace belfry::store::blob_stats

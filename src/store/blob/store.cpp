@@ -50,7 +50,7 @@ Status BlobStoreImpl::apply(std::string_view record, uint64_t offset) {
     const std::lock_guard lock(write_mutex_);
     BlobHead& head = *live_;
     if (sealing_fails_ && head.memory_bytes > HEADS_IN_TROUBLE * options_.config.head_bytes_max)
-        return make_error(Code::try_again, "{} MiB of blobs wait in memory, for they cannot be written to a file",
+        return make_error(Code::try_again, "{} MiB of blobs are held in memory because they cannot be flushed to disk",
                           head.memory_bytes >> 20);
     {
         const std::lock_guard head_lock(head.mutex);
@@ -97,7 +97,7 @@ Status BlobStoreImpl::find(std::string_view tenant, std::string_view key, const 
     const auto held = newest(*seen, blob_id(tenant, key));
     if (!held && held.error().code == Code::damaged) shelf_.count_corrupt_read();
     if (!held) return held.error();
-    if (!*held) return make_error(Code::not_found, "there is no blob {}", key);
+    if (!*held) return make_error(Code::not_found, "blob {} not found", key);
     return visit(TRY(codec::read_blob_record((*held)->bytes)));
 }
 

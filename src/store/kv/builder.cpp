@@ -162,7 +162,7 @@ struct Builder::Impl {
             if (rc != ENOMEM) return kv_error("open " + temporary, rc);
             if (map_bytes / 2 < wanted_bytes())
                 return make_error(Code::try_again,
-                                  "open {}: no {} MiB of address space are free: raise `ulimit -v` (LimitAS)",
+                                  "open {}: cannot reserve {} MiB of address space: raise `ulimit -v` (LimitAS)",
                                   temporary, (wanted_bytes()) >> 20);
         }
         MDB_stat facts;

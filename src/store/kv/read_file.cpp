@@ -57,7 +57,7 @@ Status check_footer(std::string_view file) {
         crc = crc32c(file.substr(page * PAGE_BYTES, PAGE_BYTES), crc);
     }
     uint32_t expected = 0;
-    if (!in.le(&expected) || crc != expected) return make_error(Code::damaged, "an index page is damaged");
+    if (!in.le(&expected) || crc != expected) return make_error(Code::damaged, "an index page is corrupt");
     return {};
 }
 
@@ -198,7 +198,7 @@ Result<std::string_view> ReadFile::checked(std::string_view value) const {
         }
     }
     if (crc32c(body) != get_le<uint32_t>(value.data()))
-        return make_error(Code::damaged, "{}: bad CRC of a block", path_);
+        return make_error(Code::damaged, "{}: block CRC mismatch", path_);
     if (word != nullptr) word->fetch_or(bit, std::memory_order_relaxed);
     return body;
 }

@@ -22,8 +22,8 @@ Result<LogRetentionRule> read_retention(const RawTable& table) {
         else
             rule.streams.push_back(TRY(model::Matcher::make(model::Matcher::Op::regex, name, value)));
     }
-    if (rule.streams.empty()) return make_error(Code::invalid, "a rule of logs.retention needs a label");
-    if (rule.keep_ms < HOUR) return make_error(Code::invalid, "a rule of logs.retention needs keep, an hour or more");
+    if (rule.streams.empty()) return make_error(Code::invalid, "a rule in logs.retention needs a label");
+    if (rule.keep_ms < HOUR) return make_error(Code::invalid, "a rule in logs.retention needs keep, at least 1h");
     return rule;
 }
 
@@ -42,22 +42,20 @@ RawTable write_retention(const LogRetentionRule& rule) {
 
 Keys<LogStoreConfig> log_store_keys() {
     return {
-        bytes_key(
-            "logs.retention_bytes", {0, 1ULL << 50}, &LogStoreConfig::retention_bytes,
-            "When the files of logs take more, the oldest days are removed, and the oldest hours of a day that takes "
-            "more alone; 0 sets no limit."),
-        tables_key(
-            "logs.retention", "rules {label, keep, tenant}", &LogStoreConfig::retention_rules, read_retention,
-            write_retention,
-            "Lines that are kept shorter than server.retention: {app = \"debug-.*\", keep = \"3d\"} names labels of "
-            "their source by regular expressions, and a tenant (all when left out)."),
+        bytes_key("logs.retention_bytes", {0, 1ULL << 50}, &LogStoreConfig::retention_bytes,
+                  "Maximum disk space for logs. Beyond it, the oldest days are deleted, or the oldest hours if a "
+                  "single day exceeds it. 0 disables the limit."),
+        tables_key("logs.retention", "rules {label, keep, tenant}", &LogStoreConfig::retention_rules, read_retention,
+                   write_retention,
+                   "Retention rules for logs, shorter than server.retention. {app = \"debug-.*\", keep = \"3d\"} "
+                   "matches stream labels by regular expression, and optionally a tenant (default: all)."),
         duration_key("logs.seal_interval", {100, DAY}, &LogStoreConfig::seal_interval_ms,
-                     "How often the newest lines are written to a file; the log keeps them until then."),
+                     "How often new log lines are flushed to a file. The WAL retains them until then."),
         bytes_key(
             "logs.head_bytes_max", {MIB, 1024 * GIB}, &LogStoreConfig::head_bytes_max,
-            "The newest lines become a file early when they take more memory; bounds the replay after a crash, too."),
+            "Log lines are flushed early when they use more memory than this. Also bounds WAL replay after a crash."),
         duration_key("logs.fold_interval", {100, 7 * DAY}, &LogStoreConfig::fold_interval_ms,
-                     "How often these files are merged into parts of a day."),
+                     "How often flushed files are compacted into daily parts."),
     };
 }
 

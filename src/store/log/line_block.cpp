@@ -21,7 +21,7 @@ constexpr size_t FIXED_PART = 4;
 constexpr size_t VERY_ALIKE = 16;  // or when so little is left of them
 
 Error damaged(std::string_view what) {
-    return make_error(Code::damaged, "a block of lines: {}", what);
+    return make_error(Code::damaged, "log block: {}", what);
 }
 
 uint8_t level_of(std::string_view name) {
@@ -48,17 +48,17 @@ Result<Head> read_head(ByteReader& reader) {
     if (!reader.varint(&out.lines) || !reader.varint(&out.text_bytes) || !reader.varint(&out.metadata_bytes) ||
         !reader.le(&power) || out.lines > BLOCK_BYTES_MAX / 8 || out.text_bytes > BLOCK_BYTES_MAX ||
         out.metadata_bytes > BLOCK_BYTES_MAX)
-        return damaged("its head");
+        return damaged("invalid header");
     out.in_columns = (power & IN_COLUMNS) != 0;
     const auto* const found = std::find(std::begin(POWERS), std::end(POWERS), power & ~IN_COLUMNS);
-    if (found == std::end(POWERS)) return damaged("its unit of time");
+    if (found == std::end(POWERS)) return damaged("invalid time unit");
     out.unit_ns = UNITS_NS[found - std::begin(POWERS)];
     return out;
 }
 
 Status read_integers(ByteReader& reader, std::vector<int64_t>& out) {
     std::string_view column;
-    if (!reader.sized(&column)) return damaged("torn");
+    if (!reader.sized(&column)) return damaged("truncated");
     if (Status done = codec::decode_integers(column, out); !done) return damaged(done.error().message);
     return {};
 }
@@ -73,7 +73,7 @@ Status read_times(ByteReader& reader, const Head& head, std::vector<int64_t>& ou
 
 Status read_frame(ByteReader& reader, size_t size, std::string& out) {
     std::string_view frame;
-    if (!reader.sized(&frame)) return damaged("torn");
+    if (!reader.sized(&frame)) return damaged("truncated");
     out.clear();
     if (size == 0) return {};
     if (Status done = codec::read_zstd_frames(frame, size, out); !done) return damaged(done.error().message);
@@ -83,7 +83,7 @@ Status read_frame(ByteReader& reader, size_t size, std::string& out) {
 /// A byte a line, or one for all.
 Result<std::string> read_levels(ByteReader& reader, size_t lines) {
     std::string_view bytes;
-    if (!reader.sized(&bytes) || bytes.empty()) return damaged("torn");
+    if (!reader.sized(&bytes) || bytes.empty()) return damaged("truncated");
     if (bytes.size() == 1) return std::string(bytes);
     std::string out;
     if (Status done = codec::read_zstd_frames(bytes, lines, out); !done) return damaged(done.error().message);
@@ -98,42 +98,42 @@ Status read_text(ByteReader& reader,
                  std::span<model::LogLines::Line> lines) {
     if (head.in_columns) {
         std::string_view bytes;
-        if (!reader.sized(&bytes)) return damaged("torn");
+        if (!reader.sized(&bytes)) return damaged("truncated");
         ByteReader columns(bytes);
         TRY(read_texts(columns, head.text_bytes, texts, lines));
-        return columns.done() ? Status() : damaged("its texts");
+        return columns.done() ? Status() : damaged("invalid text");
     }
     TRY(read_frame(reader, head.text_bytes, texts));
     std::string_view rest = texts;
     for (size_t i = 0; i < lines.size(); ++i) {
-        if (sizes[i] < 0 || static_cast<uint64_t>(sizes[i]) > rest.size()) return damaged("its sizes");
+        if (sizes[i] < 0 || static_cast<uint64_t>(sizes[i]) > rest.size()) return damaged("invalid sizes");
         lines[i].text = rest.substr(0, static_cast<size_t>(sizes[i]));
         rest.remove_prefix(static_cast<size_t>(sizes[i]));
     }
-    return rest.empty() ? Status() : damaged("its sizes");
+    return rest.empty() ? Status() : damaged("invalid sizes");
 }
 
 /// The names and what each line has of them, one behind the other, as in one frame.
 Status read_metadata_bytes(ByteReader& reader, const Head& head, std::string& out) {
     if (!head.in_columns) return read_frame(reader, head.metadata_bytes, out);
     std::string_view bytes;
-    if (!reader.sized(&bytes)) return damaged("torn");
+    if (!reader.sized(&bytes)) return damaged("truncated");
     ByteReader parts(bytes);
     std::string_view names;
     if (bytes.empty()) return {};
-    if (!parts.sized(&names) || names.size() > head.metadata_bytes) return damaged("its metadata");
+    if (!parts.sized(&names) || names.size() > head.metadata_bytes) return damaged("invalid metadata");
     std::vector<model::LogLines::Line> texts(head.lines);
     TRY(read_texts(parts, head.metadata_bytes - names.size(), out, texts));
     out.insert(0, names);
-    return parts.done() ? Status() : damaged("its metadata");
+    return parts.done() ? Status() : damaged("invalid metadata");
 }
 
 Status read_names(ByteReader& reader, std::vector<std::string_view>& out) {
     uint64_t count = 0;
-    if (!reader.varint(&count) || count > reader.left()) return damaged("its metadata");
+    if (!reader.varint(&count) || count > reader.left()) return damaged("invalid metadata");
     out.resize(count);
     for (std::string_view& name : out)
-        if (!reader.sized(&name)) return damaged("its metadata");
+        if (!reader.sized(&name)) return damaged("invalid metadata");
     return {};
 }
 
@@ -146,15 +146,16 @@ Status read_metadata(std::string_view bytes, std::string_view levels, model::Log
         model::LogLines::Line& line = out.lines[i];
         line.metadata_begin = static_cast<uint32_t>(out.metadata.size());
         uint64_t labels = 0;
-        if (!bytes.empty() && !reader.varint(&labels)) return damaged("its metadata");
+        if (!bytes.empty() && !reader.varint(&labels)) return damaged("invalid metadata");
         for (; labels > 0; --labels) {
             uint64_t name = 0;
             std::string_view value;
-            if (!reader.varint(&name) || name >= names.size() || !reader.sized(&value)) return damaged("its metadata");
+            if (!reader.varint(&name) || name >= names.size() || !reader.sized(&value))
+                return damaged("invalid metadata");
             out.metadata.push_back({names[name], value});
         }
         const auto level = static_cast<uint8_t>(levels.size() == 1 ? levels[0] : levels[i]);
-        if (level >= LOG_LEVELS.size()) return damaged("its levels");
+        if (level >= LOG_LEVELS.size()) return damaged("invalid levels");
         if (level != 0) out.metadata.push_back({model::LEVEL_LABEL, LOG_LEVELS[level]});
         line.metadata_count = static_cast<uint32_t>(out.metadata.size()) - line.metadata_begin;
     }
@@ -189,12 +190,12 @@ Result<bool> may_have_letters(std::string_view bytes, std::span<const WantedWord
     if (!head.in_columns) return true;
     std::string_view part;
     std::string all;
-    if (!reader.sized(&part) || !reader.sized(&part) || !reader.sized(&part)) return damaged("torn");
+    if (!reader.sized(&part) || !reader.sized(&part) || !reader.sized(&part)) return damaged("truncated");
     TRY(read_dictionary(ByteReader(part), head.text_bytes, all));
-    if (!reader.sized(&part)) return damaged("torn");
+    if (!reader.sized(&part)) return damaged("truncated");
     if (!part.empty()) {
         ByteReader metadata(part);
-        if (!metadata.sized(&part)) return damaged("its metadata");
+        if (!metadata.sized(&part)) return damaged("invalid metadata");
         TRY(read_dictionary(metadata, head.metadata_bytes, all));
     }
     return std::all_of(wanted.begin(), wanted.end(),
@@ -346,7 +347,7 @@ Status read_line_columns(std::string_view bytes, const model::LogScan& wanted, m
     out.levels.resize(head.lines);
     for (size_t i = 0; i < out.levels.size(); ++i) {
         const auto level = static_cast<uint8_t>(levels.size() == 1 ? levels[0] : levels[i]);
-        if (level >= LOG_LEVELS.size()) return damaged("its levels");
+        if (level >= LOG_LEVELS.size()) return damaged("invalid levels");
         out.levels[i] = LOG_LEVELS[level];
     }
     if (wanted.contained.empty() && (!head.in_columns || !wanted.with_text_bytes)) return {};
@@ -355,7 +356,7 @@ Status read_line_columns(std::string_view bytes, const model::LogScan& wanted, m
     if (head.in_columns && !wanted.with_text_bytes) {
         ByteReader ahead = reader;
         std::string_view columns;
-        if (!ahead.sized(&columns)) return damaged("torn");
+        if (!ahead.sized(&columns)) return damaged("truncated");
         if (TRY(search_texts(ByteReader(columns), head.text_bytes, wanted.contained, found))) {
             keep_rows(found, out);
             return {};
@@ -387,11 +388,11 @@ Result<std::vector<model::LineJudge::Verdict>> judge_lines(std::string_view byte
     std::string_view levels;
     std::string_view texts;
     std::string_view metadata;
-    if (!reader.sized(&levels) || !reader.sized(&texts) || !reader.sized(&metadata)) return damaged("torn");
+    if (!reader.sized(&levels) || !reader.sized(&texts) || !reader.sized(&metadata)) return damaged("truncated");
     std::vector<std::string_view> names;
     if (!metadata.empty()) {
         ByteReader parts(metadata);
-        if (!parts.sized(&metadata)) return damaged("its metadata");
+        if (!parts.sized(&metadata)) return damaged("invalid metadata");
         ByteReader list(metadata);
         TRY(read_names(list, names));
     }

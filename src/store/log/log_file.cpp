@@ -110,7 +110,8 @@ Status LogFile::read_directory() {
         if (fields.field() == 1) version_ = fields.uint64();
     if (!fields.ok() || version_ == 0) return bad;
     if (version_ > LOG_FILE_VERSION)
-        return make_error(Code::invalid, "written by a newer Belfry (version {}): start that one", version_);
+        return make_error(Code::invalid, "written by a newer version of Belfry (format version {}): run that version",
+                          version_);
     auto tenants = TRY(file_->cursor(TENANTS));
     for (auto entry = TRY(tenants.first()); entry; entry = TRY(tenants.next()))
         tenants_.push_back({std::string(TRY(file_->checked(entry->value))), {}});
@@ -141,7 +142,7 @@ Result<std::string_view> LogFile::block(const Place& place) const {
 }
 
 Result<LogFile::LetterTable> LogFile::letters(uint32_t tenant, uint32_t stream) const {
-    const Error bad = make_error(Code::damaged, "{}: bad words of a stream", name_);
+    const Error bad = make_error(Code::damaged, "{}: bad token index of a stream", name_);
     const auto found = TRY(file_->get(LETTERS, key_of(tenant, stream)));
     if (!found) return bad;
     ByteReader reader(TRY(file_->checked(*found).context("{}", name_)));

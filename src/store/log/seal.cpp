@@ -32,11 +32,11 @@ Status LogStoreImpl::seal_now() {
         if (frozen_.empty()) freeze();
         if (frozen_.empty()) break;
         const int64_t start_ns = clock_.monotonic_ns();
-        housekeeping_.show("seal the newest lines", 0);
+        housekeeping_.show("flush log lines", 0);
         auto written = write_seal(frozen_.front());
         housekeeping_.show("", 0);
         sealing_fails_ = !written.ok();
-        if (!written) return std::move(written).error().context("seal the newest lines");
+        if (!written) return std::move(written).error().context("flush log lines");
         log_stats::seal_seconds.observe_ns(clock_.monotonic_ns() - start_ns);
         frozen_.erase(frozen_.begin());
     }
@@ -87,7 +87,7 @@ Status LogStoreImpl::write_seal(const Frozen& frozen) {
     entry.min_ms = std::min(frozen.epoch->oldest_ns / MS_NS, entry.max_ms);
     next.files.push_back(TRY(LogFile::open(shelf_.directory(), entry.name)));
     next.manifest.files.push_back(entry);
-    log_debug("store", "lines sealed", {{"file", entry.name}, {"lines", entry.items}, {"bytes", entry.bytes}});
+    log_debug("store", "log lines flushed", {{"file", entry.name}, {"lines", entry.items}, {"bytes", entry.bytes}});
     return shelf_.publish(std::move(next), {}, "seal");
 }
 

@@ -11,7 +11,7 @@ constexpr size_t SHORT_BYTES = 16;  // nothing takes less than such a column by 
 constexpr size_t SAMPLE = 64;       // so many values tell whether they repeat
 
 Error damaged(std::string_view what) {
-    return make_error(Code::damaged, "a sequence: {}", what);
+    return make_error(Code::damaged, "sequence: {}", what);
 }
 
 uint64_t mix(int64_t value) {
@@ -21,14 +21,14 @@ uint64_t mix(int64_t value) {
 
 Status read_integers(ByteReader& reader, std::span<int64_t> out) {
     std::string_view column;
-    if (!reader.sized(&column)) return damaged("torn");
+    if (!reader.sized(&column)) return damaged("truncated");
     if (Status done = codec::decode_integers(column, out); !done) return damaged(done.error().message);
     return {};
 }
 
 Status read_planes(ByteReader& reader, size_t planes, std::span<int64_t> out) {
     std::string_view frame;
-    if (!reader.sized(&frame)) return damaged("torn");
+    if (!reader.sized(&frame)) return damaged("truncated");
     std::string bytes;
     if (Status done = codec::read_zstd_frames(frame, out.size() * planes, bytes); !done)
         return damaged(done.error().message);
@@ -44,13 +44,13 @@ Status read_one_by_one(ByteReader& reader, uint8_t coder, std::span<int64_t> out
     if (coder == INTEGERS) return read_integers(reader, out);
     if (coder <= PLANES_MAX) return read_planes(reader, coder, out);
     uint64_t count = 0;
-    if (coder != REPEATED || !reader.varint(&count) || count > out.size()) return damaged("its coder");
+    if (coder != REPEATED || !reader.varint(&count) || count > out.size()) return damaged("invalid encoding");
     std::vector<int64_t> distinct(count);
     TRY(read_integers(reader, distinct));
-    if (!reader.le(&coder) || coder > PLANES_MAX) return damaged("its coder");
+    if (!reader.le(&coder) || coder > PLANES_MAX) return damaged("invalid encoding");
     TRY(coder == INTEGERS ? read_integers(reader, out) : read_planes(reader, coder, out));
     for (int64_t& value : out) {
-        if (value < 0 || static_cast<uint64_t>(value) >= count) return damaged("its numbers");
+        if (value < 0 || static_cast<uint64_t>(value) >= count) return damaged("invalid numbers");
         value = distinct[static_cast<size_t>(value)];
     }
     return {};
@@ -139,10 +139,10 @@ void SequenceWriter::put_one_by_one(std::span<const int64_t> values, std::string
 
 Status read_sequence(ByteReader& reader, std::span<int64_t> out) {
     uint8_t coder = 0;
-    if (!reader.le(&coder)) return damaged("torn");
+    if (!reader.le(&coder)) return damaged("truncated");
     if (coder != PERIODIC) return read_one_by_one(reader, coder, out);
     uint64_t period = 0;
-    if (!reader.varint(&period) || period == 0 || !reader.le(&coder)) return damaged("its period");
+    if (!reader.varint(&period) || period == 0 || !reader.le(&coder)) return damaged("invalid period");
     TRY(read_one_by_one(reader, coder, out));
     for (size_t i = period; i < out.size(); ++i)
         out[i] = static_cast<int64_t>(static_cast<uint64_t>(out[i]) + static_cast<uint64_t>(out[i - period]));
@@ -153,12 +153,12 @@ Status skip_sequence(ByteReader& reader) {
     uint8_t coder = 0;
     std::string_view bytes;
     uint64_t count = 0;
-    if (!reader.le(&coder)) return damaged("torn");
-    if (coder == PERIODIC && (!reader.varint(&count) || !reader.le(&coder))) return damaged("torn");
+    if (!reader.le(&coder)) return damaged("truncated");
+    if (coder == PERIODIC && (!reader.varint(&count) || !reader.le(&coder))) return damaged("truncated");
     if (coder == REPEATED) {
-        if (!reader.varint(&count) || !reader.sized(&bytes) || !reader.le(&coder)) return damaged("torn");
+        if (!reader.varint(&count) || !reader.sized(&bytes) || !reader.le(&coder)) return damaged("truncated");
     }
-    return reader.sized(&bytes) ? Status() : damaged("torn");
+    return reader.sized(&bytes) ? Status() : damaged("truncated");
 }
 
 }  // namespace belfry::store

@@ -55,9 +55,10 @@ Status LogStoreImpl::apply(std::shared_ptr<const model::LogLines> lines, uint64_
     if (offset < applied_offset()) return {};
     const std::lock_guard lock(write_mutex_);
     if (sealing_fails_ && live_->memory_bytes > HEADS_IN_TROUBLE * options_.config.head_bytes_max)
-        return make_error(Code::try_again,
-                          "{} MiB of lines wait in memory, for they cannot be written to a file (logs.head_bytes_max)",
-                          live_->memory_bytes >> 20);
+        return make_error(
+            Code::try_again,
+            "{} MiB of log lines are held in memory because they cannot be flushed to disk (logs.head_bytes_max)",
+            live_->memory_bytes >> 20);
     const uint64_t count = lines->lines.size();
     if (count > 0) live_->add(lines, blocks_);
     applied_lines_.fetch_add(count, std::memory_order_relaxed);

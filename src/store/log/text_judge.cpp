@@ -18,7 +18,7 @@ class TextReader::Parts final : public model::LineParts {
         for (size_t place = 0;;) {
             Place& from = places_[place];
             const size_t i = from.next++;
-            if (i >= from.count) return make_error(Code::damaged, "texts in columns: its values");
+            if (i >= from.count) return make_error(Code::damaged, "text columns: invalid values");
             if (place != 0) values_.push_back({&reader_.columns_[place], i});
             const uint32_t text = from.first_text + (from.choices ? static_cast<uint32_t>(from.choices[i]) : 0);
             texts_.push_back(text);

@@ -9,19 +9,19 @@ namespace {
 constexpr size_t SLACK = 80;  // fixed text is copied in steps of 16, and no value but a word is longer
 
 Error damaged(std::string_view what) {
-    return make_error(Code::damaged, "texts in columns: {}", what);
+    return make_error(Code::damaged, "text columns: {}", what);
 }
 
 Status skip_packed(ByteReader& reader) {
     uint64_t size = 0;
     std::string_view frame;
-    return reader.varint(&size) && reader.sized(&frame) ? Status() : damaged("torn");
+    return reader.varint(&size) && reader.sized(&frame) ? Status() : damaged("truncated");
 }
 
 Status read_packed(ByteReader& reader, size_t bytes_max, std::string& out) {
     uint64_t size = 0;
     std::string_view frame;
-    if (!reader.varint(&size) || size > bytes_max || !reader.sized(&frame)) return damaged("torn");
+    if (!reader.varint(&size) || size > bytes_max || !reader.sized(&frame)) return damaged("truncated");
     out.clear();
     if (size == 0) return {};
     if (Status done = codec::read_zstd_frames(frame, size, out); !done) return damaged(done.error().message);
@@ -40,7 +40,7 @@ bool take_other(ByteReader& reader) {
 Status skip_values(ByteReader& reader) {
     uint64_t other = 0;
     if (!take_other(reader)) return skip_sequence(reader);
-    return reader.varint(&other) ? Status() : damaged("torn");
+    return reader.varint(&other) ? Status() : damaged("truncated");
 }
 
 // ---------------------------------------------------------------- writing values as text
@@ -141,13 +141,13 @@ char* put_hex(uint8_t form, const char* bytes, char* out) {
 Status TextReader::read_shape(ByteReader& reader, size_t texts) {
     uint64_t columns = 0;
     std::string shape;
-    if (!reader.varint(&columns) || columns > text_bytes_) return damaged("its columns");
+    if (!reader.varint(&columns) || columns > text_bytes_) return damaged("invalid columns");
     TRY(read_packed(reader, 32 * (text_bytes_ + 1), shape));
     TRY(read_packed(reader, text_bytes_, fixed_texts_));
     const size_t fixed_bytes = fixed_texts_.size();
     fixed_texts_.append(SLACK, '\0');
     ByteReader entries(shape);
-    if (columns > entries.left()) return damaged("its columns");
+    if (columns > entries.left()) return damaged("invalid columns");
     columns_.resize(columns + 1);
     columns_[0].count = texts;
     size_t values = 0;
@@ -156,7 +156,7 @@ Status TextReader::read_shape(ByteReader& reader, size_t texts) {
         uint64_t count = 0;
         if (!entries.le(&kind) || kind >= VALUE_KINDS || !entries.le(&column.form) || !entries.varint(&count) ||
             count > text_bytes_ - values)
-            return damaged("its columns");
+            return damaged("invalid columns");
         column.kind = static_cast<TextValue::Kind>(kind);
         column.count = count;
         values += count;
@@ -165,12 +165,12 @@ Status TextReader::read_shape(ByteReader& reader, size_t texts) {
     size_t text_begin = 0;
     for (size_t i = 0; i < columns_.size(); ++i) {
         uint64_t count = 0;
-        if (!entries.varint(&count) || count > entries.left()) return damaged("its fixed texts");
+        if (!entries.varint(&count) || count > entries.left()) return damaged("invalid fixed strings");
         for (; count > 0; --count) {
             uint64_t next = 0;
             uint64_t size = 0;
             if (!entries.varint(&next) || next > columns || !entries.varint(&size) || size > fixed_bytes - text_begin)
-                return damaged("its fixed texts");
+                return damaged("invalid fixed strings");
             fixed_.push_back(
                 {fixed_texts_.data() + text_begin, static_cast<uint32_t>(size), static_cast<uint32_t>(next)});
             text_begin += size;
@@ -181,14 +181,14 @@ Status TextReader::read_shape(ByteReader& reader, size_t texts) {
         columns_[i].fixed = std::span(fixed_).subspan(begin, ends[i] - begin);
     const bool all_go_on =
         std::all_of(columns_.begin(), columns_.end(), [](const Column& c) { return c.count == 0 || !c.fixed.empty(); });
-    return all_go_on ? Status() : damaged("its fixed texts");
+    return all_go_on ? Status() : damaged("invalid fixed strings");
 }
 
 Status TextReader::read_words(ByteReader& reader) {
     TRY(read_packed(reader, 2 * text_bytes_, word_texts_));
     for (std::string_view rest = word_texts_; !rest.empty();) {
         const size_t end = rest.find('\n');
-        if (end == std::string_view::npos) return damaged("its words");
+        if (end == std::string_view::npos) return damaged("invalid words");
         words_.push_back(rest.substr(0, end));
         rest.remove_prefix(end + 1);
     }
@@ -198,9 +198,9 @@ Status TextReader::read_words(ByteReader& reader) {
 Status TextReader::copy_values(ByteReader& reader, Column& column) const {
     uint64_t number = 0;
     if (!reader.varint(&number) || number >= static_cast<size_t>(&column - columns_.data()) - 1)
-        return damaged("its columns");
+        return damaged("invalid columns");
     const Column& other = columns_[number + 1];
-    if (other.kind != column.kind || other.values.size() != column.count) return damaged("its columns");
+    if (other.kind != column.kind || other.values.size() != column.count) return damaged("invalid columns");
     column.values = other.values;
     return {};
 }
@@ -212,13 +212,13 @@ Status TextReader::read_values(ByteReader& reader, Column& column) const {
         return std::all_of(values.begin(), values.end(),
                            [&](int64_t value) { return value >= least && static_cast<uint64_t>(value) < end; });
     };
-    if (column.kind == TextValue::word && !are_in(column.values, 0, words_.size())) return damaged("its words");
-    if (column.kind == TextValue::time && TimeForm::of(column.form).digits > 9) return damaged("its times");
+    if (column.kind == TextValue::word && !are_in(column.values, 0, words_.size())) return damaged("invalid words");
+    if (column.kind == TextValue::time && TimeForm::of(column.form).digits > 9) return damaged("invalid times");
     if (column.kind != TextValue::number || column.form <= NUMBER_DIGITS_MAX) return {};
-    if (column.form != NUMBER_OWN_DIGITS) return damaged("its numbers");
+    if (column.form != NUMBER_OWN_DIGITS) return damaged("invalid numbers");
     column.digits.resize(column.count);
     TRY(read_sequence(reader, column.digits));
-    return are_in(column.digits, 1, NUMBER_DIGITS_MAX + 1) ? Status() : damaged("its numbers");
+    return are_in(column.digits, 1, NUMBER_DIGITS_MAX + 1) ? Status() : damaged("invalid numbers");
 }
 
 Status TextReader::read_hex(ByteReader& reader) {
@@ -228,7 +228,7 @@ Status TextReader::read_hex(ByteReader& reader) {
         if (column.kind != TextValue::hex) continue;
         const size_t bytes = hex_bytes(column.form);
         if (bytes > hex_bytes(HEX_DIGITS_MAX) || column.count > (hex_.size() - hex_begin) / bytes)
-            return damaged("its hexadecimal numbers");
+            return damaged("invalid hexadecimal numbers");
         column.hex = hex_.data() + hex_begin;
         hex_begin += column.count * bytes;
     }
@@ -253,7 +253,7 @@ Status TextReader::read_choices(ByteReader& reader) {
         const bool are_there = std::all_of(column.choices.begin(), column.choices.end(), [&](int64_t choice) {
             return static_cast<uint64_t>(choice) < column.fixed.size();
         });
-        if (!are_there) return damaged("its choices");
+        if (!are_there) return damaged("invalid choices");
     }
     return {};
 }
@@ -301,7 +301,7 @@ Status TextReader::ask_for(Column& column) {
     uint64_t other = 0;
     if (take_other(ahead) && ahead.varint(&other) && other < static_cast<size_t>(&column - columns_.data()) - 1) {
         ByteReader of_other(columns_[other + 1].unread);
-        if (take_other(of_other)) return damaged("its columns");  // the first of them has the values
+        if (take_other(of_other)) return damaged("invalid columns");  // the first of them has the values
         TRY(ask_for(columns_[other + 1]));
     }
     return read_values(reader, column);
@@ -340,12 +340,12 @@ Status TextReader::join(std::string& out, std::span<model::LogLines::Line> lines
             Column& column = columns_[place];
             const size_t i = column.next++;
             if (place != 0) {
-                if (i >= column.count) return damaged("its values");
+                if (i >= column.count) return damaged("invalid values");
                 p = put_value(column, i, line.time_ns, p, end);
-                if (p == nullptr || p > end) return damaged("its size");
+                if (p == nullptr || p > end) return damaged("invalid size");
             }
             const Fixed& fixed = column.fixed[column.choices.empty() ? 0 : static_cast<size_t>(column.choices[i])];
-            if (fixed.size > static_cast<size_t>(end - p)) return damaged("its size");
+            if (fixed.size > static_cast<size_t>(end - p)) return damaged("invalid size");
             if (fixed.size <= 2 * STEP) {
                 std::memcpy(p, fixed.text, STEP);
                 if (fixed.size > STEP) std::memcpy(p + STEP, fixed.text + STEP, STEP);
@@ -358,7 +358,7 @@ Status TextReader::join(std::string& out, std::span<model::LogLines::Line> lines
         }
         line.text = {begin, static_cast<size_t>(p - begin)};
     }
-    if (p != end) return damaged("its size");
+    if (p != end) return damaged("invalid size");
     out.resize(text_bytes_);
     return {};
 }
@@ -366,7 +366,7 @@ Status TextReader::join(std::string& out, std::span<model::LogLines::Line> lines
 Status read_dictionary(ByteReader reader, size_t text_bytes, std::string& out) {
     uint64_t columns = 0;
     std::string part;
-    if (!reader.varint(&columns)) return damaged("torn");
+    if (!reader.varint(&columns)) return damaged("truncated");
     TRY(skip_packed(reader));
     TRY(read_packed(reader, text_bytes, part));
     out += part;

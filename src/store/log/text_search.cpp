@@ -54,7 +54,7 @@ Result<bool> TextReader::search(std::string_view wanted, std::span<uint8_t> foun
         for (size_t place = 0;;) {
             Column& column = columns_[place];
             const size_t i = column.next++;
-            if (i >= column.count) return make_error(Code::damaged, "texts in columns: its values");
+            if (i >= column.count) return make_error(Code::damaged, "text columns: invalid values");
             if (place != 0 && column.kind == TextValue::word) seen |= in_word[static_cast<size_t>(column.values[i])];
             const Fixed& fixed = column.fixed[column.choices.empty() ? 0 : static_cast<size_t>(column.choices[i])];
             seen |= in_fixed[static_cast<size_t>(&fixed - fixed_.data())];

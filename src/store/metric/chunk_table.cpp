@@ -181,7 +181,7 @@ Result<TimeColumn> ChunkReader::column(uint32_t column, model::TimeRange range) 
     // Readers search in it, so it must ascend, whatever the file says.
     if (times->front() != head.first || times->back() != head.last ||
         std::adjacent_find(times->begin(), times->end(), std::greater_equal<>()) != times->end()) {
-        return make_error(Code::corrupt, "{}: time column {} does not ascend", file_.path(), column);
+        return make_error(Code::corrupt, "{}: time column {} is not in ascending order", file_.path(), column);
     }
     cache_.keep(file_number_, column, times);
     return TimeColumn(std::move(times));

@@ -43,7 +43,8 @@ Status MetricStoreImpl::erase(const model::MetricBatch& batch) {
     TRY(forget_metadata(names));
     // The tombstone holds whatever happens now: a fold that fails is done again later.
     if (auto folded = fold(false); !folded)
-        log_error("store", "erased series stay in files until the next fold", {{"error", folded.error().message}});
+        log_error("store", "deleted series remain on disk until the next compaction",
+                  {{"error", folded.error().message}});
     return {};
 }
 

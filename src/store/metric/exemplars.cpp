@@ -59,8 +59,7 @@ Result<std::vector<SeriesExemplars>> MetricStoreImpl::exemplars(std::string_view
         auto& all = found[labels];
         all.insert(all.end(), std::make_move_iterator(exemplars.begin()), std::make_move_iterator(exemplars.end()));
         if (series_max != 0 && found.size() > series_max)
-            return make_error(Code::exhausted,
-                              "the query selects too much: more than {} series with exemplars. Add a filter",
+            return make_error(Code::exhausted, "the query selects more than {} series with exemplars. Add a filter",
                               series_max);
         return {};
     };

@@ -83,7 +83,7 @@ Status MetricStoreImpl::try_fold(bool everything) {
     MetricView next = *before;
     std::set<std::string> gone;
     for (size_t i = 0; i < plans.size(); i++) {
-        housekeeping_.show(fmt::format("fold days {} to {}", plans[i].first_day, plans[i].last_day),
+        housekeeping_.show(fmt::format("compact days {} to {}", plans[i].first_day, plans[i].last_day),
                            static_cast<double>(i) / static_cast<double>(plans.size()));
         const uint64_t seq = next.manifest.next_seq++;
         const auto entry = TRY(write_part(*before, plans[i], slots, seq));

@@ -45,9 +45,10 @@ Result<PartMeta> PartMeta::decode(std::string_view bytes) {
     uint8_t kind = 0;
     if (!in.varint(&version)) return bad;
     if (version != FORMAT_VERSION)
-        return make_error(Code::invalid,
-                          "its format has version {}, this Belfry reads {}: start the newer one that wrote it", version,
-                          FORMAT_VERSION);
+        return make_error(
+            Code::invalid,
+            "format version is {}, but this version of Belfry reads {}: run the newer version that wrote it", version,
+            FORMAT_VERSION);
     if (!in.le(&kind) || kind > static_cast<uint8_t>(FileKind::records)) return bad;
     meta.kind = static_cast<FileKind>(kind);
     uint64_t count = 0;

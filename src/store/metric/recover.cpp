@@ -8,7 +8,7 @@ Status MetricStoreImpl::put_first_seal_aside() {
     if (shelf_.has_manifest()) return {};
     const std::string first = file_name(FileKind::seal, 0, 1);
     if (TRY(shelf_.store_files()) == std::vector{first})
-        shelf_.quarantine(first, make_error(Code::not_found, "no manifest names it"));
+        shelf_.quarantine(first, make_error(Code::not_found, "not listed in any manifest"));
     return {};
 }
 

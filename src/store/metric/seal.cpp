@@ -19,11 +19,11 @@ Status MetricStoreImpl::seal_now() {
         if (frozen_.empty()) freeze();
         if (frozen_.empty()) break;
         const int64_t start_ns = clock_.monotonic_ns();
-        housekeeping_.show("seal the head", 0);
+        housekeeping_.show("flush the head", 0);
         auto written = write_seal(frozen_.front());
         housekeeping_.show("", 0);
         sealing_fails_ = !written.ok();
-        if (!written) return std::move(written).error().context("seal the head");
+        if (!written) return std::move(written).error().context("flush the head");
         stats::seal_seconds.observe_ns(clock_.monotonic_ns() - start_ns);
         frozen_.erase(frozen_.begin());
     }
@@ -132,7 +132,7 @@ Status MetricStoreImpl::write_seal(const Frozen& frozen) {
         {name, FileKind::seal, meta.seq, 0, 0, meta.min_ms, meta.max_ms, meta.series, meta.samples, bytes});
     TRY(shelf_.publish(std::move(next)));
     shelf_.crash_point("seal.published");
-    log_debug("store", "head sealed",
+    log_debug("store", "head flushed",
               {{"file", name}, {"samples", meta.samples}, {"series", meta.series}, {"bytes", bytes}});
     return {};
 }

@@ -8,7 +8,7 @@ namespace {
 constexpr size_t SHARE_LABELS_MIN = 400;
 
 Error too_many_series(uint64_t series_max) {
-    return make_error(Code::exhausted, "the query selects too much: more than {} series. Add a filter", series_max);
+    return make_error(Code::exhausted, "the query selects more than {} series. Add a filter", series_max);
 }
 
 bool overlaps(const MetricFile& file, model::TimeRange range) {

@@ -5,29 +5,31 @@
 
 namespace belfry::store::stats {
 
-inline Counter samples_applied{"belfry_metric_store_samples_total", "Samples taken into the head"};
-inline Counter samples_out_of_order{"belfry_metric_store_out_of_order_samples_total",
-                                    "Samples older than their series' newest one"};
+inline Counter samples_applied{"belfry_metric_store_samples_total", "Samples appended to the head"};
+inline Counter samples_out_of_order{"belfry_metric_store_out_of_order_samples_total", "Out-of-order samples"};
 inline Counter samples_unknown{"belfry_metric_store_unknown_series_samples_total",
-                               "Samples whose series the log never named"};
+                               "Samples whose series has no series record in the WAL"};
 inline Counter exemplars_applied{"belfry_metric_store_exemplars_total",
-                                 "Exemplars taken into the head; repeated ones count each time"};
-inline Counter exemplars_dropped{"belfry_metric_store_exemplars_dropped_total",
-                                 "Exemplars that gave way to newer ones, or whose day has no samples at the fold"};
-inline Gauge head_exemplars{"belfry_metric_store_head_exemplars", "Exemplars of the head, not yet in a file"};
-inline Counter bytes_written{"belfry_metric_store_written_bytes_total", "Bytes of seal, part and series files written"};
-inline Gauge head_series{"belfry_metric_store_head_series", "Series of the head"};
-inline Gauge head_bytes{"belfry_metric_store_head_bytes", "Memory of the head's samples and buffers"};
-inline Timing seal_seconds{"belfry_metric_store_seal_seconds", "Time to write a seal file"};
-inline Timing fold_seconds{"belfry_metric_store_fold_seconds", "Time to fold seals into parts"};
+                                 "Exemplars appended to the head, including duplicates"};
+inline Counter exemplars_dropped{
+    "belfry_metric_store_exemplars_dropped_total",
+    "Exemplars evicted by newer ones, or dropped at compaction because their day has no samples"};
+inline Gauge head_exemplars{"belfry_metric_store_head_exemplars", "Exemplars in the head, not yet flushed"};
+inline Counter bytes_written{"belfry_metric_store_written_bytes_total",
+                             "Bytes written to flushed, compacted and series files"};
+inline Gauge head_series{"belfry_metric_store_head_series", "Series in the head"};
+inline Gauge head_bytes{"belfry_metric_store_head_bytes", "Memory used by the head's samples and buffers"};
+inline Timing seal_seconds{"belfry_metric_store_seal_seconds", "Duration of head flushes"};
+inline Timing fold_seconds{"belfry_metric_store_fold_seconds", "Duration of compactions"};
 
-inline ShelfStats shelf{.files_bytes = {"belfry_metric_store_files_bytes", "Bytes of all files of the store"},
-                        .work_failing = {"belfry_store_work_failing",
-                                         "Kinds of housekeeping of the metric store that fail and are tried again."},
-                        .files_past_retention = {"belfry_metric_store_files_past_retention_total",
-                                                 "Files removed because all in them was older than server.retention"},
-                        .bytes_past_size = {"belfry_metric_store_bytes_past_size_total",
-                                            "Bytes of the oldest days removed because of metric.retention_bytes"},
-                        .corrupt_reads = {"belfry_metric_store_corrupt_reads_total", "Reads that met a damaged block"}};
+inline ShelfStats shelf{
+    .files_bytes = {"belfry_metric_store_files_bytes", "Size of the store's files"},
+    .work_failing = {"belfry_store_work_failing",
+                     "Background tasks of the metric store that are failing and being retried."},
+    .files_past_retention = {"belfry_metric_store_files_past_retention_total",
+                             "Files deleted by time-based retention (server.retention)"},
+    .bytes_past_size = {"belfry_metric_store_bytes_past_size_total",
+                        "Bytes deleted by size-based retention (metric.retention_bytes)"},
+    .corrupt_reads = {"belfry_metric_store_corrupt_reads_total", "Reads that encountered a corrupt block"}};
 
 }  // namespace belfry::store::stats

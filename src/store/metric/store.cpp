@@ -30,12 +30,12 @@ MetricStoreImpl::MetricStoreImpl(FileSystem& files, Clock& clock, Options option
 
 Status MetricStoreImpl::apply(const model::MetricBatch& batch, uint64_t offset) {
     if (offset < applied_offset()) return {};
-    if (!batch.deletions.empty()) TRY(erase(batch).context("erase series"));
+    if (!batch.deletions.empty()) TRY(erase(batch).context("delete series"));
     const std::lock_guard lock(write_mutex_);
     if (sealing_fails_ && live_->memory_bytes() > HEADS_IN_TROUBLE * options_.config.head_bytes_max)
         return make_error(
             Code::try_again,
-            "{} MiB of samples wait in memory, for they cannot be written to a file (metric.head_bytes_max)",
+            "{} MiB of samples are held in memory because they cannot be flushed to disk (metric.head_bytes_max)",
             live_->memory_bytes() >> 20);
     if (!batch.series.empty()) {
         const std::lock_guard index_lock(index_.mutex());
@@ -72,7 +72,7 @@ Status MetricStoreImpl::apply(const model::MetricBatch& batch, uint64_t offset) 
         static LogLimiter limiter;
         uint64_t suppressed = 0;
         if (limiter.allow(&suppressed)) {
-            log_error("store", "samples of series that the log never named",
+            log_error("store", "samples refer to series that have no series record in the WAL",
                       {{"samples", done.unknown}, {"offset", offset}});
         }
     }

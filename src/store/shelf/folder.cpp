@@ -21,8 +21,8 @@ Result<std::optional<std::string>> Folder::read_manifest() const {
     const size_t count = TRY(store_files()).size();
     if (count == 0) return std::optional<std::string>();
     return make_error(Code::invalid,
-                      "{} holds {} files of {}, but {} is missing, which says what they are: put it back (from a "
-                      "backup of the same day), or move the files away to begin without them",
+                      "{} contains {} files of {}, but their manifest {} is missing: restore it from a backup of the "
+                      "same day, or move the files away to start without them",
                       options_.directory, count, options_.holds, Manifest::NAME);
 }
 
@@ -42,18 +42,19 @@ Status Folder::remove_unnamed(const std::vector<FileEntry>& named) const {
 void Folder::remove(const std::set<std::string>& names) const {
     for (const std::string& name : names) {
         if (Status removed = files_.remove(path(name)); !removed)
-            log_warn("store", "an old file stays", {{"file", name}, {"error", removed.error().message}});
+            log_warn("store", "could not delete an obsolete file",
+                     {{"file", name}, {"error", removed.error().message}});
     }
 }
 
 void Folder::quarantine(const std::string& name, const Error& why) {
-    log_error("store", "a damaged file is put aside", {{"file", name}, {"error", why.message}});
+    log_error("store", "quarantining a corrupt file", {{"file", name}, {"error", why.message}});
     quarantined_files_.fetch_add(1, std::memory_order_relaxed);
     if (!files_.exists(path(name))) return;
     const std::string directory = path(QUARANTINE);
     Status moved = files_.make_dirs(directory);
     if (moved) moved = files_.rename(path(name), directory + "/" + name);
-    if (!moved) log_error("store", "it cannot be put aside", {{"file", name}, {"error", moved.error().message}});
+    if (!moved) log_error("store", "could not quarantine the file", {{"file", name}, {"error", moved.error().message}});
 }
 
 Status Folder::count_quarantined() {

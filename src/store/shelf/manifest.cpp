@@ -79,7 +79,7 @@ Result<Manifest> Manifest::decode(std::string_view bytes) {
 
 Result<Manifest::Rest> Manifest::decode_general(std::string_view bytes) {
     if (bytes.starts_with(MAGIC_ANY) && !bytes.starts_with(MAGIC_01) && !bytes.starts_with(MAGIC))
-        return make_error(Code::invalid, "written by a newer Belfry ({}): start that one",
+        return make_error(Code::invalid, "written by a newer version of Belfry ({}): run that version",
                           bytes.substr(0, MAGIC.size()));
     const bool is_01 = bytes.starts_with(MAGIC_01);
     if (bytes.size() < MAGIC.size() + 4 || (!is_01 && !bytes.starts_with(MAGIC))) return bad_manifest();

@@ -160,7 +160,7 @@ Status Shelf<View>::drop_expired(RetentionLimits limits, int64_t now_ms) {
     stats_.files_past_retention.add(expired.by_time);
     bytes_past_size_.fetch_add(expired.bytes_by_size, std::memory_order_relaxed);
     stats_.bytes_past_size.add(expired.bytes_by_size);
-    log_info("store", "files are past the retention",
+    log_info("store", "retention deleted files",
              {{"by_time", expired.by_time}, {"by_size", expired.names.size() - expired.by_time}});
     return {};
 }

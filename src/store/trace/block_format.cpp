@@ -70,7 +70,7 @@ void BlockHead::encode(std::string& out) const {
 }
 
 Result<BlockHead> BlockHead::decode(std::string_view bytes) {
-    const Error bad = make_error(Code::damaged, "bad head of a block");
+    const Error bad = make_error(Code::damaged, "bad block header");
     BlockHead head;
     uint64_t begin = 0;
     codec::ProtoReader message(bytes);
@@ -106,7 +106,7 @@ Result<std::string_view> BlockHead::decode_filter(std::string_view bytes) {
     codec::ProtoReader message(bytes);
     while (message.next())
         if (message.field() == FILTER) return message.bytes();
-    if (!message.ok()) return make_error(Code::damaged, "bad head of a block");
+    if (!message.ok()) return make_error(Code::damaged, "bad block header");
     return std::string_view();
 }
 

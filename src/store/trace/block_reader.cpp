@@ -45,7 +45,7 @@ Error SpanBlockReader::damaged(std::string_view what) const {
 }
 
 Status SpanBlockReader::take(uint64_t count, uint64_t each) {
-    if (count > bytes_left_ / each) return damaged("it is too large");
+    if (count > bytes_left_ / each) return damaged("too large");
     bytes_left_ -= count * each;
     return {};
 }
@@ -53,9 +53,9 @@ Status SpanBlockReader::take(uint64_t count, uint64_t each) {
 // ---------------------------------------------------------------- parts and streams
 
 Result<std::string_view> SpanBlockReader::part_bytes(const BlockPart& part) const {
-    if (part.begin > streams_.size() || part.bytes > streams_.size() - part.begin) return damaged("it is cut short");
+    if (part.begin > streams_.size() || part.bytes > streams_.size() - part.begin) return damaged("truncated");
     const std::string_view bytes = streams_.substr(part.begin, part.bytes);
-    if (part.bytes > 0 && crc32c(bytes) != part.crc) return damaged("a wrong checksum");
+    if (part.bytes > 0 && crc32c(bytes) != part.crc) return damaged("checksum mismatch");
     return bytes;
 }
 
@@ -64,7 +64,7 @@ Result<std::string_view> SpanBlockReader::bytes(const BlockPart& part) {
     TRY(take(part.count, 1));
     if (part.count == 0) return std::string_view();
     const std::span<char> out = memory_.take<char>(part.count);
-    if (!codec::read_zstd_frames(stored, out)) return damaged("bytes of a stream");
+    if (!codec::read_zstd_frames(stored, out)) return damaged("invalid stream bytes");
     return std::string_view(out.data(), out.size());
 }
 
@@ -76,7 +76,7 @@ Result<std::span<uint64_t>> SpanBlockReader::words(const BlockPart& part) {
     std::fill(out.begin(), out.end(), static_cast<uint64_t>(part.least));
     if (width == 0 || out.empty()) return out;
     const std::span<char> planes = memory_.take<char>(part.count * width);
-    if (!codec::read_zstd_frames(stored, planes)) return damaged("words of a stream");
+    if (!codec::read_zstd_frames(stored, planes)) return damaged("invalid stream words");
     for (unsigned i = 0; i < width; ++i)
         add_plane(planes.subspan(i * part.count, part.count), 8 * i, out);
     return out;
@@ -84,7 +84,7 @@ Result<std::span<uint64_t>> SpanBlockReader::words(const BlockPart& part) {
 
 // Places become numbers of texts_.
 Result<SpanBlockReader::Words> SpanBlockReader::read_texts(const BlockStream& stream) {
-    if (stream.parts != 3) return damaged("texts without a part");
+    if (stream.parts != 3) return damaged("missing string section");
     const std::span<uint64_t> places = TRY(words(stream.part[0]));
     const Words lengths = TRY(words(stream.part[1]));
     const std::string_view all = TRY(bytes(stream.part[2]));
@@ -93,25 +93,25 @@ Result<SpanBlockReader::Words> SpanBlockReader::read_texts(const BlockStream& st
     texts_.resize(first + lengths.size());
     size_t at = 0;
     for (size_t i = 0; i < lengths.size(); ++i) {
-        if (lengths[i] > all.size() - at) return damaged("texts are cut short");
+        if (lengths[i] > all.size() - at) return damaged("truncated strings");
         texts_[first + i] = {all.data() + at, lengths[i]};
         at += lengths[i];
     }
     uint64_t seen = 0;
     for (uint64_t& place : places) {
-        if (place > seen || (place == 0 && seen == lengths.size())) return damaged("a text that is not there");
+        if (place > seen || (place == 0 && seen == lengths.size())) return damaged("string index out of range");
         place = first + (place == 0 ? seen++ : place - 1);
     }
     return Words(places);
 }
 
 Result<SpanBlockReader::Words> SpanBlockReader::read_reals(const BlockStream& stream) {
-    if (stream.parts != 2) return damaged("reals without a part");
+    if (stream.parts != 2) return damaged("missing float section");
     const std::span<uint64_t> places = TRY(words(stream.part[0]));
     const Words distinct = TRY(words(stream.part[1]));
     uint64_t seen = 0;
     for (uint64_t& place : places) {
-        if (place > seen || (place == 0 && seen == distinct.size())) return damaged("a real that is not there");
+        if (place > seen || (place == 0 && seen == distinct.size())) return damaged("float index out of range");
         place = distinct[place == 0 ? seen++ : place - 1];
     }
     return Words(places);
@@ -120,7 +120,7 @@ Result<SpanBlockReader::Words> SpanBlockReader::read_reals(const BlockStream& st
 Result<SpanBlockReader::Words> SpanBlockReader::read(uint32_t number, uint64_t count, Form form) {
     const auto known = read_.find(number);
     if (known != read_.end()) {
-        if (known->second.size() != count) return damaged("a stream has another length");
+        if (known->second.size() != count) return damaged("stream length mismatch");
         return known->second;
     }
     const BlockStream* const stream = head_.find(number);
@@ -137,7 +137,7 @@ Result<SpanBlockReader::Words> SpanBlockReader::read(uint32_t number, uint64_t c
     } else if (stream->parts == 1) {
         out = TRY(words(stream->part[0]));
     }
-    if (out.size() != count) return damaged("a stream has another length");
+    if (out.size() != count) return damaged("stream length mismatch");
     read_[number] = out;
     return out;
 }
@@ -145,7 +145,7 @@ Result<SpanBlockReader::Words> SpanBlockReader::read(uint32_t number, uint64_t c
 Result<std::string_view> SpanBlockReader::read_bytes(Stream stream, uint64_t count) {
     const BlockStream* const s = head_.find(static_cast<uint32_t>(stream));
     if (s == nullptr && count == 0) return std::string_view();
-    if (s == nullptr || s->parts != 1 || s->part[0].count != count) return damaged("bytes have another length");
+    if (s == nullptr || s->parts != 1 || s->part[0].count != count) return damaged("byte length mismatch");
     return bytes(s->part[0]);
 }
 
@@ -154,7 +154,7 @@ Result<SpanBlockReader::Words> SpanBlockReader::read_places(Stream stream, uint6
     uint64_t greatest = 0;
     for (const uint64_t place : out)
         greatest = std::max(greatest, place);
-    if (!out.empty() && greatest >= limit) return damaged("a row that is not there");
+    if (!out.empty() && greatest >= limit) return damaged("row index out of range");
     return out;
 }
 
@@ -175,7 +175,7 @@ Status SpanBlockReader::read_columns() {
             c.stream == static_cast<uint32_t>(is_text(c.kind) ? Stream::shared_texts : Stream::shared_words) +
                             static_cast<uint32_t>(c.owner);
         if (!is_shared && c.stream != static_cast<uint32_t>(Stream::attributes) + i)
-            return damaged("stream of a column");
+            return damaged("invalid column stream");
         columns_.push_back(c);
     }
     const Words counts = TRY(read(Stream::shape_count, head_.counts.shapes));
@@ -270,7 +270,7 @@ Result<SpanBlockReader::Words> SpanBlockReader::traces_of_spans() {
     const std::span<uint64_t> out = memory_.take<uint64_t>(head_.counts.spans);
     size_t at = 0;
     for (size_t trace = 0; trace < counts.size(); ++trace) {
-        if (counts[trace] == 0 || counts[trace] > out.size() - at) return damaged("spans of a trace");
+        if (counts[trace] == 0 || counts[trace] > out.size() - at) return damaged("invalid span count of a trace");
         std::fill_n(out.begin() + static_cast<ptrdiff_t>(at), counts[trace], trace);
         at += counts[trace];
     }

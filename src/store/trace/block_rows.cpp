@@ -44,7 +44,7 @@ Result<std::span<const model::SpanId>> SpanBlockReader::parents(Words traces, st
         else if (places[i] - 2 < trace_spans[traces[i]])
             out[i] = id_at<8>(ids, first + places[i] - 2);
         else
-            return damaged("a parent that is not there");
+            return damaged("parent index out of range");
     }
     return std::span<const model::SpanId>(out);
 }
@@ -56,7 +56,7 @@ Result<SpanBlockReader::Words> SpanBlockReader::begins_of(Stream counts, uint64_
     uint64_t at = 0;
     for (size_t i = 0; i < of_spans.size(); ++i) {
         out[i] = at;
-        if (of_spans[i] > all - at) return damaged("events or links of a span");
+        if (of_spans[i] > all - at) return damaged("invalid span events or links");
         at += of_spans[i];
     }
     out[of_spans.size()] = at;

@@ -48,7 +48,7 @@ Status SpanBlockReader::mark_owner(Owner owner, const Marks& rows, Marks& spans)
             TRY(read(owner == Owner::event ? Stream::span_events : Stream::span_links, head_.counts.spans));
         size_t row = 0;
         for (size_t i = 0; i < spans.size(); ++i) {
-            if (counts[i] > rows.size() - row) return damaged("events or links of a span");
+            if (counts[i] > rows.size() - row) return damaged("invalid span events or links");
             for (uint64_t k = 0; k < counts[i]; ++k)
                 spans[i] |= rows[row++];
         }

@@ -18,11 +18,11 @@ Result<TraceRetentionRule> read_retention(const RawTable& table) {
         } else if (name == "keep") {
             rule.keep_ms = TRY(as_duration_ms(RawValue(value), 0, 1000 * YEAR).context("keep"));
         } else {
-            return make_error(Code::invalid, "unknown member of a rule: {}", name);
+            return make_error(Code::invalid, "unknown field in a rule: {}", name);
         }
     }
-    if (rule.service.empty()) return make_error(Code::invalid, "a rule of trace.retention needs a service");
-    if (rule.keep_ms < HOUR) return make_error(Code::invalid, "a rule of trace.retention needs keep, an hour or more");
+    if (rule.service.empty()) return make_error(Code::invalid, "a rule in trace.retention needs a service");
+    if (rule.keep_ms < HOUR) return make_error(Code::invalid, "a rule in trace.retention needs keep, at least 1h");
     return rule;
 }
 
@@ -38,30 +38,30 @@ RawTable write_retention(const TraceRetentionRule& rule) {
 
 Keys<TraceStoreConfig> trace_store_keys() {
     return {
-        bytes_key(
-            "trace.retention_bytes", {0, 1ULL << 50}, &TraceStoreConfig::retention_bytes,
-            "When the files of traces take more, the oldest days are removed, never the newest; 0 sets no limit."),
-        tables_key(
-            "trace.retention", "rules {service, keep, tenant}", &TraceStoreConfig::retention_rules, read_retention,
-            write_retention,
-            "Traces that are kept shorter than server.retention: those that begin in that service, of that tenant "
-            "(all when left out)."),
+        bytes_key("trace.retention_bytes", {0, 1ULL << 50}, &TraceStoreConfig::retention_bytes,
+                  "Maximum disk space for traces. Beyond it, the oldest days are deleted, but never the newest. 0 "
+                  "disables the limit."),
+        tables_key("trace.retention", "rules {service, keep, tenant}", &TraceStoreConfig::retention_rules,
+                   read_retention, write_retention,
+                   "Retention rules for traces, shorter than server.retention. A rule matches traces by root service, "
+                   "and optionally by tenant (default: all)."),
         ratio_key("trace.keep_ratio", {0, 1}, &TraceStoreConfig::keep_ratio,
-                  "The share of ordinary traces that is kept once the newest spans are written to a file; those with "
-                  "errors, the slowest percent and rare ones are kept always; 1 keeps all."),
+                  "Tail sampling: the fraction of ordinary traces kept when spans are flushed. Traces with errors, the "
+                  "slowest 1% and rare traces are always kept. 1 keeps all."),
         count_key("trace.keep_least", "traces", {1, 1'000'000}, &TraceStoreConfig::keep_least,
-                  "So many ordinary traces of each service and operation are kept at least, a file."),
+                  "Minimum number of ordinary traces that tail sampling keeps per service and operation in each "
+                  "flushed file."),
         duration_key("trace.seal_interval", {100, DAY}, &TraceStoreConfig::seal_interval_ms,
-                     "How often the newest spans are written to a file; the log keeps them until then."),
+                     "How often new spans are flushed to a file. The WAL retains them until then."),
         count_key("trace.seal_spans_max", "spans", {1'000, 100'000'000}, &TraceStoreConfig::seal_spans_max,
-                  "The newest spans become a file early when they are more; bounds the replay after a crash."),
+                  "Spans are flushed early when the head holds more than this many. Bounds WAL replay after a crash."),
         bytes_key("trace.head_bytes_max", {MIB, 1024 * GIB}, &TraceStoreConfig::head_bytes_max,
-                  "The newest spans become a file early when they take more memory; by default at most a sixteenth of "
-                  "what there is."),
+                  "Spans are flushed early when they use more memory than this. The default is capped at 1/16 of the "
+                  "available memory."),
         duration_key("trace.fold_interval", {100, 7 * DAY}, &TraceStoreConfig::fold_interval_ms,
-                     "How often these files are merged into parts of a day."),
+                     "How often flushed files are compacted into daily parts."),
         count_key("trace.fold_spans_max", "spans", {1'000, 10'000'000'000}, &TraceStoreConfig::fold_spans_max,
-                  "Files become parts of a day early when they hold more spans together."),
+                  "Flushed files are compacted early when they hold more than this many spans in total."),
     };
 }
 

@@ -20,11 +20,11 @@ Status TraceStoreImpl::seal_now() {
         if (frozen_.empty()) freeze();
         if (frozen_.empty()) break;
         const int64_t start_ns = clock_.monotonic_ns();
-        housekeeping_.show("seal the newest spans", 0);
+        housekeeping_.show("flush spans", 0);
         auto written = write_seal(frozen_.front());
         housekeeping_.show("", 0);
         sealing_fails_ = !written.ok();
-        if (!written) return std::move(written).error().context("seal the newest spans");
+        if (!written) return std::move(written).error().context("flush spans");
         trace_stats::seal_seconds.observe_ns(clock_.monotonic_ns() - start_ns);
         frozen_.erase(frozen_.begin());
     }
@@ -79,7 +79,7 @@ Status TraceStoreImpl::write_seal(const Frozen& frozen) {
     entry.min_ms = std::min(frozen.epoch->oldest_ns / MS_NS, entry.max_ms);
     next.files.push_back(TRY(TraceFile::open(shelf_.directory(), entry.name)));
     next.manifest.files.push_back(entry);
-    log_debug("store", "spans sealed", {{"file", entry.name}, {"spans", entry.items}, {"bytes", entry.bytes}});
+    log_debug("store", "spans flushed", {{"file", entry.name}, {"spans", entry.items}, {"bytes", entry.bytes}});
     return shelf_.publish(std::move(next), {}, "seal");
 }
 

@@ -61,9 +61,10 @@ Status TraceStoreImpl::apply(std::string_view tenant, const model::SpanBatch& ba
     const std::lock_guard lock(write_mutex_);
     SpanEpoch& epoch = *live_;
     if (sealing_fails_ && epoch.memory_bytes > HEADS_IN_TROUBLE * options_.config.head_bytes_max)
-        return make_error(Code::try_again,
-                          "{} MiB of spans wait in memory, for they cannot be written to a file (trace.head_bytes_max)",
-                          epoch.memory_bytes >> 20);
+        return make_error(
+            Code::try_again,
+            "{} MiB of spans are held in memory because they cannot be flushed to disk (trace.head_bytes_max)",
+            epoch.memory_bytes >> 20);
     if (!batch.spans.empty()) {
         const std::shared_ptr<const TraceView> v = shelf_.view();
         const std::lock_guard epoch_lock(epoch.mutex);

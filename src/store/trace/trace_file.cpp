@@ -82,7 +82,7 @@ Result<std::shared_ptr<const TraceFile>> TraceFile::open(const std::string& dire
 
 Result<std::string_view> TraceFile::value(size_t table, std::string_view key) const {
     const auto found = TRY(file_->get(table, key));
-    if (!found) return make_error(Code::damaged, "{}: no {} of a tenant or block", name_, TABLES[table]);
+    if (!found) return make_error(Code::damaged, "{}: missing {} entry for a tenant or block", name_, TABLES[table]);
     return file_->checked(*found);
 }
 
@@ -96,7 +96,8 @@ Status TraceFile::read_directory() {
         if (fields.field() == 1) version = fields.uint64();
     if (!fields.ok() || version == 0) return bad;
     if (version > TRACE_FILE_VERSION)
-        return make_error(Code::invalid, "written by a newer Belfry (version {}): start that one", version);
+        return make_error(Code::invalid, "written by a newer version of Belfry (format version {}): run that version",
+                          version);
     auto cursor = TRY(file_->cursor(DIR));
     for (auto entry = TRY(cursor.first()); entry; entry = TRY(cursor.next())) {
         Tenant tenant;

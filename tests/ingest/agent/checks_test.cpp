@@ -107,9 +107,9 @@ TEST_CASE("what another agent's file asks for and is not known here is told, and
     REQUIRE(cpu.ok());
     CHECK(cpu->checks.empty());
     CHECK(cpu->system == std::set<std::string>{"cpu"});
-    CHECK(cpu->warnings == std::vector<std::string>{"/c/cpu.yaml:3: cpu: send_rollup_stats has no effect here"});
+    CHECK(cpu->warnings == std::vector<std::string>{"/c/cpu.yaml:3: cpu: send_rollup_stats is ignored"});
     CHECK(f.refusal("tcp_check:\n  instances:\n  - {host: h, port: 1, built_by: TcpCheck, speed: 9}\n") ==
-          "checks.yaml:3: tcp_check: speed has no effect here");
+          "checks.yaml:3: tcp_check: speed is ignored");
 }
 
 TEST_CASE("numbers and truth values may stand in quotes") {
@@ -128,7 +128,7 @@ TEST_CASE("processes are counted by their user") {
     std::string failed;
     (void)f.run("process:\n  instances:\n  - {name: x, username: no-such-user-here}\n", &failed);
     CHECK(failed == "unknown user no-such-user-here");
-    CHECK(f.refusal("process:\n  instances:\n  - {name: x, username: a, search_string: [b]}\n").find("one of both") !=
+    CHECK(f.refusal("process:\n  instances:\n  - {name: x, username: a, search_string: [b]}\n").find("but not both") !=
           std::string::npos);
 }
 

@@ -89,7 +89,7 @@ TEST_CASE("a bad row is named and left out, the others are taken") {
         f.post("1:metric:m,2:time:unix_s", "1,1795348800\nx,1795348800\n2\n3,1795348801\n4,never\n\"5,1\n6,1795348802");
     CHECK(answer.status == 400);
     CHECK(answer.body.find("line 2") != std::string::npos);
-    CHECK(answer.body.find("4 lines refused, 3 samples stored") != std::string::npos);
+    CHECK(answer.body.find("4 lines rejected, 3 samples stored") != std::string::npos);
     CHECK(f.recorder.rows.size() == 3);
     CHECK(f.stats.snapshot().refused_total == 4);
 }
@@ -141,7 +141,7 @@ TEST_CASE("21,5 is never 21: it is a number, or the request is refused with what
     Fixture f;
     const http::Response refused = f.post("1:time:unix_s,2:metric:t", "1795348800,21,5\n1795348801,22,0\n");
     CHECK(refused.status == 400);
-    CHECK(refused.body.find("21,5 may be one number or two columns") != std::string::npos);
+    CHECK(refused.body.find("21,5 could be one number or two columns") != std::string::npos);
     CHECK(f.recorder.rows.empty());
     CHECK(f.post("1:time:unix_s,2:metric:t", "1795348800,21,5\n", "", {{"decimal", "point"}}).status == 204);
     CHECK(f.rows().back() == "t 1795348800000 21");
@@ -190,7 +190,7 @@ TEST_CASE("a dry run stores nothing, tells what would be, and suggests a format"
     REQUIRE(json.ok());
     const JsonView found = json->get("data");
     CHECK(found.string_or("format", "") == "1:time:auto,2:label:room,3:metric:temperature_c");
-    CHECK(f.post("", "1;2\n3;4\n", "", {{"dry", "1"}}).body.find("no title row") != std::string::npos);
+    CHECK(f.post("", "1;2\n3;4\n", "", {{"dry", "1"}}).body.find("no header row") != std::string::npos);
     const auto second = JsonView::parse(
         f.post("1:time:auto,2:label:room,3:metric:temperature_c",
                "Time;Room;T\n22.11.2026 12:00;attic;21,5\n22.11.2026 12:01;attic;x\n1.1.2001 12:00;attic;3\n", "",

@@ -59,7 +59,8 @@ TEST_CASE("extra labels win over those of the line, timestamp stands in") {
     CHECK(f.recorder.rows[1].time_ms == 7);
     CHECK(f.post("up 1\n", {{"timestamp", "soon"}}).status == 400);
     CHECK(f.post("up 1\n", {{"extra_label", "job"}}).status == 400);
-    CHECK(f.post("up{a=\"1\",a=\"2\"} 1\n", {{"extra_label", "b=c"}}).body.find("is given twice") != std::string::npos);
+    CHECK(f.post("up{a=\"1\",a=\"2\"} 1\n", {{"extra_label", "b=c"}}).body.find("duplicate label") !=
+          std::string::npos);
 }
 
 TEST_CASE("a bad line is named and the good ones are kept") {
@@ -67,7 +68,7 @@ TEST_CASE("a bad line is named and the good ones are kept") {
     const http::Response answer = f.post("a 1\nb oops\nc 3\nd{ 4\n");
     CHECK(answer.status == 400);
     CHECK(answer.body.find("line 2: ") != std::string::npos);
-    CHECK(answer.body.find("2 lines refused, 2 samples stored") != std::string::npos);
+    CHECK(answer.body.find("2 lines rejected, 2 samples stored") != std::string::npos);
     CHECK(f.recorder.rows.size() == 2);
     CHECK(f.stats.snapshot().refused_total == 2);
     CHECK(f.stats.snapshot().refusals[0].sample == "b oops");
@@ -85,7 +86,7 @@ TEST_CASE("large imports are written in batches, and say how far they came") {
     const http::Response answer = f.post(body);
     CHECK(answer.status == 503);
     CHECK(answer.has_header("Retry-After"));
-    CHECK(answer.body.find("0 samples were stored") != std::string::npos);
+    CHECK(answer.body.find("failed after storing 0 samples") != std::string::npos);
 }
 
 TEST_CASE("a piece of an export is read by its seconds") {

@@ -330,9 +330,8 @@ TEST_CASE("files that are passed over are told") {
     f.write("binary.log", std::string("\x07\0\0\0wtmp\n", 9));
     f.kill();
     f.read_all();
-    CHECK(f.stats.snapshot().listens_on ==
-          fmt::format("1 files; 1 are compressed and have to be imported: {}; 1 hold no text: {}",
-                      f.directory.file("old.gz"), f.directory.file("binary.log")));
+    CHECK(f.stats.snapshot().listens_on == fmt::format("1 files; 1 compressed (import required): {}; 1 binary: {}",
+                                                       f.directory.file("old.gz"), f.directory.file("binary.log")));
 }
 
 TEST_CASE("at the first start rotated files are read as far as they are history") {

@@ -186,7 +186,7 @@ TEST_CASE("a busy port is told, the others are open") {
     CHECK(!two.receiver->lines_tcp());
     CHECK(!two.receiver->lines_udp());
     CHECK(two.receiver->pickles());
-    CHECK(two.stats.snapshot().listens_on.find("not open: listen on") != std::string::npos);
+    CHECK(two.stats.snapshot().listens_on.find("not listening: listen on") != std::string::npos);
 }
 
 TEST_CASE("a full queue is asked again, then what it refuses is counted") {

@@ -53,7 +53,7 @@ TEST_CASE("a pickle that would make an object or call something is refused") {
         const Read read(corpus(name));
         CHECK(read.batch.samples.empty());
         CHECK(read.mapper.bad().count == 1);
-        CHECK(read.mapper.bad().first_message.find("is not accepted") != std::string::npos);
+        CHECK(read.mapper.bad().first_message.find("is not supported") != std::string::npos);
     }
     for (const char* opcode :
          {"c", "R", "o", "b", "i", "\x81", "\x92", "\x93", "P", "Q", "}", "d", "s", "u", "\x82", "\x98"}) {

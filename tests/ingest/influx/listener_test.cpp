@@ -123,7 +123,7 @@ TEST_CASE("a bad line is named with its number and the good ones are kept") {
     http::Response answer = f.post("a v=1\nt s=\"x\ny\"\nb v=oops\nc v=3\nd\n");
     CHECK(answer.status == 400);
     CHECK(error_of(answer).starts_with("partial write: line 4: "));
-    CHECK(error_of(answer).find("2 lines refused, 2 samples stored") != std::string::npos);
+    CHECK(error_of(answer).find("2 lines rejected, 2 samples stored") != std::string::npos);
     CHECK(f.series() == std::vector<std::string>{"a_v", "c_v"});
     CHECK(f.stats.snapshot().refusals[0].sample == "b v=oops");
     answer = f.post("nonsense\n");
@@ -141,15 +141,15 @@ TEST_CASE("what is no line is refused with a reason, whole") {
         {"m ", "fields are missing"},
         {",t=1 v=1", "the measurement is missing"},
         {"m,t v=1", "has no value"},
-        {"m,=x v=1", "without a name"},
+        {"m,=x v=1", "missing tag name"},
         {"m,t= v=1", "empty value"},
-        {"m,t=a=b v=1", "second ="},
+        {"m,t=a=b v=1", "unescaped ="},
         {"m, v=1", "has no value"},
         {"m v", "has no value"},
         {"m v=", "is not a number"},
-        {"m =1", "without a name"},
-        {"m v=1,", "without a name"},
-        {"m v=1,,w=2", "without a name"},
+        {"m =1", "missing field name"},
+        {"m v=1,", "missing field name"},
+        {"m v=1,,w=2", "missing field name"},
         {"m v=1x", "is not a number"},
         {"m v=nan", "is not a number"},
         {"m v=Inf", "is not a number"},
@@ -160,13 +160,13 @@ TEST_CASE("what is no line is refused with a reason, whole") {
         {"m v=1.5i", "is not a number"},
         {"m v=i", "is not a number"},
         {"m v=tRUE", "is not a number"},
-        {"m v=\"open", "not closed"},
+        {"m v=\"open", "no closing quote"},
         {"m v=\"x\"y", "a comma or a space"},
         {"m v=1 12 13", "is not a timestamp"},
         {"m v=1 1.5", "is not a timestamp"},
         {"m v=1 99999999999999999999", "is not a timestamp"},
         {std::string("m,t=") + std::string(70'000, 'x') + " v=1", "65535 bytes"},
-        {"m v=\"" + std::string(70'000, 'x') + "\"", "not closed by a quote within 65536"}};
+        {"m v=\"" + std::string(70'000, 'x') + "\"", "no closing quote within 65536"}};
     for (const auto& [line, reason] : cases) {
         CAPTURE(line.substr(0, 100));
         Fixture f;
@@ -184,7 +184,8 @@ TEST_CASE("one line cannot be blown up into many long series") {
     for (size_t i = 1; i <= ingest::influx::FIELDS_MAX; i++)
         fields += ",f=1";
     CHECK(error_of(f.post("m " + fields)).find("10000 fields") != std::string::npos);
-    CHECK(error_of(f.post("m,t=" + std::string(5'000, 'x') + " " + fields)).find("times fields") != std::string::npos);
+    CHECK(error_of(f.post("m,t=" + std::string(5'000, 'x') + " " + fields)).find("repeated for each field") !=
+          std::string::npos);
     CHECK(f.recorder.rows.empty());
 }
 
@@ -223,7 +224,7 @@ TEST_CASE("samples that the writer refuses are a partial write, also over the se
     f.recorder.outcome.rejected[static_cast<size_t>(ingest::Refusal::too_old)] = 1;
     f.recorder.outcome.first_reason = ingest::Refusal::too_old;
     f.recorder.outcome.first_message = "sample at 1 is too old";
-    CHECK(error_of(f.post("m v=1\n")).starts_with("partial write: 1 of 2 samples refused"));
+    CHECK(error_of(f.post("m v=1\n")).starts_with("partial write: 1 of 2 samples rejected"));
     f.recorder.outcome.rejected[static_cast<size_t>(ingest::Refusal::series_limit)] = 1;
     CHECK(f.post("m v=1\nbad\n").status == 400);
 }

@@ -95,7 +95,7 @@ TEST_CASE("of a long body that comes in blocks all are judged at its end") {
     const http::Response answer = post(GOOD, 4, true);
     CHECK(answer.status == 400);
     CHECK(answer.body.find("line 2: ") != std::string::npos);
-    CHECK(answer.body.find("2 lines refused, 6 samples stored") != std::string::npos);
+    CHECK(answer.body.find("2 lines rejected, 6 samples stored") != std::string::npos);
 }
 
 TEST_CASE("histograms have lines of their own") {

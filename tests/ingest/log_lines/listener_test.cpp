@@ -73,7 +73,7 @@ TEST_CASE("plain lines are lines, where records may stand among them") {
 
     const http::Response answer = f.post("/insert/jsonline", body);
     CHECK(answer.status == 400);
-    CHECK(answer.body == "line 1: no JSON object; 2 lines refused, 1 stored");
+    CHECK(answer.body == "line 1: not a JSON object; 2 lines rejected, 1 stored");
     CHECK(f.stats.snapshot().refused_total == 2);
 }
 
@@ -113,7 +113,7 @@ TEST_CASE("a list of records brings what its records would, however it is writte
     }
     Fixture f;
     CHECK(f.post("/api/v1/import/logs", R"([{"message":"a"},{"message")").body ==
-          "the list has no end; 1 lines refused, 1 stored");
+          "unterminated JSON array; 1 lines rejected, 1 stored");
     CHECK(f.post("/api/v1/import/logs", R"([{"message":"a"}] no list)").status == 400);
     CHECK(f.post("/api/v1/import/logs", "[{a}] text").status == 204);
     CHECK(f.recorded.lines.back().text == "[{a}] text");

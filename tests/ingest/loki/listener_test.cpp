@@ -62,5 +62,5 @@ TEST_CASE("a time in seconds is refused with the date that it means") {
     f.recorded.oldest_ns = f.recorded.now_ns - 1'000'000'000;
     const http::Response answer = f.post(R"({"streams":[{"stream":{"app":"shop"},"values":[["1795348800","a"]]}]})");
     CHECK(answer.status == 400);
-    CHECK(answer.body.find("of 1970-01-01, which is older than server.retention") != std::string::npos);
+    CHECK(answer.body.find("timestamp 1970-01-01 is older than server.retention") != std::string::npos);
 }

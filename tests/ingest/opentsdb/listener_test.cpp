@@ -60,7 +60,7 @@ TEST_CASE("summary counts, details name what was refused") {
     CHECK(json.int_or("failed", -1) == 2);
     CHECK(json.get("errors").at(0).get("datapoint").string_or("metric", "") == "x");
     CHECK(json.get("errors").at(0).string_or("error", "").find("value") != std::string::npos);
-    CHECK(f.post(mixed).body.find("2 points refused, 1 taken") != std::string::npos);
+    CHECK(f.post(mixed).body.find("2 points rejected, 1 accepted") != std::string::npos);
     CHECK(f.stats.snapshot().refused_total == 4);
 }
 

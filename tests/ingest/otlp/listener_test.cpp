@@ -342,7 +342,7 @@ TEST_CASE("refused points are told of, the others are stored") {
     REQUIRE(partial.next());
     CHECK(partial.uint64() == 6);
     REQUIRE(partial.next());
-    CHECK(partial.bytes().find("6 of 7 data points refused") == 0);
+    CHECK(partial.bytes().find("6 of 7 data points rejected") == 0);
     CHECK(f.rows() == std::vector<std::string>{"good 1"});
     for (const char* reason : {"no_name", "no_value", "temporality", "bad_histogram"}) {
         const auto snapshot = f.stats.snapshot();

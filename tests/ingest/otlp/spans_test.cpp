@@ -92,7 +92,7 @@ TEST_CASE("spans that are refused in part are a partial success, all of them a 4
     CHECK(f.post(two).status == 200);
     const http::Response json = f.post(std::string(JSON_SPAN), JSON);
     CHECK(json.status == 400);
-    CHECK(JsonView::parse(json.body)->string_or("message", "") == "1 of 1 spans refused; first: which: why");
+    CHECK(JsonView::parse(json.body)->string_or("message", "") == "1 of 1 spans rejected; first error: which: why");
     f.recorded.outcome.refused = 0;
     f.recorded.outcome.accepted = 0;
     CHECK(f.post("\x0a\x05").status == 400);

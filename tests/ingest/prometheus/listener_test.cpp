@@ -220,7 +220,7 @@ TEST_CASE("refused rows give 400 with the first of them, those over a limit too:
     f.recorder.outcome.first_message = "sample of up{} is older than retention";
     http::Response answer = f.post(message);
     CHECK(answer.status == 400);
-    CHECK(answer.body.find("2 of 3 samples refused") != std::string::npos);
+    CHECK(answer.body.find("2 of 3 samples rejected") != std::string::npos);
     CHECK(answer.body.find("older than retention") != std::string::npos);
     f.recorder.outcome.rejected[static_cast<size_t>(ingest::Refusal::series_limit)] = 1;
     answer = f.post(message);

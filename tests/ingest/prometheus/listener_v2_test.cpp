@@ -166,7 +166,7 @@ TEST_CASE("an exemplar that cannot be read refuses no sample, but is told of") {
                    [&](codec::ProtoWriter& fields) { fields.bytes(4, "\x0a\x01\x7f"); });
     const http::Response answer = f.post(message.bytes());
     CHECK(answer.status == 400);
-    CHECK(answer.body.find("all samples are stored") != std::string::npos);
+    CHECK(answer.body.find("all samples were stored") != std::string::npos);
     CHECK(written(answer) == "1 0 0 ");
     CHECK(f.refused("invalid_exemplar") == 1);
 }

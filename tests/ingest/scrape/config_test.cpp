@@ -77,7 +77,7 @@ TEST_CASE("mistakes are named with their line") {
           "line 3: scrape_interval of a scrape config: \"15\" is not a duration like 15s or 1h30m");
     CHECK(failure(head + "  scrape_interval: 5s\n  scrape_timeout: 10s\n") ==
           "line 2: scrape_timeout of job a is longer than its scrape_interval");
-    CHECK(failure(head + "- job_name: a\n") == "line 3: job_name \"a\" is given twice");
+    CHECK(failure(head + "- job_name: a\n") == "line 3: duplicate job_name \"a\"");
     CHECK(failure("scrape_configs:\n- metrics_path: /x\n") == "line 2: a scrape config needs a job_name");
     CHECK(failure(head + "  static_configs:\n  - targets: [\"http://x:1/y\"]\n")
               .starts_with("line 4: target \"http://x:1/y\""));
@@ -85,7 +85,7 @@ TEST_CASE("mistakes are named with their line") {
               .starts_with("line 4: regex \"((\": "));
     CHECK(failure(head + "  relabel_configs:\n  - action: replace\n") == "line 4: action replace needs target_label");
     CHECK(failure(head + "  sample_limit: many\n") ==
-          "line 3: sample_limit of a scrape config must be a number, zero or above");
+          "line 3: sample_limit of a scrape config must be a non-negative number");
     CHECK(failure(head + "  basic_auth: {username: x}\n  authorization: {credentials: y}\n") ==
           "line 2: only one of basic_auth, authorization and bearer_token may be set");
     CHECK(failure(head + "  tls_config: {cert_file: x}\n") ==
@@ -163,7 +163,7 @@ TEST_CASE("targets that relabelling drops or breaks") {
     CHECK_FALSE(plan_target(job, job.groups[0], "keep:1")->dropped);
     CHECK(plan_target(job, job.groups[0], "drop:1")->dropped);
     CHECK(plan_target(job, job.groups[0], "bad").error().message ==
-          "label __scrape_interval__=\"often\" is not a duration above zero");
+          "label __scrape_interval__=\"often\" is not a positive duration");
     CHECK(plan_target(job, job.groups[0], "h")->url() == "http://h/metrics");
     CHECK(plan_target(job, job.groups[0], "[::1]:9")->url() == "http://[::1]:9/metrics");
 }

@@ -137,7 +137,7 @@ TEST_CASE("what is torn or does not fit is refused") {
         number(1, 6) + zigzag(5, 3) + real(6, 0.001) + bytes(12, zigzag(1, 0) + number(2, 4)) + zigzag(13, 2);
     CHECK(walk(family("n", 4, bytes(4, bytes(7, odd))), {.native_histograms = true})
               .status.error()
-              .message.find("do not fit") != std::string::npos);
+              .message.find("do not match its buckets") != std::string::npos);
     CHECK_FALSE(
         walk(family("n", 4, bytes(4, bytes(7, number(1, 6) + zigzag(5, 99) + real(6, 1)))), {.native_histograms = true})
             .status.ok());

@@ -158,7 +158,7 @@ TEST_CASE("Zipkin's senders are told what is wrong") {
     CHECK(f.post("/api/v1/spans", "x", "application/x-thrift").status == 400);
     const http::Response out = f.post("/api/v2/spans", R"([{"traceId":"xyz","id":"1"}])");
     CHECK(out.status == 400);
-    CHECK(out.body == "span 0: traceId has to be of up to 32 hex digits");
+    CHECK(out.body == "span 0: traceId must be 1 to 32 hex digits");
     f.recorded.error = make_error(Code::try_again, "a full disk");
     CHECK(f.post("/api/v2/spans", "[]").status == 503);
 }

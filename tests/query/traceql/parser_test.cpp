@@ -59,15 +59,18 @@ TEST_CASE("a hostile text is refused before it costs a stack") {
     CHECK(printed("{ " + repeated("(", 5000)).find("nested more than 200 deep") != std::string::npos);
     CHECK(printed(repeated("(", 5000)).find("nested more than 200 deep") != std::string::npos);
     CHECK(printed("{ " + repeated("!", 5000)).find("nested more than 200 deep") != std::string::npos);
-    CHECK(printed("{ .a" + repeated(" || .a", 5000) + " }").find("more than 1000 parts") != std::string::npos);
-    CHECK(printed("{}" + repeated(" || {}", 5000)).find("more than 1000 parts") != std::string::npos);
+    CHECK(printed("{ .a" + repeated(" || .a", 5000) + " }").find("more than 1000 chained operations") !=
+          std::string::npos);
+    CHECK(printed("{}" + repeated(" || {}", 5000)).find("more than 1000 chained operations") != std::string::npos);
     CHECK(printed(repeated("{}|", 200'000)).find("longer than") != std::string::npos);
     CHECK(parse("{ .a = 1" + repeated(" || .a = 1", 500) + " }").ok());
     const std::string rate = "({} | rate())";
     CHECK(printed_series(repeated("(", 5000) + rate).find("nested more than 200 deep") != std::string::npos);
     CHECK(printed_series(rate + " + " + repeated("-", 5000) + "1").find("nested more than") != std::string::npos);
-    CHECK(printed_series(rate + repeated(" + " + rate, 5000)).find("more than 1000 parts") != std::string::npos);
-    CHECK(printed_series("{} | rate()" + repeated(" > 1", 5000)).find("more than 1000 parts") != std::string::npos);
+    CHECK(printed_series(rate + repeated(" + " + rate, 5000)).find("more than 1000 chained operations") !=
+          std::string::npos);
+    CHECK(printed_series("{} | rate()" + repeated(" > 1", 5000)).find("more than 1000 chained operations") !=
+          std::string::npos);
 }
 
 TEST_CASE("a field alone is an attribute or an intrinsic") {

@@ -332,7 +332,7 @@ TEST_CASE("a damaged manifest and one of a newer program stop the start and stay
         std::ofstream(dir.file("manifest")) << "BFYMAN07 and whatever follows";
         const Error newer = refusal();
         CHECK(newer.code == Code::invalid);
-        CHECK(newer.message.find("newer Belfry (BFYMAN07)") != std::string::npos);
+        CHECK(newer.message.find("newer version of Belfry (BFYMAN07)") != std::string::npos);
     });
 }
 
