@@ -52,7 +52,7 @@ export const journeys = [
       await login(w, server);
       // Somebody to tell.
       await p.goto(server.base + '/alarms/notifications');
-      await p.getByRole('button', { name: 'New method' }).first().click();
+      await p.getByRole('button', { name: 'New receiver' }).first().click();
       await p.getByLabel('Name', { exact: true }).fill('bell hook');
       await p.getByLabel('Type', { exact: true }).selectOption('WEBHOOK');
       await p.getByLabel('Address').fill(hook.url);
@@ -61,7 +61,7 @@ export const journeys = [
       await until('the method is listed', () => row.count());
       await row.getByRole('button', { name: 'Test' }).click();
       await until('the answer of the test', async () =>
-        /arrived/.test(await p.locator('.meths').innerText()),
+        /Test delivered/.test(await p.locator('.meths').innerText()),
       );
       if (server.real) assert.ok(hook.got.length >= 1, 'the webhook heard the test');
       await picture(p, 'alarms-methods-dark');
@@ -75,12 +75,12 @@ export const journeys = [
       );
       await until(
         'a limit was guessed',
-        async () => Number(await p.getByLabel('Limit', { exact: true }).inputValue()) > 0,
+        async () => Number(await p.getByLabel('Threshold', { exact: true }).inputValue()) > 0,
       );
-      await p.getByLabel('Limit', { exact: true }).fill('-1');
+      await p.getByLabel('Threshold', { exact: true }).fill('-1');
       await p.getByLabel('Name', { exact: true }).fill('Load seen');
       await p.getByLabel('For', { exact: true }).fill('');
-      await p.getByLabel('Evaluated every').fill('1s');
+      await p.getByLabel('Evaluation interval').fill('1s');
       await until('what matches now', async () =>
         /1 series|4 series/.test(await p.locator('section[aria-labelledby=mt]').innerText()),
       );
@@ -96,7 +96,7 @@ export const journeys = [
       assert.deepEqual(await unspoken(p), [], 'the editor speaks');
       await noSideways(p, 'the editor');
       await picture(p, 'alarms-editor-dark');
-      await p.getByRole('button', { name: 'Make alarm' }).click();
+      await p.getByRole('button', { name: 'Create alarm' }).click();
       await until('the list', () => path(p).startsWith('/alarms?'));
       const ringing = p.locator('.arow', { hasText: 'Load seen' });
       await until('it rings', async () => (await ringing.locator('.c-alarm').count()) > 0, RING_MS);
@@ -141,7 +141,7 @@ export const journeys = [
       await p.getByRole('button', { name: 'Mute…' }).click();
       await dialog(p).getByLabel('Reason').fill('planned');
       await dialog(p).getByRole('radio', { name: 'other' }).click();
-      await dialog(p).getByLabel('How long, or until when').fill('45m');
+      await dialog(p).getByLabel('Duration or end time').fill('45m');
       await dialog(p).getByRole('button', { name: 'Mute', exact: true }).click();
       await until('muted', async () => /Muted until/.test(await text(p, '.adetail')));
       await p.getByRole('button', { name: 'Unmute' }).click();
@@ -150,7 +150,7 @@ export const journeys = [
         async () => (await p.getByRole('button', { name: 'Mute…' }).count()) === 1,
       );
       // A silence from the alarm, ended again.
-      await p.getByRole('button', { name: 'More about this alarm' }).click();
+      await p.getByRole('button', { name: 'More alarm actions' }).click();
       await p.getByRole('link', { name: 'Silence alarms with these labels' }).click();
       await until(
         'the form has its name',
@@ -161,18 +161,18 @@ export const journeys = [
       );
       await p.getByLabel('Value 1').fill('Load sen');
       await until('a typing error is seen', async () =>
-        /Matches no alarm now/.test(await text(p, 'form[aria-label="New silence"]')),
+        /Matches no current alarms/.test(await text(p, 'form[aria-label="New silence"]')),
       );
       await p.getByLabel('Value 1').fill('Load seen');
       await p.getByLabel('Reason').fill('maintenance');
-      await p.getByRole('button', { name: 'Silence', exact: true }).click();
+      await p.getByRole('button', { name: 'Create silence', exact: true }).click();
       const sil = p.locator('.sils tr', { hasText: 'Load seen' });
       await until('the silence is active', async () => /in \d/.test(await sil.innerText()));
       await picture(p, 'alarms-silences-dark');
-      await sil.getByRole('button', { name: 'End now' }).click();
+      await sil.getByRole('button', { name: 'Expire' }).click();
       await until(
         'it has ended',
-        async () => (await sil.getByRole('button', { name: 'Again…' }).count()) === 1,
+        async () => (await sil.getByRole('button', { name: 'Recreate…' }).count()) === 1,
       );
       // What was sent.
       if (server.real) {
@@ -190,7 +190,7 @@ export const journeys = [
       // The definition goes, its alarms with it.
       await p.goto(server.base + '/alarms/definitions?q=Load%20seen');
       await p.getByRole('button', { name: 'Delete Load seen' }).click();
-      await dialog(p).getByRole('button', { name: 'Delete the definition' }).click();
+      await dialog(p).getByRole('button', { name: 'Delete definition' }).click();
       await until(
         'gone',
         async () => (await p.locator('.defs tr', { hasText: 'Load seen' }).count()) === 0,
@@ -210,27 +210,29 @@ export const journeys = [
       await p.getByLabel('Function').selectOption('avg');
       await p.getByLabel('Metric', { exact: true }).fill('cpu.idle_perc');
       await p.getByLabel('Comparison').selectOption('<');
-      await p.getByLabel('Limit', { exact: true }).fill('10');
-      await p.getByLabel('How many periods').fill('3');
-      await p.getByLabel('Name of a label').fill('hostname');
-      await p.getByLabel('Its value').fill('tower-1');
-      await p.getByLabel('Its value').press('Enter');
+      await p.getByLabel('Threshold', { exact: true }).fill('10');
+      await p.getByLabel('Number of periods').fill('3');
+      await p.getByLabel('Label name').fill('hostname');
+      await p.getByLabel('Label value').fill('tower-1');
+      await p.getByLabel('Label value').press('Enter');
       await until('the text', async () =>
         (await text(p, '.expr-p')).includes('avg(cpu.idle_perc{hostname=tower-1}) < 10 times 3'),
       );
-      await p.getByRole('radio', { name: 'Text', exact: true }).click();
-      await p.getByLabel('Expression').fill('max(cpu.idle_perc, 120) >= 5 times 2 or min(b) < 1');
+      await p.getByRole('radio', { name: 'Expression', exact: true }).click();
+      await p
+        .getByLabel('Alarm expression')
+        .fill('max(cpu.idle_perc, 120) >= 5 times 2 or min(b) < 1');
       await until('it is understood', async () =>
-        /no condition|Nothing matches|series/i.test(
+        /no condition|No matching series|\d series/i.test(
           await p.locator('section[aria-labelledby=mt]').innerText(),
         ),
       );
       await new Promise((r) => setTimeout(r, 900));
-      await p.getByRole('radio', { name: 'Words', exact: true }).click();
+      await p.getByRole('radio', { name: 'Builder', exact: true }).click();
       await until('two conditions', async () => (await p.locator('.part').count()) === 2);
-      assert.equal(await p.getByLabel('Joined by').inputValue(), 'or');
-      await p.getByRole('radio', { name: 'Text', exact: true }).click();
-      await p.getByLabel('Expression').fill('max(cpu.idle_perc >');
+      assert.equal(await p.getByLabel('Logical operator').inputValue(), 'or');
+      await p.getByRole('radio', { name: 'Expression', exact: true }).click();
+      await p.getByLabel('Alarm expression').fill('max(cpu.idle_perc >');
       await until(
         'why it is wrong',
         async () => (await p.locator('section[aria-labelledby=cd] [role=alert]').count()) === 1,
@@ -285,7 +287,9 @@ export const journeys = [
     await p.getByLabel('Find an alarm').fill('edge-3');
     await until('three are found', async () => (await p.locator('.abody .arow a').count()) === 3);
     await p.getByLabel('Find an alarm').fill('nothing is called so');
-    await until('said', async () => /matches/.test(await text(p, '.alist')));
+    await until('said', async () =>
+      /None of .* matches|No matching alarms/.test(await text(p, '.alist')),
+    );
     await p.getByRole('button', { name: 'Show all' }).click();
     await p.getByRole('button', { name: /^Group by/ }).click();
     await p.getByRole('dialog').getByRole('button', { name: 'severity' }).click();
@@ -318,18 +322,18 @@ export const journeys = [
       await p.getByRole('button', { name: 'Keep 10' }).click();
       await until(
         'it is kept',
-        async () => (await p.getByLabel('Limit', { exact: true }).inputValue()) === '10',
+        async () => (await p.getByLabel('Threshold', { exact: true }).inputValue()) === '10',
       );
       await p.getByRole('button', { name: 'Save', exact: true }).click();
       await until('saved', async () => /10 times 3/.test(await p.locator('.defs').innerText()));
       // Leaving with unsaved changes asks first.
       await p.getByRole('link', { name: 'Load high' }).click();
-      await until('the editor again', () => p.getByLabel('Limit', { exact: true }).count());
-      await p.getByLabel('Limit', { exact: true }).fill('11');
+      await until('the editor again', () => p.getByLabel('Threshold', { exact: true }).count());
+      await p.getByLabel('Threshold', { exact: true }).fill('11');
       await p.getByRole('link', { name: 'Cancel' }).click();
-      await until('asked', () => dialog(p).getByRole('button', { name: 'Go on editing' }).count());
-      await dialog(p).getByRole('button', { name: 'Go on editing' }).click();
-      assert.equal(await p.getByLabel('Limit', { exact: true }).inputValue(), '11');
+      await until('asked', () => dialog(p).getByRole('button', { name: 'Keep editing' }).count());
+      await dialog(p).getByRole('button', { name: 'Keep editing' }).click();
+      assert.equal(await p.getByLabel('Threshold', { exact: true }).inputValue(), '11');
       await p.getByRole('link', { name: 'Cancel' }).click();
       await dialog(p).getByRole('button', { name: 'Leave' }).click();
       await until('left', () => p.locator('.defs').count());
@@ -346,14 +350,14 @@ export const journeys = [
       await p.getByLabel('Routing as YAML').fill('route:\n  receiver: on-call webhook\n');
       await p.keyboard.press('Control+s');
       await until('the routing is active', async () =>
-        /routing is active/.test(await text(p, '.toasts')),
+        /Routing configuration applied/.test(await text(p, '.toasts')),
       );
       await p.goto(m.base + '/alarms/definitions?tab=anomalies');
       await p.getByRole('button', { name: 'New monitor' }).click();
       await p.getByLabel('Name', { exact: true }).fill('Load by day');
       await p.locator('.ed-stack textarea').fill('node_load1');
       await until('the preview', () => p.locator('.inset .uplot canvas, .inset .empty').count());
-      await p.getByRole('button', { name: 'Make monitor' }).click();
+      await p.getByRole('button', { name: 'Create monitor' }).click();
       await until('listed', async () => /Load by day/.test(await p.locator('main').innerText()));
       await p.goto(m.base + '/settings');
       await p.getByRole('button', { name: 'New user' }).click();
@@ -383,7 +387,7 @@ export const journeys = [
     await noSideways(p, 'the page of one');
     assert.deepEqual(await unspoken(p), []);
     await picture(p, 'alarm-dark-390');
-    await p.getByRole('button', { name: 'Close the alarm' }).click();
+    await p.getByRole('button', { name: 'Close alarm' }).click();
     await until('the cards again', () => p.locator('.acard').count());
     await w.done();
     await m.stop();
@@ -394,7 +398,7 @@ export const journeys = [
     const w = await watched(browser, m.base, { expect: [/401/] }),
       p = w.page;
     await p.goto(m.base + '/alarms');
-    await p.getByLabel('Name').fill('ana');
+    await p.getByLabel('Username').fill('ana');
     await p.getByLabel('Password').fill('wrong');
     await p.getByRole('button', { name: 'Sign in' }).click();
     await until('refused', async () => /wrong/.test(await text(p, '.login')));
@@ -414,8 +418,8 @@ export const journeys = [
       await p.goto(m.login);
       await until('signed in', async () => !p.url().includes('#'));
       await p.goto(m.base + '/alarms/new?q=node_load1&limit=5');
-      const limit = p.getByLabel('Limit', { exact: true }),
-        make = p.getByRole('button', { name: 'Make alarm' });
+      const limit = p.getByLabel('Threshold', { exact: true }),
+        make = p.getByRole('button', { name: 'Create alarm' });
       await limit.waitFor();
       await p.getByLabel('Name', { exact: true }).fill('Load');
       await until('ready', () => make.isEnabled());

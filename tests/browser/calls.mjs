@@ -51,24 +51,24 @@ async function send(base) {
 
 export const journeys = [
   {
-    name: 'Calls: exceptions and database queries of a service, with their trace',
+    name: 'Dependencies: exceptions and database queries of a service, with their trace',
     run: async ({ browser, server }) => {
       if (!server.real) return;
       await send(server.base);
       const w = await watched(browser, server.base);
       await w.page.goto(server.base + '/calls?service=till-of-journey');
       await until('the exception', async () => /TypeError/.test(await text(w.page, 'table')));
-      assert.match(await text(w.page, '.head'), /2 exceptions of 1 kind/);
+      assert.match(await text(w.page, '.head'), /2 exceptions of 1 type/);
       await w.page.getByRole('button', { name: 'TypeError' }).click();
       await until('its stack', async () => /till\.js:7/.test(await text(w.page, 'pre')));
       assert.deepEqual(await unspoken(w.page), [], 'for a screen reader');
       await picture(w.page, 'calls-dark');
-      assert.match(await w.page.getByText('Open its trace').getAttribute('href'), /traces\/c+[12]/);
+      assert.match(await w.page.getByText('Open trace').getAttribute('href'), /traces\/c+[12]/);
       await w.page.getByRole('radio', { name: 'Databases' }).click();
       await until('the query', async () => /postgresql/.test(await text(w.page, 'table')));
       await w.page.getByRole('radio', { name: 'Queues' }).click();
       await until('nothing', async () =>
-        /No messages in this time/.test(await text(w.page, 'main')),
+        /No messages in this time range/.test(await text(w.page, 'main')),
       );
       await w.done();
 

@@ -128,13 +128,13 @@ export const journeys = [
       );
       const query = 'sum by (host) (count_over_time({service_name="chain"} |= "line" [1h]))';
       await p.getByLabel('Query', { exact: true }).fill(query);
-      await p.getByLabel('Limit', { exact: true }).fill('1');
+      await p.getByLabel('Threshold', { exact: true }).fill('1');
       await p.getByLabel('Name', { exact: true }).fill('Chain rattles');
-      await p.getByLabel('Evaluated every').fill('1s');
+      await p.getByLabel('Evaluation interval').fill('1s');
       await until('what matches now', async () =>
         /link-1[\s\S]*ALARM/.test(await p.locator('section[aria-labelledby=mt]').innerText()),
       );
-      await p.getByRole('button', { name: 'Make alarm' }).click();
+      await p.getByRole('button', { name: 'Create alarm' }).click();
       await until('the list', () => path(p).startsWith('/alarms?'));
 
       // The chart names an example.
@@ -154,7 +154,7 @@ export const journeys = [
       await p.getByRole('link', { name: /^Host at/ }).click();
       await until('the host at that second', () => path(p).startsWith('/hosts/link-1?'));
       await until('its values then', async () =>
-        /as they were at \d/.test(await text(p, 'section[aria-labelledby=hm]')),
+        /values at \d/.test(await text(p, 'section[aria-labelledby=hm]')),
       );
       shows(p, atMs);
       await p.goBack();
@@ -173,7 +173,7 @@ export const journeys = [
       const rangMs = alarms[0].since_ms;
 
       // And back.
-      await p.getByRole('link', { name: /^Logs of link-1/ }).click();
+      await p.getByRole('link', { name: /^Logs for link-1/ }).click();
       await until('the lines of the host', () => path(p).startsWith('/logs?'));
       shows(p, rangMs);
       await p.goBack();

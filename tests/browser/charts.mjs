@@ -167,7 +167,8 @@ export const journeys = [
       await w.page.goto(server.base + '/dash/starter-host?f=instance:nowhere');
       await until(
         'panels say why they are empty',
-        async () => /Nothing with instance=nowhere/.test(await w.page.locator('main').innerText()),
+        async () =>
+          /No data matches instance=nowhere/.test(await w.page.locator('main').innerText()),
         STORED_MS,
       );
       await w.done();
@@ -230,14 +231,14 @@ export const journeys = [
     await w.page.goto(server.base + '/metrics?q=vector(1)');
     await until('the page', () => w.page.locator('.u-over').count(), STORED_MS);
     await w.page.keyboard.press('t');
-    await w.page.getByLabel('Time in words').fill('yesterday 14:00 to 16:00');
+    await w.page.getByLabel('Time range expression').fill('yesterday 14:00 to 16:00');
     await w.page.keyboard.press('Enter');
     await until('two hours', async () => /\w{3} 14:00 – 16:00/.test(await text(w.page, '.top')));
     await w.page.keyboard.press('t');
     await w.page.getByLabel('Time zone').selectOption('UTC');
     await until('in UTC', async () => /UTC/.test(await text(w.page, '.top')));
     await until('the page again', () => w.page.locator('.u-over').count(), STORED_MS);
-    await w.page.getByRole('button', { name: 'How often to refresh' }).click();
+    await w.page.getByRole('button', { name: 'Refresh interval' }).click();
     await w.page.getByRole('button', { name: /^Every 30/ }).click();
     await until('in the address', () => path(w.page).includes('refresh=30s'));
     await w.done();

@@ -55,7 +55,7 @@ export const journeys = [
         'the list',
         async () =>
           path(w.page) === '/dash' &&
-          /Included with Belfry/.test(await w.page.locator('main').innerText()),
+          /Built-in dashboards/.test(await w.page.locator('main').innerText()),
       );
       assert.deepEqual(await unspoken(w.page), []);
       await w.page.locator('main').getByRole('link', { name: 'Hosts' }).click();
@@ -73,7 +73,7 @@ export const journeys = [
       assert.deepEqual(await unspoken(w.page), []);
       await picture(w.page, 'dash-hosts-dark');
       // A panel alone, and back; the address can be shared.
-      await w.page.getByRole('button', { name: 'Panel CPU by mode alone' }).click();
+      await w.page.getByRole('button', { name: 'Maximize panel CPU by mode' }).click();
       await until(
         'one panel',
         async () => (await w.page.locator('.dp').count()) === 1 && path(w.page).includes('panel='),
@@ -112,7 +112,7 @@ export const journeys = [
           path(w.page) === '/dash/new' &&
           /No panels yet/.test(await w.page.locator('main').innerText()),
       );
-      await w.page.getByRole('button', { name: 'About', exact: true }).click();
+      await w.page.getByRole('button', { name: 'Settings', exact: true }).click();
       await type(w.page, 'Title', name);
       await type(w.page, 'Tags', 'journey, test');
       await type(w.page, 'Folder', 'Trips');
@@ -153,7 +153,7 @@ export const journeys = [
       );
       // By mouse: its corner, then its handle.
       const corner = await w.page
-        .getByRole('button', { name: /^Size of P Time series/ })
+        .getByRole('button', { name: /^Resize P Time series/ })
         .boundingBox();
       await w.page.mouse.move(corner.x + 10, corner.y + 10);
       await w.page.mouse.down();
@@ -177,10 +177,8 @@ export const journeys = [
       assert.deepEqual(await unspoken(w.page), []);
       // Leaving asks first.
       await w.page.getByRole('link', { name: 'Home' }).first().click();
-      await until('asked', () =>
-        w.page.getByRole('dialog', { name: 'Changes are not saved' }).count(),
-      );
-      await w.page.getByRole('button', { name: 'Go on editing' }).click();
+      await until('asked', () => w.page.getByRole('dialog', { name: 'Unsaved changes' }).count());
+      await w.page.getByRole('button', { name: 'Keep editing' }).click();
       await w.page.keyboard.press('Control+S');
       await until('saved under its own address', () => /^\/dash\/(?!new)\w+/.test(path(w.page)));
       const at = path(w.page);
@@ -190,7 +188,7 @@ export const journeys = [
       const [file] = await Promise.all([
         w.page.waitForEvent('download'),
         (async () => {
-          await w.page.getByRole('button', { name: 'More about this dashboard' }).click();
+          await w.page.getByRole('button', { name: 'More dashboard actions' }).click();
           await w.page.getByRole('button', { name: 'Export as JSON' }).click();
         })(),
       ]);
@@ -411,9 +409,9 @@ export const journeys = [
         ],
       };
       await w.page.getByLabel('JSON').fill('{"broken"');
-      await w.page.getByRole('button', { name: 'Read it' }).click();
+      await w.page.getByRole('button', { name: 'Load', exact: true }).click();
       await until('told that it is none', async () =>
-        /is no JSON/.test(
+        /is not valid JSON/.test(
           await w.page.locator('main p[role=alert], dialog p[role=alert]').first().innerText(),
         ),
       );
@@ -447,7 +445,7 @@ export const journeys = [
         STORED_MS,
       );
       assert.match(path(w.page), /t=now-3h\.\.now/);
-      await w.page.getByRole('button', { name: /^Imported, \d+ differ/ }).click();
+      await w.page.getByRole('button', { name: /^Imported, \d+ with differences/ }).click();
       await until('the account is kept', async () =>
         /Lines/.test(await w.page.locator('.drawer .report').innerText()),
       );
@@ -502,7 +500,7 @@ export const journeys = [
         /saved version 2/.test(await a.page.getByRole('dialog').innerText()),
       );
       await picture(a.page, 'dash-conflict-dark');
-      await a.page.getByRole('button', { name: 'Save mine over it' }).click();
+      await a.page.getByRole('button', { name: 'Overwrite' }).click();
       await until('a has saved on top', async () =>
         /version 3/.test(await text(a.page, '.toasts')),
       );
@@ -510,7 +508,7 @@ export const journeys = [
       await until('b sees it', async () => /from a/.test(await b.page.locator('.md').innerText()));
       // The older one is still there.
       await b.page.getByRole('button', { name: 'Edit', exact: true }).click();
-      await b.page.getByRole('button', { name: 'About', exact: true }).click();
+      await b.page.getByRole('button', { name: 'Settings', exact: true }).click();
       await until('three versions', async () => (await b.page.locator('.vers li').count()) === 3);
       await b.page.locator('.vers li').nth(1).getByRole('button', { name: 'Show' }).click();
       await until('shown', async () =>
@@ -555,11 +553,11 @@ export const journeys = [
       await w.page.getByRole('link', { name: 'New dashboard' }).click();
       await until('a panel', async () => (await panels(w.page).count()) === 1);
       await until('its drawer', () => w.page.locator('.drawer .preview').count());
-      await w.page.getByRole('button', { name: 'Add words' }).click();
-      const words = w.page.getByRole('region', { name: 'Words for values' });
+      await w.page.getByRole('button', { name: 'Add value mapping' }).click();
+      const words = w.page.getByRole('region', { name: 'Value mappings' });
       await words.getByLabel('From', { exact: true }).fill('5');
       await words.getByLabel('To', { exact: true }).fill('5');
-      await words.getByLabel('Words', { exact: true }).fill('Five');
+      await words.getByLabel('Display text', { exact: true }).fill('Five');
       await w.page.locator('.drawer-b select').first().selectOption('stat');
       await until('the word', async () =>
         /Five/.test(await w.page.locator('.board .stat-v').innerText()),
@@ -567,7 +565,7 @@ export const journeys = [
       assert.deepEqual(await unspoken(w.page), []);
       await w.page.locator('.drawer').getByRole('button', { name: 'Done' }).click();
       await w.page.getByRole('button', { name: 'Save', exact: true }).click();
-      await w.page.getByRole('textbox', { name: 'Name of the dashboard' }).fill('Fives');
+      await w.page.getByRole('textbox', { name: 'Dashboard name' }).fill('Fives');
       await w.page.keyboard.press('Enter');
       await until('saved', () => /^\/dash\/(?!new)\w+/.test(path(w.page)));
       await until('by its name', async () => (await text(w.page, 'main h1')) === 'Fives');
@@ -593,7 +591,7 @@ export const journeys = [
         await until('values', async () => (await drawnPanels(light.page)) >= 5, STORED_MS);
       else
         await until('the list', async () =>
-          /Included with/.test(await light.page.locator('main').innerText()),
+          /Built-in dashboards/.test(await light.page.locator('main').innerText()),
         );
       await noSideways(light.page, p);
       await picture(light.page, `dash-${name}-light`);

@@ -69,8 +69,8 @@ export const journeys = [
     );
     // A key can be made, is shown once, and revoked.
     await w.page.goto(server.base + '/settings');
-    await w.page.getByLabel('Name of the key').fill('journey');
-    await w.page.getByRole('button', { name: 'Make key' }).click();
+    await w.page.getByLabel('Key name').fill('journey');
+    await w.page.getByRole('button', { name: 'Create key' }).click();
     await until('the key is shown', async () =>
       /^bf_i_\S{8,}/.test(await text(w.page, '.snippet pre')),
     );
@@ -107,7 +107,7 @@ export const journeys = [
         async () => (await drawn(w.page, '.mini canvas')) !== first,
       );
       await until('the status line is filled', async () =>
-        /Connected[\s\S]*In [\s\S]*Queue/.test(await text(w.page, '.foot')),
+        /Connected[\s\S]*Ingest [\s\S]*Lag/.test(await text(w.page, '.foot')),
       );
       await until('the pipeline is told', async () =>
         /received/.test(await text(w.page, '.cols3 .feed:last-child')),
@@ -135,7 +135,7 @@ export const journeys = [
       await w.page.mouse.move(5, 5);
       await w.page.keyboard.press('v');
       await until('the table twin', () =>
-        w.page.getByRole('columnheader', { name: 'Highest' }).count(),
+        w.page.getByRole('columnheader', { name: 'Max' }).count(),
       );
       await w.page.keyboard.press('v');
       // Each can be opened: by its name, and by Enter where the arrows move the cross-hair.
@@ -151,7 +151,7 @@ export const journeys = [
       await storedMetric(w.page, server.base);
       await w.page.goto(server.base + '/?t=now-30m..now');
       await until('it says so', async () =>
-        /from the store/.test(await w.page.locator('main').innerText()),
+        /stored data, /.test(await w.page.locator('main').innerText()),
       );
       await until(
         'stored values',
@@ -237,7 +237,7 @@ export const journeys = [
     await w.page.locator('.top .join button').nth(1).click();
     await w.page.getByRole('button', { name: 'Last 6 hours' }).click();
     await until('the range is in the URL', () => path(w.page) === '/metrics?t=now-6h..now');
-    await w.page.getByRole('button', { name: 'Half a range earlier' }).click();
+    await w.page.getByRole('button', { name: 'Move time range back' }).click();
     await until('an absolute range', () => /t=\d{13}\.\.\d{13}/.test(path(w.page)));
     await w.page.goBack();
     await until('six hours again', () => path(w.page) === '/metrics?t=now-6h..now');
@@ -437,7 +437,7 @@ export const journeys = [
       await until('the page', () => p.locator('.tg').count());
       await p.locator('.rail').getByRole('button', { name: 'Sign in' }).click();
       const d = p.locator('dialog[open]');
-      await d.getByLabel('Name', { exact: true }).fill('ana');
+      await d.getByLabel('Username', { exact: true }).fill('ana');
       await d.getByLabel('Password').fill('wrong');
       await d.getByRole('button', { name: 'Sign in' }).click();
       await until('what was wrong', async () => /password is wrong/.test(await d.innerText()));
@@ -463,11 +463,26 @@ export const journeys = [
     await box.fill('checkout');
     await until('a filter by value', async () => /service=checkout/.test(await list.innerText()));
     await box.fill('dark');
-    await until('the theme', async () => /Change the theme/.test(await list.innerText()));
+    await until('the theme', async () => /Toggle theme/.test(await list.innerText()));
     await box.fill('memory');
     await until('what is left of it first', async () =>
       /^Metrics\s+node_memory_Mem(Available|Total)_bytes/.test((await list.innerText()).trim()),
     );
+    for (const [keyword, title] of [
+      ['kafka', 'Queue'],
+      ['consumer lag', 'Queue'],
+      ['exception', 'Dependencies'],
+      ['service map', 'Services'],
+    ]) {
+      await box.fill(keyword);
+      await until(`${title} for ${keyword}`, async () => {
+        const shown = await list.innerText();
+        return (
+          shown.includes(`Search logs for ${keyword}`) &&
+          new RegExp(`Pages\\s+${title}`).test(shown)
+        );
+      });
+    }
     await box.fill('password');
     await until('signing in', async () => /Sign in/.test(await list.innerText()));
     await w.done();

@@ -53,7 +53,7 @@ export const journeys = [
       assert.deepEqual(await unspoken(p), [], 'for a screen reader');
       await picture(p, 'logs-dark');
 
-      const box = p.getByLabel('Words to search for');
+      const box = p.getByLabel('Search terms');
       await box.fill('GATEWAY');
       await box.press('Enter');
       await until(
@@ -95,7 +95,7 @@ export const journeys = [
       await p.getByRole('link', { name: 'Open trace' }).getAttribute('href'),
       /\/traces\/[\da-f]{32}/,
     );
-    await p.getByRole('button', { name: 'Lines around' }).click();
+    await p.getByRole('button', { name: 'Show context' }).click();
     await until('the lines around it', async () => (await p.locator('.lg-n li').count()) > 20);
     assert.equal(await p.locator('.lg-n li.at').count(), 1);
     assert.deepEqual(await unspoken(p), [], 'for a screen reader');
@@ -149,8 +149,8 @@ export const journeys = [
       p = w.page;
     await p.getByRole('radio', { name: 'Patterns' }).click();
     await p.getByRole('button', { name: 'Views' }).click();
-    await p.getByLabel('Name of the view').fill('What fails');
-    await p.getByLabel('Name of the view').press('Enter');
+    await p.getByLabel('View name').fill('What fails');
+    await p.getByLabel('View name').press('Enter');
     await p.goto(server.base + '/logs');
     await p.getByRole('button', { name: 'Views' }).click();
     await p.getByRole('link', { name: 'What fails' }).click();
@@ -168,7 +168,7 @@ export const journeys = [
       p = w.page;
     for (const [name, check] of [
       [
-        'NDJSON, an object a line',
+        'NDJSON, one object per line',
         (s) => assert.equal(JSON.parse(s.split('\n')[0]).detected_level, 'error'),
       ],
       [
@@ -222,7 +222,7 @@ export const journeys = [
     const w = await opened(browser, server, `/logs?t=${fromMs}..${toMs}`),
       p = w.page,
       list = p.locator('.lg-list'),
-      find = p.getByLabel('Find in these lines');
+      find = p.getByLabel('Find in loaded lines');
     await until('all of them', async () => {
       await list.evaluate((n) => n.scrollTo(0, n.scrollHeight));
       return (await list.evaluate((n) => n.scrollHeight)) >= MANY * 24;
@@ -276,7 +276,7 @@ export const journeys = [
     assert.doesNotMatch(await p.locator('main').innerText(), ACTS);
     for (const [name, check] of [
       [
-        'NDJSON, an object a line',
+        'NDJSON, one object per line',
         (s) => assert.equal(JSON.parse(s.split('\n')[0]).line, texts[0]),
       ],
       [
@@ -312,7 +312,9 @@ export const journeys = [
         ]);
     await p.locator('main').focus();
     await p.keyboard.press('Space');
-    await until('it is held', () => p.getByRole('button', { name: 'Held' }).count());
+    await until('it is held', () =>
+      p.locator('main').getByRole('button', { name: 'Paused' }).count(),
+    );
     await say('behind the scenes');
     await until('a count', () => p.getByRole('button', { name: /^1 new line/ }).count());
     assert.doesNotMatch(await text(p, '.lg-list'), /behind the scenes/);
@@ -337,7 +339,7 @@ export const journeys = [
       p = w.page;
     await until('both', async () => (await rows(p).count()) === 2);
     await rows(p).first().click();
-    await p.getByRole('button', { name: 'Only who_name=ann' }).click();
+    await p.getByRole('button', { name: 'Include who_name=ann' }).click();
     await until('one', async () => (await rows(p).count()) === 1);
     await w.done();
   }),
@@ -359,7 +361,7 @@ export const journeys = [
     const w = await opened(browser, server, '/logs?w=gateway slow'),
       p = w.page;
     await rows(p).first().click();
-    await p.getByRole('button', { name: 'Lines like this' }).click();
+    await p.getByRole('button', { name: 'Similar lines' }).click();
     await until('its pattern', () =>
       /gateway slow, <_> ms/.test(decodeURIComponent(p.url()).replaceAll('+', ' ')),
     );

@@ -28,15 +28,23 @@ export const journeys = [
       await p.goto(m.login);
       await p.goto(m.base + '/nodes');
       await until('the rows', async () => (await rows(p).count()) === 3);
-      assert.match(await text(p, '.head'), /3 nodes answer, tower-1 leads\. One more may be lost/);
-      assert.match(await rows(p).nth(1).innerText(), /10\.0\.0\.2:2353[\s\S]*the others go on/);
+      assert.match(
+        await text(p, '.head'),
+        /3 nodes up, tower-1 is the leader\. The cluster tolerates 1 node failure/,
+      );
+      assert.match(
+        await rows(p).nth(1).innerText(),
+        /10\.0\.0\.2:2353[\s\S]*the other nodes keep quorum/,
+      );
       assert.deepEqual(await unspoken(p), [], 'for a screen reader');
       await picture(p, 'nodes-dark');
       await p.getByRole('button', { name: 'Make leader: tower-2' }).click();
       await p.getByRole('button', { name: 'Make leader', exact: true }).last().click();
-      await until('the new leader', async () => /tower-2 leads/.test(await text(p, '.head')));
+      await until('the new leader', async () =>
+        /tower-2 is the leader/.test(await text(p, '.head')),
+      );
       await p.getByRole('button', { name: 'Remove tower-3' }).click();
-      await p.getByRole('button', { name: 'Remove the node' }).click();
+      await p.getByRole('button', { name: 'Remove node' }).click();
       await until('two are left', async () => (await rows(p).count()) === 2);
       const narrow = await watched(browser, m.base, { narrow: true });
       await narrow.page.goto(m.base + '/nodes');
@@ -49,7 +57,7 @@ export const journeys = [
   mock('Nodes: a lost node is named with its reason', { lost: true }, async (w, m) => {
     await w.page.goto(m.base + '/nodes');
     await until('the rows', async () => (await rows(w.page).count()) === 3);
-    assert.match(await text(w.page, '.head'), /1 LOST[\s\S]*2 of 3 nodes answer/);
+    assert.match(await text(w.page, '.head'), /1 DOWN[\s\S]*2 of 3 nodes up/);
     assert.match(await rows(w.page).nth(2).innerText(), /Connection refused/);
     await picture(w.page, 'nodes-lost-dark');
   }),
@@ -58,7 +66,7 @@ export const journeys = [
     { alone: true },
     async (w, m) => {
       await w.page.goto(m.base + '/nodes');
-      await until('the words', async () => /This server is alone/.test(await text(w.page, 'main')));
+      await until('the words', async () => /Single node/.test(await text(w.page, 'main')));
       assert.match(await text(w.page, 'main'), /--cluster-secret-file/);
       await picture(w.page, 'nodes-alone-dark');
     },

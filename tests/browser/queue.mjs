@@ -29,6 +29,9 @@ export const journeys = [
       await picture(w.page, 'queue-dark');
       await w.page.getByRole('link', { name: 'tills' }).click();
       await until('its records', async () => /onerror/.test(await text(w.page, 'main')));
+      await until('its offsets', async () =>
+        /Start offset\s+End offset/.test(await text(w.page, 'main')),
+      );
       await w.page.getByRole('radio', { name: 'JSON' }).click();
       await until('JSON in lines', async () => /"paid": true/.test(await text(w.page, 'main')));
       await w.page.getByRole('radio', { name: 'Hex' }).click();

@@ -18,10 +18,10 @@ export const journeys = [
         const p = w.page;
         await p.goto(m.base + '/services');
         await until('the graph', async () => (await nodes(p).count()) === 14);
-        assert.match(await text(p, '.head'), /9 services, 5 outside, 16 connections/);
+        assert.match(await text(p, '.head'), /9 services, 5 external, 16 connections/);
         await p.locator('[data-node="payment"]').click();
         await until('who calls it', async () =>
-          /Calls in[\s\S]*checkout/.test(await text(p, '.drawer')),
+          /Inbound calls[\s\S]*checkout/.test(await text(p, '.drawer')),
         );
         assert.match(await text(p, '.drawer'), /cardnet[\s\S]*9\.8/);
         await until('its operations', async () => /Authorise/.test(await text(p, '.drawer')));
@@ -41,7 +41,7 @@ export const journeys = [
           'the table',
           async () => (await p.locator('.services-t tbody tr').count()) === 13,
         );
-        await p.getByRole('button', { name: 'Failed' }).click();
+        await p.getByRole('button', { name: 'Error rate' }).click();
         await until('the worst first', async () =>
           /cardnet/.test(await text(p, '.services-t tbody tr')),
         );

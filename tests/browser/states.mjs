@@ -167,9 +167,9 @@ export const journeys = [
       await until('all of them again', async () => (await names()) > 10);
       await page.goto(m.base + '/alarms?f=service:nobody');
       await until('none, and why', async () =>
-        /No alarm with service=nobody/.test(await text(page, '.alist')),
+        /No alarms match service=nobody/.test(await text(page, '.alist')),
       );
-      await page.getByRole('button', { name: 'Remove the filter' }).click();
+      await page.getByRole('button', { name: 'Clear filter' }).click();
       await until('all of them once more', async () => (await names()) > 10);
       await page.goto(m.base + '/?f=service:checkout');
       await until('Home counts that one', async () =>
@@ -253,9 +253,9 @@ export const journeys = [
 
   journey('cardinality names the culprit and hands out a rule against it', {}, async (w, m) => {
     await w.page.goto(m.base + '/status');
-    await w.page.getByRole('link', { name: 'What creates series' }).click();
+    await w.page.getByRole('link', { name: 'Explore cardinality' }).click();
     await until('the culprit', async () =>
-      /New series of checkout_requests_total are rejected: a limit is reached, by new values of session/.test(
+      /New series of checkout_requests_total are rejected: limit reached due to new values of session/.test(
         await w.page.locator('.head').innerText(),
       ),
     );
@@ -270,7 +270,7 @@ export const journeys = [
       rule,
       /source_labels: \[__name__\]\n {2}regex: 'checkout_requests_total'\n {2}action: drop/,
     );
-    await w.page.getByRole('radio', { name: 'What is large' }).click();
+    await w.page.getByRole('radio', { name: 'Largest' }).click();
     await until(
       'the largest metric',
       async () =>
@@ -283,15 +283,15 @@ export const journeys = [
   journey('an empty server says why, everywhere', { empty: true }, async (w, m) => {
     for (const [p, words] of [
       ['/', /no host metrics stored yet/],
-      ['/metrics', /No metric has ever arrived/],
+      ['/metrics', /No metrics yet/],
       ['/add', /Waiting for the first record/],
       ['/status', /nothing received yet/],
-      ['/search', /Nothing saved yet/],
-      ['/settings', /Keys need a login/],
-      ['/hosts', /No host is measured yet/],
+      ['/search', /No saved queries yet/],
+      ['/settings', /Sign in to manage keys/],
+      ['/hosts', /No hosts yet/],
       ['/logs', /No logs yet/],
       ['/rules', /No rule files yet/],
-      ['/cardinality', /Nothing grows/],
+      ['/cardinality', /No series growth/],
     ]) {
       await w.page.goto(m.base + p);
       await until(`${p} says ${words}`, async () =>
@@ -358,7 +358,9 @@ export const journeys = [
       await picture(w.page, 'login-dark');
       await w.page.getByLabel('Login link or token').fill('wrong');
       await w.page.getByRole('button', { name: 'Use link' }).click();
-      await until('refused', async () => /expired or was used/.test(await text(w.page, '.login')));
+      await until('refused', async () =>
+        /expired or was already used/.test(await text(w.page, '.login')),
+      );
       await w.page.getByLabel('Login link or token').fill(m.login);
       await w.page.getByRole('button', { name: 'Use link' }).click();
       await until('the page asked for', () => w.page.locator('.stage').count());
@@ -396,7 +398,7 @@ export const journeys = [
       'what moves with it',
       async () =>
         (await page.locator('.rel-item').count()) > 0 ||
-        /Nothing correlates/.test(await page.locator('.side.right').innerText()),
+        /No correlated metrics/.test(await page.locator('.side.right').innerText()),
     );
     await picture(page, 'metrics-brush-dark');
     const before = path(page);
@@ -457,7 +459,7 @@ export const journeys = [
     await w.page.goto(m.base + '/add?tab=demo');
     await w.page.getByRole('button', { name: 'Start' }).click();
     await until('running', async () => /Running with/.test(await text(w.page, '.light')));
-    await w.page.getByRole('button', { name: 'Remove all of it' }).click();
+    await w.page.getByRole('button', { name: 'Remove demo data' }).click();
     await until('gone', async () => /Not running/.test(await text(w.page, '.light')));
   }),
 

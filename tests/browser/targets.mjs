@@ -27,13 +27,13 @@ export const journeys = [
       await w.page.goto(m.base + '/targets');
       await until('the rows', async () => (await rows(w.page).count()) === 9);
       assert.match(await text(w.page, '.head'), /2 DOWN/);
-      assert.match(await text(w.page, '.head'), /7 of 9 targets answer, 2 do not, in 3 jobs/);
+      assert.match(await text(w.page, '.head'), /7 of 9 targets up, 2 down, in 3 jobs/);
       assert.match(await rows(w.page).first().innerText(), /down[\s\S]*edge-3:9100/);
       assert.match(await text(w.page, '.tg-e'), /Connection refused/);
       await picture(w.page, 'targets-dark');
       await rows(w.page).first().locator('.tg-b').click();
       await until('the details', async () =>
-        /Before relabelling/.test(await text(w.page, '.tg-more')),
+        /Before relabeling/.test(await text(w.page, '.tg-more')),
       );
       assert.match(w.page.url(), /sel=/);
       assert.deepEqual(await unspoken(w.page), [], 'for a screen reader');
@@ -41,7 +41,7 @@ export const journeys = [
       await w.page.getByLabel('Find a target').fill('db-1');
       await until('one row', async () => (await rows(w.page).count()) === 1);
       await w.page.getByLabel('Find a target').fill('');
-      await w.page.getByRole('radio', { name: 'Not up' }).click();
+      await w.page.getByRole('radio', { name: 'Unhealthy' }).click();
       await until('those that are down', async () => (await rows(w.page).count()) === 2);
       await w.page.getByRole('radio', { name: 'Dropped' }).click();
       await until('the dropped one', async () => /edge-9:9100/.test(await text(w.page, 'main')));
@@ -76,7 +76,7 @@ export const journeys = [
         p.locator('main').getByRole('button', { name: 'Sign in' }).count(),
       );
       await p.locator('main').getByRole('button', { name: 'Sign in' }).click();
-      await p.getByLabel('Name', { exact: true }).fill('ana');
+      await p.getByLabel('Username', { exact: true }).fill('ana');
       await p.getByLabel('Password').fill('bell');
       await p.locator('dialog').getByRole('button', { name: 'Sign in' }).click();
       const form = p.getByRole('form', { name: 'New scrape job' });
@@ -95,14 +95,14 @@ export const journeys = [
       await p.getByRole('button', { name: 'Scrape Redis (redis_exporter)' }).click();
       await until('it is one of them', async () => (await rows(p).count()) === 2);
       await p.getByRole('button', { name: 'Remove tower-1' }).click();
-      await p.getByRole('button', { name: 'Remove the job' }).click();
+      await p.getByRole('button', { name: 'Remove job' }).click();
       await until('it is gone', async () => (await rows(p).count()) === 1);
       assert.deepEqual(await unspoken(p), [], 'for a screen reader');
     },
   ),
   mock('Targets: an empty server says how to begin', { empty: true }, async (w, m) => {
     await w.page.goto(m.base + '/targets');
-    await until('the words', async () => /Nothing is scraped yet/.test(await text(w.page, 'main')));
+    await until('the words', async () => /No scrape targets yet/.test(await text(w.page, 'main')));
     assert.match(await text(w.page, 'main'), /belfry serve --scrape/);
     await picture(w.page, 'targets-empty-dark');
   }),

@@ -86,11 +86,11 @@ export const journeys = [
       await p.goto(server.base + '/traces');
       await p.getByRole('radio', { name: 'Compare' }).click();
       await until('fields that differ', () => p.locator('.df-r').count());
-      assert.match(await text(p, '.df-c'), /error[\s\S]*\d+ against [\d,]+/);
+      assert.match(await text(p, '.df-c'), /error[\s\S]*\d+ vs\. [\d,]+/);
       assert.deepEqual(await unspoken(p), [], 'for a screen reader');
       await picture(p, `traces-compare-${light ? 'light' : 'dark'}`);
       if (!light) {
-        await p.getByRole('button', { name: 'Slowest tenth' }).click();
+        await p.getByRole('button', { name: 'Slowest 10%' }).click();
         await until('by duration', () => /set=.*traceDuration/.test(path(p)));
         const b = await p.locator('.dur canvas').boundingBox();
         await p.mouse.move(b.x + b.width * 0.4, b.y + 10);
@@ -101,7 +101,9 @@ export const journeys = [
         await until('fields that differ', () => p.locator('.df-r .df-v').count());
         if (server.real) {
           await p.getByLabel('Compared with').selectOption('7d');
-          await until('nothing then', async () => /no such traces then/.test(await text(p, '.df')));
+          await until('nothing then', async () =>
+            /No matching traces in the baseline period/.test(await text(p, '.df')),
+          );
           await p.getByLabel('Compared with').selectOption('');
           await until('fields that differ', () => p.locator('.df-r .df-v').count());
         }
@@ -124,7 +126,7 @@ export const journeys = [
       const w = await watched(browser, server.base, { narrow }),
         p = w.page;
       await p.goto(server.base + '/traces');
-      await p.getByRole('radio', { name: 'Flame' }).click();
+      await p.getByRole('radio', { name: 'Flame graph' }).click();
       await until('the flame graph', () => p.locator('.flame canvas').count());
       await until('operations', async () => /web/.test(await text(p, '.merged tbody')));
       await noSideways(p, 'the flame graph');
@@ -144,7 +146,7 @@ export const journeys = [
         t = await failedTrace(p, server.base);
       await p.goto(server.base + '/traces/' + t.id);
       await until('the waterfall', () => spans(p).count());
-      await p.getByRole('tab', { name: 'Graph' }).click();
+      await p.getByRole('tab', { name: 'Service map' }).click();
       await until('services', async () => (await p.locator('.graph .node').count()) > 2);
       await until('their calls', async () => /payment/.test(await text(p, '.tt-gt')));
       await noSideways(p, 'the graph');
@@ -178,7 +180,7 @@ export const journeys = [
       const names = async () => (await p.locator('.wrow .op').allInnerTexts()).sort().join(),
         before = await names();
       for (const [way, ending] of [
-        ['Page', 'html'],
+        ['HTML page', 'html'],
         ['Jaeger', 'jaeger.json'],
       ]) {
         await p.getByRole('button', { name: 'Save' }).click();
@@ -224,7 +226,7 @@ export const journeys = [
       await p.goto(server.base + '/traces/' + LARGE_ID);
       await until('the first screen', () => spans(p).count());
       console.log(`      the first screen of ${LARGE} spans: ${Date.now() - began} ms`);
-      await until('all of it', async () => /19,\d{3} folded/.test(await text(p, '.wfh')));
+      await until('all of it', async () => /19,\d{3} collapsed/.test(await text(p, '.wfh')));
       await p.getByLabel('Find in trace').fill('item-19999');
       await until(
         'found by an attribute',
@@ -232,12 +234,12 @@ export const journeys = [
       );
       await p.getByLabel('Find in trace').press('Enter');
       await until('its attributes', async () => /item-19999/.test(await text(p, '.trace-d')));
-      await p.getByRole('button', { name: 'Close the span' }).click();
+      await p.getByRole('button', { name: 'Close span' }).click();
       await spans(p).nth(1).click();
-      await p.getByRole('button', { name: 'Show only these' }).click();
-      await until('a part', async () => /Only what lies below/.test(await text(p, '.tr-warn')));
+      await p.getByRole('button', { name: 'Show subtree' }).click();
+      await until('a part', async () => /Showing the subtree of/.test(await text(p, '.tr-warn')));
       assert.match(path(p), /root=0{15}2/);
-      await p.getByRole('button', { name: 'Show the whole trace' }).click();
+      await p.getByRole('button', { name: 'Show full trace' }).click();
       await until('the whole', () => !/root=/.test(path(p)));
       await w.done();
     },
@@ -288,7 +290,7 @@ export const journeys = [
             (a) => a.labels.service === 'payment' && a.state === 'ALARM',
           );
         await p.goto(m.base + '/alarms/' + encodeURIComponent(alarm.id));
-        await p.getByRole('link', { name: /Traces of payment/ }).click();
+        await p.getByRole('link', { name: /Traces for payment/ }).click();
         await until('its traces', () => /^\/traces\?.*payment/.test(path(p)));
         assert.match(path(p), /t=\d+\.\.\d+/);
         await until('the alarm that rang then', () => p.locator('.chip.ring').count());

@@ -158,7 +158,10 @@ export const journeys = [
     await p.keyboard.press('Enter');
     await until('the waterfall', async () => (await spans(p).count()) === t.spans);
     assert.equal(new URL(p.url()).pathname, '/traces/' + t.id);
-    assert.match(await text(p, '.facts'), /Took[\s\S]*Spans[\s\S]*Services[\s\S]*critical path/);
+    assert.match(
+      await text(p, '.facts'),
+      /Duration[\s\S]*Spans[\s\S]*Services[\s\S]*Critical path/,
+    );
     assert.deepEqual(await unspoken(p), [], 'for a screen reader');
     await picture(p, 'trace-dark');
 
@@ -200,7 +203,7 @@ export const journeys = [
       await p.goto(server.base + '/traces/' + t.id);
       await until('the waterfall', () => spans(p).count());
       if (light) await picture(p, 'trace-light');
-      await p.getByRole('tab', { name: 'Flame' }).click();
+      await p.getByRole('tab', { name: 'Flame graph' }).click();
       await until('the flame graph', () => p.locator('.flame canvas').count());
       await picture(p, 'trace-flame-' + theme);
       await p.getByRole('tab', { name: 'Operations' }).click();
@@ -279,10 +282,10 @@ export const journeys = [
       { id: id(5), parent: id(4), at: at + 21, took: 5, name: 'of two' },
     ]);
     assert.equal(await spans(p).count(), 5);
-    assert.match(await text(p, '.tr-warn'), /Clocks differ: 1 span .*2 spans name parents/);
+    assert.match(await text(p, '.tr-warn'), /Clock skew: 1 span .*2 spans have missing parents/);
     await picture(p, 'trace-broken-dark');
-    await p.getByRole('button', { name: 'Show as sent' }).click();
-    await until('as sent', async () => /Shown as sent/.test(await text(p, '.tr-warn')));
+    await p.getByRole('button', { name: 'Show original times' }).click();
+    await until('as sent', async () => /Showing original times/.test(await text(p, '.tr-warn')));
     assert.equal(await spans(p).count(), 5);
 
     await openSpans(p, server.base, [{ id: id(1), at: 0, took: 1 }]);
@@ -321,8 +324,8 @@ export const journeys = [
         name: 'call ' + i,
       })),
     );
-    await p.getByRole('button', { name: /folded, show all/ }).click();
-    await until('all are open', () => p.getByRole('button', { name: 'Fold all' }).count());
+    await p.getByRole('button', { name: /collapsed, expand all/ }).click();
+    await until('all are open', () => p.getByRole('button', { name: 'Collapse all' }).count());
     assert.ok((await spans(p).count()) < 80, 'only what is on screen is in the page');
     const frames = await p.evaluate(async () => {
       const box = document.querySelector('.wf'),
@@ -365,7 +368,7 @@ export const journeys = [
       await until('its details', () => p.locator('.trace-d').count());
       await noSideways(p, 'a span at 390 px');
       await picture(p, 'trace-span-dark-390');
-      await p.getByRole('button', { name: 'Close the span' }).click();
+      await p.getByRole('button', { name: 'Close span' }).click();
       await until('closed', async () => (await p.locator('.trace-d').count()) === 0);
       await w.done();
     },
@@ -385,7 +388,7 @@ export const journeys = [
         await until('how', async () => /\/v1\/traces/.test(await text(w.page, '.way')));
         await w.page.goto(m.base + '/traces/' + 'ab'.repeat(16));
         await until('no such trace', async () =>
-          /There is no such trace/.test(await text(w.page, 'main')),
+          /Trace not found/.test(await text(w.page, 'main')),
         );
         await w.done();
       } finally {

@@ -88,7 +88,7 @@ export function startMock(o = {}) {
       ['prometheus_write', 'Prometheus write', 24100, 4],
       ['prometheus_import', 'Text import', 0, 0],
       ['scrape', 'Scraping', 420, 6],
-      ['influx', 'InfluxDB lines', 0, 0],
+      ['influx', 'InfluxDB line protocol', 0, 0],
       ['otlp', 'OpenTelemetry', 0, 0],
       ['otlp_traces', 'OpenTelemetry traces', 0, 0],
       ['jaeger', 'Jaeger', 0, 0],
@@ -128,7 +128,7 @@ export function startMock(o = {}) {
     now_ms: Date.now(),
     judgement: o.empty
       ? { state: 'ok', sentence: 'Nothing has been received yet.' }
-      : { state: 'ok', sentence: 'Everything accepted is stored.' },
+      : { state: 'ok', sentence: 'All accepted data is stored.' },
     pipeline: {
       received: {
         per_s: o.empty ? 0 : 24160,
@@ -210,7 +210,7 @@ export function startMock(o = {}) {
       },
       {
         id: 'log',
-        title: 'Log (queue)',
+        title: 'Write-ahead log',
         bytes: 2.5e9,
         bytes_per_day: 0.07e9,
         kept: '24 h',
@@ -239,7 +239,7 @@ export function startMock(o = {}) {
       ? []
       : [
           {
-            title: 'Fold metrics into day part 2026-11-22',
+            title: 'Compact metrics into day part 2026-11-22',
             done_ratio: (Date.now() / 20_000) % 1,
             left_ms: 8000,
           },
@@ -250,7 +250,7 @@ export function startMock(o = {}) {
           [
             'info',
             'store/metric',
-            'head sealed',
+            'head flushed',
             { samples: 1048576, bytes: '641 KB', took: '84 ms' },
           ],
           ['warn', 'ingest/prom', 'BF0127 sample refused', { reason: 'invalid_label', count: 16 }],

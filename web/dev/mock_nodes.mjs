@@ -41,10 +41,10 @@ export function mockNodes(o, hostile) {
               },
             }),
         if_lost: !there(n)
-          ? 'it is lost already'
+          ? 'already down'
           : answering > voters / 2 + 1
-            ? 'nothing: the others go on'
-            : 'writes stop until another node is back',
+            ? 'no impact: the other nodes keep quorum'
+            : 'writes stop until quorum is restored',
       })),
     };
   };

@@ -22,9 +22,9 @@ async function start(): Promise<void> {
       toast({
         kind: 'error',
         text: 'This login link is invalid or was already used',
-        detail: 'Run belfry open on the server for a new one.',
+        detail: 'Run belfry open on the server to get a new link.',
       });
-    else if (!isAbort(e)) toast({ kind: 'error', text: 'Signing in failed', detail: messageOf(e) });
+    else if (!isAbort(e)) toast({ kind: 'error', text: 'Sign-in failed', detail: messageOf(e) });
   }
   needLogin.value = false;
   // Without an answer the pages say themselves what they miss.

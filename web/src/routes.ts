@@ -100,7 +100,7 @@ const TABLE = [
     id: 'calls',
     filters: /./,
     filterBy: ['service'],
-    title: 'Calls',
+    title: 'Dependencies',
     icon: 'db',
     group: 'look',
     keys: 'g q',

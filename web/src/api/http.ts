@@ -86,8 +86,8 @@ async function once<T>(path: string, a: Asked): Promise<Answer<T>> {
     });
   } catch (e) {
     if (a.signal?.aborted) throw e;
-    if (timeout.aborted) throw new ApiError(0, 'timeout', 'The server did not answer in time.');
-    throw new ApiError(0, 'unreachable', 'The server cannot be reached.');
+    if (timeout.aborted) throw new ApiError(0, 'timeout', 'The request timed out.');
+    throw new ApiError(0, 'unreachable', 'The server is unreachable.');
   }
   if (r.status === 204) return { body: undefined as T, headers: r.headers };
   const text = await r.text();
@@ -105,7 +105,7 @@ async function once<T>(path: string, a: Asked): Promise<Answer<T>> {
     throw new ApiError(
       r.status,
       json?.errorType ?? '',
-      json?.error ?? (told || `The server answered ${r.status} ${r.statusText}.`),
+      json?.error ?? (told || `The server responded with ${r.status} ${r.statusText}.`),
       json?.code ?? '',
     );
   }
@@ -113,7 +113,7 @@ async function once<T>(path: string, a: Asked): Promise<Answer<T>> {
     throw new ApiError(
       r.status,
       'bad_answer',
-      'The answer is not JSON. A proxy in between may have replaced it.',
+      'The response is not valid JSON. A proxy may have replaced it.',
     );
   return { body: json as T, headers: r.headers };
 }

@@ -47,7 +47,7 @@ export async function findLines(p: LinesAsked, signal?: AbortSignal): Promise<Li
       { signal, headers: { 'X-Loki-Response-Encoding-Flags': 'categorize-labels' } },
     );
   if (body.data.resultType !== 'streams')
-    throw new Error('This query counts lines, it does not find them.');
+    throw new Error('This is a metric query; it does not return log lines.');
   const rows: LogRow[] = [];
   for (const { stream, values } of body.data.result)
     for (const [timeNs, text, more] of values)

@@ -157,7 +157,7 @@ export function CallGraph({
           viewBox={`0 0 ${width} ${height}`}
           style={{ width: `${width}px`, height: `${height}px` }}
           role="group"
-          aria-label="Graph of services; the table has the same numbers"
+          aria-label="Service map; the table shows the same data"
           data-arrows
           onKeyDown={move}
         >
@@ -189,21 +189,21 @@ export function CallGraph({
       <div class="legend graph-l">
         <span>
           <span class="sw round c-ok" />
-          answered
+          successful
         </span>
         <span>
           <span class="sw round c-alarm" />
-          failed, share of the ring
+          error rate (share of the ring)
         </span>
-        <span class="hide-s">thicker means {thicker}</span>
+        <span class="hide-s">thicker lines mean {thicker}</span>
         {nodes.length < g.nodes.length && (
           <span>
             {nodes.length} of {plural(g.nodes.length, 'node')},{' '}
-            {chosen ? 'the nearest' : 'the busiest'}
+            {chosen ? 'nearest shown' : 'busiest shown'}
           </span>
         )}
         <span class="grow" />
-        <span class="faint hide-s">Arrow keys move, Enter opens</span>
+        <span class="faint hide-s">Arrow keys to navigate, Enter to open</span>
       </div>
     </>
   );

@@ -422,7 +422,7 @@ export function Chart(p: ChartProps) {
           })
           .sort((a, b) => b.value - a.value);
   const all = summarize(clean.flat());
-  const words = `${p.title}: ${plural(p.m.series.length, 'series', 'series')}, ${clock(p.fromMs, p.toMs)} to ${clock(p.toMs, p.toMs)}${all.count ? `, from ${fmt(all.min, p.unit)} to ${fmt(all.max, p.unit)}` : ', no values'}. Arrows move the cross-hair, with Shift they choose a part, v shows the table.`;
+  const words = `${p.title}: ${plural(p.m.series.length, 'series', 'series')}, ${clock(p.fromMs, p.toMs)} to ${clock(p.toMs, p.toMs)}${all.count ? `, from ${fmt(all.min, p.unit)} to ${fmt(all.max, p.unit)}` : ', no values'}. Use the arrow keys to move the crosshair, Shift and arrow keys to select a range, and v for the table view.`;
   return (
     <div
       class="chart rel"

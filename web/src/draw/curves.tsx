@@ -54,7 +54,7 @@ export function Curves({
   }, [l.data]);
   return (
     <div class="tr-num">
-      <Panel l={l} what="the curves" rows={6}>
+      <Panel l={l} what="the chart" rows={6}>
         {(m) => {
           const { series, entries, left } = all!;
           if (!series.length) return <Empty icon="metrics" title={none} />;
@@ -86,7 +86,7 @@ export function Curves({
               )}
               {left > 0 && (
                 <p class="note">
-                  The {DRAWN_MOST} highest are drawn, {left} more are not.
+                  Showing the top {DRAWN_MOST} series; {left} more are hidden.
                 </p>
               )}
             </>

@@ -223,7 +223,7 @@ export function Durations({
         ref={canvas}
         style={{ height: `${height}px` }}
         role="img"
-        aria-label={`Durations over time: ${plural(all, what)}, ${plural(failed, 'error')}. v shows a table.`}
+        aria-label={`Durations over time: ${plural(all, what)}, ${plural(failed, 'error')}. Press v for the table view.`}
         onPointerDown={(e) => {
           if (e.button) return;
           const { x, y } = at(e);
@@ -239,12 +239,12 @@ export function Durations({
       {tip && !drag && (
         <div class="tip" style={{ left: `${tip.x}px`, top: `${tip.y}px` }}>
           <div class="t">{clock(grid.fromMs + tip.cell[0] * grid.columnMs, toMs, true)}</div>
-          <b>{plural(tip.cell[2], what)}</b> of{' '}
+          <b>{plural(tip.cell[2], what)}</b> from{' '}
           {fmt(rowMs(tip.cell[1], grid.rowsPerDecade), 'milliseconds')} to{' '}
           {fmt(rowMs(tip.cell[1] + 1, grid.rowsPerDecade), 'milliseconds')}
           {tip.cell[3] > 0 && <div class="c-alarm">{tip.cell[3]} with errors</div>}
           <div class="t">
-            Click opens the {tip.cell[3] ? 'one that failed' : 'longest'}, drag chooses
+            Click to open the {tip.cell[3] ? 'failed' : 'slowest'} one, drag to select
           </div>
         </div>
       )}

@@ -80,13 +80,13 @@ export function Flame({
     <div class="flame rel">
       {focus >= 0 && (
         <button type="button" class="ctl sm" onClick={() => setFocus(-1)}>
-          Show all, not only {calls[focus]!.service} {calls[focus]!.name}
+          Reset focus from {calls[focus]!.service} {calls[focus]!.name}
         </button>
       )}
       <canvas
         ref={canvas}
         role="img"
-        aria-label={`Flame graph of ${plural(calls.length, 'call')}. Operations has the numbers.`}
+        aria-label={`Flame graph of ${plural(calls.length, 'call')}. The Operations tab shows the same data as a table.`}
         style={{ height: `${(depth + 1) * ROW_PX}px` }}
         onPointerMove={(e) => {
           const r = canvas.current!.getBoundingClientRect(),
@@ -115,7 +115,7 @@ export function Flame({
           <b>{c.name}</b>
           <div>
             {fmt(c.total, 'milliseconds')} in {plural(c.count, 'call')},{' '}
-            {fmt(c.self, 'milliseconds')} of it in itself
+            {fmt(c.self, 'milliseconds')} self time
           </div>
         </div>
       )}

@@ -87,7 +87,7 @@ export function HeatMap({
   if (!heat || !heat.max)
     return (
       <Empty icon="metrics" title="No heatmap for this query">
-        A heatmap needs buckets (sum by (le) of a histogram) or several series.
+        A heatmap needs histogram buckets (sum by (le)) or multiple series.
       </Empty>
     );
   const over = (e: PointerEvent): void => {
@@ -117,7 +117,7 @@ export function HeatMap({
         style={{ height: `${height}px` }}
         role="img"
         tabIndex={0}
-        aria-label={`${title} as a heatmap of ${heat.what}, at most ${fmt(heat.max, 'count')} in one cell. v shows the table.`}
+        aria-label={`${title} as a heatmap of ${heat.what}, at most ${fmt(heat.max, 'count')} in one cell. Press v for the table view.`}
         onPointerMove={over}
         onPointerLeave={() => setTip(null)}
       />

@@ -161,8 +161,8 @@ export function Mini(p: MiniProps) {
     crossMs.value = Math.min(q.toMs, Math.max(q.fromMs, (crossMs.peek() ?? q.toMs) + d));
   };
   const words = sum.count
-    ? `${p.title}: now ${fmt(sum.last, p.unit)}, lowest ${fmt(sum.min, p.unit)}, highest ${fmt(sum.max, p.unit)}, ${clock(p.fromMs, p.toMs, true)} to ${clock(p.toMs, p.toMs, true)}`
-    : `${p.title}: ${p.note ?? 'no values in this time'}`;
+    ? `${p.title}: now ${fmt(sum.last, p.unit)}, min ${fmt(sum.min, p.unit)}, max ${fmt(sum.max, p.unit)}, ${clock(p.fromMs, p.toMs, true)} to ${clock(p.toMs, p.toMs, true)}`
+    : `${p.title}: ${p.note ?? 'no data in this range'}`;
   return (
     <div class="mini">
       <div class="t">
@@ -209,7 +209,7 @@ export function Mini(p: MiniProps) {
         onKeyDown={key}
         onBlur={leave}
       />
-      {sum.count === 0 && <span class="mini-none">{p.note ?? 'no values in this time'}</span>}
+      {sum.count === 0 && <span class="mini-none">{p.note ?? 'no data in this range'}</span>}
     </div>
   );
 }

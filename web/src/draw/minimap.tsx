@@ -82,7 +82,7 @@ export function MiniMap({
         role="slider"
         tabIndex={0}
         data-arrows
-        aria-label={side === 'from' ? 'Shown from' : 'Shown to'}
+        aria-label={side === 'from' ? 'Visible range start' : 'Visible range end'}
         aria-valuemin={0}
         aria-valuemax={whole}
         aria-valuenow={ms}
@@ -109,9 +109,9 @@ export function MiniMap({
     <div
       class="mm"
       role="group"
-      aria-label="The part of the time that is shown"
+      aria-label="Visible time range"
       ref={box}
-      title="Drag shows a part, double click all"
+      title="Drag to zoom, double-click to reset"
       onPointerDown={(e) => {
         if (e.button) return;
         box.current!.setPointerCapture(e.pointerId);

@@ -23,7 +23,7 @@ export function TakeAway({
     const from = chart(),
       blob = from ? await picture(from, text()) : null;
     if (blob) saveFile(fileName(title, '.png'), blob);
-    else toast({ kind: 'info', text: 'There is no drawn chart to take a picture of' });
+    else toast({ kind: 'info', text: 'There is no chart to export' });
   };
   const act = (run: () => unknown) => (): void => {
     onDone();
@@ -33,7 +33,7 @@ export function TakeAway({
     <>
       <button type="button" class="pi" onClick={act(() => copy(toTsv(sheet()), 'Values'))}>
         <Ico n="copy" s />
-        Copy the values
+        Copy values
       </button>
       <button
         type="button"
@@ -49,7 +49,7 @@ export function TakeAway({
       {chart() && (
         <button type="button" class="pi" onClick={act(paint)}>
           <Ico n="metrics" s />
-          Save as a picture (PNG)
+          Save as PNG
         </button>
       )}
     </>

@@ -127,7 +127,7 @@ export function VolumeChart({
         ref={canvas}
         style={{ height: `${height}px` }}
         role="img"
-        aria-label={`Lines over time: ${plural(v.total, 'line')}, ${whole(v.levels.error.reduce((a, b) => a + b, 0))} of them errors. v shows a table.`}
+        aria-label={`Log volume: ${plural(v.total, 'line')}, ${whole(v.levels.error.reduce((a, b) => a + b, 0))} of them errors. Press v for the table view.`}
         onPointerDown={(e) => {
           if (e.button) return;
           const { x } = at(e);

@@ -206,7 +206,7 @@ export function Waterfall(p: WaterfallProps) {
 }
 
 const Left = ({ n }: { n: number }) => (
-  <span class="kids shut more" title={`Show this part with ${plural(n, 'more span')}`}>
+  <span class="kids shut more" title={`Show this subtree with ${plural(n, 'more span')}`}>
     +{fmt(n)}
   </span>
 );
@@ -237,7 +237,7 @@ function Row({ p, i, even }: { p: WaterfallProps; i: number; even: boolean }) {
         {t.children[i] ? (
           <span
             class={'kids' + (closed ? ' shut' : '')}
-            title={closed ? `Show ${below} spans below` : 'Fold'}
+            title={closed ? `Expand ${below} descendant spans` : 'Collapse'}
           >
             {closed ? `+${below < 10_000 ? below : fmt(below)}` : t.children[i]}
           </span>

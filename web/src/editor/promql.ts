@@ -157,7 +157,7 @@ export function mount(
         look,
         replaceHere,
         EditorView.lineWrapping,
-        placeholder('A PromQL query'),
+        placeholder('PromQL expression'),
         EditorView.contentAttributes.of({ 'aria-label': o.label, spellcheck: 'false' }),
         new PromQLExtension().setComplete({ remote: client(o.names) }).asExtension(),
         Prec.highest(

@@ -88,7 +88,7 @@ export const GROUPS: readonly (readonly [GroupBy, string])[] = [
   ['name', 'definition'],
   ['severity', 'severity'],
   ['source', 'source'],
-  ['none', 'nothing'],
+  ['none', 'none'],
 ];
 export type ListRow =
   { head: string; n: number | null; state?: AlarmState } | { alarm: Alarm; at: number };
@@ -130,12 +130,12 @@ export function listRows(alarms: readonly Alarm[], by: GroupBy, counts: Counts |
 }
 
 export const FUNCTIONS: readonly (readonly [string, string])[] = [
-  ['max', 'highest'],
-  ['min', 'lowest'],
+  ['max', 'maximum'],
+  ['min', 'minimum'],
   ['avg', 'average'],
   ['sum', 'sum'],
-  ['count', 'number of samples'],
-  ['last', 'newest value'],
+  ['count', 'sample count'],
+  ['last', 'last value'],
 ];
 export const OPS: readonly (readonly [string, string])[] = [
   ['>', 'above'],

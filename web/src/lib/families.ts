@@ -92,7 +92,7 @@ export function oneCurve(f: Family, window: string): { query: string; what: stri
       if (!has(f, '_sum') || !has(f, '_count'))
         return {
           query: `sum(rate(${selector(f.name + '_bucket', [{ name: 'le', value: '+Inf' }])}[${window}]))`,
-          what: 'per second, sum',
+          what: 'total per second',
         };
       return { query: `${rate('_sum')} / ${rate('_count')}`, what: 'mean' };
     case 'sums':
@@ -100,7 +100,7 @@ export function oneCurve(f: Family, window: string): { query: string; what: stri
     case 'native':
       return { query: `histogram_avg(${rate('')})`, what: 'mean' };
     case 'counter':
-      return { query: rate(''), what: 'per second, sum' };
+      return { query: rate(''), what: 'total per second' };
     default:
       return { query: `avg(${selector(f.parts[0] ?? f.name)})`, what: 'mean of all series' };
   }

@@ -30,12 +30,12 @@ export const SHAPE: Record<string, Shape> = {
     stored: 'max(rate(node_disk_io_time_seconds_total{%h}[%w]))',
   },
   disk_written: {
-    title: 'Disk written',
+    title: 'Disk writes',
     colour: 2,
     stored: 'sum(rate(node_disk_written_bytes_total{%h}[%w]))',
   },
   disk_read: {
-    title: 'Disk read',
+    title: 'Disk reads',
     colour: 2,
     stored: 'sum(rate(node_disk_read_bytes_total{%h}[%w]))',
   },
@@ -56,7 +56,11 @@ export const SHAPE: Record<string, Shape> = {
     stored: 'sum(rate(node_network_transmit_bytes_total{device!="lo", %h}[%w]))',
   },
   connections: { title: 'Connections', colour: 7, stored: 'node_netstat_Tcp_CurrEstab{%h}' },
-  switches: { title: 'Switches', colour: 8, stored: 'rate(node_context_switches_total{%h}[%w])' },
+  switches: {
+    title: 'Context switches',
+    colour: 8,
+    stored: 'rate(node_context_switches_total{%h}[%w])',
+  },
   cpu_pressure: {
     title: 'CPU pressure',
     colour: 8,
@@ -84,7 +88,7 @@ export const SHAPE: Record<string, Shape> = {
     stored: 'rate(process_cpu_seconds_total{job="belfry"}[%w])',
   },
   received: {
-    title: 'Received',
+    title: 'Ingestion rate',
     colour: 3,
     stored: 'sum(rate(belfry_ingest_samples_total{job="belfry"}[%w]))',
   },

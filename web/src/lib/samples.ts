@@ -64,7 +64,7 @@ export function stretches(
         fromMs: last ? last.toMs : fromMs + Math.max(0, i - 1) * stepMs,
         toMs: to,
         state,
-        why: state === 'ok' ? 'heard' : state === 'undet' ? 'silent' : 'nothing stored',
+        why: state === 'ok' ? 'reporting' : state === 'undet' ? 'not reporting' : 'no data',
       });
   }
   return out.filter((s) => s.state !== 'none');

@@ -32,4 +32,4 @@ export const clicked = (
   key: string,
   e: { ctrlKey: boolean; metaKey: boolean; shiftKey: boolean },
 ): Choice => (e.ctrlKey || e.metaKey || e.shiftKey ? toggle(c, key) : single(c, key));
-export const CLICK_HINT = 'Click: only this one. Ctrl click: hide it, or show it again.';
+export const CLICK_HINT = 'Click to isolate this series. Ctrl-click to hide or show it.';

@@ -37,8 +37,8 @@ export const isUnit = (s: string): s is Unit =>
 /** What the choice of a unit says. */
 export const UNIT_WORDS_LONG: Record<(typeof UNITS)[number], string> = {
   count: 'number',
-  none: 'number as it is',
-  ratio: 'share (0.5 = 50 %)',
+  none: 'unformatted number',
+  ratio: 'ratio (0.5 = 50 %)',
   percent: 'percent (50 = 50 %)',
   per_s: 'per second',
   seconds: 'seconds',
@@ -48,8 +48,8 @@ export const UNIT_WORDS_LONG: Record<(typeof UNITS)[number], string> = {
   minutes: 'minutes',
   hours: 'hours',
   days: 'days',
-  bytes: 'bytes (1024)',
-  bytes_si: 'bytes (1000)',
+  bytes: 'bytes (IEC, 1024)',
+  bytes_si: 'bytes (SI, 1000)',
   bytes_per_s: 'bytes per second',
   bits: 'bits',
   bits_per_s: 'bits per second',
@@ -59,8 +59,8 @@ export const UNIT_WORDS_LONG: Record<(typeof UNITS)[number], string> = {
   amperes: 'amperes',
   watts: 'watts',
   joules: 'joules',
-  date: 'date and time (seconds since 1970)',
-  yes_no: 'yes or no (1 or 0)',
+  date: 'date and time (Unix seconds)',
+  yes_no: 'boolean (1 or 0)',
 };
 export interface Shown {
   text: string;

@@ -44,10 +44,10 @@ export const Fault = ({
         : l.status === 401
           ? 'Not signed in'
           : l.status === 403
-            ? 'Not allowed'
+            ? 'Permission denied'
             : l.status === 404
-              ? `This server does not offer ${what}`
-              : `No answer for ${what}`}
+              ? `Could not find ${what} on this server`
+              : `Could not load ${what}`}
     </b>
     <span class="break">
       {l.error}
@@ -56,7 +56,7 @@ export const Fault = ({
     {again && (
       <div class="prow mid">
         <button type="button" class="ctl sm" onClick={again}>
-          Try again
+          Retry
         </button>
       </div>
     )}
@@ -82,7 +82,7 @@ export function Panel<T>({
       <>
         {l.error && (
           <p class="stale-note" role="status">
-            <Glyph s="undet" /> Not up to date: {l.error}
+            <Glyph s="undet" /> Refresh failed: {l.error}
           </p>
         )}
         {children(l.data)}

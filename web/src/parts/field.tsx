@@ -55,7 +55,7 @@ export function NumberInput({
 }) {
   const [text, setText] = useState(value == null ? '' : plainNumber(value));
   const read = (t: string): { n: number | null; wrong: string } => {
-    if (!t.trim()) return { n: null, wrong: placeholder ? '' : `${label}: a number is missing.` };
+    if (!t.trim()) return { n: null, wrong: placeholder ? '' : `${label}: enter a number.` };
     const n = parseNumber(t);
     return {
       n,
@@ -63,9 +63,9 @@ export function NumberInput({
         n === null
           ? `${label}: “${t.trim()}” is not a number.`
           : whole && !Number.isInteger(n)
-            ? `${label}: a whole number is needed.`
+            ? `${label}: must be an integer.`
             : least !== undefined && n < least
-              ? `${label}: ${least} or more is needed.`
+              ? `${label}: must be at least ${least}.`
               : '',
     };
   };
@@ -115,8 +115,8 @@ export function Duration({
     read(text) !== null
       ? ''
       : text.trim()
-        ? `${label}: write a number and a unit, like 90s, 5m or 1h30m.`
-        : `${label}: a duration is missing.`;
+        ? `${label}: enter a number and a unit, such as 90s, 5m or 1h30m.`
+        : `${label}: enter a duration.`;
   useWrong(wrong);
   useEffect(() => {
     if (read(text) !== ms) setText(ms ? durationText(ms) : '');

@@ -13,7 +13,7 @@ import { best, chipOf } from '../lib/rank.ts';
 import { isTraceId, traceqlOf } from '../lib/trace/chips.ts';
 import { plural } from '../lib/units.ts';
 import { KEYS } from '../keys.ts';
-import { PAGES } from '../routes.ts';
+import { PAGES, type PageId } from '../routes.ts';
 import { metricFamilies, metricQuery, wantMetrics } from '../state/catalog.ts';
 import { filterMatchers } from '../state/filter.ts';
 import { useAsk } from '../state/live.ts';
@@ -59,8 +59,8 @@ const ACTIONS: readonly Action[] = [
   {
     id: 'theme',
     icon: 'sun',
-    text: 'Change the theme',
-    words: 'dark light mode colours night',
+    text: 'Toggle theme',
+    words: 'dark light mode colors night change',
     run: flipTheme,
   },
   {
@@ -85,7 +85,7 @@ const ACTIONS: readonly Action[] = [
   {
     id: 'time',
     icon: 'clock',
-    text: 'Choose the time range or time zone',
+    text: 'Select time range or time zone',
     words: 'timezone utc local hours days calendar',
     when: () => !!page.value?.range,
     run: () => {
@@ -101,7 +101,7 @@ const ACTIONS: readonly Action[] = [
   {
     id: 'table',
     icon: 'table',
-    text: 'Charts as tables, or back',
+    text: 'Toggle table view',
     run: () => {
       asTables.value = !asTables.value;
     },
@@ -109,8 +109,8 @@ const ACTIONS: readonly Action[] = [
   {
     id: 'help',
     icon: 'help',
-    text: 'Keys and help',
-    words: 'shortcuts keyboard',
+    text: 'Keyboard shortcuts',
+    words: 'help keys hotkeys',
     run: () => {
       floating.value = 'help';
     },
@@ -120,7 +120,7 @@ const ACTIONS: readonly Action[] = [
     id: 'new-alarm',
     icon: 'alarms',
     text: 'New alarm',
-    words: 'alert create',
+    words: 'alert alerting rule threshold create',
     run: () => go('/alarms/new'),
   },
   {
@@ -133,31 +133,57 @@ const ACTIONS: readonly Action[] = [
   {
     id: 'new-silence',
     icon: 'mute',
-    text: 'New silence: stop notifications for a while',
-    words: 'mute maintenance',
+    text: 'New silence',
+    words: 'mute maintenance suppress notifications',
     run: () => go('/alarms/notifications', { tab: 'silences', new: '{}' }),
   },
   {
     id: 'methods',
     icon: 'share',
-    text: 'Notification methods and deliveries',
-    words: 'email slack webhook pagerduty',
+    text: 'Notification receivers and deliveries',
+    words: 'email slack webhook pagerduty contact channel method routing alertmanager',
     run: () => go('/alarms/notifications'),
   },
-  { id: 'new-key', icon: 'key', text: 'New API key', run: () => go('/settings') },
+  {
+    id: 'new-key',
+    icon: 'key',
+    text: 'New API key',
+    words: 'token create',
+    run: () => go('/settings'),
+  },
   {
     id: 'demo',
     icon: 'play',
-    text: 'Demo data: start or remove',
+    text: 'Start or remove demo data',
     run: () => go('/add', { tab: 'demo' }),
   },
   {
     id: 'cardinality',
     icon: 'table',
-    text: 'Cardinality: which names make the most series',
+    text: 'Cardinality: metrics with the most series',
     run: () => go('/metrics', { view: 'cardinality', q: undefined }),
   },
 ];
+/** Search keywords of the pages, in lowercase, besides their titles. */
+const PAGE_WORDS: Partial<Record<PageId, string>> = {
+  home: 'overview',
+  metrics: 'promql prometheus explore query chart graph',
+  logs: 'logql loki syslog journald live tail patterns',
+  traces: 'traceql tracing spans jaeger tempo zipkin flame graph',
+  services: 'service map graph apm latency error rate',
+  calls: 'errors exceptions stack traces database sql slow queries external calls',
+  hosts: 'servers machines infrastructure node_exporter',
+  alarms: 'alerts alerting incidents thresholds anomaly detection',
+  dash: 'grafana import panels',
+  targets: 'scrape scraping exporters jobs service discovery',
+  queue: 'kafka topics partitions offsets consumer groups lag',
+  rules: 'prometheus recording alerting',
+  cardinality: 'active series churn limits',
+  add: 'ingestion integrations setup otlp opentelemetry remote write import',
+  status: 'health ingestion wal storage retention disk limits configuration',
+  nodes: 'cluster high availability replication failover leader quorum',
+  settings: 'api keys tokens users roles authentication preferences',
+};
 const keysFor = (id: string): string | undefined => KEYS.find((k) => k.id === id)?.keys[0];
 
 export function Finder({ onDone, autofocus }: { onDone: () => void; autofocus?: boolean }) {
@@ -234,7 +260,7 @@ export function Finder({ onDone, autofocus }: { onDone: () => void; autofocus?: 
     if (held.length)
       out.push(
         {
-          group: 'Go on with these filters',
+          group: 'Open with these filters',
           icon: 'metrics',
           text: 'Metrics',
           sub: counted ? `${plural(counted.series, 'series', 'series')} match` : undefined,
@@ -242,7 +268,7 @@ export function Finder({ onDone, autofocus }: { onDone: () => void; autofocus?: 
           run: () => go('/metrics', { q: match }),
         },
         {
-          group: 'Go on with these filters',
+          group: 'Open with these filters',
           icon: 'traces',
           text: 'Traces',
           keys: 'g t',
@@ -254,7 +280,7 @@ export function Finder({ onDone, autofocus }: { onDone: () => void; autofocus?: 
             }),
         },
         {
-          group: 'Go on with these filters',
+          group: 'Open with these filters',
           icon: 'logs',
           text: 'Logs',
           keys: 'g l',
@@ -265,7 +291,7 @@ export function Finder({ onDone, autofocus }: { onDone: () => void; autofocus?: 
     if (t) {
       if (isTraceId(t))
         out.push({
-          group: 'Open by id',
+          group: 'Open by ID',
           icon: 'traces',
           text: t.toLowerCase(),
           sub: 'trace',
@@ -348,14 +374,22 @@ export function Finder({ onDone, autofocus }: { onDone: () => void; autofocus?: 
         });
       if (/[({\[]/.test(t))
         out.unshift({
-          group: 'Run as a query',
+          group: 'Run as query',
           icon: 'play',
           text: t,
           mono: true,
           run: () => go('/metrics', { q: t }),
         });
     }
-    for (const p of t ? best(PAGES, t, (x) => x.title, 6) : PAGES)
+    for (const p of t
+      ? best(
+          PAGES,
+          t,
+          (x) => x.title,
+          6,
+          (x) => PAGE_WORDS[x.id] ?? '',
+        )
+      : PAGES)
       out.push({
         group: 'Pages',
         icon: p.icon,
@@ -394,7 +428,7 @@ export function Finder({ onDone, autofocus }: { onDone: () => void; autofocus?: 
       out.push({
         group: 'Logs',
         icon: 'logs',
-        text: `Lines with ${t}`,
+        text: `Search logs for ${t}`,
         run: () => go('/logs', { w: t }),
       });
     return out;
@@ -466,8 +500,8 @@ export function Finder({ onDone, autofocus }: { onDone: () => void; autofocus?: 
           aria-label="Search everything"
           placeholder={
             held.length
-              ? 'Add a filter, or a name'
-              : 'A name, a filter like job=node, a page, an action'
+              ? 'Add a filter or search by name'
+              : 'Search by name, filter (job=node), page or action'
           }
           autocomplete="off"
           spellcheck={false}
@@ -516,7 +550,7 @@ export function Finder({ onDone, autofocus }: { onDone: () => void; autofocus?: 
         })}
         {!rows.length && (
           <p class="pop-p">
-            Nothing found. Filters are written <span class="mono">label=value</span>.
+            No results. Write filters as <span class="mono">label=value</span>.
           </p>
         )}
       </div>

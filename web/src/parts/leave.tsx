@@ -37,16 +37,16 @@ export function useLeaveGuard(
     allowed.current = false;
   };
   const dialog = leaving && (
-    <Modal label="Changes are not saved" onClose={() => setLeaving(null)}>
+    <Modal label="Unsaved changes" onClose={() => setLeaving(null)}>
       <div class="pbox ask">
         <h2 class="h2">Leave without saving?</h2>
-        <p class="dim">What was changed on {what} is lost then.</p>
+        <p class="dim">Your changes to {what} will be lost.</p>
         <div class="prow">
           <button type="button" class="ctl danger" onClick={leave}>
             Leave
           </button>
           <button type="button" class="ctl ghost" data-first onClick={() => setLeaving(null)}>
-            Go on editing
+            Keep editing
           </button>
         </div>
       </div>

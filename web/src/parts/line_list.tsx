@@ -18,7 +18,7 @@ export const LineList = ({
   /** Without level and service. */
   small?: boolean;
 }) => (
-  <ul class={'lg-list' + (small ? ' small' : '')} aria-label="Lines, the newest first">
+  <ul class={'lg-list' + (small ? ' small' : '')} aria-label="Log lines, newest first">
     {lines.map(({ row, query }, i) => (
       <li key={i}>
         <a

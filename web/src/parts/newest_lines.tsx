@@ -34,7 +34,7 @@ export default function NewestLines({
     <section class="panel lg-last" aria-labelledby="nl">
       <header>
         <h2 id="nl">Logs</h2>
-        <span class="sub">the newest lines in this time</span>
+        <span class="sub">latest lines in this time range</span>
         <span class="r">
           <a
             class="link small"
@@ -44,12 +44,12 @@ export default function NewestLines({
           </a>
         </span>
       </header>
-      <Panel l={l} what="its logs" rows={4}>
+      <Panel l={l} what="the logs" rows={4}>
         {(lines) =>
           lines.length ? (
             <LineList lines={lines} nearMs={r.toMs} />
           ) : (
-            <Empty icon="logs" title={`No line of this ${field} in this time`} />
+            <Empty icon="logs" title={`No logs for this ${field} in this time range`} />
           )
         }
       </Panel>

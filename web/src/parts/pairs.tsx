@@ -63,7 +63,7 @@ export function PairsField({
       <div class="prow">
         <button type="button" class="ctl sm ghost" onClick={() => setRows([...rows, ['', '']])}>
           <Ico n="add" s />
-          {rows.length ? 'Another' : 'Add'}
+          {rows.length ? 'Add another' : 'Add'}
         </button>
         <span class="faint small">{hint}</span>
       </div>

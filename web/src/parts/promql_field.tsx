@@ -114,7 +114,7 @@ export function PromqlField({
       toast({
         kind: 'info',
         text: 'The editor could not be loaded',
-        detail: 'The plain field does the same without completion.',
+        detail: 'Using a plain text field without autocomplete.',
       });
     }
   };
@@ -139,7 +139,7 @@ export function PromqlField({
               rows={Math.min(10, draft.split('\n').length)}
               value={draft}
               aria-label={label}
-              placeholder="A PromQL query"
+              placeholder="PromQL expression"
               spellcheck={false}
               autocomplete="off"
               autocapitalize="off"

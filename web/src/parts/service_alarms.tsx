@@ -37,7 +37,7 @@ export function ServiceAlarms({ service }: { service: string }) {
           key={a.id}
           class="chip ring"
           href={href(`/alarms/${encodeURIComponent(a.id)}`, { t: param('t') || undefined })}
-          title="This alarm rang in this time"
+          title="This alarm fired in this time range"
         >
           <Glyph s="alarm" /> {a.name}
         </a>

@@ -27,7 +27,7 @@ export function Waiting({
       {waitedMs >= SAY_AFTER_MS && (
         <span class="faint small" role="status">
           Loading {what}
-          {waitedMs > 2000 && `, ${Math.round(waitedMs / 1000)} s so far`}
+          {waitedMs > 2000 && `, ${Math.round(waitedMs / 1000)} s elapsed`}
         </span>
       )}
       {stop && waitedMs > 2000 && (

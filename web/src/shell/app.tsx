@@ -71,7 +71,7 @@ const Broken = ({ what, message }: { what: string; message: string }) => (
         <span class="fault-g">
           <Glyph s="alarm" />
         </span>
-        <b>{what} could not be shown</b>
+        <b>{what} could not be displayed</b>
         <span class="break">{message}</span>
         <div class="prow mid">
           <button type="button" class="ctl sm" onClick={() => location.reload()}>
@@ -85,12 +85,12 @@ const Broken = ({ what, message }: { what: string; message: string }) => (
 
 const NoPage = () => (
   <div class="page">
-    <h1 class="vh">No such page</h1>
+    <h1 class="vh">Page not found</h1>
     <section class="panel">
       <div class="empty">
         <Ico n="search" />
         <b class="break">There is no page at {place.value.path}</b>
-        <span>The address is mistyped, or from another version.</span>
+        <span>The URL may be mistyped or from another version of Belfry.</span>
         <div class="prow mid">
           {PAGES.filter((p) => p.tab).map((p) => (
             <a class="ctl sm" key={p.id} href={href(p.path)}>
@@ -193,7 +193,7 @@ export function App() {
       {!narrow.value && <StatusLine />}
       {narrow.value && link.value === 'lost' && (
         <p class="lost-note" role="status">
-          <Glyph s="undet" /> Not connected. Trying again.
+          <Glyph s="undet" /> Not connected. Retrying.
         </p>
       )}
       <TabBar />

@@ -25,24 +25,25 @@ export function StatusLine() {
       {f && (
         <>
           <span>
-            In{' '}
+            Ingest{' '}
             <b>
               {rate!.text}
               {THIN}
               {rate!.unit}
             </b>
           </span>
-          <span title="Lag: age of the oldest accepted record that is not in its store yet">
-            Queue <b>{f.queue_age_ms == null ? '–' : fmt(f.queue_age_ms / 1000, 'seconds')}</b>
+          <span title="Ingestion lag: age of the oldest accepted record that is not yet stored">
+            Lag <b>{f.queue_age_ms == null ? '–' : fmt(f.queue_age_ms / 1000, 'seconds')}</b>
           </span>
           <span title={f.stored_to_ms == null ? undefined : fullTime(f.stored_to_ms)}>
-            Stored to <b>{f.stored_to_ms == null ? '–' : clock(f.stored_to_ms, f.now_ms, true)}</b>
+            Stored up to{' '}
+            <b>{f.stored_to_ms == null ? '–' : clock(f.stored_to_ms, f.now_ms, true)}</b>
           </span>
           <span
-            title="The server's clock minus this browser's"
+            title="Server time minus browser time"
             class={Math.abs(skew) > SKEW_WORTH_SAYING_MS ? 'c-warn' : ''}
           >
-            Clock{' '}
+            Clock skew{' '}
             <b>
               {skew >= 0 ? '+' : '−'}
               {fmt(Math.abs(skew) / 1000, 'seconds').replace(/^0\u2009s$/, '0\u2009ms')}

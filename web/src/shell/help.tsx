@@ -21,12 +21,12 @@ export const keyCaps = (keys: string) =>
   ));
 
 export const Help = ({ onClose }: { onClose: () => void }) => (
-  <Modal label="Help and keys" onClose={onClose}>
+  <Modal label="Keyboard shortcuts" onClose={onClose}>
     <header class="modal-h">
-      <h2>Keys</h2>
+      <h2>Keyboard shortcuts</h2>
       <span class="faint small">
-        single keys are off while you type
-        {singleKeys.value ? '' : '; they are switched off in Settings'}
+        single-key shortcuts are inactive while you type
+        {singleKeys.value ? '' : '; they are disabled in Settings'}
       </span>
       <span class="grow" />
       <button
@@ -64,15 +64,15 @@ export const Help = ({ onClose }: { onClose: () => void }) => (
         <h3 class="label">Charts</h3>
         <dl class="help-dl">
           <dt>Drag</dt>
-          <dd>Select a range; metrics that correlate with it are listed beside</dd>
-          <dt>Double click</dt>
-          <dd>Back to the previous range</dd>
+          <dd>Select a range and list correlated metrics</dd>
+          <dt>Double-click</dt>
+          <dd>Return to the previous range</dd>
           <dt>Shift-wheel</dt>
           <dd>Zoom</dd>
           <dt>
             <span class="key">←</span> <span class="key">→</span>
           </dt>
-          <dd>Move the cross-hair while a chart has the focus</dd>
+          <dd>Move the crosshair in the focused chart</dd>
         </dl>
       </section>
     </div>

@@ -34,7 +34,7 @@ function LoginForm({ onDone }: { onDone?: (s: Session) => void }) {
           e.preventDefault();
           void attempt(
             () => loginByName(name.trim(), password),
-            'There is no such user, or the password is wrong.',
+            'The username or password is wrong.',
           );
         }}
       >
@@ -43,8 +43,8 @@ function LoginForm({ onDone }: { onDone?: (s: Session) => void }) {
             value={name}
             data-first
             name="username"
-            aria-label="Name"
-            placeholder="Name"
+            aria-label="Username"
+            placeholder="Username"
             autocomplete="username"
             spellcheck={false}
             onInput={(e) => setName(e.currentTarget.value)}
@@ -66,15 +66,15 @@ function LoginForm({ onDone }: { onDone?: (s: Session) => void }) {
         </button>
       </form>
       <p class="dim">
-        Without a user name: run <code class="mono">belfry open</code> on the server and paste the
-        link it prints.
+        No account? Run <code class="mono">belfry open</code> on the server and paste the link it
+        prints.
       </p>
       <form
         onSubmit={(e) => {
           e.preventDefault();
           void attempt(
             () => login(text.trim().replace(/^.*#t=/, '')),
-            'This link has expired or was used before. Run belfry open for a new one.',
+            'This link has expired or was already used. Run belfry open to get a new one.',
           );
         }}
       >
@@ -118,7 +118,7 @@ export const Login = () => (
 export const LoginDialog = ({ onClose }: { onClose: () => void }) => (
   <Modal label="Sign in" onClose={onClose}>
     <div class="login in-modal">
-      <h2 class="h2">Sign in to change things</h2>
+      <h2 class="h2">Sign in to make changes</h2>
       <LoginForm
         onDone={(s) => {
           onClose();

@@ -51,7 +51,7 @@ export function More({ onClose }: { onClose: () => void }) {
           })}
         >
           <Ico n="share" />
-          Copy a link
+          Copy link
         </button>
         <button type="button" class="pi" onClick={act(flipTheme)}>
           <Ico n={dark.value ? 'sun' : 'moon'} />
@@ -77,12 +77,12 @@ export function More({ onClose }: { onClose: () => void }) {
           }}
         >
           <Ico n="help" />
-          Help and keys
+          Keyboard shortcuts
         </button>
       </div>
       {f && (
         <p class="pop-p">
-          {f.node}, Belfry {f.version}, in {fmt(f.received_per_s, 'per_s')}
+          {f.node}, Belfry {f.version}, ingesting {fmt(f.received_per_s, 'per_s')}
         </p>
       )}
     </Modal>

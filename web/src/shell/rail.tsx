@@ -58,8 +58,8 @@ export function Rail() {
           type="button"
           class="ctl sm ghost icon narrower"
           aria-pressed={railNarrow.value}
-          aria-label="Narrow rail"
-          title="Narrow or widen the rail ([)"
+          aria-label="Collapse sidebar"
+          title="Collapse or expand the sidebar ([)"
           onClick={() => {
             railNarrow.value = !railNarrow.value;
           }}
@@ -78,7 +78,7 @@ export function Rail() {
 }
 
 export const TabBar = () => (
-  <nav class="tabbar" aria-label="Main, short">
+  <nav class="tabbar" aria-label="Main, compact">
     {PAGES.filter((p) => p.tab).map((p) => (
       <a key={p.id} href={href(p.path)} aria-current={page.value?.id === p.id ? 'page' : undefined}>
         <Ico n={p.icon} />

@@ -31,7 +31,7 @@ export function TimePicker({ onClose }: { onClose: () => void }) {
     ordered = fromMs < toMs;
   const here = rangeText(spec.value);
   return (
-    <Pop label="Choose the time" onClose={onClose} right wide>
+    <Pop label="Select time range" onClose={onClose} right wide>
       <form
         class="tp-free"
         onSubmit={(e) => {
@@ -48,7 +48,7 @@ export function TimePicker({ onClose }: { onClose: () => void }) {
             data-first
             value={text}
             placeholder="3h, yesterday 14:00 to 16:00, 2026-11-22 09:00"
-            aria-label="Time in words"
+            aria-label="Time range expression"
             aria-describedby="tp-says"
             autocomplete="off"
             spellcheck={false}
@@ -57,10 +57,10 @@ export function TimePicker({ onClose }: { onClose: () => void }) {
         </label>
         <p class="pop-p" id="tp-says" role="status">
           {!text
-            ? `Now: ${clock(r.fromMs, now, true)} – ${clock(r.toMs, now, true)}${live.value ? ', moving' : ''}`
+            ? `Current: ${clock(r.fromMs, now, true)} – ${clock(r.toMs, now, true)}${live.value ? ', live' : ''}`
             : freeRange
               ? `${fullTime(freeRange.fromMs)} to ${fullTime(freeRange.toMs)}`
-              : 'Not understood. Write a duration, a start, or “start to end”.'}
+              : 'Invalid time range. Enter a duration, a start time, or “start to end”.'}
         </p>
       </form>
       <div class="tp-cols">
@@ -105,7 +105,7 @@ export function TimePicker({ onClose }: { onClose: () => void }) {
           </label>
           {!ordered && <p class="c-warn small">“From” is after “To”.</p>}
           <button type="submit" class="ctl sm" disabled={!ordered}>
-            Show
+            Apply
           </button>
           <label>
             Time zone
@@ -114,7 +114,7 @@ export function TimePicker({ onClose }: { onClose: () => void }) {
               value={zoneChosen()}
               onChange={(e) => chooseZone(e.currentTarget.value)}
             >
-              <option value="">This browser's ({BROWSER_ZONE})</option>
+              <option value="">Browser time ({BROWSER_ZONE})</option>
               <option value="UTC">UTC</option>
               {ZONES.filter((z) => z !== 'UTC').map((z) => (
                 <option key={z} value={z}>
@@ -124,8 +124,8 @@ export function TimePicker({ onClose }: { onClose: () => void }) {
             </select>
           </label>
           <p class="pop-p">
-            <span class="key">←</span> <span class="key">→</span> move by half,{' '}
-            <span class="key">z</span> doubles, <span class="key">.</span> is now.
+            <span class="key">←</span> <span class="key">→</span> move by half the range,{' '}
+            <span class="key">z</span> zooms out, <span class="key">.</span> jumps to now.
           </p>
         </form>
       </div>

@@ -44,10 +44,10 @@ function Omni() {
           on={filterActs(c.name)}
           title={
             filterActs(c.name)
-              ? 'Click: change it. Alt click: everything but this.'
+              ? 'Click to edit, Alt-click to negate.'
               : by
-                ? `This page filters by ${by.join(', ')} only; the filter stays for the next page.`
-                : 'This page has nothing to filter; the filter stays for the next page.'
+                ? `This page can only filter by ${by.join(', ')}. The filter is kept for other pages.`
+                : 'Filters do not apply to this page. The filter is kept for other pages.'
           }
           onClick={(e) => {
             if (e.altKey) setChips(list.map((x, j) => (j === i ? { ...x, not: !x.not } : x)));
@@ -115,12 +115,12 @@ function User() {
           <div class="label pop-h">Session</div>
           <p class="pop-p">
             {!s
-              ? 'Not known yet.'
+              ? 'Loading…'
               : signedIn(s)
-                ? `Signed in as ${s.user || s.role}, may ${s.role === 'admin' ? 'change everything' : 'read'}.`
+                ? `Signed in as ${s.user || s.role} with ${s.role === 'admin' ? 'admin' : 'read'} access.`
                 : s.auth === 'off'
-                  ? 'Login is switched off on this server.'
-                  : 'Not signed in: reading only. belfry open prints a login link.'}
+                  ? 'Authentication is disabled on this server.'
+                  : 'Not signed in: read-only access. Run belfry open to get a login link.'}
           </p>
           {signedIn(s) && (
             <button
@@ -130,7 +130,7 @@ function User() {
                 close();
                 logout().then(
                   () => toast({ kind: 'ok', text: 'Signed out' }),
-                  (e) => toast({ kind: 'error', text: 'Signing out failed', detail: messageOf(e) }),
+                  (e) => toast({ kind: 'error', text: 'Sign-out failed', detail: messageOf(e) }),
                 );
               }}
             >
@@ -147,7 +147,7 @@ function User() {
             }}
           >
             <Ico n="settings" s />
-            Settings and keys
+            Settings and API keys
           </button>
         </Pop>
       )}
@@ -186,8 +186,8 @@ function Refresh({ own }: { own: number }) {
         <button
           type="button"
           class="ctl icon"
-          aria-label="How often to refresh"
-          title="How often to refresh"
+          aria-label="Refresh interval"
+          title="Refresh interval"
           aria-haspopup="dialog"
           aria-expanded={open}
           onClick={() => {
@@ -198,7 +198,7 @@ function Refresh({ own }: { own: number }) {
         </button>
       </span>
       {open && (
-        <Pop label="How often to refresh" onClose={close} right>
+        <Pop label="Refresh interval" onClose={close} right>
           {[0, ...PACES_S.map((s) => s * 1000)].map((ms) => (
             <button
               type="button"
@@ -242,7 +242,7 @@ export function Top() {
             <button
               type="button"
               class="ctl icon wide"
-              aria-label="Half a range earlier"
+              aria-label="Move time range back"
               onClick={() => shift(-1)}
             >
               <Ico n="left" s />
@@ -265,7 +265,7 @@ export function Top() {
             <button
               type="button"
               class="ctl icon wide"
-              aria-label="Half a range later"
+              aria-label="Move time range forward"
               onClick={() => shift(1)}
             >
               <Ico n="right" s />
@@ -284,8 +284,8 @@ export function Top() {
       <button
         type="button"
         class="ctl icon ghost wide"
-        aria-label="Share: copy a link with fixed times"
-        title="Copy a link with fixed times (c)"
+        aria-label="Share: copy a link with an absolute time range"
+        title="Copy a link with an absolute time range (c)"
         onClick={() => copy(frozenUrl(), 'Link')}
       >
         <Ico n="share" />
@@ -294,7 +294,7 @@ export function Top() {
         type="button"
         class="ctl icon ghost wide"
         aria-label={dark.value ? 'Light theme' : 'Dark theme'}
-        title="Change theme"
+        title="Toggle theme"
         onClick={flipTheme}
       >
         <Ico n={dark.value ? 'sun' : 'moon'} />
@@ -302,8 +302,8 @@ export function Top() {
       <button
         type="button"
         class="ctl icon ghost wide"
-        aria-label="Help and keys"
-        title="Help and keys (?)"
+        aria-label="Keyboard shortcuts"
+        title="Keyboard shortcuts (?)"
         onClick={() => {
           floating.value = 'help';
         }}

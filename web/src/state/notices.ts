@@ -11,9 +11,9 @@ export const wanted = stored('desktop_notices', false);
 /** Why they cannot be had here; '' when they can. */
 export const noticesMissing = (): string =>
   !('Notification' in globalThis)
-    ? 'This browser has no desktop notifications.'
+    ? 'This browser does not support desktop notifications.'
     : !isSecureContext
-      ? 'Browsers allow them only over HTTPS or on this machine.'
+      ? 'Browsers allow notifications only over HTTPS or on localhost.'
       : '';
 const permission = signal(noticesMissing() ? 'denied' : Notification.permission);
 export const noticesOn = (): boolean => wanted.value && permission.value === 'granted';

@@ -77,7 +77,7 @@ export function costText(
   return [
     f.plural(c.series ?? series),
     c.ms === undefined ? '' : c.ms < 1 ? 'under 1\u2009ms' : f.ms(c.ms),
-    c.bytes === undefined ? '' : `read ${f.bytes(c.bytes)}`,
+    c.bytes === undefined ? '' : `scanned ${f.bytes(c.bytes)}`,
   ]
     .filter(Boolean)
     .join(', ');

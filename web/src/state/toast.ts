@@ -38,8 +38,8 @@ export async function copy(text: string, what: string): Promise<void> {
         ? { kind: 'ok', text: `${what} copied` }
         : {
             kind: 'error',
-            text: 'The browser does not allow copying here',
-            detail: 'Select the text and copy it by hand.',
+            text: 'The browser blocked clipboard access',
+            detail: 'Select the text and copy it manually.',
           },
     );
   }

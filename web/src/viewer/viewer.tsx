@@ -107,7 +107,7 @@ function Viewer({ data }: { data: TraceData }) {
                 class="link"
                 onClick={() => setFolded(folded.size ? new Set() : allFolded(t))}
               >
-                {folded.size ? 'Show all' : 'Fold all'}
+                {folded.size ? 'Expand all' : 'Collapse all'}
               </button>
             }
           />
@@ -162,7 +162,7 @@ function Details({
             </li>
           ))}
         </ul>
-        <h3>Process</h3>
+        <h3>Resource</h3>
         <Attributes list={data.resources[s.resource]?.attributes ?? []} />
       </div>
     </aside>

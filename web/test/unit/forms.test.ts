@@ -24,9 +24,9 @@ test('targets are addresses or URLs, and one job has one scheme and path', () =>
     wrong: '',
   });
   assert.match(readTargets('tower', none).wrong, /has no port/);
-  assert.match(readTargets('tower:99999', none).wrong, /no address/);
-  assert.match(readTargets('http://a:1/x http://b:1/y', none).wrong, /job of their own/);
-  assert.match(readTargets(' ', none).wrong, /missing/);
+  assert.match(readTargets('tower:99999', none).wrong, /not a valid address/);
+  assert.match(readTargets('http://a:1/x http://b:1/y', none).wrong, /separate job/);
+  assert.match(readTargets(' ', none).wrong, /target is required/);
   assert.equal(nameFor('db 1:9187', ['db-1']), 'db-1-2');
 });
 test('a host is one, with a port or without, and the silent ones come first', () => {
@@ -58,7 +58,7 @@ test('how long the disk lasts is not known before the store knows its growth', (
       disk: { days_to_full: days },
       stores: [{ id: 'metric', bytes_per_day: growth }],
     }).text;
-  assert.equal(of(null, null), 'too early to say');
+  assert.equal(of(null, null), 'not enough data');
   assert.equal(of(null, 0), 'not growing');
   assert.equal(of(1.5, 9), 'full in 1 day');
   assert.equal(of(800, 9), 'full in 2 years');

@@ -323,7 +323,7 @@ test('the present form: panels, grid, rows, variables and what is missing', () =
     named(i, 'Mixed').queries.map((q) => q.expr),
     ['up', '{x="y"}'],
   );
-  assert.match(item(i, 'Mixed').notes.join('; '), /query C calculates/);
+  assert.match(item(i, 'Mixed').notes.join('; '), /query C references other queries/);
   assert.equal(named(i, 'Note').text, 'Hello\nto you');
   assert.equal(named(i, 'Lib here').type, 'stat');
   assert.equal(named(i, 'Lib here').queries[0]!.expr, 'up');
@@ -550,7 +550,7 @@ test('an export with inputs: the source is known, constants are filled in', () =
   assert.deepEqual([named(i, 'A').draw, named(i, 'A').stack], ['bars', true]);
   assert.equal(named(i, 'A').share, true);
   assert.equal(named(i, 'B').queries[0]!.logs, true);
-  assert.match(item(i, 'C').notes.join(), /\$missing, which is not defined/);
+  assert.match(item(i, 'C').notes.join(), /\$missing is not defined/);
 });
 test('the answer of the API holds the dashboard; what is none is said to be none', () => {
   assert.equal(take({ dashboard: { title: 'In', panels: [] }, meta: {} }).dashboard.title, 'In');
@@ -703,7 +703,7 @@ test('units and colours: what is known, what is near, what is not', () => {
   assert.deepEqual(unitOfGrafana(''), { unit: '', note: null });
   assert.equal(unitOfGrafana('currencyEUR').unit, 'suffix:€');
   assert.match(unitOfGrafana('mbytes').note!, /mebibytes/);
-  assert.match(unitOfGrafana('furlongs').note!, /not known/);
+  assert.match(unitOfGrafana('furlongs').note!, /not supported/);
   assert.equal(unitOfGrafana('suffix: rpm').unit, 'suffix:rpm');
   assert.equal(unitOfGrafana('constructor').unit, 'count');
   for (const u of ['s', 'ms', 'Bps', 'percentunit', 'reqps', 'celsius'])

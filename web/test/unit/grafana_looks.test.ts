@@ -198,7 +198,7 @@ test('the schema with elements and layout is read, and what it loses is said', (
     assert.deepEqual([win.auto, win.autoLeast, win.value], [30, '10s', ['$__auto']]);
     assert.deepEqual(d.links, [{ title: 'Others', url: '/dash?tag=oven' }]);
     const notes = i.report.items.find((x) => x.kind === 'dashboard')!.notes.join('; ');
-    assert.match(notes, /tabs are rows.*“gone”.*Batches/s);
+    assert.match(notes, /tabs are converted to rows.*“gone”.*Batches/s);
     assert.equal(i.report.items.find((x) => x.name === 'Odd')!.verdict, 'left');
   }
 });

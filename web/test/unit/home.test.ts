@@ -129,8 +129,8 @@ test('the worst is named first, in words with numbers', () => {
   assert.deepEqual(
     n.map((x) => x.text.replace(/\u2009/g, ' ')),
     [
-      'The disk is full, new samples are rejected',
-      'The metric store is behind',
+      'The disk is full; new samples are rejected',
+      'The metric store is lagging',
       '3 records rejected: bad label',
       'metric.max_series is at 90 %',
     ],

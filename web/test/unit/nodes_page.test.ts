@@ -23,17 +23,23 @@ const cluster = (answers: boolean[], leader = 1): Nodes => ({
 test('a cluster says how many nodes it can still lose', () => {
   const all = judge(cluster([true, true, true]));
   assert.equal(all.state, 'ok');
-  assert.equal(all.sentence, '3 nodes answer, tower-1 leads. One more may be lost.');
-  assert.match(judge(cluster([true, true, true, true, true])).sentence, /2 more may be lost/);
+  assert.equal(
+    all.sentence,
+    '3 nodes up, tower-1 is the leader. The cluster tolerates 1 node failure.',
+  );
+  assert.match(
+    judge(cluster([true, true, true, true, true])).sentence,
+    /tolerates 2 node failures/,
+  );
 });
 
 test('one that is lost, the last spare one and a lost majority are told apart', () => {
   const lost = judge(cluster([true, true, false]));
-  assert.deepEqual([lost.state, lost.word], ['undet', '1 LOST']);
-  assert.match(lost.sentence, /^2 of 3 nodes answer, .* writes stop\.$/);
+  assert.deepEqual([lost.state, lost.word], ['undet', '1 DOWN']);
+  assert.match(lost.sentence, /^2 of 3 nodes up, .* Writes stop if another voting node fails\.$/);
   const stopped = judge(cluster([true, false, false], 0));
-  assert.deepEqual([stopped.state, stopped.word], ['alarm', 'NO MAJORITY']);
-  assert.match(stopped.sentence, /^1 of 3 nodes answers\. Writes wait until 2 of the 3/);
-  assert.equal(judge(cluster([true])).word, 'NO SPARE');
+  assert.deepEqual([stopped.state, stopped.word], ['alarm', 'NO QUORUM']);
+  assert.match(stopped.sentence, /^1 of 3 nodes up\. Writes are blocked until 2 of 3/);
+  assert.equal(judge(cluster([true])).word, 'NO REDUNDANCY');
   assert.equal(judge(cluster([true, true, true], 0)).word, 'NO LEADER');
 });

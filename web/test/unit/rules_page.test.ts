@@ -72,9 +72,9 @@ test('what fires outweighs what fails, and comes first', () => {
   assert.deepEqual(j.counts, { all: 3, firing: 1, pending: 1, err: 1, alerting: 3, recording: 0 });
   assert.equal(
     judge(rules(rule('a', { health: 'err' }))).sentence,
-    '1 rule fails; 1 rule in 1 group.',
+    '1 rule is failing; 1 rule in 1 group.',
   );
-  assert.equal(judge(rules()).sentence, 'There are no rules.');
+  assert.equal(judge(rules()).sentence, 'No rules are loaded.');
 });
 
 test('rules are found by name, group, expression and label', () => {
@@ -145,11 +145,11 @@ test('the culprit is named when it makes a good part of what is new', () => {
     };
   assert.equal(
     culprit(pods, { metric: 'm', values: new Map([['pod', 700]]) }).sentence,
-    'm grows by new values of pod.',
+    'm is growing due to new values of pod.',
   );
   assert.equal(
     culprit(pods, { metric: 'm', values: new Map([['le', 15]]) }).sentence,
-    'm grows.',
+    'm is growing.',
     'a label that the metric does not have is not to blame',
   );
   assert.equal(
@@ -161,13 +161,13 @@ test('the culprit is named when it makes a good part of what is new', () => {
       ),
       created: many,
     }).sentence,
-    'Many metrics grow at once.',
+    'Many metrics are growing.',
   );
   const start = { ...card(0, 0, [metric('m', 3000)]), created: [0, 0, 0, 0, 0, 0, 3000, 80, 2, 0] };
   assert.equal(culprit(start).state, 'ok', 'a start is no growth');
   const c = culprit(card(0, 50, [metric('m', 0, 50)]));
   assert.equal(c.state, 'alarm');
-  assert.equal(c.sentence, 'New series of m are rejected: a limit is reached.');
+  assert.equal(c.sentence, 'New series of m are rejected: limit reached.');
   assert.equal(perMinute([...zero.slice(2), 7, 3]), 7);
 });
 

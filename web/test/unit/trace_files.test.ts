@@ -196,5 +196,5 @@ test('what has no spans is refused with a sentence', () => {
     'null',
   ])
     assert.throws(() => tracesOf(text), /no spans/, text);
-  assert.throws(() => tracesOf('<html>'), /neither JSON nor a page/);
+  assert.throws(() => tracesOf('<html>'), /neither JSON nor an HTML page/);
 });

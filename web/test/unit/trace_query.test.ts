@@ -154,7 +154,7 @@ test('a file that is something else is refused with a sentence', () => {
       return (e as Error).message;
     }
   };
-  assert.match(said('GIF89a'), /neither JSON nor a page/);
+  assert.match(said('GIF89a'), /neither JSON nor an HTML page/);
   assert.match(said('{"panels":[]}'), /no spans/);
   assert.match(said('[1,null]'), /no spans/);
 });
@@ -175,7 +175,7 @@ test('whatever a file holds: traces that can be drawn, or a sentence', () => {
     try {
       traces = tracesOf(JSON.stringify(spoiled(OTLP, r)));
     } catch (e) {
-      assert.match((e as Error).message, /has no spans/);
+      assert.match((e as Error).message, /contains no spans/);
       return;
     }
     for (const t of traces) {

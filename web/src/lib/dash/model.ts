@@ -200,10 +200,10 @@ export function readVariable(v: Json): Variable {
 
 /** A dashboard from JSON; an Error says why it is none. */
 export function readDashboard(json: unknown): Dashboard | Error {
-  if (!isObject(json)) return new Error('A dashboard is a JSON object.');
+  if (!isObject(json)) return new Error('A dashboard must be a JSON object.');
   if (json['format'] !== FORMAT)
     return new Error(
-      `"format" is not ${FORMAT}. This is not a dashboard of Belfry, or it needs a newer version.`,
+      `"format" is not ${FORMAT}. This is not a Belfry dashboard, or it requires a newer version.`,
     );
   if (!Array.isArray(json['panels'])) return new Error('"panels" is missing.');
   const time = isObject(json['time']) ? json['time'] : {},

@@ -40,8 +40,8 @@ export const CALC_WORDS: Record<Calc, string> = {
   last: 'last',
   first: 'first',
   mean: 'mean',
-  min: 'lowest',
-  max: 'highest',
+  min: 'min',
+  max: 'max',
   sum: 'sum',
   delta: 'change',
 };
@@ -61,10 +61,10 @@ export function toneOf(v: number | null, thresholds: readonly Threshold[]): Tone
   return tone;
 }
 const TONE_WORDS: Record<Tone, string> = {
-  ok: 'good',
+  ok: 'OK',
   warn: 'warning',
-  alarm: 'too far',
-  info: 'noted',
+  alarm: 'critical',
+  info: 'info',
   none: '',
 };
 export const toneWord = (t: Tone): string => TONE_WORDS[t];

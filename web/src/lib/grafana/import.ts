@@ -87,11 +87,9 @@ export function importGrafana(json: unknown, nowMs: number): Imported | Error {
     spec = file && specOf(file),
     v2 = spec && classicOf(spec),
     outer = v2 ? v2.dashboard : file;
-  if (!outer) return new Error('A dashboard of Grafana is a JSON object.');
+  if (!outer) return new Error('A Grafana dashboard must be a JSON object.');
   if (!Array.isArray(outer['panels']) && !Array.isArray(outer['rows']))
-    return new Error(
-      'This JSON has neither "panels" nor "rows", so it is no dashboard of Grafana.',
-    );
+    return new Error('This JSON is not a Grafana dashboard: it has neither "panels" nor "rows".');
   const inputs = readInputs(outer),
     d = inputs.constants.size
       ? (JSON.parse(fill(JSON.stringify(outer), inputs.constants)) as Json)
@@ -145,7 +143,7 @@ export function importGrafana(json: unknown, nowMs: number): Imported | Error {
     }
     if (isObject(p['libraryPanel']) && !list(p['targets']).length) {
       n.leave(
-        `it is the library panel “${str(obj(p['libraryPanel'])['name']).slice(0, 80)}”, which is not in this file`,
+        `library panel “${str(obj(p['libraryPanel'])['name']).slice(0, 80)}” is not included in this file`,
       );
       one = panel(
         {
@@ -165,15 +163,15 @@ export function importGrafana(json: unknown, nowMs: number): Imported | Error {
       ...(one.type === 'row' ? { collapsed: at.collapsed === true } : {}),
     };
     if (one.repeat && !made.variables.some((v) => v.name === one.repeat)) {
-      n.change(`it repeats for “${one.repeat}”, which is not there`);
+      n.change(`the repeat variable “${one.repeat}” does not exist`);
       one.repeat = '';
     }
     for (const name of new Set(one.queries.flatMap((q) => namesIn(q.expr))))
       if (!made.variables.some((v) => v.name === name))
         n.change(
           gone.has(name)
-            ? `it uses $${name}, which was not converted`
-            : `it uses $${name}, which is not defined`,
+            ? `variable $${name} was not converted`
+            : `variable $${name} is not defined`,
         );
     panels.push(one);
     if (one.type !== 'row' || n.list.length) items.push(n.item());
@@ -202,15 +200,15 @@ function time(d: Json, made: Dashboard, n: Notes, nowMs: number): void {
   };
   if (from && resolveRange(ours, nowMs)) made.time = ours;
   else if (from)
-    n.change(`the time ${spec.from} to ${spec.to} is not understood; the last hour is shown`);
+    n.change(`the time range ${spec.from} to ${spec.to} is not supported; using the last hour`);
   const refresh =
     d['refresh'] === false || d['refresh'] === '' ? 0 : parseDuration(str(d['refresh']));
   if (refresh === 0 || refresh === null) {
     made.refresh_s = 30;
-    n.say('it did not refresh by itself; here it does every 30 s');
+    n.say('auto-refresh was off; it is now every 30 s');
   } else if (refresh) {
     made.refresh_s = Math.min(86_400, Math.max(1, Math.round(refresh / 1000)));
-    if (refresh % 1000) n.say(`it is refreshed every ${durationText(made.refresh_s * 1000)}`);
+    if (refresh % 1000) n.say(`the refresh interval is now ${durationText(made.refresh_s * 1000)}`);
   }
 }
 
@@ -224,7 +222,7 @@ function dashboardNotes(d: Json, n: Notes): void {
     );
   const zone = str(d['timezone']);
   if (zone && zone !== 'browser')
-    n.change(`times are shown in the zone that the time box says, not in ${zone.slice(0, 40)}`);
+    n.change(`times use the time zone of the time picker, not ${zone.slice(0, 40)}`);
   const schema = num(d['schemaVersion']);
-  if (schema === null) n.say('its schema version is missing; the oldest one was assumed');
+  if (schema === null) n.say('the schema version is missing; assuming the oldest');
 }

@@ -103,7 +103,7 @@ function present(p: Json, made: Panel, refs: readonly string[], n: Notes): void 
         const what = str(prop['id']);
         if (what === 'min' || what === 'max') made[what] = num(prop['value']);
         else if (!put(all, what, prop['value'], n))
-          n.change(`override not converted: ${short(what)} for all`);
+          n.change(`override not converted: ${short(what)} for all fields`);
       }
       if (all.unit) made.unit = all.unit;
       if (all.decimals !== undefined) made.decimals = all.decimals;
@@ -193,10 +193,9 @@ function styles(p: Json, made: Panel, refs: readonly string[], n: Notes): void {
       o.decimals = decimals(s['decimals']);
       if (o.decimals === undefined) delete o.decimals;
       if (str(s['colorMode']) && list(s['thresholds']).length)
-        n.change(`colours of the column ${pattern.slice(0, 60)} are not converted`);
+        n.change(`colors of column ${pattern.slice(0, 60)} are not converted`);
     }
-    if (s['link'] === true)
-      n.change(`links of the column ${pattern.slice(0, 60)} are not converted`);
+    if (s['link'] === true) n.change(`links of column ${pattern.slice(0, 60)} are not converted`);
     if (says(o)) made.overrides.push(o);
   }
 }
@@ -259,7 +258,7 @@ function transformations(p: Json, made: Panel, refs: readonly string[], n: Notes
       }
       case 'sortBy':
         if (!table) break;
-        n.say('rows are ordered by the first value; a click on a column orders them by that');
+        n.say('rows are sorted by the first value; click a column header to sort by that column');
         continue;
     }
     n.change(`transformation not converted: ${id.slice(0, 40)}`);
@@ -282,7 +281,9 @@ export function textsOf(p: Json, defaults: Json, n: Notes): ValueText[] {
       [low, high] = none ? [null, null] : [num(from), num(to)];
     if (!none && low === null && high === null) {
       if (str(text))
-        n.change(`the text “${str(text).slice(0, 40)}” stands for a value that is no number`);
+        n.change(
+          `the value mapping “${str(text).slice(0, 40)}” is not converted: it matches a non-numeric value`,
+        );
       return;
     }
     if (str(text) || str(colour))
@@ -304,8 +305,7 @@ export function textsOf(p: Json, defaults: Json, n: Notes): ValueText[] {
     } else if (type === 'special') {
       const r = obj(o['result']);
       if (/null|nan|empty/.test(str(o['match']))) add('null', 'null', r['text'], r['color']);
-    } else if (type === 'regex')
-      n.change('texts for values by regular expression are not converted');
+    } else if (type === 'regex') n.change('regex value mappings are not converted');
     else if (num(type) === 1) add(m['value'], m['value'], m['text']);
     else if (num(type) === 2) add(m['from'], m['to'], m['text']);
   }
@@ -331,7 +331,7 @@ export function linksOf(given: unknown, n: Notes): Link[] {
       });
     } else if (/^https?:\/\//i.test(url) && safeLink(url.replace(/\$\{[^}]*\}|\$\w+/g, 'x')))
       out.push({ title, url });
-    else n.change(`the link “${(title || url).slice(0, 60)}” leads into Grafana and was left out`);
+    else n.change(`the link “${(title || url).slice(0, 60)}” points to Grafana and was skipped`);
   }
   return out;
 }

@@ -25,16 +25,16 @@ const TYPES: Record<string, readonly [PanelType, string?] | null> = {
   heatmap: ['heatmap'],
   text: ['text'],
   row: ['row'],
-  piechart: ['bargauge', 'a pie is shown as bars'],
-  'grafana-piechart-panel': ['bargauge', 'a pie is shown as bars'],
-  barchart: ['bargauge', 'bars show one value of each series'],
+  piechart: ['bargauge', 'the pie chart is shown as bars'],
+  'grafana-piechart-panel': ['bargauge', 'the pie chart is shown as bars'],
+  barchart: ['bargauge', 'bars show one value per series'],
   'state-timeline': ['timeseries', 'states are shown as lines'],
   'status-history': ['timeseries', 'states are shown as lines'],
   histogram: ['heatmap', 'a histogram is shown as a heatmap over time'],
-  trend: ['timeseries', 'the axis is time'],
+  trend: ['timeseries', 'the x-axis is time'],
   xychart: null,
   logs: ['logs'],
-  traces: ['table', 'a trace is a row that leads to its page'],
+  traces: ['table', 'each trace is a table row that links to the trace'],
   nodeGraph: null,
   geomap: null,
   news: null,
@@ -66,9 +66,9 @@ const CALCS: Record<string, Calc> = {
   diff: 'delta',
 };
 const WHY_NOT: Record<string, string> = {
-  nodeGraph: 'the graph of services has a page of its own',
-  dashlist: 'the Dashboards page is the list',
-  alertlist: 'alarms have a page of their own',
+  nodeGraph: 'use the service map on the Services page',
+  dashlist: 'use the Dashboards page',
+  alertlist: 'use the Alarms page',
 };
 
 /** The kind of data source a panel or query asks: '' when it does not say or means the default one. */
@@ -128,7 +128,7 @@ function queries(
     const ref = str(t['refId']) || String.fromCharCode(65 + i),
       own = sourceOf(t['datasource'], inputs) || panelSource;
     if (own === '__expr__' || str(t['type']) === 'math' || str(t['type']) === 'reduce') {
-      n.change(`query ${ref} calculates with other queries; write it as one PromQL expression`);
+      n.change(`query ${ref} references other queries; rewrite it as one PromQL expression`);
       continue;
     }
     if (own === 'tempo') {
@@ -136,7 +136,7 @@ function queries(
       if (expr) {
         refs.push(ref);
         out.push({ expr, legend: '', hidden: t['hide'] === true, traces: true });
-      } else n.change(`query ${ref} asks Tempo for something other than traces`);
+      } else n.change(`query ${ref} is a Tempo query that does not return traces`);
       continue;
     }
     if (own === 'loki') {
@@ -153,7 +153,7 @@ function queries(
       continue;
     }
     if (own && own !== 'prometheus') {
-      n.change(`query ${ref} asks a data source of type ${own}`);
+      n.change(`query ${ref} uses an unsupported data source of type ${own}`);
       continue;
     }
     const expr = str(t['expr']).trim();
@@ -182,7 +182,7 @@ function queries(
       continue;
     }
     if (/\$__(timeFilter|timeGroup|org|user|name)\b|\$timeFilter\b/.test(expr))
-      n.change(`query ${ref} uses a macro that is not known here`);
+      n.change(`query ${ref} uses an unsupported macro`);
     const legend = str(t['legendFormat']);
     refs.push(ref);
     out.push({
@@ -190,7 +190,7 @@ function queries(
       legend: legend === '__auto' ? '' : legend,
       hidden: t['hide'] === true,
     });
-    if (t['exemplar'] === true) n.say('examples (exemplars) are not drawn on dashboards yet');
+    if (t['exemplar'] === true) n.say('exemplars are not supported on dashboards');
   }
   return { asked: out, refs };
 }
@@ -211,7 +211,7 @@ function thresholds(
     let scale = (v: number): number => v;
     if (str(given['mode']) === 'percentage') {
       if (min === null || max === null) {
-        n.change('thresholds in percent need a lowest and a highest value; they were left out');
+        n.change('percentage thresholds require a min and a max; they were skipped');
         return [];
       }
       scale = (v) => min + ((max - min) * v) / 100;
@@ -229,7 +229,7 @@ function thresholds(
       const v = num(t['value']);
       if (v === null) continue;
       if (str(t['op']) === 'lt') {
-        n.change(`the threshold below ${v} is drawn as a plain limit`);
+        n.change(`the “below ${v}” threshold is drawn as a plain threshold line`);
       }
       kept.push({
         value: v,
@@ -294,8 +294,8 @@ export function panel(
   if (!known) {
     n.leave(
       known === null
-        ? `there is no panel like “${type}”${WHY_NOT[type] ? `; ${WHY_NOT[type]}` : ''}`
-        : `panels of type “${type.slice(0, 60)}” are not known`,
+        ? `there is no equivalent of panel type “${type}”${WHY_NOT[type] ? `; ${WHY_NOT[type]}` : ''}`
+        : `panel type “${type.slice(0, 60)}” is not supported`,
     );
     return placeholder(p, n, at);
   }
@@ -317,20 +317,20 @@ export function panel(
     const mode = str(options['mode']) || str(p['mode']) || 'markdown',
       content = str(options['content']) || str(p['content']);
     if (mode === 'html' || /<\w+[^>]*>/.test(content)) {
-      n.change('HTML is not shown; its words were kept');
+      n.change('HTML is not rendered; its text was kept');
       return newPanel('text', 0, { ...common, text: words(content) });
     }
     if (mode === 'code')
       return newPanel('text', 0, { ...common, text: '```\n' + content + '\n```' });
-    if (/!\[[^\]]*\]\(/.test(content)) n.change('pictures from elsewhere are not loaded');
+    if (/!\[[^\]]*\]\(/.test(content)) n.change('external images are not loaded');
     return newPanel('text', 0, { ...common, text: content });
   }
   const source = sourceOf(p['datasource'], inputs);
   if (source && !['prometheus', 'tempo', 'loki'].includes(source) && source !== 'mixed') {
     n.leave(
       source === 'dashboard'
-        ? 'it shows the data of another panel'
-        : `it asks a data source of type ${source}`,
+        ? 'it reuses the data of another panel'
+        : `it uses an unsupported data source of type ${source}`,
     );
     return placeholder(p, n, at);
   }
@@ -386,14 +386,14 @@ export function panel(
     const calc =
       list(obj(options['reduceOptions'])['calcs']).map(str)[0] ?? str(p['valueName']) ?? '';
     if (calc && !Object.hasOwn(CALCS, calc))
-      n.change(`the value “${calc}” is not known; the last one is shown`);
+      n.change(`the calculation “${calc}” is not supported; showing the last value`);
     made.calc = Object.hasOwn(CALCS, calc) ? CALCS[calc]! : type === 'singlestat' ? 'mean' : 'last';
     made.spark =
       type === 'singlestat'
         ? obj(p['sparkline'])['show'] === true
         : str(options['graphMode']) !== 'none';
     if (obj(options['reduceOptions'])['values'] === true)
-      n.change('one value of each series is shown, not all rows');
+      n.change('one value per series is shown, not all rows');
     if (type === 'singlestat' && obj(p['gauge'])['show'] === true) {
       mine = 'gauge';
       made.type = 'gauge';
@@ -404,7 +404,7 @@ export function panel(
     if (behind && bare && behind.length <= 24) made.unit = `suffix:${behind}`;
     for (const side of ['prefix', 'postfix'])
       if (str(p[side]).trim() && !(side === 'postfix' && made.unit === `suffix:${behind}`))
-        n.change(`the text “${str(p[side]).slice(0, 40)}” beside the number was left out`);
+        n.change(`the prefix or suffix “${str(p[side]).slice(0, 40)}” was skipped`);
   }
   made.thresholds = thresholds(p, defaults, mine, made.min, made.max, n);
   if (mine === 'stat' && str(options['colorMode']) === 'none') made.thresholds = [];
@@ -415,11 +415,11 @@ export function panel(
 }
 
 function extras(p: Json, defaults: Json, n: Notes): void {
-  if (objects(defaults['links']).length) n.change('links of values are not converted');
+  if (objects(defaults['links']).length) n.change('data links are not converted');
   if (isObject(p['alert'])) n.change('its alert rule is not converted');
   if (str(p['timeFrom']) || str(p['timeShift']))
-    n.change('its own time is not converted; it follows the page');
-  if (p['transparent'] === true) n.say('panels always have a background here');
+    n.change('the panel time override is not converted; the dashboard time range applies');
+  if (p['transparent'] === true) n.say('transparent backgrounds are not supported');
   if (num(p['maxDataPoints']) !== null)
-    n.say('the number of points follows the width of the panel');
+    n.say('max data points is ignored; the panel width sets the resolution');
 }

@@ -78,7 +78,7 @@ const NEAR: Record<string, readonly [Unit, string]> = {
   farenheit: ['suffix:°F', 'degrees Fahrenheit'],
   kelvin: ['suffix:K', 'kelvin'],
   lengthm: ['suffix:m', 'metres'],
-  velocityms: ['suffix:m/s', 'metres per second'],
+  velocityms: ['suffix:m/s', 'meters per second'],
   pressurehpa: ['suffix:hPa', 'hectopascal'],
   dB: ['suffix:dB', 'decibel'],
   dBm: ['suffix:dBm', 'decibel'],
@@ -103,24 +103,24 @@ export function unitOfGrafana(name: string): { unit: Unit | ''; note: string | n
   if (Object.hasOwn(SAME, name)) return { unit: SAME[name]!, note: null };
   if (Object.hasOwn(NEAR, name)) {
     const [unit, word] = NEAR[name]!;
-    return { unit, note: `unit ${word} is written behind the number without scaling` };
+    return { unit, note: `unit ${word} is shown as a suffix, without scaling` };
   }
   const money = /^currency([A-Z]{3})$/.exec(name),
     suffix = /^(?:suffix|prefix):(.+)$/.exec(name);
   if (money)
     return {
       unit: `suffix:${CURRENCY[money[1]!] ?? money[1]!}`,
-      note: 'the currency stands behind the number',
+      note: 'the currency symbol is shown as a suffix',
     };
   if (suffix && suffix[1]!.trim().length <= 24)
     return {
       unit: `suffix:${suffix[1]!.trim()}`,
-      note: name.startsWith('prefix') ? 'the prefix stands behind the number' : null,
+      note: name.startsWith('prefix') ? 'the prefix is shown as a suffix' : null,
     };
   const time = /^time:/.test(name);
   return {
     unit: time ? 'date' : 'count',
-    note: `unit “${name.slice(0, 40)}” is not known; shown as ${time ? 'a date' : 'a number'}`,
+    note: `unit “${name.slice(0, 40)}” is not supported; shown as ${time ? 'a date' : 'a number'}`,
   };
 }
 

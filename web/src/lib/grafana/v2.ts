@@ -87,7 +87,7 @@ class Layout {
     const name = str(obj(item['element'])['name']),
       element = this.elements[name];
     if (!Object.hasOwn(this.elements, name) || !isObject(element)) {
-      this.notes.add(`the layout names the element “${name.slice(0, 60)}”, which is not there`);
+      this.notes.add(`the layout references a missing element “${name.slice(0, 60)}”`);
       return;
     }
     this.conditional(item);
@@ -102,7 +102,9 @@ class Layout {
   }
   private conditional(spec: Json): void {
     if (objects(obj(obj(spec['conditionalRendering'])['spec'])['items']).length)
-      this.notes.add('panels and rows that show themselves on a condition are always shown');
+      this.notes.add(
+        'conditional rendering is not supported; these panels and rows are always shown',
+      );
   }
   private header(spec: Json, title: string, collapsed: boolean): void {
     this.panels.push({
@@ -129,7 +131,7 @@ class Layout {
         }
         return;
       case 'TabsLayout':
-        this.notes.add('tabs are rows here, one below the other');
+        this.notes.add('tabs are converted to rows');
         for (const tab of objects(spec['tabs'])) {
           const s = obj(tab['spec']);
           this.conditional(s);

@@ -36,7 +36,7 @@ function queryText(v: Json, n: Notes): string {
       ? `label_values(${str(q['metric'])}, ${str(q['label'])})`
       : `label_values(${str(q['label'])})`;
   const told = str(v['definition']);
-  if (told) n.say('the query was taken from its description');
+  if (told) n.say('the query was taken from the variable definition');
   return told;
 }
 
@@ -54,7 +54,7 @@ export function variable(v: Json, n: Notes): Variable | null {
   const type = str(v['type']) || 'query',
     name = str(v['name']);
   if (!/^\w+$/.test(name)) {
-    n.leave('its name is not made of letters, digits and _');
+    n.leave('the name may contain only letters, digits and _');
     return null;
   }
   const made = (more: Partial<Variable>): Variable =>
@@ -66,13 +66,13 @@ export function variable(v: Json, n: Notes): Variable | null {
       ...more,
     });
   if (str(v['skipUrlSync']) || v['skipUrlSync'] === true)
-    n.say('it is in the URL like every other');
+    n.say('skipUrlSync is ignored; the variable is stored in the URL');
   switch (type) {
     case 'query': {
       // A source that is itself a variable does not tell its type; only Loki's queries have a member `stream`.
       const kind = 'stream' in obj(v['query']) ? 'loki' : typeOf(v['datasource']);
       if (kind && !['prometheus', 'loki'].includes(kind) && !kind.startsWith('$')) {
-        n.leave(`it asks a data source of type ${kind}`);
+        n.leave(`it uses an unsupported data source of type ${kind}`);
         return null;
       }
       const query = (kind === 'loki' ? lokiText(v) : queryText(v, n)).trim();
@@ -81,13 +81,13 @@ export function variable(v: Json, n: Notes): Variable | null {
         return null;
       }
       if (!parseAsk(query)) {
-        n.leave(`the query “${query.slice(0, 80)}” is not one that can be asked here`);
+        n.leave(`the query “${query.slice(0, 80)}” is not supported`);
         return null;
       }
       const regex = compileRegex(str(v['regex']));
       if (regex instanceof Error)
-        n.change(`its regular expression does not compile and was left out: ${regex.message}`);
-      if (num(v['refresh']) === 0) n.say('its values are loaded again whenever the page opens');
+        n.change(`the regular expression is invalid and was skipped: ${regex.message}`);
+      if (num(v['refresh']) === 0) n.say('its values are refreshed on every dashboard load');
       return made({
         type: 'query',
         query,
@@ -145,13 +145,13 @@ export function variable(v: Json, n: Notes): Variable | null {
         hidden: true,
       });
     case 'datasource':
-      n.leave('Belfry has one source of metrics, so there is nothing to choose');
+      n.leave('data source variables are not needed: Belfry is the only data source');
       return null;
     case 'adhoc':
-      n.leave('it filters all queries at once: here a filter like job=node in the search bar does');
+      n.leave('ad hoc filters are not converted; use a filter such as job=node in the search bar');
       return null;
     default:
-      n.leave(`variables of type ${type.slice(0, 40)} are not known`);
+      n.leave(`variable type ${type.slice(0, 40)} is not supported`);
       return null;
   }
 }

@@ -101,7 +101,7 @@ export function tracesOf(content: string): TraceData[] {
   try {
     all = documents(traceIn(content) ?? content);
   } catch {
-    throw new Error('The file is neither JSON nor a page that Belfry saved.');
+    throw new Error('The file is neither JSON nor an HTML page saved by Belfry.');
   }
   const traces = new Map<string, { id: string; resources: Resource[]; spans: Span[] }>(),
     others = all.flatMap((d) => [...jaegerTraces(d), ...zipkinTraces(d)]);
@@ -136,7 +136,7 @@ export function tracesOf(content: string): TraceData[] {
   const found = [...traces.values(), ...others].filter((t) => t.spans.length);
   if (!found.length)
     throw new Error(
-      'The file has no spans. It should be JSON of OpenTelemetry, Jaeger or Zipkin, or a page that Belfry saved.',
+      'The file contains no spans. Use OpenTelemetry, Jaeger or Zipkin JSON, or an HTML page saved by Belfry.',
     );
   return found.sort((a, b) => b.spans.length - a.spans.length);
 }

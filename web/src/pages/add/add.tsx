@@ -40,7 +40,7 @@ function Light({
       <div class="light" role="status">
         <Glyph s="undet" />
         <span>
-          <b>Not known</b> <span class="dim">{error}</span>
+          <b>Unknown</b> <span class="dim">{error}</span>
         </span>
       </div>
     );
@@ -48,7 +48,7 @@ function Light({
     return (
       <div class="light" role="status">
         <i class="dot-w" />
-        <span class="dim">This server has no such receiver.</span>
+        <span class="dim">This server does not support this protocol.</span>
       </div>
     );
   if (r.listens_on === 'off')
@@ -56,7 +56,7 @@ function Light({
       <div class="light bad" role="status">
         <Glyph s="undet" />
         <span>
-          <b>Switched off in the configuration.</b>{' '}
+          <b>Disabled in the configuration.</b>{' '}
           <span class="dim">
             {way.opens ? (
               <>
@@ -89,7 +89,7 @@ function Light({
         <i class="dot-w live-dot" />
         <span>
           <b>Waiting for the first record.</b>{' '}
-          <span class="dim">This page shows it when it arrives.</span>
+          <span class="dim">This status updates when data arrives.</span>
         </span>
       </div>
     );
@@ -102,7 +102,7 @@ function Light({
           {plural(r.records_total, 'record')}, {ago(r.last_ms, now)}.
         </b>{' '}
         <span class="dim">
-          {fmt(r.per_s, 'per_s')} from {plural(r.senders, 'sender')}
+          {fmt(r.per_s, 'per_s')} from {plural(r.senders, 'client')}
           {r.refused_total ? `, ${whole(r.refused_total)} rejected` : ''}.
         </span>{' '}
         {way.traces ? (
@@ -177,7 +177,7 @@ export default function Add() {
           toast({
             kind: 'ok',
             text: 'Key created and filled in',
-            detail: 'It may only write. It is shown only once; you can revoke it in Settings.',
+            detail: 'The key is write-only and is shown only once. You can revoke it in Settings.',
           });
         },
         (e) => toast({ kind: 'error', text: 'The key could not be created', detail: messageOf(e) }),
@@ -209,7 +209,7 @@ export default function Add() {
       <div class="head">
         <h1>Add data</h1>
         <span class="sub">
-          this server is {c.address}
+          server address: {c.address}
           {c.tenant !== 'default' ? `, tenant ${c.tenant}` : ''}
         </span>
       </div>
@@ -239,7 +239,7 @@ export default function Add() {
                 <Ico n={t.icon} />
                 <span class="grow cut">{t.title}</span>
                 {t.receiver && r?.listens_on === 'off' ? (
-                  <span class="faint small">off</span>
+                  <span class="faint small">disabled</span>
                 ) : (
                   t.receiver &&
                   (on ? (
@@ -279,7 +279,9 @@ export default function Add() {
                 {way.receiver ? (
                   <Light r={here} error={l.error} way={way} fresh={fresh} />
                 ) : (
-                  <p class="small dim">This source only reads data, so it has no status light.</p>
+                  <p class="small dim">
+                    This integration only reads data, so it has no ingestion status.
+                  </p>
                 )}
                 {way.steps(c).map((s, i) => (
                   <div key={i} class="step">
@@ -294,7 +296,7 @@ export default function Add() {
                 ))}
                 {way.keyless && !off && (
                   <p class="small dim">
-                    This protocol has no authentication: anyone who can reach{' '}
+                    This protocol is unauthenticated: anyone who can reach{' '}
                     {here?.listens_on || 'its port'} can write.
                   </p>
                 )}
@@ -302,13 +304,11 @@ export default function Add() {
                   <div class="prow small">
                     {loopback(location.hostname) ? (
                       <span class="dim">
-                        Senders on this machine need no key. Others need one, and the server has to
-                        listen on their network (server.listen).
+                        Local clients need no API key. Remote clients need a key, and the server
+                        must listen on an address they can reach (server.listen).
                       </span>
                     ) : (
-                      <span class="dim">
-                        This server is not on your machine, so senders need a key.
-                      </span>
+                      <span class="dim">This is a remote server, so clients need an API key.</span>
                     )}
                     {key ? (
                       <span class="c-bronze">The key is filled in above and shown only once.</span>
@@ -317,11 +317,11 @@ export default function Add() {
                         type="button"
                         class="ctl sm"
                         disabled={busy || !mayChange(session.value)}
-                        title={mayChange(session.value) ? '' : 'Creating a key needs a sign-in'}
+                        title={mayChange(session.value) ? '' : 'Sign in to create a key'}
                         onClick={make}
                       >
                         <Ico n="key" s />
-                        Make a key that may only write
+                        Create a write-only key
                       </button>
                     )}
                   </div>

@@ -20,7 +20,12 @@ export function DemoTab() {
     what()
       .then(
         () => toast({ kind: 'ok', text: done }),
-        (e) => toast({ kind: 'error', text: 'The demo was not changed', detail: messageOf(e) }),
+        (e) =>
+          toast({
+            kind: 'error',
+            text: 'Could not start or remove the demo',
+            detail: messageOf(e),
+          }),
       )
       .finally(() => setBusy(false));
   };
@@ -29,7 +34,7 @@ export function DemoTab() {
       <header>
         <h2>Demo data</h2>
         <span class="sub">
-          a made-up shop with eight services and six hosts, so that every page has data
+          a simulated shop with eight services and six hosts, for exploring the UI
         </span>
       </header>
       <div class="pbox">
@@ -58,9 +63,9 @@ export function DemoTab() {
                 </span>
               </div>
               <p class="small dim">
-                It adds samples, alarms, dashboards, rules, targets and notifications to a receiver
-                of its own. All of them carry the label demo="true" or “Demo” in their name, and are
-                removed together.
+                The demo adds samples, alarms, dashboards, rules, targets and its own notification
+                receiver. Each has the label demo="true" or “Demo” in its name, and all are removed
+                together.
               </p>
               <div class="prow">
                 {!d.running && (
@@ -80,16 +85,16 @@ export function DemoTab() {
                     disabled={busy || !may}
                     onClick={act(removeDemo, 'Demo data removed')}
                   >
-                    Remove all of it
+                    Remove demo data
                   </button>
                 )}
-                {!may && <span class="small dim">Needs a sign-in.</span>}
+                {!may && <span class="small dim">Requires sign-in.</span>}
               </div>
             </>
           )}
         </Panel>
         <div class="step">
-          <span class="small dim">The same from a shell:</span>
+          <span class="small dim">From the command line:</span>
           <Copyable text={'belfry demo\nbelfry demo --remove'} what="Demo commands" />
         </div>
       </div>

@@ -72,7 +72,9 @@ export function ImportTab() {
     setError('');
     if (file.size > BYTES_MAX) {
       setTrial(null);
-      setError('This file is too large for the browser: belfry import sends it in parts.');
+      setError(
+        'This file is too large for the browser. Use belfry import, which uploads it in batches.',
+      );
       return;
     }
     send<Trial>(kind, file, o, true).then(
@@ -89,8 +91,8 @@ export function ImportTab() {
     setBusy(true);
     send(kind, file, { ...o, format: o.format || (trial.format ?? '') }, false)
       .then(
-        () => toast({ kind: 'ok', text: `${plural(trial.samples, 'sample')} stored` }),
-        (e) => toast({ kind: 'error', text: 'Not all of it was stored', detail: messageOf(e) }),
+        () => toast({ kind: 'ok', text: `${plural(trial.samples, 'sample')} imported` }),
+        (e) => toast({ kind: 'error', text: 'The import is incomplete', detail: messageOf(e) }),
       )
       .finally(() => setBusy(false));
   };
@@ -99,13 +101,13 @@ export function ImportTab() {
     <>
       <header>
         <h2>Import a file</h2>
-        <span class="sub">what would be stored is shown before anything is</span>
+        <span class="sub">preview the samples before importing them</span>
       </header>
       <div class="pbox">
         <div class="prow">
           <input
             type="file"
-            aria-label="File of metrics"
+            aria-label="Metrics file"
             accept=".csv,.tsv,.txt,.prom,.json,.jsonl,.ndjson,text/*"
             onChange={(e) => {
               const f = e.currentTarget.files?.[0] ?? null;
@@ -116,7 +118,7 @@ export function ImportTab() {
             }}
           />
           <Choose
-            label="Kind of file"
+            label="File format"
             value={kind}
             options={KINDS.map(([id, title]) => [id, title] as const)}
             onPick={setKind}
@@ -140,7 +142,7 @@ export function ImportTab() {
               label="Separator"
               value={o.separator}
               options={[
-                ['', trial?.separator ? `${trial.separator} (found)` : 'separator detected'],
+                ['', trial?.separator ? `${trial.separator} (detected)` : 'detect separator'],
                 ['comma', 'comma'],
                 ['semicolon', 'semicolon'],
                 ['tab', 'tab'],
@@ -149,32 +151,37 @@ export function ImportTab() {
               onPick={(separator) => set({ separator })}
             />
             <Choose
-              label="Decimal mark"
+              label="Decimal separator"
               value={o.decimal}
               options={[
-                ['', trial?.decimal ? `decimal ${trial.decimal} (found)` : 'decimal mark detected'],
+                [
+                  '',
+                  trial?.decimal
+                    ? `decimal ${trial.decimal} (detected)`
+                    : 'detect decimal separator',
+                ],
                 ['point', '21.5'],
                 ['comma', '21,5'],
               ]}
               onPick={(decimal) => set({ decimal })}
             />
             <Choose
-              label="Order of dates"
+              label="Date order"
               value={o.dates}
               options={[
-                ['', 'order of dates detected'],
+                ['', 'detect date order'],
                 ['day_first', 'day/month/year'],
                 ['month_first', 'month/day/year'],
               ]}
               onPick={(dates) => set({ dates })}
             />
             <Choose
-              label="Zone of times without one"
+              label="Default time zone"
               value={o.zone}
               options={[
-                ['', 'times in UTC'],
-                [ownZone(trial?.first_ms ?? file.lastModified), 'times of this browser'],
-                ['local', 'times of the server'],
+                ['', 'UTC'],
+                [ownZone(trial?.first_ms ?? file.lastModified), 'browser time zone'],
+                ['local', 'server time zone'],
               ]}
               onPick={(zone) => set({ zone })}
             />
@@ -192,8 +199,8 @@ export function ImportTab() {
               <Glyph s={trial.samples ? 'ok' : 'undet'} />
               <span>
                 <b>
-                  {plural(trial.samples, 'sample')} of {plural(trial.series, 'series', 'series')}{' '}
-                  would be stored
+                  {plural(trial.samples, 'sample')} in {plural(trial.series, 'series', 'series')}{' '}
+                  will be imported
                 </b>
                 {trial.first_ms != null && trial.last_ms != null && (
                   <span class="dim">
@@ -203,11 +210,11 @@ export function ImportTab() {
                 .
                 {refused > 0 && (
                   <span class="blk break">
-                    {plural(refused, 'row')} would be rejected, the first: {trial.first_refusal}
+                    {plural(refused, 'row')} will be rejected. First error: {trial.first_refusal}
                   </span>
                 )}
                 {!!trial.titles?.length && (
-                  <span class="blk dim">Read as the header: {trial.titles.join(' / ')}</span>
+                  <span class="blk dim">Header row: {trial.titles.join(' / ')}</span>
                 )}
               </span>
             </div>
@@ -242,7 +249,7 @@ export function ImportTab() {
                 disabled={busy || !trial.samples}
                 onClick={store}
               >
-                Store {plural(trial.samples, 'sample')}
+                Import {plural(trial.samples, 'sample')}
               </button>
               <a class="link" href={href('/metrics')}>
                 Open Metrics
@@ -251,7 +258,7 @@ export function ImportTab() {
           </>
         )}
         <div class="step">
-          <span class="small dim">The same from a shell, for files of any size:</span>
+          <span class="small dim">From the command line, for files of any size:</span>
           <Copyable text="belfry import --dry-run room.csv" what="Import command" />
         </div>
       </div>

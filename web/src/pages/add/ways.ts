@@ -73,13 +73,13 @@ export const WAYS: readonly Way[] = [
     title: 'Prometheus',
     icon: 'metrics',
     receiver: 'prometheus_write',
-    says: 'A running Prometheus, Grafana Agent, Alloy, vmagent or OpenTelemetry Collector sends what it scrapes.',
+    says: 'Send metrics with remote write from Prometheus, Grafana Agent, Alloy, vmagent or the OpenTelemetry Collector.',
     steps: (c) => [
       {
-        text: 'Put this into prometheus.yml:',
+        text: 'Add this to prometheus.yml:',
         code: `remote_write:\n  - url: ${c.origin}/api/v1/write\n${c.key ? `    authorization:\n      credentials: ${c.key}\n` : ''}${other(c) ? `    headers:\n      X-Scope-OrgID: ${c.tenant}\n` : ''}    queue_config:\n      max_samples_per_send: 5000`,
       },
-      { text: 'Reload the configuration of Prometheus:', code: 'kill -HUP $(pidof prometheus)' },
+      { text: 'Reload the Prometheus configuration:', code: 'kill -HUP $(pidof prometheus)' },
     ],
   },
   {
@@ -87,14 +87,14 @@ export const WAYS: readonly Way[] = [
     title: 'OpenTelemetry',
     icon: 'metrics',
     receiver: 'otlp',
-    says: 'An OpenTelemetry SDK or Collector sends its metrics, over HTTP or gRPC, as protobuf or JSON.',
+    says: 'Send metrics from an OpenTelemetry SDK or Collector with OTLP over HTTP or gRPC, as protobuf or JSON.',
     steps: (c) => [
       {
-        text: 'For a program with an SDK:',
+        text: 'For an application with an SDK:',
         code: `export OTEL_EXPORTER_OTLP_METRICS_ENDPOINT=${c.origin}/v1/metrics\nexport OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf${otlpHeaders(c)}`,
       },
       {
-        text: `${/:4317/.test(c.listens?.['otlp'] ?? ':4317') ? 'On this machine the usual ports 4317 and 4318 are open, too, and each takes gRPC and HTTP. ' : ''}As an exporter of the Collector:`,
+        text: `${/:4317/.test(c.listens?.['otlp'] ?? ':4317') ? 'On this host, the standard ports 4317 and 4318 also accept both gRPC and HTTP. ' : ''}As a Collector exporter:`,
         code: `exporters:\n  otlphttp/belfry:\n    endpoint: ${c.origin}${c.key || other(c) ? '\n    headers:' : ''}${c.key ? `\n      Authorization: Bearer ${c.key}` : ''}${other(c) ? `\n      X-Scope-OrgID: ${c.tenant}` : ''}`,
       },
     ],
@@ -105,14 +105,14 @@ export const WAYS: readonly Way[] = [
     icon: 'traces',
     receiver: 'otlp_traces',
     traces: true,
-    says: 'An OpenTelemetry SDK, agent or Collector sends its spans, over HTTP or gRPC, as protobuf or JSON.',
+    says: 'Send spans from an OpenTelemetry SDK, agent or Collector with OTLP over HTTP or gRPC, as protobuf or JSON.',
     steps: (c) => [
       {
-        text: 'For a program with an SDK or an agent of OpenTelemetry; the name is that of its service:',
+        text: 'For an application with an OpenTelemetry SDK or agent (set your own service name):',
         code: `export OTEL_SERVICE_NAME=web\nexport OTEL_TRACES_EXPORTER=otlp\nexport OTEL_EXPORTER_OTLP_TRACES_ENDPOINT=${c.origin}/v1/traces\nexport OTEL_EXPORTER_OTLP_TRACES_PROTOCOL=http/protobuf${otlpHeaders(c)}`,
       },
       {
-        text: 'In the Collector, the exporter of the tab OpenTelemetry, named in the pipeline of traces:',
+        text: 'In the Collector, add the exporter from the OpenTelemetry tab to the traces pipeline:',
         code: 'service:\n  pipelines:\n    traces:\n      receivers: [otlp]\n      exporters: [otlphttp/belfry]',
       },
     ],
@@ -123,14 +123,14 @@ export const WAYS: readonly Way[] = [
     icon: 'logs',
     receiver: 'otlp_logs',
     logs: true,
-    says: 'An OpenTelemetry SDK, agent or Collector sends its log records, over HTTP or gRPC, as protobuf or JSON.',
+    says: 'Send logs from an OpenTelemetry SDK, agent or Collector with OTLP over HTTP or gRPC, as protobuf or JSON.',
     steps: (c) => [
       {
-        text: 'For a program with an SDK or an agent of OpenTelemetry; the name is that of its service:',
+        text: 'For an application with an OpenTelemetry SDK or agent (set your own service name):',
         code: `export OTEL_SERVICE_NAME=web\nexport OTEL_LOGS_EXPORTER=otlp\nexport OTEL_EXPORTER_OTLP_LOGS_ENDPOINT=${c.origin}/v1/logs\nexport OTEL_EXPORTER_OTLP_LOGS_PROTOCOL=http/protobuf${otlpHeaders(c)}`,
       },
       {
-        text: 'In the Collector, the exporter of the tab OpenTelemetry, named in the pipeline of logs:',
+        text: 'In the Collector, add the exporter from the OpenTelemetry tab to the logs pipeline:',
         code: 'service:\n  pipelines:\n    logs:\n      receivers: [otlp]\n      exporters: [otlphttp/belfry]',
       },
     ],
@@ -141,13 +141,13 @@ export const WAYS: readonly Way[] = [
     icon: 'logs',
     receiver: 'loki',
     logs: true,
-    says: 'Promtail, Grafana Alloy, Fluent Bit, Vector, Docker’s Loki plugin and the libraries for Loki send here as to Loki.',
+    says: 'Send logs with the Loki push API from Promtail, Grafana Alloy, Fluent Bit, Vector, Docker’s Loki plugin or a Loki client library.',
     steps: (c) => [
       {
-        text: 'In Promtail’s configuration:',
+        text: 'In the Promtail configuration:',
         code: `clients:\n  - url: ${c.origin}/loki/api/v1/push${c.key ? `\n    bearer_token: ${c.key}` : ''}${other(c) ? `\n    tenant_id: ${c.tenant}` : ''}`,
       },
-      { text: 'A line by hand:', code: lineByHand(c) },
+      { text: 'Send a test line:', code: lineByHand(c) },
     ],
   },
   {
@@ -158,14 +158,14 @@ export const WAYS: readonly Way[] = [
     opens: 'syslog.listen',
     logs: true,
     keyless: true,
-    says: 'Routers, switches, firewalls, rsyslog and syslog-ng send their messages, by UDP or TCP.',
+    says: 'Send syslog over UDP or TCP from routers, switches, firewalls, rsyslog or syslog-ng.',
     steps: (c) => [
       {
-        text: 'A line by hand:',
+        text: 'Send a test line:',
         code: `logger -n ${host(c)} -P ${port(c, 'syslog', 5514)} -t web hello`,
       },
       {
-        text: 'All that rsyslog gets, in /etc/rsyslog.d/belfry.conf:',
+        text: 'To forward everything from rsyslog, add this to /etc/rsyslog.d/belfry.conf:',
         code: `*.* action(type="omfwd" target="${host(c)}" port="${port(c, 'syslog', 5514)}" protocol="tcp"\n  template="RSYSLOG_SyslogProtocol23Format" TCP_Framing="octet-counted")`,
       },
     ],
@@ -177,10 +177,10 @@ export const WAYS: readonly Way[] = [
     receiver: 'files',
     fetched: true,
     logs: true,
-    says: 'Belfry follows the files of this machine that programs write their logs to. Those below /var/log are read without set-up.',
+    says: 'Belfry tails log files on this host. Files under /var/log are collected by default.',
     steps: () => [
       {
-        text: 'Others, in belfry.toml:',
+        text: 'Add other files in belfry.toml:',
         code: '[files]\nsources = [{ path = "/srv/shop/*.log", service = "shop" }]',
       },
     ],
@@ -191,13 +191,13 @@ export const WAYS: readonly Way[] = [
     icon: 'logs',
     receiver: 'journald',
     logs: true,
-    says: 'Belfry reads the journal of this machine, as far as its user may. Other machines upload theirs.',
+    says: 'Belfry reads the systemd journal of this host, as far as its user has permission. Other hosts can upload their journals.',
     steps: (c) => [
       {
-        text: 'On another machine, in /etc/systemd/journal-upload.conf:',
+        text: 'On the other host, in /etc/systemd/journal-upload.conf:',
         code: `[Upload]\nURL=${c.key ? c.origin.replace('://', `://belfry:${c.key}@`) : c.origin}/insert/journald`,
       },
-      { text: 'Then:', code: 'systemctl enable --now systemd-journal-upload' },
+      { text: 'Then start the uploader:', code: 'systemctl enable --now systemd-journal-upload' },
     ],
   },
   {
@@ -208,14 +208,14 @@ export const WAYS: readonly Way[] = [
     opens: 'fluent.listen',
     logs: true,
     keyless: true,
-    says: 'Fluent Bit, Fluentd and Docker’s fluentd driver forward their events, which are acknowledged once they are on disk.',
+    says: 'Send logs with the Forward protocol from Fluent Bit, Fluentd or Docker’s fluentd driver. Events are acknowledged once they are on disk.',
     steps: (c) => [
       {
-        text: 'In Fluent Bit’s configuration:',
+        text: 'In the Fluent Bit configuration:',
         code: `[OUTPUT]\n    Name  forward\n    Match *\n    Host  ${host(c)}\n    Port  ${port(c, 'fluent', 24224)}\n    Require_ack_response true`,
       },
       {
-        text: 'The lines of one container:',
+        text: 'To collect the logs of one container:',
         code: `docker run --log-driver fluentd --log-opt fluentd-address=${host(c)}:${port(c, 'fluent', 24224)} nginx`,
       },
     ],
@@ -228,14 +228,14 @@ export const WAYS: readonly Way[] = [
     opens: 'gelf.listen',
     logs: true,
     keyless: true,
-    says: 'What sends to Graylog: Docker’s gelf driver and the libraries for GELF, by UDP, TCP or HTTP.',
+    says: 'Send Graylog (GELF) messages over UDP, TCP or HTTP from Docker’s gelf driver or a GELF library.',
     steps: (c) => [
       {
-        text: 'The lines of one container:',
+        text: 'To collect the logs of one container:',
         code: `docker run --log-driver gelf --log-opt gelf-address=udp://${host(c)}:${port(c, 'gelf', 12201)} nginx`,
       },
       {
-        text: 'A message by hand:',
+        text: 'Send a test message:',
         code: `curl -H 'Content-Type: application/json'${bearer(c)}${header(c)} \\\n  -d '{"version":"1.1","host":"web01","short_message":"hello"}' \\\n  ${c.origin}/gelf`,
       },
     ],
@@ -246,10 +246,10 @@ export const WAYS: readonly Way[] = [
     icon: 'traces',
     receiver: 'zipkin',
     traces: true,
-    says: 'Programs with a Zipkin client, Brave or Spring Boot send spans as JSON.',
+    says: 'Send spans as Zipkin JSON from a Zipkin client, Brave or Spring Boot.',
     steps: (c) => [
-      { text: 'The address for the client:', code: `${c.origin}/api/v2/spans` },
-      { text: 'Or one span by hand:', code: spanByHand(c) },
+      { text: 'Set the client’s endpoint to:', code: `${c.origin}/api/v2/spans` },
+      { text: 'Or send a test span:', code: spanByHand(c) },
     ],
   },
   {
@@ -258,10 +258,10 @@ export const WAYS: readonly Way[] = [
     icon: 'traces',
     receiver: 'jaeger',
     traces: true,
-    says: 'Programs with a Jaeger client send spans as Thrift over HTTP. Newer ones speak OpenTelemetry.',
+    says: 'Send spans as Thrift over HTTP from a Jaeger client. Newer clients use OpenTelemetry.',
     steps: (c) => [
       {
-        text: 'For a program with a Jaeger client:',
+        text: 'For an application with a Jaeger client:',
         code: `export JAEGER_SERVICE_NAME=web\nexport JAEGER_ENDPOINT=${c.origin}/api/traces\nexport JAEGER_SAMPLER_TYPE=const JAEGER_SAMPLER_PARAM=1${c.key ? `\nexport JAEGER_AUTH_TOKEN=${c.key}` : ''}`,
       },
     ],
@@ -274,14 +274,14 @@ export const WAYS: readonly Way[] = [
     traces: true,
     // its tracers send keys to Datadog alone
     keyless: true,
-    says: 'Programs with one of Datadog’s tracers, as they are. On this machine they find Belfry by themselves, at port 8126.',
+    says: 'Send spans from unmodified Datadog tracers. Tracers on this host reach Belfry on the default port 8126.',
     steps: (c) => [
       {
-        text: 'The address, for a tracer that looks elsewhere:',
+        text: 'To set the agent address explicitly:',
         code: `export DD_TRACE_AGENT_URL=${c.origin}\nexport DD_SERVICE=web DD_ENV=prod`,
       },
       {
-        text: 'Then the program as ever, here one in Python:',
+        text: 'Then run the application as usual, for example in Python:',
         code: 'pip install ddtrace\nddtrace-run python3 app.py',
       },
     ],
@@ -294,10 +294,10 @@ export const WAYS: readonly Way[] = [
     opens: 'xray.listen',
     traces: true,
     keyless: true,
-    says: 'Programs with one of X-Ray’s SDKs, which send to its daemon. Belfry takes the daemon’s place, at port 2000.',
+    says: 'Send segments from the AWS X-Ray SDKs. Belfry replaces the X-Ray daemon on port 2000.',
     steps: (c) => [
       {
-        text: 'The address of the daemon; the second one tells the SDK which share of requests to trace:',
+        text: 'Set the daemon address. The SDK fetches its sampling rules from the TCP address:',
         code: `export AWS_XRAY_DAEMON_ADDRESS='udp:${host(c)}:${port(c, 'xray', 2000)} tcp:${c.address}'`,
       },
     ],
@@ -308,23 +308,23 @@ export const WAYS: readonly Way[] = [
     icon: 'link',
     receiver: 'scrape',
     fetched: true,
-    says: 'Belfry reads the metrics of exporters itself, at an interval.',
+    says: 'Belfry scrapes Prometheus exporters at a fixed interval.',
     makes: ['up'],
     steps: () => [
       {
-        text: 'Here, without a restart:',
+        text: 'In the UI, without a restart:',
         page: { title: 'Add a target', path: '/targets', params: { new: '1' } },
       },
       {
-        text: 'Or on the command line, every 15 seconds:',
+        text: 'Or on the command line, with a 15-second interval:',
         code: 'belfry serve --scrape 127.0.0.1:9100 --scrape 127.0.0.1:9187/metrics',
       },
       {
-        text: 'With the configuration of an existing Prometheus, which is reloaded when it changes:',
+        text: 'Or with an existing Prometheus configuration, which is reloaded when it changes:',
         code: 'belfry serve --set scrape.config_file=/etc/prometheus/prometheus.yml',
       },
       {
-        text: 'The page Targets shows which targets answer. So does this query:',
+        text: 'Check target health on the Targets page, or with this query:',
         code: "belfry query 'up'",
       },
     ],
@@ -335,14 +335,14 @@ export const WAYS: readonly Way[] = [
     icon: 'code',
     receiver: 'prometheus_import',
     makes: ['room_temperature_celsius'],
-    says: 'Lines in the Prometheus text format, from a script or by hand. Without a timestamp a sample gets the time it arrives.',
+    says: 'Push samples in the Prometheus text format from a script or a shell. Samples without a timestamp use the ingestion time.',
     steps: (c) => [
       {
-        text: 'One sample:',
+        text: 'Push one sample:',
         code: `echo 'room_temperature_celsius{room="attic"} 21.5' | \\\n  curl --data-binary @-${bearer(c)}${header(c)} ${c.origin}/api/v1/import/prometheus`,
       },
       {
-        text: 'All that an exporter exposes, once:',
+        text: 'Push a single scrape of an exporter:',
         code: `curl -s http://localhost:9100/metrics | \\\n  curl --data-binary @-${bearer(c)}${header(c)} ${c.origin}/api/v1/import/prometheus`,
       },
     ],
@@ -353,14 +353,14 @@ export const WAYS: readonly Way[] = [
     icon: 'metrics',
     receiver: 'influx',
     makes: ['room_temperature'],
-    says: 'Telegraf and whatever else writes InfluxDB lines, of 1.x or 2.x. A field becomes the metric measurement_field; text fields are left out.',
+    says: 'Send InfluxDB line protocol (1.x or 2.x) from Telegraf or any other client. Each field becomes the metric measurement_field; string fields are skipped.',
     steps: (c) => [
       {
-        text: 'Put this into telegraf.conf:',
+        text: 'Add this to telegraf.conf:',
         code: `[[outputs.influxdb_v2]]\n  urls = ["${c.origin}"]\n  organization = "belfry"\n  bucket = "telegraf"\n${c.key ? `  token = "${c.key}"\n` : ''}${other(c) ? `  [outputs.influxdb_v2.http_headers]\n    X-Scope-OrgID = "${c.tenant}"\n` : ''}`.trimEnd(),
       },
       {
-        text: 'Or one line by hand:',
+        text: 'Or send a test line:',
         code: `curl --data-binary 'room,name=attic temperature=21.5,humidity=48i'${bearer(c)}${header(c)} \\\n  '${c.origin}/write?db=home'`,
       },
     ],
@@ -371,10 +371,10 @@ export const WAYS: readonly Way[] = [
     icon: 'metrics',
     receiver: 'opentsdb',
     makes: ['room.temperature'],
-    says: 'Collectors that put points as JSON over HTTP: tcollector, Icinga, Telegraf’s OpenTSDB output.',
+    says: 'Send OpenTSDB JSON over HTTP from tcollector, Icinga or Telegraf’s OpenTSDB output.',
     steps: (c) => [
       {
-        text: 'One point; an array of them works, too:',
+        text: 'Send one data point, or an array of data points:',
         code: `curl -H 'Content-Type: application/json'${bearer(c)}${header(c)} \\\n  -d '{"metric":"room.temperature","timestamp":'$(date +%s)',"value":21.5,"tags":{"room":"attic"}}' \\\n  '${c.origin}/api/put?details'`,
       },
     ],
@@ -385,18 +385,18 @@ export const WAYS: readonly Way[] = [
     icon: 'metrics',
     receiver: 'monasca',
     makes: ['room.temperature'],
-    says: 'The monasca command line, monasca-agent and whatever else speaks Monasca’s REST API v2.0. Its usual port 8070 works on this machine, too.',
+    says: 'Use the monasca CLI, monasca-agent or any other client of the Monasca REST API v2.0. The standard port 8070 also works on this host.',
     steps: (c) => [
       {
-        text: 'A user to log in with; the project is the tenant:',
+        text: 'Create a user. The project is the tenant:',
         code: `belfry user add ann --project ${c.tenant} --role monasca-user --password-stdin`,
       },
       {
-        text: 'Where the command line finds Belfry:',
+        text: 'Point the CLI at Belfry:',
         code: `export OS_AUTH_URL=${c.origin}/identity/v3 OS_USERNAME=ann OS_PASSWORD=... OS_PROJECT_NAME=${c.tenant}\nexport OS_USER_DOMAIN_NAME=Default OS_PROJECT_DOMAIN_NAME=Default\nmonasca metric-create room.temperature 21.5 --dimensions room=attic`,
       },
       {
-        text: 'Or by hand:',
+        text: 'Or send a test sample:',
         code: `curl -H 'Content-Type: application/json'${bearer(c)}${header(c)} \\\n  -d '{"name":"room.temperature","dimensions":{"room":"attic"},"timestamp":'$(date +%s)'000,"value":21.5}' \\\n  ${c.origin}/monasca/v2.0/metrics`,
       },
     ],
@@ -409,14 +409,14 @@ export const WAYS: readonly Way[] = [
     opens: 'statsd.listen',
     keyless: true,
     makes: ['page.views'],
-    says: 'Programs that count with a statsd or DogStatsD client. Counters only grow, so ask with rate(); timers and histograms become native histograms.',
+    says: 'Send metrics from a statsd or DogStatsD client. Counters are cumulative, so query them with rate(). Timers and histograms become native histograms.',
     steps: (c) => [
       {
-        text: `Point the client at UDP port ${port(c, 'statsd', 8125)} (TCP works, too), or by hand:`,
+        text: `Point the client at UDP or TCP port ${port(c, 'statsd', 8125)}, or send test metrics:`,
         code: `printf 'page.views:1|c|#page:home\\ncheckout.ms:48|ms' | nc -u -w1 ${host(c)} ${port(c, 'statsd', 8125)}`,
       },
       {
-        text: 'It is written every ten seconds. Names keep their dots:',
+        text: 'Metrics are flushed every 10 seconds. Names keep their dots:',
         code: `belfry query 'rate({"page.views"}[1m])'\nbelfry query 'histogram_quantile(0.95, rate({"checkout.ms"}[5m]))'`,
       },
     ],
@@ -429,14 +429,14 @@ export const WAYS: readonly Way[] = [
     opens: 'graphite.listen',
     keyless: true,
     makes: ['servers.web01.load'],
-    says: 'Whatever sends to carbon: lines by TCP or UDP, pickles to a port of their own. Tags become labels, paths keep their dots.',
+    says: 'Send the carbon plaintext protocol over TCP or UDP, or pickle on a separate port. Tags become labels, and paths keep their dots.',
     steps: (c) => [
       {
-        text: 'A line by hand:',
+        text: 'Send a test line:',
         code: `echo "servers.web01.load;dc=eu 1.5 $(date +%s)" | nc -N ${host(c)} ${port(c, 'graphite', 2003)}`,
       },
       {
-        text: 'To query one path, or many:',
+        text: 'Query one path or several:',
         code: `belfry query '{"servers.web01.load"}'\nbelfry query '{__name__=~"servers[.].*[.]load"}'`,
       },
     ],
@@ -447,14 +447,14 @@ export const WAYS: readonly Way[] = [
     icon: 'disk',
     receiver: 'csv',
     makes: ['temperature'],
-    says: 'Tables and exports: comma-separated values with a word for each column, or the JSON lines that VictoriaMetrics and Belfry export.',
+    says: 'Import CSV with a format that describes each column, or JSON lines exported by VictoriaMetrics or Belfry.',
     steps: (c) => [
       {
-        text: 'Columns that are a time, a label and a metric:',
+        text: 'CSV with a time, a label and a metric column:',
         code: `echo "$(date +%s),attic,21.5" | \\\n  curl --data-binary @-${bearer(c)}${header(c)} \\\n  '${c.origin}/api/v1/import/csv?format=1:time:unix_s,2:label:room,3:metric:temperature'`,
       },
       {
-        text: 'JSON lines, exported from any server that has /api/v1/export:',
+        text: 'JSON lines from any server that supports /api/v1/export:',
         code: `curl -s '${c.origin}/api/v1/export?match[]=up' > up.jsonl\ncurl --data-binary @up.jsonl${bearer(c)}${header(c)} ${c.origin}/api/v1/import`,
       },
     ],
@@ -464,10 +464,10 @@ export const WAYS: readonly Way[] = [
     title: 'belfry import',
     icon: 'disk',
     receiver: 'prometheus_import',
-    says: 'Files of samples with timestamps, as old as the retention allows.',
+    says: 'Backfill timestamped samples from files, within the retention period.',
     steps: (c) => [
       {
-        text: 'A file in the text format:',
+        text: 'From a file in the Prometheus text format:',
         code: `belfry import --url ${c.origin}${c.key ? ` --key ${c.key}` : ''} samples.txt`,
       },
       {
@@ -483,10 +483,13 @@ export const WAYS: readonly Way[] = [
     receiver: 'host',
     fetched: true,
     makes: ['node_load1'],
-    says: 'Belfry measures the machine it runs on, under node_exporter’s names, so that existing dashboards fit. Nothing to do.',
+    says: 'Belfry collects metrics from its own host under node_exporter’s metric names, so existing dashboards work. No setup is needed.',
     steps: () => [
-      { text: 'It is on by default. To look at it:', code: "belfry query 'node_load1'" },
-      { text: 'To switch it off, in belfry.toml:', code: '[host]\nenabled = false' },
+      {
+        text: 'Host metrics are enabled by default. To query them:',
+        code: "belfry query 'node_load1'",
+      },
+      { text: 'To disable them, in belfry.toml:', code: '[host]\nenabled = false' },
     ],
   },
   {
@@ -494,11 +497,11 @@ export const WAYS: readonly Way[] = [
     title: 'Grafana',
     icon: 'dash',
     receiver: '',
-    says: 'Grafana reads Belfry as a Prometheus data source.',
+    says: 'Add Belfry to Grafana as a Prometheus data source.',
     steps: (c) => [
-      { text: 'Connections → Add new → Prometheus, with this address:', code: c.origin },
+      { text: 'Connections → Add new → Prometheus, with this URL:', code: c.origin },
       {
-        text: 'Or as provisioning/datasources/belfry.yaml:',
+        text: 'Or provision it in provisioning/datasources/belfry.yaml:',
         code: `apiVersion: 1\ndatasources:\n  - name: Belfry\n    type: prometheus\n    access: proxy\n    url: ${c.origin}\n    jsonData:\n      httpMethod: POST\n      prometheusType: Prometheus${c.key ? `\n      httpHeaderName1: Authorization\n    secureJsonData:\n      httpHeaderValue1: Bearer ${c.key}` : ''}`,
       },
     ],
@@ -508,7 +511,7 @@ export const WAYS: readonly Way[] = [
     title: 'promtool',
     icon: 'code',
     receiver: '',
-    says: 'Prometheus’ own command-line tool asks Belfry as it asks Prometheus.',
+    says: 'promtool, the Prometheus command-line tool, can query Belfry directly.',
     steps: (c) => [
       { text: 'An instant query:', code: `promtool query instant ${c.origin} 'node_load1'` },
       {

@@ -21,15 +21,15 @@ export function Bands({ monitor }: { monitor: Monitor }) {
     [at, setAt] = useState(0),
     s = d?.series[Math.min(at, d.series.length - 1)];
   if (l.error) return <Fault l={l} what="the preview" />;
-  if (!d) return <Waiting rows={3} what="a day as the monitor sees it" sinceMs={l.sinceMs} />;
-  if (!s) return <Empty icon="clock" title="The query gives no series in the last day" />;
+  if (!d) return <Waiting rows={3} what="the preview of the last day" sinceMs={l.sinceMs} />;
+  if (!s) return <Empty icon="clock" title="The query returned no series in the last day" />;
   return (
     <>
       <div class="prow small">
         <b>{plural(s.anomalies, 'anomaly', 'anomalies')}</b>
         <span class="dim">
-          in the last day, found by {s.detector.replace(/_/g, ' ')}
-          {s.cycle > 1 ? `, a season of ${s.cycle} values` : ''}
+          in the last day, detected by {s.detector.replace(/_/g, ' ')}
+          {s.cycle > 1 ? `, season length ${s.cycle} samples` : ''}
         </span>
         <span class="grow" />
         {d.series.length > 1 && (
@@ -98,7 +98,7 @@ function BandChart({ s, stepMs, query }: { s: BandSeries; stepMs: number; query:
       onBrush={() => undefined}
       onZoom={() => undefined}
       onBack={() => undefined}
-      title="Value and what was expected"
+      title="Actual and expected values"
     />
   );
 }

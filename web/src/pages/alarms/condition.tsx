@@ -15,8 +15,8 @@ import { MonascaText, NO_DATA } from './rings_when.tsx';
 
 export type Mode = 'words' | 'text' | 'promql' | 'logql';
 const MODES = [
-  ['words', 'Words'],
-  ['text', 'Text'],
+  ['words', 'Builder'],
+  ['text', 'Expression'],
   ['promql', 'PromQL'],
   ['logql', 'LogQL'],
 ] as const;
@@ -49,11 +49,11 @@ export function ConditionPanel({
         <h2 id="cd">Condition</h2>
         <span class="sub">
           {isQuery
-            ? 'the result of a query is compared with a limit'
-            : 'words and text are two forms of the same condition'}
+            ? 'compares the query result with a threshold'
+            : 'the builder and the expression edit the same condition'}
         </span>
         <span class="r">
-          <Seg label="Written as" value={mode} options={MODES} onPick={onMode} />
+          <Seg label="Editor mode" value={mode} options={MODES} onPick={onMode} />
         </span>
       </header>
       <div class="pbox">
@@ -98,7 +98,7 @@ export function ConditionPanel({
           <textarea
             class="inp area mono"
             rows={3}
-            aria-label="Expression"
+            aria-label="Alarm expression"
             aria-invalid={!!refused}
             placeholder="max(cpu.idle_perc{hostname=tower-1}, 60) < 10 times 3"
             spellcheck={false}
@@ -124,7 +124,7 @@ export function ConditionPanel({
         )}
         {!isQuery ? (
           <Names
-            label="One alarm for each"
+            label="One alarm per"
             value={d.match_by}
             metrics={parts.map((p) => p.metric).filter(Boolean)}
             onChange={(match_by) => set({ match_by })}
@@ -134,19 +134,19 @@ export function ConditionPanel({
             <Duration
               label="For"
               ms={d.for_ms}
-              none="at once"
-              hint="pending until then"
+              none="immediately"
+              hint="pending period"
               onChange={(for_ms) => set({ for_ms })}
             />
             <Duration
               label="Keep firing for"
               ms={d.keep_firing_for_ms}
               none="0s"
-              hint="after the condition is no longer true"
+              hint="after the condition clears"
               onChange={(keep_firing_for_ms) => set({ keep_firing_for_ms })}
             />
             <Duration
-              label="Evaluated every"
+              label="Evaluation interval"
               ms={d.interval_ms}
               none=""
               onChange={(interval_ms) => set({ interval_ms })}
@@ -155,14 +155,14 @@ export function ConditionPanel({
         )}
         {isQuery && (
           <div class="prow small">
-            <span class="dim">Without data the state is</span>
+            <span class="dim">State on no data</span>
             <Choose
-              label="State without data"
+              label="State on no data"
               value={d.no_data}
               options={NO_DATA}
               onPick={(v) => set({ no_data: v as Draft['no_data'] })}
             />
-            <span class="faint">one alarm for each series</span>
+            <span class="faint">one alarm per series</span>
           </div>
         )}
       </div>
@@ -214,18 +214,18 @@ function QueryCondition({ d, set }: { d: Draft; set: (c: Partial<Draft>) => void
             <Choose
               label="Comparison"
               value={held.op}
-              options={[...OPS, ['==', 'equal to'], ['!=', 'other than']]}
+              options={[...OPS, ['==', 'equal to'], ['!=', 'not equal to']]}
               onPick={(op) => put({ op })}
             />
             <NumberInput
-              label="Limit"
+              label="Threshold"
               value={held.threshold}
               onChange={(threshold) => threshold !== null && put({ threshold })}
             />
           </>
         ) : (
           <span class="faint small">
-            The query contains the limit: each series it returns is an alarm.
+            The query includes the threshold: each returned series is an alarm.
           </span>
         )}
         <label class="chk">
@@ -235,7 +235,7 @@ function QueryCondition({ d, set }: { d: Draft; set: (c: Partial<Draft>) => void
             disabled={!c && !!d.expression.trim()}
             onChange={(e) => setWhole(e.currentTarget.checked)}
           />
-          the limit is part of the query
+          threshold is part of the query
         </label>
       </div>
     </>

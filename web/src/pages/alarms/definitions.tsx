@@ -36,7 +36,7 @@ export function Definitions() {
       <Head tab="definitions" />
       <div class="head">
         <Seg
-          label="Kind"
+          label="Definition type"
           value={tab}
           options={
             [
@@ -121,12 +121,12 @@ function List() {
         toast({
           kind: 'ok',
           text: d.actions_enabled
-            ? `Notifications of “${d.name}” are off`
-            : `Notifications of “${d.name}” are on`,
+            ? `Notifications disabled for “${d.name}”`
+            : `Notifications enabled for “${d.name}”`,
         });
         setTurn((n) => n + 1);
       },
-      (e: unknown) => toast({ kind: 'error', text: 'Nothing was changed', detail: messageOf(e) }),
+      (e: unknown) => toast({ kind: 'error', text: 'The change failed', detail: messageOf(e) }),
     );
   };
   return (
@@ -135,7 +135,7 @@ function List() {
         <h2 id="df">Definitions</h2>
         <span class="sub">
           {plural(l.data.length, 'definition')}
-          {l.error && `, not up to date: ${l.error}`}
+          {l.error && `, refresh failed: ${l.error}`}
         </span>
       </header>
       {!l.data.length ? (
@@ -148,8 +148,8 @@ function List() {
             </a>
           }
         >
-          A definition is a condition and who is notified. Begin with a template, or with “Alarm on
-          this” on any chart.
+          A definition specifies a condition and who to notify. Start from a template, or use “Alarm
+          on this” on any chart.
         </Empty>
       ) : !found.length ? (
         <Empty
@@ -176,7 +176,7 @@ function List() {
                 Alarms
               </th>
               <th scope="col" class="d1 only-l">
-                Changed
+                Updated
               </th>
               <th scope="col" class="d3">
                 <span class="vh">Actions</span>
@@ -223,7 +223,7 @@ function List() {
                 </td>
                 <td class="faint only-l">
                   {d.ready_made ? (
-                    <Chip v="ready-made" title="Came with Belfry" />
+                    <Chip v="built-in" title="Included with Belfry" />
                   ) : (
                     ago(d.updated_ms, serverNow())
                   )}
@@ -235,9 +235,9 @@ function List() {
                         type="button"
                         class={'ctl sm ghost icon' + (d.actions_enabled ? '' : ' on')}
                         aria-pressed={!d.actions_enabled}
-                        aria-label={`${d.actions_enabled ? 'Stop' : 'Start'} notifications of ${d.name}`}
+                        aria-label={`${d.actions_enabled ? 'Disable' : 'Enable'} notifications for ${d.name}`}
                         title={
-                          d.actions_enabled ? 'Stop its notifications' : 'Its notifications are off'
+                          d.actions_enabled ? 'Disable notifications' : 'Notifications are disabled'
                         }
                         onClick={() => flip(d)}
                       >
@@ -263,7 +263,7 @@ function List() {
       {gone && (
         <Ask
           title={`Delete “${gone.name}”?`}
-          verb="Delete the definition"
+          verb="Delete definition"
           danger
           onClose={() => setGone(null)}
           run={async () => {
@@ -273,8 +273,9 @@ function List() {
           }}
         >
           <p class="dim">
-            Its {plural(gone.alarms.OK + gone.alarms.ALARM + gone.alarms.UNDETERMINED, 'alarm')} and
-            their history are deleted, too. This cannot be undone.
+            This also deletes its{' '}
+            {plural(gone.alarms.OK + gone.alarms.ALARM + gone.alarms.UNDETERMINED, 'alarm')} and
+            their history. This cannot be undone.
           </p>
         </Ask>
       )}

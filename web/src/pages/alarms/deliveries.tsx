@@ -58,8 +58,8 @@ export function Deliveries() {
       <header class="wrap-h">
         <h2 id="dv">Deliveries</h2>
         <span class="sub">
-          {l.data ? `the newest ${plural(l.data.length, 'delivery', 'deliveries')}` : ''}
-          {l.error && l.data ? `, not up to date: ${l.error}` : ''}
+          {l.data ? `latest ${plural(l.data.length, 'delivery', 'deliveries')}` : ''}
+          {l.error && l.data ? `, refresh failed: ${l.error}` : ''}
         </span>
         <span class="r">
           {alarm && (
@@ -71,9 +71,9 @@ export function Deliveries() {
             />
           )}
           <Choose
-            label="Method"
+            label="Receiver"
             value={method}
-            options={[['', 'every method'], ...methods.map((m) => [m.id, m.name] as const)]}
+            options={[['', 'all receivers'], ...methods.map((m) => [m.id, m.name] as const)]}
             onPick={(v) => setParams({ method: v || undefined })}
           />
           <Seg
@@ -93,7 +93,7 @@ export function Deliveries() {
       ) : !l.data.length ? (
         <Empty
           icon="share"
-          title={filtered ? 'No delivery matches' : 'Nothing has been sent yet'}
+          title={filtered ? 'No matching deliveries' : 'No notifications sent yet'}
           actions={
             filtered ? (
               <button
@@ -107,32 +107,32 @@ export function Deliveries() {
               </button>
             ) : (
               <a class="ctl sm" href={href('/alarms/notifications')}>
-                Methods
+                Receivers
               </a>
             )
           }
         >
-          {filtered ? '' : 'Each notification is listed here with the answer of its receiver.'}
+          {filtered ? '' : 'Each notification is listed here with the receiver’s response.'}
         </Empty>
       ) : (
         <table class="tbl fixed dels">
           <thead>
             <tr>
               <th scope="col" class="v1">
-                When
+                Time
               </th>
               <th scope="col">Alarm</th>
               <th scope="col" class="v2">
-                To
+                Receiver
               </th>
               <th scope="col" class="v3">
-                Delivery
+                Status
               </th>
               <th scope="col" class="only-l">
-                Answer
+                Response
               </th>
               <th scope="col" class="num v4 only-l">
-                Took
+                Duration
               </th>
             </tr>
           </thead>

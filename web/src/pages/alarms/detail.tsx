@@ -71,14 +71,14 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
         toast({ kind: 'ok', text: done });
         again();
       },
-      (e: unknown) => toast({ kind: 'error', text: 'Nothing was changed', detail: messageOf(e) }),
+      (e: unknown) => toast({ kind: 'error', text: 'The change failed', detail: messageOf(e) }),
     );
   };
   const back = (
     <button
       type="button"
       class="ctl sm ghost icon"
-      aria-label="Close the alarm"
+      aria-label="Close alarm"
       title="Close (Esc)"
       onClick={onClose}
     >
@@ -117,7 +117,7 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
             <button
               type="button"
               class="ctl sm"
-              onClick={() => quick(unackAlarm(id), 'Acknowledgement removed')}
+              onClick={() => quick(unackAlarm(id), 'Acknowledgment removed')}
             >
               <Ico n="x" s />
               Unacknowledge
@@ -149,7 +149,7 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
             <button
               type="button"
               class="ctl sm icon"
-              aria-label="More about this alarm"
+              aria-label="More alarm actions"
               aria-haspopup="dialog"
               aria-expanded={open === 'more'}
               onClick={() => setOpen(open === 'more' ? '' : 'more')}
@@ -164,7 +164,7 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
                     href={href(`/alarms/definitions/${encodeURIComponent(d.definition.id)}`)}
                   >
                     <Ico n="settings" s />
-                    Edit the definition
+                    Edit definition
                   </a>
                 )}
                 {d.chart && (
@@ -189,18 +189,18 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
                   href={href('/alarms/notifications', { tab: 'deliveries', alarm: a.id })}
                 >
                   <Ico n="share" s />
-                  Its deliveries
+                  View deliveries
                 </a>
                 <button
                   type="button"
                   class="pi"
                   onClick={() => {
                     setOpen('');
-                    void copy(a.id, 'Id');
+                    void copy(a.id, 'ID');
                   }}
                 >
                   <Ico n="copy" s />
-                  Copy its id
+                  Copy ID
                 </button>
                 <button type="button" class="pi" onClick={() => setOpen('delete')}>
                   <Ico n="trash" s />
@@ -245,7 +245,7 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
       {open === 'delete' && (
         <Ask
           title={`Delete “${a.name}”?`}
-          verb="Delete the alarm"
+          verb="Delete alarm"
           danger
           onClose={() => setOpen('')}
           run={async () => {
@@ -255,8 +255,8 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
           }}
         >
           <p class="dim">
-            Its state and history are removed. If its series still arrive, the definition creates it
-            again.
+            This removes the alarm’s state and history. If its series still receive data, the
+            definition recreates the alarm.
           </p>
         </Ask>
       )}
@@ -277,7 +277,7 @@ function Sentence({ d, a, stale }: { d: AlarmDetail; a: Alarm; stale: string }) 
         {value && (
           <>
             {nameOfValue(d.chart) ?? 'The value'} is <b>{value}</b>
-            {d.chart?.threshold != null ? `, the limit is ${fmt(d.chart.threshold, unit)}` : ''}
+            {d.chart?.threshold != null ? `, the threshold is ${fmt(d.chart.threshold, unit)}` : ''}
             .{' '}
           </>
         )}
@@ -286,7 +286,7 @@ function Sentence({ d, a, stale }: { d: AlarmDetail; a: Alarm; stale: string }) 
         )}
         {told.length > 0 && (
           <>
-            {told.every((n) => n.status === 'pending') ? 'Being sent to ' : 'Sent to '}
+            {told.every((n) => n.status === 'pending') ? 'Sending to ' : 'Sent to '}
             {told.slice(0, 3).map((n, i) => (
               <span key={i}>
                 {i > 0 && (i === Math.min(3, told.length) - 1 ? ' and ' : ', ')}
@@ -303,7 +303,7 @@ function Sentence({ d, a, stale }: { d: AlarmDetail; a: Alarm; stale: string }) 
           </>
         )}
         {told.length === 0 && a.state === 'ALARM' && (
-          <span class="faint"> Nobody has been notified of this ALARM.</span>
+          <span class="faint"> No notifications were sent for this ALARM.</span>
         )}
       </p>
       <div class="tags">
@@ -328,7 +328,7 @@ function Sentence({ d, a, stale }: { d: AlarmDetail; a: Alarm; stale: string }) 
         <p class="dnote">
           <Ico n="check" s />
           <span>
-            <b>Acknowledged</b> by {a.acknowledged.by || 'somebody'}: “{a.acknowledged.reason}”
+            <b>Acknowledged</b> by {a.acknowledged.by || 'unknown user'}: “{a.acknowledged.reason}”
             {a.acknowledged.until_ms ? `, until ${clock(a.acknowledged.until_ms, t)}` : ''}
           </span>
         </p>
@@ -346,10 +346,8 @@ function Sentence({ d, a, stale }: { d: AlarmDetail; a: Alarm; stale: string }) 
         <p class="dnote">
           <Ico n="mute" s />
           <span>
-            {a.silenced_by.length === 1
-              ? 'A silence stops'
-              : `${a.silenced_by.length} silences stop`}{' '}
-            its notifications.{' '}
+            Notifications are suppressed by{' '}
+            {a.silenced_by.length === 1 ? 'a silence' : `${a.silenced_by.length} silences`}.{' '}
             <a class="link" href={href('/alarms/notifications', { tab: 'silences' })}>
               Silences
             </a>
@@ -359,12 +357,12 @@ function Sentence({ d, a, stale }: { d: AlarmDetail; a: Alarm; stale: string }) 
       {!a.actions_enabled && (
         <p class="dnote">
           <Ico n="mute" s />
-          <span>Its notifications are switched off in the definition.</span>
+          <span>Notifications are disabled in the definition.</span>
         </p>
       )}
       {stale && (
         <p class="stale-note" role="status">
-          <Glyph s="undet" /> Not up to date: {stale}
+          <Glyph s="undet" /> Refresh failed: {stale}
         </p>
       )}
     </>

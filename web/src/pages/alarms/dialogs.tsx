@@ -30,11 +30,11 @@ export function EndField({ value, onPick }: { value: string; onPick: (v: string)
   return (
     <div class="fld">
       <span class="label">Until</span>
-      <Seg label="How long" value={known ? value : ''} options={ENDS} onPick={onPick} />
+      <Seg label="Duration" value={known ? value : ''} options={ENDS} onPick={onPick} />
       {!known && (
         <input
           class="inp"
-          aria-label="How long, or until when"
+          aria-label="Duration or end time"
           placeholder="90m, 18:00, 2026-12-01 09:00"
           value={value}
           onInput={(e) => onPick(e.currentTarget.value)}
@@ -44,8 +44,8 @@ export function EndField({ value, onPick }: { value: string; onPick: (v: string)
         {end
           ? `ends ${clock(end, serverNow())}`
           : value
-            ? 'write a duration (90m), or a time that is still to come (18:00)'
-            : 'an end is needed'}
+            ? 'enter a duration (90m) or a future time (18:00)'
+            : 'an end time is required'}
       </span>
     </div>
   );
@@ -67,8 +67,8 @@ export function AckDialog({ a, onClose }: { a: Alarm; onClose: () => void }) {
       }}
     >
       <p class="dim small">
-        Shows that somebody is working on it. It stays in the list; notifications are not repeated
-        until the end.
+        Marks the alarm as being handled. It stays in the list, and repeat notifications pause until
+        the end time.
       </p>
       <Fld label="Reason">
         <input
@@ -106,7 +106,7 @@ export function MuteDialog({ a, onClose }: { a: Alarm; onClose: () => void }) {
       }}
     >
       <p class="dim small">
-        No notifications are sent for this one alarm until the end. Its state and history are still
+        Suppresses notifications for this alarm until the end time. Its state and history are still
         recorded.
       </p>
       <Fld label="Reason">
@@ -115,7 +115,7 @@ export function MuteDialog({ a, onClose }: { a: Alarm; onClose: () => void }) {
           data-first
           value={reason}
           maxLength={500}
-          placeholder="planned work on the database"
+          placeholder="planned database maintenance"
           onInput={(e) => setReason(e.currentTarget.value)}
         />
       </Fld>

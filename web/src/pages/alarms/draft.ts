@@ -34,9 +34,10 @@ export function draftOf(d: Definition): Draft {
 
 /** Why it cannot be saved yet; '' when it can. */
 export function missing(d: Draft): string {
-  if (!d.name.trim()) return 'A name is missing.';
-  if (!d.expression.trim()) return 'A condition is missing.';
-  if (d.language !== 'monasca' && d.interval_ms < 1000) return 'The interval is below a second.';
+  if (!d.name.trim()) return 'A name is required.';
+  if (!d.expression.trim()) return 'A condition is required.';
+  if (d.language !== 'monasca' && d.interval_ms < 1000)
+    return 'The interval must be at least one second.';
   return '';
 }
 
@@ -68,50 +69,50 @@ const promql = (
 });
 export const TEMPLATES: readonly Template[] = [
   promql(
-    'Processor busy',
-    'Over 90 % busy for 10 minutes',
+    'High CPU usage',
+    'CPU usage above 90 % for 10 minutes',
     'node_cpu_seconds_total',
     '100 * (1 - avg by (instance) (rate(node_cpu_seconds_total{mode="idle"}[5m]))) > 90',
     { for_ms: 600_000 },
   ),
   promql(
-    'Memory low',
-    'Less than a tenth of memory is left',
+    'Low memory',
+    'Less than 10 % of memory available',
     'node_memory_MemAvailable_bytes',
     '100 * node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes < 10',
     { severity: 'HIGH' },
   ),
   promql(
-    'Disk fills',
-    'Less than a tenth of the disk is left',
+    'Low disk space',
+    'Less than 10 % of disk space available',
     'node_filesystem_avail_bytes',
     '100 * node_filesystem_avail_bytes / node_filesystem_size_bytes < 10',
     { severity: 'HIGH' },
   ),
   promql(
     'Disk full in 3 days',
-    'At the pace of the last 6 hours',
+    'Predicted from the last 6 hours',
     'node_filesystem_avail_bytes',
     'predict_linear(node_filesystem_avail_bytes[6h], 3 * 86400) < 0',
     { severity: 'HIGH', for_ms: 1_800_000 },
   ),
-  promql('Load high', 'The load stays above 8', 'node_load1', 'node_load1 > 8', {
+  promql('High load', 'Load average stays above 8', 'node_load1', 'node_load1 > 8', {
     severity: 'LOW',
   }),
-  promql('Target down', 'A scraped target does not answer', 'up', 'up < 1', {
+  promql('Target down', 'A scrape target is unreachable', 'up', 'up < 1', {
     severity: 'HIGH',
     for_ms: 120_000,
   }),
   promql(
-    'Errors',
-    'Over 5 % of requests fail',
+    'High error rate',
+    'More than 5 % of requests fail',
     'http_requests_total',
     '100 * sum by (job) (rate(http_requests_total{code=~"5.."}[5m])) / sum by (job) (rate(http_requests_total[5m])) > 5',
     { severity: 'CRITICAL' },
   ),
   promql(
-    'Errors',
-    'Over 5 % of requests fail',
+    'High error rate',
+    'More than 5 % of requests fail',
     'http_server_request_duration_seconds',
     '100 * sum by (job) (rate(http_server_request_duration_seconds_count{http_response_status_code=~"5.."}[5m])) / sum by (job) (rate(http_server_request_duration_seconds_count[5m])) > 5',
     { severity: 'CRITICAL' },
@@ -119,25 +120,25 @@ export const TEMPLATES: readonly Template[] = [
   // OpenTelemetry's name and that of Prometheus' client libraries; the one that is stored is offered
   ...['http_server_request_duration_seconds', 'http_request_duration_seconds'].map((metric) =>
     promql(
-      'Slow answers',
-      'The 95th percentile is above half a second',
+      'High latency',
+      'p95 latency above 500 ms',
       metric,
       `histogram_quantile(0.95, sum by (le, job) (rate(${metric}_bucket[5m]))) > 0.5`,
       { severity: 'HIGH' },
     ),
   ),
   promql(
-    'Clock off',
-    'The clock is more than 50 ms off',
+    'Clock skew',
+    'Clock offset above 50 ms',
     'node_timex_offset_seconds',
     'abs(node_timex_offset_seconds) > 0.05',
   ),
   {
-    title: 'Processor of a Monasca agent',
-    why: 'The processor is idle less than 10 % of the time',
+    title: 'High CPU usage (Monasca)',
+    why: 'CPU idle time below 10 %',
     needs: 'cpu.idle_perc',
     draft: {
-      name: 'Processor busy',
+      name: 'High CPU usage',
       language: 'monasca',
       expression: 'avg(cpu.idle_perc, 300) < 10 times 2',
       match_by: ['hostname'],
@@ -145,11 +146,11 @@ export const TEMPLATES: readonly Template[] = [
     },
   },
   {
-    title: 'Host silent (Monasca)',
-    why: 'An agent no longer reports',
+    title: 'Host not reporting (Monasca)',
+    why: 'An agent has stopped reporting',
     needs: 'host_alive_status',
     draft: {
-      name: 'Host silent',
+      name: 'Host not reporting',
       language: 'monasca',
       expression: 'max(host_alive_status) > 0',
       match_by: ['hostname'],

@@ -174,8 +174,7 @@ function Form({ before }: { before: Definition | null }) {
     };
 
   const why = missing(d) || form.wrong,
-    refused =
-      fresh && c && !c.valid ? (c.error?.message ?? 'The expression is not understood.') : '';
+    refused = fresh && c && !c.valid ? (c.error?.message ?? 'The expression is invalid.') : '';
   const save = (): void => {
     if (busy || why || !may) return;
     setBusy(true);
@@ -189,8 +188,8 @@ function Form({ before }: { before: Definition | null }) {
           detail: before
             ? ''
             : told
-              ? `It is first evaluated within ${lasted(d.interval_ms)}.`
-              : 'It notifies nobody: no method is chosen.',
+              ? `The first evaluation runs within ${lasted(d.interval_ms)}.`
+              : 'No receiver is selected, so it sends no notifications.',
         });
         go(
           before ? '/alarms/definitions' : '/alarms',
@@ -238,8 +237,8 @@ function Form({ before }: { before: Definition | null }) {
       else
         toast({
           kind: 'info',
-          text: 'This condition cannot be shown as words',
-          detail: refused || 'Expressions with brackets can only be edited as text.',
+          text: 'This condition cannot be shown in the builder',
+          detail: refused || 'Conditions with parentheses can only be edited as an expression.',
         });
       return;
     }
@@ -253,10 +252,10 @@ function Form({ before }: { before: Definition | null }) {
         {leave.dialog}
         <div class="head">
           <h1>{before ? d.name || 'Definition' : 'New alarm'}</h1>
-          {before?.ready_made && <span class="sub">came with Belfry; your changes are kept</span>}
+          {before?.ready_made && <span class="sub">built-in; your changes are preserved</span>}
           <span class="grow" />
           <span class="faint small hide-s" role="status">
-            {!may ? 'Changing needs a sign-in' : why}
+            {!may ? 'Sign in to make changes' : why}
           </span>
           <a class="ctl sm ghost" href={href('/alarms/definitions')}>
             Cancel
@@ -267,7 +266,7 @@ function Form({ before }: { before: Definition | null }) {
             disabled={busy || !!why || !may}
             onClick={save}
           >
-            {before ? 'Save' : 'Make alarm'}
+            {before ? 'Save' : 'Create alarm'}
           </button>
         </div>
         {error && (
@@ -325,7 +324,7 @@ function Form({ before }: { before: Definition | null }) {
             {chartQ && (
               <section class="panel" aria-labelledby="vc">
                 <header>
-                  <h2 id="vc">Value and limit</h2>
+                  <h2 id="vc">Value and threshold</h2>
                   <span class="sub mono cut">{metric}</span>
                 </header>
                 <QueryChart

@@ -43,7 +43,7 @@ export const AboutPanel = ({ d, set }: P) => (
           class="inp"
           value={d.description}
           maxLength={255}
-          placeholder="what it means, what to do"
+          placeholder="what it means and how to respond"
           onInput={(e) => set({ description: e.currentTarget.value })}
         />
       </Fld>
@@ -103,8 +103,8 @@ export function TellPanel({
         <h2 id="tl">Notifications</h2>
         <span class="sub">
           {d.actions_enabled
-            ? 'sent when the alarm changes to a ticked state'
-            : 'switched off; states and history are still recorded'}
+            ? 'sent when the alarm enters a selected state'
+            : 'disabled; state and history are still recorded'}
         </span>
         <span class="r">
           <label class="chk">
@@ -113,34 +113,34 @@ export function TellPanel({
               checked={d.actions_enabled}
               onChange={(e) => set({ actions_enabled: e.currentTarget.checked })}
             />
-            on
+            enabled
           </label>
         </span>
       </header>
       {!m ? (
         l.error ? (
-          <Fault l={l} what="the notification methods" />
+          <Fault l={l} what="the notification receivers" />
         ) : (
-          <Waiting rows={2} what="the methods" sinceMs={l.sinceMs} />
+          <Waiting rows={2} what="the receivers" sinceMs={l.sinceMs} />
         )
       ) : !m.length ? (
         <Empty
           icon="share"
-          title="This alarm notifies nobody"
+          title="This alarm sends no notifications"
           actions={
             <a class="ctl sm" href={href('/alarms/notifications', { new: 'method' })}>
-              Add a notification method
+              Add a receiver
             </a>
           }
         >
-          There is no notification method yet. The alarm works without one and is shown on the page
-          Alarms.
+          There are no notification receivers yet. The alarm still works and appears on the Alarms
+          page.
         </Empty>
       ) : (
         <table class="tbl fixed tell">
           <thead>
             <tr>
-              <th scope="col">Method</th>
+              <th scope="col">Receiver</th>
               {STATES.map((s) => (
                 <th scope="col" class="tc" key={s}>
                   <span class="prow mid0">
@@ -177,17 +177,19 @@ export function TellPanel({
         <p class="note-row" role="status">
           <Glyph s="undet" />
           <span>
-            <b>This alarm notifies nobody.</b>{' '}
+            <b>This alarm sends no notifications.</b>{' '}
             <span class="dim">
               {d.actions_enabled
-                ? 'Tick a method in the column ALARM, or watch the page Alarms.'
-                : 'Its notifications are switched off above.'}
+                ? 'Select a receiver in the ALARM column, or watch the Alarms page.'
+                : 'Notifications are disabled above.'}
             </span>
           </span>
         </p>
       )}
       {!!m?.length && told && !d.alarm_actions.length && (
-        <p class="note-row small dim">No method is ticked: the routing decides who is notified.</p>
+        <p class="note-row small dim">
+          No receiver is selected, so the routing configuration decides who is notified.
+        </p>
       )}
     </section>
   );
@@ -196,19 +198,19 @@ export function TellPanel({
 export const TextsPanel = ({ d, set }: P) => (
   <section class="panel" aria-labelledby="tx">
     <header>
-      <h2 id="tx">Labels and texts</h2>
+      <h2 id="tx">Labels and annotations</h2>
     </header>
     <div class="pbox">
       <PairsField
         label="Labels"
-        hint="for routes and silences"
+        hint="used by routes and silences"
         value={d.labels}
         known={['team', 'service', 'env']}
         onChange={(labels) => set({ labels })}
       />
       <PairsField
         label="Annotations"
-        hint="sent with each notification; may use {{ $value }} and {{ $labels.name }}"
+        hint="included in notifications; supports {{ $value }} and {{ $labels.name }}"
         value={d.annotations}
         known={['summary', 'description', 'runbook_url']}
         onChange={(annotations) => set({ annotations })}

@@ -11,10 +11,10 @@ import { now } from '../../state/time.ts';
 const TITLE: Record<string, string> = {
   created: 'Created',
   joined: 'Series added',
-  changed: 'Changed',
+  changed: 'Updated',
   deleted: 'Deleted',
   acknowledged: 'Acknowledged',
-  unacknowledged: 'Acknowledgement removed',
+  unacknowledged: 'Acknowledgment removed',
   muted: 'Muted',
 };
 const told = (list: readonly Told[]): string => {
@@ -56,7 +56,7 @@ export const History = ({
     <Panel l={l} what="the history">
       {({ entries }) =>
         entries.length === 0 ? (
-          <Empty icon="clock" title="No changes yet" />
+          <Empty icon="clock" title="No state changes yet" />
         ) : (
           <ul class="feed hist">
             {entries.map((e) => {

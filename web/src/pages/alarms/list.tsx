@@ -116,7 +116,7 @@ export function AlarmList({
   const more = d && d.alarms.length < d.total;
   return (
     <div class={'page split alarms' + (chosen ? ' open' : '')}>
-      <section class="col alist" aria-label="List of alarms" ref={list}>
+      <section class="col alist" aria-label="Alarm list" ref={list}>
         <div class="thead row1">
           <Head tab="alarms" />
           <Filter l={l} q={q} show={show} sev={sev} group={group} />
@@ -157,7 +157,7 @@ export function AlarmList({
             <div role="rowgroup">
               <div class="arow ahead" role="row">
                 <span role="columnheader">Alarm</span>
-                <span role="columnheader">For</span>
+                <span role="columnheader">Labels</span>
                 <span role="columnheader">Severity</span>
                 <span role="columnheader">Last 24 hours</span>
                 <span role="columnheader" class="num">
@@ -196,8 +196,8 @@ export function AlarmList({
           <span class="faint small cut" role="status">
             {!d
               ? ''
-              : `${plural(d.total, 'alarm')}${filtered ? ' found' : ''}${said && ` with ${said}`}${d.complete ? '' : ` among the first ${d.read}`}${more ? `, the first ${d.alarms.length} are loaded${limit >= MOST ? ', no more can be listed: search or filter' : ''}${group !== 'state' ? '; groups count only these' : ''}` : ''}`}
-            {l.error && d ? ` · not up to date: ${l.error}` : ''}
+              : `${plural(d.total, 'alarm')}${filtered ? ' found' : ''}${said && ` with ${said}`}${d.complete ? '' : ` among the first ${d.read}`}${more ? `, first ${d.alarms.length} loaded${limit >= MOST ? '; limit reached, search or filter to see others' : ''}${group !== 'state' ? '; group counts cover loaded alarms only' : ''}` : ''}`}
+            {l.error && d ? ` · refresh failed: ${l.error}` : ''}
           </span>
           <span class="grow" />
           {more && limit < MOST && (
@@ -278,7 +278,7 @@ function Filter({
           <Ico n="down" s />
         </button>
         {open && (
-          <Pop label="Groups and severity" right onClose={() => setOpen(false)}>
+          <Pop label="Grouping and severity" right onClose={() => setOpen(false)}>
             <div class="label pop-h">Group by</div>
             {GROUPS.map(([g, word]) => (
               <button
@@ -341,33 +341,33 @@ function Nothing({
         title={`“${name}” has not been evaluated yet`}
         actions={
           <a class="ctl sm" href={href('/alarms/definitions', { q: name })}>
-            Its definition
+            View definition
           </a>
         }
       >
-        The first evaluation is within {lasted(made)}. Its alarms appear here by themselves, one for
-        each series that matches.
+        The first evaluation runs within {lasted(made)}. One alarm per matching series then appears
+        here.
       </Empty>
     );
   if (said && !n)
     return (
       <Empty
         icon="filter"
-        title={`No alarm with ${said}`}
+        title={`No alarms match ${said}`}
         actions={
           <button type="button" class="ctl sm" onClick={dropFilters}>
-            Remove the filter
+            Clear filter
           </button>
         }
       >
-        The filter in the search bar holds for this list.
+        The filter in the search bar applies to this list.
       </Empty>
     );
   if (filtered)
     return (
       <Empty
         icon="filter"
-        title={n ? `None of ${plural(n, 'alarm')} matches` : 'No alarm matches'}
+        title={n ? `None of ${plural(n, 'alarm')} matches` : 'No matching alarms'}
         actions={
           <button
             type="button"
@@ -396,7 +396,7 @@ function Nothing({
         </>
       }
     >
-      An alarm appears when the condition of a definition finds its first series.
+      An alarm appears when a definition’s condition matches its first series.
     </Empty>
   );
 }

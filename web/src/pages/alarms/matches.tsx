@@ -22,39 +22,39 @@ export function Matches({
   return (
     <section class="panel oh" aria-labelledby="mt">
       <header>
-        <h2 id="mt">Matches now</h2>
+        <h2 id="mt">Current matches</h2>
         <span class="sub" role="status">
           {c?.valid
-            ? `${plural(c.matching_series, 'series', 'series')}, ${plural(c.alarms, 'alarm')}${match.length ? `, one for each ${match.join(' and ')}` : ''}`
+            ? `${plural(c.matching_series, 'series', 'series')}, ${plural(c.alarms, 'alarm')}${match.length ? `, one per ${match.join(' and ')}` : ''}`
             : ''}
         </span>
       </header>
       {empty ? (
         <Empty icon="metrics" title="No condition yet">
-          Choose a metric and a limit, or a template.
+          Choose a metric and a threshold, or a template.
         </Empty>
       ) : l.error ? (
-        <Fault l={l} what="what matches" />
+        <Fault l={l} what="the matching series" />
       ) : !c ? (
-        <Waiting rows={3} what="what matches" sinceMs={l.sinceMs} />
+        <Waiting rows={3} what="the matching series" sinceMs={l.sinceMs} />
       ) : !c.valid ? (
-        <Empty icon="alert" title="The condition cannot be read yet">
+        <Empty icon="alert" title="The condition is incomplete or invalid">
           {c.error?.message}
         </Empty>
       ) : !c.preview.length ? (
-        <Empty icon="clock" title="Nothing matches now">
-          You can save it; an alarm appears with the first matching series.
+        <Empty icon="clock" title="No matching series">
+          You can still save the definition. An alarm appears when a series matches.
         </Empty>
       ) : (
         <table class="tbl fixed mt">
           <thead>
             <tr>
-              <th scope="col">For</th>
+              <th scope="col">Labels</th>
               <th scope="col" class="num mv">
                 Value
               </th>
               <th scope="col" class="ms">
-                Would be
+                State
               </th>
             </tr>
           </thead>
@@ -62,7 +62,7 @@ export function Matches({
             {c.preview.map((p, i) => (
               <tr key={i}>
                 <td class="cut" title={forText(p.labels)}>
-                  {forText(p.labels) || 'all together'}
+                  {forText(p.labels) || 'all series combined'}
                 </td>
                 <td class="num">{p.value == null ? '–' : fmt(p.value, unit)}</td>
                 <td>
@@ -78,7 +78,7 @@ export function Matches({
       )}
       {c && c.alarms > c.preview.length && c.preview.length > 0 && (
         <p class="note">
-          {c.preview.length} of {plural(c.alarms, 'alarm')} are shown.
+          Showing {c.preview.length} of {plural(c.alarms, 'alarm')}.
         </p>
       )}
     </section>

@@ -10,14 +10,13 @@ import { Glyph } from '../../parts/state.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { useAsk } from '../../state/live.ts';
 import { toast } from '../../state/toast.ts';
-import { plural } from '../../lib/units.ts';
 import { isFlag, isNeeded, optionTitle } from './method_words.ts';
 
 const MASK = '***';
 const word = (t: string): string =>
   ({
     PAGERDUTY: 'PagerDuty',
-    EMAIL: 'E-mail',
+    EMAIL: 'Email',
     TEAMS: 'Microsoft Teams',
     ALERTMANAGER: 'Alertmanager',
   })[t] ?? t.charAt(0) + t.slice(1).toLowerCase();
@@ -32,9 +31,9 @@ export function MethodForm({
   const l = useAsk((s) => methodTypes(s), []).value;
   if (!l.data)
     return l.error ? (
-      <Fault l={l} what="the types of methods" />
+      <Fault l={l} what="the receiver types" />
     ) : (
-      <Waiting rows={3} what="the types of methods" sinceMs={l.sinceMs} />
+      <Waiting rows={3} what="the receiver types" sinceMs={l.sinceMs} />
     );
   return <Fields types={l.data} before={before} onDone={onDone} />;
 }
@@ -80,7 +79,7 @@ function Fields({
       <Fld
         key={o.name}
         label={optionTitle(o)}
-        hint={o.secret && value === MASK ? 'stored; type to replace it' : o.hint}
+        hint={o.secret && value === MASK ? 'saved; type to replace' : o.hint}
       >
         {o.multiline ? (
           <textarea
@@ -134,8 +133,8 @@ function Fields({
       () => {
         toast({
           kind: 'ok',
-          text: `Method “${name.trim()}” saved`,
-          detail: '“Test” sends a made-up alarm to it.',
+          text: `Receiver “${name.trim()}” saved`,
+          detail: 'Use “Test” to send a test notification.',
         });
         onDone(true);
       },
@@ -150,7 +149,7 @@ function Fields({
       <form
         class="pbox inset"
         onSubmit={save}
-        aria-label={before ? `Edit ${before.name}` : 'New notification method'}
+        aria-label={before ? `Edit ${before.name}` : 'New receiver'}
       >
         <div class="fld-3">
           <Fld label="Name">
@@ -173,9 +172,9 @@ function Fields({
             />
           </div>
           <Duration
-            label="Repeated every"
+            label="Repeat interval"
             ms={period}
-            none="not repeated"
+            none="no repeat"
             hint="while the alarm is in ALARM"
             onChange={setPeriod}
           />
@@ -194,9 +193,7 @@ function Fields({
         {t && needed.length > 0 && <div class="opts">{needed.map(field)}</div>}
         {t && more.length > 0 && (
           <details class="more-opts" open={more.some((o) => !!before?.options[o.name])}>
-            <summary class="small">
-              {plural(more.length, 'more option')}, none of them needed
-            </summary>
+            <summary class="small">Optional settings ({more.length})</summary>
             <div class="opts">{more.map(field)}</div>
           </details>
         )}

@@ -4,19 +4,19 @@ import type { MethodType } from '../../api/notify.ts';
 
 type Option = MethodType['options'][number];
 const TITLES: Record<string, string> = {
-  template: 'Text of the message',
+  template: 'Message template',
   content_type: 'Content type',
   authorization: 'Authorization header',
   auth_token: 'X-Auth-Token header',
   subject: 'Subject',
   from: 'From',
-  server: 'Mail server',
+  server: 'SMTP server',
   security: 'Encryption',
-  user: 'User name',
+  user: 'Username',
   url: 'Server address',
   issue_type: 'Issue type',
-  reopen: 'Transition that reopens an issue',
-  send_resolved: 'Also notify when a group of alarms is resolved',
+  reopen: 'Transition to reopen an issue',
+  send_resolved: 'Also notify when an alarm group is resolved',
 };
 export const optionTitle = (o: Option): string => {
   const plain = o.name.replace(/_/g, ' ');

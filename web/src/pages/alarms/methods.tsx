@@ -28,7 +28,7 @@ type Answer = Tested | { failed: string } | 'running';
 function HealthOf({ m }: { m: Method }) {
   const h = m.health,
     t = serverNow();
-  if (!h) return <span class="faint">not known</span>;
+  if (!h) return <span class="faint">unknown</span>;
   if (h.failing_since_ms)
     return (
       <span class="st c-alarm" title={h.last_error}>
@@ -78,10 +78,10 @@ export function Methods() {
   return (
     <section class="panel oh" aria-labelledby="nm">
       <header>
-        <h2 id="nm">Notification methods</h2>
+        <h2 id="nm">Notification receivers</h2>
         <span class="sub">
-          {l.data ? plural(l.data.length, 'method') : ''}
-          {l.error && l.data ? `, not up to date: ${l.error}` : ''}
+          {l.data ? plural(l.data.length, 'receiver') : ''}
+          {l.error && l.data ? `, refresh failed: ${l.error}` : ''}
         </span>
         <span class="r">
           {may && editing !== 'new' && (
@@ -91,7 +91,7 @@ export function Methods() {
               onClick={() => setParams({ new: 'method', edit: undefined })}
             >
               <Ico n="add" s />
-              New method
+              New receiver
             </button>
           )}
         </span>
@@ -108,15 +108,15 @@ export function Methods() {
       )}
       {!l.data ? (
         l.error ? (
-          <Fault l={l} what="the notification methods" again={again} />
+          <Fault l={l} what="the notification receivers" again={again} />
         ) : (
-          <Waiting rows={4} what="the methods" sinceMs={l.sinceMs} />
+          <Waiting rows={4} what="the receivers" sinceMs={l.sinceMs} />
         )
       ) : !l.data.length ? (
         editing !== 'new' && (
           <Empty
             icon="share"
-            title="No notification methods yet"
+            title="No receivers yet"
             actions={
               may ? (
                 <button
@@ -124,21 +124,21 @@ export function Methods() {
                   class="ctl sm primary"
                   onClick={() => setParams({ new: 'method' })}
                 >
-                  New method
+                  New receiver
                 </button>
               ) : undefined
             }
           >
             {may
-              ? 'A method is where alarms are sent: a webhook, e-mail, Slack, PagerDuty and others.'
-              : 'Making one needs a sign-in.'}
+              ? 'A receiver is a destination for notifications, such as a webhook, email, Slack or PagerDuty.'
+              : 'Sign in to create one.'}
           </Empty>
         )
       ) : (
         <table class="tbl fixed meths">
           <thead>
             <tr>
-              <th scope="col">Method</th>
+              <th scope="col">Receiver</th>
               <th scope="col" class="m1">
                 Type
               </th>
@@ -166,7 +166,7 @@ export function Methods() {
                       <a
                         class="name"
                         href={href('/alarms/notifications', { tab: 'deliveries', method: m.id })}
-                        title="What was sent by it"
+                        title="View deliveries"
                       >
                         {m.name}
                       </a>
@@ -233,17 +233,18 @@ export function Methods() {
       {gone && (
         <Ask
           title={`Delete “${gone.name}”?`}
-          verb="Delete the method"
+          verb="Delete receiver"
           danger
           onClose={() => setGone(null)}
           run={async () => {
             await deleteMethod(gone.id);
-            toast({ kind: 'ok', text: `Method “${gone.name}” deleted` });
+            toast({ kind: 'ok', text: `Receiver “${gone.name}” deleted` });
             again();
           }}
         >
           <p class="dim">
-            Nothing more is sent to it. It cannot be deleted while a definition uses it.
+            It will receive no more notifications. A receiver cannot be deleted while a definition
+            uses it.
           </p>
         </Ask>
       )}
@@ -262,15 +263,15 @@ function TestAnswer({ t, name }: { t: Answer; name: string }) {
     return (
       <p class="st small" role="status">
         <Glyph s="alarm" />
-        <span class="break">No test was sent: {t.failed}</span>
+        <span class="break">Could not send the test: {t.failed}</span>
       </p>
     );
   return (
     <p class="st small" role="status">
       <Glyph s={t.ok ? 'ok' : 'alarm'} />
       <span class="break">
-        <b>{t.ok ? 'The test arrived' : 'The test did not arrive'}</b>
-        {t.status ? `, answered ${t.status}` : ''}, took {fmt(t.took_ms / 1000, 'seconds')}
+        <b>{t.ok ? 'Test delivered' : 'Test failed'}</b>
+        {t.status ? `, status ${t.status}` : ''}, took {fmt(t.took_ms / 1000, 'seconds')}
         {t.detail ? `: ${t.detail}` : ''}
       </span>
     </p>

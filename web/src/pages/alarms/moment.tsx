@@ -56,10 +56,10 @@ export function Moment({ d, entries }: { d: AlarmDetail; entries: readonly Histo
     return (
       <section class="panel oh" aria-labelledby="mo">
         <header>
-          <h2 id="mo">At the last ALARM</h2>
+          <h2 id="mo">Related to the last ALARM</h2>
         </header>
         <Empty icon="check" title="Never in ALARM">
-          As far as its history is kept.
+          No ALARM in the retained history.
         </Empty>
       </section>
     );
@@ -79,7 +79,7 @@ export function Moment({ d, entries }: { d: AlarmDetail; entries: readonly Histo
   return (
     <section class="panel oh" aria-labelledby="mo">
       <header>
-        <h2 id="mo">At the last ALARM</h2>
+        <h2 id="mo">Related to the last ALARM</h2>
         <span class="sub">{clock(rang, now.value, true)}</span>
       </header>
       <ul class="feed">
@@ -87,8 +87,8 @@ export function Moment({ d, entries }: { d: AlarmDetail; entries: readonly Histo
           <Link
             icon="metrics"
             to={pageOf(d.chart!, t).to}
-            a="The value around it"
-            b={metric ?? 'half an hour before, a quarter after'}
+            a="Chart around that time"
+            b={metric ?? '30 minutes before to 15 minutes after'}
           />
         )}
         {names.slice(0, 2).map((n) => (
@@ -97,7 +97,7 @@ export function Moment({ d, entries }: { d: AlarmDetail; entries: readonly Histo
             icon="metrics"
             to={href('/metrics', { q: selector(n), t })}
             a={n}
-            b="another metric of this alarm"
+            b="another metric in this alarm"
           />
         ))}
         {service && (
@@ -107,8 +107,8 @@ export function Moment({ d, entries }: { d: AlarmDetail; entries: readonly Histo
               q: `{ resource.service.name = ${JSON.stringify(service)} }`,
               t: minute,
             })}
-            a={`Traces of ${service}`}
-            b="a minute before, a minute after"
+            a={`Traces for ${service}`}
+            b="1 minute before to 1 minute after"
           />
         )}
         {(service || host) && (
@@ -126,8 +126,8 @@ export function Moment({ d, entries }: { d: AlarmDetail; entries: readonly Histo
               t: minute,
               f: undefined,
             })}
-            a={`Logs of ${service ?? host}`}
-            b="a minute before, a minute after"
+            a={`Logs for ${service ?? host}`}
+            b="1 minute before to 1 minute after"
           />
         )}
         {host && (
@@ -135,14 +135,14 @@ export function Moment({ d, entries }: { d: AlarmDetail; entries: readonly Histo
             icon="hosts"
             to={toHost(host, rang, t)}
             a={host}
-            b="the host at that time, with its alarms"
+            b="host metrics and alarms at that time"
           />
         )}
         <Link
           icon="home"
           to={href('/', { t })}
           a="This host at that time"
-          b="processor, memory, disk and network"
+          b="CPU, memory, disk and network"
         />
         {near.slice(0, SHOWN).map(({ alarm, at }) => (
           <li key={alarm.id}>

@@ -21,17 +21,17 @@ import { quote } from '../../lib/parse/promql.ts';
 import { chartUnit, QueryChart } from './value_chart.tsx';
 
 const DETECTORS: readonly (readonly [string, string])[] = [
-  ['auto', 'the detector that fits the stored data best'],
-  ['constant', 'fixed limits'],
+  ['auto', 'automatic: best fit for the stored data'],
+  ['constant', 'constant thresholds'],
   ['ewma', 'EWMA: slow drift'],
   ['pewma', 'PEWMA: drift that ignores spikes'],
   ['holt_winters', 'Holt-Winters: trend and season'],
-  ['seasonal_naive', 'the value one season ago'],
-  ['sma', 'the mean of the last values'],
-  ['naive', 'the last value'],
-  ['cusum', 'CUSUM: small lasting shifts'],
-  ['individuals', 'individuals chart'],
-  ['breakout', 'breakout: a new level'],
+  ['seasonal_naive', 'seasonal naive: the value one season ago'],
+  ['sma', 'simple moving average'],
+  ['naive', 'naive: the last value'],
+  ['cusum', 'CUSUM: small sustained shifts'],
+  ['individuals', 'individuals control chart'],
+  ['breakout', 'breakout: level shift'],
 ];
 const TAILS = [
   ['two', 'above or below'],
@@ -67,7 +67,8 @@ export function Monitors() {
         <header>
           <h2 id="an">Anomaly monitors</h2>
           <span class="sub">
-            learn the usual range of a query; values outside of it get a score that an alarm can use
+            learn the expected range of a query and give outliers an anomaly score that alarms can
+            use
           </span>
           <span class="r">
             {may && !making && (
@@ -95,7 +96,8 @@ export function Monitors() {
         ) : !l.data.length ? (
           !making && (
             <Empty icon="metrics" title="No monitors yet">
-              Good for what has no fixed limit: requests by hour of the day, sizes of queues.
+              Useful for metrics without a fixed threshold, such as hourly request rates or queue
+              sizes.
             </Empty>
           )
         ) : (
@@ -107,7 +109,7 @@ export function Monitors() {
                   Query
                 </th>
                 <th scope="col" class="d2">
-                  Now
+                  Status
                 </th>
                 <th scope="col" class="d3">
                   <span class="vh">Actions</span>
@@ -179,12 +181,12 @@ export function Monitors() {
                               onClick={() =>
                                 go('/alarms/new', {
                                   q: `belfry_anomaly_level{monitor=${quote(m.name)}} > 0`,
-                                  name: `${m.name} is unusual`,
+                                  name: `${m.name} anomaly`,
                                 })
                               }
                             >
                               <Ico n="alarms" s />
-                              Alarm on its score
+                              Alarm on anomaly score
                             </button>
                           </div>
                         </td>
@@ -200,7 +202,7 @@ export function Monitors() {
       {gone && (
         <Ask
           title={`Delete “${gone.name}”?`}
-          verb="Delete the monitor"
+          verb="Delete monitor"
           danger
           onClose={() => setGone(null)}
           run={async () => {
@@ -209,7 +211,7 @@ export function Monitors() {
             again();
           }}
         >
-          <p class="dim">What it has learned is deleted; its stored bands and scores are kept.</p>
+          <p class="dim">The trained model is deleted. Stored bands and scores are kept.</p>
         </Ask>
       )}
     </>
@@ -231,9 +233,9 @@ function StatusOf({ m }: { m: Monitor }) {
       <Glyph s={s.strong ? 'alarm' : s.weak ? 'undet' : 'ok'} />
       <span class="cut">
         {s.strong || s.weak
-          ? `${s.strong + s.weak} of ${plural(s.series_count, 'series', 'series')} unusual`
+          ? `${s.strong + s.weak} of ${plural(s.series_count, 'series', 'series')} anomalous`
           : plural(s.series_count, 'series', 'series')}
-        {s.soonest_s != null ? `, limit in ${lasted(s.soonest_s * 1000)}` : ''}
+        {s.soonest_s != null ? `, reaches the threshold in ${lasted(s.soonest_s * 1000)}` : ''}
       </span>
     </span>
   );
@@ -275,7 +277,7 @@ function MonitorForm({ onDone }: { onDone: (made: boolean) => void }) {
       ...(reach === null ? {} : { forecast: { limit: reach, rising: rising === 'up' } }),
     }).then(
       () => {
-        toast({ kind: 'ok', text: `Monitor “${name.trim()}” made` });
+        toast({ kind: 'ok', text: `Monitor “${name.trim()}” created` });
         onDone(true);
       },
       (x: unknown) => {
@@ -302,21 +304,21 @@ function MonitorForm({ onDone }: { onDone: (made: boolean) => void }) {
           </div>
         </div>
         <div class="prow small">
-          <span class="dim">Its usual range is found by</span>
+          <span class="dim">Detector</span>
           <Choose label="Detector" value={detector} options={DETECTORS} onPick={setDetector} />
-          <span class="dim">it is unusual</span>
-          <Choose label="Which side" value={tail} options={TAILS} onPick={setTail} />
-          <span class="dim">of it</span>
+          <span class="dim">flag values</span>
+          <Choose label="Anomaly direction" value={tail} options={TAILS} onPick={setTail} />
+          <span class="dim">the expected range</span>
         </div>
         <div class="fld-3">
-          <Duration label="Evaluated every" ms={step} none="" onChange={setStep} />
-          <Duration label="Learns from the last" ms={training} none="" onChange={setTraining} />
+          <Duration label="Evaluation interval" ms={step} none="" onChange={setStep} />
+          <Duration label="Training window" ms={training} none="" onChange={setTraining} />
           <div class="fld">
-            <span class="label">Forecast until it reaches</span>
+            <span class="label">Forecast time to threshold</span>
             <span class="join">
               <NumberInput
-                label="Limit to reach"
-                placeholder="no limit"
+                label="Forecast threshold"
+                placeholder="none"
                 value={reach}
                 onChange={setReach}
               />
@@ -345,7 +347,7 @@ function MonitorForm({ onDone }: { onDone: (made: boolean) => void }) {
             disabled={busy || !name.trim() || !q.trim() || !!form.wrong}
             title={form.wrong || undefined}
           >
-            Make monitor
+            Create monitor
           </button>
           <button type="button" class="ctl sm ghost" onClick={() => onDone(false)}>
             Cancel

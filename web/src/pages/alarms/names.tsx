@@ -45,7 +45,7 @@ export function Names({
         class="inp name-in"
         aria-label={label}
         list={uid}
-        placeholder={value.length ? 'and each' : 'label, e.g. hostname'}
+        placeholder={value.length ? 'add a label' : 'label, e.g. hostname'}
         value={text}
         onInput={(e) => setText(e.currentTarget.value)}
         onBlur={add}
@@ -64,7 +64,7 @@ export function Names({
           ))}
       </datalist>
       {!value.length && (
-        <span class="faint small">without one there is a single alarm for all</span>
+        <span class="faint small">without a label, one alarm covers all series</span>
       )}
     </div>
   );

@@ -8,7 +8,7 @@ import { RoutingPanel } from './routing.tsx';
 import { Silences } from './silences.tsx';
 
 const TABS = [
-  ['methods', 'Methods'],
+  ['methods', 'Receivers'],
   ['silences', 'Silences'],
   ['routing', 'Routing'],
   ['deliveries', 'Deliveries'],
@@ -22,7 +22,7 @@ export function Notifications() {
       <Head tab="notifications" />
       <div class="head">
         <Seg
-          label="Part of notifications"
+          label="Notifications section"
           value={tab}
           options={TABS}
           onPick={(t) =>

@@ -58,10 +58,10 @@ export function PartRow({
     onChange({ dimensions: rest });
   };
   return (
-    <div class="expr part" role="group" aria-label={first ? 'Condition' : 'Further condition'}>
+    <div class="expr part" role="group" aria-label={first ? 'Condition' : 'Additional condition'}>
       {!first && (
         <Choose
-          label="Joined by"
+          label="Logical operator"
           value={p.join ?? 'and'}
           options={[
             ['and', 'and'],
@@ -100,7 +100,7 @@ export function PartRow({
       <span class="join dim-in">
         <input
           class="inp"
-          aria-label="Name of a label"
+          aria-label="Label name"
           list={uid + 'k'}
           placeholder="label"
           value={key}
@@ -108,7 +108,7 @@ export function PartRow({
         />
         <input
           class="inp"
-          aria-label="Its value"
+          aria-label="Label value"
           list={uid + 'v'}
           placeholder="value"
           value={value}
@@ -147,7 +147,7 @@ export function PartRow({
         onPick={(op) => onChange({ op })}
       />
       <NumberInput
-        label="Limit"
+        label="Threshold"
         value={p.threshold}
         onChange={(threshold) => threshold !== null && onChange({ threshold })}
       />
@@ -155,7 +155,7 @@ export function PartRow({
         <>
           for{' '}
           <NumberInput
-            label="How many periods"
+            label="Number of periods"
             class="times-in"
             least={1}
             whole
@@ -177,7 +177,7 @@ export function PartRow({
           checked={p.deterministic}
           onChange={(e) => onChange({ deterministic: e.currentTarget.checked })}
         />
-        no data is OK
+        treat no data as OK
       </label>
       {onRemove && (
         <button

@@ -69,7 +69,7 @@ export const PartWords = ({ p }: { p: Part }) => (
         <W>{`${p.period_s} s`}</W>
       </>
     )}
-    {p.deterministic && <span class="faint small">OK without data</span>}
+    {p.deterministic && <span class="faint small">no data is OK</span>}
   </span>
 );
 
@@ -85,7 +85,7 @@ export function Words({
           <PartWords key={i} p={p} />
         ))}
         {d.language !== 'monasca' && (
-          <span class="small dim">{d.for_ms ? `for ${lasted(d.for_ms)}` : 'at once'}</span>
+          <span class="small dim">{d.for_ms ? `for ${lasted(d.for_ms)}` : 'immediately'}</span>
         )}
       </div>
     );
@@ -110,7 +110,7 @@ export function Words({
             for <W>{lasted(d.for_ms)}</W>
           </>
         ) : (
-          'at once'
+          'immediately'
         )}
       </span>
     </div>
@@ -127,12 +127,12 @@ export function RingsWhen({ d }: { d: AlarmDetail }) {
           <h2 id="rw">Condition</h2>
           <span class="sub">
             {d.alarm.source === 'outside' || d.alarm.source === 'alertmanager'
-              ? 'decided by the program that sent it'
-              : `of its ${d.alarm.source || 'rule'}`}
+              ? 'evaluated by the external sender'
+              : `defined by its ${d.alarm.source || 'rule'}`}
           </span>
         </header>
         <p class="pbox small dim break">
-          {d.alarm.reason || d.alarm.description || 'Its condition is kept elsewhere.'}
+          {d.alarm.reason || d.alarm.description || 'The condition is defined outside this page.'}
           {/rule/.test(d.alarm.source) && (
             <>
               {' '}
@@ -148,15 +148,15 @@ export function RingsWhen({ d }: { d: AlarmDetail }) {
     <section class="panel" aria-labelledby="rw">
       <header>
         <h2 id="rw">Condition</h2>
-        <span class="sub">words and text are two forms of the same condition</span>
+        <span class="sub">the summary and the expression show the same condition</span>
         <span class="r">
           <Seg
-            label="Shown as"
+            label="Display mode"
             value={as}
             options={
               [
-                ['words', 'Words'],
-                ['text', 'Text'],
+                ['words', 'Summary'],
+                ['text', 'Expression'],
               ] as const
             }
             onPick={setAs}
@@ -181,21 +181,21 @@ export function RingsWhen({ d }: { d: AlarmDetail }) {
         )}
         <div class="prow small">
           <span class="dim">
-            One alarm for {def.match_by.length || def.language !== 'monasca' ? 'each' : 'all'}
+            One alarm {def.match_by.length || def.language !== 'monasca' ? 'per' : 'for all'}
           </span>
           {def.match_by.map((m) => (
             <Chip key={m} v={m} />
           ))}
           {def.match_by.length === 0 && (
-            <span>{def.language !== 'monasca' ? 'series' : 'series together'}</span>
+            <span>{def.language !== 'monasca' ? 'series' : 'series combined'}</span>
           )}
           <span class="faint">
-            {whole(d.siblings.total)} now, {whole(d.siblings.ringing)} in ALARM
+            {whole(d.siblings.total)} total, {whole(d.siblings.ringing)} in ALARM
           </span>
           <span class="grow" />
-          {def.for_ms > 0 && <span class="dim">pending for {lasted(def.for_ms)} first</span>}
+          {def.for_ms > 0 && <span class="dim">pending period {lasted(def.for_ms)}</span>}
           <span class="dim">
-            Without data:{' '}
+            On no data:{' '}
             <b>
               {def.language === 'monasca' && def.parts?.every((p) => p.deterministic)
                 ? 'OK'

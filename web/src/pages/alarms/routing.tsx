@@ -44,9 +44,9 @@ export function RoutingPanel() {
   return !l.data ? (
     <section class="panel">
       {l.error ? (
-        <Fault l={l} what="the routing" again={() => setTurn(turn + 1)} />
+        <Fault l={l} what="the routing configuration" again={() => setTurn(turn + 1)} />
       ) : (
-        <Waiting rows={6} what="the routing" sinceMs={l.sinceMs} />
+        <Waiting rows={6} what="the routing configuration" sinceMs={l.sinceMs} />
       )}
     </section>
   ) : (
@@ -65,7 +65,7 @@ function Yaml({ r }: { r: Routing }) {
   const line = lineOf(error),
     words = !error ? '' : typeof error === 'string' ? error : error.message,
     lines = text.split('\n');
-  const leave = useLeaveGuard(may && text !== kept, 'the routing');
+  const leave = useLeaveGuard(may && text !== kept, 'the routing configuration');
   const save = (): void => {
     if (!may || busy) return;
     setBusy(true);
@@ -78,7 +78,7 @@ function Yaml({ r }: { r: Routing }) {
         } else {
           toast({
             kind: 'ok',
-            text: text.trim() ? 'The routing is active' : 'The routing was removed',
+            text: text.trim() ? 'Routing configuration applied' : 'Routing configuration removed',
           });
           setKept(text);
           setBusy(false);
@@ -103,8 +103,7 @@ function Yaml({ r }: { r: Routing }) {
       <header class="wrap-h">
         <h2 id="ro">Routing</h2>
         <span class="sub">
-          in Alertmanager's format: route, inhibit_rules, time_intervals; receivers are names of
-          methods
+          Alertmanager format: route, inhibit_rules, time_intervals; refer to receivers by name
         </span>
         <span class="r">
           {text !== kept && (
@@ -180,9 +179,10 @@ function Yaml({ r }: { r: Routing }) {
         )}
         {!text.trim() && (
           <>
-            <Empty icon="share" title="No routing">
-              Each definition notifies its own methods at once, with one notification for each
-              alarm. Routes also send alarms of rule files and of other systems, and can group them.
+            <Empty icon="share" title="No routing configured">
+              Without routing, each definition notifies its own receivers immediately, once per
+              alarm. Routes can group notifications, and also handle alerts from rule files and
+              external systems.
             </Empty>
             <Copyable text={EXAMPLE} what="Example" />
           </>

@@ -27,7 +27,7 @@ function RowStrip({ a }: { a: Alarm }) {
       segs={held?.segs ?? []}
       fromMs={held?.fromMs ?? toMs - 86_400_000}
       toMs={toMs}
-      label={`Last 24 hours: ${held ? held.segs.filter((s) => s.state === 'alarm').length : 'unknown how many'} times in ALARM`}
+      label={`Last 24 hours: ${held ? held.segs.filter((s) => s.state === 'alarm').length : 'an unknown number of'} times in ALARM`}
     />
   );
 }
@@ -46,8 +46,8 @@ const Marks = ({ a }: { a: Alarm }) => (
           a.muted_until_ms
             ? `Muted until ${fullTime(a.muted_until_ms)}`
             : a.silenced_by.length
-              ? 'A silence stops its notifications'
-              : 'Its notifications are switched off'
+              ? 'Notifications are suppressed by a silence'
+              : 'Notifications are disabled'
         }
       >
         <Ico n="mute" s />

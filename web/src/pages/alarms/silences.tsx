@@ -31,8 +31,8 @@ const EVERY_MS = 5000,
   OPS = [
     ['=', 'is'],
     ['!=', 'is not'],
-    ['=~', 'like'],
-    ['!~', 'not like'],
+    ['=~', 'matches'],
+    ['!~', 'does not match'],
   ] as const,
   RANK = { active: 0, pending: 1, expired: 2 };
 
@@ -51,11 +51,11 @@ export function Silences() {
   const expire = (s: Silence): void => {
     expireSilence(s.id).then(
       () => {
-        toast({ kind: 'ok', text: 'The silence has ended' });
+        toast({ kind: 'ok', text: 'Silence expired' });
         reload();
       },
       (e: unknown) =>
-        toast({ kind: 'error', text: 'The silence was not ended', detail: messageOf(e) }),
+        toast({ kind: 'error', text: 'Could not expire the silence', detail: messageOf(e) }),
     );
   };
   const count = (st: string): number =>
@@ -66,8 +66,8 @@ export function Silences() {
         <h2 id="si">Silences</h2>
         <span class="sub">
           {l.error && l.data
-            ? `not up to date: ${l.error}`
-            : 'no notifications; states and history are still recorded'}
+            ? `refresh failed: ${l.error}`
+            : 'suppress notifications; state and history are still recorded'}
         </span>
         <span class="r">
           <Seg
@@ -110,14 +110,14 @@ export function Silences() {
         )
       ) : !l.data.length ? (
         !making && (
-          <Empty icon="mute" title="Nothing is silenced">
-            A silence stops the notifications of all alarms whose labels match, until it ends.
+          <Empty icon="mute" title="No silences">
+            A silence suppresses notifications for all alarms with matching labels until it expires.
           </Empty>
         )
       ) : !list.length ? (
         <Empty
           icon="filter"
-          title="No silence matches"
+          title="No matching silences"
           actions={
             <button type="button" class="ctl sm" onClick={() => setParams({ status: undefined })}>
               Show all
@@ -128,7 +128,7 @@ export function Silences() {
         <table class="tbl fixed sils">
           <thead>
             <tr>
-              <th scope="col">Alarms whose</th>
+              <th scope="col">Matchers</th>
               <th scope="col" class="s1w">
                 Ends
               </th>
@@ -168,7 +168,7 @@ export function Silences() {
                   {s.status === 'active'
                     ? `in ${lasted(s.ends_ms - t)}`
                     : s.status === 'pending'
-                      ? `begins ${clock(s.starts_ms, t)}`
+                      ? `starts ${clock(s.starts_ms, t)}`
                       : clock(s.ends_ms, t)}
                 </td>
                 <td class="only-l cut" title={s.comment}>
@@ -179,11 +179,11 @@ export function Silences() {
                   {may &&
                     (s.status === 'expired' ? (
                       <button type="button" class="ctl sm ghost" onClick={() => setAgain(s)}>
-                        Again…
+                        Recreate…
                       </button>
                     ) : (
                       <button type="button" class="ctl sm" onClick={() => expire(s)}>
-                        {s.status === 'active' ? 'End now' : 'Cancel'}
+                        {s.status === 'active' ? 'Expire' : 'Cancel'}
                       </button>
                     ))}
                 </td>
@@ -221,7 +221,7 @@ function Matched({ l }: { l: Loaded<SilenceMatch> }) {
   if (!m)
     return (
       <p class="small faint" role="status">
-        Counting the alarms
+        Counting matching alarms
       </p>
     );
   const firing = m.counts.ALARM;
@@ -238,8 +238,8 @@ function Matched({ l }: { l: Loaded<SilenceMatch> }) {
         </>
       ) : (
         <>
-          <b>Matches no alarm now.</b> Check the names and values, or continue if the alarms are yet
-          to come.
+          <b>Matches no current alarms.</b> Check the label names and values, or continue to silence
+          future alarms.
         </>
       )}
     </p>
@@ -291,7 +291,7 @@ function SilenceForm({ like, onDone }: { like: Silence | null; onDone: (saved: b
   return (
     <form class="pbox inset" onSubmit={save} aria-label="New silence">
       <div class="fld" role="group" aria-label="Matchers">
-        <span class="label">Alarms whose</span>
+        <span class="label">Matchers</span>
         {rows.map((m, i) => (
           <div class="pair three" key={i}>
             <input
@@ -312,7 +312,7 @@ function SilenceForm({ like, onDone }: { like: Silence | null; onDone: (saved: b
               class="inp"
               aria-label={`Value ${i + 1}`}
               value={m.value}
-              placeholder={m.op.includes('~') ? 'a pattern, e.g. edge-.*' : 'value'}
+              placeholder={m.op.includes('~') ? 'regex, e.g. edge-.*' : 'value'}
               onInput={(e) => put(i, { value: e.currentTarget.value })}
             />
             <button
@@ -347,14 +347,14 @@ function SilenceForm({ like, onDone }: { like: Silence | null; onDone: (saved: b
             onClick={() => setRows([...rows, { name: '', op: '=', value: '' }])}
           >
             <Ico n="add" s />
-            and
+            Add matcher
           </button>
-          <span class="faint small">all must be true</span>
+          <span class="faint small">all matchers must match</span>
         </div>
         {good.length > 0 && <Matched l={matched} />}
       </div>
       <div class="fld-2">
-        <Fld label="Begins">
+        <Fld label="Starts">
           <input
             class="inp"
             value={start}
@@ -370,7 +370,7 @@ function SilenceForm({ like, onDone }: { like: Silence | null; onDone: (saved: b
           class="inp"
           value={reason}
           maxLength={500}
-          placeholder="maintenance of edge-3"
+          placeholder="maintenance on edge-3"
           onInput={(e) => setReason(e.currentTarget.value)}
         />
       </Fld>
@@ -382,7 +382,7 @@ function SilenceForm({ like, onDone }: { like: Silence | null; onDone: (saved: b
       )}
       <div class="prow">
         <button type="submit" class="ctl sm primary" disabled={busy || !ready}>
-          Silence
+          Create silence
         </button>
         <button type="button" class="ctl sm ghost" onClick={() => onDone(false)}>
           Cancel

@@ -21,7 +21,7 @@ export function Templates({ onPick }: { onPick: (d: Partial<Draft>) => void }) {
             type="button"
             key={t.title}
             class={'chip line' + (has(t.needs) ? '' : ' faint')}
-            title={`${t.why}${has(t.needs) ? '' : `\n${t.needs} is not stored yet`}`}
+            title={`${t.why}${has(t.needs) ? '' : `\n${t.needs} has no data yet`}`}
             onClick={() => onPick(t.draft)}
           >
             {t.title}

@@ -18,7 +18,7 @@ const WEEK_MS = 7 * 86_400_000;
 export const runText = (r: Run): string =>
   r.times === 0
     ? 'never in ALARM'
-    : `${plural(r.times, 'time')} in ALARM, ${lasted(r.total_ms)} in all`;
+    : `${plural(r.times, 'time')} in ALARM, ${lasted(r.total_ms)} in total`;
 
 export function Tried({
   definition: d,
@@ -76,16 +76,16 @@ export function TriedPanel({
   return (
     <section class="panel" aria-labelledby="tr">
       <header class="wrap-h">
-        <h2 id="tr">Back-test, last 7 days</h2>
+        <h2 id="tr">Backtest, last 7 days</h2>
         <span class="sub" role="status">
           {run
-            ? `${run === main ? '' : `with ${limit(run.threshold!)}: `}${runText(run)}${b!.series ? `, ${plural(b!.series, 'series', 'series')}` : ''}${b!.complete ? '' : `; ${b!.why || 'not all could be read'}`}`
+            ? `${run === main ? '' : `with ${limit(run.threshold!)}: `}${runText(run)}${b!.series ? `, ${plural(b!.series, 'series', 'series')}` : ''}${b!.complete ? '' : `; ${b!.why || 'results are incomplete'}`}`
             : ''}
         </span>
         <span class="r">
           {run && run !== main && (
             <button type="button" class="ctl sm ghost" onClick={() => setShown(null)}>
-              Current limit
+              Current threshold
             </button>
           )}
           {b?.runs.slice(1).map(
@@ -119,25 +119,25 @@ export function TriedPanel({
       </header>
       <div class={'pbox' + (l.loading && b ? ' stale' : '')}>
         {l.error ? (
-          <Fault l={l} what="the back-test" again={() => setTurn(turn + 1)} />
+          <Fault l={l} what="the backtest" again={() => setTurn(turn + 1)} />
         ) : !b || !run ? (
           l.loading ? (
-            <Waiting rows={1} what="stored data of 7 days" sinceMs={l.sinceMs} />
+            <Waiting rows={1} what="7 days of data" sinceMs={l.sinceMs} />
           ) : (
-            <Empty icon="clock" title="No back-test yet">
-              It runs as soon as the condition is complete.
+            <Empty icon="clock" title="No backtest yet">
+              The backtest runs when the condition is complete.
             </Empty>
           )
         ) : b.series === 0 ? (
           <Empty icon="clock" title="No stored series match">
-            In the last 7 days no series had this name and these labels.
+            No series had this name and these labels in the last 7 days.
           </Empty>
         ) : (
           <Strip
             segs={segsOf(run.segments)}
             fromMs={b.from_ms}
             toMs={b.to_ms}
-            label={`The last 7 days: ${runText(run)}`}
+            label={`Last 7 days: ${runText(run)}`}
             h={18}
           />
         )}

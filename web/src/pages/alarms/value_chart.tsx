@@ -52,7 +52,7 @@ export function ValueChart({ d, segs }: { d: AlarmDetail; segs: readonly Stretch
   return (
     <section class="panel" aria-labelledby="vl">
       <header>
-        <h2 id="vl">Value and limit</h2>
+        <h2 id="vl">Value and threshold</h2>
         <span class="sub mono">{nameOfValue(d.chart) ?? d.metrics[0]?.name ?? ''}</span>
         <span class="r">
           {d.chart && (
@@ -72,8 +72,8 @@ export function ValueChart({ d, segs }: { d: AlarmDetail; segs: readonly Stretch
           title={`Value of ${d.alarm.name}`}
         />
       ) : (
-        <Empty icon="metrics" title="This alarm has no value to draw">
-          It came from a rule file or another system, or is made of several conditions.
+        <Empty icon="metrics" title="No chart for this alarm">
+          It comes from a rule file or an external system, or it has multiple conditions.
         </Empty>
       )}
       <div class="dstrip">
@@ -148,7 +148,7 @@ export function QueryChart({
       );
     }, [prepared, choice]);
   const limits = useMemo(
-    () => (limit == null ? [] : [{ value: limit, token: 'alarm', word: 'limit' }]),
+    () => (limit == null ? [] : [{ value: limit, token: 'alarm', word: 'threshold' }]),
     [limit],
   );
   const shades = useMemo(
@@ -169,7 +169,7 @@ export function QueryChart({
       ) : !prepared.m.series.length ? (
         <Empty
           icon="clock"
-          title="No values in this time"
+          title="No data in this time range"
           actions={
             <button
               type="button"
@@ -210,10 +210,10 @@ export function QueryChart({
           {prepared.entries.length > 1 && (
             <LegendList entries={prepared.entries} choice={choice} onChoose={setChosen} />
           )}
-          {close && <p class="note">The last hour; nothing older is stored.</p>}
+          {close && <p class="note">Showing the last hour; there is no older data.</p>}
           {prepared.hidden > 0 && (
             <p class="note">
-              {DRAWN_MOST} of {data.m.series.length} series are drawn.
+              Showing {DRAWN_MOST} of {data.m.series.length} series.
             </p>
           )}
         </>

@@ -24,24 +24,24 @@ const KINDS: readonly (readonly [GroupKind, string])[] = [
   ['exceptions', 'Exceptions'],
   ['databases', 'Databases'],
   ['queues', 'Queues'],
-  ['outside', 'Outside'],
+  ['outside', 'External'],
 ];
 const NOTHING: Record<GroupKind, { title: string; text: string }> = {
   exceptions: {
-    title: 'No exceptions in this time',
-    text: 'Exceptions that programs record on their spans or in their logs are listed here.',
+    title: 'No exceptions in this time range',
+    text: 'Exceptions recorded in spans or logs appear here.',
   },
   databases: {
-    title: 'No database calls in this time',
-    text: 'Queries of traced programs are listed here, with their durations.',
+    title: 'No database calls in this time range',
+    text: 'Database queries from traced services appear here with their latency.',
   },
   queues: {
-    title: 'No messages in this time',
-    text: 'Who writes to which queue, and who reads it, is listed here.',
+    title: 'No messages in this time range',
+    text: 'Producers and consumers of message queues appear here.',
   },
   outside: {
-    title: 'No calls to the outside in this time',
-    text: 'Requests that no traced service answered are listed here.',
+    title: 'No external calls in this time range',
+    text: 'Requests to endpoints that are not traced appear here.',
   },
 };
 
@@ -53,7 +53,7 @@ const words = (kind: GroupKind, g: SpanGroup): [string, string] => {
     case 'databases':
       return [g.query ?? '', [g.system, g.database].filter(Boolean).join(', ')];
     case 'queues':
-      return [g.queue || 'a queue without a name', `${g.system}, ${g.does}`];
+      return [g.queue || 'unnamed queue', `${g.system}, ${g.does}`];
     case 'outside':
       return [g.address ?? '', ''];
   }
@@ -78,7 +78,7 @@ export default function CallsPage() {
   return (
     <div class="page">
       <div class="head">
-        <h1>Calls</h1>
+        <h1>Errors and dependencies</h1>
         <Seg
           label="Show"
           value={kind}
@@ -97,7 +97,7 @@ export default function CallsPage() {
         )}
         <span class="sub" role="status">
           {data && summary(kind, data)}
-          {l.data && l.error ? ` Not up to date: ${l.error}` : ''}
+          {l.data && l.error ? ` Refresh failed: ${l.error}` : ''}
         </span>
       </div>
       <section class="panel oh" aria-label={KINDS.find(([id]) => id === kind)![1]}>
@@ -116,8 +116,8 @@ export default function CallsPage() {
 const summary = (kind: GroupKind, d: SpanGroups): string => {
   const count = d.rows.reduce((sum, g) => sum + g.count, 0);
   return kind === 'exceptions'
-    ? `${plural(count, 'exception')} of ${plural(d.rows.length, 'kind')}`
-    : `${plural(count, 'call')}${d.more ? `, the ${ROWS} most frequent kinds` : ''}`;
+    ? `${plural(count, 'exception')} of ${plural(d.rows.length, 'type')}`
+    : `${plural(count, 'call')}${d.more ? `, top ${ROWS} types shown` : ''}`;
 };
 
 /** The last one; a program without traces has its logs. */
@@ -131,12 +131,12 @@ const example = (g: SpanGroup): string =>
 type Column = 'count' | 'errors' | 'total_ms' | 'p50_ms' | 'p95_ms' | 'p99_ms' | 'last_ms';
 const COLUMNS: readonly (readonly [Column, string])[] = [
   ['count', 'Count'],
-  ['errors', 'Failed'],
+  ['errors', 'Errors'],
   ['total_ms', 'Total'],
   ['p50_ms', 'p50'],
   ['p95_ms', 'p95'],
   ['p99_ms', 'p99'],
-  ['last_ms', 'Last'],
+  ['last_ms', 'Last seen'],
 ];
 
 /** Narrow screens have no room for these. */
@@ -179,7 +179,7 @@ const Table = ({ kind, rows }: { kind: GroupKind; rows: SpanGroup[] }) => {
               <button
                 type="button"
                 class="th-b"
-                title={`Highest ${word} first`}
+                title={`Sort by ${word}, descending`}
                 onClick={() => setParams({ by: id === 'count' ? undefined : id }, true)}
               >
                 {word}
@@ -219,7 +219,7 @@ const Table = ({ kind, rows }: { kind: GroupKind; rows: SpanGroup[] }) => {
                     class="link cut"
                     onClick={() => setParams({ service: g.service })}
                   >
-                    {g.service || 'without a name'}
+                    {g.service || 'unnamed'}
                   </button>
                 </td>
                 {columns.map(([id]) => (
@@ -232,7 +232,7 @@ const Table = ({ kind, rows }: { kind: GroupKind; rows: SpanGroup[] }) => {
                     <pre class="code scroll">{g.stacktrace}</pre>
                     <a class="ctl sm" href={example(g)}>
                       <Ico n={g.trace ? 'traces' : 'list'} s />
-                      {g.trace ? 'Open its trace' : 'Open the logs'}
+                      {g.trace ? 'Open trace' : 'Open logs'}
                     </a>
                   </td>
                 </tr>

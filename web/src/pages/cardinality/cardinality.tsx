@@ -62,9 +62,9 @@ export default function CardinalityPage() {
         </div>
         <section class="panel">
           {l.error ? (
-            <Fault l={l} what="the counts" />
+            <Fault l={l} what="the cardinality statistics" />
           ) : (
-            <Waiting rows={8} what="the counts" sinceMs={l.sinceMs} />
+            <Waiting rows={8} what="the cardinality statistics" sinceMs={l.sinceMs} />
           )}
         </section>
       </div>
@@ -77,19 +77,19 @@ export default function CardinalityPage() {
         <h1>Cardinality</h1>
         <StateBadge
           s={c.state}
-          word={c.state === 'ok' ? 'OK' : c.state === 'alarm' ? 'REFUSING' : 'GROWING'}
+          word={c.state === 'ok' ? 'OK' : c.state === 'alarm' ? 'REJECTING' : 'GROWING'}
         />
         <span class="sub" role="status">
           {c.sentence}
-          {l.error ? ` Not up to date: ${l.error}` : ''}
+          {l.error ? ` Refresh failed: ${l.error}` : ''}
         </span>
         <span class="grow" />
         <Seg
-          label="Order"
+          label="Sort order"
           value={by}
           options={[
-            ['growth', 'What grows'],
-            ['size', 'What is large'],
+            ['growth', 'Fastest growing'],
+            ['size', 'Largest'],
           ]}
           onPick={(v) => setParams({ by: v === 'growth' ? undefined : v })}
         />
@@ -103,10 +103,10 @@ export default function CardinalityPage() {
           <Examples
             id="ex"
             title="Newest series"
-            sub="a few of the new ones"
+            sub="recent examples"
             rows={d.created_examples}
             now={d.now_ms}
-            none="No new series since the start."
+            none="No new series since startup."
           />
         </div>
         <div class="stack">
@@ -117,7 +117,7 @@ export default function CardinalityPage() {
             <Examples
               id="rx"
               title="Rejected"
-              sub="a few of the rejected ones"
+              sub="recent examples"
               rows={d.refused_examples}
               now={d.now_ms}
               none=""
@@ -127,8 +127,8 @@ export default function CardinalityPage() {
       </div>
       {!d.complete && (
         <p class="faint small" role="note">
-          There are more label names or values than are counted one by one
-          (metric.cardinality_pairs_max): counts by label are too low. Counts by metric are exact.
+          The number of label names or values exceeds metric.cardinality_pairs_max, so counts by
+          label are too low. Counts by metric are exact.
         </p>
       )}
     </div>
@@ -169,31 +169,29 @@ const Tiles = ({ d }: { d: Cardinality }) => {
         big={fmt(d.series, 'count')}
         why={
           limit?.value
-            ? `${fmt(limit.used / limit.value, 'ratio')} of what is allowed`
+            ? `${fmt(limit.used / limit.value, 'ratio')} of the limit`
             : 'written today or yesterday'
         }
       />
       <Tile
         label="New"
         big={fmt(perMinute(d.created), 'count')}
-        unit="a minute"
-        why={`${fmt(sum(d.created), 'count')} in ten minutes`}
+        unit="per minute"
+        why={`${fmt(sum(d.created), 'count')} in the last 10 minutes`}
         history={d.created}
       />
       <Tile
         label="Rejected"
         big={fmt(perMinute(d.refused), 'count')}
-        unit="a minute"
+        unit="per minute"
         why={
-          d.refused_total
-            ? `${fmt(d.refused_total, 'count')} since the start`
-            : 'none since the start'
+          d.refused_total ? `${fmt(d.refused_total, 'count')} since startup` : 'none since startup'
         }
         history={d.refused}
         tone="c-alarm"
       />
       <Tile
-        label="Names"
+        label="Metric names"
         big={fmt(d.metrics_count, 'count')}
         unit="metrics"
         why={`${plural(d.labels_count, 'label')}, ${fmt(d.pairs_count, 'count')} values`}
@@ -217,8 +215,8 @@ const Blame = ({
   return (
     <section class="panel" aria-labelledby="cu">
       <header class="wrap-h">
-        <h2 id="cu">Cause</h2>
-        <span class="sub">the last ten minutes</span>
+        <h2 id="cu">Likely cause</h2>
+        <span class="sub">last 10 minutes</span>
         <span class="r prow">
           {metric && (
             <button
@@ -237,7 +235,7 @@ const Blame = ({
               onClick={() => copy(dropLabel(label.name), 'Rule')}
             >
               <Ico n="copy" s />
-              Copy rule without {label.name}
+              Copy labeldrop rule for {label.name}
             </button>
           )}
           {metric && (
@@ -268,7 +266,7 @@ const Blame = ({
               <b class="mono">{label.name}</b> has {plural(label.values, 'value')},{' '}
               {fmt(sum(label.new_values), 'count')} of them new
             </dd>
-            <dt>Like</dt>
+            <dt>Examples</dt>
             <dd class="prow wrap">
               {label.newest_values.map((v) => (
                 <Chip key={v} v={v} />
@@ -278,7 +276,7 @@ const Blame = ({
         )}
         {example && (
           <>
-            <dt>From</dt>
+            <dt>Source</dt>
             <dd>
               {example.receiver}, {ago(example.time_ms, d.now_ms)}
             </dd>
@@ -310,10 +308,10 @@ const Metrics = ({
         </span>
       </header>
       {!rows.length ? (
-        <Empty icon="metrics" title={by === 'growth' ? 'Nothing grows' : 'No series yet'}>
+        <Empty icon="metrics" title={by === 'growth' ? 'No series growth' : 'No series yet'}>
           {by === 'growth'
-            ? 'No metric got a new series in the last ten minutes.'
-            : 'Counts appear with the first samples.'}
+            ? 'No new series were created in the last 10 minutes.'
+            : 'Counts appear once samples are ingested.'}
         </Empty>
       ) : (
         <table class="tbl fixed card-m">
@@ -324,10 +322,10 @@ const Metrics = ({
                 Series
               </th>
               <th scope="col" class="num cn">
-                New a min
+                New/min
               </th>
               <th scope="col" class="w84 only-l">
-                <span class="vh">Ten minutes</span>
+                <span class="vh">Last 10 min</span>
               </th>
               <th scope="col" class="num cn">
                 {by === 'growth' ? 'Rejected' : 'Share'}
@@ -370,7 +368,7 @@ const Metrics = ({
                     type="button"
                     class="ctl sm ghost icon"
                     aria-label={`Copy a rule that drops ${r.name}`}
-                    title="Copy a relabelling rule that drops it"
+                    title="Copy a relabeling rule that drops this metric"
                     onClick={() => copy(dropMetric(r.name), 'Drop rule')}
                   >
                     <Ico n="copy" s />
@@ -406,7 +404,7 @@ const Labels = ({ rows, by }: { rows: LabelGrowth[]; by: 'growth' | 'size' }) =>
               Values
             </th>
             <th scope="col" class="num cn">
-              New a min
+              New/min
             </th>
             <th scope="col" class="only-l">
               {by === 'growth' ? 'Newest' : 'Largest'}
@@ -440,7 +438,7 @@ const Labels = ({ rows, by }: { rows: LabelGrowth[]; by: 'growth' | 'size' }) =>
                     type="button"
                     class="ctl sm ghost icon"
                     aria-label={`Copy a rule that drops the label ${r.name}`}
-                    title="Copy a relabelling rule that drops the label"
+                    title="Copy a relabeling rule that drops this label"
                     onClick={() => copy(dropLabel(r.name), 'Rule')}
                   >
                     <Ico n="copy" s />
@@ -458,8 +456,8 @@ const Labels = ({ rows, by }: { rows: LabelGrowth[]; by: 'growth' | 'size' }) =>
 const Pairs = ({ d }: { d: Cardinality }) => (
   <section class="panel oh" aria-labelledby="cp">
     <header>
-      <h2 id="cp">Pairs</h2>
-      <span class="sub">label=value in the most series</span>
+      <h2 id="cp">Label pairs</h2>
+      <span class="sub">label=value pairs with the most series</span>
     </header>
     <table class="tbl fixed card-m">
       <thead>
@@ -496,21 +494,21 @@ const Limits = ({ d }: { d: Cardinality }) => (
     <header>
       <h2 id="cli">Limits</h2>
       <span class="sub">
-        a new series beyond a limit is rejected (status 400); the rest of its batch is stored
+        new series over a limit are rejected (status 400); the rest of the batch is stored
       </span>
     </header>
     <table class="tbl fixed card-m">
       <thead>
         <tr>
-          <th scope="col">Key</th>
+          <th scope="col">Setting</th>
           <th scope="col" class="num cn">
             Used
           </th>
           <th scope="col" class="num cn">
-            Allowed
+            Limit
           </th>
           <th scope="col" class="w84 only-l">
-            <span class="vh">Share</span>
+            <span class="vh">Usage</span>
           </th>
         </tr>
       </thead>
@@ -520,7 +518,10 @@ const Limits = ({ d }: { d: Cardinality }) => (
           return (
             <tr key={x.key}>
               <td>
-                <span class="mono cut blk" title={x.user ? `${x.key}: most by ${x.user}` : x.key}>
+                <span
+                  class="mono cut blk"
+                  title={x.user ? `${x.key}: highest usage by ${x.user}` : x.key}
+                >
                   {x.key}
                 </span>
               </td>
@@ -546,21 +547,21 @@ const Limits = ({ d }: { d: Cardinality }) => (
 const Receivers = ({ d }: { d: Cardinality }) => (
   <section class="panel oh" aria-labelledby="cr">
     <header>
-      <h2 id="cr">Who sends them</h2>
-      <span class="sub">new series by receiver since the start</span>
+      <h2 id="cr">Series by protocol</h2>
+      <span class="sub">new series since startup</span>
     </header>
     {!d.receivers.length ? (
-      <Empty icon="add" title="No new series since the start" />
+      <Empty icon="add" title="No new series since startup" />
     ) : (
       <table class="tbl fixed card-m">
         <thead>
           <tr>
-            <th scope="col">Receiver</th>
+            <th scope="col">Protocol</th>
             <th scope="col" class="num cn">
               Series
             </th>
             <th scope="col" class="num cn">
-              New a min
+              New/min
             </th>
             <th scope="col" class="num cn">
               Rejected

@@ -99,15 +99,15 @@ export function culprit(d: Cardinality, labels: LabelsOf | null = null): Culprit
   const created = sum(d.created),
     blamed = suspect(d),
     label = blamed && labelOf(d, blamed, labels),
-    by = label ? ` by new values of ${label.name}` : '';
+    by = label ? ` due to new values of ${label.name}` : '';
   if (sum(d.refused) > 0)
     return {
       metric: blamed,
       label,
       state: 'alarm',
       sentence: blamed
-        ? `New series of ${blamed.name} are rejected: a limit is reached${by && `,${by}`}.`
-        : 'New series are rejected: a limit is reached.',
+        ? `New series of ${blamed.name} are rejected: limit reached${by}.`
+        : 'New series are rejected: limit reached.',
     };
   if (created < GROWTH_TO_MENTION || !goesOn(d))
     return {
@@ -117,12 +117,12 @@ export function culprit(d: Cardinality, labels: LabelsOf | null = null): Culprit
       sentence:
         created < GROWTH_TO_MENTION
           ? 'The number of series is stable.'
-          : `${plural(created, 'series', 'series')} were added at once in the last ten minutes, and few since.`,
+          : `${plural(created, 'series', 'series')} were added in one burst in the last 10 minutes, and few since.`,
     };
   return {
     metric: blamed,
     label,
     state: 'undet',
-    sentence: blamed ? `${blamed.name} grows${by}.` : 'Many metrics grow at once.',
+    sentence: blamed ? `${blamed.name} is growing${by}.` : 'Many metrics are growing.',
   };
 }

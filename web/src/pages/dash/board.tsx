@@ -70,7 +70,7 @@ export function Board({
     draft.change({ ...d, panels }, `place:${p.id}`);
     const now = panels[i]!;
     setSaid(
-      `${p.title || 'Panel'}: column ${now.x + 1}, line ${now.y + 1}, ${now.w} wide, ${now.h} high`,
+      `${p.title || 'Panel'}: column ${now.x + 1}, row ${now.y + 1}, ${now.w} wide, ${now.h} high`,
     );
   };
   const key =
@@ -185,8 +185,8 @@ export function Board({
                 type="button"
                 class="dp-handle"
                 data-arrows
-                aria-label={`Move ${p.title || 'panel'}: arrows move, Shift and arrows change the size`}
-                title="Drag to move; arrows move, Shift and arrows resize"
+                aria-label={`Move ${p.title || 'panel'}: arrow keys to move, Shift and arrow keys to resize`}
+                title="Drag or use the arrow keys to move; hold Shift to resize"
                 onPointerDown={pull(p, false)}
                 onKeyDown={key(p, false)}
               >
@@ -199,7 +199,7 @@ export function Board({
                 type="button"
                 class="dp-corner"
                 data-arrows
-                aria-label={`Size of ${p.title || 'panel'}: arrows change it`}
+                aria-label={`Resize ${p.title || 'panel'}: use the arrow keys`}
                 title="Drag to resize"
                 onPointerDown={pull(p, true)}
                 onKeyDown={key(p, true)}
@@ -214,9 +214,7 @@ export function Board({
     return (
       <section class="panel">
         <Empty icon="dash" title="No panels yet">
-          {editing
-            ? 'Add the first one with Add panel above.'
-            : 'Edit the dashboard to add the first one.'}
+          {editing ? 'Use “Add panel” above to add one.' : 'Edit the dashboard to add one.'}
         </Empty>
       </section>
     );
@@ -224,7 +222,7 @@ export function Board({
     <>
       {cut > 0 && (
         <p class="stale-note" role="status">
-          {cut} more repeated panels are not shown; choose fewer values.
+          {cut} more repeated panels are hidden; select fewer values.
         </p>
       )}
       <div class={'board' + (editing ? ' editing' : '') + (drag ? ' dragging' : '')} ref={grid}>

@@ -19,41 +19,41 @@ export function Conflict({
 }) {
   if (theirs === 'gone')
     return (
-      <Modal label="Deleted meanwhile" onClose={onClose}>
+      <Modal label="Dashboard deleted" onClose={onClose}>
         <div class="pbox ask">
-          <h2 class="h2">This dashboard was deleted meanwhile</h2>
-          <p class="dim">Your changes are still here.</p>
+          <h2 class="h2">This dashboard was deleted while you were editing</h2>
+          <p class="dim">Your changes have not been lost.</p>
           <div class="prow">
             <button type="button" class="ctl primary" data-first onClick={onCopy}>
-              Save as a new one
+              Save as new dashboard
             </button>
             <button type="button" class="ctl ghost" onClick={onClose}>
-              Go on editing
+              Keep editing
             </button>
           </div>
         </div>
       </Modal>
     );
   return (
-    <Modal label="Changed by somebody else" onClose={onClose}>
+    <Modal label="Edit conflict" onClose={onClose}>
       <div class="pbox ask">
         <h2 class="h2">
-          {theirs.updated_by || 'Somebody'} saved version {theirs.version}{' '}
+          {theirs.updated_by || 'Another user'} saved version {theirs.version}{' '}
           {ago(theirs.updated_ms, serverNow())}
         </h2>
-        <p class="dim">You edited an older version. Neither version is lost until you choose.</p>
+        <p class="dim">You edited an older version. Choose which changes to keep.</p>
         <div class="prow">
           <button type="button" class="ctl" onClick={() => onMine(theirs.version)}>
-            Save mine over it
+            Overwrite
           </button>
           <button type="button" class="ctl primary" data-first onClick={onCopy}>
-            Save mine as a copy
+            Save as a copy
           </button>
           <button type="button" class="ctl" onClick={() => onTheirs(theirs)}>
-            Discard mine
+            Discard my changes
           </button>
           <button type="button" class="ctl ghost" onClick={onClose}>
-            Go on editing
+            Keep editing
           </button>
         </div>
       </div>

@@ -8,13 +8,13 @@ import { Check, NumberField, Select, Text } from './fields.tsx';
 
 type Set = (change: Partial<Panel>, group?: string) => void;
 const BY = [
-  ['name', 'with the name'],
-  ['regex', 'with a name like'],
-  ['query', 'of query'],
+  ['name', 'named'],
+  ['regex', 'matching regex'],
+  ['query', 'from query'],
 ] as const;
 const COLOURS = ['blue', 'bronze', 'teal', 'rose', 'violet', 'lime', 'cyan', 'stone'];
 const DRAW_WORDS = { lines: 'lines', area: 'area', bars: 'bars' } as const;
-const TONE_WORDS = { ok: 'good', warn: 'warning', alarm: 'too far', info: 'noted', none: 'plain' };
+const TONE_WORDS = { ok: 'OK', warn: 'warning', alarm: 'critical', info: 'info', none: 'neutral' };
 
 const Item = ({
   title,
@@ -66,8 +66,8 @@ export function Overrides({ p, set }: { p: Panel; set: Set }) {
     lines = p.type === 'timeseries',
     what = p.type === 'table' ? 'Columns' : 'Series';
   return (
-    <section class="drawer-s" aria-label={`Single ${what.toLowerCase()}`}>
-      <h3 class="h2">Single {what.toLowerCase()}</h3>
+    <section class="drawer-s" aria-label={`${p.type === 'table' ? 'Column' : 'Series'} overrides`}>
+      <h3 class="h2">{p.type === 'table' ? 'Column' : 'Series'} overrides</h3>
       {p.overrides.map((o, i) => (
         <Item
           key={i}
@@ -77,12 +77,14 @@ export function Overrides({ p, set }: { p: Panel; set: Set }) {
           <div class="fld-2">
             <Select label={what} value={o.by} options={BY} onPick={(by) => put(i, { by })} />
             <Text
-              label={o.by === 'query' ? 'Letter' : o.by === 'regex' ? 'Expression' : 'Name'}
+              label={
+                o.by === 'query' ? 'Query letter' : o.by === 'regex' ? 'Regular expression' : 'Name'
+              }
               value={o.match}
               onInput={(match) => put(i, { match }, 'match')}
             />
             <Text
-              label="Shown as"
+              label="Display name"
               value={o.name ?? ''}
               placeholder="unchanged"
               onInput={(name) => put(i, { name: name || undefined }, 'name')}
@@ -91,7 +93,7 @@ export function Overrides({ p, set }: { p: Panel; set: Set }) {
               label="Unit"
               value={o.unit ?? ''}
               options={[
-                ['', 'of the panel'] as const,
+                ['', 'panel default'] as const,
                 ...(o.unit?.startsWith('suffix:') ? [[o.unit, o.unit.slice(7)] as const] : []),
                 ...UNITS.map((u) => [u, UNIT_WORDS_LONG[u]] as const),
               ]}
@@ -99,7 +101,7 @@ export function Overrides({ p, set }: { p: Panel; set: Set }) {
             />
             {lines && (
               <Select
-                label="Colour"
+                label="Color"
                 value={String(o.colour ?? 0)}
                 options={[
                   ['0', 'automatic'] as const,
@@ -110,10 +112,10 @@ export function Overrides({ p, set }: { p: Panel; set: Set }) {
             )}
             {lines && (
               <Select
-                label="Drawn as"
+                label="Style"
                 value={o.draw ?? ''}
                 options={[
-                  ['', 'the others'] as const,
+                  ['', 'panel default'] as const,
                   ...DRAWS.map((d) => [d, DRAW_WORDS[d]] as const),
                 ]}
                 onPick={(d) => put(i, { draw: d || undefined })}
@@ -126,7 +128,7 @@ export function Overrides({ p, set }: { p: Panel; set: Set }) {
               <>
                 <Check label="right axis" on={!!o.right} onPick={(right) => put(i, { right })} />
                 <Check label="not stacked" on={!!o.apart} onPick={(apart) => put(i, { apart })} />
-                <Check label="below zero" on={!!o.flip} onPick={(flip) => put(i, { flip })} />
+                <Check label="negative Y" on={!!o.flip} onPick={(flip) => put(i, { flip })} />
                 <Check label="dashed" on={!!o.dashed} onPick={(dashed) => put(i, { dashed })} />
               </>
             )}
@@ -134,7 +136,7 @@ export function Overrides({ p, set }: { p: Panel; set: Set }) {
         </Item>
       ))}
       <Add
-        text={p.type === 'table' ? 'Add for a column' : 'Add for a series'}
+        text={p.type === 'table' ? 'Add column override' : 'Add series override'}
         onAdd={() => set({ overrides: [...p.overrides, { by: 'name', match: '' }] })}
       />
     </section>
@@ -148,12 +150,12 @@ export function Texts({ p, set }: { p: Panel; set: Set }) {
       group && `text${i}${group}`,
     );
   return (
-    <section class="drawer-s" aria-label="Words for values">
-      <h3 class="h2">Words for values</h3>
+    <section class="drawer-s" aria-label="Value mappings">
+      <h3 class="h2">Value mappings</h3>
       {p.texts.map((t, i) => (
         <Item
           key={i}
-          title={`Words for ${t.from === null && t.to === null ? 'no value' : `${t.from ?? '−∞'} to ${t.to ?? '∞'}`}`}
+          title={`Mapping for ${t.from === null && t.to === null ? 'no value' : `${t.from ?? '−∞'} to ${t.to ?? '∞'}`}`}
           onRemove={() => set({ texts: p.texts.filter((_, k) => k !== i) })}
         >
           <div class="fld-2">
@@ -169,12 +171,16 @@ export function Texts({ p, set }: { p: Panel; set: Set }) {
               placeholder="any"
               onInput={(to) => put(i, { to }, 'to')}
             />
-            <Text label="Words" value={t.text} onInput={(text) => put(i, { text }, 'text')} />
+            <Text
+              label="Display text"
+              value={t.text}
+              onInput={(text) => put(i, { text }, 'text')}
+            />
             <Select
-              label="Meaning"
+              label="Status"
               value={t.tone}
               options={[
-                ['', 'by the thresholds'] as const,
+                ['', 'from thresholds'] as const,
                 ...TONES.map((x) => [x, TONE_WORDS[x]] as const),
               ]}
               onPick={(tone) => put(i, { tone })}
@@ -183,7 +189,7 @@ export function Texts({ p, set }: { p: Panel; set: Set }) {
         </Item>
       ))}
       <Add
-        text="Add words"
+        text="Add value mapping"
         onAdd={() => set({ texts: [...p.texts, { from: 0, to: 0, text: '', tone: '' }] })}
       />
     </section>
@@ -213,9 +219,9 @@ export function Links({
         >
           <Text label="Title" value={l.title} onInput={(title) => put(i, { title })} />
           <Text
-            label="Address"
+            label="URL"
             value={l.url}
-            hint="A whole address, or a page here that begins with /; may hold $variables"
+            hint="An absolute URL or a Belfry path starting with /; may contain $variables"
             onInput={(url) => put(i, { url: url.trim() })}
           />
         </Item>

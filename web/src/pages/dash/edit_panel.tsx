@@ -34,11 +34,11 @@ export const TYPE_WORDS: Record<PanelType, string> = {
 const DRAW_WORDS = { lines: 'Lines', area: 'Area', bars: 'Bars' } as const,
   LEGEND_WORDS = { list: 'List', table: 'Table', none: 'None' } as const;
 const TONE_CHOICE = {
-  ok: 'good',
+  ok: 'OK',
   warn: 'warning',
-  alarm: 'too far',
-  info: 'noted',
-  none: 'plain',
+  alarm: 'critical',
+  info: 'info',
+  none: 'neutral',
 } as const;
 
 export function EditPanel({
@@ -88,7 +88,7 @@ export function EditPanel({
       <div class="drawer-b">
         {p.type !== 'row' && (
           <Select
-            label="Kind"
+            label="Type"
             value={p.type}
             options={PANEL_TYPES.filter((t) => t !== 'row').map((t) => [t, TYPE_WORDS[t]] as const)}
             onPick={(type) =>
@@ -122,21 +122,25 @@ export function EditPanel({
           />
         )}
         {asks && (
-          <section class="drawer-s" aria-label="Looks">
-            <h3 class="h2">Looks</h3>
+          <section class="drawer-s" aria-label="Display">
+            <h3 class="h2">Display</h3>
             {p.type === 'timeseries' && (
               <div class="fld">
-                <span class="label">Drawn as</span>
+                <span class="label">Style</span>
                 <div class="prow">
                   <Seg
-                    label="Drawn as"
+                    label="Style"
                     value={p.draw}
                     options={DRAWS.map((x) => [x, DRAW_WORDS[x]] as const)}
                     onPick={(draw) => set({ draw })}
                   />
                   <Check label="stacked" on={p.stack} onPick={(stack) => set({ stack })} />
                   {p.stack && (
-                    <Check label="to 100 %" on={p.share} onPick={(share) => set({ share })} />
+                    <Check
+                      label="normalize to 100 %"
+                      on={p.share}
+                      onPick={(share) => set({ share })}
+                    />
                   )}
                 </div>
               </div>
@@ -161,16 +165,12 @@ export function EditPanel({
               />
             )}
             {p.type === 'stat' && (
-              <Check
-                label="sparkline behind the value"
-                on={p.spark}
-                onPick={(spark) => set({ spark })}
-              />
+              <Check label="show sparkline" on={p.spark} onPick={(spark) => set({ spark })} />
             )}
             <UnitField p={p} set={set} />
             <div class="fld-3">
-              <NumberField label="Lowest" value={p.min} onInput={(min) => set({ min }, 'min')} />
-              <NumberField label="Highest" value={p.max} onInput={(max) => set({ max }, 'max')} />
+              <NumberField label="Min" value={p.min} onInput={(min) => set({ min }, 'min')} />
+              <NumberField label="Max" value={p.max} onInput={(max) => set({ max }, 'max')} />
               <NumberField
                 label="Decimals"
                 whole
@@ -184,7 +184,7 @@ export function EditPanel({
             <Text
               label="Minimum step"
               value={p.interval}
-              placeholder="follows the width"
+              placeholder="automatic"
               hint="For example 1m. Rate windows adapt to the scrape interval automatically."
               onInput={(interval) => set({ interval }, 'interval')}
             />
@@ -195,8 +195,8 @@ export function EditPanel({
         {p.type !== 'row' && (
           <Links links={p.links} onChange={(links, group) => set({ links }, group)} />
         )}
-        <section class="drawer-s" aria-label="About">
-          <h3 class="h2">About</h3>
+        <section class="drawer-s" aria-label="Details">
+          <h3 class="h2">Details</h3>
           {p.type !== 'row' && (
             <Area
               label="Description"
@@ -206,10 +206,10 @@ export function EditPanel({
             />
           )}
           <Select
-            label="Repeat for each value of"
+            label="Repeat by variable"
             value={p.repeat}
             options={[
-              ['', 'no variable'] as const,
+              ['', 'none'] as const,
               ...d.variables
                 .filter((v) => v.type !== 'textbox')
                 .map((v) => [v.name, v.label || v.name] as const),
@@ -218,14 +218,14 @@ export function EditPanel({
           />
           {p.repeat && p.type !== 'row' && (
             <Check
-              label="one below the other"
+              label="repeat vertically"
               on={p.repeatDown}
               onPick={(repeatDown) => set({ repeatDown })}
             />
           )}
           {p.type === 'row' && (
             <Check
-              label="collapsed at first"
+              label="collapsed by default"
               on={p.collapsed}
               onPick={(collapsed) => set({ collapsed })}
             />
@@ -245,15 +245,15 @@ function UnitField({ p, set }: { p: Panel; set: Set }) {
         label="Unit"
         value={own ? 'suffix:' : p.unit}
         options={[
-          ['', 'from the query'] as const,
+          ['', 'inferred from the query'] as const,
           ...UNITS.map((u) => [u, UNIT_WORDS_LONG[u]] as const),
-          ['suffix:', 'custom text after the number'] as const,
+          ['suffix:', 'custom suffix'] as const,
         ]}
         onPick={(u) => set({ unit: u === 'suffix:' ? 'suffix:pieces' : (u as Unit | '') })}
       />
       {own && (
         <Text
-          label="Text after the number"
+          label="Suffix"
           value={p.unit.slice(7)}
           most={24}
           onInput={(t) => {
@@ -289,7 +289,7 @@ function Thresholds({ p, set }: { p: Panel; set: Set }) {
           )}
           <select
             class="inp"
-            aria-label={`Meaning of threshold ${i + 1}`}
+            aria-label={`Status of threshold ${i + 1}`}
             value={t.tone}
             onChange={(e) => put(i, { tone: e.currentTarget.value as Threshold['tone'] })}
           >

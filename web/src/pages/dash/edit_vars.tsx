@@ -26,17 +26,17 @@ import { Area, Check, Field, Select, Text } from './fields.tsx';
 import type { Resolved } from './values.ts';
 
 const TYPE_WORDS: Record<VariableType, string> = {
-  query: 'from a query',
-  custom: 'a list',
+  query: 'query',
+  custom: 'custom list',
   interval: 'intervals',
-  textbox: 'free text',
-  constant: 'a constant, not shown',
+  textbox: 'text box',
+  constant: 'hidden constant',
 };
 const QUERY_LABEL: Record<VariableType, string> = {
   query: 'Query',
   custom: 'Values',
   interval: 'Intervals',
-  textbox: 'Initial text',
+  textbox: 'Default value',
   constant: 'Value',
 };
 const QUERY_HINT: Record<VariableType, string> = {
@@ -49,10 +49,10 @@ const QUERY_HINT: Record<VariableType, string> = {
 };
 const SORT_WORDS: Record<Variable['sort'], string> = {
   none: 'as returned',
-  name: 'by name',
-  'name-down': 'by name, backwards',
-  number: 'by the number in it',
-  'number-down': 'by the number in it, highest first',
+  name: 'alphabetical, ascending',
+  'name-down': 'alphabetical, descending',
+  number: 'numerical, ascending',
+  'number-down': 'numerical, descending',
 };
 // As many as Grafana puts into the time shown.
 const AUTO_COUNT = 30;
@@ -98,14 +98,14 @@ export function EditAbout({ draft, onClose }: { draft: Draft; onClose: () => voi
       ? REFRESH
       : [...REFRESH, [d.refresh_s, `every ${d.refresh_s} s`] as const];
   return (
-    <Drawer title="This dashboard" onClose={onClose}>
+    <Drawer title="Dashboard settings" onClose={onClose}>
       <Text label="Title" value={d.title} most={200} onInput={(title) => set({ title }, 'title')} />
       <Text
         label="Folder"
         value={d.folder}
         most={200}
         placeholder="none"
-        hint="A slash makes a subfolder"
+        hint="Use / for subfolders"
         onInput={(folder) => set({ folder: folder.replace(/^\/+/, '') }, 'folder')}
       />
       <Text
@@ -136,7 +136,7 @@ export function EditAbout({ draft, onClose }: { draft: Draft; onClose: () => voi
         onInput={(description) => set({ description }, 'description')}
       />
       <Select
-        label="Initial time range"
+        label="Default time range"
         value={mine}
         options={
           times.some(([v]) => v === mine)
@@ -150,11 +150,11 @@ export function EditAbout({ draft, onClose }: { draft: Draft; onClose: () => voi
       />
       <div class="prow">
         <button type="button" class="ctl sm" onClick={() => set({ time: { ...spec.peek() } })}>
-          Use the time range shown now
+          Use current time range
         </button>
       </div>
       <Select
-        label="Refreshed"
+        label="Auto-refresh"
         value={String(d.refresh_s)}
         options={refresh.map(([s, t]) => [String(s), t] as const)}
         onPick={(s) => set({ refresh_s: Number(s) })}
@@ -178,12 +178,12 @@ function Versions({ draft }: { draft: Draft }) {
         draft.change(d);
         toast({
           kind: 'ok',
-          text: `Version ${version} is shown`,
-          detail: 'save to keep it, or undo',
+          text: `Showing version ${version}`,
+          detail: 'save to restore it, or undo',
         });
       })
       .catch((e: unknown) =>
-        toast({ kind: 'error', text: 'That version could not be read', detail: messageOf(e) }),
+        toast({ kind: 'error', text: 'Could not load that version', detail: messageOf(e) }),
       );
   };
   return (
@@ -199,11 +199,11 @@ function Versions({ draft }: { draft: Draft }) {
             <li key={v.version}>
               <b>{v.version}</b>
               <span class="cut dim">
-                {ago(v.updated_ms, serverNow())} by {v.updated_by || 'nobody'},{' '}
+                {ago(v.updated_ms, serverNow())} by {v.updated_by || 'anonymous'},{' '}
                 {plural(v.panels, 'panel')}
               </span>
               {v.version === draft.version.value ? (
-                <span class="faint small">newest</span>
+                <span class="faint small">latest</span>
               ) : (
                 <button type="button" class="ctl sm ghost" onClick={() => take(v.version)}>
                   Show
@@ -255,7 +255,7 @@ export function EditVariables({
     <Drawer title="Variables" onClose={onClose}>
       {!d.variables.length && (
         <p class="dim small">
-          Values are chosen above the panels; queries, titles and texts use them as{' '}
+          Select values above the panels. Reference a variable in queries, titles and text as{' '}
           <code class="mono">$name</code>.
         </p>
       )}
@@ -335,7 +335,7 @@ function One({
     odd = v.type === 'query' && query.trim() !== '' && !parseAsk(query);
   return (
     <>
-      <Field label="Name" hint={bad ? 'Letters, digits and _; each name only once' : undefined}>
+      <Field label="Name" hint={bad ? 'Letters, digits and _; must be unique' : undefined}>
         <input
           class="inp mono"
           value={name}
@@ -356,7 +356,7 @@ function One({
         onInput={(label) => put({ label }, 'label')}
       />
       <Select
-        label="Kind"
+        label="Type"
         value={v.type}
         options={VARIABLE_TYPES.map((t) => [t, TYPE_WORDS[t]] as const)}
         onPick={(type) => put({ type })}
@@ -390,14 +390,16 @@ function One({
           value={v.regex}
           placeholder="/.*-(prod|test)$/"
           hint={
-            re instanceof Error ? re.message : 'Keeps what matches; the first group is the value'
+            re instanceof Error
+              ? re.message
+              : 'Filters the values; the first capture group becomes the value'
           }
           onInput={(regex) => put({ regex }, 'regex')}
         />
       )}
       {v.type === 'query' && (
         <Select
-          label="Sorted"
+          label="Sort"
           value={v.sort}
           options={SORTS.map((s) => [s, SORT_WORDS[s]] as const)}
           onPick={(sort) => put({ sort })}
@@ -405,29 +407,29 @@ function One({
       )}
       {v.type === 'interval' && (
         <Check
-          label="auto: follows the time shown"
+          label="auto option, based on the time range"
           on={v.auto > 0}
           onPick={(on) => put({ auto: on ? AUTO_COUNT : 0 })}
         />
       )}
       {list && (
         <div class="prow">
-          <Check label="several at once" on={v.multi} onPick={(multi) => put({ multi })} />
-          <Check label="all" on={v.all} onPick={(all) => put({ all })} />
+          <Check label="multi-value" on={v.multi} onPick={(multi) => put({ multi })} />
+          <Check label="include All option" on={v.all} onPick={(all) => put({ all })} />
         </div>
       )}
       {list && v.all && (
         <Text
-          label="All is written as"
+          label="Custom All value"
           mono
           value={v.allValue}
           placeholder="(a|b|c)"
           onInput={(allValue) => put({ allValue }, 'allValue')}
         />
       )}
-      {self && <p class="c-warn small">The variable refers to itself, so it has no values.</p>}
-      {odd && <p class="c-warn small">This is not a query for values.</p>}
-      {fault && <p class="c-warn small">Its values could not be read: {fault}</p>}
+      {self && <p class="c-warn small">The variable references itself, so it has no values.</p>}
+      {odd && <p class="c-warn small">This is not a valid variable query.</p>}
+      {fault && <p class="c-warn small">Could not load values: {fault}</p>}
       {v.type === 'query' && !fault && (
         <p class="faint small">
           {options.length
@@ -435,7 +437,7 @@ function One({
                 .slice(0, 8)
                 .map((o) => o.text)
                 .join(', ')}${options.length > 8 ? ', …' : ''}`
-            : 'No values in this time.'}
+            : 'No values in this time range.'}
         </p>
       )}
     </>
@@ -459,7 +461,7 @@ export function EditJson({ draft, onClose }: { draft: Draft; onClose: () => void
   };
   return (
     <Drawer title="JSON" onClose={onClose}>
-      <Field label="This is what is stored and exported">
+      <Field label="The dashboard as it is stored and exported">
         <textarea
           class="inp area mono json"
           value={text}

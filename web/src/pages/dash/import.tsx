@@ -54,7 +54,7 @@ export function Import() {
           toast({ kind: 'ok', text: `“${h.title}” imported` });
           go(`/dash/${h.id}`);
         },
-        (e: unknown) => toast({ kind: 'error', text: 'Not saved', detail: messageOf(e) }),
+        (e: unknown) => toast({ kind: 'error', text: 'Save failed', detail: messageOf(e) }),
       )
       .finally(() => setBusy(false));
   };
@@ -65,7 +65,7 @@ export function Import() {
           <Ico n="left" s />
         </a>
         <h1>Import a dashboard</h1>
-        <span class="sub">an export of Belfry, or of Grafana (its JSON model)</span>
+        <span class="sub">a Belfry export or a Grafana JSON model</span>
       </div>
       {!d && (
         <section class="panel" aria-labelledby="imp">
@@ -100,7 +100,7 @@ export function Import() {
                 }}
               />
             </label>
-            <span class="faint small">or drop it here, or paste its text below</span>
+            <span class="faint small">or drop it here, or paste the JSON below</span>
           </div>
           <div class="pbox">
             <Area label="JSON" mono rows={10} value={text} onInput={setText} />
@@ -116,7 +116,7 @@ export function Import() {
                 disabled={!text.trim()}
                 onClick={() => read(() => parseJson(text))}
               >
-                Read it
+                Load
               </button>
             </div>
           </div>
@@ -128,7 +128,7 @@ export function Import() {
             <h2 id="imp">Result</h2>
             <span class="sub">
               {plural(d.panels.filter((p) => p.type !== 'row').length, 'panel')},{' '}
-              {plural(d.variables.length, 'variable')}; nothing is saved yet
+              {plural(d.variables.length, 'variable')}; not saved yet
             </span>
           </header>
           <div class="pbox imp-b">
@@ -153,7 +153,7 @@ export function Import() {
                 Preview
               </button>
               <button type="button" class="ctl ghost" onClick={() => setD(null)}>
-                Choose another
+                Choose another file
               </button>
             </div>
           </div>

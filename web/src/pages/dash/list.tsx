@@ -81,13 +81,13 @@ export function List() {
         },
       });
     } catch (e) {
-      failed('Not deleted')(e);
+      failed('Delete failed')(e);
     }
   };
   const save = (d: DashboardHead): void => {
     getDashboard(d.id).then(
       (s) => saveFile(fileName(d.title, '.json'), JSON.stringify(s.dashboard, null, 2)),
-      failed('Not exported'),
+      failed('Export failed'),
     );
   };
   const chip = (t: string) => (
@@ -143,7 +143,7 @@ export function List() {
             {folders.map((f) => (
               <section class="panel" key={f} aria-label={f || 'No folder'}>
                 <header>
-                  <h2>{f || (folders.length > 1 ? 'No folder' : 'Yours')}</h2>
+                  <h2>{f || (folders.length > 1 ? 'No folder' : 'Your dashboards')}</h2>
                   <span class="sub">
                     {plural(found.filter((d) => d.folder === f).length, 'dashboard')}
                   </span>
@@ -159,7 +159,7 @@ export function List() {
                       <th scope="col" class="num only-l">
                         Panels
                       </th>
-                      <th scope="col">Changed</th>
+                      <th scope="col">Updated</th>
                       <th scope="col">
                         <span class="vh">Actions</span>
                       </th>
@@ -182,7 +182,7 @@ export function List() {
                           <td class="num only-l">{d.panels}</td>
                           <td class="dim cut">
                             {ago(d.updated_ms, now)}
-                            <span class="only-l faint"> by {d.updated_by || 'nobody'}</span>
+                            <span class="only-l faint"> by {d.updated_by || 'anonymous'}</span>
                           </td>
                           <td class="num acts">
                             <button
@@ -233,7 +233,7 @@ export function List() {
               <section class="panel">
                 <Empty
                   icon="dash"
-                  title="No dashboards of your own yet"
+                  title="No custom dashboards yet"
                   actions={
                     may ? (
                       <>
@@ -241,15 +241,15 @@ export function List() {
                           New dashboard
                         </a>
                         <a class="ctl sm" href={href('/dash', { view: 'import' })}>
-                          Import one
+                          Import dashboard
                         </a>
                       </>
                     ) : undefined
                   }
                 >
                   {may
-                    ? 'Start with an empty one, with a copy of one below, or with what you have in Grafana.'
-                    : 'Creating one needs a login: belfry open prints a link. Everyone can open those below.'}
+                    ? 'Create an empty dashboard, copy a built-in one, or import one from Grafana.'
+                    : 'Sign in to create dashboards: belfry open prints a login link. Anyone can view the built-in dashboards.'}
                 </Empty>
               </section>
             )}
@@ -259,16 +259,16 @@ export function List() {
       {starters.length > 0 && (
         <section class="panel" aria-labelledby="st">
           <header>
-            <h2 id="st">Included with Belfry</h2>
-            <span class="sub">read-only; copy one to change it</span>
+            <h2 id="st">Built-in dashboards</h2>
+            <span class="sub">read-only; edit a copy to customize</span>
           </header>
           <table class="tbl dl">
-            <caption class="vh">Dashboards included with Belfry</caption>
+            <caption class="vh">Built-in dashboards</caption>
             <thead>
               <tr>
                 <th scope="col">Title</th>
                 <th scope="col" class="only-l">
-                  Shows
+                  Description
                 </th>
                 <th scope="col" class="num only-l">
                   Panels
@@ -296,19 +296,19 @@ export function List() {
         </section>
       )}
       {deleting && (
-        <Modal label="Delete a dashboard" onClose={() => setDeleting(null)}>
+        <Modal label="Delete dashboard" onClose={() => setDeleting(null)}>
           <div class="pbox ask">
             <h2 class="h2">Delete “{deleting.title}”?</h2>
             <p class="dim">
-              With its {plural(deleting.panels, 'panel')} and all its versions; links to it stop
-              working.
+              This deletes its {plural(deleting.panels, 'panel')} and all versions. Links to it will
+              stop working.
             </p>
             <div class="prow">
               <button type="button" class="ctl danger" onClick={() => void remove(deleting)}>
                 Delete
               </button>
               <button type="button" class="ctl ghost" data-first onClick={() => setDeleting(null)}>
-                Keep it
+                Cancel
               </button>
             </div>
           </div>

@@ -12,8 +12,9 @@ const LINES = 100,
   SMALL_PX = 560;
 
 export const NoVariable = ({ name, brief }: { name: string; brief?: boolean }) => (
-  <Empty icon="alert" title={`There is no variable $${name}`}>
-    {!brief && 'Its query uses it. Add it under Edit, Variables, or write a value there.'}
+  <Empty icon="alert" title={`Variable $${name} is not defined`}>
+    {!brief &&
+      'The panel’s query uses it. Add the variable under Edit > Variables, or replace it with a value.'}
   </Empty>
 );
 
@@ -38,14 +39,14 @@ export function LogsBody({
       .map((q) => interpolate(q.expr, values, moment)),
     l = useAsk((s) => newestOf(queries, r, LINES, s), [queries.join('\n'), r.fromMs, r.toMs]).value;
   return (
-    <Body l={l} what="lines" rows={4}>
+    <Body l={l} what="log lines" rows={4}>
       {(lines) =>
         lines.length ? (
           <LineList lines={lines} nearMs={r.toMs} small={width < SMALL_PX} />
         ) : missing.length ? (
           <NoVariable name={missing[0]!} />
         ) : (
-          <Empty icon="logs" title="No lines in this time" />
+          <Empty icon="logs" title="No logs in this time range" />
         )
       }
     </Body>

@@ -81,7 +81,7 @@ export function One({ id }: { id: string }) {
     return (
       <div class="page">
         <section class="panel">
-          <Empty icon="alert" title="This dashboard cannot be shown">
+          <Empty icon="alert" title="This dashboard cannot be displayed">
             {draft.message}
           </Empty>
         </section>
@@ -96,7 +96,7 @@ export function One({ id }: { id: string }) {
           l.status === 404 ? (
             <Empty
               icon="dash"
-              title="There is no such dashboard"
+              title="Dashboard not found"
               actions={
                 <a class="ctl sm" href={href('/dash')}>
                   All dashboards
@@ -265,7 +265,7 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
     } catch (e) {
       if (e instanceof ApiError && (e.status === 409 || (e.status === 404 && draft.id.peek())))
         await getDashboard(draft.id.peek()).then(setConflict, () => setConflict('gone'));
-      else failed('Not saved')(e);
+      else failed('Save failed')(e);
     } finally {
       setBusy(false);
     }
@@ -274,8 +274,8 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
     if (!may) {
       toast({
         kind: 'info',
-        text: 'Changing needs a login',
-        detail: 'Run belfry open on the server and follow the link it prints.',
+        text: 'Sign in to make changes',
+        detail: 'Run belfry open on the server and open the link it prints.',
       });
       return;
     }
@@ -321,7 +321,7 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
         },
       });
     } catch (e) {
-      failed('Not deleted')(e);
+      failed('Delete failed')(e);
     }
   };
   const inText = (e: KeyboardEvent): boolean => {
@@ -373,10 +373,10 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
             <span class="dim">{rangeTitle(spec.value) ?? rangeClock(range.value, now.value)}</span>
             <span class="grow" />
             <button type="button" class="ctl sm" onClick={leaveWall}>
-              Leave wall mode
+              Exit wall mode
             </button>
             <span class="dim" role="status">
-              {l.error || link.value === 'lost' ? 'Not up to date, ' : ''}
+              {l.error || link.value === 'lost' ? 'Refresh failed, ' : ''}
               {clock(range.value.toMs, now.value)}
             </span>
           </div>
@@ -400,9 +400,9 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
             {d.title}
           </h1>
           {isStarter ? (
-            <span class="chip">included with Belfry</span>
+            <span class="chip">built-in</span>
           ) : editing && dirty ? (
-            <span class="chip on">not saved</span>
+            <span class="chip on">unsaved</span>
           ) : null}
           {!editing && <span class="sub cut">{d.description}</span>}
           <span class="paper">
@@ -446,7 +446,7 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
                 aria-pressed={drawer?.kind === 'about'}
                 onClick={() => toggle('about')}
               >
-                About
+                Settings
               </button>
               <button
                 type="button"
@@ -496,7 +496,7 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
                   aria-pressed={drawer?.kind === 'report'}
                   onClick={() => toggle('report')}
                 >
-                  Imported{missing ? `, ${missing} differ` : ''}
+                  Imported{missing ? `, ${missing} with differences` : ''}
                 </button>
               )}
               <button type="button" class="ctl sm" onClick={edit}>
@@ -506,7 +506,7 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
                 <button
                   type="button"
                   class="ctl sm icon"
-                  aria-label="More about this dashboard"
+                  aria-label="More dashboard actions"
                   aria-haspopup="dialog"
                   aria-expanded={more}
                   onClick={() => setMore(!more)}
@@ -553,7 +553,7 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
                     </button>
                     <button type="button" class="pi" onClick={() => toggle('json')}>
                       <Ico n="code" s />
-                      Show the JSON
+                      View JSON
                     </button>
                     {may && !isStarter && (
                       <button
@@ -566,7 +566,7 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
                         }}
                       >
                         <Ico n="copy" s />
-                        Make a copy
+                        Duplicate dashboard
                       </button>
                     )}
                     {may && draft.id.value && (
@@ -606,7 +606,7 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
         )}
         {l.error && !r && (
           <p class="stale-note" role="status">
-            The variables could not be read: {l.error}
+            Could not load variables: {l.error}
           </p>
         )}
         <Board
@@ -631,9 +631,9 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
       )}
       {drawer?.kind === 'json' && <EditJson draft={draft} onClose={() => setDrawer(null)} />}
       {drawer?.kind === 'report' && report && (
-        <aside class="drawer" aria-label="What was imported">
+        <aside class="drawer" aria-label="Import report">
           <div class="sec-h drawer-h">
-            <span>What was imported</span>
+            <span>Import report</span>
             <span class="grow" />
             <button type="button" class="ctl sm primary" onClick={() => setDrawer(null)}>
               Done
@@ -651,8 +651,8 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
           onMine={(v) => void save(v)}
           onCopy={() => {
             setConflict(null);
-            draft.change({ ...d, title: `${d.title} (mine)`.slice(0, 190) });
-            saveAs().catch(failed('Not saved'));
+            draft.change({ ...d, title: `${d.title} (my copy)`.slice(0, 190) });
+            saveAs().catch(failed('Save failed'));
           }}
           onTheirs={(s) => {
             const t = readDashboard(s.dashboard);
@@ -663,7 +663,7 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
         />
       )}
       {naming !== null && (
-        <Modal label="Name of the dashboard" onClose={() => setNaming(null)}>
+        <Modal label="Dashboard name" onClose={() => setNaming(null)}>
           <form
             class="pbox ask"
             onSubmit={(e) => {
@@ -674,13 +674,13 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
               void save();
             }}
           >
-            <h2 class="h2">What is it called?</h2>
+            <h2 class="h2">Name this dashboard</h2>
             <input
               class="inp"
               data-first
               value={naming}
               maxLength={200}
-              aria-label="Name of the dashboard"
+              aria-label="Dashboard name"
               placeholder="For example Checkout"
               onInput={(e) => setNaming(e.currentTarget.value)}
             />
@@ -689,17 +689,17 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
                 Save
               </button>
               <button type="button" class="ctl ghost" onClick={() => setNaming(null)}>
-                Go on editing
+                Keep editing
               </button>
             </div>
           </form>
         </Modal>
       )}
       {leaving && (
-        <Modal label="Changes are not saved" onClose={() => setLeaving(null)}>
+        <Modal label="Unsaved changes" onClose={() => setLeaving(null)}>
           <div class="pbox ask">
             <h2 class="h2">Leave without saving?</h2>
-            <p class="dim">What was changed on “{d.title}” is lost then.</p>
+            <p class="dim">Your changes to “{d.title}” will be lost.</p>
             <div class="prow">
               <button
                 type="button"
@@ -715,7 +715,7 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
                 Leave
               </button>
               <button type="button" class="ctl ghost" data-first onClick={() => setLeaving(null)}>
-                Go on editing
+                Keep editing
               </button>
             </div>
           </div>
@@ -726,15 +726,15 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
           <div class="pbox ask">
             <h2 class="h2">Delete “{d.title}”?</h2>
             <p class="dim">
-              With its {plural(d.panels.length, 'panel')} and all its versions; links to it stop
-              working.
+              This deletes its {plural(d.panels.length, 'panel')} and all versions. Links to it will
+              stop working.
             </p>
             <div class="prow">
               <button type="button" class="ctl danger" onClick={() => void remove()}>
                 Delete
               </button>
               <button type="button" class="ctl ghost" data-first onClick={() => setDeleting(false)}>
-                Keep it
+                Cancel
               </button>
             </div>
           </div>

@@ -147,7 +147,7 @@ export function PanelView({
       <header>
         {actions.handle}
         <h2 id={`dp-${uid}`} class="cut" title={[words, p.description].filter(Boolean).join('\n')}>
-          {words || <span class="faint">{p.type === 'text' ? '' : 'No title'}</span>}
+          {words || <span class="faint">{p.type === 'text' ? '' : 'Untitled'}</span>}
         </h2>
         {p.description && size.w > ICON_LEAST_PX && (
           <span class="dp-info" title={p.description}>
@@ -164,11 +164,11 @@ export function PanelView({
         {((l.error && data) || data?.partial) && (
           <span
             class="dp-info c-warn"
-            title={l.error ? `Not up to date: ${l.error}` : data!.partial}
+            title={l.error ? `Refresh failed: ${l.error}` : data!.partial}
             role="status"
           >
             <Ico n="alert" s />
-            <span class="vh">{l.error ? `Not up to date: ${l.error}` : data!.partial}</span>
+            <span class="vh">{l.error ? `Refresh failed: ${l.error}` : data!.partial}</span>
           </span>
         )}
         <span class="r dp-tools">
@@ -187,8 +187,8 @@ export function PanelView({
             <button
               type="button"
               class="ctl sm ghost icon"
-              aria-label={actions.full ? 'Back to all panels' : `Panel ${words} alone`}
-              title={actions.full ? 'Back to all panels (Esc)' : 'This panel alone'}
+              aria-label={actions.full ? 'Back to all panels' : `Maximize panel ${words}`}
+              title={actions.full ? 'Back to all panels (Esc)' : 'Maximize panel'}
               onClick={actions.onFull}
             >
               <Ico n={actions.full ? 'x' : 'expand'} s />
@@ -201,7 +201,7 @@ export function PanelView({
                 class="ctl sm ghost icon"
                 aria-haspopup="dialog"
                 aria-expanded={menu}
-                aria-label={`More about panel ${words}`}
+                aria-label={`More actions for panel ${words}`}
                 onClick={() => setMenu(!menu)}
               >
                 <Ico n="more" s />
@@ -313,7 +313,7 @@ export function PanelView({
           )
         ) : !p.queries.some((q) => q.expr.trim() && !q.hidden) ? (
           <Empty icon="metrics" title="No query yet">
-            {actions.onEdit ? 'Edit the panel to write one.' : ''}
+            {actions.onEdit ? 'Edit the panel to add a query.' : ''}
           </Empty>
         ) : p.type === 'logs' ? (
           all && size.h > 0 && near ? (
@@ -371,8 +371,8 @@ function Content({
   const filters = filtersSaid();
   if (nothing && filters)
     return (
-      <Empty icon="filter" title={`Nothing with ${filters}`}>
-        {height > 110 && 'The filter in the search bar holds for every panel.'}
+      <Empty icon="filter" title={`No data matches ${filters}`}>
+        {height > 110 && 'The filter in the search bar applies to every panel.'}
       </Empty>
     );
   if (p.type === 'table')
@@ -386,13 +386,13 @@ function Content({
     if (data.native)
       return (
         <Empty icon="metrics" title="Native histograms">
-          Take a quantile, or show the panel as a heatmap.
+          Use histogram_quantile(), or show the panel as a heatmap.
         </Empty>
       );
     return (
-      <Empty icon="clock" title="No values in this time">
+      <Empty icon="clock" title="No data in this time range">
         {height > 110 &&
-          `Nothing matches between ${clock(data.fromMs, now.value)} and ${clock(data.toMs, now.value)}.`}
+          `No series match between ${clock(data.fromMs, now.value)} and ${clock(data.toMs, now.value)}.`}
       </Empty>
     );
   }

@@ -4,7 +4,7 @@ import { Glyph } from '../../parts/state.tsx';
 
 const WORDS: Record<Verdict, string> = {
   taken: 'unchanged',
-  changed: 'differs',
+  changed: 'changed',
   left: 'not converted',
 };
 const KINDS = { panel: 'Panel', variable: 'Variable', dashboard: 'Dashboard' } as const;
@@ -13,7 +13,7 @@ const ORDER: Record<Verdict, number> = { left: 0, changed: 1, taken: 2 };
 export const reportLine = (r: Report): string =>
   [
     `${countOf(r, 'taken')} unchanged`,
-    countOf(r, 'changed') && `${countOf(r, 'changed')} differ`,
+    countOf(r, 'changed') && `${countOf(r, 'changed')} changed`,
     countOf(r, 'left') && `${countOf(r, 'left')} not converted`,
   ]
     .filter(Boolean)
@@ -21,7 +21,7 @@ export const reportLine = (r: Report): string =>
 
 /** What was taken over, what differs and what is missing, the worst first. */
 export const ReportTable = ({ r }: { r: Report }) => (
-  <section class="report" aria-label="Report of the import">
+  <section class="report" aria-label="Import report">
     <p class="dim small">
       {r.schema === null ? 'Grafana' : `Grafana, schema ${r.schema}`}:{' '}
       {plural(

@@ -168,7 +168,7 @@ export function SeriesBody({
       />
       {made.hidden > 0 && (
         <p class="dp-more">
-          {DRAWN_MOST} highest of {plural(data.m.series.length, 'series', 'series')}
+          Top {DRAWN_MOST} of {plural(data.m.series.length, 'series', 'series')}
         </p>
       )}
       {rows > 0 && !table && (
@@ -231,7 +231,7 @@ export function HeatBody({ p, data, height }: { p: Panel; data: PanelData; heigh
   if (!data.heat && !data.m.series.length)
     return (
       <Empty icon="metrics" title="No heatmap for this query">
-        A heatmap needs buckets (sum by (le) of a histogram), a native histogram, or several series.
+        A heatmap needs histogram buckets (sum by (le)), a native histogram, or multiple series.
       </Empty>
     );
   const metric = /[a-zA-Z_:][\w:]*(?=[{[)])/.exec(data.exprs[0] ?? '')?.[0] ?? '';

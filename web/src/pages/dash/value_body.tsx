@@ -139,7 +139,7 @@ export function ValueBody({
               style={{ fontSize: `${px.toFixed(0)}px` }}
               title={
                 i.v == null
-                  ? 'no value in this time'
+                  ? 'no data in this range'
                   : `${raw(i.v, i.unit)} (${CALC_WORDS[p.calc]})`
               }
             >
@@ -199,7 +199,7 @@ export function TableBody({ p, data }: { p: Panel; data: PanelData }) {
   if (!rows.length)
     return (
       <Empty icon="table" title="No rows">
-        The query is understood; nothing matches it now.
+        The query is valid but returned no data.
       </Empty>
     );
   return (

@@ -53,7 +53,7 @@ async function askFor(
 ): Promise<string[]> {
   const a = parseAsk(interpolate(v.query, values, moment)),
     w = { startMs: moment.fromMs, endMs: moment.toMs };
-  if (!a) throw new Error('Its query is not understood.');
+  if (!a) throw new Error('The variable query is invalid.');
   switch (a.kind) {
     case 'label_values':
       return labelValues(a.label, a.match ? [a.match] : [], RAW_MOST, signal, w);

@@ -64,7 +64,7 @@ function chosenText(v: Variable, r: Resolved | null): string {
   if (!value.values.length) return 'none';
   return value.texts.length <= NAMED_MOST
     ? value.texts.join(' + ') || '(empty)'
-    : `${value.texts.length} chosen`;
+    : `${value.texts.length} selected`;
 }
 
 function TextBox({ v, value }: { v: Variable; value: string }) {
@@ -140,7 +140,7 @@ function Choice({
             data-first
             value={text}
             aria-label={`Find a value of ${v.label || v.name}`}
-            placeholder={`Find among ${plural(options.length, 'value')}`}
+            placeholder={`Search ${plural(options.length, 'value')}`}
             autocomplete="off"
             spellcheck={false}
             onInput={(e) => setText(e.currentTarget.value)}
@@ -171,7 +171,7 @@ function Choice({
             class="pi"
             key={o.value}
             aria-pressed={chosen.has(o.value)}
-            title={v.multi ? `${o.text}\nDouble click: only this one` : o.text}
+            title={v.multi ? `${o.text}\nDouble-click to select only this value` : o.text}
             onClick={() => pick(o)}
             onDblClick={() => only(o)}
           >
@@ -182,21 +182,19 @@ function Choice({
         {!found.length && (
           <p class="pop-p">
             {r.faults[v.name]
-              ? `Its values could not be read: ${r.faults[v.name]}`
+              ? `Could not load values: ${r.faults[v.name]}`
               : options.length
-                ? 'No value contains this.'
-                : 'There are no values in this time.'}
+                ? 'No matching values.'
+                : 'No values in this time range.'}
           </p>
         )}
         {options.length > found.length && !text && (
           <p class="pop-p">
-            {SHOWN_MOST} of {plural(options.length, 'value')}; type to find others.
+            Showing {SHOWN_MOST} of {plural(options.length, 'value')}; type to search.
           </p>
         )}
         {(r.cut[v.name] ?? 0) > 0 && (
-          <p class="pop-p">
-            {plural(r.cut[v.name]!, 'value')} more are left out; narrow its query.
-          </p>
+          <p class="pop-p">{plural(r.cut[v.name]!, 'value')} omitted; narrow the variable query.</p>
         )}
       </div>
     </Pop>

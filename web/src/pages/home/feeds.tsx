@@ -50,7 +50,7 @@ function Noticed({ s, bell }: { s: Status; bell: Loaded<AlarmList> }) {
   if (!all.length)
     return (
       <Empty icon="check" title="Nothing to report">
-        No ALARM, no rejected samples, no warnings and nothing near a limit in the last hour.
+        No ALARMs, rejected samples, warnings or limits near capacity in the last hour.
       </Empty>
     );
   return (
@@ -76,7 +76,7 @@ function Noticed({ s, bell }: { s: Status; bell: Loaded<AlarmList> }) {
       {all.length > MOST_NOTICES && (
         <li>
           <a class="link" href={href('/status')}>
-            {all.length - MOST_NOTICES} more on Status
+            {all.length - MOST_NOTICES} more on the Status page
           </a>
         </li>
       )}
@@ -91,8 +91,8 @@ function Busiest({ l }: { l: Loaded<HostLive> }) {
         const list = h.processes?.by_cpu ?? [];
         if (!list.length)
           return (
-            <Empty icon="hosts" title="No processes are shown">
-              /proc shows only Belfry's own here.
+            <Empty icon="hosts" title="No processes visible">
+              /proc exposes only Belfry’s own process.
             </Empty>
           );
         const top = Math.max(...list.map((p) => p.cpu_ratio), 0.01);
@@ -136,7 +136,7 @@ function Pipeline({ s }: { s: Status }) {
             <b>{fmt(received.per_s, 'per_s')}</b> received
           </>
         }
-        b={`${received.senders ? `${fmt(received.bytes_per_s, 'bytes_per_s')} from ${plural(received.senders, 'sender')}` : 'measured by this server'}, ${whole(received.refused_last_hour)} rejected in the last hour`}
+        b={`${received.senders ? `${fmt(received.bytes_per_s, 'bytes_per_s')} from ${plural(received.senders, 'client')}` : 'collected by this server'}, ${whole(received.refused_last_hour)} rejected in the last hour`}
         mid={curve(received.history, 's1')}
         when={last == null ? 'never' : ago(last, s.now_ms)}
       />
@@ -144,7 +144,7 @@ function Pipeline({ s }: { s: Status }) {
         lead={<Ico n="logs" c="s2" />}
         a={
           <>
-            <b>{fmt(log.oldest_waiting_ms / 1000, 'seconds')}</b> lag of the log
+            <b>{fmt(log.oldest_waiting_ms / 1000, 'seconds')}</b> WAL lag
           </>
         }
         b={`${fmt(log.bytes_per_s, 'bytes_per_s')} to disk, ${fmt(log.syncs_per_s, 'count')} syncs/s${log.sync_p99_ms == null ? '' : `, p99 ${fmt(log.sync_p99_ms / 1000, 'seconds')}`}`}
@@ -154,10 +154,10 @@ function Pipeline({ s }: { s: Status }) {
         lead={<Ico n="services" c="s3" />}
         a={
           <>
-            <b>{whole(consumers.behind_records)}</b> records behind
+            <b>{whole(consumers.behind_records)}</b> records of consumer lag
           </>
         }
-        b={`${consumers.keep_up} of ${consumers.count} consumers keep up${consumers.from_memory_ratio == null ? '' : `, ${fmt(consumers.from_memory_ratio, 'ratio')} from memory`}`}
+        b={`${consumers.keep_up} of ${consumers.count} consumers up to date${consumers.from_memory_ratio == null ? '' : `, ${fmt(consumers.from_memory_ratio, 'ratio')} from memory`}`}
         mid={curve(consumers.history, 's3')}
         when={<Glyph s={consumers.behind_records === 0 ? 'ok' : 'undet'} />}
       />
@@ -165,13 +165,13 @@ function Pipeline({ s }: { s: Status }) {
         lead={<Ico n="db" c="s5" />}
         a={
           <>
-            <b>{fmt(stores.bytes_per_s, 'bytes_per_s')}</b> into the stores
+            <b>{fmt(stores.bytes_per_s, 'bytes_per_s')}</b> written to storage
           </>
         }
         b={
           !stores.bytes_per_sample
             ? 'no files written yet'
-            : `${fmt(stores.bytes_per_sample, 'bytes')} a sample`
+            : `${fmt(stores.bytes_per_sample, 'bytes')} per sample`
         }
         mid={curve(stores.history, 's5')}
       />
@@ -218,24 +218,24 @@ export function Feeds({
         <header>
           <h2 id="f1">Needs attention</h2>
           <span class="sub">
-            alarms of the last day; limits, rejected samples and warnings of the last hour
+            alarms from the last day; limits, rejected samples and warnings from the last hour
           </span>
         </header>
-        <Panel l={status} what="what stands out">
+        <Panel l={status} what="recent problems">
           {(s) => <Noticed s={s} bell={bell} />}
         </Panel>
       </section>
       <section class="panel feed" aria-labelledby="f2">
         <header>
-          <h2 id="f2">Busiest processes</h2>
-          <span class="sub">share of one core</span>
+          <h2 id="f2">Top processes</h2>
+          <span class="sub">CPU, as a fraction of one core</span>
         </header>
         <Busiest l={host} />
       </section>
       <section class="panel feed" aria-labelledby="f3">
         <header>
-          <h2 id="f3">Belfry itself</h2>
-          <span class="sub">its own pipeline</span>
+          <h2 id="f3">Belfry server</h2>
+          <span class="sub">ingestion pipeline</span>
           <span class="r">
             <a class="link" href={href('/status')}>
               Open Status

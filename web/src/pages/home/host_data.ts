@@ -49,7 +49,7 @@ export async function storedHost(
             id: s.id,
             values: [],
             timesMs: [],
-            error: 'only kept for the last 10 minutes',
+            error: 'retained for only 10 minutes',
           });
           continue;
         }

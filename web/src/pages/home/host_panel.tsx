@@ -55,25 +55,25 @@ export function HostPanel({ l }: { l: Loaded<HostLive> }) {
         <span class="r">
           {host && l.error && (
             <span class="sub c-warn" role="status">
-              not up to date
+              refresh failed
             </span>
           )}
           <span class="sub hide-s">
             {fromMemory
-              ? `${host ? host.step_ms / 1000 : 1} s samples, ${shown < span ? 'since the start' : `last ${durationText(span).replace('m', ' min')}`}`
+              ? `${host ? host.step_ms / 1000 : 1} s samples, ${shown < span ? 'since startup' : `last ${durationText(span).replace('m', ' min')}`}`
               : stored.data
-                ? `${durationText(stored.data.stepMs)} steps from the store`
+                ? `stored data, ${durationText(stored.data.stepMs)} step`
                 : 'loading'}
           </span>
         </span>
       </header>
       {!host && l.error ? (
-        <Fault l={l} what="this host's samples" />
+        <Fault l={l} what="host metrics" />
       ) : !host ? (
-        <Waiting rows={4} what="this host's samples" sinceMs={l.sinceMs} />
+        <Waiting rows={4} what="host metrics" sinceMs={l.sinceMs} />
       ) : host.series.length === 0 ? (
-        <Empty icon="hosts" title="This host cannot be measured">
-          Belfry reads /proc and /sys; neither can be read here.
+        <Empty icon="hosts" title="Host metrics are unavailable">
+          Belfry cannot read /proc or /sys on this host.
         </Empty>
       ) : asTables.value ? (
         <HostTable host={host} />
@@ -110,7 +110,7 @@ export function HostPanel({ l }: { l: Loaded<HostLive> }) {
                   stepMs={host.step_ms}
                   fromMs={newest - shown}
                   toMs={newest}
-                  note="measuring"
+                  note="collecting"
                 />
               );
             return (
@@ -121,7 +121,7 @@ export function HostPanel({ l }: { l: Loaded<HostLive> }) {
                 stepMs={stored.data?.stepMs ?? 10_000}
                 fromMs={stored.data?.fromMs ?? r.fromMs}
                 toMs={stored.data?.toMs ?? r.toMs}
-                note={!stored.data ? 'asking' : row?.error || 'nothing stored in this time'}
+                note={!stored.data ? 'loading' : row?.error || 'no data in this range'}
               />
             );
           })}
@@ -136,22 +136,22 @@ function HostTable({ host }: { host: HostLive }) {
   return (
     <table class="tbl">
       <caption class="vh">
-        This host, {plural(host.times_ms.length, 'sample')} of {host.step_ms / 1000} s
+        This host, {plural(host.times_ms.length, 'sample')} at {host.step_ms / 1000} s intervals
       </caption>
       <thead>
         <tr>
-          <th scope="col">What</th>
+          <th scope="col">Metric</th>
           <th scope="col" class="num">
             Now
           </th>
           <th scope="col" class="num">
-            Lowest
+            Min
           </th>
           <th scope="col" class="num">
             Mean
           </th>
           <th scope="col" class="num">
-            Highest
+            Max
           </th>
         </tr>
       </thead>

@@ -30,13 +30,13 @@ export function notices(s: Status): Notice[] {
     out.push({ weight, icon, tone, text, detail, when });
   };
   // Refusals have their own lines below, with the reason.
-  if (s.judgement.state !== 'ok' && !/refused/.test(s.judgement.sentence))
+  if (s.judgement.state !== 'ok' && !/refused|rejected/.test(s.judgement.sentence))
     add(
       s.judgement.state === 'error' ? 100 : 70,
       'status',
       s.judgement.state === 'error' ? 'c-alarm' : 'c-warn',
       s.judgement.sentence,
-      'Belfry about itself; see Status',
+      'Belfry self-monitoring; see Status',
     );
   if (s.disk.guard !== 'ok')
     add(
@@ -44,7 +44,7 @@ export function notices(s: Status): Notice[] {
       'disk',
       'c-alarm',
       s.disk.guard === 'full'
-        ? 'The disk is full, new samples are rejected'
+        ? 'The disk is full; new samples are rejected'
         : 'The disk is nearly full',
       `${fmt(s.disk.free_bytes, 'bytes_si')} free of ${fmt(s.disk.total_bytes, 'bytes_si')}`,
     );
@@ -53,8 +53,8 @@ export function notices(s: Status): Notice[] {
       60,
       'disk',
       'c-bronze',
-      `The disk fills in ${plural(Math.floor(s.disk.days_to_full), 'day')}`,
-      `${fmt(s.disk.free_bytes, 'bytes_si')} free, at the pace of the last day`,
+      `The disk will be full in ${plural(Math.floor(s.disk.days_to_full), 'day')}`,
+      `${fmt(s.disk.free_bytes, 'bytes_si')} free; projected from the last day’s growth`,
     );
   for (const c of s.consumers) {
     if (c.state === 'stopped')
@@ -63,14 +63,14 @@ export function notices(s: Status): Notice[] {
         'alert',
         'c-alarm',
         `The ${c.title} has stopped`,
-        c.error || `${plural(c.behind, 'record')} of ${c.topic} wait in the log`,
+        c.error || `${plural(c.behind, 'record')} of ${c.topic} pending in the WAL`,
       );
     else if (c.state === 'behind')
       add(
         65,
         'clock',
         'c-warn',
-        `The ${c.title} is behind`,
+        `The ${c.title} is lagging`,
         `${plural(c.behind, 'record')}, ${fmt(c.lag_ms / 1000, 'seconds')}`,
       );
   }
@@ -91,7 +91,7 @@ export function notices(s: Status): Notice[] {
         50,
         'metrics',
         l.used >= l.value ? 'c-alarm' : 'c-warn',
-        `${l.key} is ${l.used >= l.value ? 'reached' : `at ${fmt(l.used / l.value, 'ratio')}`}`,
+        `${l.key} ${l.used >= l.value ? 'reached' : `is at ${fmt(l.used / l.value, 'ratio')}`}`,
         `${fmt(l.used)} of ${fmt(l.value)} ${l.unit}`,
       );
   for (const line of s.own_log)

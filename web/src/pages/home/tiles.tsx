@@ -82,7 +82,7 @@ export function Tiles({ status, bell }: { status: Status | null; bell: Loaded<Al
       >
         {bell.error && !bell.data ? (
           <span class="faint cut" title={bell.error}>
-            not known
+            unknown
           </span>
         ) : first ? (
           <>
@@ -98,15 +98,15 @@ export function Tiles({ status, bell }: { status: Status | null; bell: Loaded<Al
               <Glyph s={counts.UNDETERMINED ? 'undet' : 'ok'} />
               <span class="cut">
                 {counts.UNDETERMINED
-                  ? `none in ALARM, ${counts.UNDETERMINED} without data`
+                  ? `none in ALARM, ${counts.UNDETERMINED} with no data`
                   : 'none in ALARM'}
               </span>
             </>
           ) : (
-            <span class="faint cut">{held ? `none with ${filtersSaid()}` : 'none yet'}</span>
+            <span class="faint cut">{held ? `none match ${filtersSaid()}` : 'none yet'}</span>
           )
         ) : (
-          <span class="faint">asking</span>
+          <span class="faint">loading</span>
         )}
       </Tile>
       <Tile
@@ -126,24 +126,24 @@ export function Tiles({ status, bell }: { status: Status | null; bell: Loaded<Al
             <Glyph s="undet" />
             <span class="cut">
               {silent.length === 1
-                ? `${silent[0]!.host} silent${silent[0]!.lastMs ? ` for ${lasted(serverNow() - silent[0]!.lastMs)}` : ''}`
-                : `${plural(silent.length, 'host')} silent`}
+                ? `${silent[0]!.host} not reporting${silent[0]!.lastMs ? ` for ${lasted(serverNow() - silent[0]!.lastMs)}` : ''}`
+                : `${plural(silent.length, 'host')} not reporting`}
             </span>
           </>
         ) : hosts.length ? (
           <>
             <Glyph s="ok" />
-            <span class="cut">samples from all of them</span>
+            <span class="cut">all hosts reporting</span>
           </>
         ) : (
           <span class="cut faint">
-            {held ? `none with ${filtersSaid()}` : 'no host metrics stored yet'}
+            {held ? `none match ${filtersSaid()}` : 'no host metrics stored yet'}
           </span>
         )}
       </Tile>
       <Tile
         to={href('/status')}
-        label="Samples received"
+        label="Samples ingested"
         big={rate}
         unit={rateUnit}
         extra={
@@ -167,15 +167,15 @@ export function Tiles({ status, bell }: { status: Status | null; bell: Loaded<Al
                   <b>{fmt(status.pipeline.received.bytes_per_s, 'bytes_per_s')}</b>
                 </span>
                 <span class="opt">
-                  from <b>{plural(status.pipeline.received.senders, 'sender')}</b>
+                  from <b>{plural(status.pipeline.received.senders, 'client')}</b>
                 </span>
               </>
             ) : (
-              <span class="cut">measured by this server</span>
+              <span class="cut">collected by this server</span>
             )}
           </>
         ) : (
-          <span class="faint">waiting for the first answer</span>
+          <span class="faint">loading</span>
         )}
       </Tile>
       <Tile
@@ -187,7 +187,8 @@ export function Tiles({ status, bell }: { status: Status | null; bell: Loaded<Al
           <span class="grow tile-bar">
             <Bar ratio={(limit.used ?? total ?? 0) / limit.value} tone="c-bronze" />
             <span class="small">
-              {fmt((limit.used ?? total ?? 0) / limit.value, 'ratio')} of {fmt(limit.value)} allowed
+              {fmt((limit.used ?? total ?? 0) / limit.value, 'ratio')} of the {fmt(limit.value)}{' '}
+              limit
             </span>
           </span>
         ) : (
@@ -196,7 +197,7 @@ export function Tiles({ status, bell }: { status: Status | null; bell: Loaded<Al
       </Tile>
       <Tile
         to={href('/status')}
-        label="Disk lasts"
+        label="Disk full in"
         big={lasts?.big ?? '–'}
         unit={lasts?.unit ?? ''}
       >
@@ -210,7 +211,7 @@ export function Tiles({ status, bell }: { status: Status | null; bell: Loaded<Al
               {fmt(disk.total_bytes - disk.free_bytes, 'bytes_si')} of{' '}
               {fmt(disk.total_bytes, 'bytes_si')} used
               {store?.bytes_per_day ? (
-                <span class="opt">, +{fmt(store.bytes_per_day, 'bytes_si')} a day</span>
+                <span class="opt">, +{fmt(store.bytes_per_day, 'bytes_si')} per day</span>
               ) : null}
             </span>
           </span>

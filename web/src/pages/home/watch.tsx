@@ -43,21 +43,21 @@ export function Watch() {
     last = segs.at(-1),
     now = last?.state === 'alarm' && last.toMs >= toMs - AGAIN_MS;
   const words = l.error
-    ? `not known: ${l.error}`
+    ? `unknown: ${l.error}`
     : !l.data
-      ? 'asking'
+      ? 'loading'
       : !segs.length
         ? said
-          ? 'there are none'
+          ? 'no matching alarms'
           : 'no alarms yet'
         : !rang.length
           ? 'no ALARM'
-          : `in ALARM ${rang.length === 1 ? 'once' : `${rang.length} times`}, ${lasted(rang.reduce((a, s) => a + s.toMs - s.fromMs, 0))} in all${now ? `, now for ${lasted(last.toMs - last.fromMs)}` : ''}`;
+          : `in ALARM ${rang.length === 1 ? 'once' : `${rang.length} times`}, ${lasted(rang.reduce((a, s) => a + s.toMs - s.fromMs, 0))} in total${now ? `, now for ${lasted(last.toMs - last.fromMs)}` : ''}`;
   return (
     <section class="panel watch" aria-labelledby="w">
       <div class="row">
         <h2 class="h2" id="w">
-          The watch
+          Alarm history
         </h2>
         <span class="sub faint cut">
           worst state of {said ? `alarms with ${said}` : 'all alarms'} in the last 24 hours: {words}
@@ -84,7 +84,7 @@ export function Watch() {
           </span>
         )}
       </div>
-      <Strip segs={segs} fromMs={fromMs} toMs={toMs} label={`The last 24 hours: ${words}`} />
+      <Strip segs={segs} fromMs={fromMs} toMs={toMs} label={`Last 24 hours: ${words}`} />
     </section>
   );
 }

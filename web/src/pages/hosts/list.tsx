@@ -63,16 +63,18 @@ export function HostList() {
       <div class="head">
         <h1>Hosts</h1>
         <span class="sub" role="status">
-          {l.data ? `${plural(l.data.length, 'host')}${silent ? `, ${silent} silent` : ''}` : ''}
+          {l.data
+            ? `${plural(l.data.length, 'host')}${silent ? `, ${silent} not reporting` : ''}`
+            : ''}
         </span>
         <span class="grow" />
         <Seg
-          label="Which hosts"
+          label="Host filter"
           value={only ? 'silent' : 'all'}
           options={
             [
               ['all', 'All'],
-              ['silent', 'Silent'],
+              ['silent', 'Not reporting'],
             ] as const
           }
           onPick={(v) => setParams({ show: v === 'all' ? undefined : v })}
@@ -95,22 +97,21 @@ export function HostList() {
             !hosts.length ? (
               <Empty
                 icon="hosts"
-                title={m ? 'No host has these labels' : 'No host is measured yet'}
+                title={m ? 'No hosts match these labels' : 'No hosts yet'}
                 actions={
                   <a class="ctl sm" href={href('/targets', { new: '1' })}>
                     Add a target
                   </a>
                 }
               >
-                Belfry measures the machine it runs on. Others report with node_exporter, or with
-                belfry agent.
+                Belfry monitors its own host. Add other hosts with node_exporter or belfry agent.
               </Empty>
             ) : !rows.length ? (
               <Empty
                 icon="check"
                 title={
                   only && !q
-                    ? 'No host is silent'
+                    ? 'All hosts are reporting'
                     : `None of ${plural(hosts.length, 'host')} matches`
                 }
                 actions={
@@ -150,7 +151,7 @@ const Sorted = ({ c, sort }: { c: Column; sort: string }) => (
     <button
       type="button"
       class="th-b"
-      title={sort === c.id ? 'Sort by name' : `Highest ${c.title} first`}
+      title={sort === c.id ? 'Sort by name' : `Sort by ${c.title}, descending`}
       onClick={() => setParams({ sort: sort === c.id ? undefined : c.id }, true)}
     >
       {c.title}
@@ -201,7 +202,7 @@ const Table = ({
                   </span>
                   {!h.up && (
                     <span class="c-undet small" title={h.lastMs ? fullTime(h.lastMs) : undefined}>
-                      silent, last sample {h.lastMs ? ago(h.lastMs, serverNow()) : 'today'}
+                      not reporting, last sample {h.lastMs ? ago(h.lastMs, serverNow()) : 'today'}
                     </span>
                   )}
                 </a>

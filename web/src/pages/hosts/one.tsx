@@ -59,7 +59,7 @@ export function OneHost({ host }: { host: string }) {
         <h1 class="cut" title={host}>
           <Mid text={host} />
         </h1>
-        {h && <StateBadge s={h.up ? 'ok' : 'undet'} word={h.up ? 'UP' : 'SILENT'} />}
+        {h && <StateBadge s={h.up ? 'ok' : 'undet'} word={h.up ? 'UP' : 'NOT REPORTING'} />}
         <span class="sub" role="status">
           {h && !h.up && h.lastMs
             ? `last sample ${ago(h.lastMs, serverNow())} (${fullTime(h.lastMs)})`
@@ -171,14 +171,14 @@ function Charts({ host }: { host: string }) {
   return (
     <section class="panel" aria-labelledby="hm">
       <header>
-        <h2 id="hm">Measurements</h2>
+        <h2 id="hm">Host metrics</h2>
         <span class="sub">
           {momentMs.value
-            ? `as they were at ${clock(momentMs.value, serverNow(), true)}`
-            : 'one time axis; drag to zoom'}
+            ? `values at ${clock(momentMs.value, serverNow(), true)}`
+            : 'drag to zoom all charts'}
         </span>
       </header>
-      <Panel l={l} what="the measurements" rows={6}>
+      <Panel l={l} what="host metrics" rows={6}>
         {(d) => {
           // what this host does not have is left out, what failed says so
           const shown = HOST_CHARTS.filter((c) => {
@@ -216,11 +216,11 @@ function Charts({ host }: { host: string }) {
           ) : (
             <Empty
               icon={said ? 'filter' : 'clock'}
-              title={said ? `No measurements with ${said}` : 'Nothing was measured in this time'}
+              title={said ? `No metrics match ${said}` : 'No data in this time range'}
             >
               {said
-                ? 'The filter in the search bar holds for this page.'
-                : 'Choose an earlier or a longer time.'}
+                ? 'The filter in the search bar applies to this page.'
+                : 'Select an earlier or longer time range.'}
             </Empty>
           );
         }}
@@ -239,14 +239,14 @@ function Alarms({ host }: { host: string }) {
   return (
     <section class="panel feed" aria-labelledby="ha">
       <header>
-        <h2 id="ha">Alarms of this host</h2>
+        <h2 id="ha">Alarms for this host</h2>
         <span class="r">
           <a class="link small" href={href('/alarms', { q: host })}>
             Open in Alarms
           </a>
         </span>
       </header>
-      <Panel l={l} what="its alarms">
+      <Panel l={l} what="the alarms">
         {(all) => {
           const alarms = all.filter((a) => keeps(a.labels));
           return alarms.length ? (
@@ -285,8 +285,8 @@ function Alarms({ host }: { host: string }) {
               icon="alarms"
               title={
                 all.length
-                  ? `No alarm of this host with ${filtersSaid()}`
-                  : 'No alarm is about this host'
+                  ? `No alarms for this host match ${filtersSaid()}`
+                  : 'No alarms for this host'
               }
             />
           );
@@ -351,9 +351,9 @@ function Processes({ host }: { host: string }) {
     <section class="panel oh" aria-labelledby="hp">
       <header>
         <h2 id="hp">Processes</h2>
-        <span class="sub">by name, those with most CPU in this time first</span>
+        <span class="sub">grouped by name, sorted by CPU usage in this time range</span>
       </header>
-      <Panel l={l} what="its processes">
+      <Panel l={l} what="the processes">
         {(rows) =>
           rows.length ? (
             <table class="tbl fixed procs">
@@ -399,11 +399,9 @@ function Processes({ host }: { host: string }) {
           ) : (
             <Empty
               icon="hosts"
-              title={
-                filtersSaid() ? `No processes with ${filtersSaid()}` : 'No processes are known'
-              }
+              title={filtersSaid() ? `No processes match ${filtersSaid()}` : 'No process metrics'}
             >
-              Belfry measures those of the machine it runs on; node_exporter does not report them.
+              Belfry collects process metrics on its own host. node_exporter does not report them.
             </Empty>
           )
         }

@@ -59,7 +59,7 @@ async function showAlike(r: LogRow): Promise<void> {
       pattern = patterns.find((p) => isOf(p.text, r.text));
     searchLogql(`${source} |> ${JSON.stringify(pattern?.text ?? r.text)}`);
   } catch (e) {
-    toast({ kind: 'error', text: 'Its pattern is not known', detail: messageOf(e) });
+    toast({ kind: 'error', text: 'Could not find the pattern of this line', detail: messageOf(e) });
   }
 }
 
@@ -77,7 +77,7 @@ function Field({ f: { name, value, list }, marks }: { f: TextField; marks: reado
         </span>
         {filters && (
           <span class="lg-b">
-            {(['Only', 'Without'] as const).map((word) => {
+            {(['Include', 'Exclude'] as const).map((word) => {
               const says = `${word} ${inert(`${name}=${value}`)}`;
               return (
                 <button
@@ -86,9 +86,9 @@ function Field({ f: { name, value, list }, marks }: { f: TextField; marks: reado
                   class="ctl sm ghost"
                   aria-label={says}
                   title={says}
-                  onClick={() => filterBy(name, value, word === 'Without')}
+                  onClick={() => filterBy(name, value, word === 'Exclude')}
                 >
-                  <Ico n={word === 'Only' ? 'filter' : 'x'} s />
+                  <Ico n={word === 'Include' ? 'filter' : 'x'} s />
                 </button>
               );
             })}
@@ -144,21 +144,21 @@ export function Detail({
           onClick={() => setAround(!around)}
         >
           <Ico n="logs" s />
-          Lines around
+          Show context
         </button>
         <button
           type="button"
           class="ctl sm"
-          title="How often this was logged, and when"
+          title="Show when and how often this pattern was logged"
           onClick={() => void showAlike(r)}
         >
           <Ico n="filter" s />
-          Lines like this
+          Similar lines
         </button>
         <button
           type="button"
           class="ctl sm"
-          onClick={() => copy(JSON.stringify(lineObject(r), null, 2), 'The line')}
+          onClick={() => copy(JSON.stringify(lineObject(r), null, 2), 'Log line')}
         >
           <Ico n="copy" s />
           Copy JSON
@@ -210,9 +210,9 @@ function Around({ r, nearMs }: { r: LogRow; nearMs: number }) {
   ).value;
   return (
     <div class="lg-n">
-      <Panel l={l} what="the lines around it" rows={4}>
+      <Panel l={l} what="the surrounding lines" rows={4}>
         {(rows) => (
-          <ul aria-label="Lines around it, the newest first">
+          <ul aria-label="Surrounding lines, newest first">
             {rows.map((x, i) => (
               <li
                 key={i}

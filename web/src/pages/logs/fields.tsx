@@ -56,7 +56,7 @@ function Group({
                 type="button"
                 class={'fv' + (on === v.name ? ' on' : '')}
                 aria-pressed={on === v.name}
-                title={`Only ${name}=${inert(v.name)}; with Alt without it`}
+                title={`Filter by ${name}=${inert(v.name)}; Alt-click to exclude`}
                 onClick={(e) => filterBy(name, v.name, e.altKey)}
               >
                 <span class="fv-t">
@@ -73,7 +73,7 @@ function Group({
         </ul>
       )}
       {open && l.error && l.status !== 400 && <p class="small c-undet">{l.error}</p>}
-      {open && l.data?.length === 0 && <p class="small faint">No line has it.</p>}
+      {open && l.data?.length === 0 && <p class="small faint">No lines have this field.</p>}
     </div>
   );
 }
@@ -109,9 +109,7 @@ export function Fields({
           <Group key={n} name={n} place={places.get(n) ?? 'sent'} query={query} range={range} />
         ))}
         {fits.length > SHOWN_MOST && (
-          <p class="small faint">
-            {fits.length - SHOWN_MOST} more: find them by a part of their name.
-          </p>
+          <p class="small faint">{fits.length - SHOWN_MOST} more; search by name to find them.</p>
         )}
       </div>
     </aside>

@@ -76,7 +76,7 @@ export function useLines(query: string | null, r: Range, key: string): Reading {
       (e: unknown) => {
         if (stop.signal.aborted || isAbort(e)) return;
         asking.current = null;
-        toast({ kind: 'error', text: 'Older lines could not be read', detail: messageOf(e) });
+        toast({ kind: 'error', text: 'Could not load older lines', detail: messageOf(e) });
       },
     );
   };

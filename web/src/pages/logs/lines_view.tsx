@@ -50,18 +50,18 @@ export function LinesView({
         {!narrow.value && (
           <span class="faint small" role="status">
             {wanted
-              ? `${whole(shown.length)} of ${plural(rows.length, 'line')} here; Enter searches all`
+              ? `${whole(shown.length)} of ${plural(rows.length, 'line')} loaded; press Enter to search all logs`
               : l.data &&
                 l.data.bytesRead > 0 &&
-                `Read ${fmt(l.data.bytesRead, 'bytes')} in ${fmt(l.data.ms, 'milliseconds')}`}
+                `Scanned ${fmt(l.data.bytesRead, 'bytes')} in ${fmt(l.data.ms, 'milliseconds')}`}
           </span>
         )}
         <label class="field find">
           <Ico n="search" s />
           <input
             value={find}
-            placeholder="Find in these lines"
-            aria-label="Find in these lines"
+            placeholder="Find in loaded lines"
+            aria-label="Find in loaded lines"
             autocomplete="off"
             spellcheck={false}
             onInput={(e) => setFind(e.currentTarget.value)}
@@ -78,7 +78,7 @@ export function LinesView({
             <Ico n={newer ? 'up' : 'play'} s />
             {newer
               ? plural(newer, 'new line') + (newer === l.data?.rows.length ? ' or more' : '')
-              : 'Held'}
+              : 'Paused'}
           </button>
         )}
         <Panel l={l} what="logs" rows={12}>
@@ -98,10 +98,10 @@ export function LinesView({
             ) : rows.length ? (
               <Empty
                 icon="search"
-                title={`None of these ${whole(rows.length)} has it`}
+                title={`No matches in the ${whole(rows.length)} loaded lines`}
                 actions={
                   <button type="button" class="ctl sm primary" onClick={searchAll}>
-                    Search all lines
+                    Search all logs
                   </button>
                 }
               />
@@ -112,7 +112,8 @@ export function LinesView({
         </Panel>
         {rows.length >= ROWS_MOST && (
           <p class="faint small">
-            These are the newest {whole(rows.length)}. A filter or a shorter time shows the others.
+            Showing the latest {whole(rows.length)} lines. Add a filter or narrow the time range to
+            see others.
           </p>
         )}
       </div>

@@ -159,7 +159,7 @@ export function List({
         ref={box}
         class="lg-list"
         role="list"
-        aria-label="Lines, the newest first"
+        aria-label="Log lines, newest first"
         onScroll={(e) => {
           const b = e.currentTarget;
           setScroll(b.scrollTop);

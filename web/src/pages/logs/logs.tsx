@@ -52,7 +52,7 @@ export default function LogsPage() {
   const v = volume.data,
     tabs = (
       <Seg
-        label="What is listed"
+        label="Result view"
         value={view}
         options={
           [
@@ -124,7 +124,7 @@ export default function LogsPage() {
 const VolumeTable = ({ v, toMs }: { v: Volume; toMs: number }) => (
   <div class="tx">
     <table class="tbl">
-      <caption class="vh">How many lines were logged</caption>
+      <caption class="vh">Log volume</caption>
       <thead>
         <tr>
           <th scope="col">From</th>

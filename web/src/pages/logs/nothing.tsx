@@ -43,7 +43,7 @@ export function Nothing({ q, range: r }: { q: string; range: Range }) {
     return (
       <Empty
         icon="filter"
-        title="No line matches"
+        title="No matching logs"
         actions={
           <>
             {jump}
@@ -55,23 +55,23 @@ export function Nothing({ q, range: r }: { q: string; range: Range }) {
                 dropFilters();
               }}
             >
-              Remove the filters
+              Clear filters
             </button>
           </>
         }
       >
         {t
-          ? `The newest one that does was logged ${ago(t.timeMs, now)}, ${fullTime(t.timeMs)}.`
+          ? `The latest match was logged ${ago(t.timeMs, now)}, ${fullTime(t.timeMs)}.`
           : newest.error
-            ? `Whether an older one does is not known: ${newest.error}`
-            : 'Nor does any outside this time range.'}
+            ? `Could not check for older matches: ${newest.error}`
+            : 'There are no matches outside this time range either.'}
       </Empty>
     );
-  if (newest.error) return <Empty icon="clock" title="No lines in this time range" />;
+  if (newest.error) return <Empty icon="clock" title="No logs in this time range" />;
   if (t)
     return (
-      <Empty icon="clock" title="No lines in this time range" actions={jump}>
-        The newest one was logged {ago(t.timeMs, now)}, {fullTime(t.timeMs)}.
+      <Empty icon="clock" title="No logs in this time range" actions={jump}>
+        The latest line was logged {ago(t.timeMs, now)}, {fullTime(t.timeMs)}.
       </Empty>
     );
   return (
@@ -85,7 +85,7 @@ export function Nothing({ q, range: r }: { q: string; range: Range }) {
         </a>
       }
     >
-      Programs, files, syslog, containers and collectors such as Fluent Bit can send theirs here.
+      Send logs from applications, files, syslog, containers or collectors such as Fluent Bit.
     </Empty>
   );
 }

@@ -23,7 +23,7 @@ export default function Numbers({ q }: { q: string }) {
       l={l}
       title="LogQL"
       unit={/\b(bytes_over_time|bytes_rate)\b/.test(q) ? 'bytes' : 'count'}
-      none="No line matches in this time"
+      none="No matching logs in this time range"
       fromMs={fromMs}
       toMs={toMs}
     />

@@ -42,19 +42,19 @@ export default function Patterns({
             <>
               {completeFromMs > r.fromMs + stepMs && (
                 <p class="note">
-                  Of the lines since {fullTime(completeFromMs)}. A filter or a shorter time reads
-                  the others.
+                  Based on lines since {fullTime(completeFromMs)}. Add a filter or narrow the time
+                  range to cover the rest.
                 </p>
               )}
               <table class="tbl lg-p">
-                <caption class="vh">Patterns, the most frequent first</caption>
+                <caption class="vh">Patterns, most frequent first</caption>
                 <thead>
                   <tr>
                     <th scope="col" class="num">
                       Lines
                     </th>
                     <th scope="col" class="hide-s">
-                      When
+                      Trend
                     </th>
                     <th scope="col">Level</th>
                     <th scope="col">Pattern</th>
@@ -74,7 +74,7 @@ export default function Patterns({
                         <button
                           type="button"
                           class="mono"
-                          title="Show its lines"
+                          title="Show matching lines"
                           onClick={() =>
                             setParams({
                               q: `${query} |> ${JSON.stringify(p.text)}`,
@@ -104,7 +104,7 @@ export default function Patterns({
               </table>
             </>
           ) : (
-            <Empty icon="logs" title="No line matches in this time" />
+            <Empty icon="logs" title="No matching logs in this time range" />
           )
         }
       </Panel>

@@ -23,11 +23,11 @@ export function QueryBar({ narrow }: { narrow: boolean }) {
   return (
     <div class="qbar">
       <Seg
-        label="How the search is written"
+        label="Query mode"
         value={asText ? 'logql' : 'words'}
         options={
           [
-            ['words', 'Words'],
+            ['words', 'Simple'],
             ['logql', 'LogQL'],
           ] as const
         }
@@ -38,7 +38,7 @@ export function QueryBar({ narrow }: { narrow: boolean }) {
           search('');
           toast({
             kind: 'info',
-            text: 'The query in LogQL is gone',
+            text: 'The LogQL query was cleared',
             action: { label: 'Undo', run: () => searchLogql(left) },
           });
         }}
@@ -58,7 +58,7 @@ export function QueryBar({ narrow }: { narrow: boolean }) {
           key={`${asText} ${text}`}
           class={asText ? 'mono' : ''}
           defaultValue={text}
-          aria-label={asText ? 'LogQL' : 'Words to search for'}
+          aria-label={asText ? 'LogQL' : 'Search terms'}
           placeholder={
             asText
               ? '{service_name="cart"} |= "timeout" | json | took > 500ms'
@@ -76,7 +76,7 @@ export function QueryBar({ narrow }: { narrow: boolean }) {
         type="button"
         class={'ctl' + (tail ? ' on' : '')}
         aria-pressed={tail}
-        title="New lines each second; Space holds them"
+        title="Refresh every second; press Space to pause"
         onClick={switchTail}
       >
         <Ico n={tail ? 'pause' : 'play'} s />
@@ -141,7 +141,7 @@ function Export() {
             CSV, for spreadsheets
           </button>
           <button type="button" class="pi" onClick={save('ndjson')}>
-            NDJSON, an object a line
+            NDJSON, one object per line
           </button>
         </Pop>
       )}

@@ -67,6 +67,6 @@ export async function saveLines(kind: 'csv' | 'ndjson', query: string, r: Range)
       detail: more ? 'These are the newest ones. A shorter time saves the others.' : undefined,
     });
   } catch (e) {
-    toast({ kind: 'error', text: 'Nothing was saved', detail: messageOf(e) });
+    toast({ kind: 'error', text: 'Export failed', detail: messageOf(e) });
   }
 }

@@ -22,7 +22,11 @@ export function Views() {
       { name: wanted, query, logs },
     ];
     setOpen(false);
-    toast({ kind: 'ok', text: `Saved as “${wanted}”`, detail: 'in this browser; see Search' });
+    toast({
+      kind: 'ok',
+      text: `Saved as “${wanted}”`,
+      detail: 'stored in this browser and listed on the Search page',
+    });
   };
   return (
     <span class="rel">
@@ -40,7 +44,7 @@ export function Views() {
               <button
                 type="button"
                 class="ctl sm ghost icon"
-                aria-label={`Forget ${s.name}`}
+                aria-label={`Remove ${s.name}`}
                 onClick={() => {
                   savedQueries.value = all.filter((x) => x !== s);
                 }}
@@ -54,8 +58,8 @@ export function Views() {
               <input
                 ref={name}
                 data-first
-                aria-label="Name of the view"
-                placeholder="Name of this view"
+                aria-label="View name"
+                placeholder="View name"
                 defaultValue={param('w')}
               />
             </label>

@@ -31,7 +31,7 @@ export function useBellOf(query: string, on: boolean, fromMs: number, toMs: numb
           const limits = all.flatMap((d): Limit[] => {
             const c = splitCondition(d.expression);
             return c && bare(c.query) === bare(query)
-              ? [{ value: c.threshold, token: 'alarm', word: 'limit' }]
+              ? [{ value: c.threshold, token: 'alarm', word: 'threshold' }]
               : [];
           });
           const ids = (

@@ -33,7 +33,7 @@ const List = ({
         <span class="sub">{sub}</span>
       </header>
       {!rows.length ? (
-        <Empty icon="table" title="Nothing counted yet" />
+        <Empty icon="table" title="No data yet" />
       ) : (
         <table class="tbl card-t">
           <thead>
@@ -86,7 +86,7 @@ export function Cardinality({ onPick }: { onPick: (name: string) => void }) {
   const [limit, setLimit] = useState<number>(LIMITS[0]),
     l = useAsk((s) => getTsdb(limit, s), [limit]).value;
   return (
-    <Panel l={l} what="the counts" rows={6}>
+    <Panel l={l} what="the cardinality statistics" rows={6}>
       {(d) => (
         <>
           <div class="head">
@@ -116,7 +116,7 @@ export function Cardinality({ onPick }: { onPick: (name: string) => void }) {
           <div class="cols2">
             <List
               id="c1"
-              title="Series by name"
+              title="Series by metric name"
               sub="click to open"
               rows={d.seriesCountByMetricName}
               total={d.headStats.numSeries}
@@ -125,12 +125,12 @@ export function Cardinality({ onPick }: { onPick: (name: string) => void }) {
             <List
               id="c2"
               title="Values by label"
-              sub="labels with many values make many series"
+              sub="labels with many values cause high cardinality"
               rows={d.labelValueCountByLabelName}
             />
             <List
               id="c3"
-              title="Series by pair"
+              title="Series by label pair"
               sub="label=value"
               rows={d.seriesCountByLabelValuePair}
               total={d.headStats.numSeries}

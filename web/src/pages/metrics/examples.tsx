@@ -35,7 +35,7 @@ export function ExampleTraces({ marks, unit }: { marks: readonly Mark[]; unit: U
   const highest = [...marks].sort((a, b) => b.seen - a.seen).slice(0, LINKS_MOST);
   return (
     <p class="note">
-      ◆ are example traces; a click opens one. The highest:{' '}
+      ◆ marks exemplars; click one to open its trace. Highest:{' '}
       {highest.map((x, i) => (
         <>
           {i > 0 && ', '}

@@ -22,18 +22,18 @@ export function nodeText(n: AstNode): { head: string; detail: string } {
     : '';
   switch (n.type) {
     case 'aggregation':
-      return { head: `${n.op}${by}`, detail: 'aggregates' };
+      return { head: `${n.op}${by}`, detail: 'aggregation' };
     case 'binaryExpr':
-      return { head: `${n.op}${n.bool ? ' bool' : ''}${matching}`, detail: 'for each pair' };
+      return { head: `${n.op}${n.bool ? ' bool' : ''}${matching}`, detail: 'binary operation' };
     case 'call':
       return { head: `${n.func?.name ?? '?'}()`, detail: 'function' };
     case 'matrixSelector':
       return {
         head: `${selectorText(n)}[${durationText(n.range ?? 0)}]${offset}${at}`,
-        detail: 'samples of a window',
+        detail: 'range vector',
       };
     case 'vectorSelector':
-      return { head: selectorText(n) + offset + at, detail: 'newest sample' };
+      return { head: selectorText(n) + offset + at, detail: 'instant vector' };
     case 'subquery':
       return {
         head: `[${durationText(n.range ?? 0)}:${n.step ? durationText(n.step) : ''}]${offset}${at}`,
@@ -43,7 +43,7 @@ export function nodeText(n: AstNode): { head: string; detail: string } {
     case 'stringLiteral':
       return { head: String(n.val ?? ''), detail: n.type === 'numberLiteral' ? 'number' : 'text' };
     case 'unaryExpr':
-      return { head: n.op ?? '', detail: 'sign' };
+      return { head: n.op ?? '', detail: 'unary operation' };
     case 'parenExpr':
       return { head: '( )', detail: '' };
     default:
@@ -114,8 +114,8 @@ export function Explain({ query }: { query: string }) {
   return (
     <section class="panel" aria-labelledby="ex">
       <header>
-        <h2 id="ex">How the query is parsed</h2>
-        <span class="sub">from the outside in; selectors with the series they match</span>
+        <h2 id="ex">Query structure</h2>
+        <span class="sub">outermost expression first; selectors show their matching series</span>
       </header>
       <Panel l={l} what="the parsed query" rows={2}>
         {(ast) => (

@@ -40,13 +40,13 @@ export function LabelPanel({
         <h2 id="lb">Labels</h2>
         <span class="sub">
           {l.data
-            ? `in the ${plural(l.data.series, 'matching series', 'matching series')}; click to filter, Alt-click to leave out`
+            ? `in ${plural(l.data.series, 'matching series', 'matching series')}; click to filter, Alt-click to exclude`
             : ''}
         </span>
       </header>
       {!match.length ? (
         <Empty icon="filter" title="This query selects no series">
-          Labels appear for queries that name a metric.
+          Labels appear for queries that select a metric.
         </Empty>
       ) : (
         <Panel l={l} what="the labels">
@@ -55,7 +55,11 @@ export function LabelPanel({
               return (
                 <Empty
                   icon="filter"
-                  title={d.series ? 'These series have no labels' : 'No series match in this time'}
+                  title={
+                    d.series
+                      ? 'These series have no labels'
+                      : 'No matching series in this time range'
+                  }
                 />
               );
             const sorted = d.labels
@@ -103,7 +107,7 @@ export function LabelPanel({
                 {sorted.length > LABELS_FIRST && (
                   <div class="more-row">
                     <button type="button" class="ctl sm ghost" onClick={() => setOpen(!open)}>
-                      {open ? 'Fewer' : `${sorted.length - LABELS_FIRST} more labels`}
+                      {open ? 'Show fewer' : `${sorted.length - LABELS_FIRST} more labels`}
                     </button>
                   </div>
                 )}

@@ -121,7 +121,7 @@ export function Legend({
   return (
     <div class="legend-box">
       <table class="tbl legend-t" ref={table}>
-        <caption class="vh">{plural(m.series.length, 'series', 'series')} of the chart</caption>
+        <caption class="vh">{plural(m.series.length, 'series', 'series')} in the chart</caption>
         <thead>
           <tr>
             {head('name', columns ? (differ[0] === '__name__' ? 'Name' : differ[0]!) : 'Series')}
@@ -135,7 +135,7 @@ export function Legend({
             {all && head('min', 'Min')}
             {head('mean', 'Mean')}
             <th scope="col" class="spark-c only-l">
-              <span class="vh">Course</span>
+              <span class="vh">Trend</span>
             </th>
             <th scope="col" class="eye-c">
               {(choice.only.length > 0 || choice.hidden.length > 0) && (
@@ -183,7 +183,7 @@ export function Legend({
                   class="ctl sm ghost icon"
                   aria-pressed={!isShown(choice, keys[i]!)}
                   aria-label={`Hide ${name}`}
-                  title={isShown(choice, keys[i]!) ? 'Hide it' : 'Show it again'}
+                  title={isShown(choice, keys[i]!) ? 'Hide series' : 'Show series'}
                   onClick={(e) => {
                     e.stopPropagation();
                     onChoose(toggle(choice, keys[i]!));

@@ -96,20 +96,20 @@ export default function Metrics() {
             <section class="panel">
               <Empty
                 icon="metrics"
-                title="No metric has ever arrived"
+                title="No metrics yet"
                 actions={
                   <a class="ctl sm" href={href('/add')}>
                     Add data
                   </a>
                 }
               >
-                This host's own figures arrive ten seconds after the start; others when something
-                sends them.
+                Metrics for this host appear 10 seconds after startup. Send or scrape data to add
+                more.
               </Empty>
             </section>
           ) : metricsError.value && !metrics.value && !asked ? (
             <section class="panel">
-              <Empty icon="alert" title="The list of metrics cannot be read">
+              <Empty icon="alert" title="Could not load the metric list">
                 {metricsError.value}
               </Empty>
             </section>

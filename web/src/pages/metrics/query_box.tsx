@@ -42,7 +42,7 @@ export function QueryBox({
         setDraft(t);
         field.current?.set(t);
       },
-      (e) => toast({ kind: 'error', text: 'Not formatted', detail: messageOf(e) }),
+      (e) => toast({ kind: 'error', text: 'Could not format the query', detail: messageOf(e) }),
     );
   };
   const save = (e: Event): void => {
@@ -54,7 +54,11 @@ export function QueryBox({
       { name, query: draft.trim() },
     ];
     setNaming(null);
-    toast({ kind: 'ok', text: `Saved as “${name}”`, detail: 'in this browser; see Search' });
+    toast({
+      kind: 'ok',
+      text: `Saved as “${name}”`,
+      detail: 'stored in this browser and listed on the Search page',
+    });
   };
   return (
     <section class="panel qb" aria-label="Query">
@@ -140,7 +144,7 @@ export function QueryBox({
         </button>
       </div>
       {param('view') === 'cardinality' && (
-        <p class="note">Run a query, or choose a name, to leave the cardinality view.</p>
+        <p class="note">Run a query or select a metric to leave the cardinality view.</p>
       )}
     </section>
   );

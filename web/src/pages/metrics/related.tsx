@@ -144,14 +144,14 @@ export function Related({
   if (narrow.value) return null;
   const stopped = stop?.signal.aborted ?? false;
   return (
-    <aside class="side right" aria-label="Moves with the selection">
+    <aside class="side right" aria-label="Correlated metrics">
       <div class="sec-h">
-        Moves with the selection
+        Correlated metrics
         <span class="grow" />
         <button
           type="button"
           class="ctl sm ghost icon"
-          aria-label="Clear the selection"
+          aria-label="Clear selection"
           onClick={onClear}
         >
           <Ico n="x" s />
@@ -159,12 +159,13 @@ export function Related({
       </div>
       {!reference ? (
         <Empty icon="metrics" title="Nothing to compare with">
-          The chart has no series here.
+          The chart has no series in the selected range.
         </Empty>
       ) : (
         <>
           <p class="note">
-            {clock(brush.fromMs, now.value)} – {clock(brush.toMs, now.value)}, with {reference.name}
+            {clock(brush.fromMs, now.value)} – {clock(brush.toMs, now.value)}, compared with{' '}
+            {reference.name}
             {p
               ? `, among ${p.done} of ${plural(metricFamilies.value.length || p.of, 'metric')}${p.over ? `, ${whole(p.ms)} ms` : ''}`
               : ''}
@@ -174,7 +175,7 @@ export function Related({
               <Bar
                 ratio={p.done / Math.max(1, p.of)}
                 tone="c-bronze"
-                label={`${p.done} of ${p.of} read`}
+                label={`${p.done} of ${p.of} scanned`}
               />
               <button type="button" class="ctl sm" onClick={() => stop?.abort()}>
                 Stop
@@ -183,7 +184,7 @@ export function Related({
           )}
           {p?.over && p.of === 0 && <Empty icon="metrics" title="No other metrics to compare" />}
           {p?.over && p.of > 0 && p.hits.length === 0 && (
-            <Empty icon="check" title="Nothing correlates">
+            <Empty icon="check" title="No correlated metrics">
               None of {plural(p.of, 'metric')} has a correlation of {WORTH} or more.
             </Empty>
           )}
@@ -197,14 +198,14 @@ export function Related({
                 {Math.abs(h.r).toFixed(2)}
               </b>
               <span class="faint cut">{h.what}</span>
-              <span class="faint">{i ? (h.r < 0 ? 'opposite' : '') : 'correlation'}</span>
+              <span class="faint">{i ? (h.r < 0 ? 'inverse' : '') : 'correlation'}</span>
               <Spark v={h.values} w={256} h={28} c={`s${(hash32(h.name) % 8) + 1}`} fluid />
             </button>
           ))}
           {p && p.failed > 0 && (
             <p class="note">
-              {plural(p.failed, 'query', 'queries')} failed and {p.failed === 1 ? 'is' : 'are'} left
-              out.
+              {plural(p.failed, 'query', 'queries')} failed and {p.failed === 1 ? 'is' : 'are'}{' '}
+              excluded.
             </p>
           )}
         </>

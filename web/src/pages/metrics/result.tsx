@@ -194,7 +194,7 @@ export function Result({
               <button
                 type="button"
                 class="ctl sm ghost icon"
-                aria-label="Clear the selection"
+                aria-label="Clear selection"
                 onClick={() => onBrush(null)}
               >
                 <Ico n="x" s />
@@ -206,10 +206,10 @@ export function Result({
               type="button"
               class={'ctl sm ghost opt' + (free ? ' on' : '')}
               aria-pressed={free}
-              title="Start the axis near the lowest value, not at zero"
+              title="Fit the Y axis to the data instead of starting at zero"
               onClick={() => setParams({ free: free ? undefined : '1' }, true)}
             >
-              Free axis
+              Fit Y axis
             </button>
           )}
           <Seg
@@ -232,11 +232,11 @@ export function Result({
             type="button"
             class={'ctl sm ghost icon opt' + (belled ? ' on' : '')}
             aria-pressed={belled}
-            aria-label="Show its alarms: time in ALARM and limits"
+            aria-label="Show alarm periods and thresholds"
             title={
               belled && bell
-                ? `${plural(bell.definitions, 'definition looks', 'definitions look')} at this`
-                : 'Time in ALARM shaded, limits drawn'
+                ? `${plural(bell.definitions, 'alarm definition uses', 'alarm definitions use')} this metric`
+                : 'Shade ALARM periods and draw thresholds'
             }
             onClick={() => setParams({ bell: belled ? undefined : '1' }, true)}
           >
@@ -245,7 +245,7 @@ export function Result({
           <a
             class="ctl sm opt"
             href={href('/alarms/new', { q: query, name: title === 'Result' ? undefined : title })}
-            title="Make an alarm of this query"
+            title="Create an alarm from this query"
           >
             <Ico n="alarms" s />
             Alarm on this
@@ -256,7 +256,7 @@ export function Result({
               type="button"
               class="ctl sm ghost icon opt"
               aria-label="Copy or save this chart"
-              title="Copy or save: values, CSV, picture"
+              title="Copy values, or save as CSV or PNG"
               aria-haspopup="dialog"
               aria-expanded={taking}
               disabled={!answer}
@@ -292,18 +292,18 @@ export function Result({
         {l.error &&
           (answer && answer.query === query ? (
             <p class="stale-note" role="alert">
-              Not up to date: {l.error}
+              Refresh failed: {l.error}
             </p>
           ) : null)}
         {l.error && !(answer && answer.query === query) ? (
           <Fault l={l} what="this query" again={result.again} />
         ) : !query ? (
           <Empty icon="metrics" title="No query yet">
-            Choose a name on the left, or write one above.
+            Select a metric on the left, or enter a query above.
           </Empty>
         ) : !answer ? (
           l.loading ? (
-            <Waiting rows={5} what="the answer" sinceMs={l.sinceMs} stop={result.stop} />
+            <Waiting rows={5} what="the query result" sinceMs={l.sinceMs} stop={result.stop} />
           ) : (
             <Empty
               icon="stop"
@@ -331,7 +331,7 @@ export function Result({
                   'series is a native histogram',
                   'series are native histograms',
                 )}
-                ; take a quantile to draw them, or show them as a heatmap.
+                ; use histogram_quantile() to plot them, or show them as a heatmap.
               </p>
             )}
             <div ref={body}>
@@ -381,8 +381,9 @@ export function Result({
             )}
             {drawing!.left > 0 && shown !== 'table' && shown !== 'heatmap' && (
               <p class="note">
-                {DRAWN_MOST} highest of {plural(drawing!.left + DRAWN_MOST, 'series', 'series')} are
-                drawn; all are in the table.
+                Showing the top {DRAWN_MOST} of{' '}
+                {plural(drawing!.left + DRAWN_MOST, 'series', 'series')}; the table lists all of
+                them.
               </p>
             )}
             {answer.m.series.length > 0 && (
@@ -422,13 +423,13 @@ function NoSeries({ query, native }: { query: string; native: number }) {
           </button>
         }
       >
-        Or take a quantile: histogram_quantile(0.95, …).
+        Or compute a quantile: histogram_quantile(0.95, …).
       </Empty>
     );
   return (
     <Empty
       icon="clock"
-      title={`No values between ${clock(r.fromMs, now.value)} and ${clock(r.toMs, now.value)}`}
+      title={`No data between ${clock(r.fromMs, now.value)} and ${clock(r.toMs, now.value)}`}
       actions={
         <>
           <button
@@ -448,8 +449,8 @@ function NoSeries({ query, native }: { query: string; native: number }) {
         </>
       }
     >
-      The query is understood; nothing in this time matches it.{' '}
-      {/\[\d+[sm]\]/.test(query) ? 'A rate needs two samples inside its window.' : ''}
+      The query is valid but returned no data in this time range.{' '}
+      {/\[\d+[sm]\]/.test(query) ? 'rate() needs at least two samples in its window.' : ''}
     </Empty>
   );
 }

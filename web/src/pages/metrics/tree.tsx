@@ -166,7 +166,7 @@ export function MetricTree({
         <a
           class="ctl sm ghost icon"
           href="?view=cardinality"
-          aria-label="Cardinality: which names make the most series"
+          aria-label="Cardinality: metrics with the most series"
           title="Cardinality"
         >
           <Ico n="table" s />
@@ -200,21 +200,21 @@ export function MetricTree({
       </div>
       {!all ? (
         metricsError.value ? (
-          <Empty icon="alert" title="The list cannot be read">
+          <Empty icon="alert" title="Could not load the metric list">
             {metricsError.value}
           </Empty>
         ) : (
-          <Waiting rows={8} what="the names" sinceMs={0} />
+          <Waiting rows={8} what="the metric names" sinceMs={0} />
         )
       ) : !rows.length ? (
         <Empty
           icon="search"
           title={
             text
-              ? `None of ${whole(list.length)} names contains “${text.slice(0, 40)}”`
+              ? `None of ${whole(list.length)} metric names contains “${text.slice(0, 40)}”`
               : matchers
-                ? `No metric has series with ${filtersSaid()}`
-                : 'No names yet'
+                ? `No metrics match ${filtersSaid()}`
+                : 'No metric names'
           }
           actions={
             text ? (
@@ -294,8 +294,8 @@ export function MetricTree({
       )}
       {(all?.metrics.length ?? 0) >= METRICS_LIMIT && (
         <p class="note">
-          The first {whole(METRICS_LIMIT)} names are listed; the completion of the editor finds the
-          others.
+          Showing the first {whole(METRICS_LIMIT)} metrics. Use autocomplete in the query editor to
+          find others.
         </p>
       )}
     </aside>

@@ -17,28 +17,26 @@ export function judge(n: Nodes): Judgement {
     spare = (n.voters_there ?? 0) - majority,
     leader = n.nodes.find((x) => x.node === n.leader);
   const answering =
-    there === all
-      ? `${plural(all, 'node')} ${all === 1 ? 'answers' : 'answer'}`
-      : `${there} of ${plural(all, 'node')} ${there === 1 ? 'answers' : 'answer'}`;
+    there === all ? `${plural(all, 'node')} up` : `${there} of ${plural(all, 'node')} up`;
   if (spare < 0)
     return {
       state: 'alarm',
-      word: 'NO MAJORITY',
-      sentence: `${answering}. Writes wait until ${majority} of the ${voters} that vote are back.`,
+      word: 'NO QUORUM',
+      sentence: `${answering}. Writes are blocked until ${majority} of ${voters} voting nodes are up.`,
     };
   if (!leader)
     return {
       state: 'undet',
       word: 'NO LEADER',
-      sentence: `${answering}. A leader is being elected.`,
+      sentence: `${answering}. Leader election is in progress.`,
     };
   const bears =
     spare === 0
-      ? 'If one more that votes is lost, writes stop.'
-      : `${spare === 1 ? 'One more' : `${spare} more`} may be lost.`;
+      ? 'Writes stop if another voting node fails.'
+      : `The cluster tolerates ${plural(spare, 'node failure')}.`;
   return {
     state: there < all || spare === 0 ? 'undet' : 'ok',
-    word: there < all ? `${all - there} LOST` : spare === 0 ? 'NO SPARE' : 'OK',
-    sentence: `${answering}, ${leader.name} leads. ${bears}`,
+    word: there < all ? `${all - there} DOWN` : spare === 0 ? 'NO REDUNDANCY' : 'OK',
+    sentence: `${answering}, ${leader.name} is the leader. ${bears}`,
   };
 }

@@ -17,21 +17,21 @@ import { judge } from './judge.ts';
 const SECRET = '/etc/belfry/secret';
 const CLOCK_MS = 1000; // between two nodes; a node with more may not join
 const ROLE: Record<Node['role'], string> = {
-  leader: 'leads',
-  follower: 'follows',
-  learner: 'follows, does not vote',
-  joining: 'joins',
+  leader: 'leader',
+  follower: 'follower',
+  learner: 'learner (non-voting)',
+  joining: 'joining',
 };
 const stateOf = (n: Node): State => (n.answers ? 'ok' : n.role === 'joining' ? 'undet' : 'alarm');
 const behind = (n: Node): string =>
-  !n.answers ? '' : n.behind ? plural(n.behind, 'record') : 'nothing';
+  !n.answers ? '' : n.behind ? plural(n.behind, 'record') : 'none';
 
 /** Why it does not answer, or what is odd about it. */
 function trouble(n: Node): string {
-  if (n.link && !n.link.open && !n.answers) return n.link.error || 'no link yet';
+  if (n.link && !n.link.open && !n.answers) return n.link.error || 'not connected yet';
   const ahead = n.link?.clock_ahead_ms ?? 0;
   if (n.answers && Math.abs(ahead) > CLOCK_MS)
-    return `its clock is ${fmt(Math.abs(ahead) / 1000, 'seconds')} ${ahead > 0 ? 'ahead' : 'behind'}`;
+    return `clock is ${fmt(Math.abs(ahead) / 1000, 'seconds')} ${ahead > 0 ? 'ahead' : 'behind'}`;
   return '';
 }
 
@@ -73,9 +73,10 @@ export default function NodesPage() {
 
 const Alone = () => (
   <section class="panel">
-    <Empty icon="nodes" title="This server is alone">
-      Three nodes keep the same data, and the loss of one stops nothing. Start this server with a
-      secret, copy that file to two other machines, and let them join:
+    <Empty icon="nodes" title="Single node">
+      For high availability, run three nodes: data is replicated, and the cluster tolerates the
+      failure of any one node. Start this server with a secret file, copy the file to two other
+      hosts, and join them:
     </Empty>
     <div class="pbox">
       <Copyable
@@ -94,7 +95,9 @@ const Join = ({ n }: { n: Nodes }) => {
     <section class="panel" aria-labelledby="nj">
       <header>
         <h2 id="nj">Add a node</h2>
-        <span class="sub">on a machine with a copy of the secret; it copies the data first</span>
+        <span class="sub">
+          run this on a host that has the secret file; the new node replicates the data first
+        </span>
       </header>
       <div class="pbox">
         <Copyable
@@ -157,11 +160,11 @@ function List(all: Rows) {
               <span class="when">{ROLE[x.role]}</span>
             </div>
             <div class="small dim">
-              {x.answers ? `${behind(x)} behind, ` : 'does not answer, '}
+              {x.answers ? `replication lag: ${behind(x)}, ` : 'unreachable, '}
               <Disk x={x} />
             </div>
             {trouble(x) && <div class="small c-warn break">{trouble(x)}</div>}
-            <div class="small faint">If it is lost: {x.if_lost}</div>
+            <div class="small faint">Impact of failure: {x.if_lost}</div>
             <Actions {...all} x={x} />
           </div>
         ))}
@@ -175,17 +178,17 @@ function List(all: Rows) {
             <th scope="col">Node</th>
             <th scope="col">Role</th>
             <th scope="col" class="num">
-              Behind
+              Replication lag
             </th>
             <th scope="col" class="num">
               Disk
             </th>
             <th scope="col" class="w84">
-              <span class="vh">Share of the disk that is used</span>
+              <span class="vh">Disk usage</span>
             </th>
             <th scope="col">Version</th>
             <th scope="col">Started</th>
-            <th scope="col">If it is lost</th>
+            <th scope="col">Impact of failure</th>
             <th scope="col">
               <span class="vh">Actions</span>
             </th>
@@ -202,7 +205,7 @@ function List(all: Rows) {
                     <span class="two">
                       <span>
                         {x.name}
-                        {x.node === n.self && <span class="faint"> (asked)</span>}
+                        {x.node === n.self && <span class="faint"> (this node)</span>}
                       </span>
                       <span class="faint mono">
                         {x.node}, {x.address}
@@ -258,8 +261,8 @@ function Change({
   const leads = what === 'lead';
   return (
     <Ask
-      title={leads ? `Let ${node.name} lead?` : `Remove ${node.name}?`}
-      verb={leads ? 'Make leader' : 'Remove the node'}
+      title={leads ? `Transfer leadership to ${node.name}?` : `Remove ${node.name}?`}
+      verb={leads ? 'Make leader' : 'Remove node'}
       danger={!leads}
       onClose={onClose}
       run={async () => {
@@ -267,16 +270,16 @@ function Change({
         toast({
           kind: 'ok',
           text: leads
-            ? `${node.name} leads now`
-            : `${node.name} is no node of the cluster any more`,
+            ? `${node.name} is now the leader`
+            : `${node.name} was removed from the cluster`,
         });
         onDone();
       }}
     >
       <p class="dim">
         {leads
-          ? 'Writes pause for a moment. Nothing that was acknowledged is lost.'
-          : 'The other nodes have all data. Its number and data directory cannot be used again.'}
+          ? 'Writes pause briefly. No acknowledged data is lost.'
+          : 'The other nodes have all the data. This node’s ID and data directory cannot be reused.'}
       </p>
     </Ask>
   );

@@ -26,8 +26,8 @@ export default function QueuePage() {
         <h1>Queue</h1>
         <span class="sub" role="status">
           {d && summary(d.topics, d.groups)}
-          {name && d ? ` There is no topic ${name}.` : ''}
-          {d && l.error ? ` Not up to date: ${l.error}` : ''}
+          {name && d ? ` Topic ${name} not found.` : ''}
+          {d && l.error ? ` Refresh failed: ${l.error}` : ''}
         </span>
       </div>
       {!d ? (
@@ -52,12 +52,12 @@ export default function QueuePage() {
 
 const Example = () => (
   <section class="panel">
-    <Empty icon="queue" title="No topics of yours yet">
-      Programs write here with any Kafka client. The first record makes the topic:
+    <Empty icon="queue" title="No user topics yet">
+      Produce with any Kafka client. The first record creates the topic:
     </Empty>
     <div class="pbox">
       <Copyable
-        what="An example"
+        what="Example"
         text={
           'echo hello | kcat -b 127.0.0.1:9092 -t orders -P\necho hello | belfry queue produce orders'
         }
@@ -69,7 +69,7 @@ const Example = () => (
 const summary = (topics: Topic[], groups: Group[]): string => {
   const behind = groups.reduce((sum, g) => sum + g.lag, 0);
   return topics.length
-    ? `${plural(topics.length, 'topic')}, ${plural(groups.length, 'group')}${behind ? `, ${plural(behind, 'record')} to read` : ''}`
+    ? `${plural(topics.length, 'topic')}, ${plural(groups.length, 'group')}${behind ? `, total lag ${plural(behind, 'record')}` : ''}`
     : '';
 };
 
@@ -118,8 +118,8 @@ const Topics = ({ topics, groups }: { topics: Topic[]; groups: Group[] }) => (
 const Groups = ({ groups }: { groups: Group[] }) => (
   <section class="panel oh" aria-labelledby="gx">
     <header>
-      <h2 id="gx">Groups</h2>
-      <span class="sub">programs that read together</span>
+      <h2 id="gx">Consumer groups</h2>
+      <span class="sub">consumer lag is the number of records after the committed offset</span>
     </header>
     <table class="tbl fixed">
       <thead>
@@ -129,10 +129,10 @@ const Groups = ({ groups }: { groups: Group[] }) => (
             Members
           </th>
           <th scope="col" class="num cn">
-            To read
+            Lag
           </th>
           <th scope="col" class="num cn">
-            Last position
+            Last commit
           </th>
         </tr>
       </thead>
@@ -152,7 +152,7 @@ const Groups = ({ groups }: { groups: Group[] }) => (
                 >
                   {g.members.length
                     ? `${g.members.length}: ${[...new Set(g.members.map((m) => m.client || m.host))].join(', ')}`
-                    : 'none now'}
+                    : 'none'}
                 </td>
                 <td
                   class="num"
@@ -177,15 +177,15 @@ const Transactions = ({ rows }: { rows: OpenTransaction[] }) => (
   <section class="panel oh" aria-labelledby="ox">
     <header>
       <h2 id="ox">Open transactions</h2>
-      <span class="sub">readers of committed records wait for them</span>
+      <span class="sub">read_committed consumers wait for these to finish</span>
     </header>
     <table class="tbl fixed">
       <thead>
         <tr>
-          <th scope="col">Producer</th>
+          <th scope="col">Transactional ID</th>
           <th scope="col">Topics</th>
           <th scope="col" class="num cn">
-            Since
+            Updated
           </th>
         </tr>
       </thead>

@@ -1,4 +1,5 @@
 // One topic: its partitions, how it is kept, and its newest records.
+import { Fragment } from 'preact';
 import { getRecords, type Group, type QueueRecord, type Topic } from '../../api/queue.ts';
 import { ago, fullTime } from '../../lib/timespec.ts';
 import { plural, whole } from '../../lib/units.ts';
@@ -41,7 +42,7 @@ export function TopicPage({
         <h1 class="mono cut">{name}</h1>
         <span class="sub" role="status">
           {topic && plural(topic.partitions.length, 'partition')}
-          {l.data && l.error ? ` Not up to date: ${l.error}` : ''}
+          {l.data && l.error ? ` Refresh failed: ${l.error}` : ''}
         </span>
         <span class="grow" />
         <Seg
@@ -54,8 +55,8 @@ export function TopicPage({
       {topic && <Partitions topic={topic} groups={groups} />}
       <section class="panel oh" aria-labelledby="rx">
         <header>
-          <h2 id="rx">Newest records</h2>
-          <span class="sub">the last {RECORDS} of each partition</span>
+          <h2 id="rx">Latest records</h2>
+          <span class="sub">up to {RECORDS} per partition</span>
         </header>
         {!records ? (
           l.error ? (
@@ -70,8 +71,8 @@ export function TopicPage({
                 <th scope="col" class="cn" style={{ width: '7rem' }}>
                   Time
                 </th>
-                <th scope="col" class="cn only-l" style={{ width: '7rem' }}>
-                  Place
+                <th scope="col" class="cn only-l" style={{ width: '8rem' }}>
+                  Partition:offset
                 </th>
                 <th scope="col" class="cl only-l" style={{ width: '14rem' }}>
                   Key
@@ -100,7 +101,7 @@ export function TopicPage({
           </table>
         ) : (
           <Empty icon="queue" title="No records">
-            What programs write comes here.
+            Records produced to this topic appear here.
           </Empty>
         )}
       </section>
@@ -128,51 +129,54 @@ const Partitions = ({ topic, groups }: { topic: Topic; groups: Group[] }) => {
       <header>
         <h2 id="px">Partitions</h2>
         <span class="sub">
-          kept for {Math.round(Number(topic.settings['retention.ms']) / 3_600_000)} h
+          retention {Math.round(Number(topic.settings['retention.ms']) / 3_600_000)} h
         </span>
       </header>
-      <table class="tbl fixed">
-        <thead>
-          <tr>
-            <th scope="col" class="num cn">
-              Partition
-            </th>
-            <th scope="col" class="num cn only-l">
-              First
-            </th>
-            <th scope="col" class="num cn">
-              Next
-            </th>
-            {readers.map((g) => (
-              <th
-                key={g.name}
-                scope="col"
-                class="num cn"
-                title={`Records that ${g.name} has to read`}
-              >
-                {g.name}
+      <div class="tx">
+        <table class="tbl">
+          <thead>
+            <tr>
+              <th scope="col" class="num cn">
+                Partition
               </th>
-            ))}
-          </tr>
-        </thead>
-        <tbody>
-          {topic.partitions.map((p, i) => (
-            <tr key={i}>
-              <td class="num">{i}</td>
-              <td class="num only-l">{whole(p.begin)}</td>
-              <td class="num">{whole(p.end)}</td>
-              {readers.map((g) => {
-                const at = g.positions.find((x) => x.topic === topic.name && x.partition === i);
-                return (
-                  <td key={g.name} class="num">
-                    {at ? whole(at.lag) : '–'}
-                  </td>
-                );
-              })}
+              <th scope="col" class="num cn only-l">
+                Start offset
+              </th>
+              <th scope="col" class="num cn">
+                End offset
+              </th>
+              {readers.map((g) => (
+                <Fragment key={g.name}>
+                  <th scope="col" class="num only-l">
+                    <span class="blk mono">{g.name}</span> Committed offset
+                  </th>
+                  <th scope="col" class="num" title={`Consumer lag of ${g.name}, in records`}>
+                    <span class="blk mono">{g.name}</span> Lag
+                  </th>
+                </Fragment>
+              ))}
             </tr>
-          ))}
-        </tbody>
-      </table>
+          </thead>
+          <tbody>
+            {topic.partitions.map((p, i) => (
+              <tr key={i}>
+                <td class="num">{i}</td>
+                <td class="num only-l">{whole(p.begin)}</td>
+                <td class="num">{whole(p.end)}</td>
+                {readers.map((g) => {
+                  const at = g.positions.find((x) => x.topic === topic.name && x.partition === i);
+                  return (
+                    <Fragment key={g.name}>
+                      <td class="num only-l">{at ? whole(at.offset) : '–'}</td>
+                      <td class="num">{at ? whole(at.lag) : '–'}</td>
+                    </Fragment>
+                  );
+                })}
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      </div>
     </section>
   );
 };

@@ -97,16 +97,16 @@ export function judge(d: Rules): {
     return {
       state: 'undet',
       word: 'ERROR',
-      sentence: `${n(failed, 'rule fails', 'rules fail')}; ${total}.`,
+      sentence: `${n(failed, 'rule is failing', 'rules are failing')}; ${total}.`,
       counts,
       active,
     };
   if (!all.length)
-    return { state: 'ok', word: 'OK', sentence: 'There are no rules.', counts, active };
+    return { state: 'ok', word: 'OK', sentence: 'No rules are loaded.', counts, active };
   return {
     state: 'ok',
     word: 'OK',
-    sentence: `No alert is firing${waiting ? `, ${waiting} pending` : ''}; ${total}.`,
+    sentence: `No alerts are firing${waiting ? `, ${waiting} pending` : ''}; ${total}.`,
     counts,
     active,
   };

@@ -54,7 +54,7 @@ export default function RulesPage() {
         <StateBadge s={j.state} word={j.word} />
         <span class="sub" role="status">
           {j.sentence}
-          {l.error ? ` Not up to date: ${l.error}` : ''}
+          {l.error ? ` Refresh failed: ${l.error}` : ''}
         </span>
         <span class="grow" />
         <a class="link small" href={href('/alarms', { q: undefined })}>
@@ -99,10 +99,10 @@ export default function RulesPage() {
         <section class="panel">
           <Empty
             icon="alarms"
-            title={d.load.files.length ? 'The rule files hold no rules' : 'No rule files yet'}
+            title={d.load.files.length ? 'The rule files contain no rules' : 'No rule files yet'}
           >
-            Belfry evaluates Prometheus’ rule files as they are. Name them in the configuration;
-            they are read again when they change.
+            Belfry evaluates Prometheus rule files unchanged. List them in the configuration; they
+            are reloaded when they change.
           </Empty>
           <div class="pbox">
             <Copyable text={EXAMPLE} what="Example" />
@@ -136,8 +136,8 @@ const LoadErrors = ({ d }: { d: Rules }) => (
       <Glyph s="alarm" />
       <h2 id="le">The rule files have errors</h2>
       <span class="sub">
-        {d.groups.length ? 'the previous rules stay active' : 'nothing is evaluated'}
-        {d.load.at_ms != null && `, read ${ago(d.load.at_ms, d.now_ms)}`}
+        {d.groups.length ? 'the previous rules stay active' : 'no rules are evaluated'}
+        {d.load.at_ms != null && `, loaded ${ago(d.load.at_ms, d.now_ms)}`}
       </span>
     </header>
     <ul class="pbox rule-errors">
@@ -197,7 +197,7 @@ function Active({
               </th>
               <th scope="col">Alert</th>
               <th scope="col" class="only-l rx">
-                For
+                Labels
               </th>
               <th scope="col" class="num rn">
                 Value
@@ -244,7 +244,7 @@ function Active({
                   title={`${fullTime(alert.active_ms)}${alert.fired_ms ? `\nfiring since ${fullTime(alert.fired_ms)}` : `\nfires after ${durationText(rule.for_ms)}`}${alert.kept ? '\nthe condition is no longer true; keep_firing_for keeps it firing' : ''}`}
                 >
                   {lasted(now - (alert.fired_ms ?? alert.active_ms))}
-                  {alert.kept && <span class="faint"> kept</span>}
+                  {alert.kept && <span class="faint"> kept firing</span>}
                 </td>
               </tr>
             ))}
@@ -304,7 +304,7 @@ function Group({ g, rules, now }: { g: RuleGroup; rules: Rule[]; now: number }) 
                 Result
               </th>
               <th scope="col" class="num only-l rn">
-                Took
+                Duration
               </th>
             </tr>
           </thead>
@@ -370,21 +370,21 @@ function Row({ r, now }: { r: Rule; now: number }) {
           <td colSpan={6}>
             <Copyable text={r.expr} what="Expression" />
             <dl class="kvt">
-              <dt>Kind</dt>
+              <dt>Type</dt>
               <dd>
-                {alerting ? 'alert' : 'recorded series'}, line {r.line}
+                {alerting ? 'alerting rule' : 'recording rule'}, line {r.line}
               </dd>
               {alerting && (
                 <>
                   <dt>Fires after</dt>
                   <dd>
-                    {r.for_ms ? durationText(r.for_ms) : 'at once'}
+                    {r.for_ms ? durationText(r.for_ms) : 'immediately'}
                     {r.keep_firing_for_ms > 0 &&
-                      `, holds for ${durationText(r.keep_firing_for_ms)}`}
+                      `, keeps firing for ${durationText(r.keep_firing_for_ms)}`}
                   </dd>
                 </>
               )}
-              <dt>Evaluated</dt>
+              <dt>Last evaluation</dt>
               <dd>
                 {r.evaluated_ms == null
                   ? 'not yet'

@@ -12,7 +12,7 @@ export default function Search() {
     <div class="page search">
       <div class="head">
         <h1>Search</h1>
-        <span class="sub">names, filters, pages and actions; a filter is written label=value</span>
+        <span class="sub">metrics, filters, pages and actions; write filters as label=value</span>
       </div>
       <section class="panel">
         <Finder onDone={() => undefined} autofocus />
@@ -21,11 +21,11 @@ export default function Search() {
         <section class="panel" aria-labelledby="sv">
           <header>
             <h2 id="sv">Saved queries</h2>
-            <span class="sub">kept in this browser</span>
+            <span class="sub">stored in this browser</span>
           </header>
           {saved.length === 0 ? (
-            <Empty icon="save" title="Nothing saved yet">
-              “Save” beside a query on Metrics and “Views” on Logs put it here.
+            <Empty icon="save" title="No saved queries yet">
+              Use “Save” on the Metrics page or “Views” on the Logs page to add one.
             </Empty>
           ) : (
             <ul class="feed">
@@ -39,7 +39,7 @@ export default function Search() {
                   <button
                     type="button"
                     class="ctl sm ghost icon"
-                    aria-label={`Forget ${s.name}`}
+                    aria-label={`Remove ${s.name}`}
                     onClick={() => {
                       savedQueries.value = saved.filter((_, j) => j !== i);
                     }}
@@ -63,14 +63,14 @@ export default function Search() {
                     recentQueries.value = [];
                   }}
                 >
-                  Forget
+                  Clear
                 </button>
               </span>
             )}
           </header>
           {recent.length === 0 ? (
             <Empty icon="clock" title="No queries yet">
-              What you run on Metrics is listed here.
+              Queries you run on the Metrics page appear here.
             </Empty>
           ) : (
             <ul class="feed">

@@ -39,7 +39,7 @@ const Others = ({
               Rate
             </th>
             <th scope="col" class="num">
-              Failed
+              Error rate
             </th>
             <th scope="col" class="num">
               p95
@@ -67,7 +67,7 @@ const Others = ({
 export function ServiceDrawer({ node, g }: { node: Node; g: Graph }) {
   const busiest = (a: { c: Calls }, b: { c: Calls }): number => b.c.calls - a.c.calls;
   return (
-    <aside class="drawer services-d" aria-label={`About ${node.name}`}>
+    <aside class="drawer services-d" aria-label={`Details for ${node.name}`}>
       <div class="prow drawer-h">
         <b class="cut grow">
           <Mid text={node.name} />
@@ -85,7 +85,7 @@ export function ServiceDrawer({ node, g }: { node: Node; g: Graph }) {
         {node.kind !== 'user' && (
           <div class="three">
             <Number3 name="Requests" v={node.per_s} unit="per_s" />
-            <Number3 name="Failed" v={node.failed_ratio} unit="ratio" />
+            <Number3 name="Error rate" v={node.failed_ratio} unit="ratio" />
             <Number3
               name="p95"
               v={node.p95_ms == null ? null : node.p95_ms / 1000}
@@ -99,19 +99,19 @@ export function ServiceDrawer({ node, g }: { node: Node; g: Graph }) {
               Trends and operations
             </a>
             <a class="ctl sm" href={toTraces(node.name, true)}>
-              Failed traces
+              Error traces
             </a>
           </div>
         )}
         <Others
-          title="Calls in"
+          title="Inbound calls"
           rows={g.edges
             .filter((e) => e.server === node.name)
             .map((e) => ({ name: e.client, c: e, type: e.type }))
             .sort(busiest)}
         />
         <Others
-          title="Calls out"
+          title="Outbound calls"
           rows={g.edges
             .filter((e) => e.client === node.name)
             .map((e) => ({ name: e.server, c: e, type: e.type }))
@@ -128,7 +128,7 @@ function Slowest({ name }: { name: string }) {
   return (
     <section aria-label="Slowest operations">
       <h3>Slowest operations</h3>
-      <Panel l={l} what="its operations">
+      <Panel l={l} what="the operations">
         {(all) => (
           <table class="tbl fixed">
             <tbody>
@@ -138,7 +138,7 @@ function Slowest({ name }: { name: string }) {
                 .map((o) => (
                   <tr key={o.name + o.kind}>
                     <td class="cut" title={o.name}>
-                      {o.name || 'other names'}
+                      {o.name || 'other operations'}
                     </td>
                     <td class="num">{lasting(o.p95_ms)}</td>
                   </tr>

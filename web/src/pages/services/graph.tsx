@@ -18,7 +18,7 @@ const nodeOf = (n: Node): GraphNode => ({
   says:
     n.kind === 'user'
       ? 'Users'
-      : `${n.name}: ${rate(n)}, ${failed(n)} failed, p95 ${lasting(n.p95_ms)}`,
+      : `${n.name}: ${rate(n)}, ${failed(n)} errors, p95 ${lasting(n.p95_ms)}`,
 });
 const edgeOf = (e: Edge): GraphEdge => ({
   from: e.client,
@@ -29,9 +29,9 @@ const edgeOf = (e: Edge): GraphEdge => ({
   failed: e.failed_ratio,
   label:
     (e.failed_ratio ?? 0) >= TELLING_RATIO
-      ? `${failed(e)} failed`
+      ? `${failed(e)} errors`
       : `${rate(e)} · ${lasting(e.p95_ms)}`,
-  says: `${e.client} calls ${e.server}: ${rate(e)}, ${failed(e)} failed, p95 ${lasting(e.p95_ms)}`,
+  says: `${e.client} calls ${e.server}: ${rate(e)}, ${failed(e)} errors, p95 ${lasting(e.p95_ms)}`,
 });
 
 export const GraphView = ({ g, found, chosen }: { g: Graph; found: string; chosen: string }) => (

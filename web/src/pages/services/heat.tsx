@@ -46,19 +46,19 @@ export default function Heat({ service, operation }: { service: string; operatio
   return (
     <section class="panel oh" aria-labelledby="sh">
       <header>
-        <h2 id="sh">Each call</h2>
+        <h2 id="sh">Latency heatmap</h2>
         <span class="sub">
           {l.data?.count
             ? `${plural(l.data.count, 'span')}${
                 l.data.complete_from_ms > l.data.from_ms
                   ? ` since ${clock(l.data.complete_from_ms, grid.range.toMs, true)}`
                   : ''
-              }; drag over a part to see its traces`
+              }; drag to select traces`
             : ''}
         </span>
       </header>
       <div ref={box}>
-        <Panel l={l} what="durations" rows={4}>
+        <Panel l={l} what="the latency heatmap" rows={4}>
           {(o) =>
             o.count ? (
               <Durations
@@ -75,7 +75,7 @@ export default function Heat({ service, operation }: { service: string; operatio
                 onOpen={(id) => go('/traces/' + id)}
               />
             ) : (
-              <Empty icon="traces" title="No trace of it is kept in this time" />
+              <Empty icon="traces" title="No stored traces for this service in this time range" />
             )
           }
         </Panel>

@@ -17,7 +17,7 @@ const DUE_MS = 10_000;
 type Column = { id: string; title: string; of: (c: Calls) => number | null };
 const COLUMNS: readonly Column[] = [
   { id: 'rate', title: 'Requests', of: (c) => c.per_s },
-  { id: 'failed', title: 'Failed', of: (c) => c.failed_ratio },
+  { id: 'failed', title: 'Error rate', of: (c) => c.failed_ratio },
   { id: 'p50', title: 'p50', of: (c) => c.p50_ms },
   { id: 'p95', title: 'p95', of: (c) => c.p95_ms },
   { id: 'p99', title: 'p99', of: (c) => c.p99_ms },
@@ -25,7 +25,7 @@ const COLUMNS: readonly Column[] = [
 const KINDS = {
   service: '',
   user: 'users',
-  outside: 'outside',
+  outside: 'external',
   database: 'database',
   queue: 'queue',
 };
@@ -35,7 +35,7 @@ function summary(g: Graph): string {
     total = services.reduce((sum, n) => sum + n.per_s, 0);
   return [
     plural(services.length, 'service'),
-    g.nodes.length > services.length ? `${g.nodes.length - services.length} outside` : '',
+    g.nodes.length > services.length ? `${g.nodes.length - services.length} external` : '',
     plural(g.edges.length, 'connection'),
     fmt(total, 'per_s'),
   ]
@@ -78,7 +78,7 @@ export function ServiceList() {
               options={
                 [
                   ['table', 'Table'],
-                  ['graph', 'Graph'],
+                  ['graph', 'Service map'],
                 ] as const
               }
               onPick={(v) => setParams({ view: v === 'graph' ? undefined : v })}
@@ -102,22 +102,22 @@ export function ServiceList() {
             return !all.nodes.length ? (
               <Empty
                 icon="services"
-                title="No service has sent a span in this time"
+                title="No spans in this time range"
                 actions={
                   <a class="ctl sm" href={href('/add')}>
                     Add data
                   </a>
                 }
               >
-                Services appear here by themselves when they send traces.
+                Services appear here automatically when they send traces.
               </Empty>
             ) : !g.nodes.length ? (
               <Empty
                 icon="filter"
-                title="The filters leave no service"
+                title="No services match the filters"
                 actions={
                   <button type="button" class="ctl sm" onClick={dropFilters}>
-                    Remove the filters
+                    Clear filters
                   </button>
                 }
               />
@@ -143,7 +143,7 @@ function Table({ nodes }: { nodes: readonly Node[] }) {
     rows = nodes
       .filter((n) => n.kind !== 'user')
       .sort((a, b) => (sort.of(b) ?? -1) - (sort.of(a) ?? -1) || (a.name < b.name ? -1 : 1));
-  if (!rows.length) return <Empty icon="check" title="No service has this name" />;
+  if (!rows.length) return <Empty icon="check" title="No services match this name" />;
   return (
     <div class="tx">
       <table class="tbl services-t cards-s">

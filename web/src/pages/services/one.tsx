@@ -69,7 +69,7 @@ export function OneService({ name }: { name: string }) {
           <button
             type="button"
             class="chip on"
-            title="Show the whole service"
+            title="Show all operations"
             onClick={() => setParams({ op: undefined })}
           >
             <Mid text={operation} />
@@ -85,7 +85,7 @@ export function OneService({ name }: { name: string }) {
           Traces
         </a>
         <a class="ctl sm" href={toTraces(name, true)}>
-          Failed traces
+          Error traces
         </a>
         <a class="ctl sm" href={toLogs(name)}>
           Logs
@@ -99,14 +99,14 @@ export function OneService({ name }: { name: string }) {
           colours={[1]}
         />
         <TrendChart
-          title="Duration"
+          title="Latency"
           unit="seconds"
           query={durationQuery(selector, window)}
           name="quantile"
           colours={[3, 2, 4]}
         />
         <TrendChart
-          title="Success"
+          title="Success rate"
           unit="ratio"
           query={successQuery(selector, window)}
           colours={[3]}
@@ -161,7 +161,7 @@ function Operations({ name, l, chosen }: { name: string; l: Loaded<Operation[]>;
     <section class="panel oh" aria-labelledby="so">
       <header>
         <h2 id="so">Operations</h2>
-        <span class="sub">most requests first; a click shows the trends of one</span>
+        <span class="sub">sorted by request rate; click an operation to chart it</span>
       </header>
       <Panel l={l} what="the operations" rows={6}>
         {(all) =>
@@ -178,7 +178,7 @@ function Operations({ name, l, chosen }: { name: string; l: Loaded<Operation[]>;
                       Requests
                     </th>
                     <th scope="col" class="num">
-                      Failed
+                      Error rate
                     </th>
                     <th scope="col" class="num">
                       p50
@@ -207,13 +207,13 @@ function Operations({ name, l, chosen }: { name: string; l: Loaded<Operation[]>;
               </table>
               {all.length > ROWS_MOST && (
                 <p class="note">
-                  The {ROWS_MOST} busiest of {all.length}.
+                  Showing the top {ROWS_MOST} of {all.length}.
                 </p>
               )}
             </div>
           ) : (
-            <Empty icon="clock" title="This service has sent no span in this time">
-              Choose an earlier or a longer time.
+            <Empty icon="clock" title="No spans from this service in this time range">
+              Select an earlier or longer time range.
             </Empty>
           )
         }
@@ -245,7 +245,7 @@ const Row = ({
         </button>
       ) : (
         <span class="faint">
-          {o.others ? 'other names, too many to count apart' : 'without a name'}
+          {o.others ? 'other operations (over the cardinality limit)' : 'unnamed'}
         </span>
       )}
     </td>
@@ -274,10 +274,10 @@ function Examples({ selector, due }: { selector: string; due: number }) {
   return (
     <section class="panel feed" aria-labelledby="se">
       <header>
-        <h2 id="se">Example traces</h2>
-        <span class="sub">slowest of a minute</span>
+        <h2 id="se">Exemplar traces</h2>
+        <span class="sub">slowest per minute</span>
       </header>
-      <Panel l={l} what="example traces">
+      <Panel l={l} what="exemplar traces">
         {(all) =>
           all.length ? (
             <ul>
@@ -286,7 +286,7 @@ function Examples({ selector, due }: { selector: string; due: number }) {
               ))}
             </ul>
           ) : (
-            <Empty icon="traces" title="No example in this time" />
+            <Empty icon="traces" title="No exemplars in this time range" />
           )
         }
       </Panel>

@@ -53,7 +53,7 @@ export function TrendChart({
         ) : !d ? (
           <Waiting rows={4} what="the values" sinceMs={l.sinceMs} />
         ) : !d.m.series.some((s) => s.values.some((v) => v != null && Number.isFinite(v))) ? (
-          <Empty icon="clock" title="No spans in this time" />
+          <Empty icon="clock" title="No spans in this time range" />
         ) : (
           <Chart
             m={d.m}

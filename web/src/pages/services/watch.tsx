@@ -8,19 +8,19 @@ const WINDOW = '5m';
 export function Watch({ name, selector }: { name: string; selector: string }) {
   const failures = `1 - (${successQuery(selector, WINDOW)})`,
     alarms = [
-      [`${name} fails`, 'The share of failed requests', failures],
-      [`${name} is slow`, 'The time that 95 % stay below', p95Query(selector, WINDOW)],
+      [`${name} error rate`, 'Error rate', failures],
+      [`${name} latency`, 'p95 latency', p95Query(selector, WINDOW)],
     ] as const,
     monitors = [
-      [`${name} requests`, 'Requests', countQuery(selector, WINDOW)],
-      [`${name} duration`, 'The time that 95 % stay below', p95Query(selector, WINDOW)],
-      [`${name} failures`, 'The share of failed requests', failures],
+      [`${name} request rate`, 'Request rate', countQuery(selector, WINDOW)],
+      [`${name} latency`, 'p95 latency', p95Query(selector, WINDOW)],
+      [`${name} error rate`, 'Error rate', failures],
     ] as const;
   return (
     <section class="panel feed" aria-labelledby="sw">
       <header>
-        <h2 id="sw">Watch this service</h2>
-        <span class="sub">off until saved</span>
+        <h2 id="sw">Suggested alarms</h2>
+        <span class="sub">inactive until saved</span>
       </header>
       <ul>
         {alarms.map(([title, words, q]) => (
@@ -28,7 +28,7 @@ export function Watch({ name, selector }: { name: string; selector: string }) {
             <Ico n="alarms" c="faint" s />
             <a class="two" href={href('/alarms/new', { q, name: title, t: undefined })}>
               <span class="cut">Alarm: {title}</span>
-              <span class="faint">{words}, above a limit</span>
+              <span class="faint">{words} above a threshold</span>
             </a>
           </li>
         ))}
@@ -46,7 +46,7 @@ export function Watch({ name, selector }: { name: string; selector: string }) {
               })}
             >
               <span class="cut">Anomalies: {title}</span>
-              <span class="faint">{words}, other than usual</span>
+              <span class="faint">{words} outside the expected range</span>
             </a>
           </li>
         ))}

@@ -13,7 +13,10 @@ export const lasting = (ms: number | null): string =>
   ms == null ? '–' : fmt(ms / 1000, 'seconds');
 
 export const Failed = ({ c }: { c: Calls }) => (
-  <td class={'num' + ((c.failed_ratio ?? 0) >= TELLING_RATIO ? ' c-alarm' : '')} data-head="Failed">
+  <td
+    class={'num' + ((c.failed_ratio ?? 0) >= TELLING_RATIO ? ' c-alarm' : '')}
+    data-head="Error rate"
+  >
     {failed(c)}
   </td>
 );

@@ -13,9 +13,9 @@ import { serverNow } from '../../state/time.ts';
 import { toast } from '../../state/toast.ts';
 
 const SCOPES: readonly (readonly [Scope, string])[] = [
-  ['ingest', 'may only write'],
-  ['read', 'may only read'],
-  ['admin', 'may do everything'],
+  ['ingest', 'write only'],
+  ['read', 'read only'],
+  ['admin', 'admin'],
 ];
 const ENDS: readonly (readonly [string, number | null])[] = [
   ['never', null],
@@ -57,20 +57,18 @@ export function KeysPanel({ may }: { may: boolean }) {
         toast({ kind: 'ok', text: `Key “${k.name}” revoked` });
         setTurn((n) => n + 1);
       },
-      (x) => toast({ kind: 'error', text: 'The key was not revoked', detail: messageOf(x) }),
+      (x) => toast({ kind: 'error', text: 'Could not revoke the key', detail: messageOf(x) }),
     );
   };
   return (
     <section class="panel" aria-labelledby="ky">
       <header>
         <h2 id="ky">API keys</h2>
-        <span class="sub">
-          for senders and readers that are not on this machine; only their hashes are stored
-        </span>
+        <span class="sub">for remote clients; only key hashes are stored</span>
       </header>
       {!may ? (
-        <Empty icon="key" title={session.value ? 'Keys need a login' : 'Not signed in'}>
-          Run <code class="mono">belfry open</code> on the server and follow the link it prints.
+        <Empty icon="key" title={session.value ? 'Sign in to manage keys' : 'Not signed in'}>
+          Run <code class="mono">belfry open</code> on the server and open the link it prints.
         </Empty>
       ) : (
         <>
@@ -78,15 +76,15 @@ export function KeysPanel({ may }: { may: boolean }) {
             <label class="field">
               <input
                 value={name}
-                aria-label="Name of the key"
-                placeholder="What it is for, e.g. edge-3"
+                aria-label="Key name"
+                placeholder="Key name, e.g. edge-3"
                 maxLength={100}
                 onInput={(e) => setName(e.currentTarget.value)}
               />
             </label>
             <select
               class="inp"
-              aria-label="What the key may do"
+              aria-label="Key role"
               value={scope}
               onChange={(e) => setScope(e.currentTarget.value as Scope)}
             >
@@ -97,7 +95,7 @@ export function KeysPanel({ may }: { may: boolean }) {
               ))}
             </select>
             <label class="small faint">
-              ends{' '}
+              expires{' '}
               <select class="inp" value={end} onChange={(e) => setEnd(e.currentTarget.value)}>
                 {ENDS.map(([t]) => (
                   <option key={t} value={t}>
@@ -107,14 +105,14 @@ export function KeysPanel({ may }: { may: boolean }) {
               </select>
             </label>
             <button type="submit" class="ctl primary" disabled={busy || !name.trim()}>
-              Make key
+              Create key
             </button>
           </form>
           {made && (
             <div class="pbox" role="status">
               <span class="small">
                 <b>{made.name}</b>{' '}
-                <span class="c-bronze">This is the only time the key is shown.</span>
+                <span class="c-bronze">Copy the key now. It will not be shown again.</span>
               </span>
               <Copyable text={made.key} what="Key" />
             </div>
@@ -125,7 +123,7 @@ export function KeysPanel({ may }: { may: boolean }) {
             <Waiting rows={2} what="the keys" sinceMs={l.sinceMs} />
           ) : l.data.length === 0 ? (
             <Empty icon="key" title="No keys yet">
-              On this machine none is needed; for other machines make one above.
+              Local clients need no key. Create one above for remote clients.
             </Empty>
           ) : (
             <div class="tx">
@@ -133,13 +131,13 @@ export function KeysPanel({ may }: { may: boolean }) {
                 <thead>
                   <tr>
                     <th scope="col">Name</th>
-                    <th scope="col">May</th>
+                    <th scope="col">Role</th>
                     <th scope="col" class="only-l">
                       Created
                     </th>
                     <th scope="col">Last used</th>
                     <th scope="col" class="only-l">
-                      Ends
+                      Expires
                     </th>
                     <th scope="col">
                       <span class="vh">Actions</span>
@@ -152,7 +150,7 @@ export function KeysPanel({ may }: { may: boolean }) {
                       <td class="why name" title={k.name}>
                         {k.name}
                       </td>
-                      <td class="dim" data-head="May">
+                      <td class="dim" data-head="Role">
                         {SCOPES.find(([v]) => v === k.scope)?.[1].replace(/^may /, '') ?? k.scope}
                       </td>
                       <td class="dim only-l">{k.created_ms ? ago(k.created_ms, now) : '–'}</td>
@@ -179,16 +177,16 @@ export function KeysPanel({ may }: { may: boolean }) {
         </>
       )}
       {revoking && (
-        <Modal label="Revoke a key" onClose={() => setRevoking(null)}>
+        <Modal label="Revoke key" onClose={() => setRevoking(null)}>
           <div class="pbox ask">
             <h2 class="h2">Revoke “{revoking.name}”?</h2>
-            <p class="dim">Requests that use it are rejected from now on. This cannot be undone.</p>
+            <p class="dim">Requests that use this key will be rejected. This cannot be undone.</p>
             <div class="prow">
               <button type="button" class="ctl danger" onClick={() => revoke(revoking)}>
                 Revoke
               </button>
               <button type="button" class="ctl ghost" data-first onClick={() => setRevoking(null)}>
-                Keep it
+                Cancel
               </button>
             </div>
           </div>

@@ -29,8 +29,8 @@ const Row = ({
 const noticesWords = (): string =>
   noticesMissing() ||
   (noticesDenied()
-    ? 'Blocked for this site in the browser; allow them beside the address.'
-    : 'For each new ALARM while this tab is open in the background');
+    ? 'Blocked for this site. Allow notifications in the browser’s site settings.'
+    : 'Notify on each new ALARM while this tab is in the background');
 
 export default function Settings() {
   const s = session.value;
@@ -44,8 +44,8 @@ export default function Settings() {
             : signedIn(s)
               ? `signed in as ${s.user || s.role}`
               : s.auth === 'off'
-                ? 'sign-in is switched off on this server'
-                : 'reading without a sign-in'}
+                ? 'authentication is disabled on this server'
+                : 'not signed in, read-only access'}
         </span>
         {canSignIn(s) && (
           <button
@@ -62,9 +62,9 @@ export default function Settings() {
       <section class="panel" aria-labelledby="br">
         <header>
           <h2 id="br">This browser</h2>
-          <span class="sub">kept here, not on the server</span>
+          <span class="sub">stored locally, not on the server</span>
         </header>
-        <Row title="Theme" sub="System follows the choice of your desktop">
+        <Row title="Theme" sub="System follows your operating system setting">
           <Seg
             label="Theme"
             value={theme.value}
@@ -93,9 +93,12 @@ export default function Settings() {
             onPick={(v) => void setNotices(v === 'on')}
           />
         </Row>
-        <Row title="Single keys" sub="g h, j, k, t and others; keys with Ctrl always work">
+        <Row
+          title="Single-key shortcuts"
+          sub="g h, j, k, t and others; Ctrl shortcuts are always enabled"
+        >
           <Seg
-            label="Single keys"
+            label="Single-key shortcuts"
             value={singleKeys.value ? 'on' : 'off'}
             options={
               [
@@ -108,14 +111,14 @@ export default function Settings() {
             }}
           />
         </Row>
-        <Row title="Rail" sub="the key [ switches it, too">
+        <Row title="Sidebar" sub="or press [ to toggle">
           <Seg
-            label="Rail"
+            label="Sidebar"
             value={railNarrow.value ? 'narrow' : 'wide'}
             options={
               [
-                ['wide', 'Words'],
-                ['narrow', 'Icons'],
+                ['wide', 'Expanded'],
+                ['narrow', 'Collapsed'],
               ] as const
             }
             onPick={(v) => {

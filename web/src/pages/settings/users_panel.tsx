@@ -33,7 +33,7 @@ export function UsersPanel({ may }: { may: boolean }) {
     <section class="panel" aria-labelledby="us">
       <header>
         <h2 id="us">Users</h2>
-        <span class="sub">people and programs that sign in with a name and a password</span>
+        <span class="sub">accounts that sign in with a username and password</span>
         <span class="r">
           {may && l.data && (
             <button type="button" class="ctl sm" onClick={() => setOpen({ what: 'add' })}>
@@ -44,14 +44,14 @@ export function UsersPanel({ may }: { may: boolean }) {
         </span>
       </header>
       {!may ? (
-        <Empty icon="user" title="Users need a login as administrator" />
+        <Empty icon="user" title="Sign in as an administrator to manage users" />
       ) : l.error && !l.data ? (
         <Fault l={l} what="the users" again={again} />
       ) : !l.data ? (
         <Waiting rows={2} what="the users" sinceMs={l.sinceMs} />
       ) : !l.data.users.length ? (
         <Empty icon="user" title="No users yet">
-          Until there is one, the printed link is the way in.
+          Until you create a user, sign in with the link from belfry open.
         </Empty>
       ) : (
         <div class="tx">
@@ -61,7 +61,7 @@ export function UsersPanel({ may }: { may: boolean }) {
                 <th scope="col">Name</th>
                 <th scope="col">Projects and roles</th>
                 <th scope="col" class="only-l">
-                  Password from
+                  Password changed
                 </th>
                 <th scope="col">
                   <span class="vh">Actions</span>
@@ -96,7 +96,7 @@ export function UsersPanel({ may }: { may: boolean }) {
                       class="ctl sm"
                       onClick={() => setOpen({ what: 'edit', user: u })}
                     >
-                      Change…
+                      Edit…
                     </button>
                     <button
                       type="button"
@@ -116,7 +116,7 @@ export function UsersPanel({ may }: { may: boolean }) {
       {open?.what === 'remove' && (
         <Ask
           title={`Remove “${open.user.name}”?`}
-          verb="Remove the user"
+          verb="Remove user"
           danger
           onClose={() => setOpen(null)}
           run={async () => {
@@ -125,7 +125,7 @@ export function UsersPanel({ may }: { may: boolean }) {
             again();
           }}
         >
-          <p class="dim">Their tokens and sessions end at once.</p>
+          <p class="dim">The user’s tokens and sessions are revoked immediately.</p>
         </Ask>
       )}
       {open && open.what !== 'remove' && (
@@ -163,7 +163,7 @@ function UserDialog({
   };
   return (
     <Ask
-      title={user ? `Change “${user.name}”` : 'New user'}
+      title={user ? `Edit “${user.name}”` : 'New user'}
       verb={user ? 'Save' : 'Add user'}
       ready={!!name.trim() && !!project.trim() && (user ? true : has.length > 0 && !!password)}
       onClose={onClose}
@@ -174,7 +174,7 @@ function UserDialog({
         else await addUser({ name: name.trim(), password, ...rights });
         toast({
           kind: 'ok',
-          text: user ? `User “${name}” changed` : `User “${name.trim()}” added`,
+          text: user ? `User “${name}” updated` : `User “${name.trim()}” added`,
         });
         onDone();
       }}
@@ -207,7 +207,7 @@ function UserDialog({
       </datalist>
       <div class="fld" role="group" aria-label="Roles">
         <span class="label">
-          Roles in it, {has.length ? plural(has.length, 'role') : 'none yet'}
+          Roles in this project: {has.length ? plural(has.length, 'role') : 'none yet'}
         </span>
         <div class="tags">
           {roles.map((r) => (
@@ -222,7 +222,7 @@ function UserDialog({
           ))}
         </div>
       </div>
-      <Fld label={user ? 'New password, empty to keep the old' : 'Password'}>
+      <Fld label={user ? 'New password (leave empty to keep the current one)' : 'Password'}>
         <input
           class="inp"
           type="password"
@@ -238,7 +238,7 @@ function UserDialog({
             checked={enabled}
             onChange={(e) => setEnabled(e.currentTarget.checked)}
           />
-          may sign in
+          allow sign-in
         </label>
       )}
     </Ask>

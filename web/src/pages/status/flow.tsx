@@ -25,18 +25,18 @@ export function stages(s: Status): Stage[] {
       big: s1(r.per_s, 'per_s'),
       lines: [
         r.senders
-          ? `${fmt(r.bytes_per_s, 'bytes_per_s')} from ${plural(r.senders, 'sender')}`
-          : 'measured by this server',
+          ? `${fmt(r.bytes_per_s, 'bytes_per_s')} from ${plural(r.senders, 'client')}`
+          : 'collected by this server',
         `${whole(r.refused_last_hour)} rejected in the last hour`,
       ],
       colour: 's1',
       history: r.history,
     },
     {
-      label: 'Log',
+      label: 'WAL',
       big: s1(log.oldest_waiting_ms / 1000, 'seconds', 'lag'),
       lines: [
-        `${fmt(log.bytes_per_s, 'bytes_per_s')} on disk, ${fmt(log.syncs_per_s, 'count')} syncs/s`,
+        `${fmt(log.bytes_per_s, 'bytes_per_s')} to disk, ${fmt(log.syncs_per_s, 'count')} syncs/s`,
         log.sync_p50_ms == null
           ? 'no sync measured yet'
           : `sync ${fmt(log.sync_p50_ms / 1000, 'seconds')}, p99 ${log.sync_p99_ms == null ? '–' : fmt(log.sync_p99_ms / 1000, 'seconds')}`,
@@ -46,9 +46,9 @@ export function stages(s: Status): Stage[] {
     },
     {
       label: 'Consumers',
-      big: { text: whole(c.behind_records), unit: 'records behind' },
+      big: { text: whole(c.behind_records), unit: 'records of lag' },
       lines: [
-        `${c.keep_up} of ${c.count} without lag`,
+        `${c.keep_up} of ${c.count} up to date`,
         c.from_memory_ratio == null
           ? 'nothing read yet'
           : `read from memory ${fmt(c.from_memory_ratio, 'ratio')}`,
@@ -57,12 +57,12 @@ export function stages(s: Status): Stage[] {
       history: c.history,
     },
     {
-      label: 'Stores',
+      label: 'Storage',
       big: s1(stores.bytes_per_s, 'bytes_per_s'),
       lines: [
         !stores.bytes_per_sample
           ? 'no files written yet'
-          : `${fmt(stores.bytes_per_sample, 'bytes')} a sample`,
+          : `${fmt(stores.bytes_per_sample, 'bytes')} per sample`,
         `disk ${diskLasts(s).text}`,
       ],
       colour: 's5',
@@ -72,7 +72,7 @@ export function stages(s: Status): Stage[] {
       ? [
           {
             label: 'Alarms',
-            big: s1(alarms.round_ms / 1000, 'seconds', 'a round'),
+            big: s1(alarms.round_ms / 1000, 'seconds', 'per evaluation'),
             lines: [`${plural(alarms.count, 'alarm')}, ${alarms.ringing} in ALARM`],
             colour: 's4',
             history: alarms.history,

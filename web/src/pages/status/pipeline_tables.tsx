@@ -47,8 +47,8 @@ export function Receivers({ s }: { s: Status }) {
   return (
     <section class="panel oh" aria-labelledby="rx">
       <header>
-        <h2 id="rx">Receivers</h2>
-        <span class="sub">what arrives, by protocol</span>
+        <h2 id="rx">Ingestion</h2>
+        <span class="sub">by protocol</span>
         <span class="r">
           <a class="link" href={href('/add')}>
             Add data
@@ -56,8 +56,8 @@ export function Receivers({ s }: { s: Status }) {
         </span>
       </header>
       {!s.receivers.length ? (
-        <Empty icon="add" title="Nothing listens">
-          No receiver is switched on in the configuration.
+        <Empty icon="add" title="No listeners">
+          No ingestion protocols are enabled in the configuration.
         </Empty>
       ) : narrow.value ? (
         <div class="cards">
@@ -74,7 +74,7 @@ export function Receivers({ s }: { s: Status }) {
                   <span class="when">{r.last_ms == null ? 'never' : ago(r.last_ms, s.now_ms)}</span>
                 </div>
                 <div class="small dim">
-                  {plural(r.senders, 'sender')}, {whole(r.refused_total)} rejected
+                  {plural(r.senders, 'client')}, {whole(r.refused_total)} rejected
                   {r.last_refusal && <span class={why.tone}>: {why.text}</span>}
                 </div>
               </div>
@@ -87,7 +87,7 @@ export function Receivers({ s }: { s: Status }) {
             <thead>
               <tr>
                 <th scope="col">Protocol</th>
-                <th scope="col">Listens on</th>
+                <th scope="col">Address</th>
                 <th scope="col" class="num">
                   Per second
                 </th>
@@ -95,12 +95,12 @@ export function Receivers({ s }: { s: Status }) {
                   <span class="vh">Last hour</span>
                 </th>
                 <th scope="col" class="num">
-                  Senders
+                  Clients
                 </th>
                 <th scope="col" class="num">
                   Rejected
                 </th>
-                <th scope="col">Last reason</th>
+                <th scope="col">Last error</th>
               </tr>
             </thead>
             <tbody>
@@ -113,7 +113,7 @@ export function Receivers({ s }: { s: Status }) {
                       <a
                         class="name"
                         href={href('/add', { tab: TAB[r.id] })}
-                        title="How to send to it"
+                        title="Show setup instructions"
                       >
                         {r.title}
                       </a>
@@ -149,7 +149,7 @@ export function Receivers({ s }: { s: Status }) {
       {folds && (
         <div class="more-row">
           <button type="button" class="ctl sm ghost" onClick={() => setAll(!all)}>
-            {all ? 'Only what receives' : `${idle} more have received nothing yet`}
+            {all ? 'Show active protocols only' : `Show ${idle} idle protocols`}
           </button>
         </div>
       )}
@@ -163,7 +163,7 @@ export function Refusals({ s }: { s: Status }) {
     <section class="panel oh" aria-labelledby="rf">
       <header>
         <h2 id="rf">Rejected</h2>
-        <span class="sub">by reason, with the newest sample of each</span>
+        <span class="sub">by reason, with the latest example</span>
       </header>
       <ul class="feed">
         {s.refusals.map((r, i) => (
@@ -174,7 +174,7 @@ export function Refusals({ s }: { s: Status }) {
                 <b>{whole(r.total)}</b> {r.reason.replace(/_/g, ' ')}: {r.message}
               </span>
               <span class="faint mono" title={r.sample}>
-                {r.sample || 'no sample kept'}
+                {r.sample || 'no example available'}
               </span>
             </span>
             <span class="when">
@@ -190,7 +190,7 @@ export function Refusals({ s }: { s: Status }) {
 
 const STATE: Record<Consumer['state'], ['ok' | 'undet' | 'alarm', string]> = {
   in_step: ['ok', 'up to date'],
-  behind: ['undet', 'behind'],
+  behind: ['undet', 'lagging'],
   stopped: ['alarm', 'stopped'],
 };
 
@@ -198,10 +198,10 @@ export const Consumers = ({ s }: { s: Status }) => (
   <section class="panel oh" aria-labelledby="cx">
     <header>
       <h2 id="cx">Consumers</h2>
-      <span class="sub">position in the log and how far behind</span>
+      <span class="sub">WAL offset and lag of internal consumers</span>
     </header>
     {!s.consumers.length ? (
-      <Empty icon="logs" title="No consumer runs">
+      <Empty icon="logs" title="No consumers are running">
         The server is starting or stopping.
       </Empty>
     ) : narrow.value ? (
@@ -215,7 +215,7 @@ export const Consumers = ({ s }: { s: Status }) => (
               </span>
             </div>
             <div class="small dim">
-              {c.topic}, at {whole(c.position)}, {whole(c.behind)} behind,{' '}
+              {c.topic}, offset {whole(c.position)}, lag {whole(c.behind)} records,{' '}
               {fmt(c.lag_ms / 1000, 'seconds')}
             </div>
           </div>
@@ -229,13 +229,13 @@ export const Consumers = ({ s }: { s: Status }) => (
               <th scope="col">Consumer</th>
               <th scope="col">Topic</th>
               <th scope="col" class="num">
-                Position
+                Offset
               </th>
               <th scope="col" class="num">
-                Behind
+                Lag (records)
               </th>
               <th scope="col" class="num">
-                Lag
+                Lag (time)
               </th>
               <th scope="col">State</th>
             </tr>

@@ -43,9 +43,9 @@ export default function StatusPage() {
         <span class="sub" role="status">
           {s.judgement.sentence}
           {refused > 0 && !/refused|rejected/.test(s.judgement.sentence)
-            ? ` ${plural(refused, 'record was', 'records were')} rejected in the last hour, see Receivers.`
+            ? ` ${plural(refused, 'record was', 'records were')} rejected in the last hour; see Ingestion.`
             : ''}
-          {l.error ? ` Not up to date: ${l.error}` : ''}
+          {l.error ? ` Refresh failed: ${l.error}` : ''}
         </span>
         <span class="grow" />
         <button type="button" class="ctl sm" onClick={() => copy(report(s), 'Report')}>

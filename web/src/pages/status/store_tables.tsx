@@ -14,11 +14,11 @@ export function Stores({ s }: { s: Status }) {
   return (
     <section class="panel oh" aria-labelledby="sx">
       <header>
-        <h2 id="sx">Stores</h2>
-        <span class="sub">{fmt(all, 'bytes_si')} in all</span>
+        <h2 id="sx">Storage</h2>
+        <span class="sub">{fmt(all, 'bytes_si')} total</span>
       </header>
       {!s.stores.length ? (
-        <Empty icon="db" title="No store is open" />
+        <Empty icon="db" title="No stores are open" />
       ) : (
         <div class="tx">
           <table class="tbl stores">
@@ -29,9 +29,9 @@ export function Stores({ s }: { s: Status }) {
                   Size
                 </th>
                 <th scope="col" class="num">
-                  A day
+                  Per day
                 </th>
-                <th scope="col">Kept</th>
+                <th scope="col">Retention</th>
                 <th scope="col" class="w84">
                   Share
                 </th>
@@ -56,7 +56,7 @@ export function Stores({ s }: { s: Status }) {
                   <td class="num">{fmt(x.bytes, 'bytes_si')}</td>
                   <td class={'num' + (x.bytes_per_day == null ? ' faint' : '')}>
                     {x.bytes_per_day == null
-                      ? 'too early'
+                      ? 'no data yet'
                       : `${x.bytes_per_day >= 0 ? '+' : ''}${fmt(x.bytes_per_day, 'bytes_si')}`}
                   </td>
                   <td class="dim">{x.kept}</td>
@@ -64,7 +64,7 @@ export function Stores({ s }: { s: Status }) {
                     <Bar
                       ratio={all ? x.bytes / all : 0}
                       tone={TONE[x.id] ?? 's8'}
-                      label={`${fmt(all ? x.bytes / all : 0, 'ratio')} of all`}
+                      label={`${fmt(all ? x.bytes / all : 0, 'ratio')} of total`}
                     />
                   </td>
                 </tr>
@@ -78,9 +78,9 @@ export function Stores({ s }: { s: Status }) {
 }
 
 const GUARD = {
-  ok: ['', 'There is room for new samples.'],
-  low: ['c-warn', 'Space is low: the log keeps only what its consumers have not read.'],
-  full: ['c-alarm', 'The disk is full: new samples are rejected until there is room.'],
+  ok: ['', 'Disk space is sufficient.'],
+  low: ['c-warn', 'Disk space is low: the WAL retains only unconsumed records.'],
+  full: ['c-alarm', 'The disk is full: new samples are rejected until space is freed.'],
 } as const;
 export function Disk({ s }: { s: Status }) {
   const d = s.disk,
@@ -98,7 +98,7 @@ export function Disk({ s }: { s: Status }) {
         <div
           class="bar disk-bar"
           role="img"
-          aria-label={`Belfry ${fmt(d.belfry_bytes, 'bytes_si')}, others ${fmt(d.total_bytes - d.free_bytes - d.belfry_bytes, 'bytes_si')}`}
+          aria-label={`Belfry ${fmt(d.belfry_bytes, 'bytes_si')}, other ${fmt(d.total_bytes - d.free_bytes - d.belfry_bytes, 'bytes_si')}`}
         >
           <i
             class="c-bronze fill-c"
@@ -118,7 +118,7 @@ export function Disk({ s }: { s: Status }) {
           </span>
           <span>
             <span class="sw sw-o" />
-            others {fmt(Math.max(0, d.total_bytes - d.free_bytes - d.belfry_bytes), 'bytes_si')}
+            other {fmt(Math.max(0, d.total_bytes - d.free_bytes - d.belfry_bytes), 'bytes_si')}
           </span>
           <span class={tone || 'faint'}>{words}</span>
         </div>
@@ -136,7 +136,7 @@ export function Memory({ s }: { s: Status }) {
         <h2 id="mm">Memory</h2>
         <span class="sub">
           {fmt(m.rss_bytes, 'bytes')}
-          {m.limit_bytes ? ` of ${fmt(m.limit_bytes, 'bytes')} allowed` : ', no limit set'}
+          {m.limit_bytes ? ` of the ${fmt(m.limit_bytes, 'bytes')} limit` : ', no limit set'}
         </span>
       </header>
       <div class="pbox mem">
@@ -159,8 +159,8 @@ export function Memory({ s }: { s: Status }) {
 export const Work = ({ s }: { s: Status }) => (
   <section class="panel oh" aria-labelledby="wx">
     <header>
-      <h2 id="wx">Work in progress</h2>
-      {!s.work.length && <span class="sub">none; writing and merging of files is shown here</span>}
+      <h2 id="wx">Background tasks</h2>
+      {!s.work.length && <span class="sub">none; flushes and compactions appear here</span>}
     </header>
     {s.work.length > 0 && (
       <div class="pbox mem">
@@ -188,10 +188,10 @@ export const Limits = ({ s }: { s: Status }) =>
     <section class="panel grow oh" aria-labelledby="lm">
       <header>
         <h2 id="lm">Limits</h2>
-        <span class="sub">used of allowed; beyond a limit, writes are rejected with an error</span>
+        <span class="sub">writes that exceed a limit are rejected with an error</span>
         <span class="r">
           <a class="link" href={href('/cardinality')}>
-            What creates series
+            Explore cardinality
           </a>
         </span>
       </header>
@@ -199,15 +199,15 @@ export const Limits = ({ s }: { s: Status }) =>
         <table class="tbl">
           <thead>
             <tr>
-              <th scope="col">Key</th>
+              <th scope="col">Setting</th>
               <th scope="col" class="num">
                 Used
               </th>
               <th scope="col" class="num">
-                Allowed
+                Limit
               </th>
               <th scope="col" class="w84">
-                <span class="vh">Share</span>
+                <span class="vh">Usage</span>
               </th>
             </tr>
           </thead>
@@ -245,8 +245,8 @@ export const Config = ({ s }: { s: Status }) => (
       <h2 id="cf">Configuration</h2>
       <span class="sub">
         {s.config.length
-          ? `${plural(s.config.length, 'key')} changed from the default`
-          : 'all values are the defaults'}
+          ? `${plural(s.config.length, 'setting')} changed from the default`
+          : 'all settings have default values'}
       </span>
     </header>
     {s.config.length > 0 && (
@@ -254,10 +254,10 @@ export const Config = ({ s }: { s: Status }) => (
         <table class="tbl cards-s">
           <thead>
             <tr>
-              <th scope="col">Key</th>
+              <th scope="col">Setting</th>
               <th scope="col">Value</th>
               <th scope="col">Default</th>
-              <th scope="col">From</th>
+              <th scope="col">Source</th>
             </tr>
           </thead>
           <tbody>
@@ -270,7 +270,7 @@ export const Config = ({ s }: { s: Status }) => (
                 <td class="mono faint why" title={c.default} data-head="Default">
                   {c.default || '–'}
                 </td>
-                <td class="dim" data-head="From">
+                <td class="dim" data-head="Source">
                   {c.source}
                 </td>
               </tr>
@@ -291,7 +291,7 @@ const LEVEL: Record<string, string> = {
 export const OwnLog = ({ s }: { s: Status }) => (
   <section class="panel grow oh" aria-labelledby="ol">
     <header>
-      <h2 id="ol">Belfry's own log</h2>
+      <h2 id="ol">Server log</h2>
       <span class="sub">newest first</span>
     </header>
     {!s.own_log.length ? (
@@ -299,7 +299,7 @@ export const OwnLog = ({ s }: { s: Status }) => (
         State changes and warnings appear here.
       </Empty>
     ) : (
-      <div class="logs own" tabIndex={0} role="log" aria-label="Belfry's own log">
+      <div class="logs own" tabIndex={0} role="log" aria-label="Server log">
         {[...s.own_log]
           .sort((a, b) => b.ms - a.ms)
           .slice(0, LOG_LINES)

@@ -17,8 +17,8 @@ export function FoundHere({ taken, onAdded }: { taken: readonly string[]; onAdde
   return (
     <section class="panel feed" aria-labelledby="fx">
       <header>
-        <h2 id="fx">Found on this machine</h2>
-        <span class="sub">by their usual ports; not scraped until you add them</span>
+        <h2 id="fx">Exporters on this host</h2>
+        <span class="sub">detected on their default ports; not scraped until you add them</span>
       </header>
       <ul>
         {list.map((x) => (
@@ -47,7 +47,7 @@ export function FoundHere({ taken, onAdded }: { taken: readonly string[]; onAdde
                       onAdded();
                     },
                     (e: unknown) =>
-                      toast({ kind: 'error', text: 'Not added', detail: messageOf(e) }),
+                      toast({ kind: 'error', text: 'Could not add the job', detail: messageOf(e) }),
                   )
                   .finally(() => setBusy(''));
               }}

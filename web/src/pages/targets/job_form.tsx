@@ -55,7 +55,7 @@ export function JobForm({
         toast({
           kind: 'ok',
           text: `Job “${name}” saved`,
-          detail: 'Its first scrape is within the interval.',
+          detail: 'The first scrape runs within one interval.',
         });
         onDone(true);
       },
@@ -74,11 +74,7 @@ export function JobForm({
       >
         <Fld
           label="Targets"
-          hint={
-            text.trim() && read.wrong
-              ? undefined
-              : 'host:port or a URL; several on lines of their own'
-          }
+          hint={text.trim() && read.wrong ? undefined : 'host:port or URL, one per line'}
         >
           <textarea
             class="inp area mono"
@@ -98,12 +94,12 @@ export function JobForm({
               class="inp"
               value={d.name}
               maxLength={200}
-              placeholder={name || 'a name for its label job'}
+              placeholder={name || 'value of the job label'}
               onInput={(e) => put({ name: e.currentTarget.value })}
             />
           </Fld>
           <Duration
-            label="Scraped every"
+            label="Scrape interval"
             ms={d.interval_ms}
             none=""
             onChange={(interval_ms) => put({ interval_ms })}
@@ -113,7 +109,7 @@ export function JobForm({
           class="more-opts"
           open={!!(d.username || d.token || d.any_certificate || Object.keys(d.labels).length)}
         >
-          <summary class="small">Labels, password and certificate</summary>
+          <summary class="small">Labels, authentication and TLS</summary>
           <PairsField
             label="Labels"
             hint="added to every series of this job"
@@ -122,7 +118,7 @@ export function JobForm({
             onChange={(labels) => put({ labels })}
           />
           <div class="fld-3">
-            <Fld label="User name">
+            <Fld label="Username">
               <input
                 class="inp"
                 value={d.username}
@@ -139,7 +135,7 @@ export function JobForm({
                 onInput={(e) => put({ password: e.currentTarget.value })}
               />
             </Fld>
-            <Fld label="Bearer token" hint="in place of a user name">
+            <Fld label="Bearer token" hint="instead of a username and password">
               <input
                 class="inp"
                 type="password"
@@ -155,7 +151,7 @@ export function JobForm({
               checked={d.any_certificate}
               onChange={(e) => put({ any_certificate: e.currentTarget.checked })}
             />
-            Accept any certificate of https targets
+            Skip TLS certificate verification
           </label>
         </details>
         {error && (

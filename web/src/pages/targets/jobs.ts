@@ -40,18 +40,18 @@ export function readTargets(text: string, before: { scheme: string; path: string
       word,
     );
     if (!m || Number(m[3] ?? 1) < 1 || Number(m[3] ?? 1) > 65_535) {
-      out.wrong ||= `“${word}” is no address: write host:port or a URL.`;
+      out.wrong ||= `“${word}” is not a valid address. Use host:port or a URL.`;
       continue;
     }
     const s = m[1]?.toLowerCase() ?? '',
       p = m[4] && m[4] !== '/' ? m[4] : '';
     if ((s && scheme && s !== scheme) || (p && path && p !== path))
-      out.wrong ||= 'Targets with another scheme or path need a job of their own.';
+      out.wrong ||= 'Targets with a different scheme or path need a separate job.';
     scheme ||= s;
     path ||= p;
     const port = m[3] ?? (s === 'https' ? '443' : s === 'http' ? '80' : '');
     if (!port) {
-      out.wrong ||= `“${word}” has no port: write ${word}:9100.`;
+      out.wrong ||= `“${word}” has no port. Use ${word}:9100, for example.`;
       continue;
     }
     const address = `${m[2]}:${port}`;
@@ -59,7 +59,7 @@ export function readTargets(text: string, before: { scheme: string; path: string
   }
   if (scheme) out.scheme = scheme as 'http' | 'https';
   if (path) out.path = path;
-  if (!out.targets.length) out.wrong ||= 'A target is missing.';
+  if (!out.targets.length) out.wrong ||= 'At least one target is required.';
   return out;
 }
 

@@ -52,17 +52,15 @@ const Details = ({ t }: { t: Target }) => (
   <div class="tg-more">
     <span class="faint">Labels</span>
     <Tags labels={t.labels} />
-    <span class="faint">Before relabelling</span>
+    <span class="faint">Before relabeling</span>
     <Tags labels={t.discoveredLabels} />
-    <span class="faint">Scraped</span>
+    <span class="faint">Interval</span>
     <span class="dim">
       every {t.scrapeInterval}, timeout {t.scrapeTimeout}
     </span>
-    <span class="faint">Answer</span>
+    <span class="faint">Response</span>
     <span class="dim">
-      {t.bodyBytes
-        ? `${fmt(t.bodyBytes, 'bytes')}, ${t.contentType || 'without a content type'}`
-        : 'none'}
+      {t.bodyBytes ? `${fmt(t.bodyBytes, 'bytes')}, ${t.contentType || 'no content type'}` : 'none'}
     </span>
     <span class="faint">Series</span>
     <a class="link" href={series(t)}>
@@ -108,7 +106,7 @@ export function Pool({
           {total
             ? `${pool.up} of ${total} up, every ${fmt(pool.interval_ms / 1000, 'seconds')}`
             : 'no targets'}
-          {pool.dropped > 0 && `, ${whole(pool.dropped)} dropped by relabelling`}
+          {pool.dropped > 0 && `, ${whole(pool.dropped)} dropped by relabeling`}
         </span>
         {job && (
           <span class="r">
@@ -143,8 +141,8 @@ export function Pool({
         pool.error ? null : (
           <p class="note-row faint">
             {pool.dropped
-              ? 'Relabelling dropped every target of this job.'
-              : 'Discovery found no targets for this job.'}
+              ? 'Relabeling dropped every target of this job.'
+              : 'Service discovery found no targets for this job.'}
           </p>
         )
       ) : narrow.value ? (
@@ -187,7 +185,7 @@ export function Pool({
                   Last scrape
                 </th>
                 <th scope="col" class="num">
-                  Took
+                  Duration
                 </th>
                 <th scope="col" class="num">
                   Samples
@@ -243,7 +241,7 @@ export function Pool({
                         <a
                           class="link"
                           href={series(t)}
-                          title="Open its series in Metrics"
+                          title="Open series in Metrics"
                           aria-label={`${plural(t.series, 'series', 'series')} of ${nameOf(t)}`}
                         >
                           {whole(t.series)}
@@ -289,11 +287,11 @@ export function Dropped({ all, pools }: { all: DroppedTarget[]; pools: PoolRow[]
   return (
     <section class="panel oh" aria-labelledby="dr">
       <header>
-        <h2 id="dr">Dropped by relabelling</h2>
-        <span class="sub">{plural(count, 'target')}, with the labels that discovery gave</span>
+        <h2 id="dr">Dropped by relabeling</h2>
+        <span class="sub">{plural(count, 'target')}, with discovered labels</span>
       </header>
       {!rows.length ? (
-        <p class="note-row faint">{count ? 'None matches.' : 'Relabelling drops nothing.'}</p>
+        <p class="note-row faint">{count ? 'No matching targets.' : 'No targets were dropped.'}</p>
       ) : (
         <ul class="feed">
           {rows.map((d, i) => (

@@ -29,7 +29,7 @@ import { Dropped, Pool } from './pool.tsx';
 type Show = 'all' | 'down' | 'dropped';
 const SHOW: readonly (readonly [Show, string])[] = [
   ['all', 'All'],
-  ['down', 'Not up'],
+  ['down', 'Unhealthy'],
   ['dropped', 'Dropped'],
 ];
 const matches = (words: string[], texts: string[]): boolean => {
@@ -47,7 +47,7 @@ function sentence(s: Scraping): string {
   const up = s.targets.filter((t) => t.health === 'up').length,
     down = s.targets.filter((t) => t.health === 'down').length;
   if (!s.targets.length) return 'No targets.';
-  return `${up} of ${plural(s.targets.length, 'target')} ${s.targets.length === 1 ? 'answers' : 'answer'}${down ? `, ${down} ${down === 1 ? 'does' : 'do'} not` : ''}, in ${plural(s.pools.length, 'job')}.`;
+  return `${up} of ${plural(s.targets.length, 'target')} up${down ? `, ${down} down` : ''}, in ${plural(s.pools.length, 'job')}.`;
 }
 
 export default function TargetsPage() {
@@ -95,7 +95,7 @@ export default function TargetsPage() {
         {s && s.pools.length > 0 && (
           <>
             <Seg
-              label="Which targets"
+              label="Target filter"
               value={show}
               options={SHOW}
               onPick={(v) => setParams({ view: v === 'all' ? undefined : v })}
@@ -139,7 +139,7 @@ export default function TargetsPage() {
           <section class="panel">
             <Empty
               icon="user"
-              title="Adding a target needs a sign-in"
+              title="Sign in to add a target"
               actions={
                 <button
                   type="button"
@@ -198,9 +198,9 @@ export default function TargetsPage() {
                       icon="filter"
                       title={
                         said && !words.length && show === 'all'
-                          ? `No target with ${said}`
+                          ? `No targets match ${said}`
                           : show === 'down' && !words.length && !said
-                            ? 'Every target answers'
+                            ? 'All targets are up'
                             : `None of ${plural(x.targets.length, 'target')} matches`
                       }
                       actions={
@@ -221,7 +221,7 @@ export default function TargetsPage() {
             {x.warnings.length > 0 && (
               <section class="panel oh" aria-labelledby="nu">
                 <header>
-                  <h2 id="nu">Not used here</h2>
+                  <h2 id="nu">Configuration warnings</h2>
                   <span class="sub">{x.config_file}</span>
                 </header>
                 <ul class="feed">
@@ -240,7 +240,7 @@ export default function TargetsPage() {
       {gone && (
         <Ask
           title={`Remove “${gone.name}”?`}
-          verb="Remove the job"
+          verb="Remove job"
           danger
           onClose={() => setGone(null)}
           run={async () => {
@@ -250,8 +250,8 @@ export default function TargetsPage() {
           }}
         >
           <p class="dim">
-            {plural(gone.targets.length, 'target')} will not be scraped any more. Stored samples
-            stay.
+            {plural(gone.targets.length, 'target')} will no longer be scraped. Stored samples are
+            kept.
           </p>
         </Ask>
       )}
@@ -263,19 +263,19 @@ const Nothing = ({ file }: { file: string }) => (
   <section class="panel">
     <Empty
       icon="add"
-      title={file ? 'The configuration has no scrape_configs' : 'Nothing is scraped yet'}
+      title={file ? 'The configuration has no scrape_configs' : 'No scrape targets yet'}
       actions={
         <a class="ctl sm" href={href('/add', { tab: 'scrape' })}>
-          Other ways
+          Other data sources
         </a>
       }
     >
       {file ? (
         <>
-          Add a job to <code class="mono">{file}</code>; it is read again when it changes.
+          Add a job to <code class="mono">{file}</code>. The file is reloaded when it changes.
         </>
       ) : (
-        <>Add a target here, or start Belfry with a Prometheus configuration or with addresses:</>
+        <>Add a target here, or start Belfry with a Prometheus configuration or target addresses:</>
       )}
     </Empty>
     {!file && (

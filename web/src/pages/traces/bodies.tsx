@@ -48,7 +48,7 @@ export function Bodies({ trace, span }: { trace: string; span: string }) {
               {b.type || 'Body'}
             </a>{' '}
             <span class="faint">
-              {b.content_type || 'without a type'}, {fmt(b.bytes, 'bytes')}
+              {b.content_type || 'no content type'}, {fmt(b.bytes, 'bytes')}
             </span>
           </p>
           {b.preview && <Copyable text={shown(b.preview)} what="Body" />}

@@ -38,8 +38,8 @@ export default function Compare() {
       </div>
       {!a || !b ? (
         <section class="panel" aria-label="Comparison">
-          <Empty icon="traces" title="Two traces are needed">
-            Open a trace, choose Compare with, and then one of the others.
+          <Empty icon="traces" title="Select two traces to compare">
+            Open a trace, click “Compare with…”, and select another trace.
           </Empty>
         </section>
       ) : l.data ? (
@@ -97,10 +97,10 @@ function Two({ a, b }: { a: Trace; b: Trace }) {
       <section class="panel oh" aria-labelledby="cmp-h">
         <header>
           <h2 id="cmp-h">Calls</h2>
-          <span class="sub">time in each and below; the difference is B minus A</span>
+          <span class="sub">total time including children; the difference is B minus A</span>
           <span class="r">
             <Seg
-              label="Which calls"
+              label="Call filter"
               value={only ? 'different' : 'all'}
               options={
                 [
@@ -150,11 +150,11 @@ function Two({ a, b }: { a: Trace; b: Trace }) {
         </div>
         {rows.length > ROWS_MOST && (
           <p class="more-row faint small">
-            {whole(rows.length - ROWS_MOST)} calls with less time in them are left out.
+            {whole(rows.length - ROWS_MOST)} shorter calls are hidden.
           </p>
         )}
         {!rows.length && (
-          <Empty icon="check" title="Nothing differs by a tenth of the largest difference" />
+          <Empty icon="check" title="No calls differ by at least 10 % of the largest difference" />
         )}
       </section>
     </>

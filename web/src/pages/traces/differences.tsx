@@ -80,7 +80,7 @@ export default function Differences({
       {!selection ? (
         o.data && (
           <Empty icon="traces" title={`No ${of} to compare`}>
-            Choose another time or remove a filter.
+            Change the time range or remove a filter.
           </Empty>
         )
       ) : (
@@ -170,8 +170,8 @@ function Chooser({
         <Ico n="filter" s />
         <input
           value={text}
-          placeholder="or a filter, like host=tower-1"
-          aria-label="A filter that selects"
+          placeholder="or a filter such as host=tower-1"
+          aria-label="Selection filter"
           autocomplete="off"
           spellcheck={false}
           onInput={(e) => setText(e.currentTarget.value)}
@@ -184,11 +184,11 @@ function Chooser({
         Errors
       </button>
       <button type="button" class="ctl sm" disabled={!slow} onClick={() => set(slow, null)}>
-        Slowest tenth
+        Slowest 10%
       </button>
       <span class="df-e">
         <span class="faint small" role="status">
-          {d && `${whole(d.selected)} against ${whole(d.others)}`}
+          {d && `${whole(d.selected)} vs. ${whole(d.others)}`}
           {sinceMs > 0 && ` since ${clock(sinceMs, Date.now(), true)}`}
         </span>
         <Choose
@@ -198,12 +198,12 @@ function Chooser({
           onPick={(v) => setParams({ against: v || undefined }, true)}
         />
         <Seg
-          label="What is compared"
+          label="Comparison unit"
           value={of}
           options={
             [
               ['traces', 'Whole traces'],
-              ['spans', 'Single spans'],
+              ['spans', 'Individual spans'],
             ] as const
           }
           onPick={(v) =>
@@ -236,15 +236,15 @@ function Compared({
         icon="filter"
         title={
           !d.selected
-            ? `None of the ${d.of} is selected`
+            ? `No ${d.of} are selected`
             : before
-              ? `There were no such ${d.of} then`
+              ? `No matching ${d.of} in the baseline period`
               : 'Everything is selected'
         }
       >
         {before && d.selected
-          ? 'Choose another time to compare with.'
-          : 'Drag over a part of the picture, or choose errors or the slowest.'}
+          ? 'Choose a different baseline period.'
+          : 'Drag on the heatmap to select, or choose “Errors” or “Slowest 10%”.'}
       </Empty>
     );
   return (
@@ -252,17 +252,17 @@ function Compared({
       <section class="df-f" aria-labelledby="df-h">
         <header>
           <h2 class="h2" id="df-h">
-            What differs
+            Attribute differences
           </h2>
-          <span class="faint small hide-s">a click on a value filters by it</span>
+          <span class="faint small hide-s">click a value to filter by it</span>
           <span class="grow" />
           <span class="lg small">
             <span class="sw s2" />
-            {before ? 'this time' : 'selected'}
+            {before ? 'current' : 'selected'}
           </span>
           <span class="lg small">
             <span class="sw rest" />
-            {before ? 'before' : 'the others'}
+            {before ? 'baseline' : 'baseline'}
           </span>
         </header>
         {fields.length ? (
@@ -272,10 +272,10 @@ function Compared({
             ))}
           </ul>
         ) : (
-          <Empty icon="check" title="No attribute differs for certain">
+          <Empty icon="check" title="No significant differences">
             {d.selected < 20
-              ? `${plural(d.selected, d.of.slice(0, -1))} may differ by chance. A larger selection tells more.`
-              : 'Their values are spread alike over both.'}
+              ? `With only ${plural(d.selected, d.of.slice(0, -1))}, differences may be due to chance. Try a larger selection.`
+              : 'Attribute values are distributed similarly in both sets.'}
           </Empty>
         )}
         {d.fields.length === limit && (
@@ -330,7 +330,7 @@ function Field({ f, d }: { f: FieldShares; d: Difference }) {
       <ul>
         {telling && (
           <Pair
-            words="has one"
+            words="any value"
             quiet
             a={has.selected}
             b={has.others}
@@ -349,12 +349,12 @@ function Field({ f, d }: { f: FieldShares; d: Difference }) {
         {f.values.length > SHOWN && (
           <li>
             <button type="button" class="ctl sm ghost" onClick={() => setAll(!all)}>
-              {all ? 'Fewer' : `${f.values.length - SHOWN} more`}
+              {all ? 'Show fewer' : `${f.values.length - SHOWN} more`}
             </button>
           </li>
         )}
         {all && left > 0 && f.values[0]?.value !== undefined && (
-          <li class="faint small">{plural(left, 'other value')} differ less.</li>
+          <li class="faint small">{plural(left, 'other value')} with smaller differences.</li>
         )}
       </ul>
     </li>
@@ -378,7 +378,7 @@ const Pair = ({
     <button
       type="button"
       class="df-v"
-      title={`${words}\n${percent(a)} of the selected, ${percent(b)} of the others`}
+      title={`${words}\n${percent(a)} of the selection, ${percent(b)} of the baseline`}
       onClick={onPick}
     >
       <span class={'cut' + (quiet ? ' faint' : '')}>{words}</span>
@@ -399,9 +399,9 @@ function Times({ list }: { list: readonly OperationTimes[] }) {
     <section class="df-t" aria-labelledby="dt-h">
       <header>
         <h2 class="h2" id="dt-h">
-          Where the time goes
+          Time by operation
         </h2>
-        <span class="faint small">own time in the mean of a trace</span>
+        <span class="faint small">mean self time per trace</span>
       </header>
       <ul>
         {list.map((x) => {
@@ -411,7 +411,7 @@ function Times({ list }: { list: readonly OperationTimes[] }) {
               <button
                 type="button"
                 class="df-v"
-                title={`${x.service} ${x.name}: called ${fmt(x.selected_calls)} times a selected trace, ${fmt(x.others_calls)} times the others`}
+                title={`${x.service} ${x.name}: ${fmt(x.selected_calls)} calls per selected trace, ${fmt(x.others_calls)} per baseline trace`}
                 onClick={() =>
                   addCondition(
                     { key: 'service', op: '=', value: x.service },

@@ -85,7 +85,7 @@ export default function Drawer({
           </span>
           <span class="grow" />
           <Seg
-            label="How the span is shown"
+            label="Span view"
             value={view}
             options={
               [
@@ -95,12 +95,7 @@ export default function Drawer({
             }
             onPick={setView}
           />
-          <button
-            type="button"
-            class="ctl sm icon ghost"
-            aria-label="Close the span"
-            onClick={onClose}
-          >
+          <button type="button" class="ctl sm icon ghost" aria-label="Close span" onClick={onClose}>
             <Ico n="x" s />
           </button>
         </div>
@@ -110,12 +105,12 @@ export default function Drawer({
           <span class="chip" title={`${s.duration_ns} ns`}>
             {fmt(t.took[i]!, 'milliseconds')}
           </span>
-          <span class="chip" title="After the trace began">
+          <span class="chip" title="Offset from trace start">
             + {fmt(t.at[i]!, 'milliseconds')}
           </span>
           {s.kind !== 'unspecified' && <span class="chip">{s.kind}</span>}
           {typeof host === 'string' && host && (
-            <a class="chip" href={href(`/hosts/${encodeURIComponent(host)}`)} title="The host">
+            <a class="chip" href={href(`/hosts/${encodeURIComponent(host)}`)} title="Open host">
               {host}
             </a>
           )}
@@ -134,14 +129,14 @@ export default function Drawer({
             </h3>
             {late ? (
               late.error ? (
-                <Fault l={late} what="its attributes" />
+                <Fault l={late} what="the attributes" />
               ) : (
-                <Waiting rows={4} what="its attributes" sinceMs={late.sinceMs} />
+                <Waiting rows={4} what="the attributes" sinceMs={late.sinceMs} />
               )
             ) : s.attributes.length ? (
               <Attributes list={s.attributes} to={toAll} />
             ) : (
-              <p class="small faint px">None was sent.</p>
+              <p class="small faint px">No attributes.</p>
             )}
             <Bodies trace={t.id} span={s.id} />
             {s.events.length > 0 && (
@@ -184,13 +179,13 @@ export default function Drawer({
               <HostMoment host={host} atMs={t.startMs + t.at[i]!} />
             )}
             <h3>
-              Process <span class="n">{resource?.attributes.length ?? 0}</span>
+              Resource <span class="n">{resource?.attributes.length ?? 0}</span>
             </h3>
             <Attributes list={resource?.attributes ?? []} to={toAll} />
             {s.library && <Attributes list={[['library', s.library]]} />}
             <p class="small faint px">
               span <span class="mono">{s.id}</span>
-              {below > 0 && `, ${plural(below, 'span')} below`}
+              {below > 0 && `, ${plural(below, 'descendant')}`}
               {stored && i > 0 && below > 0 && (
                 <>
                   {' '}
@@ -199,7 +194,7 @@ export default function Drawer({
                     class="link"
                     onClick={() => setParams({ root: s.id, sel: undefined })}
                   >
-                    Show only these
+                    Show subtree
                   </button>
                 </>
               )}

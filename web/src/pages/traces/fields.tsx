@@ -31,7 +31,7 @@ function Values({
           <button
             type="button"
             class="fv"
-            title={`Only ${keyOf}=${r.name}`}
+            title={`Filter by ${keyOf}=${r.name}`}
             onClick={() => addCondition({ key: keyOf, op: '=', value: r.name })}
           >
             <span class="fv-t">
@@ -48,7 +48,7 @@ function Values({
       {rows.length > SHOWN && (
         <li>
           <button type="button" class="ctl sm ghost" onClick={() => setAll(!all)}>
-            {all ? 'Fewer' : `${rows.length - SHOWN} more`}
+            {all ? 'Show fewer' : `${rows.length - SHOWN} more`}
           </button>
         </li>
       )}
@@ -128,7 +128,7 @@ export function Fields({
           ))}
         {attributes.length > ATTRIBUTES_MOST && (
           <p class="small faint">
-            {attributes.length - ATTRIBUTES_MOST} more: find them by a part of their name.
+            {attributes.length - ATTRIBUTES_MOST} more; search by name to find them.
           </p>
         )}
       </div>

@@ -19,7 +19,7 @@ function graphOf(callers: readonly Caller[], calls: readonly Call[]): Calls {
       weight: c.own,
       failed: share(c.errors, c.calls),
       below: ms(c.own),
-      says: `${c.name}: ${plural(c.calls, 'call')}, ${plural(c.errors, 'error')}, ${ms(c.own)} of its own`,
+      says: `${c.name}: ${plural(c.calls, 'call')}, ${plural(c.errors, 'error')}, ${ms(c.own)} self time`,
     })),
     edges: calls.map((c) => ({
       from: c.from,
@@ -55,7 +55,7 @@ export default function GraphTab({ t, onOpen }: { t: Trace; onOpen: (span: numbe
           <thead>
             <tr>
               <th scope="col">Caller</th>
-              <th scope="col">Called</th>
+              <th scope="col">Callee</th>
               <th scope="col" class="num">
                 Calls
               </th>
@@ -68,12 +68,12 @@ export default function GraphTab({ t, onOpen }: { t: Trace; onOpen: (span: numbe
               <th
                 scope="col"
                 class="num"
-                title="How long callers waited beyond the work of the called"
+                title="Time the caller waited beyond the callee’s own duration"
               >
-                On the way
+                Network time
               </th>
               <th scope="col" class="num">
-                Longest
+                Max
               </th>
             </tr>
           </thead>
@@ -85,7 +85,7 @@ export default function GraphTab({ t, onOpen }: { t: Trace; onOpen: (span: numbe
                   <button
                     type="button"
                     class="row-b"
-                    title="Its longest span"
+                    title="Show the longest span"
                     onClick={() => onOpen(c.example)}
                   >
                     {c.to}
@@ -100,21 +100,21 @@ export default function GraphTab({ t, onOpen }: { t: Trace; onOpen: (span: numbe
                 <td class="num" data-head="Total">
                   {ms(c.total)}
                 </td>
-                <td class="num faint" data-head="On the way">
+                <td class="num faint" data-head="Network time">
                   {c.between === null ? '–' : ms(c.between)}
                 </td>
-                <td class="num" data-head="Longest">
+                <td class="num" data-head="Max">
                   {ms(c.longest)}
                 </td>
               </tr>
             ))}
           </tbody>
         </table>
-        {!rows.length && <p class="small faint px">One service did all of it.</p>}
+        {!rows.length && <p class="small faint px">This trace involves only one service.</p>}
         {rows.length > ROWS_MOST && (
           <p class="small faint px">
-            {whole(rows.length - ROWS_MOST)} with less time are left out; choose a service to see
-            all of its calls.
+            {whole(rows.length - ROWS_MOST)} shorter calls are hidden; select a service to see all
+            of its calls.
           </p>
         )}
       </div>

@@ -48,7 +48,7 @@ export function HostMoment({ host, atMs }: { host: string; atMs: number }) {
         <a class="link" href={toHost(host, atMs, `${fromMs}..${toMs}`)}>
           {host}
         </a>{' '}
-        around this moment
+        around this time
       </h3>
       <div class="hm">
         {known.map(({ id, values }) => {

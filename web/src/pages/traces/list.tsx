@@ -39,7 +39,7 @@ type View = Counted | 'flame' | 'compare';
 const VIEWS: readonly (readonly [View, string])[] = [
   ['traces', 'Traces'],
   ['spans', 'Spans'],
-  ['flame', 'Flame'],
+  ['flame', 'Flame graph'],
   ['compare', 'Compare'],
 ];
 
@@ -116,7 +116,7 @@ export function TraceList() {
             </div>
             <div class="tabs tr-tabs">
               <Seg
-                label="What is listed"
+                label="Result view"
                 value={view}
                 options={VIEWS}
                 onPick={(v) => setParams({ view: v === 'traces' ? undefined : v, sort: undefined })}
@@ -165,8 +165,8 @@ export function TraceList() {
                               </button>
                             ) : (
                               <span class="faint small">
-                                These are the first {whole(ROWS_MOST)}. A filter or a shorter time
-                                shows the others.
+                                Showing the first {whole(ROWS_MOST)}. Add a filter or narrow the
+                                time range to see others.
                               </span>
                             )}
                           </div>
@@ -203,7 +203,7 @@ const Counts = ({ l, of, range: r }: { l: Loaded<Overview>; of: Counted; range: 
       `${plural(l.data.count, of === 'spans' ? 'span' : 'trace')}, ${whole(l.data.errors)} with errors`}
     {l.data &&
       l.data.complete_from_ms > r.fromMs + 1000 &&
-      ` since ${clock(l.data.complete_from_ms, r.toMs, true)}; older ones are too many to count`}
+      ` since ${clock(l.data.complete_from_ms, r.toMs, true)}; older data exceeds the scan limit`}
   </span>
 );
 
@@ -233,7 +233,7 @@ function Nothing({ q, range: r }: { q: string; range: Range }) {
     return (
       <Empty
         icon="filter"
-        title="No trace matches"
+        title="No matching traces"
         actions={
           <>
             {jump}
@@ -245,20 +245,20 @@ function Nothing({ q, range: r }: { q: string; range: Range }) {
                 dropFilters();
               }}
             >
-              Remove the filters
+              Clear filters
             </button>
           </>
         }
       >
         {t
-          ? `The newest one that does began ${ago(t.start_ms, now)}, ${fullTime(t.start_ms)}.`
-          : 'Nor does any outside this time range.'}
+          ? `The latest match started ${ago(t.start_ms, now)}, ${fullTime(t.start_ms)}.`
+          : 'There are no matches outside this time range either.'}
       </Empty>
     );
   if (t)
     return (
       <Empty icon="clock" title="No traces in this time range" actions={jump}>
-        The newest one began {ago(t.start_ms, now)}, {fullTime(t.start_ms)}.
+        The latest trace started {ago(t.start_ms, now)}, {fullTime(t.start_ms)}.
       </Empty>
     );
   return (
@@ -272,8 +272,8 @@ function Nothing({ q, range: r }: { q: string; range: Range }) {
         </a>
       }
     >
-      A trace is one request on its way through your services, with the time spent in each. Programs
-      with OpenTelemetry, Jaeger or Zipkin can send theirs here.
+      A trace follows one request through your services and shows the time spent in each. Send
+      traces with OpenTelemetry, Jaeger or Zipkin.
     </Empty>
   );
 }

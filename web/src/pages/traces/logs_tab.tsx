@@ -74,13 +74,12 @@ export default function LogsTab({
         .includes(text.toLowerCase());
   return (
     <div class="tt-s">
-      <Panel l={l} what="what was logged" rows={6}>
+      <Panel l={l} what="the logs" rows={6}>
         {({ more, lines }) => {
           if (!lines.length)
             return (
-              <Empty icon="logs" title="Nothing was logged in this trace">
-                None of its spans has an event, such as an exception, and no line of a log has its
-                id as trace_id.
+              <Empty icon="logs" title="No logs for this trace">
+                Its spans have no events, such as exceptions, and no log line has this trace_id.
               </Empty>
             );
           const shown = lines.filter(fits);
@@ -101,7 +100,7 @@ export default function LogsTab({
                 <span class="faint small" role="status">
                   {text && `${whole(shown.length)} of `}
                   {more ? 'the first ' : ''}
-                  {plural(lines.length, 'line')}, from logs and events of spans
+                  {plural(lines.length, 'line')}, from logs and span events
                 </span>
                 {stored && (
                   <a
@@ -118,7 +117,7 @@ export default function LogsTab({
                   </a>
                 )}
               </div>
-              <ul class="tl-l" aria-label="Lines by time">
+              <ul class="tl-l" aria-label="Log lines by time">
                 {shown.map((x, i) => (
                   <Line key={i} x={x} t={t} colours={colours} onOpen={onOpen} />
                 ))}
@@ -134,7 +133,7 @@ export default function LogsTab({
                       Show more
                     </button>
                   ) : (
-                    <span class="faint small">These are the first {whole(ROWS_MOST)}.</span>
+                    <span class="faint small">Showing the first {whole(ROWS_MOST)}.</span>
                   )}
                 </div>
               )}
@@ -163,7 +162,7 @@ function Line({
       <button
         type="button"
         class={'tl-r ' + x.level}
-        title="Its span"
+        title="Show span"
         onClick={() => onOpen(t.spans.findIndex((s) => s.id === x.span))}
       >
         <span class="mono faint">+ {fmt(Math.max(0, after), 'milliseconds')}</span>

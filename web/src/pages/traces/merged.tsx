@@ -68,26 +68,26 @@ export default function Merged({
       <Panel l={l} what="the calls" rows={8}>
         {(m) =>
           !m.calls.length ? (
-            <Empty icon="traces" title="No trace matches" />
+            <Empty icon="traces" title="No matching traces" />
           ) : (
             <>
               <p class="note" role="status">
                 {plural(m.traces, 'trace')}
                 {m.complete_from_ms > range.fromMs + 1000 &&
                   ` since ${clock(m.complete_from_ms, range.toMs, true)}`}{' '}
-                as one: equal calls are one box, as wide as the time in them and below.
+                merged: identical calls share a frame whose width is their total time.
                 {m.left_out > 0 &&
-                  ` ${plural(m.left_out, 'span')} of rare calls count for those that made them.`}{' '}
+                  ` ${plural(m.left_out, 'span')} from rare calls are attributed to their callers.`}{' '}
                 {m.calls[chosen] && <Longest c={m.calls[chosen]} />}
               </p>
               <Flame calls={calls} colours={colours} onOpen={setChosen} />
               <section class="tx merged" aria-labelledby="mc-h">
                 <header>
                   <h2 class="h2" id="mc-h">
-                    On the critical path
+                    Critical path
                   </h2>
                   <span class="faint small hide-s">
-                    what everything else waited for; making others faster gains nothing
+                    operations that determine end-to-end latency
                   </span>
                 </header>
                 <table class="tbl cards-s tr-t">
@@ -98,10 +98,10 @@ export default function Merged({
                         Calls
                       </th>
                       <th scope="col" class="num">
-                        Own time
+                        Self time
                       </th>
                       <th scope="col" class="num">
-                        On the path
+                        Critical path
                       </th>
                     </tr>
                   </thead>
@@ -111,7 +111,7 @@ export default function Merged({
                         <td class="tr-n">
                           <button
                             type="button"
-                            title="Only traces with it"
+                            title="Filter traces by this operation"
                             onClick={() =>
                               addCondition(
                                 { key: 'service', op: '=', value: o.service },
@@ -127,10 +127,10 @@ export default function Merged({
                         <td class="num" data-head="Calls">
                           {whole(o.count)}
                         </td>
-                        <td class="num" data-head="Own time">
+                        <td class="num" data-head="Self time">
                           {fmt(o.self, 'milliseconds')}
                         </td>
-                        <td class="num took" data-head="On the path">
+                        <td class="num took" data-head="Critical path">
                           <Bar ratio={o.critical / critical} />
                           <b>{fmt(o.critical / critical, 'ratio')}</b>
                         </td>

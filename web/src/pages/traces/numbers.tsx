@@ -31,7 +31,7 @@ export default function Numbers({ q }: { q: string }) {
       l={l}
       title="TraceQL"
       unit={unitOfTraceql(q)}
-      none="No span matches in this time"
+      none="No matching spans in this time range"
       fromMs={fromMs}
       toMs={toMs}
     />

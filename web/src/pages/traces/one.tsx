@@ -56,15 +56,15 @@ export function OneTrace({ id }: { id: string }) {
         {l.status === 404 ? (
           <Empty
             icon="traces"
-            title="There is no such trace"
+            title="Trace not found"
             actions={
               <a class="ctl sm" href={href('/traces')}>
                 Search traces
               </a>
             }
           >
-            It may be older than the retention, or its spans have not arrived yet: they come when a
-            request has ended.
+            The trace may be past retention, or its spans may not have arrived yet. Spans are sent
+            when a request ends.
           </Empty>
         ) : l.error ? (
           <Fault l={l} what="this trace" />
@@ -86,8 +86,8 @@ const Drawer = later(() => import('./drawer.tsx')),
 
 const TABS = [
   ['', 'Waterfall'],
-  ['flame', 'Flame'],
-  ['graph', 'Graph'],
+  ['flame', 'Flame graph'],
+  ['graph', 'Service map'],
   ['operations', 'Operations'],
   ['logs', 'Logs'],
   ['related', 'Related'],
@@ -162,8 +162,8 @@ export function TraceView({
             <button
               type="button"
               class="chip mono hide-s"
-              title={`Copy the id ${t.id}`}
-              onClick={() => void copy(t.id, 'Id')}
+              title={`Copy trace ID ${t.id}`}
+              onClick={() => void copy(t.id, 'ID')}
             >
               {t.id.length > 20 ? `${t.id.slice(0, 8)}…${t.id.slice(-7)}` : t.id}
             </button>
@@ -186,7 +186,7 @@ export function TraceView({
           <MiniMap t={t} colours={colours} zoom={zoom} onZoom={setZoom} />
         </div>
         <div class="tr-bar">
-          <div class="tabs" role="tablist" aria-label="Views of the trace" onKeyDown={arrows}>
+          <div class="tabs" role="tablist" aria-label="Trace views" onKeyDown={arrows}>
             {TABS.map(([k, title]) => (
               <button
                 type="button"
@@ -264,7 +264,7 @@ function Tools({ id, title }: { id: string; title: string }) {
       <button
         type="button"
         class="ctl sm"
-        title="Traces of the same kind, to choose one from"
+        title="Choose a similar trace to compare with"
         onClick={() => setParams({ tab: 'related' })}
       >
         Compare with…
@@ -300,7 +300,7 @@ function Facts({
     all = path.services.reduce((sum, [, ms]) => sum + ms, 0);
   return (
     <div class="facts">
-      <Fact name="Took" big={fmt(t.tookMs, 'milliseconds')} />
+      <Fact name="Duration" big={fmt(t.tookMs, 'milliseconds')} />
       <div title={fullTime(t.startMs)}>
         <span class="label">Started</span>
         <b>{startOf(t.startMs)}</b>
@@ -309,7 +309,7 @@ function Facts({
       <Fact name="Services" big={whole(services)} />
       {top && all > 0 && services > 1 && !t.left && (
         <Fact
-          name="On the critical path"
+          name="Critical path"
           big={fmt(top[1], 'milliseconds')}
           more={`in ${top[0]}, ${Math.round((top[1] / all) * 100)} %`}
         />
@@ -330,10 +330,10 @@ function PartOf({ t, count, loading }: { t: Trace; count: number; loading: boole
     <div class="tr-warn quiet" role="status">
       <Ico n="filter" s />
       <span>
-        {below && `Only what lies below ${t.spans[0]?.name ?? 'one span'}. `}
+        {below && `Showing the subtree of ${t.spans[0]?.name ?? 'one span'}. `}
         {t.left &&
           !loading &&
-          `These are the upper ${whole(t.spans.length)} of ${whole(count)} spans; +N opens what lies below one.`}
+          `Showing the top ${whole(t.spans.length)} of ${whole(count)} spans; click +N to load a subtree.`}
       </span>
       {below && (
         <button
@@ -341,7 +341,7 @@ function PartOf({ t, count, loading }: { t: Trace; count: number; loading: boole
           class="ctl sm"
           onClick={() => setParams({ root: undefined, sel: undefined })}
         >
-          Show the whole trace
+          Show full trace
         </button>
       )}
     </div>
@@ -356,17 +356,17 @@ function Warnings({ t, asSent }: { t: Trace; asSent: boolean }) {
       <Ico n="alert" s />
       <span>
         {skew.spans > 0 &&
-          `Clocks differ: ${plural(skew.spans, 'span')} ${skew.spans === 1 ? 'lies' : 'lie'} outside the call that made ${skew.spans === 1 ? 'it' : 'them'}, by up to ${fmt(skew.mostMs, 'milliseconds')}. `}
+          `Clock skew: ${plural(skew.spans, 'span')} ${skew.spans === 1 ? 'is outside its parent span' : 'are outside their parent spans'} by up to ${fmt(skew.mostMs, 'milliseconds')}. `}
         {orphans.length > 0 &&
-          `${plural(orphans.length, 'span')} ${orphans.length === 1 ? 'names a parent that has' : 'name parents that have'} not arrived. `}
-        {asSent ? 'Shown as sent.' : skew.spans ? 'Shown with the times put right.' : ''}
+          `${plural(orphans.length, 'span')} ${orphans.length === 1 ? 'has a missing parent' : 'have missing parents'}. `}
+        {asSent ? 'Showing original times.' : skew.spans ? 'Showing adjusted times.' : ''}
       </span>
       <button
         type="button"
         class="ctl sm"
         onClick={() => setParams({ times: asSent ? undefined : 'sent' }, true)}
       >
-        {asSent ? 'Put it right' : 'Show as sent'}
+        {asSent ? 'Adjust clock skew' : 'Show original times'}
       </button>
     </div>
   );

@@ -17,7 +17,7 @@ export async function openFile(file: File): Promise<void> {
   } catch (e) {
     toast({
       kind: 'error',
-      text: `${file.name} is no trace`,
+      text: `${file.name} is not a valid trace file`,
       detail: e instanceof Error ? e.message : String(e),
     });
   }
@@ -29,14 +29,14 @@ export function OpenFile() {
     <>
       <button type="button" class="ctl sm" onClick={() => box.current?.click()}>
         <Ico n="upload" s />
-        Open a file
+        Open file
       </button>
       <input
         ref={box}
         type="file"
         hidden
         accept=".json,.jsonl,.html,application/json,text/html"
-        aria-label="A file with traces"
+        aria-label="Trace file"
         onChange={(e) => {
           const file = e.currentTarget.files?.[0];
           e.currentTarget.value = '';

@@ -11,7 +11,7 @@ const COLUMNS = [
   ['errors', 'Errors'],
   ['self', 'Self time'],
   ['total', 'Total'],
-  ['longest', 'Longest'],
+  ['longest', 'Max'],
 ] as const;
 type Column = (typeof COLUMNS)[number][0];
 const ROWS_MOST = 500;
@@ -35,7 +35,7 @@ export default function Operations({
   return (
     <div class="tt-s tx">
       <table class="tbl cards-s tr-t">
-        <caption class="vh">Operations of this trace</caption>
+        <caption class="vh">Operations in this trace</caption>
         <thead>
           <tr>
             <th scope="col">Service and operation</th>
@@ -53,7 +53,11 @@ export default function Operations({
           {(all ? rows : rows.slice(0, ROWS_MOST)).map((o) => (
             <tr key={o.service + '\n' + o.name}>
               <td class="tr-n">
-                <button type="button" title="Its longest span" onClick={() => onOpen(o.example)}>
+                <button
+                  type="button"
+                  title="Show the longest span"
+                  onClick={() => onOpen(o.example)}
+                >
                   <span class={'sw s' + (colours.get(o.service) || 8)} />
                   <span class="name">{o.service}</span>
                   <span class="dim cut">{o.name}</span>

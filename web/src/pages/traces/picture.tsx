@@ -74,7 +74,7 @@ function PictureTable({ o, of }: { o: Overview; of: Counted }) {
   return (
     <div class="tx">
       <table class="tbl">
-        <caption class="vh">How many {of} took how long</caption>
+        <caption class="vh">Duration distribution of {of}</caption>
         <thead>
           <tr>
             <th scope="col">Duration</th>

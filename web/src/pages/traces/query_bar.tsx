@@ -77,7 +77,7 @@ export function QueryBar({ services }: { services: readonly string[] }) {
   return (
     <div class="qbar">
       <Seg
-        label="How the search is written"
+        label="Query mode"
         value={asText ? 'traceql' : 'chips'}
         options={
           [
@@ -122,7 +122,7 @@ export function QueryBar({ services }: { services: readonly string[] }) {
               k={isError(c) ? '' : c.key + c.op}
               v={isError(c) ? 'error' : c.value}
               on
-              title="Click edits, with Alt it is turned round"
+              title="Click to edit, Alt-click to negate"
               onClick={(e) => {
                 if (e.altKey) {
                   search(traceqlOf(conditions.map((x, j) => (j === i ? turned(x) : x))));
@@ -143,7 +143,7 @@ export function QueryBar({ services }: { services: readonly string[] }) {
             placeholder={
               conditions.length
                 ? 'Add a filter'
-                : 'service=cart, duration>500ms, error, a name, or the id of a trace'
+                : 'service=cart, duration>500ms, error, a span name or a trace ID'
             }
             autocomplete="off"
             spellcheck={false}

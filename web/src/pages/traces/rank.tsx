@@ -53,12 +53,12 @@ export function Rank({ t }: { t: Trace }) {
   return (
     <div
       class="hide-s"
-      title={`${plural(o.count, 'trace')} that began with it within half an hour`}
+      title={`${plural(o.count, 'trace')} with the same root operation within 30 minutes`}
     >
       <span class="label">Slower than</span>
       <span>
         <b>{share >= 99 ? share.toFixed(1) : Math.round(share)} %</b>
-        <span class="faint small"> of this operation, that hour</span>
+        <span class="faint small"> of this operation in that hour</span>
       </span>
     </div>
   );
@@ -95,7 +95,7 @@ export function Usual({ t, i }: { t: Trace; i: number }) {
   return (
     <>
       <h3>
-        How long this usually takes <span class="n">that hour</span>
+        Typical duration <span class="n">in that hour</span>
       </h3>
       <div class="px">
         <svg

@@ -52,7 +52,7 @@ function Group({
               ))}
             </ul>
           ) : (
-            <p class="small faint px">No other within half an hour.</p>
+            <p class="small faint px">No other traces within 30 minutes.</p>
           )
         }
       </Panel>
@@ -99,7 +99,7 @@ export default function Related({ t, stored }: { t: Trace; stored: boolean }) {
   if (!stored)
     return (
       <Empty icon="traces" title="This trace is not stored">
-        Others are looked for beside stored traces only.
+        Related traces are available only for stored traces.
       </Empty>
     );
   return (
@@ -107,7 +107,7 @@ export default function Related({ t, stored }: { t: Trace; stored: boolean }) {
       {linked.size > 0 && (
         <section class="rel-g" aria-label="Linked">
           <h2 class="h2">
-            Linked <span class="faint small">from spans of this trace</span>
+            Linked <span class="faint small">by spans in this trace</span>
           </h2>
           <ul>
             {[...linked].slice(0, LINKS_MOST).map(([trace, span]) => (
@@ -119,18 +119,18 @@ export default function Related({ t, stored }: { t: Trace; stored: boolean }) {
             ))}
           </ul>
           {linked.size > LINKS_MOST && (
-            <p class="small faint px">{linked.size - LINKS_MOST} more stand at their spans.</p>
+            <p class="small faint px">{linked.size - LINKS_MOST} more are listed on their spans.</p>
           )}
         </section>
       )}
       <Group
         t={t}
-        title="The slowest of this operation"
+        title="Slowest for this operation"
         says={`${service} ${name}`}
         q={same}
         sort="duration"
       />
-      <Group t={t} title="The newest of this operation" says="" q={same} sort="newest" />
+      <Group t={t} title="Latest for this operation" says="" q={same} sort="newest" />
       {[...people].map(([k, v]) => (
         <Group
           key={k}

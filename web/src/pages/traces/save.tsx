@@ -8,9 +8,9 @@ import { toast } from '../../state/toast.ts';
 import type { Ending } from './save_as.ts';
 
 const WAYS = [
-  ['Page', 'One HTML file that opens without a server', 'html'],
-  ['OpenTelemetry', 'JSON that /v1/traces of any server takes', 'json'],
-  ['Jaeger', 'JSON as Jaeger’s pages save and open it', 'jaeger.json'],
+  ['HTML page', 'A standalone file that opens without a server', 'html'],
+  ['OpenTelemetry', 'OTLP JSON, accepted by any /v1/traces endpoint', 'json'],
+  ['Jaeger', 'JSON in the Jaeger UI format', 'jaeger.json'],
 ] as const satisfies readonly (readonly [string, string, Ending])[];
 
 export function Save({
@@ -50,7 +50,7 @@ export function Save({
         Save
       </button>
       {open && (
-        <Pop label="Save the trace" right onClose={() => setOpen(false)}>
+        <Pop label="Save trace" right onClose={() => setOpen(false)}>
           <ul class="save-w">
             {WAYS.filter(([, , ending]) => !file || ending !== 'jaeger.json').map(
               ([name, words, ending]) => (

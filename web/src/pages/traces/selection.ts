@@ -43,10 +43,10 @@ export function slowest(o: Overview, of: Counted): string {
 
 /** Instead of the others of the same time those of an earlier one. */
 export const EARLIER = [
-  ['', 'the others'],
-  ['1h', 'an hour before'],
-  ['1d', 'a day before'],
-  ['7d', 'a week before'],
+  ['', 'the rest'],
+  ['1h', '1 hour earlier'],
+  ['1d', '1 day earlier'],
+  ['7d', '1 week earlier'],
 ] as const;
 export const against = (): number =>
   EARLIER.some(([v]) => v === param('against')) ? (parseDuration(param('against')) ?? 0) : 0;

@@ -174,11 +174,11 @@ export function useSpans({
       head={
         t.left ? null : hidden > 0 ? (
           <button type="button" class="link" title="]" onClick={() => setFolded(new Set())}>
-            {whole(hidden)} folded, show all
+            {whole(hidden)} collapsed, expand all
           </button>
         ) : t.spans.length > 1 ? (
           <button type="button" class="link" title="[" onClick={() => setFolded(allFolded(t))}>
-            Fold all
+            Collapse all
           </button>
         ) : null
       }

@@ -36,11 +36,11 @@ function FromFile() {
     return (
       <div class="page">
         <div class="head">
-          <h1>A trace from a file</h1>
+          <h1>Trace from a file</h1>
         </div>
         <section class="panel" aria-label="File">
           <Empty icon="upload" title="No file is open" actions={<OpenFile />}>
-            Files with OpenTelemetry’s JSON are shown in this browser. Nothing is sent or stored.
+            Open a trace file to view it in this browser. Nothing is uploaded or stored.
           </Empty>
         </section>
       </div>
@@ -52,7 +52,7 @@ function FromFile() {
         <div class="tr-warn">
           {file.name} has {plural(file.traces.length, 'trace')}:{' '}
           <Choose
-            label="Which trace"
+            label="Trace to show"
             value={String(at)}
             options={file.traces.map((x, i) => [
               String(i),

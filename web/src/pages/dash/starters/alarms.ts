@@ -7,7 +7,7 @@ export function alarms(): Dashboard {
     p95 = (histogram: string): string =>
       `histogram_quantile(0.95, sum by (le) (rate(${histogram}_bucket[$__rate_interval])))`;
   return newDashboard('Alarms', {
-    description: 'How many are in ALARM, how often they change, and how long notifications take',
+    description: 'Alarms in ALARM, state changes and notification latency',
     tags: ['belfry', 'alarms'],
     time: { from: 'now-6h', to: 'now' },
     panels: [
@@ -23,7 +23,7 @@ export function alarms(): Dashboard {
         q: ['sum(belfry_alarms{state="UNDETERMINED"})'],
         unit: 'count',
       }),
-      at(12, 0, 6, 5, 'stat', 'Alerts of rules, firing', {
+      at(12, 0, 6, 5, 'stat', 'Firing rule alerts', {
         q: ['sum(belfry_rule_alerts{state="firing"})'],
         unit: 'count',
         thresholds: [
@@ -31,7 +31,7 @@ export function alarms(): Dashboard {
           { value: 1, tone: 'alarm' },
         ],
       }),
-      at(18, 0, 6, 5, 'stat', 'Notifications sent in this time', {
+      at(18, 0, 6, 5, 'stat', 'Notifications sent', {
         q: ['sum(increase(belfry_notify_attempt_seconds_count[$__range]))'],
         unit: 'count',
         spark: false,
@@ -42,8 +42,8 @@ export function alarms(): Dashboard {
         stack: true,
         draw: 'area',
       }),
-      at(12, 5, 12, 9, 'timeseries', 'Changes of state', {
-        description: 'Many of them for one cause: the limit is too close to what is usual',
+      at(12, 5, 12, 9, 'timeseries', 'State changes', {
+        description: 'Frequent changes (flapping) suggest a threshold too close to normal values',
         q: [['sum(increase(belfry_alarm_store_events_total[$__interval]))', 'changes']],
         unit: 'count',
         draw: 'bars',
@@ -55,8 +55,8 @@ export function alarms(): Dashboard {
         ],
         unit: 'seconds',
       }),
-      at(12, 14, 12, 8, 'timeseries', 'Time to send a notification', {
-        q: [[p95('belfry_notify_attempt_seconds'), '95 of 100']],
+      at(12, 14, 12, 8, 'timeseries', 'Notification latency', {
+        q: [[p95('belfry_notify_attempt_seconds'), 'p95']],
         unit: 'seconds',
       }),
     ],

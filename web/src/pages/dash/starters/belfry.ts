@@ -5,7 +5,7 @@ import { panelMaker, QUICK } from './kit.ts';
 export function belfry(): Dashboard {
   const at = panelMaker();
   const panels = [
-    at(0, 0, 6, 5, 'stat', 'Samples received', {
+    at(0, 0, 6, 5, 'stat', 'Samples ingested', {
       q: ['sum(rate(belfry_metric_store_samples_total[$__rate_interval]))'],
       unit: 'per_s',
     }),
@@ -17,7 +17,7 @@ export function belfry(): Dashboard {
       q: ['sum(belfry_process_memory_bytes{name="belfry"})'],
       unit: 'bytes',
     }),
-    at(18, 0, 6, 5, 'stat', 'Rejected in this time', {
+    at(18, 0, 6, 5, 'stat', 'Rejected records', {
       q: ['sum(increase(belfry_ingest_refused_total[$__range])) or vector(0)'],
       unit: 'count',
       spark: false,
@@ -26,53 +26,53 @@ export function belfry(): Dashboard {
         { value: 1, tone: 'warn' },
       ],
     }),
-    at(0, 5, 24, 1, 'row', 'Received data'),
+    at(0, 5, 24, 1, 'row', 'Ingestion'),
     at(0, 6, 12, 8, 'timeseries', 'Samples stored', {
       q: [['sum(rate(belfry_metric_store_samples_total[$__rate_interval]))', 'stored']],
       unit: 'per_s',
       draw: 'area',
     }),
-    at(12, 6, 12, 8, 'timeseries', 'Log', {
-      description: 'Bytes written to the log and what is read back from it',
+    at(12, 6, 12, 8, 'timeseries', 'Write-ahead log', {
+      description: 'Bytes written to and read from the write-ahead log (WAL)',
       q: [
         ['sum(rate(belfry_queue_append_bytes_total[$__rate_interval]))', 'written'],
         ['sum(rate(belfry_journal_read_bytes_total[$__rate_interval]))', 'read from disk'],
       ],
       unit: 'bytes_per_s',
     }),
-    at(0, 14, 24, 1, 'row', 'Requests answered'),
+    at(0, 14, 24, 1, 'row', 'HTTP requests'),
     at(0, 15, 12, 8, 'timeseries', 'Requests', {
       q: [
-        ['sum(rate(belfry_http_requests_total[$__rate_interval]))', 'answered'],
-        ['sum(rate(belfry_http_refused_total[$__rate_interval]))', 'refused'],
+        ['sum(rate(belfry_http_requests_total[$__rate_interval]))', 'served'],
+        ['sum(rate(belfry_http_refused_total[$__rate_interval]))', 'rejected'],
       ],
       unit: 'per_s',
     }),
-    at(12, 15, 12, 8, 'heatmap', 'Time of requests', {
+    at(12, 15, 12, 8, 'heatmap', 'Request latency', {
       q: ['sum by (le) (increase(belfry_http_request_duration_seconds_bucket[$__rate_interval]))'],
       unit: 'seconds',
     }),
-    at(0, 23, 24, 1, 'row', 'Resources used'),
+    at(0, 23, 24, 1, 'row', 'Resource usage'),
     at(0, 24, 12, 8, 'timeseries', 'Memory', {
       q: [
         ['sum(belfry_process_memory_bytes{name="belfry"})', 'process'],
         ['sum(belfry_metric_store_head_bytes)', 'head'],
-        ['sum(belfry_queue_ring_bytes)', 'buffer of the log'],
+        ['sum(belfry_queue_ring_bytes)', 'WAL buffer'],
       ],
       unit: 'bytes',
     }),
     at(12, 24, 12, 8, 'timeseries', 'Files', {
       q: [
         ['sum(belfry_metric_store_files_bytes)', 'metric store'],
-        ['sum(belfry_queue_log_bytes)', 'log'],
+        ['sum(belfry_queue_log_bytes)', 'WAL'],
       ],
       unit: 'bytes_si',
       draw: 'area',
       stack: true,
     }),
   ];
-  return newDashboard('Belfry itself', {
-    description: 'What this server receives and answers, and the resources it uses',
+  return newDashboard('Belfry server', {
+    description: 'Ingestion, HTTP requests and resource usage of this server',
     tags: ['belfry'],
     time: QUICK,
     panels,

@@ -7,12 +7,12 @@ export function disks(): Dashboard {
     real = `{${INSTANCE}, fstype!~"tmpfs|ramfs|squashfs|overlay"}`,
     rate = (metric: string): string => `rate(${metric}{${INSTANCE}}[$__rate_interval])`;
   return newDashboard('Disks', {
-    description: 'How full they are, when they will be, and how busy',
+    description: 'Disk usage, time until full and I/O utilization',
     tags: ['host'],
     time: { from: 'now-1h', to: 'now' },
     variables: [hosts('node_filesystem_size_bytes')],
     panels: [
-      at(0, 0, 8, 9, 'bargauge', 'Filled', {
+      at(0, 0, 8, 9, 'bargauge', 'Space used', {
         q: [
           [`1 - node_filesystem_avail_bytes${real} / node_filesystem_size_bytes`, '{{mountpoint}}'],
         ],
@@ -24,7 +24,8 @@ export function disks(): Dashboard {
         unit: 'bytes_si',
       }),
       at(16, 0, 8, 9, 'table', 'Full in', {
-        description: 'At the pace of the time shown; disks that do not fill are left out',
+        description:
+          'Projected from the selected time range; disks that are not filling are omitted',
         q: [
           [
             `node_filesystem_avail_bytes${real} / -(deriv(node_filesystem_avail_bytes${real}[$__range]) < 0)`,
@@ -38,7 +39,7 @@ export function disks(): Dashboard {
           hidden: true,
         })),
       }),
-      at(0, 9, 12, 8, 'timeseries', 'Read and written', {
+      at(0, 9, 12, 8, 'timeseries', 'Throughput', {
         description: 'Writes are drawn below zero',
         q: [
           [rate('node_disk_read_bytes_total'), 'read {{device}}'],
@@ -47,12 +48,12 @@ export function disks(): Dashboard {
         unit: 'bytes_per_s',
         overrides: [{ by: 'query', match: 'B', flip: true }],
       }),
-      at(12, 9, 12, 8, 'timeseries', 'Busy', {
-        description: 'Share of time in which the disk had requests to serve',
+      at(12, 9, 12, 8, 'timeseries', 'I/O utilization', {
+        description: 'Fraction of time the disk was serving requests',
         q: [[rate('node_disk_io_time_seconds_total'), '{{device}}']],
         ...share,
       }),
-      at(0, 17, 12, 8, 'timeseries', 'Time of one read or write', {
+      at(0, 17, 12, 8, 'timeseries', 'I/O latency', {
         q: [
           [
             `${rate('node_disk_read_time_seconds_total')} / ${rate('node_disk_reads_completed_total')}`,

@@ -25,9 +25,9 @@ export function host(): Dashboard {
       ...share,
       ...limits(0.8, 0.92),
     }),
-    at(0, 5, 24, 1, 'row', 'Processor and memory'),
+    at(0, 5, 24, 1, 'row', 'CPU and memory'),
     at(0, 6, 12, 8, 'timeseries', 'CPU by mode', {
-      description: 'Share of all processors of the chosen hosts',
+      description: 'Fraction of all CPUs on the selected hosts',
       q: [
         [
           `sum by (mode) (rate(node_cpu_seconds_total{mode!="idle", ${INSTANCE}}[$__rate_interval])) / scalar(count(node_cpu_seconds_total{mode="idle", ${INSTANCE}}))`,
@@ -40,7 +40,7 @@ export function host(): Dashboard {
     }),
     at(12, 6, 12, 8, 'timeseries', 'Memory', {
       q: [
-        [`node_memory_MemTotal_bytes{${INSTANCE}} - node_memory_MemAvailable_bytes`, 'in use'],
+        [`node_memory_MemTotal_bytes{${INSTANCE}} - node_memory_MemAvailable_bytes`, 'used'],
         [`node_memory_Cached_bytes{${INSTANCE}}`, 'cached'],
         [`node_memory_SwapTotal_bytes{${INSTANCE}} - node_memory_SwapFree_bytes`, 'swap'],
       ],
@@ -55,13 +55,10 @@ export function host(): Dashboard {
       ],
       unit: 'count',
     }),
-    at(12, 14, 12, 7, 'timeseries', 'Waiting for', {
-      description: 'The share of time in which some task waited (pressure stall information)',
+    at(12, 14, 12, 7, 'timeseries', 'Pressure (PSI)', {
+      description: 'Fraction of time at least one task was stalled (pressure stall information)',
       q: [
-        [
-          `rate(node_pressure_cpu_waiting_seconds_total{${INSTANCE}}[$__rate_interval])`,
-          'processor',
-        ],
+        [`rate(node_pressure_cpu_waiting_seconds_total{${INSTANCE}}[$__rate_interval])`, 'CPU'],
         [`rate(node_pressure_io_waiting_seconds_total{${INSTANCE}}[$__rate_interval])`, 'disk'],
         [
           `rate(node_pressure_memory_waiting_seconds_total{${INSTANCE}}[$__rate_interval])`,
@@ -71,7 +68,7 @@ export function host(): Dashboard {
       unit: 'ratio',
     }),
     at(0, 21, 24, 1, 'row', 'Disks and network'),
-    at(0, 22, 8, 8, 'bargauge', 'Disks filled', {
+    at(0, 22, 8, 8, 'bargauge', 'Disk usage', {
       q: [
         [
           `1 - node_filesystem_avail_bytes{${INSTANCE}, fstype!~"tmpfs|ramfs|squashfs|overlay"} / node_filesystem_size_bytes`,
@@ -81,7 +78,7 @@ export function host(): Dashboard {
       ...share,
       ...limits(0.8, 0.92),
     }),
-    at(8, 22, 8, 8, 'timeseries', 'Disk', {
+    at(8, 22, 8, 8, 'timeseries', 'Disk I/O', {
       q: [
         [`sum(rate(node_disk_read_bytes_total{${INSTANCE}}[$__rate_interval]))`, 'read'],
         [`sum(rate(node_disk_written_bytes_total{${INSTANCE}}[$__rate_interval]))`, 'written'],
@@ -102,17 +99,17 @@ export function host(): Dashboard {
       unit: 'bytes_per_s',
     }),
     at(0, 30, 24, 1, 'row', 'Processes'),
-    at(0, 31, 12, 8, 'bargauge', 'Most memory', {
+    at(0, 31, 12, 8, 'bargauge', 'Top by memory', {
       q: [[`topk(8, belfry_process_memory_bytes{${INSTANCE}})`, '{{name}}']],
       unit: 'bytes',
     }),
-    at(12, 31, 12, 8, 'bargauge', 'Most CPU', {
+    at(12, 31, 12, 8, 'bargauge', 'Top by CPU', {
       q: [[`topk(8, belfry_process_cpu_ratio{${INSTANCE}})`, '{{name}}']],
       unit: 'ratio',
     }),
   ];
   return newDashboard('Hosts', {
-    description: 'Processor, memory, disks and network of one host or all',
+    description: 'CPU, memory, disk and network metrics for one or all hosts',
     tags: ['host'],
     time: QUICK,
     panels,

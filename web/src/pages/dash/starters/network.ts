@@ -14,14 +14,14 @@ export function network(): Dashboard {
     ],
   });
   return newDashboard('Network', {
-    description: 'Traffic by interface, errors, connections',
+    description: 'Traffic by interface, errors and connections',
     tags: ['host'],
     time: QUICK,
     variables: [hosts('node_network_receive_bytes_total')],
     panels: [
       at(0, 0, 24, 9, 'timeseries', 'Traffic', {
         description:
-          'Sent traffic is drawn below zero; bridges and interfaces of containers are left out',
+          'Outbound traffic is drawn below zero; bridges and container interfaces are excluded',
         ...both('bytes'),
         unit: 'bytes_per_s',
         overrides: [{ by: 'query', match: 'B', flip: true }],
@@ -41,11 +41,11 @@ export function network(): Dashboard {
         unit: 'per_s',
       }),
       at(0, 17, 12, 8, 'timeseries', 'TCP connections', {
-        q: [[`node_netstat_Tcp_CurrEstab{${INSTANCE}}`, 'open']],
+        q: [[`node_netstat_Tcp_CurrEstab{${INSTANCE}}`, 'established']],
         unit: 'count',
       }),
       at(12, 17, 12, 8, 'timeseries', 'TCP retransmissions', {
-        description: 'Share of all that were sent; above 1 % the network loses packets',
+        description: 'Fraction of sent segments; above 1 % indicates packet loss',
         q: [
           [
             `${rate(`node_netstat_Tcp_RetransSegs{${INSTANCE}}`)} / ${rate(`node_netstat_Tcp_OutSegs{${INSTANCE}}`)}`,

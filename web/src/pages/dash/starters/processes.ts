@@ -6,20 +6,20 @@ export function processes(): Dashboard {
   const at = panelMaker(),
     mine = `{${INSTANCE}, name=~"$process"}`;
   return newDashboard('Processes', {
-    description: 'Processor and memory by program, and the states processes are in',
+    description: 'CPU and memory by process name, and process states',
     tags: ['host'],
     time: QUICK,
     variables: [
       hosts('belfry_process_memory_bytes'),
       choice(
         'process',
-        'Program',
+        'Process',
         'label_values(belfry_process_memory_bytes{instance=~"$instance"}, name)',
       ),
     ],
     panels: [
-      at(0, 0, 12, 9, 'timeseries', 'Processor', {
-        description: 'Share of one processor; the eight programs that use the most now',
+      at(0, 0, 12, 9, 'timeseries', 'CPU', {
+        description: 'Fraction of one core, for the current top eight processes',
         q: [[`topk(8, belfry_process_cpu_ratio${mine})`, '{{name}}']],
         unit: 'ratio',
       }),
@@ -27,21 +27,21 @@ export function processes(): Dashboard {
         q: [[`topk(8, belfry_process_memory_bytes${mine})`, '{{name}}']],
         unit: 'bytes',
       }),
-      at(0, 9, 14, 10, 'table', 'Programs now', {
+      at(0, 9, 14, 10, 'table', 'Current usage', {
         q: [
-          [`belfry_process_cpu_ratio${mine}`, 'Processor'],
+          [`belfry_process_cpu_ratio${mine}`, 'CPU'],
           [`belfry_process_memory_bytes${mine}`, 'Memory'],
           [`belfry_process_count${mine}`, 'Processes'],
         ],
         overrides: [
-          { by: 'name', match: 'name', name: 'Program', order: 0 },
+          { by: 'name', match: 'name', name: 'Process', order: 0 },
           { by: 'name', match: 'job', hidden: true },
         ],
       }),
-      at(14, 9, 10, 5, 'timeseries', 'Running and waiting for a disk', {
+      at(14, 9, 10, 5, 'timeseries', 'Running and blocked', {
         q: [
           [`node_procs_running{${INSTANCE}}`, 'running'],
-          [`node_procs_blocked{${INSTANCE}}`, 'waiting for a disk'],
+          [`node_procs_blocked{${INSTANCE}}`, 'blocked on I/O'],
         ],
         unit: 'count',
       }),

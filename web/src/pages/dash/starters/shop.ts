@@ -9,7 +9,7 @@ export function shop(): Dashboard {
     rate = (suffix: string, more = ''): string =>
       `rate(${REQUESTS}_${suffix}{${SERVICE}${more}}[$__rate_interval])`;
   return newDashboard('Shop', {
-    description: 'Orders and services of the demo; a pattern for services of your own',
+    description: 'Orders and services of the demo; a template for your own services',
     tags: ['demo', 'services'],
     time: { from: 'now-1h', to: 'now' },
     variables: [choice('service', 'Service', `label_values(${REQUESTS}_count, service)`)],
@@ -18,13 +18,13 @@ export function shop(): Dashboard {
         q: ['sum(rate(shop_orders_total{outcome="placed"}[$__rate_interval])) * 60'],
         unit: 'suffix:/min',
       }),
-      at(6, 0, 6, 5, 'stat', 'Revenue in this time', {
+      at(6, 0, 6, 5, 'stat', 'Revenue', {
         q: ['sum(increase(shop_revenue_cents_total[$__range])) / 100'],
         unit: 'suffix:€',
         spark: false,
       }),
-      at(12, 0, 6, 5, 'stat', 'Carts open', { q: ['sum(shop_carts_open)'], unit: 'count' }),
-      at(18, 0, 6, 5, 'stat', 'Orders abandoned', {
+      at(12, 0, 6, 5, 'stat', 'Open carts', { q: ['sum(shop_carts_open)'], unit: 'count' }),
+      at(18, 0, 6, 5, 'stat', 'Abandoned orders', {
         q: [
           'sum(rate(shop_orders_total{outcome="abandoned"}[$__rate_interval])) / sum(rate(shop_orders_total[$__rate_interval]))',
         ],
@@ -35,8 +35,8 @@ export function shop(): Dashboard {
         q: [[`sum by (service) (${rate('count')})`, '{{service}}']],
         unit: 'per_s',
       }),
-      at(8, 6, 8, 9, 'timeseries', 'Failed', {
-        description: 'Share of requests answered with a status of 500 or more',
+      at(8, 6, 8, 9, 'timeseries', 'Error rate', {
+        description: 'Fraction of requests with a 5xx status',
         q: [
           [
             `sum by (service) (${rate('count', ', http_response_status_code=~"5.."')}) / sum by (service) (${rate('count')})`,
@@ -49,25 +49,25 @@ export function shop(): Dashboard {
           { value: 0.05, tone: 'alarm' },
         ],
       }),
-      at(16, 6, 8, 9, 'timeseries', 'Duration, p95', {
+      at(16, 6, 8, 9, 'timeseries', 'p95 latency', {
         q: [[`histogram_quantile(0.95, sum by (le, service) (${rate('bucket')}))`, '{{service}}']],
         unit: 'seconds',
       }),
-      at(0, 15, 12, 9, 'heatmap', 'Durations', {
+      at(0, 15, 12, 9, 'heatmap', 'Latency distribution', {
         q: [`sum by (le) (increase(${REQUESTS}_bucket{${SERVICE}}[$__rate_interval]))`],
         unit: 'seconds',
       }),
-      at(12, 15, 12, 9, 'table', 'Routes now', {
+      at(12, 15, 12, 9, 'table', 'Routes', {
         q: [
           [`sum by (service, http_route) (${rate('count')})`, 'Requests'],
           [
             `histogram_quantile(0.95, sum by (le, service, http_route) (${rate('bucket')}))`,
-            '95 of 100 within',
+            'p95 latency',
           ],
         ],
         overrides: [{ by: 'name', match: 'http_route', name: 'Route' }],
       }),
-      at(0, 24, 12, 8, 'timeseries', 'Orders waiting for shipping', {
+      at(0, 24, 12, 8, 'timeseries', 'Orders awaiting shipment', {
         q: [['shop_order_queue_depth', 'waiting']],
         unit: 'count',
         draw: 'area',
