@@ -19,7 +19,7 @@ export CCACHE_DEPEND := 1
 export CCACHE_PCH_EXTSUM := 1
 
 # Code that runs at start-up or on a person's request. It is optimized less than the data path.
-COLD_SOURCES := %/config_keys.cpp $(addprefix src/,$(addsuffix /%,app catalog config schema templates notify \
+COLD_SOURCES := %/config_keys.cpp $(addprefix src/,$(addsuffix /%,app catalog config schema templates notify/senders \
   alarm/desk alarm/backtest ingest/agent api/alertmanager api/auth api/belfry api/identity api/monasca))
 
 FLAGS_release := -DNDEBUG -ffunction-sections -fdata-sections
@@ -40,9 +40,9 @@ WARNINGS := -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wold-style-cast -Wno
   -Wno-missing-field-initializers
 # g++ 12 sees overflows in inlined std::string::replace that are not there (its bug 105651)
 WARNINGS_gcc := -Wno-stringop-overflow -Wno-restrict -Wno-stringop-overread -Wno-array-bounds -Wno-subobject-linkage
-# clang warns about more conversions than g++, about TRY as a statement, and about std::stable_sort in libstdc++ 12
+# clang warns about more conversions and shadowing than g++, about TRY as a statement, and about std::stable_sort in libstdc++ 12
 WARNINGS_clang := -Wno-sign-conversion -Wno-implicit-int-float-conversion -Wno-gnu-statement-expression-from-macro-expansion \
-  -Wno-deprecated-declarations -Wno-unused-result
+  -Wno-shadow -Wno-bitwise-instead-of-logical -Wno-deprecated-declarations -Wno-unused-result
 INCLUDES := -iquote . -Isrc -Itests -isystem $(TP)
 COMPILE_FLAGS = -std=c++20 -pthread -pipe $(FLAGS_$(BUILD)) $(LEVEL) $(WARNINGS) $(WARNINGS_$(FAMILY)) $(INCLUDES) $(CXXFLAGS)
 

@@ -20,6 +20,8 @@ from private_names import Names, reaches
 INCLUDE = re.compile(r"^#include [<\"].*?[>\"]", re.M)
 UNKNOWN_NAMES = re.compile(r"^(#define|using enum) ", re.M)
 HEAVY_HEADERS = ("<httplib.h>", "<CLI/CLI.hpp>", "<nlohmann/json.hpp>", "<fmt/format-inl.h>")
+# argument-dependent lookup prefers their std::quoted to a function of ours with that name
+DECLARE_QUOTED = {"#include <filesystem>", "#include <iomanip>"}
 INCLUDE_ROOTS = ("src", "tests")
 LINES_STEP = 100  # sizes are rounded, so that a small edit does not move files between units
 FUZZ_SUFFIX = "_fuzz.cpp"
@@ -121,7 +123,9 @@ def find_rivals(sources: list[Source], headers: dict[str, Source]) -> None:
             declaring.setdefault(name, {}).setdefault(namespace, set()).add(path)
     ambiguous = {name for name, namespaces in declaring.items() if sum(map(len, namespaces.values())) > 1}
     for source in sources:
-        source.headers = included(source)
+        source.headers = included(source) | DECLARE_QUOTED.intersection(source.includes)
+        if "quoted" in source.names.used:
+            source.rivals |= DECLARE_QUOTED
         for name, namespaces in source.names.private.items():
             source.rivals.update(*(declaring.get(name, {}).get(namespace, ()) for namespace in namespaces))
         for name in ambiguous.intersection(source.names.used):

@@ -21,6 +21,7 @@ ONE_SERVER = {
     "torture_test": "starts clusters itself",
     "any_node_test": "runs this",
     "kafka_faults_test": "Kafka's clients ask the node that leads by themselves",
+    "manual_test": "runs the examples for a single node",
     "released_test": "asks the program, not a server",
     "proxy_test": "a server recognizes a proxy by its process; here that is three_nodes.py",
     "machine_test": "takes memory and files away from one process",

@@ -15,9 +15,11 @@ TEST_CASE("the manual's queries are right") {
     }
     size_t searches = 0;
     size_t series = 0;
+    bool in_block = false;
     while (std::getline(in, line) && !line.starts_with("## ")) {
-        if (!line.starts_with("    ") || line.starts_with("    curl ")) continue;
-        const std::string query = line.substr(4);
+        if (line.starts_with("```")) in_block = line == "```traceql";
+        if (!in_block || line.starts_with("```")) continue;
+        const std::string& query = line;
         CAPTURE(query);
         const bool finds_traces = parse(query).ok();
         CHECK(finds_traces != parse_series(query).ok());
