@@ -55,6 +55,7 @@ build/lint-deps.stamp: | build/deps.stamp
 	@cd $* && npm ci $(NPM_FLAGS) --no-audit --no-fund --loglevel=error && touch node_modules/.package-lock.json
 
 # Debian's package of cpp-httplib holds declarations and a shared library; its source package holds the whole header.
+$(if $(HAS_APT),$(if $(wildcard $(TP)/httplib.LICENSE),,$(shell rm -f $(TP)/httplib.h)))
 $(TP)/httplib.h: | build/deps.stamp
 ifdef HAS_APT
 	@mkdir -p $(TP)/apt/parts $(TP)/apt/lists/partial
@@ -62,7 +63,7 @@ ifdef HAS_APT
 	[ ! -s /etc/apt/sources.list ] || sed -n 's/^deb /deb-src /p' /etc/apt/sources.list > $(TP)/apt/parts/main.list; \
 	cd $(TP)/apt && o="-o Dir::Etc::sourcelist=/dev/null -o Dir::Etc::sourceparts=$$PWD/parts -o Dir::State::lists=$$PWD/lists -o APT::Sandbox::User=$$(id -un)"; \
 	apt-get -q $$o update >apt.log 2>&1 && apt-get -q $$o source cpp-httplib >>apt.log 2>&1 || { cat apt.log; exit 1; }
-	@cp $(TP)/apt/cpp-httplib-*/httplib.h $@ && rm -rf $(TP)/apt
+	@cp $(TP)/apt/cpp-httplib-*/LICENSE $(TP)/httplib.LICENSE && cp $(TP)/apt/cpp-httplib-*/httplib.h $@ && rm -rf $(TP)/apt
 else
 	@echo "Copy the single-header httplib.h of cpp-httplib 0.11.4 to $@ and run make again." >&2; exit 1
 endif

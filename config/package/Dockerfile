@@ -1,5 +1,5 @@
 # docker build -f config/package/Dockerfile -t belfry .       (needs no network but the package registries)
-# docker run -p 127.0.0.1:2353:2353 -v belfry:/var/lib/belfry -v /:/host:ro --pid host belfry
+# docker run -p 127.0.0.1:2353:2353 -v belfry:/var/lib/belfry -v /:/host:ro --pid host -e BELFRY_HOST__ROOT=/host belfry
 FROM debian:12 AS build
 RUN apt-get update -q && apt-get install -q -y --no-install-recommends make git ca-certificates
 COPY . /src
@@ -9,6 +9,7 @@ FROM debian:12-slim
 RUN apt-get update -q && apt-get install -q -y --no-install-recommends ca-certificates && rm -rf /var/lib/apt/lists/* \
     && useradd --system --home-dir /var/lib/belfry belfry && install -d -o belfry -g belfry /var/lib/belfry
 COPY --from=build /out/usr/bin/belfry /usr/bin/belfry
+COPY --from=build /out/usr/share/doc/belfry /usr/share/doc/belfry
 USER belfry
 VOLUME /var/lib/belfry
 EXPOSE 2353 4317 4318

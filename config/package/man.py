@@ -22,20 +22,20 @@ def main(program):
     commands = re.findall(r"(?m)^  ([a-z][a-z-]+) {2,}(\S.*)$", run(program, "--help").split("Subcommands:")[1])
     page = [
         f'.TH BELFRY 1 "" "belfry {version}" "User commands"',
-        ".SH NAME\nbelfry \\- metrics, alarms and notifications of a small fleet in one program",
+        ".SH NAME\nbelfry \\- self-hosted monitoring server for metrics, logs and traces",
         ".SH SYNOPSIS\n.B belfry\n[\\fICOMMAND\\fR] [\\fIOPTIONS\\fR]",
-        ".SH DESCRIPTION\nWithout a command the server starts. The other commands speak to a running server; they find it by its data\n"
+        ".SH DESCRIPTION\nWithout a command, the server starts. Most other commands connect to a running server, which they find by its data\n"
         "directory (\\fB\\-\\-data\\fR), or by \\fB\\-\\-url\\fR and \\fB\\-\\-key\\fR.",
         ".SH COMMANDS",
     ]
     for name, summary in commands:
         page.append(f".SS {words(name)}\n{words(summary)}.\n.PP\n.nf\n{words(usage(program, name))}\n.fi")
     page += [
-        ".SH EXIT STATUS\n0: done. 1: a negative answer. 2: wrong usage.",
-        ".SH FILES\n.TP\n/etc/belfry/belfry.toml\nThe configuration of the service; every key stands there with its default.\n"
-        ".TP\n/var/lib/belfry\nThe data of the service.",
-        ".SH ENVIRONMENT\n.TP\nBELFRY_URL, BELFRY_KEY\nWhere the server is and the key to it.\n"
-        ".TP\nBELFRY_SECTION__KEY\nA key of the configuration; it beats the file.",
+        ".SH EXIT STATUS\n0: success. 1: failure or a negative result. 2: invalid usage.",
+        ".SH FILES\n.TP\n/etc/belfry/belfry.toml\nThe service configuration. It lists every key with its default.\n"
+        ".TP\n/var/lib/belfry\nThe data directory of the service.",
+        ".SH ENVIRONMENT\n.TP\nBELFRY_URL, BELFRY_KEY\nThe server URL and its API key.\n"
+        ".TP\nBELFRY_SECTION__KEY\nSets a configuration key, overriding the file.",
     ]
     print("\n".join(page))
 

@@ -5,7 +5,7 @@ VERSION := $(shell sed -n 's/.*VERSION = "\(.*\)".*/\1/p' src/base/version.h)
 PKG := build/package
 ARCH := amd64
 
-## install: the program, its manual page, completions and a configuration below PREFIX (/usr/local); DESTDIR for packages
+## install: the program, its manual page, completions, license notices and a configuration below PREFIX (/usr/local); DESTDIR for packages
 .PHONY: install install-files package
 install: release
 	@$(MAKE) install-files PROGRAM=build/release/belfry
@@ -17,6 +17,8 @@ install-files:
 	@$(PROGRAM) completion bash > $(DESTDIR)$(PREFIX)/share/bash-completion/completions/belfry
 	@$(PROGRAM) completion zsh > $(DESTDIR)$(PREFIX)/share/zsh/vendor-completions/_belfry
 	@$(PROGRAM) completion fish > $(DESTDIR)$(PREFIX)/share/fish/vendor_completions.d/belfry.fish
+	@$(if $(HAS_APT),install -d $(DESTDIR)$(PREFIX)/share/doc/belfry && \
+	  python3 config/package/notices.py $(LDLIBS) > $(DESTDIR)$(PREFIX)/share/doc/belfry/THIRD-PARTY-NOTICES)
 	@[ -e $(DESTDIR)$(SYSCONFDIR)/belfry/belfry.toml ] || \
 	  sed 's|^#data = .*|data = "/var/lib/belfry"|' config/belfry.toml > $(DESTDIR)$(SYSCONFDIR)/belfry/belfry.toml
 
@@ -43,11 +45,11 @@ package: release
 	@echo /etc/belfry/belfry.toml > $(PKG)/root/DEBIAN/conffiles
 	@printf '%s\n' 'Package: belfry' 'Version: $(VERSION)' 'Architecture: $(ARCH)' 'Section: net' 'Priority: optional' \
 	  'Maintainer: Belfry maintainers <belfry@localhost>' 'Depends: libc6 (>= 2.27), passwd' 'Recommends: ca-certificates' \
-	  "Installed-Size: $$(du -sk $(PKG)/root | cut -f1)" 'Description: metrics, alarms and notifications in one program' \
-	  ' Belfry collects the metrics of a machine and a small fleet, answers PromQL,' ' evaluates alarms, notifies, and shows it all in a browser.' \
+	  "Installed-Size: $$(du -sk $(PKG)/root | cut -f1)" 'Description: self-hosted monitoring server for metrics, logs and traces' \
+	  ' Belfry stores metrics, logs and traces, and provides alerting, dashboards' ' and a Kafka-compatible queue in one binary.' \
 	  > $(PKG)/root/DEBIAN/control
 	@dpkg-deb --root-owner-group -Zxz --build $(PKG)/root $(PKG)/belfry_$(VERSION)_$(ARCH).deb
-	@tar -C $(PKG) --owner=0 --group=0 -cf - belfry | zstd -q -19 -f -o $(PKG)/belfry-$(VERSION)-linux-$(ARCH).tar.zst
+	@tar -C $(PKG) --owner=0 --group=0 -cf - belfry -C root/usr/share/doc/belfry THIRD-PARTY-NOTICES | zstd -q -19 -f -o $(PKG)/belfry-$(VERSION)-linux-$(ARCH).tar.zst
 	@ls -l $(PKG)/*.deb $(PKG)/*.tar.zst | awk '{ print $$5, $$9 }'
 
 .PHONY: package-test

@@ -46,6 +46,11 @@ def test_package(folder):
     archive = max(glob.glob(ROOT + "/build/package/*.tar.zst"), key=os.path.getmtime)
     run("tar", "--zstd", "-C", folder, "-xf", archive)
     check(run(folder + "/belfry", "version").startswith("belfry "), "the archive has the program")
+    for path in ("/THIRD-PARTY-NOTICES", "/usr/share/doc/belfry/THIRD-PARTY-NOTICES"):
+        with open(folder + path, encoding="utf-8") as f:
+            notices = f.read()
+        for name in ("openssl", "lmdb", "raft", "cli11", "cpp-httplib", "librdkafka", "preact", "uplot"):
+            check(f"=\n{name}" in notices, f"{path} has no notice of {name}")
 
 
 def test_install_upgrade_and_removal(folder):
