@@ -77,9 +77,15 @@ class Unit:
         return "\n".join(out) + "\n"
 
 
+def from_root(include: str, path: str) -> str:
+    """Rewrites an include of a file in the same directory, so that it also works from a unit."""
+    beside = os.path.join(os.path.dirname(path), include[10:-1])
+    return f'#include "{beside}"' if include.endswith('"') and os.path.isfile(beside) else include
+
+
 def read_source(path: str) -> Source:
     text = Path(path).read_text(encoding="utf-8")
-    includes = INCLUDE.findall(text)
+    includes = [from_root(line, path) for line in INCLUDE.findall(text)]
     alone = bool(UNKNOWN_NAMES.search(text)) or any(line.endswith(HEAVY_HEADERS) for line in includes)
     names = private_names.scan(text)
     wrapped = path.endswith(("_test.cpp", FUZZ_SUFFIX)) and not re.search(r"^namespace \w[\w:]* \{", text, re.M)
@@ -113,7 +119,7 @@ def find_rivals(sources: list[Source], headers: dict[str, Source]) -> None:
 
     def included(source: Source) -> set[str]:
         names = [line[10:-1] for line in source.includes if line.endswith('"')]
-        direct = {path for name in names for root in INCLUDE_ROOTS if (path := f"{root}/{name}") in headers}
+        direct = {path for name in names for root in ("", *INCLUDE_ROOTS) if (path := os.path.join(root, name)) in headers}
         return direct.union(*map(closure, direct))
 
     closure = functools.cache(lambda path: included(headers[path]))
