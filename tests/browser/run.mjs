@@ -41,9 +41,8 @@ const browser = await launch();
 let server,
   failed = 0,
   passed = 0;
-try {
-  if (all.some((j) => !j.mock)) server = await startServer();
-  for (const j of all) {
+async function runInOrder(journeys) {
+  for (const j of journeys) {
     const began = Date.now();
     try {
       await j.run({ browser, server });
@@ -59,6 +58,13 @@ try {
       );
     }
   }
+}
+try {
+  const real = all.filter((j) => !j.mock);
+  if (real.length) server = await startServer();
+  // Journeys on the real server share its state and keep their order. Those with a mock of their own run beside them.
+  const lanes = process.env.TEST_JOBS === '1' ? [all] : [real, all.filter((j) => j.mock)];
+  await Promise.all(lanes.map(runInOrder));
 } catch (e) {
   failed++;
   console.log('FAIL ', e.message);
