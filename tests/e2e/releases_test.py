@@ -1,33 +1,58 @@
-"""Data directories that released versions wrote open whole. `tests/golden/releases/fill.py` makes one, with the answers of that version."""
+"""The current program opens data that released versions wrote, gives the same answers, and keeps accepting writes.
+
+tests/golden/releases/README.md describes the fixtures and how to add a release.
+"""
+import concurrent.futures
+import contextlib
+import glob
+import http.client
 import json
 import os
 import shutil
+import socket
+import subprocess
 import tempfile
+import time
 import urllib.parse
 
-from harness import Server, check
+from harness import BINARY, Failure, Server, check
 
 RELEASES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "golden", "releases")
 PASSWORD = "open sesame 1"
 API = "/api/v1/belfry/"
-# What was kept for ever stays, whenever the test runs; nothing is added by the server itself.
+QUEUE = API + "queue/"
+WAIT_S = 90
+# Retention must not remove fixture data, however late the test runs, and the server must add no data of its own.
 SETTINGS = (
     "host.enabled=false",
     "self.enabled=false",
     "alarms.history=100y",
     "blob.retention=200y",
     "kafka.retention=200y",
+    "notify.log=10y",  # the maximum
 )
 FLAGS = ["--retention", "200y"] + [x for s in SETTINGS for x in ("--set", s)]
 TRACES = [f"{(i + 1) * 0x9E3779B97F4A7C15F39CC0605CEDC835 % 2**128:032x}" for i in range(40)]
+DELIVERY_LOG_S = 9 * 365 * 86400
+# Nodes store each other's addresses. No other test uses this loopback address, and the ports are below the ephemeral
+# range, so the kernel never assigns them.
+FIXTURE_HOST = "127.155.175.33"
+NODE_PORTS = (21531, 21532, 21533)
+LOCK_PORT = 21530
+CLUSTER_SECRET = "the cluster secret of the release fixtures"
 
 
 def call(server, method, path, body=None, want=200, **headers):
-    """As the owner of the data directory."""
+    """Sends a request as the owner of the data directory, and retries it during a leader election."""
     with open(os.path.join(server.data, "server.json")) as f:
         key = json.load(f)["key"]
     headers = {"Authorization": "Bearer " + key, "Content-Type": "application/json", **headers}
-    status, answer, _ = server.request(method, path, None if body is None else json.dumps(body), headers)
+    deadline = time.monotonic() + WAIT_S
+    while True:
+        status, answer, _ = server.request(method, path, None if body is None else json.dumps(body), headers)
+        if status != 503 or time.monotonic() > deadline:
+            break
+        time.sleep(0.1)
     check(status == want, f"{method} {path}: HTTP {status} {answer[:300]!r}")
     return json.loads(answer) if answer else None
 
@@ -46,12 +71,12 @@ def picked(rows, *names):
 
 
 def newest_of_keys(answer):
-    """The others may be gone, whenever the topic is compacted."""
+    """Compaction may remove the older records of a key at any time."""
     return answer and {record["key"]: record["value"] for record in answer["records"]}
 
 
 def answers(server, begin_s, keys):
-    """Everything that a data directory of `fill.py` can be asked, without what changes by itself."""
+    """The answers that every release's data supports, without fields that change over time."""
     end_s = begin_s + 3600
 
     def ask(path, tenant="default", **params):
@@ -67,7 +92,7 @@ def answers(server, begin_s, keys):
         return sorted(answer["data"]["result"], key=json.dumps)
 
     def read(path, tenant="default", **params):
-        """The answer, or None where a version kept nothing of the kind."""
+        """Returns None if the release did not store this kind of data."""
         path += "?" + urllib.parse.urlencode(params) if params else ""
         status, answer, _ = server.request("GET", path, None, {"X-Scope-OrgID": tenant, "Accept": "application/json"})
         check(status in (200, 404), f"{path}: HTTP {status} {answer[:300]!r}")
@@ -135,20 +160,260 @@ def answers(server, begin_s, keys):
     }
 
 
-def test_what_released_versions_wrote_opens_whole():
-    releases = [d for d in sorted(os.listdir(RELEASES)) if os.path.isdir(os.path.join(RELEASES, d, "data"))]
-    check(releases, "there is a release")
-    for release in releases:
-        with open(os.path.join(RELEASES, release, "answers.json")) as f:
-            kept = json.load(f)
+def records(server, topic, until_ms=None, committed="true"):
+    path = f"{QUEUE}topics/{topic}/records?from=oldest&limit=1000&committed={committed}"
+    return [r for r in call(server, "GET", path)["records"] if until_ms is None or r["time_ms"] <= until_ms]
+
+
+def instant_query(server, expression, time_s, tenant="default"):
+    path = "/api/v1/query?" + urllib.parse.urlencode({"query": expression, "time": time_s})
+    return picked(call(server, "GET", path, **{"X-Scope-OrgID": tenant})["data"]["result"], "metric", "value")
+
+
+def case_answers(server, fixture):
+    """Extends `answers` for a fixture case. Leaves out generated prose and anything written after the fixture."""
+    until_ms = fixture["written_ms"]
+    found = answers(server, fixture["begin_s"], fixture["keys"])
+    deliveries = call(server, "GET", API + "deliveries?status=sent&limit=1000")["deliveries"]
+    transitions = [(r["key"], json.loads(r["value"])) for r in records(server, "belfry.transitions", until_ms)]
+    return found | {
+        # Once flushed, series of the same day are listed even if they have no sample in the range.
+        "series": [s for s in found["series"] if s["__name__"] in ("latency", "requests_total", "temperature")],
+        "history": [row[:-1] for row in found["history"] if row[2] <= until_ms],  # the last column is the reason
+        "deliveries": picked(
+            [row for row in deliveries if row["at_ms"] <= until_ms],
+            *("at_ms", "alarm_id", "transition_id", "state", "method_id", "type", "attempts", "code"),
+        ),
+        "transitions topic": [[key, t["old"], t["alarm"]["state"], t["at_ms"]] for key, t in transitions],
+        "span metrics": instant_query(server, '{__name__=~"traces_.*"}', fixture["counted_s"]),
+        "compacted records": records(server, "settings"),
+        "committed records": records(server, "payments", until_ms),
+        "uncommitted records": records(server, "payments", until_ms, committed="false"),
+    }
+
+
+def resumed_span_counts(server, fixture):
+    """Samples dated after the fixture, which the server can only derive from the trend checkpoint and the WAL."""
+    now_ms = int(time.time() * 1000)
+    expression = f"last_over_time(traces_spanmetrics_calls_total[{now_ms - fixture['written_ms']}ms])"
+    return [[labels, value] for labels, (_, value) in instant_query(server, expression, now_ms / 1000)]
+
+
+def wait(what, condition):
+    """Polls until `condition` returns a true value. Errors count as "not yet", and the last one is reported."""
+    deadline, error = time.monotonic() + WAIT_S, ""
+    while time.monotonic() < deadline:
+        try:
+            if found := condition():
+                return found
+        except (OSError, http.client.HTTPException, Failure) as e:
+            error = e
+        time.sleep(0.1)
+    raise Failure(f"timed out waiting until {what}: {error}")
+
+
+def eventually(verify, *arguments):
+    """Repeats a check on a cluster node, which serves stale data until it has caught up."""
+    wait("the node has caught up", lambda: verify(*arguments) is None)
+
+
+@contextlib.contextmanager
+def fixture_addresses():
+    """Reserves the ports of FIXTURE_HOST against another test run on the same machine."""
+    with socket.socket() as lock:
+        wait("no other run uses the fixture addresses", lambda: lock.bind((FIXTURE_HOST, LOCK_PORT)) is None)
+        yield
+
+
+def cluster_nodes(directory, *flags):
+    """The servers for `directory`/node1 to node3. Tests reach them on an ephemeral port, and peers on a fixed one."""
+    secret = os.path.join(directory, "secret")
+    with open(os.open(secret, os.O_WRONLY | os.O_CREAT, 0o600), "w") as f:
+        f.write(CLUSTER_SECRET)
+    nodes = []
+    for number, port in enumerate(NODE_PORTS, 1):
+        own = ["--cluster-secret-file", secret]
+        for key in ("cluster.address", "server.aliases"):
+            own += ["--set", f"{key}={FIXTURE_HOST}:{port}"]
+        if number > 1:
+            own += ["--join", f"{FIXTURE_HOST}:{NODE_PORTS[0]}"]
+        nodes.append(Server(*FLAGS, *flags, *own, data=os.path.join(directory, f"node{number}")))
+    return nodes
+
+
+def leader_of(nodes):
+    """Waits until one of the running nodes is the leader and all of them serve topics."""
+
+    def find():
+        alive = [node for node in nodes if node.process.poll() is None]
+        reports = [call(node, "GET", API + "nodes") for node in alive]
+        for node in alive:
+            call(node, "GET", QUEUE + "groups")
+        leaders = [node for node, report in zip(alive, reports) if report["self"] == report["leader"]]
+        return len({report["leader"] for report in reports}) == 1 and leaders
+
+    return wait("the cluster has a leader", find)[0]
+
+
+@contextlib.contextmanager
+def running(nodes):
+    """Starts the nodes together, because a node may not become ready without a quorum."""
+    try:
+        with concurrent.futures.ThreadPoolExecutor(len(nodes)) as pool:
+            list(pool.map(lambda node: node.start(WAIT_S), nodes))
+        if len(nodes) > 1:
+            leader_of(nodes)
+        yield nodes
+    finally:
+        for node in nodes:
+            if node.process and node.process.poll() is None:
+                node.kill()
+
+
+@contextlib.contextmanager
+def open_case(path):
+    """Runs the servers of a fixture case on a temporary copy of its data."""
+    with tempfile.TemporaryDirectory(prefix="belfry-e2e-") as directory, contextlib.ExitStack() as stack:
+        shutil.copytree(path, directory, dirs_exist_ok=True)
+        data, backup = os.path.join(directory, "data"), os.path.join(directory, "backup.tar")
+        if os.path.exists(backup):
+            done = subprocess.run([BINARY, "restore", backup, "--data", data], capture_output=True, text=True)
+            check(done.returncode == 0, f"restore: {done.stdout}{done.stderr}")
+        if os.path.exists(data):
+            nodes = [Server(*FLAGS, data=data)]
+        else:
+            stack.enter_context(fixture_addresses())
+            nodes = cluster_nodes(directory)
+        yield stack.enter_context(running(nodes))
+
+
+def cases(name):
+    """Yields the path and the contents of answers.json for each release that has this case."""
+    paths = sorted(glob.glob(os.path.join(RELEASES, "*", name)))
+    check(paths, f"no release has the case {name}")
+    for path in paths:
+        with open(os.path.join(path, "answers.json")) as f:
+            yield path, json.load(f)
+
+
+def compare(found, expected, when):
+    for what, answer in expected.items():
+        now = json.loads(json.dumps(found[what]))
+        check(now == answer, f"{when}, {what}:\n{json.dumps(now)[:1500]}\nwas\n{json.dumps(answer)[:1500]}")
+
+
+def check_answers(server, fixture, when):
+    expected = dict(fixture["answers"])
+    if time.time() > fixture["written_ms"] / 1000 + DELIVERY_LOG_S:
+        del expected["deliveries"]
+    compare(case_answers(server, fixture), expected, when)
+
+
+def check_span_counts(server, fixture):
+    wait(
+        f"span counts resume at {fixture['resumed_span_counts']}",
+        lambda: resumed_span_counts(server, fixture) == fixture["resumed_span_counts"],
+    )
+
+
+class Writes:
+    """Writes each kind of data without changing the fixture's answers, and checks that it can be read back."""
+
+    TENANT = {"X-Scope-OrgID": "later"}
+
+    def __init__(self):
+        self.written = []  # (name, time in ms)
+
+    def add(self, server, name):
+        now_ms = int(time.time() * 1000)
+        now_ns = str(now_ms * 10**6)
+        sample = {"metric": {"__name__": name}, "values": [1], "timestamps": [now_ms]}
+        call(server, "POST", "/api/v1/import", sample, 204, **self.TENANT)
+        stream = {"stream": {"app": name}, "values": [[now_ns, name]]}
+        call(server, "POST", "/loki/api/v1/push", {"streams": [stream]}, 204, **self.TENANT)
+        span = {"traceId": f"{now_ms:032x}", "spanId": "1" * 16, "name": name}
+        span |= {"startTimeUnixNano": now_ns, "endTimeUnixNano": now_ns}
+        call(server, "POST", "/v1/traces", {"resourceSpans": [{"scopeSpans": [{"spans": [span]}]}]}, **self.TENANT)
+        call(server, "POST", API + "dashboards", {"format": 1, "title": name, "panels": []}, **self.TENANT)
+        # The fixture may have left this transaction open. Unless it has timed out already, this aborts it.
+        transaction = QUEUE + "transactions/cashier"
+        epoch = call(server, "POST", transaction, {"on_open": "cancel"})["epoch"]
+        call(server, "POST", f"{transaction}/topics/payments?epoch={epoch}", {"value": name})
+        call(server, "POST", f"{transaction}/commit?epoch={epoch}", None, 204)
+        self.written.append((name, now_ms))
+
+    def check(self, server, fixture):
+        def read(path):
+            return call(server, "GET", path, **self.TENANT)
+
+        names = [name for name, _ in self.written]
+        for name, at_ms in self.written:
+            check(instant_query(server, name, at_ms / 1000 + 1, "later"), f"the sample {name} is missing")
+            lines = read("/loki/api/v1/query_range?" + urllib.parse.urlencode({"query": f'{{app="{name}"}}'}))
+            check([v[1] for s in lines["data"]["result"] for v in s["values"]] == [name], f"log lines: {lines}")
+            spans = read(f"/jaeger/api/traces/{at_ms:032x}")["data"][0]["spans"]
+            check([span["operationName"] for span in spans] == [name], f"spans: {spans}")
+        titles = [row["title"] for row in read(API + "dashboards")["dashboards"]]
+        check(sorted(titles) == sorted(names), f"dashboards: {titles}")
+        values = [r["value"] for r in records(server, "payments")]
+        check(values == [r["value"] for r in fixture["answers"]["committed records"]] + names, f"payments: {values}")
+
+
+def check_single_server(case):
+    for path, fixture in cases(case):
+        with open_case(path) as (server,):
+            check_answers(server, fixture, f"{path}, first start")
+            if "resumed_span_counts" in fixture:
+                check_span_counts(server, fixture)
+            writes = Writes()
+            writes.add(server, "after_upgrade")
+            writes.check(server, fixture)
+            check(server.stop(WAIT_S) == 0, "\n".join(server.output[-20:]))
+            server.start(WAIT_S)
+            check_answers(server, fixture, f"{path}, second start")
+            writes.check(server, fixture)
+
+
+def test_a_cleanly_stopped_directory_opens():
+    check_single_server("stopped")
+
+
+def test_a_directory_after_kill_9_recovers():
+    check_single_server("killed")
+
+
+def test_a_backup_restores():
+    check_single_server("backup")
+
+
+def test_a_three_node_cluster_opens_and_fails_over():
+    for path, fixture in cases("cluster"):
+        with open_case(path) as nodes:
+            writes = Writes()
+            for number, node in enumerate(nodes, 1):
+                eventually(check_answers, node, fixture, f"{path}, node {number}")
+                writes.add(node, f"through_node_{number}")
+            killed = leader_of(nodes)
+            killed.kill()
+            leader = leader_of(nodes)
+            eventually(check_answers, leader, fixture, f"{path}, after the failover")
+            writes.add(leader, "after_failover")
+            killed.start(WAIT_S)
+            leader_of(nodes)
+            for node in nodes:
+                eventually(writes.check, node, fixture)
+            eventually(check_answers, killed, fixture, f"{path}, after rejoining")
+
+
+def test_directories_of_earlier_releases_open():
+    directories = sorted(glob.glob(os.path.join(RELEASES, "*", "data")))
+    check(directories, "no release has a data directory")
+    for data in directories:
+        with open(os.path.join(os.path.dirname(data), "answers.json")) as f:
+            fixture = json.load(f)
         with tempfile.TemporaryDirectory(prefix="belfry-e2e-") as directory:
-            data = os.path.join(directory, "data")
-            shutil.copytree(os.path.join(RELEASES, release, "data"), data)
-            for again in range(2):  # as it was left, and as this version leaves it
-                with Server(*FLAGS, data=data) as s:
-                    now = json.loads(json.dumps(answers(s, kept["begin_s"], kept["keys"])))
-                    for what, answer in kept["answers"].items():
-                        check(
-                            now[what] == answer,
-                            f"{release}, start {again}, {what}:\n{json.dumps(now[what])[:1500]}\nwas\n{json.dumps(answer)[:1500]}",
-                        )
+            copy = shutil.copytree(data, os.path.join(directory, "data"))
+            for start in ("first", "second"):  # as the release left it, then as the current program leaves it
+                with Server(*FLAGS, data=copy) as s:
+                    found = answers(s, fixture["begin_s"], fixture["keys"])
+                    compare(found, fixture["answers"], f"{data}, {start} start")

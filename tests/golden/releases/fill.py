@@ -1,20 +1,31 @@
 #!/usr/bin/env python3
-"""Makes a data directory of the kinds of things that Belfry keeps, and writes down how the version that made it answers.
-
-BELFRY=path/to/belfry python3 tests/golden/releases/fill.py tests/golden/releases/COMMIT
-"""
+"""Writes the fixture cases of a release with that release's binary, and records its answers. See README.md."""
+import concurrent.futures
+import glob
+import http.server
 import json
 import os
 import shutil
+import socket
 import subprocess
 import sys
+import tempfile
+import threading
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "e2e"))
+import releases_test  # noqa: E402
 from harness import BINARY, Server, check, encode_series, snappy  # noqa: E402
-from releases_test import API, FLAGS, PASSWORD, TRACES, answers, call  # noqa: E402
+from releases_test import API, FIXTURE_HOST, FLAGS, PASSWORD, QUEUE, TRACES, WAIT_S, call, records, wait  # noqa: E402
 
 NEVER = 4102444800000  # 2100
+HOST_NAME = "belfry-fixture"
+WEBHOOK_PORT = 21540
+KAFKA_PORTS = {"stopped": 21541, "killed": 21542, "cluster": 21543}
+# A backup omits the span counts, and a cluster may skip their last sample while it has no leader to write it.
+RESUMES_SPAN_COUNTS = ("stopped", "killed")
+# Segments are preallocated, and a killed server does not truncate them.
+SMALL_SEGMENTS = ("--set", "journal.segment_bytes=1MiB", "--set", "journal.block_bytes_max=256KiB")
 
 
 def write(server, tenant, series):
@@ -28,13 +39,6 @@ def belfry(server, *words, text=None):
     done = subprocess.run([BINARY, *words, "--data", server.data], input=text, capture_output=True, text=True)
     check(done.returncode == 0, f"{words}: {done.stdout} {done.stderr}")
     return done.stdout
-
-
-def until(what, ask):
-    end = time.monotonic() + 30
-    while not ask():
-        check(time.monotonic() < end, what)
-        time.sleep(0.05)
 
 
 def samples(server, begin_ms):
@@ -61,7 +65,7 @@ def samples(server, begin_ms):
 
 
 def lines(server, begin_s):
-    """Lines of several kinds with what came with them, of two tenants."""
+    """Log lines in several formats, with structured metadata, for two tenants."""
     for tenant, hosts in (("default", ("a", "b")), ("shop", ("till",))):
         for n, host in enumerate(hosts):
             values = []
@@ -95,7 +99,7 @@ def attributes(**values):
 
 
 def spans(server, begin_s):
-    """Traces of two services and two tenants, with events, links and errors, and the body of a request."""
+    """Traces of two services and two tenants, with events, links and errors, and a request body."""
     for i, trace in enumerate(TRACES):
         begin_ns = (begin_s + 60 * i) * 10**9 + i * 1_000_003
         resources = []
@@ -123,25 +127,56 @@ def spans(server, begin_s):
     check(status == 204, f"a body: HTTP {status} {answer}")
 
 
-def topics(server):
-    """Records with keys and headers, a transaction, a topic that keeps the newest of each key, and a position."""
-    ask = lambda method, path, body, status=200: call(server, method, f"{API}queue/{path}", body, status)
-    ask("POST", "topics", {"name": "orders", "partitions": 3})
-    ask("POST", "topics", {"name": "rooms", "settings": {"cleanup.policy": "compact"}})
-    ask("POST", "topics/orders/records", [{"key": f"k{i}", "value": f"order {i}"} for i in range(30)])
-    ask("POST", "topics/rooms/records", [{"key": f"r{i % 5}", "value": f"{i} degrees"} for i in range(40)])
-    epoch = f"?epoch={ask('POST', 'transactions/till', {})['epoch']}"
-    ask("POST", f"transactions/till/topics/orders{epoch}", {"partition": 0, "value": "sold"})
-    positions = [{"topic": "orders", "partition": 0, "offset": 2}]
-    ask("POST", f"transactions/till/positions{epoch}", {"group": "readers", "positions": positions}, 204)
-    ask("POST", f"transactions/till/commit{epoch}", None, 204)
+def transaction(server, name, topic, new_records, outcome, positions=None):
+    """`outcome` is "commit", "cancel", or None to leave the transaction open."""
+    path = f"{QUEUE}transactions/{name}"
+    epoch = call(server, "POST", path, {"timeout_ms": 900_000})["epoch"]
+    call(server, "POST", f"{path}/topics/{topic}?epoch={epoch}", new_records)
+    if positions:
+        call(server, "POST", f"{path}/positions?epoch={epoch}", {"group": "readers", "positions": positions}, 204)
+    if outcome:
+        call(server, "POST", f"{path}/{outcome}?epoch={epoch}", None, 204)
+
+
+def kcat(broker, *arguments, text=""):
+    subprocess.run(
+        ["kcat", "-b", broker, *arguments], input=text, text=True, capture_output=True, check=True, timeout=60
+    )
+
+
+def topics(server, broker):
+    """Records from HTTP and Kafka clients, committed and aborted transactions, group offsets and compacted topics."""
+    compact = {"cleanup.policy": "compact", "min.cleanable.dirty.ratio": "0", "delete.retention.ms": str(NEVER)}
+    for topic in (
+        {"name": "orders", "partitions": 3},
+        {"name": "payments"},
+        {"name": "rooms", "settings": {"cleanup.policy": "compact"}},
+        {"name": "settings", "settings": compact},
+    ):
+        call(server, "POST", QUEUE + "topics", topic)
+    for topic, new_records in {
+        "orders": [{"key": f"k{i}", "value": f"order {i}", "headers": {"till": str(i % 2)}} for i in range(30)],
+        "rooms": [{"key": f"r{i % 5}", "value": f"{i} degrees"} for i in range(40)],
+        "settings": [{"key": f"s{i % 5}", "value": f"version {i}"} for i in range(40)] + [{"key": "s0", "value": None}],
+    }.items():
+        call(server, "POST", f"{QUEUE}topics/{topic}/records", new_records)
+    for outcome, offset in (("commit", 2), ("cancel", 5)):
+        positions = [{"topic": "orders", "partition": 0, "offset": offset}]
+        transaction(server, "till", "orders", {"partition": 0, "value": outcome}, outcome, positions)
+    for i, outcome in enumerate(("commit", "cancel", "commit")):
+        transaction(server, "cashier", "payments", [{"value": f"{outcome} {i}{part}"} for part in "ab"], outcome)
+    kcat(broker, "-P", "-t", "payments", "-z", "zstd", "-X", "enable.idempotence=true", text="idempotent\n" * 20)
+    kcat(broker, "-P", "-t", "payments", "-X", "transactional.id=kcat", text="transactional\n")
+    kcat(broker, "-G", "auditors", "-e", "-X", "auto.offset.reset=earliest", "orders")
 
 
 def definitions(server):
-    method = {"name": "hook", "type": "WEBHOOK", "address": "http://127.0.0.1:9/nobody"}
+    method = {"name": "hook", "type": "WEBHOOK", "address": f"http://{FIXTURE_HOST}:{WEBHOOK_PORT}/"}
     made = call(server, "POST", API + "notification-methods", method, 201)
+    actions = {"alarm_actions": [made["id"]], "ok_actions": [made["id"]]}
+    too_warm = {"expression": "last(now_temperature) > 30", "match_by": ["host"], "severity": "HIGH", **actions}
     for body in (
-        {"name": "too warm", "expression": "last(now_temperature) > 30", "match_by": ["host"], "severity": "HIGH"},
+        {"name": "too warm", **too_warm},
         {"name": "absent", "language": "promql", "expression": "absent(nothing_at_all)", "interval_ms": 1000},
         {"name": "told", "expression": "max(cpu{host=web}) > 90 times 3", "alarm_actions": [made["id"]]},
     ):
@@ -156,36 +191,154 @@ def definitions(server):
     call(server, "POST", API + "dashboards", {"format": 1, "title": "Rooms", "panels": [panel]})
 
 
-def main():
-    target = sys.argv[1]
-    data = os.path.join(target, "data")
-    shutil.rmtree(data, ignore_errors=True)
+def alarms(server):
+    """Makes an alarm fire, resolve and fire again, with notifications."""
+
+    def has_state(name, state):
+        return any(a["name"] == name and a["state"] == state for a in call(server, "GET", API + "alarms")["alarms"])
+
+    for value in (20, 35, 20, 40):
+        write(server, "default", [({"__name__": "now_temperature", "host": "a"}, [(int(time.time() * 1000), value)])])
+        wait("the alarm changes state", lambda: has_state("too warm", "ALARM" if value > 30 else "OK"))
+    wait("the PromQL alarm fires", lambda: has_state("absent", "ALARM"))
+    wait("notifications are sent", lambda: len(call(server, "GET", API + "deliveries?status=sent")["deliveries"]) >= 3)
+
+
+def fill(nodes, broker):
+    """Writes every kind of data through the first node, and returns what is needed to query it."""
+    server = nodes[0]
     begin_s = int(time.time()) // 3600 * 3600 - 7200
-    with Server(*FLAGS, data=data) as s:
-        samples(s, begin_s * 1000)
-        lines(s, begin_s)
-        spans(s, begin_s)
-        topics(s)
-        definitions(s)
-        for value in (20, 35, 20, 40):  # rings, ends, rings
-            write(s, "default", [({"__name__": "now_temperature", "host": "a"}, [(int(time.time() * 1000), value)])])
-            state = "ALARM" if value > 30 else "OK"
-            alarms = lambda: call(s, "GET", API + "alarms")["alarms"]
-            until(state, lambda: any(a["name"] == "too warm" and a["state"] == state for a in alarms()))
-        until("absent", lambda: any(a["name"] == "absent" and a["state"] == "ALARM" for a in alarms()))
-        belfry(
-            s, "user", "add", "ann", "--project", "shop", "--role", "monasca-user", "--password-stdin", text=PASSWORD
-        )
-        keys = {scope: belfry(s, "keys", "create", scope, "--scope", scope).split()[-1] for scope in ("read", "ingest")}
-    # asked after a restart, when all of it comes from files
-    with Server(*FLAGS, data=data) as s:
-        kept = {"begin_s": begin_s, "keys": keys, "answers": answers(s, begin_s, keys)}
+    samples(server, begin_s * 1000)
+    lines(server, begin_s)
+    spans(server, begin_s)
+    spans_written_s = time.time()
+    topics(server, broker)
+    definitions(server)
+    alarms(server)
+    user = ("ann", "--project", "shop", "--role", "monasca-user", "--password-stdin")
+    belfry(server, "user", "add", *user, text=PASSWORD)
+    keys = {
+        scope: belfry(server, "keys", "create", scope, "--scope", scope).split()[-1] for scope in ("read", "ingest")
+    }
+    wait("both topics are compacted", lambda: len(records(server, "rooms") + records(server, "settings")) == 10)
+    for node in nodes:
+        wait("each node has compacted", lambda: len(glob.glob(f"{node.data}/topics/compacted-*-0")) == 2)
+    call(server, "POST", QUEUE + "topics/rooms/records", {"key": "r0", "value": "not compacted yet"})
+    # A periodic checkpoint of the span counts, so that the killed server has one too.
+    checkpoint = os.path.join(server.data, "trends", "counts")
+    wait("span counts are saved", lambda: os.stat(checkpoint).st_mtime > spans_written_s + 30)
+    return {"begin_s": begin_s, "counted_s": int(time.time()) - 15, "keys": keys}
+
+
+def snapshot_answers(server, fixture):
+    """Returns the fixture with the running server's answers, which the saved data must reproduce."""
+    fixture = fixture | {"written_ms": int(time.time() * 1000)}
+    return fixture | {"answers": releases_test.case_answers(server, fixture)}
+
+
+def stop(server):
+    check(server.stop(WAIT_S) == 0, "\n".join(server.output[-20:]))
+
+
+def kafka_flags(case):
+    broker = f"{FIXTURE_HOST}:{KAFKA_PORTS[case]}"
+    return broker, ("--set", f"kafka.listen={broker}")
+
+
+def write_stopped_and_backup(work):
+    broker, flags = kafka_flags("stopped")
+    with Server(*FLAGS, *SMALL_SEGMENTS, *flags, data=f"{work}/stopped/data") as server:
+        fixture = snapshot_answers(server, fill([server], broker))
+        belfry(server, "backup", f"{work}/backup/backup.tar")
+        backup = fixture | {"written_ms": int(time.time() * 1000)}
+        stop(server)
+    return {"backup": backup, "stopped": fixture | {"written_ms": int(time.time() * 1000)}}
+
+
+def write_killed(work):
+    broker, flags = kafka_flags("killed")
+    with Server(*FLAGS, *SMALL_SEGMENTS, *flags, data=f"{work}/killed/data") as server:
+        fixture = fill([server], broker)
+        transaction(server, "cashier", "payments", {"value": "left open"}, None)
+        fixture = snapshot_answers(server, fixture)
+        # The checkpoint of the span counts does not include this span.
+        now_ns = str(time.time_ns())
+        span = {"traceId": "f" * 32, "spanId": "f" * 16, "name": "GET /items", "kind": 2}
+        span |= {"startTimeUnixNano": now_ns, "endTimeUnixNano": now_ns}
+        resource = {"resource": {"attributes": attributes(service_name="web")}, "scopeSpans": [{"spans": [span]}]}
+        call(server, "POST", "/v1/traces", {"resourceSpans": [resource]})
+        server.kill()
+    check(not glob.glob(f"{server.data}/*/*.mdb"), "the stores were flushed before the kill")
+    return {"killed": fixture | {"written_ms": int(time.time() * 1000)}}
+
+
+def write_cluster(work):
+    broker, flags = kafka_flags("cluster")
+    nodes = releases_test.cluster_nodes(f"{work}/cluster", *SMALL_SEGMENTS)
+    nodes[0].flags += flags
+    try:
+        for node in nodes:
+            node.start(WAIT_S)
+        wait("all nodes vote", lambda: call(nodes[0], "GET", API + "nodes")["voters"] == len(nodes))
+        check(releases_test.leader_of(nodes) is nodes[0], "the node with the Kafka port must be the leader")
+        fixture = fill(nodes, broker)
+        belfry(nodes[0], "cluster", "move-leader", "2")  # so that the logs span several terms
+        fixture = snapshot_answers(releases_test.leader_of(nodes), fixture)
+    finally:
+        for node in nodes:
+            if node.process:
+                stop(node)
+    return {"cluster": fixture | {"written_ms": int(time.time() * 1000)}}
+
+
+def save(source, target, fixture):
+    """Copies a case as Git will store it, then checks that the release itself can open the copy."""
+    shutil.rmtree(target, ignore_errors=True)
+    for directory, _, names in os.walk(source):
+        for name in set(names) - {"lock", "server.json", "secret"}:
+            with open(os.path.join(directory, name), "rb") as f:
+                content = f.read()
+            check(os.path.dirname(source).encode() not in content, f"{directory}/{name} contains a local path")
+            copy = os.path.join(target, os.path.relpath(directory, source), name)
+            os.makedirs(os.path.dirname(copy), exist_ok=True)
+            with open(copy, "wb") as f:
+                f.write(content)
+    fixture = json.loads(json.dumps(fixture))
+    with releases_test.open_case(target) as (server, *_):
+        releases_test.check_answers(server, fixture, target)
+        if os.path.basename(target) in RESUMES_SPAN_COUNTS:
+            wait("span counts resume", lambda: releases_test.resumed_span_counts(server, fixture))
+            time.sleep(1)  # for the rest of that interval's samples
+            fixture["resumed_span_counts"] = releases_test.resumed_span_counts(server, fixture)
     with open(os.path.join(target, "answers.json"), "w") as f:
-        json.dump(kept, f, sort_keys=True)
+        json.dump(fixture, f, sort_keys=True)
         f.write("\n")
-    for name in ("lock", "server.json"):
-        if os.path.exists(os.path.join(data, name)):
-            os.remove(os.path.join(data, name))
+
+
+class Webhook(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.send_response(204)
+        self.end_headers()
+
+    def log_message(self, *_):
+        pass
+
+
+def main():
+    check(socket.gethostname() == HOST_NAME, f"nodes store the host name, so it must be {HOST_NAME}: see README.md")
+    fixtures = {}
+    with tempfile.TemporaryDirectory(prefix="belfry-fill-") as work:
+        for case in ("stopped", "killed", "backup", "cluster"):
+            os.mkdir(os.path.join(work, case))
+        with releases_test.fixture_addresses(), http.server.HTTPServer((FIXTURE_HOST, WEBHOOK_PORT), Webhook) as hook:
+            threading.Thread(target=hook.serve_forever, daemon=True).start()
+            with concurrent.futures.ThreadPoolExecutor() as pool:
+                for job in [pool.submit(f, work) for f in (write_stopped_and_backup, write_killed, write_cluster)]:
+                    fixtures |= job.result()
+            hook.shutdown()
+        for case, fixture in fixtures.items():
+            save(os.path.join(work, case), os.path.join(sys.argv[1], case), fixture)
 
 
 if __name__ == "__main__":
