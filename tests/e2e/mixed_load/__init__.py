@@ -1,0 +1,1 @@
+"""The workloads of mixed_load_test.py, one module for each part of the product."""
