@@ -19,7 +19,8 @@ from private_names import Names, reaches
 
 INCLUDE = re.compile(r"^#include [<\"].*?[>\"]", re.M)
 UNKNOWN_NAMES = re.compile(r"^(#define|using enum) ", re.M)
-HEAVY_HEADERS = ("<httplib.h>", "<CLI/CLI.hpp>", "<nlohmann/json.hpp>", "<fmt/format-inl.h>")
+# libraries that take long to compile, and zlib, which defines the macro FAR
+ISOLATED_HEADERS = ("<httplib.h>", "<CLI/CLI.hpp>", "<nlohmann/json.hpp>", "<fmt/format-inl.h>", "<zlib.h>")
 # argument-dependent lookup prefers their std::quoted to a function of ours with that name
 DECLARE_QUOTED = {"#include <filesystem>", "#include <iomanip>"}
 INCLUDE_ROOTS = ("src", "tests")
@@ -33,7 +34,7 @@ class Source:
     lines: int
     names: Names
     includes: list[str]
-    alone: bool  # it defines names that the scanner cannot list, or includes a heavy library
+    alone: bool  # it defines names that the scanner cannot list, or includes one of ISOLATED_HEADERS
     wrapped: bool  # a test outside any named namespace: it gets a namespace of its own and collides with nothing
     headers: set[str] = field(default_factory=set)  # the project's headers that it includes, directly or not
     rivals: set[str] = field(default_factory=set)  # other headers, which would collide with or hide one of its names
@@ -86,7 +87,7 @@ def from_root(include: str, path: str) -> str:
 def read_source(path: str) -> Source:
     text = Path(path).read_text(encoding="utf-8")
     includes = [from_root(line, path) for line in INCLUDE.findall(text)]
-    alone = bool(UNKNOWN_NAMES.search(text)) or any(line.endswith(HEAVY_HEADERS) for line in includes)
+    alone = bool(UNKNOWN_NAMES.search(text)) or any(line.endswith(ISOLATED_HEADERS) for line in includes)
     names = private_names.scan(text)
     wrapped = path.endswith(("_test.cpp", FUZZ_SUFFIX)) and not re.search(r"^namespace \w[\w:]* \{", text, re.M)
     if wrapped:

@@ -11,7 +11,12 @@ import parallel
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 CRASH_TESTS = ("crash_test", "alarms_crash_test")  # programs of their own, with rounds
-LONG = ("torture_test", "any_node_test", "kafka_faults_test")  # started first, so that they do not end last
+LONG = (
+    "torture_test",
+    "any_node_test",
+    "kafka_faults_test",
+    "mixed_load_test",
+)  # started first, so that they do not end last
 BUILDS = ("package_test",)  # needs what `make package-test` builds
 # What `--any-node` leaves out: modules and tests that are not about what a server answers.
 ONE_SERVER = {
@@ -22,6 +27,8 @@ ONE_SERVER = {
     "any_node_test": "runs this",
     "kafka_faults_test": "Kafka's clients ask the node that leads by themselves",
     "manual_test": "runs the examples for a single node",
+    "mixed_load_test": "starts clusters itself",
+    "test_a_three_node_cluster_opens_and_fails_over": "starts a cluster itself",
     "released_test": "asks the program, not a server",
     "proxy_test": "a server recognizes a proxy by its process; here that is three_nodes.py",
     "machine_test": "takes memory and files away from one process",
