@@ -89,7 +89,7 @@ TEST_CASE("nodes of different clusters, and one at another's address, are refuse
     CHECK(eventually([&] { return two.error_of(1).find("different clusters") != std::string::npos; }));
     LinkedNode three(greeting_of(3));
     three.links().set_peers({{2, one.address()}});
-    CHECK(eventually([&] { return three.error_of(2).find("node 1 answers") != std::string::npos; }));
+    CHECK(eventually([&] { return three.error_of(2).find("reached node 1") != std::string::npos; }));
     LinkedNode old([] {
         Greeting greeting = greeting_of(4);
         greeting.formats = {7, 9};

@@ -120,5 +120,5 @@ TEST_CASE("settings of an outside broker come from a file, and a wrong one is na
         open("# ours\n security.protocol = SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.username=a\nsasl.password=b=c\n")
             .ok());
     CHECK(open("no.such.thing=1\n").error().message.find("client.properties:1: no.such.thing") != std::string::npos);
-    CHECK(open("\nword\n").error().message.find(":2: name=value") != std::string::npos);
+    CHECK(open("\nword\n").error().message.find(":2: expected name=value") != std::string::npos);
 }
