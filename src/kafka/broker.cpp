@@ -75,6 +75,7 @@ Result<queue::Ticket> Broker::append(std::string record) {
     queue::Append append;
     append.topic = *changes_topic_;
     append.expected_epoch = epoch_;
+    append.admission = queue::Admission::metadata;
     append.payload = std::move(record);
     return queue_.append(std::move(append));
 }

@@ -259,6 +259,7 @@ Status Partition::end_transaction(int64_t producer_id, int16_t epoch, bool commi
         record.topic = queue_topic_;
         record.partition = number_;
         record.expected_epoch = epoch_;
+        record.admission = queue::Admission::metadata;
         record.payload = make_marker(producer_id, epoch, committed, time_ms);
         ticket = TRY(queue_.append(std::move(record)));
     }

@@ -170,7 +170,7 @@ struct Queue::Impl {
     Status skip_to(uint32_t place, uint64_t offset);
     /// Writes all positions of groups anew, so that what was written before may be forgotten.
     Status renew_groups();
-    [[nodiscard]] Status check_global(uint64_t more_bytes) const;
+    [[nodiscard]] Status check_global(uint64_t more_bytes, Admission admission = Admission::normal) const;
     [[nodiscard]] Status check_lag(const PartitionState& partition) const;
     [[nodiscard]] int64_t lag_ms(const ConsumerState& consumer, const PartitionState& partition) const;
     /// Runs `command` on the writer's thread and returns when done; not at all when closing.

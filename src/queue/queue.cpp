@@ -13,6 +13,7 @@ namespace {
 constexpr char PARTITION_MARK = '/';
 constexpr std::string_view GROUPS_PARTITION = "/groups";  // no topic's
 constexpr uint32_t NO_TOPIC = UINT32_MAX;
+constexpr uint64_t METADATA_RESERVE_DIVISOR = 4;  // metadata leaves a quarter of disk_reserve_bytes free
 
 std::pair<std::string_view, uint32_t> topic_and_number(std::string_view partition) {
     const size_t mark = partition.rfind(PARTITION_MARK);
@@ -312,11 +313,13 @@ Status Queue::Impl::check_lag(const PartitionState& partition) const {
     return {};
 }
 
-Status Queue::Impl::check_global(uint64_t more_bytes) const {
+Status Queue::Impl::check_global(uint64_t more_bytes, Admission admission) const {
     if (closing) return make_error(Code::unavailable, "the queue is closing");
     if (failed) return make_error(Code::unavailable, "the WAL has failed; restart to recover");
     if (follows) return make_error(Code::unavailable, "this node is not the leader: send writes to the leader");
-    if (disk_guard == DiskGuard::full) {
+    const bool uses_reserve =
+        admission == Admission::metadata && disk.free_bytes >= config.disk_reserve_bytes / METADATA_RESERVE_DIVISOR;
+    if (disk_guard == DiskGuard::full && !uses_reserve) {
         refused_disk.add();
         return make_error(Code::try_again, "the disk is full ({} bytes free): free space or shorten retention",
                           disk.free_bytes);
@@ -372,7 +375,7 @@ Result<Ticket> Queue::append(Append record) {
     {
         const std::lock_guard lock(m.mutex);
         taken.place = TRY(m.route(taken.record));
-        auto allowed = m.check_global(bytes);
+        auto allowed = m.check_global(bytes, taken.record.admission);
         if (allowed.ok()) allowed = m.check_lag(m.partitions[taken.place]);
         if (!allowed.ok()) {
             ++m.refused;

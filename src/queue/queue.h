@@ -29,7 +29,7 @@ struct QueueConfig {
     bool own_topics = true;                         // false: all topics are users'
     int64_t topic_retention_ms = 7 * 86'400'000LL;  // users' topics
     uint64_t topic_retention_bytes = UINT64_MAX;    // the same, all together
-    double disk_low_ratio = 0.85;                   // used; from here only what consumers need is kept
+    double disk_low_ratio = 0.85;                   // used; from here built-in topics keep only what consumers need
     double disk_full_ratio = 0.95;                  // used; from here appends are refused
     uint64_t disk_reserve_bytes = 64ULL << 20;      // free; appends are refused below this whatever the ratio
     uint64_t trim_bytes = 1ULL << 20;               // an open segment that nobody needs is dropped above this size
@@ -53,6 +53,12 @@ struct Record {
 };
 using RecordPtr = std::shared_ptr<const Record>;
 
+/// Which limits can reject an append.
+enum class Admission {
+    normal,
+    metadata,  // still accepted on a full disk, which deleting a topic or shortening its retention has to free
+};
+
 struct Append {
     static constexpr uint32_t ANY_PARTITION = UINT32_MAX;
 
@@ -66,6 +72,7 @@ struct Append {
     /// Of the topic. ANY_PARTITION: records of one key go to one partition, those without a key to each in turn.
     uint32_t partition = ANY_PARTITION;
     std::string key;
+    Admission admission = Admission::normal;
 };
 
 /// Tells when an accepted record is durable. Cheap to copy.

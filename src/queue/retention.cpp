@@ -36,7 +36,9 @@ void Queue::Impl::check_disk() {
     if (guard == DiskGuard::full)
         log_error("queue", "disk is full; rejecting writes", {{"free_bytes", space->free_bytes}});
     else if (guard == DiskGuard::low)
-        log_warn("queue", "disk is almost full; the WAL retains only what stores need",
+        log_warn("queue",
+                 config.own_topics ? "disk is almost full; the WAL retains only what stores need"
+                                   : "disk is almost full; producers will be rejected when it is full",
                  {{"free_bytes", space->free_bytes}});
     else
         log_info("queue", "disk space recovered", {{"free_bytes", space->free_bytes}});
@@ -71,8 +73,9 @@ bool Queue::Impl::is_kept(const LogPart& part, uint64_t newer_bytes, Cheap cheap
                 part.newest_ms > now_ms - wants.keep_ms)
                 return true;
         }
-        if (low) continue;
         const bool built_in = is_own(partition);
+        // Stores have a copy of a built-in topic's records. For a user topic, the log is the only copy.
+        if (low && built_in) continue;
         const int64_t keep_ms =
             built_in ? config.retention_ms : topics[partition.topic].keep_ms.value_or(config.topic_retention_ms);
         if (keep_ms > 0 && part.newest_ms > now_ms - keep_ms &&
@@ -105,7 +108,7 @@ void Queue::Impl::mark_flushes(const std::vector<LogPart>& parts) {
             }
             const bool alone = consumer->options.saves_cheaply && held_alone > config.trim_bytes;
             if (alone || held > config.unstored_bytes_max ||
-                (disk_guard != DiskGuard::ok && held > config.trim_bytes)) {
+                (disk_guard != DiskGuard::ok && is_own(partition) && held > config.trim_bytes)) {
                 if (!consumer->flush_wanted) consumer->arrived.notify_all();
                 consumer->flush_wanted = true;
             }

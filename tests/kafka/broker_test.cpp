@@ -63,3 +63,30 @@ TEST_CASE("a start knows what many producers have sent") {
     for (const int64_t id : {int64_t{0}, COUNT / 2, COUNT - 1})
         CHECK(send(*b.topic("a")->partitions[0], batch_of(id, 0, 0, 1)) == at(static_cast<uint64_t>(id)));
 }
+
+TEST_CASE("disk pressure deletes no topic records, and a full disk rejects producers but not a deletion") {
+    KafkaBroker b;
+    b.fill("a", 2 << 20);
+    b.settings.disk_low_ratio = 0;
+    b.restart(true);
+    const auto housekeep = [&] {
+        b.queue->start_retention();
+        b.queue->housekeep_now();
+        b.broker->tick();
+        b.queue->housekeep_now();
+    };
+    housekeep();
+    REQUIRE(b.queue->snapshot().disk_guard == queue::DiskGuard::low);
+    CHECK(b.topic("a")->partitions[0]->begin() == 0);
+    CHECK(send(*b.topic("a")->partitions[0], batch_of(-1, -1, -1, 1)) == at(64));
+
+    b.settings.disk_full_ratio = 0;
+    b.restart(true);
+    housekeep();
+    CHECK(b.topic("a")->partitions[0]->begin() == 0);
+    CHECK(send(*b.topic("a")->partitions[0], batch_of(-1, -1, -1, 1)).first == Fault::not_enough_replicas);
+    CHECK(b.broker->save_offsets({"default", "g"}, {{{b.topic("a")->info.id, 0}, {.offset = 1, .metadata = ""}}}).ok());
+    CHECK(b.broker->remove_topic("default", "a").ok());
+    housekeep();
+    CHECK(b.queue->snapshot().log_used_bytes < 1 << 20);
+}

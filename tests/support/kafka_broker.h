@@ -10,6 +10,7 @@ struct KafkaBroker {
     std::shared_ptr<MemoryLog::Disk> disk = std::make_shared<MemoryLog::Disk>();
     ManualClock clock{1'700'000'000'000};
     kafka::KafkaConfig config;
+    queue::QueueConfig settings{.own_topics = false, .disk_reserve_bytes = 0};
     std::unique_ptr<queue::Queue> queue;
     std::unique_ptr<kafka::Broker> broker;
 
@@ -19,9 +20,6 @@ struct KafkaBroker {
     KafkaBroker& operator=(const KafkaBroker&) = delete;
 
     void start() {
-        queue::QueueConfig settings;
-        settings.own_topics = false;
-        settings.disk_reserve_bytes = 0;
         queue = queue::Queue::open(std::make_unique<MemoryLog>(disk), clock, settings).value();
         broker = kafka::Broker::open(*queue, clock, config).value();
     }
