@@ -51,7 +51,8 @@ Broker::~Broker() {
 
 Result<TopicPtr> Broker::open_topic(const TopicInfo& info, const Topic* before) {
     const uint32_t number = TRY(queue_.open_topic(queue_name(info), info.partitions));
-    queue_.keep_topic(number, keep_ms(info, config_));
+    queue_.keep_topic(number, keep_ms(info, config_),
+                      is_protected(info) ? queue::Eviction::forbidden : queue::Eviction::allowed);
     auto out = std::make_shared<Topic>();
     out->info = info;
     if (before != nullptr) out->partitions = before->partitions;

@@ -151,7 +151,7 @@ Status CompactedWriter::add(const CompactedBatch& batch, uint64_t records) {
     put_le(buffer_, static_cast<uint32_t>(batch.bytes.size()));
     buffer_ += batch.bytes;
     records_ += records;
-    newest_ms_ = std::max(newest_ms_, read_batch_header(batch.bytes).newest_timestamp_ms);
+    newest_ms_ = std::max({newest_ms_, batch.compacted_ms, read_batch_header(batch.bytes).newest_timestamp_ms});
     return buffer_.size() < WRITE_BYTES ? Status() : write_out();
 }
 

@@ -21,6 +21,7 @@ namespace belfry::kafka {
 //   index   (u64 offset | u64 place)*, about one each 64 KiB | u32 CRC-32C
 //
 // Integers are little-endian; a batch has a checksum of its own. Offsets in [begin, end) that no batch has are gone.
+// The relocated records of a topic that is not compacted use the same format, with each batch's append time.
 
 inline constexpr std::string_view COMPACTED_PREFIX = "compacted-";  // then the topic's number, '-', and the partition's
 /// Second names of these files in another directory, for a snapshot. Until the log is copied, too, nothing may leave it.
@@ -42,7 +43,9 @@ class CompactedFile {
     [[nodiscard]] uint64_t begin() const { return begin_; }
     [[nodiscard]] uint64_t end() const { return end_; }
     [[nodiscard]] uint64_t records() const { return records_; }
+    /// The latest record timestamp or `compacted_ms`.
     [[nodiscard]] int64_t newest_ms() const { return newest_ms_; }
+    [[nodiscard]] uint64_t bytes() const { return index_at_; }
     /// Batches that reach behind `offset`, at most about so many bytes, one at least; none: there is nothing more.
     [[nodiscard]] Result<std::vector<queue::RecordPtr>> read(uint64_t offset, uint64_t bytes) const;
     /// All batches in their order, until `visit` returns an error.

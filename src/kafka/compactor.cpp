@@ -17,6 +17,7 @@ namespace {
 constexpr int64_t PAUSE_MS = 15'000;  // between two looks
 constexpr uint64_t READ_BYTES = 4ULL << 20;
 constexpr size_t BATCH_BYTES_MAX = 256UL << 20;  // out of its compression
+constexpr uint64_t RELOCATED_DIVISOR = 4;        // relocated records may take a quarter of kafka.retention_bytes
 
 struct HashOfHash {
     size_t operator()(const Hash128& hash) const { return hash.low; }
@@ -44,6 +45,25 @@ Status each_batch(const Partition& partition,
         }
     }
     return {};
+}
+
+/// The first offset that only the log has.
+uint64_t log_begin(const Partition& partition) {
+    const auto file = partition.compacted().file();
+    return std::max(partition.begin(), file ? file->end() : 0);
+}
+
+/// The size of a partition's records in the log, from the median record size of three batches.
+Result<uint64_t> estimate_log_bytes(const Partition& partition) {
+    const uint64_t from = log_begin(partition);
+    const uint64_t offsets = std::max(partition.stable_end(), from) - from;
+    std::vector<uint64_t> record_bytes;
+    for (const uint64_t quarter : {1U, 2U, 3U}) {
+        const std::vector<queue::RecordPtr> batches = TRY(partition.read(from + offsets * quarter / 4, 1));
+        if (!batches.empty()) record_bytes.push_back(batches[0]->payload.size() / batches[0]->record_count + 1);
+    }
+    std::ranges::sort(record_bytes);
+    return record_bytes.empty() ? 0 : offsets * record_bytes[record_bytes.size() / 2];
 }
 
 }  // namespace
@@ -74,7 +94,7 @@ Result<std::unique_ptr<Compactor>> Compactor::open(Parts parts) {
         if (broker.was_removed(key.topic))
             TRY(out->files_.remove(out->directory_ + "/" + name));
         else
-            TRY(out->load(key, *broker.compacted_place(key)).context("read {}", name));
+            TRY(out->load(key, *(out->places_[key] = broker.compacted_place(key))).context("read {}", name));
     }
     for (const TopicPtr& topic : broker.all_topics())
         if (topic->info.is_compacted()) TRY(out->keep(*topic));
@@ -116,7 +136,84 @@ Status Compactor::run_once(bool all) {
             if (!done.ok()) out = Error(done.error()).context("topic {}, partition {}", topic->info.name, i);
         }
     }
+    TRY(relocate_blockers());
     return out;
+}
+
+Status Compactor::relocate_blockers() {
+    struct Blocker {
+        uint64_t bytes = 0;
+        TopicPtr topic;
+        std::vector<uint32_t> partitions;
+    };
+    std::vector<Blocker> blockers;
+    uint64_t relocated_bytes = 0;
+    for (const TopicPtr& topic : broker_.all_topics()) {
+        if (topic->info.is_compacted()) continue;
+        Blocker blocker{.topic = topic, .partitions = {}};
+        for (uint32_t i = 0; i < topic->partitions.size() && !stopping_; ++i) {
+            const Partition& partition = *topic->partitions[i];
+            if (const auto file = partition.compacted().file()) relocated_bytes += file->bytes();
+            if (!partition.blocks_eviction()) continue;
+            blocker.bytes += TRY(estimate_log_bytes(partition).context("topic {}", topic->info.name));
+            blocker.partitions.push_back(i);
+        }
+        if (!blocker.partitions.empty()) blockers.push_back(std::move(blocker));
+    }
+    std::ranges::sort(blockers, {}, &Blocker::bytes);
+    for (const Blocker& blocker : blockers) {
+        relocated_bytes += blocker.bytes;
+        if (relocated_bytes > broker_.config().retention_bytes / RELOCATED_DIVISOR) break;
+        for (const uint32_t number : blocker.partitions) {
+            const Status done = relocate(*blocker.topic, number);
+            if (done.ok()) continue;
+            (void)files_.remove(path_of({blocker.topic->info.id, number}) + ".tmp").ok();  // the disk may be full
+            return Error(done.error()).context("relocate topic {}, partition {}", blocker.topic->info.name, number);
+        }
+    }
+    return {};
+}
+
+Status Compactor::relocate(const Topic& topic, uint32_t number) {
+    const PartitionKey key{topic.info.id, number};
+    Partition& partition = *topic.partitions[number];
+    const std::shared_ptr<const CompactedFile> before = partition.compacted().file();
+    const uint64_t from = log_begin(partition);
+    const uint64_t to = partition.stable_end();
+    if (to <= from) return {};
+    const int64_t oldest_ms = broker_.clock().settled_ms() - keep_ms(topic.info, broker_.config());
+    const auto writer = TRY(CompactedWriter::open(files_, path_of(key)));
+    uint64_t begin = partition.begin();
+    bool has_batches = false;
+    const auto add = [&](const CompactedBatch& batch) -> Status {
+        if (stopping_) return make_error(Code::unavailable, "the server is shutting down");
+        const uint64_t next = batch.offset + batch.offsets;
+        if (!has_batches && batch.compacted_ms < oldest_ms) begin = std::max(begin, next);
+        if (next <= begin) return {};
+        has_batches = true;
+        return writer->add(batch, read_batch_header(batch.bytes).record_count);
+    };
+    if (before) TRY(before->each(add));
+    TRY(each_batch(partition, from, to, [&](const queue::Record& batch) -> Result<bool> {
+        CompactedBatch moved{.offset = batch.offset,
+                             .offsets = batch.record_count,
+                             .compacted_ms = batch.time_ms,
+                             .bytes = batch.payload};
+        FilteredBatch plain;  // the file has no transaction markers, so its batches belong to no transaction
+        if (read_batch_header(batch.payload).is_transactional()) {
+            auto filtered = filter_batch(batch.payload, 0, BATCH_BYTES_MAX, [](const BatchRecord&) { return true; });
+            if (filtered.ok()) plain = *std::move(filtered);
+        }
+        if (plain.records > 0) moved.bytes = plain.bytes;
+        TRY(add(moved));
+        return true;
+    }));
+    TRY(writer->finish(begin, to));
+    deduplicated_.erase(key);
+    places_[key] = broker_.compacted_place(key);
+    TRY(load(key, partition.compacted()));
+    partition.release_below(to);
+    return {};
 }
 
 void Compactor::drop_removed() {
@@ -124,6 +221,7 @@ void Compactor::drop_removed() {
         if (!broker_.was_removed(one.first.topic)) return false;
         one.second->set_keeper(nullptr);
         broker_.forget_compacted(one.first);
+        deduplicated_.erase(one.first);
         (void)files_.remove(path_of(one.first)).ok();  // else the next start does
         return true;
     });
@@ -165,12 +263,12 @@ Status Compactor::look_at(const Topic& topic, uint32_t number, bool all) {
 
 Status Compactor::expire(const Topic& topic, uint32_t number) {
     const PartitionKey key{topic.info.id, number};
-    if (const auto place = places_.find(key); place != places_.end()) {
+    if (const auto place = places_.find(key); place != places_.end() && place->second->keeper()) {
         place->second->set_keeper(nullptr);
-        places_.erase(place);
         broker_.queue().start_retention();
     }
     const auto file = topic.partitions[number]->compacted().file();
+    if (file) topic.partitions[number]->release_below(file->end());
     const int64_t kept_ms = keep_ms(topic.info, broker_.config());
     if (!file || kept_ms == INT64_MAX || file->newest_ms() >= broker_.clock().settled_ms() - kept_ms) return {};
     topic.partitions[number]->compacted().set_file(nullptr);
@@ -183,6 +281,15 @@ Status Compactor::compact(const Topic& topic, PartitionKey key, Partition& parti
     const uint64_t from = std::max(begin, before ? before->end() : 0);
 
     NewestOffsets newest;
+    // A relocated file still has the values that its tombstones delete. They must not outlive the tombstones.
+    if (before && !deduplicated_.contains(key))
+        TRY(before->each([&](const CompactedBatch& batch) {
+            return each_record(batch.bytes, static_cast<int64_t>(batch.offset), BATCH_BYTES_MAX,
+                               [&](const BatchRecord& r) {
+                                   if (r.key && !r.value) newest[hash128(*r.key)] = static_cast<uint64_t>(r.offset);
+                                   return true;
+                               });
+        }));
     uint64_t end = to;
     TRY(each_batch(partition, from, to, [&](const queue::Record& batch) -> Result<bool> {
         if (newest.size() >= keys_max) {
@@ -223,6 +330,7 @@ Status Compactor::compact(const Topic& topic, PartitionKey key, Partition& parti
     }));
     TRY(writer->finish(begin, end));
     compactions.add();
+    deduplicated_.insert(key);
     return load(key, partition.compacted());
 }
 

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 #include <thread>
 
@@ -53,14 +54,18 @@ class Compactor {
     [[nodiscard]] Status compact(const Topic& topic, PartitionKey key, Partition& partition, uint64_t to);
     /// Of a topic that is not compacted any more: what was goes when all of it is too old.
     [[nodiscard]] Status expire(const Topic& topic, uint32_t number);
+    /// Moves small protected topics out of the segments that only they keep from eviction, so that producers are not rejected.
+    [[nodiscard]] Status relocate_blockers();
+    [[nodiscard]] Status relocate(const Topic& topic, uint32_t number);
     void drop_removed();
 
     Broker& broker_;
     FileSystem& files_;
     const std::string directory_;
     const int64_t log_kept_ms_;
-    std::mutex mutex_;                                                // one pass at a time; guards places_
-    std::map<PartitionKey, std::shared_ptr<CompactedPlace>> places_;  // those with a keeper
+    std::mutex mutex_;                                                // one pass at a time; guards the next two
+    std::map<PartitionKey, std::shared_ptr<CompactedPlace>> places_;  // those that have had a keeper or a file
+    std::set<PartitionKey> deduplicated_;  // their file was written by `compact` since the start
     std::atomic<bool> stopping_{false};
     std::thread thread_;
 };

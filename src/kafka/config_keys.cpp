@@ -103,7 +103,8 @@ Keys<KafkaConfig> kafka_keys() {
         duration_key("kafka.retention", {MINUTE, 1000 * YEAR}, &KafkaConfig::retention_ms,
                      "Default topic retention; a topic's retention.ms overrides it."),
         bytes_key("kafka.retention_bytes", {16 * MIB, 1ULL << 50}, &KafkaConfig::retention_bytes,
-                  "Maximum total size of all topics; above it, the oldest records are deleted."),
+                  "Maximum total size of all topics. Above it, the oldest records are deleted, except in topics with "
+                  "their own retention.ms; if those fill it, producers are rejected."),
         bytes_key("kafka.record_bytes_max", {KIB, 32 * MIB}, &KafkaConfig::record_bytes_max,
                   "Maximum size of a record batch as sent; larger batches are rejected."),
         bytes_key("kafka.request_bytes_max", {MIB, GIB}, &KafkaConfig::request_bytes_max,

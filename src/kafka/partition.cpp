@@ -225,6 +225,7 @@ Sent Partition::append(std::string_view batch, const BatchHeader& header, int64_
     record.topic = queue_topic_;
     record.partition = number_;
     record.expected_epoch = epoch_;
+    record.admission = queue::Admission::producer;
     record.payload = batch;
     record.record_count = header.record_count;
     const uint64_t end = queue_.end_offset(queue_topic_, number_);
@@ -296,6 +297,7 @@ uint64_t Partition::begin() const {
 void Partition::set_begin(uint64_t offset) {
     const std::lock_guard lock(mutex_);
     begin_ = std::max(begin_, offset);
+    release_below(begin_);
 }
 
 Result<std::shared_ptr<queue::Consumer>> Partition::keep_from(uint64_t offset, std::string name) {

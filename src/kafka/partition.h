@@ -71,6 +71,10 @@ class Partition {
     [[nodiscard]] Status end_transaction(int64_t producer_id, int16_t epoch, bool committed, int64_t time_ms);
 
     void set_begin(uint64_t offset);
+    /// The log need not retain the records below `offset`.
+    void release_below(uint64_t offset) { queue_.release_below(queue_topic_, number_, offset); }
+    /// Its protected records keep the log above `kafka.retention_bytes`.
+    [[nodiscard]] bool blocks_eviction() const { return queue_.blocks_eviction(queue_topic_, number_); }
     /// Forgets producers that were silent since `oldest_ms`, and what is told of records that are gone.
     void forget_older(int64_t oldest_ms);
     /// To be saved.

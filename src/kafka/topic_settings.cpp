@@ -90,6 +90,10 @@ int64_t keep_ms(const TopicInfo& topic, const KafkaConfig& config) {
     return out < 0 ? INT64_MAX : out;
 }
 
+bool is_protected(const TopicInfo& topic) {
+    return topic.is_compacted() || topic.settings.contains(RETENTION);
+}
+
 int64_t keep_compacted_ms(const TopicInfo& topic, const KafkaConfig& config) {
     if (value_of(topic, CLEANUP, "delete").find("delete") == std::string_view::npos) return INT64_MAX;
     const int64_t out = parse_int(value_of(topic, RETENTION, "")).value_or(config.retention_ms);

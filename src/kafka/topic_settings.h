@@ -26,6 +26,8 @@ struct TopicSetting {
 
 /// How long its records are kept; INT64_MAX: for ever.
 [[nodiscard]] int64_t keep_ms(const TopicInfo& topic, const KafkaConfig& config);
+/// It is compacted or has its own retention.ms, so `kafka.retention_bytes` must not delete its records.
+[[nodiscard]] bool is_protected(const TopicInfo& topic);
 /// Once compacted, records older than this go; INT64_MAX: they stay.
 [[nodiscard]] int64_t keep_compacted_ms(const TopicInfo& topic, const KafkaConfig& config);
 /// How long a compacted topic says that a key is gone.

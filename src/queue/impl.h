@@ -69,6 +69,8 @@ struct PartitionState {
     uint64_t begin = 0;
     uint64_t end = 0;         // durable
     uint64_t live_bytes = 0;  // appended since start
+    uint64_t released_below = 0;
+    bool blocks_eviction = false;  // as of the last housekeeping
     std::vector<std::shared_ptr<ConsumerState>> consumers;
 };
 
@@ -81,9 +83,10 @@ inline constexpr std::string_view CLUSTER_TOPICS[] = {"notified"};
 struct TopicState {
     std::string name;
     std::optional<int64_t> keep_ms;  // other than the queue's
-    bool own = false;                // Belfry's, not a user's
-    std::vector<uint32_t> places;    // of its partitions
-    uint32_t next = 0;               // partition of the next record without a key
+    Eviction eviction = Eviction::allowed;
+    bool own = false;              // Belfry's, not a user's
+    std::vector<uint32_t> places;  // of its partitions
+    uint32_t next = 0;             // partition of the next record without a key
 };
 
 struct Queue::Impl {
@@ -130,6 +133,7 @@ struct Queue::Impl {
     uint64_t log_used_bytes = 0;
     uint64_t log_allocated_bytes = 0;
     uint64_t log_segments = 0;
+    bool rejects_producers = false;            // past `topic_bytes_max`
     static constexpr size_t SYNC_TIMES = 512;  // commit cycles behind p50 and p99
     std::array<int64_t, SYNC_TIMES> sync_times_ns{};
     uint64_t sync_count = 0;
@@ -192,6 +196,12 @@ struct Queue::Impl {
     /// Does anybody need this part of the log, or a retention keep it? `newer_bytes`: it has so many, with those behind it.
     /// Consumers that save cheaply need none when they are asked to. Under the lock.
     [[nodiscard]] bool is_kept(const journal::LogPart& part, uint64_t newer_bytes, Cheap cheap) const;
+    /// Is one of the partition's records in `part`, which end at `end`, within its retention time? Under the lock.
+    [[nodiscard]] bool is_retained(const PartitionState& partition,
+                                   const journal::LogPart& part,
+                                   uint64_t end,
+                                   int64_t now_ms) const;
+    void mark_blockers(const std::vector<journal::LogPart>& parts);
     void mark_flushes(const std::vector<journal::LogPart>& parts);
     void retire(const std::vector<journal::LogPart>& parts);
 };

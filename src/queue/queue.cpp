@@ -330,6 +330,13 @@ Status Queue::Impl::check_global(uint64_t more_bytes, Admission admission) const
                           "the WAL holds {} bytes that stores have not flushed yet (queue.log_bytes_max {})",
                           log_used_bytes, config.log_bytes_max);
     }
+    if (admission == Admission::producer && log_used_bytes > config.topic_bytes_max) {
+        refused_topic_size.add();
+        return make_error(Code::try_again,
+                          "topics hold {} bytes and their oldest records are still within retention.ms: raise "
+                          "kafka.retention_bytes ({}), shorten retention.ms or delete records",
+                          log_used_bytes, config.topic_retention_bytes);
+    }
     if (pending_bytes + more_bytes > config.pending_bytes_max) {
         refused_pending.add();
         return make_error(Code::try_again,

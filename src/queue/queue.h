@@ -28,7 +28,8 @@ struct QueueConfig {
     uint64_t retention_bytes = 1ULL << 30;          // at most this much is kept by retention_ms
     bool own_topics = true;                         // false: all topics are users'
     int64_t topic_retention_ms = 7 * 86'400'000LL;  // users' topics
-    uint64_t topic_retention_bytes = UINT64_MAX;    // the same, all together
+    uint64_t topic_retention_bytes = UINT64_MAX;    // the same, all together; protected topics outlast it
+    uint64_t topic_bytes_max = UINT64_MAX;          // past it producers are rejected
     double disk_low_ratio = 0.85;                   // used; from here built-in topics keep only what consumers need
     double disk_full_ratio = 0.95;                  // used; from here appends are refused
     uint64_t disk_reserve_bytes = 64ULL << 20;      // free; appends are refused below this whatever the ratio
@@ -56,6 +57,7 @@ using RecordPtr = std::shared_ptr<const Record>;
 /// Which limits can reject an append.
 enum class Admission {
     normal,
+    producer,  // also rejected past `topic_bytes_max`
     metadata,  // still accepted on a full disk, which deleting a topic or shortening its retention has to free
 };
 
@@ -180,6 +182,9 @@ struct TopicStatus {
 
 enum class DiskGuard { ok, low, full };
 
+/// Whether `topic_retention_bytes` may delete a topic's records before their retention time has passed.
+enum class Eviction { allowed, forbidden };
+
 struct QueueStatus {
     int64_t oldest_waiting_ms = 0;  // age of the oldest record not yet on disk
     uint64_t pending_records = 0;
@@ -234,7 +239,11 @@ class Queue {
     [[nodiscard]] uint64_t begin_offset(uint32_t topic, uint32_t partition = 0) const;
 
     /// Records of a user's topic are kept so long from now on; 0: no longer than a consumer needs them.
-    void keep_topic(uint32_t topic, int64_t keep_ms);
+    void keep_topic(uint32_t topic, int64_t keep_ms, Eviction eviction = Eviction::allowed);
+    /// Retention no longer covers the records below `offset`: they were deleted, or are stored elsewhere.
+    void release_below(uint32_t topic, uint32_t partition, uint64_t offset);
+    /// The partition has protected records in segments that `topic_retention_bytes` would otherwise delete.
+    [[nodiscard]] bool blocks_eviction(uint32_t topic, uint32_t partition) const;
     /// Records from an offset on, at most about `limit_bytes`, for readers whose place is not kept here. What is gone is left
     /// out; none: there is nothing yet.
     [[nodiscard]] Result<std::vector<RecordPtr>> read(uint32_t topic,

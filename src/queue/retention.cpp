@@ -76,13 +76,55 @@ bool Queue::Impl::is_kept(const LogPart& part, uint64_t newer_bytes, Cheap cheap
         const bool built_in = is_own(partition);
         // Stores have a copy of a built-in topic's records. For a user topic, the log is the only copy.
         if (low && built_in) continue;
-        const int64_t keep_ms =
-            built_in ? config.retention_ms : topics[partition.topic].keep_ms.value_or(config.topic_retention_ms);
-        if (keep_ms > 0 && part.newest_ms > now_ms - keep_ms &&
+        if (!is_retained(partition, part, end, now_ms)) continue;
+        if (topics[partition.topic].eviction == Eviction::forbidden ||
             newer_bytes <= (built_in ? config.retention_bytes : config.topic_retention_bytes))
             return true;
     }
     return false;
+}
+
+bool Queue::Impl::is_retained(const PartitionState& partition,
+                              const LogPart& part,
+                              uint64_t end,
+                              int64_t now_ms) const {
+    const int64_t keep_ms =
+        is_own(partition) ? config.retention_ms : topics[partition.topic].keep_ms.value_or(config.topic_retention_ms);
+    return keep_ms > 0 && part.newest_ms > now_ms - keep_ms && end > partition.released_below;
+}
+
+/// Finds the protected partitions that keep the log above `topic_retention_bytes`, and stops or resumes producers.
+void Queue::Impl::mark_blockers(const std::vector<LogPart>& parts) {
+    const int64_t now_ms = clock.settled_ms();
+    const uint64_t used_bytes = bytes_of(parts);
+    const bool rejects = used_bytes > config.topic_bytes_max;
+    std::string oldest_blocker;
+    {
+        const std::lock_guard lock(mutex);
+        for (PartitionState& partition : partitions)
+            partition.blocks_eviction = false;
+        uint64_t newer_bytes = used_bytes;
+        for (const LogPart& part : parts) {
+            if (newer_bytes <= config.topic_retention_bytes) break;
+            newer_bytes -= part.used_bytes;
+            for (const auto& [id, end] : part.end_offsets) {
+                const auto at = places.find(id);
+                if (at == places.end() || at->second == groups_place) continue;
+                PartitionState& partition = partitions[at->second];
+                const TopicState& topic = topics[partition.topic];
+                if (topic.eviction == Eviction::allowed || !is_retained(partition, part, end, now_ms)) continue;
+                partition.blocks_eviction = true;
+                if (oldest_blocker.empty()) oldest_blocker = topic.name;
+            }
+        }
+        if (std::exchange(rejects_producers, rejects) == rejects) return;
+    }
+    if (rejects)
+        log_error("queue",
+                  "topics exceed kafka.retention_bytes and the oldest segment is still needed; rejecting producers",
+                  {{"bytes", used_bytes}, {"retained_topic", oldest_blocker}});
+    else
+        log_info("queue", "topics are within their size limit again; accepting producers", {{"bytes", used_bytes}});
 }
 
 /// Asks consumers to flush whose stores keep too much of the log alive.
@@ -162,6 +204,7 @@ void Queue::Impl::housekeep() {
     const std::vector<LogPart> parts = log->parts();
     mark_flushes(parts);
     retire(parts);
+    if (config.topic_retention_bytes != UINT64_MAX) mark_blockers(log->parts());
     measure_log();
 }
 

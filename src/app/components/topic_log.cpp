@@ -12,6 +12,11 @@ namespace {
 
 constexpr int64_t MEMBERS_MS = 500;
 
+/// Where producers are rejected. The headroom gives eviction and relocation time to work.
+uint64_t topic_bytes_max(const config::Config& config) {
+    return config.kafka.retention_bytes + config.kafka.retention_bytes / 4 + 2 * config.journal.segment_bytes;
+}
+
 }  // namespace
 
 Status TopicLogComponent::open() {
@@ -21,7 +26,8 @@ Status TopicLogComponent::open() {
     queue.own_topics = false;
     queue.topic_retention_ms = config.kafka.retention_ms;
     queue.topic_retention_bytes = config.kafka.retention_bytes;
-    queue.log_bytes_max = config.kafka.retention_bytes + config.kafka.retention_bytes / 4 + 2 * journal.segment_bytes;
+    queue.topic_bytes_max = topic_bytes_max(config);
+    queue.log_bytes_max = UINT64_MAX;  // metadata and alarm transitions are accepted when producers are not
     std::unique_ptr<journal::Log> log;
     if (shared_.cluster != nullptr)
         log = TRY(open_shared_topics(shared_).context("open topics"));
@@ -61,6 +67,15 @@ Status TopicLogComponent::copy_to(const SnapshotRequest& request) {
 
 void TopicLogComponent::add_status(api::StatusFacts& out) const {
     const queue::QueueStatus q = queue_->snapshot();
+    std::string detail = fmt::format("{} of {} bytes written", q.log_used_bytes, q.log_bytes);
+    if (q.disk_guard == queue::DiskGuard::full)
+        detail += "; rejecting producers: the disk is full";
+    else if (q.log_used_bytes > topic_bytes_max(shared_.config))
+        detail += "; rejecting producers: kafka.retention_bytes is exceeded by records within their retention.ms";
+    out.limits.push_back({.key = "kafka.retention_bytes",
+                          .value = static_cast<double>(shared_.config.kafka.retention_bytes),
+                          .used = static_cast<double>(q.log_used_bytes),
+                          .unit = "bytes"});
     out.stores.push_back({.id = "topics",
                           .title = "Topics",
                           .bytes = q.log_bytes,
@@ -69,7 +84,7 @@ void TopicLogComponent::add_status(api::StatusFacts& out) const {
                           .files = q.log_segments,
                           .series = 0,
                           .samples = 0,
-                          .detail = fmt::format("{} of {} bytes written", q.log_used_bytes, q.log_bytes),
+                          .detail = std::move(detail),
                           .damaged = q.quarantined.size()});
     out.memory.parts.push_back({.title = "topics: buffers", .bytes = q.ring_bytes + q.pending_bytes});
 }
