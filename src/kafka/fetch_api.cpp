@@ -6,6 +6,7 @@ namespace {
 
 constexpr int64_t LATEST = -1;
 constexpr int64_t EARLIEST = -2;
+constexpr int64_t NO_TIMESTAMP = -1;
 constexpr int64_t WAIT_MS_MAX = 60'000;
 constexpr int64_t LOOK_AGAIN_MS = 500;              // whether the server stops
 constexpr uint64_t ANSWER_BYTES_MAX = 16ULL << 20;  // whatever a client asks for: each connection may have one
@@ -24,6 +25,16 @@ struct Wanted {
     uint64_t stable_end = 0;
     std::vector<queue::RecordPtr> records;
 };
+
+/// Stands for offsets without records, such as those that compaction removed, so that the consumer's position passes them.
+queue::RecordPtr gap_batch(uint64_t from, uint64_t to) {
+    auto out = std::make_shared<queue::Record>();
+    out->offset = from;
+    out->record_count = static_cast<uint32_t>(std::min<uint64_t>(to - from, INT32_MAX));
+    out->payload_storage = make_empty_batch(out->record_count, NO_TIMESTAMP);
+    out->payload = out->payload_storage;
+    return out;
+}
 
 /// Reads what is there; true when there is enough to answer.
 bool read_all(std::vector<Wanted>& wanted, uint64_t bytes_min, uint64_t bytes_max, bool only_committed) {
@@ -52,6 +63,7 @@ bool read_all(std::vector<Wanted>& wanted, uint64_t bytes_min, uint64_t bytes_ma
             continue;
         }
         w.records = *std::move(found);
+        if (w.records.empty() || w.records.front()->offset >= readable) w.records = {gap_batch(offset, readable)};
         // the first batch is sent whatever its size, or a reader with small limits would never come past it
         uint64_t taken = 0;
         size_t count = 0;

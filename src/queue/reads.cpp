@@ -35,8 +35,11 @@ Result<std::vector<RecordPtr>> Queue::read(uint32_t topic,
     if (!log) return make_error(Code::unavailable, "the queue is closed");
     const journal::PartitionId id = found->id;
     lock.unlock();
-    const auto slice = TRY(log->read({.partition = id, .offset = offset, .limit_bytes = limit_bytes}));
-    return records_of(slice, topic, partition);
+    while (true) {
+        const auto slice = TRY(log->read({.partition = id, .offset = offset, .limit_bytes = limit_bytes}));
+        if (!slice.blocks.empty() || slice.next_offset <= offset) return records_of(slice, topic, partition);
+        offset = slice.next_offset;  // past corrupt blocks: an empty result means that no record follows
+    }
 }
 
 Status Queue::copy_log(const std::function<Status()>& copy) {

@@ -1,6 +1,8 @@
 // Requests as clients write them, byte by byte.
 #include "base/hash.h"
+#include "kafka/compactor.h"
 #include "support/kafka_broker.h"
+#include "support/temp_dir.h"
 
 #include <doctest/doctest.h>
 
@@ -275,4 +277,31 @@ TEST_CASE("who reads a topic that is gone and others waits for news of those") {
     r.b.clock.advance_ms(5'001);
     r.b.fill("b", 1);  // who waits looks at the clock
     CHECK(answer.get().find("gone") != std::string::npos);
+}
+
+TEST_CASE("a fetch reaches the end of a compacted partition whose last batches were removed") {
+    Requests r;
+    const tests::TempDir dir;
+    const TopicPtr topic =
+        r.b.broker->make_topic({.tenant = "default", .name = "a", .settings = {{"cleanup.policy", "compact"}}}).value();
+    Partition& p = *topic->partitions[0];
+    const auto put = [&] {
+        const std::string batch = make_batch({{.key = "k", .value = "v", .headers = {}}}, {7, 0});
+        p.append(batch, read_batch_header(batch), 1).wait();
+    };
+    for (const bool committed : {true, false}) {
+        put();
+        CHECK(p.end_transaction(7, 0, committed, 1).ok());
+    }
+    CHECK(Compactor::open({*r.b.broker, real_file_system(), dir.path()}).value()->run_once(true).ok());
+    SUBCASE("at the end offset") {}
+    SUBCASE("before an open transaction") {
+        put();
+    }
+    const std::string answer = r.ask(FETCH, 4, [](ResponseWriter& to) {
+        to.i32(-1).i32(0).i32(1).i32(1'000).i8(1).begin_list(1).text("a").begin_list(1).i32(0).i64(1).i32(1'000);
+    });
+    std::string expected = make_empty_batch(3, -1);
+    set_batch_place(expected.data(), 1, BATCH_EPOCH);
+    CHECK(answer.ends_with(expected));
 }
