@@ -251,6 +251,15 @@ Result<TopicPtr> Broker::make_topic(TopicInfo wanted) {
     return out;
 }
 
+Result<TopicPtr> Broker::find_or_make(std::string_view tenant, std::string_view name) {
+    if (TopicPtr there = find(tenant, name)) return there;
+    Result<TopicPtr> made = make_topic(
+        {.tenant = std::string(tenant), .name = std::string(name), .partitions = config_.partitions, .settings = {}});
+    if (made.ok() || made.error().code != Code::conflict) return made;
+    if (TopicPtr there = find(tenant, name)) return there;
+    return make_error(Code::try_again, "topic {} is being created or deleted", name);
+}
+
 Status Broker::change_topic(TopicInfo wanted) {
     for (const auto& [name, value] : wanted.settings)
         TRY(check_setting(name, value));

@@ -76,6 +76,8 @@ class Broker {
     void forget_compacted(PartitionKey key);
     /// Its id is given here. `conflict`: there is one of that name; `invalid`: no name, number or setting of a topic.
     [[nodiscard]] Result<TopicPtr> make_topic(TopicInfo wanted);
+    /// Creates it with the defaults if it does not exist. Of concurrent callers, all get the topic.
+    [[nodiscard]] Result<TopicPtr> find_or_make(std::string_view tenant, std::string_view name);
     /// More partitions, other settings.
     [[nodiscard]] Status change_topic(TopicInfo wanted);
     [[nodiscard]] Status remove_topic(std::string_view tenant, std::string_view name);

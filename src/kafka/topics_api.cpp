@@ -49,12 +49,7 @@ Result<TopicPtr> find_or_make(const Service& service, const Call& call, std::str
     if (TopicPtr there = broker.find(call.client.rights.tenant, name)) return there;
     if (!may_make || !broker.config().makes_topics || !call.client.rights.writes)
         return make_error(Code::not_found, "topic {} not found", name);
-    Result<TopicPtr> made = broker.make_topic({.tenant = call.client.rights.tenant,
-                                               .name = std::string(name),
-                                               .partitions = broker.config().partitions,
-                                               .settings = {}});
-    if (made.ok() || made.error().code != Code::conflict) return made;
-    return broker.find(call.client.rights.tenant, name);  // somebody else was faster
+    return broker.find_or_make(call.client.rights.tenant, name);
 }
 
 }  // namespace

@@ -151,3 +151,35 @@ def test_a_subscriber_gets_committed_records_and_its_group_goes_on_where_it_was(
             check(read(client, 2) == ["2", "later"], "from where it has acknowledged")
         with WebSocket(server.port, ROOT + "topics/none/subscribe") as client:
             check(client.status == 404, f"HTTP {client.status}")
+
+
+def test_http_stores_a_record_as_it_was_sent_or_rejects_it():
+    with Server(env=QUIET) as server, ThreadPoolExecutor(4) as writers:
+        for record in (
+            {"order": 7, "paid": True},
+            {"value": "a", "topic": "b"},
+            {"records": [{"value": "a"}], "key": "b"},
+            {"value": "a", "value_base64": "Yg=="},
+            {"value_base64": 5},
+            {"value": "a", "time_ms": "1700000000000"},
+            {"value": "a", "partition": 0.5},
+            {"value": "a", "headers": "b"},
+            {"value": "a", "headers": [{"key": "b", "value": "c"}]},
+        ):
+            ask(server, "POST", "topics/a/records", record, 400)
+        post = lambda body: server.request("POST", ROOT + "topics/a/records", body)[0]
+        check(post('{"value": "a", "value": "b"}') == 400, "a duplicate field")
+        exact = '{"z": 12345678901234567.89, "a": 340282366920938463463374607431768211455}'
+        check(post('{"value": %s}\n{"value": "\\ud83d\\udd14\\n"}' % exact) == 200, "one record per line")
+        check(values(server, "a") == [exact, "\U0001f514\n"], f"stored: {values(server, 'a')}")
+
+        headers = [{"name": "z", "value": "1"}, {"name": "z", "value": None}, {"name": "a", "value_base64": "/w=="}]
+        ask(server, "POST", "topics/b/records", [{"key": "k", "headers": headers}, {"headers": {"n": 1.50}}])
+        fetched = ask(server, "GET", "topics/b/records")
+        found = [r["headers"] for r in fetched["records"]]
+        check(found == [headers, [{"name": "n", "value": "1.5"}]], f"headers: {found}")
+        ask(server, "POST", "topics/copy/records", fetched)
+        check(ask(server, "GET", "topics/copy/records") == fetched, "fetched records can be produced again")
+
+        for n in range(20):  # the first writers of a topic race to create it
+            list(writers.map(lambda _: ask(server, "POST", f"topics/day-{n}/records", {"value": "a"}), range(4)))

@@ -2,9 +2,11 @@
 
 #include "base/base64.h"
 #include "base/json.h"
+#include "base/number.h"
 #include "base/utf8.h"
 #include "kafka/partitioner.h"
 #include "kafka/topic_settings.h"
+#include "query/logql/json_cursor.h"
 
 namespace belfry::api {
 namespace {
@@ -19,31 +21,133 @@ void write_bytes(JsonWriter& json, std::string_view name, std::optional<std::str
         json.field(std::string(name) + "_base64", encode_base64(*bytes));
 }
 
-Result<std::optional<std::string>> bytes_of(const JsonView& json, const std::string& name) {
-    if (const auto coded = json.get(name + "_base64").as_string()) {
-        auto out = decode_base64(*coded);
-        if (!out) return make_error(Code::invalid, "{}_base64 is not valid base64", name);
-        return out;
+using logql::JsonCursor;
+using Kind = JsonCursor::Kind;
+
+/// A value of a document that is known to be valid. It is not converted, so that numbers keep all their digits.
+struct RawJson {
+    Kind kind = Kind::null;
+    std::string_view text;  // of a string: between the quotes, with its escapes
+
+    /// The content of a string, the text of any other value; nothing for null.
+    [[nodiscard]] std::optional<std::string> bytes() const {
+        if (kind == Kind::null) return std::nullopt;
+        return kind == Kind::text ? logql::unescape_json(text) : std::string(text);
     }
-    const JsonView value = json.get(name);
-    if (value.is_null()) return std::optional<std::string>();
-    return std::optional(value.as_string().value_or(value.dump()));  // a program's own JSON is its text
+};
+using Members = std::vector<std::pair<std::string, RawJson>>;
+
+RawJson next_value(JsonCursor& cursor) {
+    const Kind kind = cursor.next_kind().value_or(Kind::null);
+    return {kind, cursor.value().value_or("")};
 }
 
-Result<NewRecord> read_record(const JsonView& json, int64_t now_ms) {
-    if (!json.is_object()) return make_error(Code::invalid, "a record must be an object with key, value and headers");
+Result<RawJson> parse_raw(std::string_view text) {
+    (void)TRY(JsonView::parse(text));
+    constexpr std::string_view BYTE_ORDER_MARK = "\xEF\xBB\xBF";
+    JsonCursor cursor(text.substr(text.starts_with(BYTE_ORDER_MARK) ? BYTE_ORDER_MARK.size() : 0));
+    return next_value(cursor);
+}
+
+/// Of an object, or of an array, whose members have no names.
+Members members_of(const RawJson& json) {
+    Members out;
+    JsonCursor cursor(json.text);
+    cursor.enter();
+    while (cursor.next_member(out.empty())) {
+        std::string name = json.kind == Kind::object ? logql::unescape_json(cursor.key().value_or("")) : "";
+        out.emplace_back(std::move(name), next_value(cursor));
+    }
+    return out;
+}
+
+/// Null when it is missing.
+RawJson field_of(const Members& fields, std::string_view name) {
+    const auto at = std::ranges::find(fields, name, &Members::value_type::first);
+    return at == fields.end() ? RawJson() : at->second;
+}
+
+/// Rejects the fields that would otherwise be dropped.
+Status check_fields(const Members& fields, std::initializer_list<std::string_view> known) {
+    for (auto field = fields.begin(); field != fields.end(); ++field) {
+        if (std::ranges::find(known, field->first) == known.end())
+            return make_error(Code::invalid, "unknown field \"{}\": a record's content belongs in \"value\"",
+                              field->first);
+        if (std::ranges::find(fields.begin(), field, field->first, &Members::value_type::first) != field)
+            return make_error(Code::invalid, "duplicate field \"{}\"", field->first);
+    }
+    return {};
+}
+
+Result<std::optional<std::string>> bytes_of(const Members& fields, const std::string& name) {
+    const RawJson plain = field_of(fields, name);
+    const RawJson coded = field_of(fields, name + "_base64");
+    if (coded.kind == Kind::null) return plain.bytes();
+    if (plain.kind != Kind::null) return make_error(Code::invalid, "{0} and {0}_base64 are mutually exclusive", name);
+    auto out = coded.kind == Kind::text ? decode_base64(logql::unescape_json(coded.text)) : std::nullopt;
+    if (!out) return make_error(Code::invalid, "{}_base64 is not valid base64", name);
+    return out;
+}
+
+Result<std::optional<int64_t>> integer_of(const Members& fields, std::string_view name) {
+    const RawJson json = field_of(fields, name);
+    if (json.kind == Kind::null) return std::optional<int64_t>();
+    const std::optional<int64_t> out = json.kind == Kind::number ? parse_int(json.text) : std::nullopt;
+    if (!out) return make_error(Code::invalid, "{} must be an integer", name);
+    return out;
+}
+
+/// {"trace": "a"}, or as in responses: [{"name": "trace", "value": "a"}].
+Status read_headers(const RawJson& json, NewRecord& out) {
+    if (json.kind == Kind::null) return {};
+    const auto invalid = [] {
+        return make_error(Code::invalid, "headers must be an object, or an array of objects with name and value");
+    };
+    if (json.kind != Kind::object && json.kind != Kind::array) return invalid();
+    for (const auto& [name, header] : members_of(json)) {
+        if (json.kind == Kind::object) {
+            out.headers.emplace_back(name, header.bytes());
+            continue;
+        }
+        if (header.kind != Kind::object) return invalid();
+        const Members fields = members_of(header);
+        TRY(check_fields(fields, {"name", "value", "value_base64"}).context("headers"));
+        const RawJson own_name = field_of(fields, "name");
+        if (own_name.kind != Kind::text) return invalid();
+        std::optional<std::string> value = TRY(bytes_of(fields, "value"));
+        out.headers.emplace_back(logql::unescape_json(own_name.text), std::move(value));
+    }
+    return {};
+}
+
+Result<NewRecord> read_record(const RawJson& json, int64_t now_ms) {
+    if (json.kind != Kind::object)
+        return make_error(Code::invalid, "a record must be an object with key, value and headers");
+    const Members fields = members_of(json);
+    // A fetched record can be produced again as it is. It gets a new offset.
+    TRY(check_fields(fields,
+                     {"key", "key_base64", "value", "value_base64", "headers", "partition", "time_ms", "offset"}));
     NewRecord out;
-    out.key = TRY(bytes_of(json, "key"));
-    out.value = TRY(bytes_of(json, "value"));
-    out.time_ms = json.int_or("time_ms", now_ms);
-    if (const auto partition = json.get("partition").as_int()) {
+    out.key = TRY(bytes_of(fields, "key"));
+    out.value = TRY(bytes_of(fields, "value"));
+    out.time_ms = TRY(integer_of(fields, "time_ms")).value_or(now_ms);
+    const std::optional<int64_t> partition = TRY(integer_of(fields, "partition"));
+    if (partition) {
         if (*partition < 0) return make_error(Code::invalid, "partition must not be negative");
         out.partition = static_cast<uint32_t>(std::min<int64_t>(*partition, UINT32_MAX));
     }
-    const JsonView headers = json.get("headers");
-    for (const std::string& name : headers.keys())
-        out.headers.emplace_back(name, headers.get(name).as_string().value_or(headers.get(name).dump()));
+    TRY(read_headers(field_of(fields, "headers"), out));
     return out;
+}
+
+/// The content of {"records": ..}, or else the body itself.
+Result<RawJson> records_in(const RawJson& body) {
+    if (body.kind != Kind::object) return body;
+    const Members fields = members_of(body);
+    const RawJson records = field_of(fields, "records");
+    if (records.kind == Kind::null) return body;
+    TRY(check_fields(fields, {"records", "next"}));
+    return records;
 }
 
 }  // namespace
@@ -66,15 +170,15 @@ void write_record(JsonWriter& json, uint32_t partition, const kafka::BatchRecord
 
 Result<std::vector<NewRecord>> read_records_json(std::string_view body, int64_t now_ms) {
     std::vector<NewRecord> out;
-    const auto whole = JsonView::parse(body);
+    const Result<RawJson> whole = parse_raw(body);
     if (whole.ok()) {
-        const JsonView list = whole->has("records") ? whole->get("records") : *whole;
-        if (!list.is_array()) {
+        const RawJson list = TRY(records_in(*whole));
+        if (list.kind != Kind::array) {
             out.push_back(TRY(read_record(list, now_ms)));
             return out;
         }
-        for (size_t i = 0; i < list.size(); ++i)
-            out.push_back(TRY(read_record(list.at(i), now_ms).context("record {}", i)));
+        for (const auto& [unnamed, record] : members_of(list))
+            out.push_back(TRY(read_record(record, now_ms).context("record {}", out.size())));
         return out;
     }
     for (size_t line = 1; !body.empty(); ++line) {
@@ -82,8 +186,7 @@ Result<std::vector<NewRecord>> read_records_json(std::string_view body, int64_t 
         const std::string_view text = body.substr(0, end);
         body.remove_prefix(std::min(end + 1, body.size()));
         if (text.find_first_not_of(" \t\r") == std::string_view::npos) continue;
-        out.push_back(
-            TRY(read_record(TRY(JsonView::parse(text).context("line {}", line)), now_ms).context("line {}", line)));
+        out.push_back(TRY(read_record(TRY(parse_raw(text).context("line {}", line)), now_ms).context("line {}", line)));
     }
     return out;
 }
@@ -110,7 +213,7 @@ Result<std::vector<RecordBatch>> make_batches(const std::vector<NewRecord>& reco
         if (record.key) to.key = *record.key;
         if (record.value) to.value = *record.value;
         for (const auto& [name, value] : record.headers)
-            to.headers.push_back({name, value});
+            to.headers.push_back({name, value ? std::optional<std::string_view>(*value) : std::nullopt});
     }
     std::vector<RecordBatch> out;
     const uint64_t limit = kafka::record_bytes_max(topic.info, broker.config());

@@ -15,7 +15,7 @@ namespace belfry::api {
 struct NewRecord {
     std::optional<std::string> key;
     std::optional<std::string> value;
-    std::vector<std::pair<std::string, std::string>> headers;
+    std::vector<std::pair<std::string, std::optional<std::string>>> headers;
     int64_t time_ms = 0;
     std::optional<uint32_t> partition;
 };

@@ -60,14 +60,10 @@ Result<http::Response> read(const QueueApiParts& parts, const http::Request& req
 /// A topic that is not there is made, as for Kafka's clients.
 Result<http::Response> write(const QueueApiParts& parts, const http::Request& request) {
     const std::vector<NewRecord> records = TRY(read_records_json(request.body, parts.broker.clock().now_ms()));
-    const std::string& name = request.path_params.at("topic");
-    kafka::TopicPtr topic = parts.broker.find(request.identity.tenant, name);
-    if (!topic && parts.broker.config().makes_topics)
-        topic = TRY(parts.broker.make_topic({.tenant = request.identity.tenant,
-                                             .name = name,
-                                             .partitions = parts.broker.config().partitions,
-                                             .settings = {}}));
-    if (!topic) return make_error(Code::not_found, "topic {} not found", name);
+    const kafka::TopicPtr topic =
+        TRY(parts.broker.config().makes_topics
+                ? parts.broker.find_or_make(request.identity.tenant, request.path_params.at("topic"))
+                : topic_of(parts, request));
     return write_batches(TRY(make_batches(records, *topic, parts.broker)), *topic, parts.broker);
 }
 
