@@ -6,17 +6,7 @@ namespace {
 
 constexpr int16_t FIRST_VERSION = 3;  // with batches of version 2
 constexpr int16_t ABORTABLE_VERSION = 11;
-
-/// One that cannot be read has none either: its readers could not, and it would stay for ever.
-bool has_no_key(std::string_view batch) {
-    constexpr size_t BATCH_BYTES_MAX = 256UL << 20;  // out of its compression
-    bool out = false;
-    const Status read = each_record(batch, 0, BATCH_BYTES_MAX, [&](const BatchRecord& record) {
-        out = !record.key;
-        return !out;
-    });
-    return out || !read.ok();
-}
+constexpr size_t BATCH_BYTES_MAX = 256UL << 20;  // decompressed
 
 /// The partitions of a request that are written to in a transaction become part of it together, before the first batch.
 Fault add_written(const Service& service, const Call& call, const TransactionKey& transaction) {
@@ -73,7 +63,11 @@ Sent append(const Service& service, const Topic& topic, uint32_t number, std::st
     if (records.size() > limit)
         return refuse(Fault::message_too_large,
                       fmt::format("the batch has {} bytes, the limit is {}", records.size(), limit));
-    if (topic.info.is_compacted() && has_no_key(records))
+    const Result<CheckedRecords> content = check_records(records, BATCH_BYTES_MAX);
+    if (!content.ok())
+        return refuse(content.error().code == Code::too_large ? Fault::message_too_large : Fault::invalid_record,
+                      content.error().message);
+    if (topic.info.is_compacted() && !content->all_have_keys)
         return refuse(Fault::invalid_record, "records in a compacted topic require a key");
     const Transactions::Writing writing = begin_write(service, from, batch.header, {topic.info.id, number});
     if (writing.fault() != Fault::none)

@@ -67,6 +67,28 @@ bool read_record(std::string_view bytes, const BatchHeader& header, int64_t base
     return true;
 }
 
+/// `each_record`; returns the number of bytes after the last visited record.
+template <typename Visit>
+Result<size_t> decode_records(std::string_view batch, int64_t base_offset, size_t bytes_max, const Visit& visit) {
+    const BatchHeader header = read_batch_header(batch);
+    if (header.size == 0 || header.size > batch.size()) return make_error(Code::invalid, "the batch is truncated");
+    std::string_view records = batch.substr(BATCH_HEADER_BYTES, header.size - BATCH_HEADER_BYTES);
+    std::string plain;
+    if (header.compression() != 0) {
+        plain = TRY(decompress_records(header.compression(), records, bytes_max));
+        records = plain;
+    }
+    ByteReader in(records);
+    BatchRecord record;
+    for (uint32_t i = 0; i < header.record_count; ++i) {
+        std::optional<std::string_view> bytes;
+        if (!read_text(in, bytes) || !bytes || !read_record(*bytes, header, base_offset, record))
+            return make_error(Code::invalid, "record {} of a batch is malformed", i);
+        if (!visit(record)) break;
+    }
+    return in.left();
+}
+
 void put_text(std::string& out, std::optional<std::string_view> text) {
     put_zigzag(out, text ? static_cast<int64_t>(text->size()) : -1);
     if (text) out.append(*text);
@@ -169,23 +191,23 @@ Status each_record(std::string_view batch,
                    int64_t base_offset,
                    size_t bytes_max,
                    const std::function<bool(const BatchRecord&)>& visit) {
-    const BatchHeader header = read_batch_header(batch);
-    if (header.size == 0 || header.size > batch.size()) return make_error(Code::invalid, "the batch is truncated");
-    std::string_view records = batch.substr(BATCH_HEADER_BYTES, header.size - BATCH_HEADER_BYTES);
-    std::string plain;
-    if (header.compression() != 0) {
-        plain = TRY(decompress_records(header.compression(), records, bytes_max));
-        records = plain;
-    }
-    ByteReader in(records);
-    BatchRecord record;
-    for (uint32_t i = 0; i < header.record_count; ++i) {
-        std::optional<std::string_view> bytes;
-        if (!read_text(in, bytes) || !bytes || !read_record(*bytes, header, base_offset, record))
-            return make_error(Code::invalid, "record {} of a batch is malformed", i);
-        if (!visit(record)) break;
-    }
+    TRY(decode_records(batch, base_offset, bytes_max, visit));
     return {};
+}
+
+Result<CheckedRecords> check_records(std::string_view batch, size_t bytes_max) {
+    CheckedRecords out;
+    int64_t count = 0;
+    bool in_order = true;
+    const size_t left = TRY(decode_records(batch, 0, bytes_max, [&](const BatchRecord& record) {
+        in_order = record.offset == count++;
+        out.all_have_keys = out.all_have_keys && record.key.has_value();
+        out.newest_timestamp_ms = std::max(out.newest_timestamp_ms, record.timestamp_ms);
+        return in_order;
+    }));
+    if (!in_order) return make_error(Code::invalid, "record {} of the batch has the wrong offset", count - 1);
+    if (left > 0) return make_error(Code::invalid, "the batch has {} bytes after its last record", left);
+    return out;
 }
 
 std::string make_batch(const std::vector<BatchRecord>& records, const BatchProducer& producer) {

@@ -49,6 +49,13 @@ struct CheckedBatch {
 };
 [[nodiscard]] CheckedBatch check_batch(std::string_view records);
 
+/// Decodes all records of a batch that passed `check_batch`. `invalid` or `too_large` when consumers could not.
+struct CheckedRecords {
+    bool all_have_keys = true;
+    int64_t newest_timestamp_ms = INT64_MIN;
+};
+[[nodiscard]] Result<CheckedRecords> check_records(std::string_view batch, size_t bytes_max);
+
 /// Writes what the broker decides into a copy of a batch.
 void set_batch_place(char* batch, int64_t base_offset, int32_t leader_epoch);
 

@@ -9,6 +9,8 @@ inline CounterFamily refused{"belfry_kafka_refused_total", "Kafka protocol conne
 inline Counter refused_positions{
     "belfry_kafka_positions_refused_total",
     "New consumer group offsets and transactions rejected because the state size limit was reached."};
+inline Counter unreadable_batches{"belfry_kafka_unreadable_batches_total",
+                                  "Stored batches that a reader skipped because their records cannot be decoded."};
 inline Counter compactions{"belfry_kafka_compactions_total", "Topic partition compactions."};
 inline Gauge connections_now{"belfry_kafka_connections", "Open Kafka protocol connections."};
 

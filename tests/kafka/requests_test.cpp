@@ -1,6 +1,7 @@
 // Requests as clients write them, byte by byte.
 #include "base/hash.h"
 #include "kafka/compactor.h"
+#include "kafka/record_reader.h"
 #include "support/kafka_broker.h"
 #include "support/temp_dir.h"
 
@@ -304,4 +305,31 @@ TEST_CASE("a fetch reaches the end of a compacted partition whose last batches w
     std::string expected = make_empty_batch(3, -1);
     set_batch_place(expected.data(), 1, BATCH_EPOCH);
     CHECK(answer.ends_with(expected));
+}
+
+TEST_CASE("a batch whose records cannot be decoded is rejected, and skipped by readers if it is already stored") {
+    Requests r;
+    Partition& p = *r.b.topic("a")->partitions[0];
+    const std::string good = make_batch({{.key = "k", .value = "v", .headers = {}}});
+    const auto sealed = [](std::string batch) {
+        set_le(batch.data() + 8, __builtin_bswap32(static_cast<uint32_t>(batch.size() - 12)));
+        set_le(batch.data() + 17, __builtin_bswap32(crc32c(std::string_view(batch).substr(21))));
+        return batch;
+    };
+    std::string not_gzip = good;
+    not_gzip[22] = 1;
+    std::string wrong_offset = good;
+    wrong_offset[BATCH_HEADER_BYTES + 3] = 2;
+    for (const std::string& bad : {not_gzip, wrong_offset, good + "x", good.substr(0, good.size() - 1)})
+        CHECK(r.produce(sealed(bad), PRODUCE_ADDS) == Fault::invalid_record);
+    CHECK(p.end() == 0);
+
+    p.append(sealed(not_gzip), read_batch_header(not_gzip), 1).wait();
+    CHECK(r.produce(good, PRODUCE_ADDS) == Fault::none);
+    std::vector<int64_t> offsets;
+    CHECK(read_records(p, {}, [&](const BatchRecord& record) {
+              offsets.push_back(record.offset);
+              return true;
+          }).value() == 2);
+    CHECK(offsets == std::vector<int64_t>{1});
 }

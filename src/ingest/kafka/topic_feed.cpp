@@ -1,5 +1,6 @@
 #include "ingest/kafka/topic_feed.h"
 
+#include "base/log.h"
 #include "kafka/record_reader.h"
 
 #include <pthread.h>
@@ -45,6 +46,11 @@ bool TopicFeeds::take(const TopicIntake& intake, const belfry::kafka::Topic& top
     const Result<uint64_t> read =
         belfry::kafka::read_records(*topic.partitions[partition], {.from = from},
                                     [&](const BatchRecord& record) { return records.add(record.value); });
+    static LogLimiter limiter;
+    uint64_t suppressed = 0;
+    if (!read.ok() && limiter.allow(&suppressed))
+        log_warn("kafka", "cannot read a topic for ingestion; retrying",
+                 {{"topic", intake.topic}, {"error", read.error().message}, {"suppressed", suppressed}});
     if (!read.ok() || *read == from || !records.send()) return false;
     const Status done = broker_.save_offsets(
         group, {{key, {.offset = static_cast<int64_t>(*read), .metadata = "", .time_ms = broker_.clock().now_ms()}}});
