@@ -1,4 +1,5 @@
 """Topics over HTTP: records, transactions, and records that are metrics and spans."""
+import base64
 import json
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -183,3 +184,14 @@ def test_http_stores_a_record_as_it_was_sent_or_rejects_it():
 
         for n in range(20):  # the first writers of a topic race to create it
             list(writers.map(lambda _: ask(server, "POST", f"topics/day-{n}/records", {"value": "a"}), range(4)))
+
+
+def test_a_large_record_does_not_stop_a_subscriber():
+    with Server(env=QUIET) as server:
+        zeros = base64.b64encode(bytes(2_200_000)).decode()  # 13 MB as a JSON string
+        for record in {"value": "x" * 5_000_000}, {"value_base64": zeros}, {"value": "after"}:
+            ask(server, "POST", "topics/scans/records", record)
+        with WebSocket(server.port, ROOT + "topics/scans/subscribe?from=oldest") as client:
+            found = [json.loads(client.read())["records"][0] for _ in range(3)]
+        check(len(found[0]["value"]) == 5_000_000 and found[1]["value_base64"] == zeros, "the large records")
+        check(found[2]["value"] == "after", "the record after them")

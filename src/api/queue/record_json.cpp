@@ -12,10 +12,10 @@ namespace belfry::api {
 namespace {
 
 /// As text, or in base64 under another name when it is none.
-void write_bytes(JsonWriter& json, std::string_view name, std::optional<std::string_view> bytes) {
+void write_bytes(JsonWriter& json, std::string_view name, std::optional<std::string_view> bytes, Base64 base64) {
     if (!bytes)
         json.key(name).null();
-    else if (utf8_prefix(*bytes) == bytes->size())
+    else if (base64 == Base64::if_binary && utf8_prefix(*bytes) == bytes->size())
         json.field(name, *bytes);
     else
         json.field(std::string(name) + "_base64", encode_base64(*bytes));
@@ -152,17 +152,17 @@ Result<RawJson> records_in(const RawJson& body) {
 
 }  // namespace
 
-void write_record(JsonWriter& json, uint32_t partition, const kafka::BatchRecord& record) {
+void write_record(JsonWriter& json, uint32_t partition, const kafka::BatchRecord& record, Base64 base64) {
     json.begin_object()
         .field("partition", partition)
         .field("offset", record.offset)
         .field("time_ms", record.timestamp_ms);
-    write_bytes(json, "key", record.key);
-    write_bytes(json, "value", record.value);
+    write_bytes(json, "key", record.key, base64);
+    write_bytes(json, "value", record.value, base64);
     json.key("headers").begin_array();
     for (const kafka::RecordHeader& header : record.headers) {
         json.begin_object().field("name", header.name);
-        write_bytes(json, "value", header.value);
+        write_bytes(json, "value", header.value, base64);
         json.end_object();
     }
     json.end_array().end_object();

@@ -21,7 +21,11 @@ struct NewRecord {
 };
 
 /// As programs and the page read it; bytes that are no text in base64.
-void write_record(JsonWriter& json, uint32_t partition, const kafka::BatchRecord& record);
+enum class Base64 { if_binary, always };
+void write_record(JsonWriter& json,
+                  uint32_t partition,
+                  const kafka::BatchRecord& record,
+                  Base64 base64 = Base64::if_binary);
 
 /// A list of records, an object with such a list, or a record a line.
 [[nodiscard]] Result<std::vector<NewRecord>> read_records_json(std::string_view body, int64_t now_ms);

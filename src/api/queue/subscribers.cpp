@@ -1,6 +1,7 @@
 #include "api/queue/subscribers.h"
 
 #include "api/queue/record_json.h"
+#include "base/counter.h"
 #include "base/json.h"
 #include "kafka/record_reader.h"
 
@@ -12,6 +13,37 @@ namespace {
 constexpr int64_t WAIT_MS = 200;  // for records; acknowledgements are saved as often
 constexpr size_t MESSAGE_RECORDS = 100;
 constexpr size_t MESSAGE_BYTES = 256UL << 10;
+constexpr size_t RECORD_JSON_BYTES_MIN = 4UL << 20;
+
+Counter oversized_records{"belfry_kafka_subscriber_oversized_records_total",
+                          "Records sent to WebSocket subscribers without their content because of their size."};
+
+/// The largest batch fits in base64. Only a record that its producer compressed, or that Belfry built, can exceed it.
+size_t record_json_bytes_max(const kafka::KafkaConfig& config) {
+    return std::max<size_t>(RECORD_JSON_BYTES_MIN, config.record_bytes_max / 2 * 3);
+}
+
+/// Nothing when it exceeds `bytes_max`.
+std::optional<std::string> record_json(uint32_t partition, const kafka::BatchRecord& record, size_t bytes_max) {
+    if (record.value.value_or("").size() > bytes_max) return std::nullopt;
+    // Escaping makes a control character six times as long.
+    for (const Base64 base64 : {Base64::if_binary, Base64::always}) {
+        JsonWriter json;
+        write_record(json, partition, record, base64);
+        if (json.text().size() <= bytes_max) return json.take();
+    }
+    return std::nullopt;
+}
+
+/// Takes the place of a record that is too large, so that the subscriber can fetch it over HTTP.
+void write_oversized(JsonWriter& json, uint32_t partition, const kafka::BatchRecord& record) {
+    json.begin_object()
+        .field("partition", partition)
+        .field("offset", record.offset)
+        .field("time_ms", record.timestamp_ms)
+        .field("too_large", true)
+        .end_object();
+}
 
 /// {"partition": 0, "offset": 12}: all up to there is done.
 std::optional<std::pair<uint32_t, uint64_t>> read_acknowledgement(std::string_view text) {
@@ -48,14 +80,16 @@ Result<http::Response> Subscribers::add(const http::Request& request, Wanted wan
     }
     const std::weak_ptr<Subscriber> weak = one;
     one->socket = std::make_shared<http::WebSocket>(
-        http::WebSocket::Options{.on_message = [weak](const http::SocketMessage& message) {
-            const auto done = read_acknowledgement(message.bytes);
-            const std::shared_ptr<Subscriber> subscriber = weak.lock();
-            if (!done || !subscriber) return;
-            const std::lock_guard lock(subscriber->mutex);
-            uint64_t& known = subscriber->acknowledged[done->first];
-            known = std::max(known, done->second);
-        }});
+        http::WebSocket::Options{.on_message =
+                                     [weak](const http::SocketMessage& message) {
+                                         const auto done = read_acknowledgement(message.bytes);
+                                         const std::shared_ptr<Subscriber> subscriber = weak.lock();
+                                         if (!done || !subscriber) return;
+                                         const std::lock_guard lock(subscriber->mutex);
+                                         uint64_t& known = subscriber->acknowledged[done->first];
+                                         known = std::max(known, done->second);
+                                     },
+                                 .unsent_bytes_max = record_json_bytes_max(broker_.config()) + 2 * MESSAGE_BYTES});
     http::Response answer = http::accept_web_socket(request, one->socket);
     if (answer.status != 101) return answer;
     const std::lock_guard lock(mutex_);
@@ -84,14 +118,29 @@ bool Subscribers::push(Subscriber& to) const {
         JsonWriter json;
         json.begin_object().key("records").begin_array();
         size_t count = 0;
+        uint64_t oversized = 0;
         const auto read =
             kafka::read_records(*topic->partitions[i], {.from = next}, [&](const kafka::BatchRecord& record) {
-                write_record(json, i, record);
+                if (const auto text = record_json(i, record, record_json_bytes_max(broker_.config()))) {
+                    json.raw(*text);
+                } else {
+                    write_oversized(json, i, record);
+                    ++oversized;
+                }
                 return ++count < MESSAGE_RECORDS && json.text().size() < MESSAGE_BYTES;
             });
+        static LogLimiter limiter;
+        uint64_t suppressed = 0;
+        if (!read.ok() && limiter.allow(&suppressed))
+            log_warn("queue", "cannot read a topic for a subscriber; retrying",
+                     {{"topic", topic->info.name}, {"error", read.error().message}, {"suppressed", suppressed}});
         if (!read.ok()) continue;
         json.end_array().end_object();
         if (count > 0 && !to.socket->send(json.text())) return sent;  // it reads slowly: the same again later
+        oversized_records.add(oversized);
+        if (oversized > 0 && limiter.allow(&suppressed))
+            log_warn("queue", "records are too large for a subscriber; sent their offsets only",
+                     {{"topic", topic->info.name}, {"records", oversized}, {"suppressed", suppressed}});
         sent |= count > 0;
         next = *read;
     }
