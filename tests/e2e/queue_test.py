@@ -1,10 +1,13 @@
 """Topics over HTTP: records, transactions, and records that are metrics and spans."""
 import base64
 import json
+import os
+import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 from harness import Server, check
+from ports import free_port
 from web_socket import WebSocket
 
 ROOT = "/api/v1/belfry/queue/"
@@ -195,3 +198,30 @@ def test_a_large_record_does_not_stop_a_subscriber():
             found = [json.loads(client.read())["records"][0] for _ in range(3)]
         check(len(found[0]["value"]) == 5_000_000 and found[1]["value_base64"] == zeros, "the large records")
         check(found[2]["value"] == "after", "the record after them")
+
+
+def external_broker():
+    """A second Belfry, and the address of its Kafka port."""
+    address = f"127.0.0.1:{free_port()}"
+    return Server(env={**QUIET, "BELFRY_KAFKA__LISTEN": address}), address
+
+
+def eventually(what, look):
+    end = time.monotonic() + 40
+    while not look():
+        check(time.monotonic() < end, what)
+        time.sleep(0.1)
+
+
+def test_ingestion_from_an_external_broker_uses_the_configured_group():
+    broker, address = external_broker()
+    with broker, tempfile.TemporaryDirectory() as directory:
+        properties = os.path.join(directory, "kafka.properties")
+        with open(properties, "w") as file:
+            file.write("group.id=staging\n")
+        ask(broker, "POST", "topics/air/records", {"value": "air temperature=21"})
+        feeds = '[{topic = "air", as = "influx", brokers = "%s", properties = "%s"}]' % (address, properties)
+        with Server("--set", "kafka.ingest=" + feeds, env=QUIET):
+            committed = lambda: [g["name"] for g in ask(broker, "GET", "groups")["groups"] if g["positions"]]
+            eventually("an offset is committed", committed)
+            check(committed() == ["staging"], f"groups: {committed()}")

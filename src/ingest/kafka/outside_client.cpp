@@ -48,9 +48,14 @@ Status read_properties(rd_kafka_conf_t& conf, const std::string& path) {
 
 Result<Client> open_client(rd_kafka_type_t type,
                            const belfry::kafka::OutsideBroker& outside,
-                           const std::vector<std::pair<std::string, std::string>>& settings) {
+                           const Settings& settings,
+                           const Settings& defaults,
+                           const std::function<void(rd_kafka_conf_t&)>& prepare) {
     std::unique_ptr<rd_kafka_conf_t, decltype(&rd_kafka_conf_destroy)> conf(rd_kafka_conf_new(), rd_kafka_conf_destroy);
     rd_kafka_conf_set_log_cb(conf.get(), log_line);
+    if (prepare) prepare(*conf);
+    for (const auto& [name, value] : defaults)
+        TRY(set(*conf, name, value));
     if (!outside.properties.empty()) TRY(read_properties(*conf, outside.properties));
     TRY(set(*conf, "bootstrap.servers", outside.brokers));
     for (const auto& [name, value] : settings)

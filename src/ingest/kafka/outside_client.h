@@ -5,6 +5,7 @@
 
 #include <librdkafka/rdkafka.h>
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -27,10 +28,14 @@ struct PlacesCloser {
 };
 using Places = std::unique_ptr<rd_kafka_topic_partition_list_t, PlacesCloser>;
 
-/// `settings` are librdkafka's; those of the file `outside.properties` come before them and do not replace them. Connects by
+using Settings = std::vector<std::pair<std::string, std::string>>;  // librdkafka's
+
+/// The file `outside.properties` overrides `defaults`, and `settings` override both. `prepare` may add callbacks. Connects by
 /// itself, later. `invalid` names a setting that is wrong.
 [[nodiscard]] Result<Client> open_client(rd_kafka_type_t type,
                                          const belfry::kafka::OutsideBroker& outside,
-                                         const std::vector<std::pair<std::string, std::string>>& settings);
+                                         const Settings& settings,
+                                         const Settings& defaults = {},
+                                         const std::function<void(rd_kafka_conf_t&)>& prepare = nullptr);
 
 }  // namespace belfry::ingest::kafka

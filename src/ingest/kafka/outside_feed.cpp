@@ -19,11 +19,10 @@ LogLimiter error_log;
 Result<std::unique_ptr<OutsideFeed>> OutsideFeed::open(const belfry::kafka::TopicIntake& intake,
                                                        const RecordIntake::Send& send,
                                                        std::string_view installation) {
-    Client client = TRY(open_client(RD_KAFKA_CONSUMER, intake.outside,
+    Client client = TRY(open_client(RD_KAFKA_CONSUMER, intake.outside, {{"enable.auto.commit", "false"}},
                                     {{"client.id", "belfry"},
                                      {"group.id", "belfry"},
                                      {"group.instance.id", fmt::format("belfry-{}-{}", installation, intake.topic)},
-                                     {"enable.auto.commit", "false"},
                                      {"auto.offset.reset", "earliest"},
                                      {"isolation.level", "read_committed"}}));
     (void)rd_kafka_poll_set_consumer(client.get());

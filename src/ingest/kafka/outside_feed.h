@@ -9,8 +9,8 @@
 
 namespace belfry::ingest::kafka {
 
-/// Takes in the records of an outside Kafka's topic, each at least once. Its place is the position of the group `belfry`
-/// there, which it saves when the records are stored here.
+/// Takes in the records of an outside Kafka's topic, each at least once. Its place is the position of its consumer group
+/// there (`belfry`, unless the properties set `group.id`), which it saves when the records are stored here.
 class OutsideFeed {
   public:
     /// `send` and the intake outlive it. `installation` tells this Belfry from others, so that it has its partitions back at once
