@@ -225,3 +225,54 @@ def test_ingestion_from_an_external_broker_uses_the_configured_group():
             committed = lambda: [g["name"] for g in ask(broker, "GET", "groups")["groups"] if g["positions"]]
             eventually("an offset is committed", committed)
             check(committed() == ["staging"], f"groups: {committed()}")
+
+
+def forwarding(address, *topics):
+    outlets = ", ".join('{from = "%s", topic = "%s", brokers = "%s"}' % (*pair, address) for pair in topics)
+    return Server("--set", f"kafka.send=[{outlets}]", env=QUIET)
+
+
+def test_forwarding_sends_large_records_and_skips_only_those_that_the_external_broker_rejects():
+    broker, address = external_broker()
+    with broker, forwarding(address, ("orders", "roomy"), ("orders", "tight")) as server:
+        ask(broker, "POST", "topics", {"name": "roomy"})
+        ask(broker, "POST", "topics", {"name": "tight", "settings": {"max.message.bytes": "300000"}})
+        sent = ["before", "x" * 1_200_000, *(c * 200_000 for c in "abc"), "after"]
+        ask(server, "POST", "topics/orders/records", [{"value": v} for v in sent])
+        eventually("the last record arrives", lambda: all("after" in values(broker, t) for t in ("roomy", "tight")))
+        check(values(broker, "roomy") == sent, "every record, once")
+        check(values(broker, "tight") == sent[:1] + sent[2:], "every record that fits, once")
+        refusals = lambda: json.loads(server.request("GET", "/api/v1/belfry/status")[1])["refusals"]
+        eventually("the status names the record", lambda: [r["total"] for r in refusals()] == [1])
+        check(server.counter("belfry_kafka_send_skipped_records_total", topic="tight") == 1, "it is counted")
+
+
+def test_forwarding_splits_large_records_of_built_in_topics():
+    broker, address = external_broker()
+    with broker, forwarding(address, ("belfry.spans", "spans"), ("belfry.logs", "logs")) as server:
+        for topic in "spans", "logs":
+            ask(broker, "POST", "topics", {"name": topic, "settings": {"max.message.bytes": "600000"}})
+        now = time.time_ns()
+        names = [f"{i:03}" + "x" * 3000 for i in range(400)]
+        times = {"startTimeUnixNano": now, "endTimeUnixNano": now + 1}
+        note = lambda text: [{"key": "note", "value": {"stringValue": text}}]
+        spans = [
+            {"traceId": "ab" * 16, "spanId": f"{i + 1:016x}", "name": "x", "attributes": note(name), **times}
+            for i, name in enumerate(names)
+        ]
+        resource = {"attributes": [{"key": "service.name", "value": {"stringValue": "till"}}]}
+        request = json.dumps({"resourceSpans": [{"resource": resource, "scopeSpans": [{"spans": spans}]}]})
+        check(server.request("POST", "/v1/traces", request, {"Content-Type": "application/json"})[0] == 200, "spans")
+        lines = "\n".join(json.dumps({"_msg": name}) for name in names)
+        check(server.request("POST", "/api/v1/import/logs", lines)[0] == 204, "logs")
+
+        def span_ids():
+            resources = [r for value in values(broker, "spans") for r in json.loads(value)["resourceSpans"]]
+            check(
+                all(r["resource"]["attributes"] == resource["attributes"] for r in resources), "each has the resource"
+            )
+            return sorted(span["spanId"] for r in resources for scope in r["scopeSpans"] for span in scope["spans"])
+
+        messages = lambda: sorted(json.loads(line)["_msg"] for v in values(broker, "logs") for line in v.split("\n"))
+        eventually("all spans arrive", lambda: span_ids() == [span["spanId"] for span in spans])
+        eventually("all log lines arrive", lambda: messages() == names)

@@ -257,8 +257,22 @@ void KafkaComponent::lead() {
     for (const kafka::TopicIntake& intake : shared_.config.kafka.ingest)
         if (!intake.outside.brokers.empty())
             keep(outside_feeds_, ingest::kafka::OutsideFeed::open(intake, send_, installation), intake.topic);
+    const auto on_skip = [this](const std::string& message) { note_skipped(message); };
     for (const kafka::TopicOutlet& outlet : shared_.config.kafka.send)
-        keep(outside_senders_, ingest::kafka::OutsideSender::open(*broker_, outlet, installation), outlet.topic);
+        keep(outside_senders_, ingest::kafka::OutsideSender::open(*broker_, outlet, installation, on_skip),
+             outlet.topic);
+}
+
+void KafkaComponent::note_skipped(const std::string& message) {
+    const std::lock_guard lock(skipped_mutex_);
+    ++skipped_.total;
+    skipped_.last_ms = shared_.clock.now_ms();
+    skipped_.message = message;
+}
+
+void KafkaComponent::add_status(api::StatusFacts& out) const {
+    const std::lock_guard lock(skipped_mutex_);
+    if (skipped_.total > 0) out.refusals.push_back(skipped_);
 }
 
 void KafkaComponent::follow() {

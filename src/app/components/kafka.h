@@ -43,6 +43,7 @@ class KafkaComponent final : public Component {
     void lead() override;
     void follow() override;
     [[nodiscard]] std::vector<std::string> not_open() const override;
+    void add_status(api::StatusFacts& out) const override;
     void every_second() override;
     void stop() override;
 
@@ -54,6 +55,7 @@ class KafkaComponent final : public Component {
     [[nodiscard]] http::Response take_in(const http::Request& request) const;
     [[nodiscard]] Status open_compactor();
     void add_own_topics();
+    void note_skipped(const std::string& message);
     [[nodiscard]] Result<kafka::Rights> sign_in(std::string_view user,
                                                 std::string_view password,
                                                 const net::Address& peer) const;
@@ -75,6 +77,8 @@ class KafkaComponent final : public Component {
     std::unique_ptr<api::Subscribers> subscribers_;
     const http::Router* router_ = nullptr;
     const ingest::kafka::RecordIntake::Send send_ = [this](const http::Request& request) { return take_in(request); };
+    mutable std::mutex skipped_mutex_;  // guards skipped_
+    api::RefusalFacts skipped_{.receiver = "kafka.send", .reason = "too_large"};
     std::vector<std::unique_ptr<ingest::kafka::OutsideFeed>> outside_feeds_;
     std::vector<std::unique_ptr<ingest::kafka::OutsideSender>> outside_senders_;
     std::unique_ptr<ingest::kafka::TopicFeeds> feeds_;

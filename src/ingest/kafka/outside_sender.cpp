@@ -2,6 +2,7 @@
 
 #include "base/backoff.h"
 #include "base/counter.h"
+#include "base/json.h"
 #include "base/log.h"
 #include "base/number.h"
 #include "kafka/record_reader.h"
@@ -28,6 +29,79 @@ constexpr int64_t PAUSE_MS_MAX = 30'000;
 CounterFamily sent_records{
     "belfry_kafka_sent_records_total", "Records forwarded to external brokers, by destination topic.", {"topic"}};
 
+CounterFamily skipped_records{
+    "belfry_kafka_send_skipped_records_total",
+    "Records not forwarded because they exceed the external broker's size limit, by destination topic.",
+    {"topic"}};
+
+/// Whole lines, in pieces of at most `bytes_max` unless a single line is longer.
+std::vector<std::string> split_lines(std::string_view text, size_t bytes_max) {
+    std::vector<std::string> out;
+    while (!text.empty()) {
+        size_t end = text.size() <= bytes_max ? text.size() : text.rfind('\n', bytes_max);
+        if (end == std::string_view::npos) end = std::min(text.find('\n'), text.size());
+        out.emplace_back(text.substr(0, end));
+        text.remove_prefix(std::min(end + 1, text.size()));
+    }
+    return out;
+}
+
+/// Opens a copy of `object` whose last member, the array `list`, is left empty and open.
+void begin_copy(JsonWriter& json, const JsonView& object, std::string_view list) {
+    json.begin_object();
+    for (const std::string& name : object.keys())
+        if (name != list) json.key(name).raw(object.get(name).dump());
+    json.key(list).begin_array();
+}
+
+/// An OTLP export request as several, each of at most `bytes_max` unless a single span is larger.
+std::vector<std::string> split_spans(std::string_view text, size_t bytes_max) {
+    constexpr std::string_view CLOSING = "]}]}]}";
+    const Result<JsonView> request = JsonView::parse(text);
+    if (!request.ok()) return {std::string(text)};
+    std::vector<std::string> out;
+    const JsonView resources = request->get("resourceSpans");
+    for (size_t r = 0; r < resources.size(); ++r) {
+        const JsonView scopes = resources.at(r).get("scopeSpans");
+        for (size_t s = 0; s < scopes.size(); ++s) {
+            JsonWriter opening;
+            begin_copy(opening, *request, "resourceSpans");
+            begin_copy(opening, resources.at(r), "scopeSpans");
+            begin_copy(opening, scopes.at(s), "spans");
+            const JsonView spans = scopes.at(s).get("spans");
+            for (size_t i = 0; i < spans.size(); ++i) {
+                const std::string span = spans.at(i).dump();
+                if (i == 0 || out.back().size() + span.size() + CLOSING.size() >= bytes_max)
+                    out.push_back(opening.text());
+                else
+                    out.back() += ',';
+                out.back() += span;
+            }
+        }
+    }
+    for (std::string& piece : out)
+        piece += CLOSING;
+    return out;
+}
+
+size_t size_of(const BatchRecord& record) {
+    size_t out = record.key.value_or("").size() + record.value.value_or("").size();
+    for (const belfry::kafka::RecordHeader& header : record.headers)
+        out += header.name.size() + header.value.value_or("").size();
+    return out;
+}
+
+size_t number_setting(rd_kafka_t* client, const char* name) {
+    std::array<char, 32> text{};
+    size_t size = text.size();
+    (void)rd_kafka_conf_get(rd_kafka_conf(client), name, text.data(), &size);
+    return parse_uint(text.data()).value_or(1);
+}
+
+bool is_too_large(rd_kafka_resp_err_t error) {
+    return error == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE || error == RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE;
+}
+
 /// Takes `error`.
 Status status_of(rd_kafka_error_t* error, std::string_view what) {
     if (error == nullptr) return {};
@@ -38,19 +112,29 @@ Status status_of(rd_kafka_error_t* error, std::string_view what) {
 
 }  // namespace
 
-Result<Client> OutsideSender::open_producer() const {
-    return open_client(RD_KAFKA_PRODUCER, outlet_.outside,
-                       {{"client.id", "belfry"},
-                        {"transactional.id", id_},
-                        {"linger.ms", "5"},
-                        {"partitioner", "murmur2_random"}});  // as Java's clients choose
+Result<Client> OutsideSender::open_producer() {
+    Settings settings = {{"transactional.id", id_}, {"delivery.report.only.error", "true"}};
+    if (batch_bytes_ != 0) settings.emplace_back("batch.size", std::to_string(batch_bytes_));
+    const Settings defaults = {{"client.id", "belfry"},
+                               {"linger.ms", "5"},
+                               {"message.max.bytes", "1000000000"},  // librdkafka's maximum: the broker decides
+                               {"partitioner", "murmur2_random"}};   // as Java's clients choose
+    Client out = TRY(open_client(RD_KAFKA_PRODUCER, outlet_.outside, settings, defaults, [](rd_kafka_conf_t& conf) {
+        rd_kafka_conf_set_dr_msg_cb(&conf, [](rd_kafka_t*, const rd_kafka_message_t* message, void*) {
+            static_cast<Outgoing*>(message->_private)->error = message->err;
+        });
+    }));
+    batch_bytes_ = std::min(number_setting(out.get(), "batch.size"), number_setting(out.get(), "message.max.bytes"));
+    return out;
 }
 
 Result<std::unique_ptr<OutsideSender>> OutsideSender::open(belfry::kafka::Broker& broker,
                                                            const belfry::kafka::TopicOutlet& outlet,
-                                                           std::string_view installation) {
+                                                           std::string_view installation,
+                                                           OnSkip on_skip) {
     std::unique_ptr<OutsideSender> out(new OutsideSender(
-        broker, outlet, fmt::format("belfry-{}-{}-{}-{}", installation, outlet.tenant, outlet.from, outlet.topic)));
+        broker, outlet, fmt::format("belfry-{}-{}-{}-{}", installation, outlet.tenant, outlet.from, outlet.topic),
+        std::move(on_skip)));
     (void)TRY(out->open_producer());  // a wrong setting shows at once
     out->thread_ = std::thread([sender = out.get()] {
         ::pthread_setname_np(::pthread_self(), "outside-sender");
@@ -68,7 +152,8 @@ void OutsideSender::run() {
     Backoff pause(FIRST_PAUSE_MS, PAUSE_MS_MAX);
     while (!stopping_) {
         const Status done = send_all();
-        if (done.ok()) return;
+        if (done.ok() || stopping_) return;
+        if (done.error().code == Code::too_large) continue;  // the next attempt skips the record or sends less
         int64_t left_ms = pause.failed(broker_.clock().monotonic_ms(), done.error().message);
         log_warn("kafka", "forwarding records failed; retrying",
                  {{"topic", outlet_.topic}, {"error", done.error().message}, {"pause_ms", left_ms}});
@@ -100,13 +185,15 @@ Result<OutsideSender::Positions> OutsideSender::read_positions() const {
     return out;
 }
 
-Status OutsideSender::produce(rd_kafka_t* producer, const BatchRecord& record) const {
+Status OutsideSender::produce(rd_kafka_t* producer, const BatchRecord& record, MessageId id) {
+    Outgoing& outgoing = outgoing_.emplace_back(Outgoing{.id = id, .bytes = size_of(record)});
+    if (oversized_.contains(id)) return {};
     rd_kafka_headers_t* headers = rd_kafka_headers_new(record.headers.size());
     for (const belfry::kafka::RecordHeader& header : record.headers)
         rd_kafka_header_add(headers, header.name.data(), static_cast<ssize_t>(header.name.size()),
                             header.value ? header.value->data() : nullptr,
                             header.value ? static_cast<ssize_t>(header.value->size()) : 0);
-    rd_kafka_vu_t fields[6];
+    rd_kafka_vu_t fields[7];
     std::memset(fields, 0, sizeof fields);
     fields[0].vtype = RD_KAFKA_VTYPE_TOPIC;
     fields[0].u.cstr = outlet_.topic.c_str();
@@ -118,6 +205,8 @@ Status OutsideSender::produce(rd_kafka_t* producer, const BatchRecord& record) c
     fields[4].vtype = RD_KAFKA_VTYPE_KEY;
     fields[5].vtype = RD_KAFKA_VTYPE_HEADERS;
     fields[5].u.headers = headers;
+    fields[6].vtype = RD_KAFKA_VTYPE_OPAQUE;
+    fields[6].u.ptr = &outgoing;
     // librdkafka copies what it gets, and reads it only
     const auto put = [](rd_kafka_vu_t& field, std::optional<std::string_view> text) {
         if (!text) return;
@@ -128,7 +217,74 @@ Status OutsideSender::produce(rd_kafka_t* producer, const BatchRecord& record) c
     put(fields[4], record.key);
     rd_kafka_error_t* const error = rd_kafka_produceva(producer, fields, std::size(fields));
     if (error != nullptr) rd_kafka_headers_destroy(headers);
+    if (error != nullptr && is_too_large(rd_kafka_error_code(error))) {  // above message.max.bytes of the properties
+        rd_kafka_error_destroy(error);
+        oversized_.insert(id);
+        return {};
+    }
     return status_of(error, "produce a record");
+}
+
+Status OutsideSender::produce_pieces(rd_kafka_t* producer,
+                                     const belfry::kafka::Topic& topic,
+                                     size_t partition,
+                                     BatchRecord record) {
+    const size_t piece_bytes = batch_bytes_ / 10 * 9;  // leaves room for the framing
+    MessageId id{.partition = partition, .offset = record.offset};
+    if (!topic.is_own || !record.value || record.value->size() <= piece_bytes) return produce(producer, record, id);
+    const auto split = topic.info.name == "belfry.spans" ? split_spans : split_lines;
+    for (const std::string& piece : split(*record.value, piece_bytes)) {
+        record.value = piece;
+        TRY(produce(producer, record, id));
+        ++id.piece;
+    }
+    return {};
+}
+
+Status OutsideSender::flush(rd_kafka_t* producer) {
+    const auto has_failed = [](const Outgoing& one) { return one.error != RD_KAFKA_RESP_ERR_NO_ERROR; };
+    // Every message is delivered or fails within the transaction timeout.
+    while (rd_kafka_flush(producer, WAIT_MS) != RD_KAFKA_RESP_ERR_NO_ERROR &&
+           std::ranges::none_of(outgoing_, has_failed))
+        if (stopping_) return make_error(Code::unavailable, "the server is shutting down");
+    bool rejected = false;
+    bool shared_a_batch = false;
+    for (const Outgoing& one : outgoing_) {
+        if (!is_too_large(one.error)) continue;
+        rejected = true;
+        if (one.bytes >= batch_bytes_ || batch_bytes_ == 1)
+            oversized_.insert(one.id);
+        else
+            shared_a_batch = true;
+    }
+    if (shared_a_batch) {
+        batch_bytes_ /= 2;
+        oversized_.clear();  // the pieces change
+        log_info("kafka", "the external broker rejected a batch as too large; sending smaller batches",
+                 {{"topic", outlet_.topic}, {"batch_bytes", batch_bytes_}});
+    }
+    if (rejected) return make_error(Code::too_large, "the external broker rejected a batch as too large");
+    const auto failed = std::ranges::find_if(outgoing_, has_failed);
+    if (failed == outgoing_.end()) return {};
+    return make_error(Code::unavailable, "produce a record: {}", rd_kafka_err2str(failed->error));
+}
+
+/// After a commit.
+void OutsideSender::report_skipped() {
+    static LogLimiter limiter;
+    for (const Outgoing& one : outgoing_) {
+        if (oversized_.erase(one.id) == 0) continue;
+        skipped_records.at({outlet_.topic}).add();
+        const std::string message = fmt::format(
+            "{} partition {} offset {}: {} bytes exceed the size limit of topic {} on the external broker "
+            "(max.message.bytes there, or message.max.bytes in the properties)",
+            outlet_.from, one.id.partition, one.id.offset, one.bytes, outlet_.topic);
+        uint64_t suppressed = 0;
+        if (limiter.allow(&suppressed))
+            log_error("kafka", "skipped a record that is too large to forward",
+                      {{"error", message}, {"suppressed", suppressed}});
+        if (on_skip_) on_skip_(message);
+    }
 }
 
 Status OutsideSender::commit(rd_kafka_t* producer, const Positions& positions) const {
@@ -139,7 +295,7 @@ Status OutsideSender::commit(rd_kafka_t* producer, const Positions& positions) c
         sum += position;
     }
     if (text.size() > POSITIONS_BYTES_MAX)
-        return make_error(Code::too_large, "{} has too many partitions to store their offsets on the external broker",
+        return make_error(Code::exhausted, "{} has too many partitions to store their offsets on the external broker",
                           outlet_.from);
     const Places places(rd_kafka_topic_partition_list_new(1));
     rd_kafka_topic_partition_t* const place = rd_kafka_topic_partition_list_add(places.get(), outlet_.topic.c_str(), 0);
@@ -173,20 +329,26 @@ Result<bool> OutsideSender::send_some(rd_kafka_t* producer, const belfry::kafka:
     size_t records = 0;
     size_t bytes = 0;
     Status sent;
+    outgoing_.clear();
     for (size_t i = 0; i < next.size() && sent.ok(); ++i) {
         next[i] =
             TRY(belfry::kafka::read_records(*topic.partitions[i], {.from = next[i]}, [&](const BatchRecord& record) {
                 if (records == 0) sent = status_of(rd_kafka_begin_transaction(producer), "begin a transaction");
-                if (sent.ok()) sent = produce(producer, record);
+                if (sent.ok()) sent = produce_pieces(producer, topic, i, record);
                 bytes += record.value ? record.value->size() : 0;
                 return sent.ok() && ++records < RECORDS && bytes < BYTES;
             }));
     }
+    // A rejected batch also makes later calls fail, and `flush` tells why.
+    if (records > 0) TRY(flush(producer));
     if (sent.ok() && records > 0) sent = commit(producer, next);
     TRY(std::move(sent));
+    const size_t oversized = oversized_.size();
+    report_skipped();
+    const size_t delivered = outgoing_.size() - (oversized - oversized_.size());
     const bool came = next != positions;
     positions = std::move(next);
-    if (records > 0) sent_records.at({outlet_.topic}).add(records);
+    if (delivered > 0) sent_records.at({outlet_.topic}).add(delivered);
     return came;
 }
 

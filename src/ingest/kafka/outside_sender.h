@@ -4,7 +4,10 @@
 #include "kafka/broker.h"
 
 #include <atomic>
+#include <deque>
+#include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <thread>
 #include <vector>
@@ -12,31 +15,57 @@
 namespace belfry::ingest::kafka {
 
 /// Sends the records of a topic on to an outside Kafka, each once: how far it is stands there, too, as the position of a group,
-/// and is committed in one transaction with the records.
+/// and is committed in one transaction with the records. A record that is too large for that Kafka is split if it is Belfry's
+/// own, and otherwise skipped, counted and logged.
 class OutsideSender {
   public:
+    /// Reports a record that the external broker rejected for its size. Called on the sender's thread.
+    using OnSkip = std::function<void(const std::string& message)>;
     /// The broker and `outlet` outlive it. `installation` tells this Belfry from others that write there. What the topic has
     /// is sent first.
     [[nodiscard]] static Result<std::unique_ptr<OutsideSender>> open(belfry::kafka::Broker& broker,
                                                                      const belfry::kafka::TopicOutlet& outlet,
-                                                                     std::string_view installation);
+                                                                     std::string_view installation,
+                                                                     OnSkip on_skip = nullptr);
     ~OutsideSender();
     OutsideSender(const OutsideSender&) = delete;
     OutsideSender& operator=(const OutsideSender&) = delete;
 
   private:
     using Positions = std::vector<uint64_t>;  // by partition of the topic here
+    /// One message on the external broker: a record, or a piece of a built-in topic's record.
+    struct MessageId {
+        size_t partition = 0;
+        int64_t offset = 0;
+        size_t piece = 0;
+        friend auto operator<=>(const MessageId&, const MessageId&) = default;
+    };
+    struct Outgoing {
+        MessageId id;
+        size_t bytes = 0;
+        rd_kafka_resp_err_t error = RD_KAFKA_RESP_ERR_NO_ERROR;  // of its delivery
+    };
 
-    OutsideSender(belfry::kafka::Broker& broker, const belfry::kafka::TopicOutlet& outlet, std::string id)
-        : broker_(broker), outlet_(outlet), id_(std::move(id)) {}
-    [[nodiscard]] Result<Client> open_producer() const;
+    OutsideSender(belfry::kafka::Broker& broker,
+                  const belfry::kafka::TopicOutlet& outlet,
+                  std::string id,
+                  OnSkip on_skip)
+        : broker_(broker), outlet_(outlet), id_(std::move(id)), on_skip_(std::move(on_skip)) {}
+    [[nodiscard]] Result<Client> open_producer();
     void run();
     /// Until it is stopped; an error, and it begins anew.
     [[nodiscard]] Status send_all();
     [[nodiscard]] Result<Positions> read_positions() const;
     /// One transaction; false when there is nothing to send.
     [[nodiscard]] Result<bool> send_some(rd_kafka_t* producer, const belfry::kafka::Topic& topic, Positions& positions);
-    [[nodiscard]] Status produce(rd_kafka_t* producer, const belfry::kafka::BatchRecord& record) const;
+    [[nodiscard]] Status produce(rd_kafka_t* producer, const belfry::kafka::BatchRecord& record, MessageId id);
+    [[nodiscard]] Status produce_pieces(rd_kafka_t* producer,
+                                        const belfry::kafka::Topic& topic,
+                                        size_t partition,
+                                        belfry::kafka::BatchRecord record);
+    /// Waits for the transaction's messages. `too_large`: some were rejected, and the next attempt avoids that.
+    [[nodiscard]] Status flush(rd_kafka_t* producer);
+    void report_skipped();
     [[nodiscard]] Status commit(rd_kafka_t* producer, const Positions& positions) const;
     void keep_log(const belfry::kafka::Topic& topic, const Positions& positions);
 
@@ -44,6 +73,10 @@ class OutsideSender {
     const belfry::kafka::TopicOutlet& outlet_;
     const std::string id_;                                  // of its transactions and of the group
     std::vector<std::unique_ptr<queue::Consumer>> places_;  // in a log that is short
+    const OnSkip on_skip_;
+    size_t batch_bytes_ = 0;         // the producer's batch.size; halved when a batch is too large for the broker
+    std::deque<Outgoing> outgoing_;  // of the open transaction; delivery reports point into it
+    std::set<MessageId> oversized_;  // rejected when sent alone
     std::atomic<bool> stopping_{false};
     std::thread thread_;
 };
