@@ -276,3 +276,19 @@ def test_forwarding_splits_large_records_of_built_in_topics():
         messages = lambda: sorted(json.loads(line)["_msg"] for v in values(broker, "logs") for line in v.split("\n"))
         eventually("all spans arrive", lambda: span_ids() == [span["spanId"] for span in spans])
         eventually("all log lines arrive", lambda: messages() == names)
+
+
+def test_forwarding_starts_over_when_its_topic_is_recreated():
+    broker, address = external_broker()
+    with broker, forwarding(address, ("orders", "copy")) as server:
+        ask(broker, "POST", "topics", {"name": "copy"})
+        admin = {"Authorization": "Bearer " + json.load(open(os.path.join(server.data, "server.json")))["key"]}
+        sent = []
+        for generation, count in ("old", 2), ("new", 3), ("newest", 4):
+            sent += [generation] * count
+            ask(server, "POST", "topics/orders/records", [{"value": generation}] * count)
+            eventually(f"the {generation} records arrive once", lambda: values(broker, "copy") == sent)
+            check(server.request("DELETE", ROOT + "topics/orders", headers=admin)[0] == 204, "the topic is deleted")
+            if generation == "new":  # the topic's ID is read back from the external broker
+                server.kill()
+                server.start()

@@ -11,6 +11,7 @@
 
 #include <cstdlib>
 #include <cstring>
+#include <numeric>
 
 namespace belfry::ingest::kafka {
 namespace {
@@ -163,7 +164,8 @@ void OutsideSender::run() {
 }
 
 // "12,0,7": by partition. It stands beside an offset of the topic's first partition there.
-Result<OutsideSender::Positions> OutsideSender::read_positions() const {
+// That offset is the sum of the positions plus the ID of the source topic.
+Result<OutsideSender::Positions> OutsideSender::read_positions() {
     const Client reader = TRY(open_client(RD_KAFKA_CONSUMER, outlet_.outside, {{"group.id", id_}}));
     const Places asked(rd_kafka_topic_partition_list_new(1));
     rd_kafka_topic_partition_list_add(asked.get(), outlet_.topic.c_str(), 0);
@@ -182,7 +184,24 @@ Result<OutsideSender::Positions> OutsideSender::read_positions() const {
         out.push_back(*one);
         left.remove_prefix(std::min(comma + 1, left.size()));
     }
+    const uint64_t sum = std::accumulate(out.begin(), out.end(), uint64_t{0});
+    topic_id_ = out.empty() ? 0 : std::max(static_cast<uint64_t>(found.offset), sum) - sum;
     return out;
+}
+
+bool OutsideSender::adopt(const belfry::kafka::Topic& topic, Positions& positions) {
+    if (topic.is_own) return true;
+    bool is_past_end = positions.size() > topic.partitions.size();
+    for (size_t i = 0; i < positions.size() && !is_past_end; ++i)
+        is_past_end = positions[i] > topic.partitions[i]->end();
+    if (!broker_.leads() && (topic.info.id < topic_id_ || (topic_id_ == 0 && is_past_end))) return false;
+    if (topic_id_ == 0 ? is_past_end : topic.info.id != topic_id_) {
+        log_info("kafka", "the topic was recreated; forwarding it from its start", {{"topic", outlet_.from}});
+        positions.clear();
+        oversized_.clear();
+    }
+    topic_id_ = topic.info.id;
+    return true;
 }
 
 Status OutsideSender::produce(rd_kafka_t* producer, const BatchRecord& record, MessageId id) {
@@ -299,7 +318,7 @@ Status OutsideSender::commit(rd_kafka_t* producer, const Positions& positions) c
                           outlet_.from);
     const Places places(rd_kafka_topic_partition_list_new(1));
     rd_kafka_topic_partition_t* const place = rd_kafka_topic_partition_list_add(places.get(), outlet_.topic.c_str(), 0);
-    place->offset = static_cast<int64_t>(sum);
+    place->offset = static_cast<int64_t>(sum + topic_id_);
     place->metadata = std::malloc(text.size());  // librdkafka frees it
     if (place->metadata == nullptr) return make_error(Code::try_again, "out of memory");
     std::memcpy(place->metadata, text.data(), text.size());
@@ -361,7 +380,7 @@ Status OutsideSender::send_all() {
     while (!stopping_) {
         const TopicPtr topic = broker_.find(outlet_.tenant, outlet_.from);
         bool came = false;
-        if (topic) {
+        if (topic && adopt(*topic, positions)) {
             positions.resize(topic->partitions.size(), 0);
             keep_log(*topic, positions);
             came = TRY(send_some(producer.get(), *topic, positions));

@@ -55,7 +55,10 @@ class OutsideSender {
     void run();
     /// Until it is stopped; an error, and it begins anew.
     [[nodiscard]] Status send_all();
-    [[nodiscard]] Result<Positions> read_positions() const;
+    /// Also sets `topic_id_`.
+    [[nodiscard]] Result<Positions> read_positions();
+    /// Resets positions that belong to an earlier topic of the same name. False: this node's copy of the topic may be behind.
+    [[nodiscard]] bool adopt(const belfry::kafka::Topic& topic, Positions& positions);
     /// One transaction; false when there is nothing to send.
     [[nodiscard]] Result<bool> send_some(rd_kafka_t* producer, const belfry::kafka::Topic& topic, Positions& positions);
     [[nodiscard]] Status produce(rd_kafka_t* producer, const belfry::kafka::BatchRecord& record, MessageId id);
@@ -74,6 +77,7 @@ class OutsideSender {
     const std::string id_;                                  // of its transactions and of the group
     std::vector<std::unique_ptr<queue::Consumer>> places_;  // in a log that is short
     const OnSkip on_skip_;
+    uint64_t topic_id_ = 0;          // that the positions belong to; 0: unknown, or a built-in topic
     size_t batch_bytes_ = 0;         // the producer's batch.size; halved when a batch is too large for the broker
     std::deque<Outgoing> outgoing_;  // of the open transaction; delivery reports point into it
     std::set<MessageId> oversized_;  // rejected when sent alone
