@@ -292,3 +292,20 @@ def test_forwarding_starts_over_when_its_topic_is_recreated():
             if generation == "new":  # the topic's ID is read back from the external broker
                 server.kill()
                 server.start()
+
+
+def test_shutdown_does_not_wait_for_an_unreachable_external_broker():
+    broker, address = external_broker()
+    bridges = ("--set", 'kafka.ingest=[{topic = "air", as = "influx", brokers = "%s"}]' % address)
+    bridges += ("--set", 'kafka.send=[{from = "orders", topic = "copy", brokers = "%s"}]' % address)
+    with broker:
+        ask(broker, "POST", "topics", {"name": "copy"})
+        ask(broker, "POST", "topics/air/records", {"value": "air temperature=21"})
+        with Server(*bridges, env=QUIET) as server:
+            ask(server, "POST", "topics/orders/records", {"value": "a"})
+            eventually("both bridges work", lambda: values(broker, "copy") and server.query("air_temperature"))
+            broker.kill()
+            ask(server, "POST", "topics/orders/records", {"value": "b"})
+            check(server.stop() == 0, "it stops during a transaction")
+            server.start()
+            check(server.stop() == 0, "it stops while connecting")

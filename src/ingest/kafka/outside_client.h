@@ -16,7 +16,8 @@ namespace belfry::ingest::kafka {
 // librdkafka with our errors. Its handles close connections when they go, which takes a moment.
 
 struct ClientCloser {
-    void operator()(rd_kafka_t* client) const { rd_kafka_destroy(client); }
+    // Closing a consumer would wait for an unreachable broker. Offsets are committed by then, and a static member stays in its group.
+    void operator()(rd_kafka_t* client) const { rd_kafka_destroy_flags(client, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE); }
 };
 using Client = std::unique_ptr<rd_kafka_t, ClientCloser>;
 struct MessageCloser {

@@ -10,7 +10,8 @@ namespace belfry::ingest::kafka {
 namespace {
 
 constexpr int WAIT_MS = 200;
-constexpr int64_t PAUSE_MS = 1'000;  // when what takes the records is busy
+constexpr int COMMIT_WAIT_MS = 2'000;  // the longest delay of a shutdown
+constexpr int64_t PAUSE_MS = 1'000;    // when what takes the records is busy
 
 LogLimiter error_log;
 
@@ -41,7 +42,6 @@ Result<std::unique_ptr<OutsideFeed>> OutsideFeed::open(const belfry::kafka::Topi
 OutsideFeed::~OutsideFeed() {
     stopping_ = true;
     if (thread_.joinable()) thread_.join();
-    (void)rd_kafka_consumer_close(client_.get());
 }
 
 Places OutsideFeed::take(RecordIntake& to) const {
@@ -68,6 +68,19 @@ Places OutsideFeed::take(RecordIntake& to) const {
     return out;
 }
 
+// The next commit makes up for one that fails.
+void OutsideFeed::commit(const rd_kafka_topic_partition_list_t& offsets) const {
+    const std::unique_ptr<rd_kafka_queue_t, decltype(&rd_kafka_queue_destroy)> replies(
+        rd_kafka_queue_new(client_.get()), rd_kafka_queue_destroy);
+    if (rd_kafka_commit_queue(client_.get(), &offsets, replies.get(), nullptr, nullptr) != RD_KAFKA_RESP_ERR_NO_ERROR)
+        return;
+    rd_kafka_event_t* reply = nullptr;
+    do
+        reply = rd_kafka_queue_poll(replies.get(), COMMIT_WAIT_MS);
+    while (reply == nullptr && !stopping_);
+    if (reply != nullptr) rd_kafka_event_destroy(reply);
+}
+
 void OutsideFeed::run() {
     RecordIntake records(intake_, send_);
     while (!stopping_) {
@@ -77,7 +90,7 @@ void OutsideFeed::run() {
             if (stopping_) return;  // they come again after the next start
             std::this_thread::sleep_for(std::chrono::milliseconds(PAUSE_MS));
         }
-        (void)rd_kafka_commit(client_.get(), done.get(), 0);  // the next one makes up for one that fails
+        commit(*done);
     }
 }
 

@@ -26,6 +26,7 @@ class OutsideFeed {
     OutsideFeed(const belfry::kafka::TopicIntake& intake, const RecordIntake::Send& send, Client client)
         : intake_(intake), send_(send), client_(std::move(client)) {}
     void run();
+    void commit(const rd_kafka_topic_partition_list_t& offsets) const;
     /// Waits a moment for the first record, and takes those that are there.
     [[nodiscard]] Places take(RecordIntake& to) const;
 

@@ -23,6 +23,7 @@ constexpr size_t RECORDS = 10'000;  // of one transaction
 constexpr size_t BYTES = 4UL << 20;
 constexpr int64_t WAIT_MS = 200;               // for more records
 constexpr int ANSWER_MS = 30'000;              // of the outside broker
+constexpr int ATTEMPT_MS = 5'000;              // of a request that cannot be resumed: the longest delay of a shutdown
 constexpr size_t POSITIONS_BYTES_MAX = 4'000;  // that a broker takes beside an offset
 constexpr int64_t FIRST_PAUSE_MS = 500;
 constexpr int64_t PAUSE_MS_MAX = 30'000;
@@ -111,6 +112,19 @@ Status status_of(rd_kafka_error_t* error, std::string_view what) {
     return out;
 }
 
+/// Repeats a call that times out after `step_ms`, for `ANSWER_MS` in all, or until shutdown.
+Status await(const std::atomic<bool>& stopping,
+             int step_ms,
+             std::string_view what,
+             const std::function<rd_kafka_error_t*(int)>& call) {
+    for (int left_ms = ANSWER_MS - step_ms;; left_ms -= step_ms) {
+        rd_kafka_error_t* const error = call(step_ms);
+        const bool timed_out = rd_kafka_error_code(error) == RD_KAFKA_RESP_ERR__TIMED_OUT;
+        if (!timed_out || left_ms <= 0 || stopping) return status_of(error, what);
+        rd_kafka_error_destroy(error);
+    }
+}
+
 }  // namespace
 
 Result<Client> OutsideSender::open_producer() {
@@ -169,9 +183,10 @@ Result<OutsideSender::Positions> OutsideSender::read_positions() {
     const Client reader = TRY(open_client(RD_KAFKA_CONSUMER, outlet_.outside, {{"group.id", id_}}));
     const Places asked(rd_kafka_topic_partition_list_new(1));
     rd_kafka_topic_partition_list_add(asked.get(), outlet_.topic.c_str(), 0);
-    const rd_kafka_resp_err_t error = rd_kafka_committed(reader.get(), asked.get(), ANSWER_MS);
-    if (error != RD_KAFKA_RESP_ERR_NO_ERROR)
-        return make_error(Code::unavailable, "fetch the committed offset: {}", rd_kafka_err2str(error));
+    TRY(await(stopping_, ATTEMPT_MS, "fetch the committed offset", [&](int timeout_ms) {
+        const rd_kafka_resp_err_t error = rd_kafka_committed(reader.get(), asked.get(), timeout_ms);
+        return error == RD_KAFKA_RESP_ERR_NO_ERROR ? nullptr : rd_kafka_error_new(error, "%s", rd_kafka_err2str(error));
+    }));
     const rd_kafka_topic_partition_t& found = asked->elems[0];
     std::string_view left(static_cast<const char*>(found.metadata), found.metadata_size);
     Positions out;
@@ -325,9 +340,11 @@ Status OutsideSender::commit(rd_kafka_t* producer, const Positions& positions) c
     place->metadata_size = text.size();
     const std::unique_ptr<rd_kafka_consumer_group_metadata_t, decltype(&rd_kafka_consumer_group_metadata_destroy)>
         group(rd_kafka_consumer_group_metadata_new(id_.c_str()), rd_kafka_consumer_group_metadata_destroy);
-    TRY(status_of(rd_kafka_send_offsets_to_transaction(producer, places.get(), group.get(), ANSWER_MS),
-                  "commit the offset"));
-    return status_of(rd_kafka_commit_transaction(producer, ANSWER_MS), "commit");
+    TRY(await(stopping_, ATTEMPT_MS, "commit the offset", [&](int timeout_ms) {
+        return rd_kafka_send_offsets_to_transaction(producer, places.get(), group.get(), timeout_ms);
+    }));
+    return await(stopping_, WAIT_MS, "commit",
+                 [&](int timeout_ms) { return rd_kafka_commit_transaction(producer, timeout_ms); });
 }
 
 /// Own topics lie in a log that keeps them for its stores only.
@@ -374,7 +391,8 @@ Result<bool> OutsideSender::send_some(rd_kafka_t* producer, const belfry::kafka:
 // What a transaction had done before an error is cancelled when the next producer of its name begins.
 Status OutsideSender::send_all() {
     const Client producer = TRY(open_producer());
-    TRY(status_of(rd_kafka_init_transactions(producer.get(), ANSWER_MS), "begin"));
+    TRY(await(stopping_, WAIT_MS, "begin",
+              [&](int timeout_ms) { return rd_kafka_init_transactions(producer.get(), timeout_ms); }));
     Positions positions = TRY(read_positions());
     uint64_t seen = 0;
     while (!stopping_) {
