@@ -309,3 +309,30 @@ def test_shutdown_does_not_wait_for_an_unreachable_external_broker():
             check(server.stop() == 0, "it stops during a transaction")
             server.start()
             check(server.stop() == 0, "it stops while connecting")
+
+
+def test_ingestion_accepts_monasca_envelopes_and_indented_json_and_counts_each_record():
+    formats = {"air": "influx", "metrics": "monasca_metrics", "logs": "log_json"}
+    feeds = ", ".join('{topic = "%s", as = "%s"}' % pair for pair in formats.items())
+    with Server("--set", f"kafka.ingest=[{feeds}]", env=QUIET) as server:
+        produce = lambda topic, *texts: ask(server, "POST", f"topics/{topic}/records", [{"value": t} for t in texts])
+        count = lambda topic, outcome: server.counter("belfry_kafka_feed_records_total", topic=topic, outcome=outcome)
+        produce("air", "air a=1", "wrong", "air b=2", "also wrong", "air c=3")
+        metric = {
+            "name": "pump_speed",
+            "dimensions": {"host": "a"},
+            "timestamp": int(time.time() * 1000),
+            "value": 12.5,
+        }
+        envelope = {"metric": metric, "meta": {"tenantId": "other", "region": "north"}, "creation_time": 1}
+        produce("metrics", envelope, {**metric, "name": "valve_angle"})
+        too_old = {"_msg": "too old", "_time": "2001-01-01T00:00:00Z"}
+        produce("logs", json.dumps({"_msg": "indented"}, indent=2), too_old, [{"_msg": "listed"}], "plain\nlines")
+        counts = lambda: [(count(topic, "taken"), count(topic, "refused")) for topic in formats]
+        eventually("all records are counted", lambda: sum(map(sum, counts())) == 11)
+        check(counts() == [(3, 2), (2, 0), (3, 1)], f"taken and refused: {counts()}")
+        eventually("both metrics are stored", lambda: server.query("pump_speed") and server.query("valve_angle"))
+        stored = lambda: sorted(
+            json.loads(line)["_msg"] for v in values(server, "belfry.logs") for line in v.split("\n")
+        )
+        check(stored() == ["indented", "lines", "listed", "plain"], f"log lines: {stored()}")

@@ -1,7 +1,9 @@
 #include "ingest/kafka/record_intake.h"
 
 #include "base/counter.h"
+#include "base/json.h"
 #include "base/log.h"
+#include "base/number.h"
 
 namespace belfry::ingest::kafka {
 namespace {
@@ -23,28 +25,78 @@ const FeedFormat& format_of(const std::string& name) {
     return *format;
 }
 
+/// Monasca's own topic wraps each metric: {"metric": {..}, "meta": {..}, "creation_time": ..}.
+std::string without_monasca_envelope(std::string_view value) {
+    if (value.find("\"metric\"") == std::string_view::npos) return std::string(value);
+    const Result<JsonView> json = JsonView::parse(value);
+    if (!json.ok()) return std::string(value);
+    const auto unwrap = [](const JsonView& one) {
+        return (one.get("metric").is_object() ? one.get("metric") : one).dump();
+    };
+    if (!json->is_array()) return unwrap(*json);
+    JsonWriter out;
+    out.begin_array();
+    for (size_t i = 0; i < json->size(); ++i)
+        out.raw(unwrap(json->at(i)));
+    return out.end_array().take();
+}
+
+/// A JSON array, or an object that spans several lines, as one line. Nothing for any other text.
+std::optional<std::string> as_one_json_line(std::string_view value) {
+    constexpr std::string_view BLANKS = " \t\r\n";
+    value.remove_prefix(std::min(value.find_first_not_of(BLANKS), value.size()));
+    value = value.substr(0, value.find_last_not_of(BLANKS) + 1);
+    const bool is_candidate =
+        value.starts_with('[') || (value.starts_with('{') && value.find('\n') != std::string_view::npos);
+    if (!is_candidate || !JsonView::parse(value).ok()) return std::nullopt;
+    std::string out(value);
+    std::ranges::replace_if(
+        out, [](char c) { return c == '\n' || c == '\r'; }, ' ');  // in strings they are escaped
+    return out;
+}
+
+/// Line formats store the valid lines of a request and report "2 lines rejected" or "2 of 5 samples rejected".
+std::optional<uint64_t> rejected_count(std::string_view response) {
+    size_t end = std::min(response.find(" lines rejected"), response.find(" samples rejected"));
+    if (end == std::string_view::npos || end == 0) return std::nullopt;
+    const auto number_begin = [&] { return response.find_last_not_of("0123456789", end - 1) + 1; };
+    constexpr std::string_view OF = " of ";
+    if (response.substr(0, number_begin()).ends_with(OF)) end = number_begin() - OF.size();
+    return parse_uint(response.substr(number_begin(), end - number_begin()));
+}
+
 }  // namespace
 
 RecordIntake::RecordIntake(const belfry::kafka::TopicIntake& intake, const Send& send)
     : intake_(intake), send_(send), format_(format_of(intake.as)) {}
 
 bool RecordIntake::add(std::optional<std::string_view> value) {
-    ++records_;
-    if (!value || value->empty()) return true;
-    if (!format_.lines || bodies_.empty()) bodies_.emplace_back();
-    std::string& body = bodies_.back();
-    body += *value;
-    if (format_.lines && !body.ends_with('\n')) body += '\n';
+    if (!value || value->empty()) {
+        ++empty_records_;
+        return true;
+    }
+    const std::optional<std::string> json = format_.lines ? as_one_json_line(*value) : std::nullopt;
+    const bool takes_more = format_.lines && !(json && json->starts_with('['));  // an array is a whole request
+    if (!takes_more || bodies_.empty() || !bodies_.back().takes_more)
+        bodies_.push_back({.text = "", .takes_more = takes_more});
+    Body& body = bodies_.back();
+    ++body.records;
+    if (format_.name == "monasca_metrics")
+        body.text = without_monasca_envelope(*value);
+    else
+        body.text += json ? std::string_view(*json) : *value;
+    if (format_.lines && !body.text.ends_with('\n')) body.text += '\n';
     bytes_ += value->size();
     return bytes_ < BYTES && bodies_.size() < BODIES;
 }
 
 void RecordIntake::clear() {
     bodies_.clear();
-    records_ = bytes_ = 0;
+    empty_records_ = bytes_ = 0;
 }
 
-RecordIntake::Outcome RecordIntake::send(const std::string& body) const {
+std::optional<uint64_t> RecordIntake::send(const Body& records) const {
+    const std::string& body = records.text;
     http::Request request;
     request.method = "POST";
     request.path = format_.path;
@@ -56,24 +108,26 @@ RecordIntake::Outcome RecordIntake::send(const std::string& body) const {
     request.identity.tenant = intake_.tenant;
     request.body = body;
     const http::Response answer = send_(std::move(request));
-    if (answer.status < 300) return Outcome::taken;
-    if (answer.status == 429 || answer.status >= 500) return Outcome::later;
+    if (answer.status < 300) return 0;
+    if (answer.status == 429 || answer.status >= 500) return std::nullopt;
     uint64_t more = 0;
     if (refusal_log.allow(&more))
         log_warn("kafka", "records from a topic were rejected",
                  {{"path", format_.path}, {"answer", std::string_view(answer.body).substr(0, 300)}, {"more", more}});
-    return Outcome::refused;
+    return std::min(rejected_count(answer.body).value_or(records.records), records.records);
 }
 
 bool RecordIntake::send() {
-    std::array<uint64_t, 2> counts{};  // taken, refused
-    for (const std::string& body : bodies_) {
-        const Outcome outcome = send(body);
-        if (outcome == Outcome::later) return false;  // all of them again: the same twice changes nothing but logs
-        ++counts[outcome == Outcome::refused ? 1 : 0];
+    uint64_t records = empty_records_;
+    uint64_t refused = 0;
+    for (const Body& body : bodies_) {
+        const std::optional<uint64_t> rejected = send(body);
+        if (!rejected) return false;  // all of them again: the same twice changes nothing but logs
+        records += body.records;
+        refused += *rejected;
     }
-    if (counts[0] > 0) feed_records.at({intake_.topic, "taken"}).add(counts[1] == 0 ? records_ : counts[0]);
-    if (counts[1] > 0) feed_records.at({intake_.topic, "refused"}).add(counts[1]);
+    if (records > refused) feed_records.at({intake_.topic, "taken"}).add(records - refused);
+    if (refused > 0) feed_records.at({intake_.topic, "refused"}).add(refused);
     clear();
     return true;
 }

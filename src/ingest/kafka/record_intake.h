@@ -28,14 +28,19 @@ class RecordIntake {
     void clear();
 
   private:
-    enum class Outcome { taken, refused, later };
-    [[nodiscard]] Outcome send(const std::string& body) const;
+    struct Body {
+        std::string text;
+        uint64_t records = 0;
+        bool takes_more = false;  // lines of further records may follow
+    };
+    /// The number of rejected records; nothing when the request has to be retried.
+    [[nodiscard]] std::optional<uint64_t> send(const Body& records) const;
 
     const belfry::kafka::TopicIntake& intake_;
     const Send& send_;
     const belfry::kafka::FeedFormat& format_;
-    std::vector<std::string> bodies_;
-    size_t records_ = 0;
+    std::vector<Body> bodies_;
+    size_t empty_records_ = 0;
     size_t bytes_ = 0;
 };
 
