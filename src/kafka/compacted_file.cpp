@@ -101,6 +101,7 @@ Result<std::vector<queue::RecordPtr>> CompactedFile::read(uint64_t offset, uint6
             auto record = std::make_shared<queue::Record>();
             record->offset = batch.offset;
             record->record_count = batch.offsets;
+            record->time_ms = batch.compacted_ms;  // not before its append time
             record->payload = batch.bytes;
             record->buffer = buffer;
             out.push_back(std::move(record));

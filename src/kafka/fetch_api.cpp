@@ -1,4 +1,5 @@
 // Reading records, and finding where to begin.
+#include "kafka/record_reader.h"
 #include "kafka/service.h"
 
 namespace belfry::kafka {
@@ -10,7 +11,6 @@ constexpr int64_t NO_TIMESTAMP = -1;
 constexpr int64_t WAIT_MS_MAX = 60'000;
 constexpr int64_t LOOK_AGAIN_MS = 500;              // whether the server stops
 constexpr uint64_t ANSWER_BYTES_MAX = 16ULL << 20;  // whatever a client asks for: each connection may have one
-constexpr size_t BATCH_BYTES_MAX = 64UL << 20;      // out of its compression
 
 struct Wanted {
     std::string_view topic;
@@ -235,17 +235,11 @@ void answer_list_offsets(Service& service, Call& call) {
                 found.offset = static_cast<int64_t>(only_committed ? partition->stable_end() : partition->end());
             } else if (time_ms == EARLIEST) {
                 found.offset = static_cast<int64_t>(partition->begin());
-            } else if (const auto batch = partition->find_time(time_ms); !batch.ok()) {
+            } else if (const auto match = find_time(*partition, time_ms, only_committed); !match.ok()) {
                 found.fault = Fault::storage_error;
-            } else if (*batch) {
-                const Status read = each_record((*batch)->payload, static_cast<int64_t>((*batch)->offset),
-                                                BATCH_BYTES_MAX, [&](const BatchRecord& record) {
-                                                    found.offset = record.offset;
-                                                    found.time_ms = record.timestamp_ms;
-                                                    return record.timestamp_ms < time_ms;
-                                                });
-                if (!read.ok() || found.offset < 0)
-                    found.offset = static_cast<int64_t>((*batch)->offset);  // at worst a few records early
+            } else if (const std::optional<int64_t> match_ms = match->time_ms) {
+                found.offset = static_cast<int64_t>(match->offset);
+                found.time_ms = *match_ms;
             }
         });
         in.end_struct();

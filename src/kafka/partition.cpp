@@ -10,6 +10,9 @@ constexpr uint64_t SHOWN_BYTES =
     16ULL << 10;  // read at once: a metric has 3 bytes in the log, and 100 when it is shown
 constexpr uint64_t UNSEEN_BYTES = 1ULL << 20;  // of records of others; then a reader gets an empty batch to go on from
 
+// Of batches from before this start. It is the default of message.timestamp.after.max.ms in Kafka 4.
+constexpr int64_t ASSUMED_AHEAD_MS = 3'600'000;
+
 /// Sequence numbers go round behind the largest int32.
 int32_t plus(int32_t sequence, uint32_t count) {
     return static_cast<int32_t>((static_cast<uint32_t>(sequence) + count) & 0x7fffffff);
@@ -129,6 +132,7 @@ Status Partition::catch_up() {
             const BatchHeader header = read_batch_header(record->payload);
             if (record->offset < read_to_) continue;
             *written_bytes_ += record->payload.size();
+            note_timestamp(header, record->time_ms);
             if (header.is_control())
                 close(header.producer_id, is_commit(record->payload), record->offset);
             else if (header.is_transactional())
@@ -236,6 +240,7 @@ Sent Partition::append(std::string_view batch, const BatchHeader& header, int64_
         return refuse(fault_of(ticket.error()), ticket.error().message);
     }
     *written_bytes_ += batch.size();
+    note_timestamp(header, now_ms);
     if (const auto keeper = compacted_->keeper()) keeper->applied_up_to(end);
     if (is_numbered)
         remember(producers_[header.producer_id], header, {header.base_sequence, last_sequence(header), 0, *ticket},
@@ -323,25 +328,33 @@ Result<std::unique_ptr<queue::Consumer>> Partition::add_reader(std::string name,
                                 .partition = number_});
 }
 
-// Times of batches mostly rise: the search halves the offsets, and looks at what follows where it ends.
-Result<queue::RecordPtr> Partition::find_time(int64_t time_ms) const {
+void Partition::note_timestamp(const BatchHeader& header, int64_t append_ms) {
+    noted_from_ms_ = std::min(noted_from_ms_, append_ms);
+    if (header.newest_timestamp_ms > append_ms) ahead_ms_ = std::max(ahead_ms_, header.newest_timestamp_ms - append_ms);
+}
+
+// Timestamps come in any order, but append times rise, and no timestamp is further ahead of its append time than is known.
+Result<uint64_t> Partition::seek_start(int64_t time_ms) const {
+    std::unique_lock lock(mutex_);
+    const int64_t noted_from_ms = noted_from_ms_;
+    const int64_t ahead_ms = ahead_ms_;
+    lock.unlock();
+    const int64_t assumed_ahead_ms = show_ ? 0 : ASSUMED_AHEAD_MS;  // built-in topics carry their append time
+    const auto ends_earlier = [&](int64_t append_ms) {
+        return append_ms < time_ms && time_ms - append_ms > ahead_ms &&
+               time_ms - std::min(append_ms, noted_from_ms) > assumed_ahead_ms;
+    };
     uint64_t low = begin();
     uint64_t high = end();
-    const auto batch_at = [&](uint64_t offset) -> Result<queue::RecordPtr> {
-        const std::vector<queue::RecordPtr> found = TRY(read(offset, 1));
-        return found.empty() ? queue::RecordPtr() : found.front();
-    };
     while (low < high) {
         const uint64_t middle = low + (high - low) / 2;
-        const queue::RecordPtr batch = TRY(batch_at(middle));
-        if (batch && read_batch_header(batch->payload).newest_timestamp_ms < time_ms)
-            low = batch->next_offset();
-        else if (batch && batch->offset < middle)
-            high = std::max(low, batch->offset);
+        const std::vector<queue::RecordPtr> found = TRY(read(middle, 1));
+        if (!found.empty() && ends_earlier(found.front()->time_ms))
+            low = found.front()->next_offset();
         else
             high = middle;
     }
-    return low < end() ? batch_at(low) : queue::RecordPtr();
+    return low;
 }
 
 void Partition::forget_older(int64_t oldest_ms) {

@@ -60,8 +60,8 @@ class Partition {
     [[nodiscard]] Result<std::vector<queue::RecordPtr>> read(uint64_t offset, uint64_t bytes) const;
     /// Where its records are, for those who wait for more.
     [[nodiscard]] const queue::Queue& queue() const { return queue_; }
-    /// The first batch with a record of that time or later; null: there is none.
-    [[nodiscard]] Result<queue::RecordPtr> find_time(int64_t time_ms) const;
+    /// An offset below which all timestamps are earlier than `time_ms`.
+    [[nodiscard]] Result<uint64_t> seek_start(int64_t time_ms) const;
 
     /// Readers of committed records see what stands before it: the first record of an open transaction, or the end.
     [[nodiscard]] uint64_t stable_end() const;
@@ -102,6 +102,7 @@ class Partition {
     };
     [[nodiscard]] Result<std::vector<queue::RecordPtr>> read_shown(uint64_t offset, uint64_t bytes) const;
     void close(int64_t producer_id, bool committed, uint64_t offset);
+    void note_timestamp(const BatchHeader& header, int64_t append_ms);
     static void settle(Producer& producer);
     [[nodiscard]] static Sent judge(const Producer& producer, const BatchHeader& header, bool& is_new);
     void expect(const BatchHeader& refused, int64_t time_ms);
@@ -117,7 +118,9 @@ class Partition {
     uint64_t begin_ = 0;
     uint64_t read_to_ = 0;
     uint64_t epoch_ = 0;
-    bool follows_ = false;  // another node leads
+    bool follows_ = false;               // another node leads
+    int64_t noted_from_ms_ = INT64_MAX;  // `ahead_ms_` covers the batches appended from then on
+    int64_t ahead_ms_ = 0;               // the most that a timestamp was ahead of its append time
     std::map<int64_t, Producer> producers_;
     std::map<int64_t, uint64_t> open_;  // transactions: none of their records stands before that offset
     std::vector<AbortedRange> aborted_;

@@ -72,7 +72,13 @@ Sent append(const Service& service, const Topic& topic, uint32_t number, std::st
     const Transactions::Writing writing = begin_write(service, from, batch.header, {topic.info.id, number});
     if (writing.fault() != Fault::none)
         return refuse(writing.fault(), "the transaction is not open, or does not include this partition");
-    return topic.partitions[number]->append(records, batch.header, service.broker.clock().now_ms());
+    std::string corrected;  // seeking by time relies on the header
+    if (content->newest_timestamp_ms != batch.header.newest_timestamp_ms) {
+        corrected = records;
+        set_newest_timestamp(corrected, content->newest_timestamp_ms);
+        records = corrected;
+    }
+    return topic.partitions[number]->append(records, read_batch_header(records), service.broker.clock().now_ms());
 }
 
 }  // namespace

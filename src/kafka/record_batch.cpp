@@ -187,6 +187,11 @@ void set_batch_place(char* batch, int64_t base_offset, int32_t leader_epoch) {
     set_le(batch + 12, __builtin_bswap32(static_cast<uint32_t>(leader_epoch)));
 }
 
+void set_newest_timestamp(std::string& batch, int64_t time_ms) {
+    set_le(batch.data() + 35, __builtin_bswap64(static_cast<uint64_t>(time_ms)));
+    set_le(batch.data() + 17, __builtin_bswap32(crc32c(std::string_view(batch).substr(CHECKED_FROM))));
+}
+
 Status each_record(std::string_view batch,
                    int64_t base_offset,
                    size_t bytes_max,

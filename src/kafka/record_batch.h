@@ -59,6 +59,9 @@ struct CheckedRecords {
 /// Writes what the broker decides into a copy of a batch.
 void set_batch_place(char* batch, int64_t base_offset, int32_t leader_epoch);
 
+/// Corrects the newest timestamp in the header, and the checksum.
+void set_newest_timestamp(std::string& batch, int64_t time_ms);
+
 struct RecordHeader {
     std::string_view name;
     std::optional<std::string_view> value;

@@ -34,7 +34,10 @@ Result<uint64_t> read_records(const Partition& partition,
         for (const queue::RecordPtr& batch : batches) {
             if (batch->offset >= end) return end;
             const BatchHeader header = read_batch_header(batch->payload);
-            bool left_out = header.is_control();
+            // Some clients leave the newest timestamp unset, and such batches were stored uncorrected.
+            const bool is_earlier =
+                header.newest_timestamp_ms < wanted.from_ms && header.newest_timestamp_ms >= header.base_timestamp_ms;
+            bool left_out = header.is_control() || is_earlier;
             if (wanted.only_committed && header.is_transactional())
                 for (const AbortedRange& range : partition.aborted(batch->offset, batch->next_offset()))
                     left_out |= range.producer_id == header.producer_id;
@@ -43,7 +46,8 @@ Result<uint64_t> read_records(const Partition& partition,
                 const Status read = each_record(batch->payload, static_cast<int64_t>(batch->offset), BATCH_BYTES_MAX,
                                                 [&](const BatchRecord& record) {
                                                     const auto offset = static_cast<uint64_t>(record.offset);
-                                                    if (offset < at) return true;
+                                                    if (offset < at || record.timestamp_ms < wanted.from_ms)
+                                                        return true;
                                                     if (offset >= end) return false;
                                                     stopped = !visit(record);
                                                     at = offset + 1;
@@ -56,6 +60,18 @@ Result<uint64_t> read_records(const Partition& partition,
         }
     }
     return at;
+}
+
+Result<FoundTime> find_time(const Partition& partition, int64_t time_ms, bool only_committed) {
+    const uint64_t end = only_committed ? partition.stable_end() : partition.end();
+    const uint64_t from = TRY(partition.seek_start(time_ms));
+    FoundTime out{.offset = end, .time_ms = std::nullopt};
+    TRY(read_records(partition, {.from = from, .to = end, .only_committed = only_committed, .from_ms = time_ms},
+                     [&](const BatchRecord& record) {
+                         out = {static_cast<uint64_t>(record.offset), record.timestamp_ms};
+                         return false;
+                     }));
+    return out;
 }
 
 }  // namespace belfry::kafka

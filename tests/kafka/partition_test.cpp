@@ -1,3 +1,4 @@
+#include "kafka/record_reader.h"
 #include "support/kafka_broker.h"
 
 #include <doctest/doctest.h>
@@ -95,23 +96,48 @@ TEST_CASE("a topic gets no more partitions than all may have together") {
     CHECK(b.topic("b")->partitions.size() == 1);
 }
 
-TEST_CASE("a time is found among batches, whatever their sizes") {
+TEST_CASE("a seek by time finds the first record that is not earlier, whatever the order of timestamps") {
+    constexpr int64_t MINUTE_MS = 60'000;
     std::mt19937 random(5);
     KafkaBroker b;
+    std::vector<int64_t> times;  // by offset
+    const auto put = [&](int64_t ahead_minutes_max) {
+        for (int i = 0; i < 30; ++i) {
+            b.clock.advance_ms(10 * MINUTE_MS);
+            std::vector<BatchRecord> records(1 + random() % 4);
+            for (BatchRecord& record : records) {
+                const auto late_minutes = static_cast<int64_t>(random() % 300);
+                record.timestamp_ms = b.clock.now_ms() + (ahead_minutes_max - late_minutes) * MINUTE_MS;
+                times.push_back(record.timestamp_ms);
+            }
+            const std::string batch = make_batch(records);
+            b.topic("a")->partitions[0]->append(batch, read_batch_header(batch), b.clock.now_ms()).wait();
+        }
+    };
+    put(60);
+    b.restart(true);
+    put(200);
+    CHECK(b.broker->delete_records(*b.topic("a"), 0, 5).ok());
+    for (const int64_t known_ms : times) {
+        for (const int64_t time_ms : {known_ms, known_ms + 1}) {
+            const auto expected = std::find_if(times.begin() + 5, times.end(), [&](int64_t t) { return t >= time_ms; });
+            const FoundTime found = find_time(*b.topic("a")->partitions[0], time_ms, false).value();
+            REQUIRE(found.offset == expected - times.begin());
+            CHECK(found.time_ms.has_value() == (expected != times.end()));
+        }
+    }
+}
+
+TEST_CASE("a seek by time for committed records stops at an open transaction") {
+    KafkaBroker b;
     Partition& p = *b.topic("a")->partitions[0];
-    std::vector<std::pair<uint64_t, int64_t>> sent;  // offset, time
-    for (int i = 0; i < 60; ++i) {
-        const int64_t time_ms = 100 * i;
-        sent.emplace_back(send(p, batch_of(-1, -1, -1, 1 + static_cast<uint32_t>(random() % 9), time_ms)).second,
-                          time_ms);
-    }
-    for (int64_t time_ms = -50; time_ms <= 6'000; time_ms += 50) {
-        const queue::RecordPtr found = p.find_time(time_ms).value();
-        const auto expected =
-            std::find_if(sent.begin(), sent.end(), [&](const auto& one) { return one.second >= time_ms; });
-        REQUIRE((found != nullptr) == (expected != sent.end()));
-        if (found) CHECK(found->offset == expected->first);
-    }
+    const std::string batch = make_batch({{.timestamp_ms = 5, .key = "k", .value = "v", .headers = {}}}, {7, 0});
+    p.append(batch, read_batch_header(batch), 1).wait();
+    (void)send(p, batch_of(-1, -1, -1, 1, 9));
+    CHECK(find_time(p, 9, false).value().offset == 1);
+    const FoundTime committed = find_time(p, 9, true).value();
+    CHECK(committed.offset == 0);
+    CHECK_FALSE(committed.time_ms.has_value());
 }
 
 TEST_CASE("topics, their settings and positions of groups last; a topic that was removed begins anew") {

@@ -333,3 +333,14 @@ TEST_CASE("a batch whose records cannot be decoded is rejected, and skipped by r
           }).value() == 2);
     CHECK(offsets == std::vector<int64_t>{1});
 }
+
+TEST_CASE("a seek by time does not depend on the newest timestamp that a producer put in the header") {
+    Requests r;
+    const Partition& p = *r.b.topic("a")->partitions[0];
+    std::string batch = make_batch({{.timestamp_ms = 1, .key = "k", .value = "v", .headers = {}},
+                                    {.timestamp_ms = 9, .key = "k", .value = "v", .headers = {}}});
+    set_newest_timestamp(batch, 1);
+    CHECK(r.produce(batch, PRODUCE_ADDS) == Fault::none);
+    CHECK(find_time(p, 5, true).value().offset == 1);
+    CHECK(check_batch(p.read(0, 1).value().front()->payload).fault == Fault::none);
+}

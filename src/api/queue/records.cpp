@@ -12,12 +12,15 @@ constexpr size_t LIMIT_MAX = 10'000;
 constexpr size_t ANSWER_BYTES_MAX = 16UL << 20;
 
 /// Where to begin: `offset`, `time_ms`, or `from` = oldest or newest, which is `limit` records before the end.
-Result<uint64_t> begin_of(const http::Request& request, const kafka::Partition& partition, uint64_t limit) {
+Result<uint64_t> begin_of(const http::Request& request,
+                          const kafka::Partition& partition,
+                          uint64_t limit,
+                          bool committed) {
     if (request.param("offset")) return number_param(request, "offset", 0);
     if (request.param("time_ms")) {
-        const queue::RecordPtr found =
-            TRY(partition.find_time(static_cast<int64_t>(TRY(number_param(request, "time_ms", 0)))));
-        return found ? found->offset : partition.end();
+        const auto time_ms =
+            static_cast<int64_t>(std::min<uint64_t>(TRY(number_param(request, "time_ms", 0)), INT64_MAX));
+        return TRY(kafka::find_time(partition, time_ms, committed)).offset;
     }
     const std::string from = request.param("from").value_or("newest");
     if (from == "oldest") return partition.begin();
@@ -39,7 +42,7 @@ Result<http::Response> read(const QueueApiParts& parts, const http::Request& req
     std::vector<uint64_t> next;
     for (uint32_t i = 0; i < topic->partitions.size(); ++i) {
         const kafka::Partition& partition = *topic->partitions[i];
-        const uint64_t from = TRY(begin_of(request, partition, limit));
+        const uint64_t from = TRY(begin_of(request, partition, limit, committed));
         uint64_t left = only == UINT64_MAX || only == i ? limit : 0;
         uint64_t at = from;
         if (left > 0)

@@ -3,6 +3,7 @@
 #include "api/queue/queue_api.h"
 #include "api/queue/record_json.h"
 #include "base/number.h"
+#include "kafka/record_reader.h"
 
 namespace belfry::api {
 namespace {
@@ -89,8 +90,7 @@ Result<http::Response> list(const QueueApiParts& parts, const http::Request& req
     const uint64_t to = TRY(number_param(request, "to", UINT64_MAX));
     if (request.param("time_ms")) {
         const auto time_ms = static_cast<int64_t>(TRY(number_param(request, "time_ms", 0)));
-        const queue::RecordPtr found = TRY(partition.find_time(time_ms));
-        from = found ? found->offset : partition.end();
+        from = TRY(kafka::find_time(partition, time_ms, false)).offset;
     }
     const bool only_last = request.param("last").value_or("false") == "true";
     JsonWriter json;
