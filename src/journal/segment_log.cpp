@@ -489,7 +489,8 @@ Result<std::vector<PartitionId>> SegmentLog::open_partitions(std::span<const std
         out.push_back(at->second);
         if (!added) continue;
         if (at->second >= PARTITIONS_MAX)
-            return make_error(Code::exhausted, "limit of {} partitions reached", PARTITIONS_MAX);
+            return make_error(Code::exhausted, "limit of {} partitions reached, counting those of deleted topics",
+                              PARTITIONS_MAX);
         encode_declaration(at->second, name, bodies.emplace_back());
         entries.push_back(
             {.partition = 0, .flags = LogEntry::DECLARES, .time_ms = m.clock.now_ms(), .body = bodies.back()});

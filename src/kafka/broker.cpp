@@ -242,6 +242,7 @@ Result<TopicPtr> Broker::make_topic(TopicInfo wanted) {
         wanted.id = state_.next_topic_id;
     }
     if (wanted.partitions == 0) return make_error(Code::exhausted, "a topic must have at least one partition");
+    TRY(queue_.open_topic(queue_name(wanted), wanted.partitions));  // first, so that a rejected topic is not saved
     Change change;
     change.topic = wanted;
     TRY(write(change));
@@ -274,6 +275,7 @@ Status Broker::change_topic(TopicInfo wanted) {
         const std::lock_guard lock(mutex_);
         TRY(check_partitions(wanted.partitions - before->info.partitions));
     }
+    TRY(queue_.open_topic(queue_name(wanted), wanted.partitions));
     Change change;
     change.topic = wanted;
     TRY(write(change));

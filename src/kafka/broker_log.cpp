@@ -1,6 +1,8 @@
 // What a broker takes from the log: at its start, and on the nodes of a cluster that do not lead.
 #include "kafka/broker.h"
 
+#include "base/log.h"
+
 namespace belfry::kafka {
 namespace {
 
@@ -73,6 +75,17 @@ Status Broker::open_topics(bool all) {
             continue;
         }
         Result<TopicPtr> topic = open_topic(info, old);
+        if (!topic.ok() && topic.error().code == Code::exhausted) {
+            // It was saved although the log had no room for its partitions. Those that exist are served.
+            if (all)
+                log_error("kafka", "a topic has more partitions than the log has room for",
+                          {{"topic", info.name}, {"error", topic.error().message}});
+            const Result<uint32_t> number = queue_.open_topic(queue_name(info));
+            if (!number.ok()) continue;
+            TopicInfo smaller = info;
+            smaller.partitions = queue_.partition_count(*number);
+            topic = open_topic(smaller, old);
+        }
         if (!topic.ok() && all) return std::move(topic).error();
         missing = missing || !topic.ok();  // the leader has just made it: its partitions come next
         if (topic.ok()) now[key_of(info)] = *std::move(topic);

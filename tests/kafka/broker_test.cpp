@@ -1,3 +1,6 @@
+#include "journal/format.h"
+#include "journal/segment_log.h"
+#include "support/faulty_file.h"
 #include "support/kafka_broker.h"
 
 #include <doctest/doctest.h>
@@ -89,4 +92,28 @@ TEST_CASE("disk pressure deletes no topic records, and a full disk rejects produ
     CHECK(b.broker->remove_topic("default", "a").ok());
     housekeep();
     CHECK(b.queue->snapshot().log_used_bytes < 1 << 20);
+}
+
+TEST_CASE("a topic that exceeds the log's partition limit is not saved, and does not prevent a start") {
+    tests::FaultyFileSystem files(1);
+    ManualClock clock{1'700'000'000'000};
+    const auto queue = queue::Queue::open(journal::SegmentLog::open(files, clock, {.directory = "/log"}).value(), clock,
+                                          {.own_topics = false, .disk_reserve_bytes = 0})
+                           .value();
+    auto broker = Broker::open(*queue, clock, {}).value();
+    TopicInfo grown = broker->make_topic({.tenant = "default", .name = "a", .settings = {}}).value()->info;
+    REQUIRE(queue->open_topic("deleted", journal::PARTITIONS_MAX - 3).ok());
+    grown.partitions = 2;
+    const TopicInfo added{.id = grown.id + 1, .tenant = "default", .name = "b", .settings = {}};
+    CHECK(broker->change_topic(grown).error().code == Code::exhausted);
+    CHECK(broker->make_topic(added).error().code == Code::exhausted);
+    broker.reset();
+    for (const TopicInfo& saved : {grown, added}) {  // as the previous release left them
+        Change change;
+        change.topic = saved;
+        CHECK(queue->append({.topic = queue->open_topic("belfry").value(), .payload = encode(change)})->wait().ok());
+    }
+    broker = Broker::open(*queue, clock, {}).value();
+    CHECK(broker->find("default", "a")->partitions.size() == 1);
+    CHECK(broker->find("default", "b") == nullptr);
 }
