@@ -31,6 +31,24 @@ void report_damage(const Segment& segment, uint64_t position, std::string_view w
               {{"file", segment.path}, {"byte", position}, {"what", what}, {"suppressed", suppressed}});
 }
 
+/// Replaces the slice's last buffer, which the blocks from `first` on view, by a copy of their bodies if they fill less than
+/// half of it. Otherwise a slice would hold on to the blocks of all partitions that lie between its own.
+void shrink_last_buffer(LogSlice& slice, size_t first) {
+    const std::span<LogBlock> blocks = std::span(slice.blocks).subspan(first);
+    size_t bytes = 0;
+    for (const LogBlock& block : blocks)
+        bytes += block.body.size();
+    if (blocks.empty() || 2 * bytes >= slice.buffers.back()->size()) return;
+    const auto packed = std::make_shared<std::string>();
+    packed->reserve(bytes);  // the bodies view it: it must not move
+    for (LogBlock& block : blocks) {
+        const size_t at = packed->size();
+        packed->append(block.body);
+        block.body = std::string_view(*packed).substr(at);
+    }
+    slice.buffers.back() = packed;
+}
+
 }  // namespace
 
 Status read_segment(const SegmentRead& read, const ReadFrom& from, uint64_t& limit_bytes, LogSlice& out) {
@@ -40,12 +58,14 @@ Status read_segment(const SegmentRead& read, const ReadFrom& from, uint64_t& lim
     auto later = read.later.begin();
     std::shared_ptr<std::string> buffer;
     uint64_t buffer_at = 0;
+    size_t first_in_buffer = out.blocks.size();
     const auto jump = [&] {  // to the next entry; to the end when there is none
         entry_at = later == read.later.end() ? read.end_position : *later++;
         at = entry_at;
     };
     const auto have = [&](uint64_t count) -> Status {  // [at, at + count) is in the buffer
         if (buffer && at >= buffer_at && at + count <= buffer_at + buffer->size()) return {};
+        shrink_last_buffer(out, std::exchange(first_in_buffer, out.blocks.size()));
         const uint64_t want = std::clamp(limit_bytes + BLOCK_HEADER_BYTES, READ_WINDOW_MIN_BYTES, READ_WINDOW_BYTES);
         buffer = std::make_shared<std::string>(std::min(std::max(count, want), read.end_position - at), '\0');
         buffer_at = at;
@@ -106,6 +126,7 @@ Status read_segment(const SegmentRead& read, const ReadFrom& from, uint64_t& lim
         }
         at += h->total_bytes();
     }
+    shrink_last_buffer(out, first_in_buffer);
     return {};
 }
 

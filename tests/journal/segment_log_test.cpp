@@ -448,3 +448,24 @@ TEST_CASE("segment log against a model: crashes, torn writes, short writes, full
     }
     set_log_level(LogLevel::info);
 }
+
+TEST_CASE("a slice does not hold the memory of other partitions' blocks") {
+    FaultyFileSystem files(1);
+    ManualClock clock{1'700'000'000'000};
+    const auto log = open_log(files, clock, small_config());
+    const PartitionId quiet = log->open_partition("quiet").value();
+    const PartitionId busy = log->open_partition("busy").value();
+    const auto body = [](size_t i) { return std::string(100, static_cast<char>('a' + i)); };
+    for (size_t i = 0; i < 20; ++i) {
+        REQUIRE(append_one(*log, quiet, body(i)).ok());
+        REQUIRE(append_one(*log, busy, std::string(10'000, 'x')).ok());
+    }
+    const LogSlice slice = log->read({.partition = quiet}).value();
+    REQUIRE(slice.blocks.size() == 20);
+    for (size_t i = 0; i < 20; ++i)
+        CHECK(slice.blocks[i].body == body(i));
+    size_t held = 0;
+    for (const auto& buffer : slice.buffers)
+        held += buffer->size();
+    CHECK(held <= 2 * 20 * 100);
+}
