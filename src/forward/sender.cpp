@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "codec/compress.h"
 #include "forward/span_file.h"
+#include "forward/split_request.h"
 #include "forward/stats.h"
 #include "http/fetch.h"
 
@@ -68,13 +69,6 @@ Post http_post(const DestinationConfig& config, Clock& clock, int cancel_fd) {
                           .retry_after = std::string(answer.header("retry-after")),
                           .body = std::move(answer.body)};
     };
-}
-
-Verdict judge(int status) {
-    if (status / 100 == 2) return Verdict::taken;
-    // a redirect is a wrong URL in the configuration: nothing is lost until somebody has put it right
-    const bool for_good = status / 100 == 4 && status != 429;
-    return for_good ? Verdict::dropped : Verdict::again;
 }
 
 std::optional<int64_t> retry_after_ms(std::string_view header, int64_t now_ms) {
@@ -146,6 +140,16 @@ Result<std::vector<std::pair<std::string, std::string>>> Sender::headers() const
     return out;
 }
 
+Sender::Outcome Sender::drop(const char* reason, uint64_t items, const std::string& response) {
+    const ItemCounters counters = counters_of(config_.protocol);
+    counters.dropped.at({config_.name, reason}).add(items);
+    if (uint64_t more = 0; refused_log.allow(&more))
+        log_warn("forward", "destination rejected a request; not retrying",
+                 {{"destination", config_.name}, {counters.items, items}, {"answer", response}, {"more", more}});
+    set_trouble(fmt::format("rejects {}: {}", counters.items, response));
+    return Outcome::dropped;
+}
+
 Sender::Outcome Sender::send(const std::string& message, uint64_t items) {
     const codec::Coding coding = form_of(config_.protocol).coding;
     const std::string packed = coding == codec::Coding::identity ? "" : codec::compress(coding, message);
@@ -153,7 +157,7 @@ Sender::Outcome Sender::send(const std::string& message, uint64_t items) {
     const ItemCounters counters = counters_of(config_.protocol);
     int64_t backoff_ms = config_.min_backoff_ms;
     while (!stopped()) {
-        // without its password a request would be refused for good, and its samples lost
+        // read for each attempt, so that a replaced key file takes effect
         const auto with = headers();
         const Result<PostAnswer> answer = with.ok() ? post_(*with, body) : Result<PostAnswer>(with.error());
         uint64_t more = 0;
@@ -166,14 +170,15 @@ Sender::Outcome Sender::send(const std::string& message, uint64_t items) {
                     bytes_sent.at({config_.name}).add(body.size());
                     set_trouble("");
                     return Outcome::taken;
-                case Verdict::dropped:
-                    counters.dropped.at({config_.name, "refused"}).add(items);
-                    if (refused_log.allow(&more))
-                        log_warn(
-                            "forward", "destination rejected a request; not retrying",
-                            {{"destination", config_.name}, {counters.items, items}, {"answer", said}, {"more", more}});
-                    set_trouble(fmt::format("rejects {}: {}", counters.items, said));
-                    return Outcome::dropped;
+                case Verdict::dropped: return drop("refused", items, said);
+                case Verdict::split: {
+                    const auto halves = split_request(config_.protocol, message);
+                    if (!halves) return drop("too_large", items, said);
+                    Outcome outcome = Outcome::taken;
+                    for (const RequestPart& half : *halves)
+                        outcome = std::max(outcome, send(half.message, half.items));
+                    return outcome;
+                }
                 case Verdict::again: set_trouble(said); break;
             }
         } else {

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/result.h"
 #include "forward/destination_config.h"
+#include "forward/verdict.h"
 
 #include <condition_variable>
 #include <cstdint>
@@ -30,13 +31,11 @@ using MakePost = std::function<Post(const DestinationConfig& config, Clock& cloc
 /// Over one connection that is kept.
 [[nodiscard]] Post http_post(const DestinationConfig& config, Clock& clock, int cancel_fd);
 
-/// What becomes of one answer.
-enum class Verdict { taken, dropped, again };
-[[nodiscard]] Verdict judge(int status);
 /// How long the header asks to wait: seconds, or an HTTP date; nothing when it is neither.
 [[nodiscard]] std::optional<int64_t> retry_after_ms(std::string_view header, int64_t now_ms);
 
-/// Sends requests one after the other until each is taken, refused for good, or `stop` was called.
+/// Sends requests one after the other until each is taken, refused for good, or `stop` was called. A request that is
+/// too large for the destination is sent in halves.
 class Sender {
   public:
     Sender(const DestinationConfig& config, Clock& clock, const MakePost& make_post);
@@ -44,7 +43,7 @@ class Sender {
     Sender(const Sender&) = delete;
     Sender& operator=(const Sender&) = delete;
 
-    enum class Outcome { taken, dropped, stopped };
+    enum class Outcome { taken, dropped, stopped };  // from best to worst
     [[nodiscard]] Outcome send(const std::string& message, uint64_t items);
     /// Any thread.
     void stop();
@@ -57,6 +56,7 @@ class Sender {
     static constexpr int64_t RETRY_AFTER_MS_MAX = 300'000;  // a destination must not silence us for a day
 
   private:
+    [[nodiscard]] Outcome drop(const char* reason, uint64_t items, const std::string& response);
     void set_trouble(std::string text);
     [[nodiscard]] Result<std::vector<std::pair<std::string, std::string>>> headers() const;
 

@@ -4,6 +4,7 @@
 #include "codec/metric_record.h"
 #include "codec/protobuf.h"
 #include "forward/position_file.h"
+#include "forward/stats.h"
 #include "journal/segment_log.h"
 #include "support/faulty_file.h"
 
@@ -182,7 +183,7 @@ TEST_CASE("what comes in goes out, with the labels of the log or of the store") 
 
 TEST_CASE("a destination that is down, busy or asks for patience gets all of it in the end, in order") {
     Bench b;
-    b.receiver.answers = {0, 500, 429, 503, 302};
+    b.receiver.answers = {0, 500, 429, 503, 302, 401, 403, 404, 405, 407, 408, 410, 415, 421};
     const auto out = b.open();
     out->start();
     b.put(1, 1, true);
@@ -391,4 +392,47 @@ TEST_CASE("Retry-After is seconds or a date, and an answer's status decides") {
     CHECK(judge(429) == Verdict::again);
     CHECK(judge(301) == Verdict::again);
     CHECK(judge(503) == Verdict::again);
+}
+
+TEST_CASE("after a 413 a request is sent in halves, and only an item that is too large alone is dropped") {
+    const auto field = [](uint32_t number, const std::string& content) {
+        std::string out;
+        codec::ProtoWriter(out).bytes(number, content);
+        return out;
+    };
+    for (const Protocol protocol : {Protocol::remote_write, Protocol::otlp, Protocol::loki, Protocol::span_lines}) {
+        CAPTURE(static_cast<int>(protocol));
+        const bool is_text = protocol == Protocol::span_lines;
+        std::string message;
+        for (const std::string group : {"A", "B"}) {
+            std::string items;
+            for (int i = 0; i < 5; ++i) {
+                const std::string item = fmt::format("<{}{}>", group, i) + std::string(i == 3 ? 500 : 30, '.');
+                items += is_text ? item + "\n" : field(2, item);
+            }
+            if (protocol == Protocol::otlp) items = field(2, field(1, "scope") + items);
+            message += is_text ? items : field(1, field(1, "labels of " + group) + items);
+        }
+        std::string received;
+        const Post post = [&](const auto&, const std::string& body) -> Result<PostAnswer> {
+            const codec::Coding coding = protocol == Protocol::otlp ? codec::Coding::gzip : codec::Coding::snappy;
+            const std::string plain = is_text ? body : codec::decompress(coding, body).value();
+            if (plain.size() > 120) return PostAnswer{.status = 413};
+            for (size_t at = plain.find('<'); at != std::string::npos; at = plain.find('<', at + 1)) {
+                if (plain.substr(at + 3, 1) != ">") continue;
+                received += plain.substr(at + 1, 2);
+                CHECK((is_text || plain.find("labels of " + plain.substr(at + 1, 1)) != std::string::npos));
+                CHECK((protocol != Protocol::otlp || plain.find("scope") != std::string::npos));
+            }
+            return PostAnswer{.status = 204};
+        };
+        DestinationConfig config;
+        config.protocol = protocol;
+        config.name = fmt::format("split_{}", static_cast<int>(protocol));
+        Sender sender(config, system_clock(), [&](const DestinationConfig&, Clock&, int) { return post; });
+        CHECK(sender.send(message, 10) == Sender::Outcome::dropped);
+        CHECK(received == "A0A1A2A4B0B1B2B4");
+        CHECK(counters_of(protocol).sent.at({config.name}).value() == 8);
+        CHECK(counters_of(protocol).dropped.at({config.name, "too_large"}).value() == 2);
+    }
 }

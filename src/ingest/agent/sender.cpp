@@ -2,6 +2,7 @@
 
 #include "base/json.h"
 #include "base/log.h"
+#include "forward/verdict.h"
 
 #include <chrono>
 
@@ -78,6 +79,7 @@ Sender::Totals Sender::totals() const {
 void Sender::run() {
     std::unique_lock lock(mutex_);
     int64_t retry_ms = 0;
+    uint64_t batch_max = config_.batch_max;  // halved by a 413 until the backlog is sent
     while (true) {
         if (retry_ms > 0)
             wake_.wait_for(lock, std::chrono::milliseconds(retry_ms), [&] { return stopping_; });
@@ -90,7 +92,7 @@ void Sender::run() {
         }
         std::vector<std::string> batch;  // newest first
         std::string body = "[";
-        while (!waiting_.empty() && batch.size() < config_.batch_max) {
+        while (!waiting_.empty() && batch.size() < batch_max) {
             waiting_bytes_ -= waiting_.back().size();
             batch.push_back(std::move(waiting_.back()));
             waiting_.pop_back();
@@ -101,10 +103,15 @@ void Sender::run() {
         lock.unlock();
         const Fate fate = send(body, batch.size());
         lock.lock();
-        if (fate == Fate::later) {
+        if (fate == Fate::later || fate == Fate::too_large) {
             for (auto at = batch.rbegin(); at != batch.rend(); ++at) {
                 waiting_bytes_ += at->size();
                 waiting_.push_back(std::move(*at));
+            }
+            if (fate == Fate::too_large) {
+                batch_max = batch.size() / 2;
+                retry_ms = 0;
+                continue;
             }
             if (last_try) {
                 totals_.dropped += waiting_.size();
@@ -114,6 +121,7 @@ void Sender::run() {
             continue;
         }
         (fate == Fate::sent ? totals_.sent : totals_.refused) += batch.size();
+        if (waiting_.empty()) batch_max = config_.batch_max;
         retry_ms = 0;
     }
 }
@@ -143,9 +151,9 @@ Sender::Fate Sender::send(const std::string& body, uint64_t count) {
             continue;
         }
         const std::string why = fmt::format("status {}: {}", response->status, response->body.substr(0, 200));
-        const bool for_good = response->status / 100 == 4 && response->status != 401 && response->status != 408 &&
-                              response->status != 429;
-        if (!for_good) return failed(why);
+        const forward::Verdict verdict = forward::judge(response->status);
+        if (verdict == forward::Verdict::again) return failed(why);
+        if (verdict == forward::Verdict::split && count > 1) return Fate::too_large;
         log_warn("agent", "the server rejected metrics", {{"metrics", count}, {"error", why}});
         return Fate::refused;
     }

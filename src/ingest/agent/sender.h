@@ -46,7 +46,7 @@ class Sender {
   private:
     Sender(const SenderConfig& config, Clock& clock, http::Url url);
     void run();
-    enum class Fate { sent, refused, later };
+    enum class Fate { sent, refused, too_large, later };
     [[nodiscard]] Fate send(const std::string& body, uint64_t count);
     [[nodiscard]] Status get_token();
 

@@ -18,12 +18,14 @@ struct Peer {
     std::vector<std::string> tokens;
     std::atomic<int> status{204};
     std::atomic<int> logins{0};
+    std::atomic<size_t> body_bytes_max{SIZE_MAX};
 
     Peer() {
         http.router.add("POST", "/v2.0/metrics", http::Access::open, [this](const http::Request& r) {
             const std::lock_guard lock(mutex);
             tokens.emplace_back(r.header("x-auth-token"));
             if (r.header("x-auth-token") == "old") return http::error_response(401, "x", "ended");
+            if (r.body.size() > body_bytes_max) return http::error_response(413, "x", "too large");
             if (status != 204) return http::error_response(status, "x", "not now");
             const auto body = JsonView::parse(r.body).value();
             for (size_t i = 0; i < body.size(); ++i)
@@ -113,4 +115,33 @@ TEST_CASE("a token is fetched, and again when it has ended") {
     sender->stop();
     CHECK(peer.tokens == std::vector<std::string>{"old", "new"});
     CHECK(peer.logins == 2);
+}
+
+TEST_CASE("the agent keeps its backlog during authentication and routing errors") {
+    for (const int status : {401, 403, 404, 405}) {
+        CAPTURE(status);
+        Peer peer;
+        peer.status = status;
+        auto sender = Sender::open({.url = peer.base() + "/v2.0"}, system_clock()).value();
+        sender->add(some({1}));
+        CHECK(tests::eventually([&] {
+            const std::lock_guard lock(peer.mutex);
+            return !peer.tokens.empty();
+        }));
+        peer.status = 204;
+        sender->stop();
+        CHECK(peer.values == std::vector<double>{1});
+    }
+}
+
+TEST_CASE("the agent splits a batch after a 413 and drops only a measurement that is too large alone") {
+    Peer peer;
+    peer.body_bytes_max = 150;
+    auto sender = Sender::open({.url = peer.base() + "/v2.0"}, system_clock()).value();
+    Measurements measurements = some({1, 2, 3, 4, 5});
+    measurements[2].name.assign(200, 'm');
+    sender->add(std::move(measurements));
+    sender->stop();
+    CHECK(peer.values == std::vector<double>{5, 4, 2, 1});
+    CHECK(sender->totals().refused == 1);
 }
