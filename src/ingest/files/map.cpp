@@ -59,10 +59,18 @@ FileMapper::FileMapper(const Source& source, LineClock& clock, LineBuilder& to)
       json_(fields_, to) {
     // a service that the record names counts more than "job"
     fields_.assumed = {{"filename", source.path}, {"host", source.host}, {"job", source.service}};
+    fields_.origin = time_ns_ == 0 ? RecordFields::Origin::live : RecordFields::Origin::backlog;
 }
 
 bool FileMapper::is_too_old(int64_t time_ns) const {
     return time_ns < to_.now_ns() && !to_.takes(time_ns);
+}
+
+/// Only a certain timestamp in a backlog can make a line too old.
+bool FileMapper::is_plausible(const FoundTime& found) const {
+    const bool is_live = time_ns_ == 0;
+    if (!to_.takes(found.ns)) return found.is_certain && !is_live && is_too_old(found.ns);
+    return found.is_certain || !is_live || found.ns >= to_.now_ns() - LIVE_LAG_NS_MAX;
 }
 
 void FileMapper::begin_plain_stream() {
@@ -90,20 +98,20 @@ bool FileMapper::add_syslog(std::string_view text) {
 
 bool FileMapper::add(std::string_view text) {
     if (text.find_first_not_of(" \t\r\n") == std::string_view::npos) return true;
-    std::optional<int64_t> time_ns;
+    std::optional<FoundTime> found;
     if (const std::optional<SaidTime> said = clock_.read(text, written_ns_)) {
-        time_ns = said->ns;
+        found = FoundTime{said->ns};
         if (const ContainerLine line = ContainerLine::read(text); !line.stream.empty()) text = line.text;
         if (text.empty()) return true;
     } else {
-        time_ns = clock_.find(text, written_ns_);
+        found = clock_.find(text, written_ns_);
     }
+    const std::optional<int64_t> time_ns = found && is_plausible(*found) ? std::optional(found->ns) : std::nullopt;
     if (is_too_old(time_ns.value_or(time_ns_ == 0 ? to_.now_ns() : time_ns_))) return false;
     if (text.starts_with('{')) {
         if (const Result<JsonView> record = parse_record(text); record.ok() && record->is_object()) {
             is_plain_ = false;
-            json_.add(*record, time_ns.value_or(time_ns_));
-            return true;
+            return json_.add(*record, time_ns.value_or(time_ns_));
         }
     }
     if (add_syslog(text)) return true;

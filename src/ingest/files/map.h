@@ -18,7 +18,7 @@ class FileMapper {
         std::string path;
         std::string host;
         std::string service;
-        int64_t time_ns = 0;     // of a record that tells none; 0: now
+        int64_t time_ns = 0;     // of a backlog record that tells none; 0: the records are live
         int64_t written_ns = 0;  // until when the records were written, for times without a date or year; 0: now
     };
     /// Both outlive this.
@@ -33,6 +33,8 @@ class FileMapper {
 
   private:
     [[nodiscard]] bool is_too_old(int64_t time_ns) const;
+    /// Whether this can be the time of its line.
+    [[nodiscard]] bool is_plausible(const FoundTime& found) const;
     /// False when it is none.
     bool add_syslog(std::string_view text);
     void begin_plain_stream();

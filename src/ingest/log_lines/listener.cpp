@@ -45,9 +45,10 @@ struct PlainLines {
     LineClock clock{Zone{.machine = true}};
 
     void add(std::string_view line, RecordReader& to) {
-        const std::optional<int64_t> told_ns = clock.find(line, lines.now_ns());
-        // what lies far ahead is told of something else
-        if (told_ns && (*told_ns <= lines.now_ns() || lines.takes(*told_ns))) time_ns = *told_ns;
+        const std::optional<FoundTime> found = clock.find(line, lines.now_ns());
+        // Only a certain timestamp can make a line too old. One far in the future is the time of something else.
+        if (found && (lines.takes(found->ns) || (found->is_certain && found->ns <= lines.now_ns())))
+            time_ns = found->ns;
         to.add_text(line, time_ns);
     }
 };

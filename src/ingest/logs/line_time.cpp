@@ -1,5 +1,8 @@
 #include "ingest/logs/line_time.h"
 
+#include "base/ascii.h"
+#include "ingest/logs/level.h"
+
 #include <array>
 
 namespace belfry::ingest {
@@ -43,6 +46,47 @@ constexpr std::array<uint32_t, 12> MONTHS = {
 /// What stands between words, where a time may begin.
 bool separates(char c) {
     return c == ' ' || c == '[' || c == '(' || c == '=' || c == '"';
+}
+
+/// Zone abbreviations with one common meaning, and their offsets in hours. CST, IST and BST have several.
+constexpr std::pair<std::string_view, int64_t> ZONE_NAMES[] = {
+    {"EST", -5}, {"EDT", -4}, {"CDT", -5},  {"MST", -7},  {"MDT", -6},  {"PST", -8},
+    {"PDT", -7}, {"CET", 1},  {"CEST", 2},  {"EET", 2},   {"EEST", 3},  {"MSK", 3},
+    {"JST", 9},  {"KST", 9},  {"AEST", 10}, {"AEDT", 11}, {"NZST", 12}, {"NZDT", 13}};
+
+/// Whether a timestamp after this word is the line's own: `time=`, `ts=`, auditd's `audit(`.
+bool is_timestamp_key(std::string_view word) {
+    constexpr std::string_view KEYS[] = {"time", "ts", "t", "timestamp", "audit"};
+    return std::any_of(std::begin(KEYS), std::end(KEYS),
+                       [&](std::string_view key) { return equals_ignoring_case(key, word); });
+}
+
+/// How many words are neither a level nor a host, address or number. `last` becomes the last word of any kind.
+size_t count_prose_words(std::string_view text, std::string_view& last) {
+    size_t count = 0;
+    while (!text.empty()) {
+        const auto size = static_cast<size_t>(std::find_if(text.begin(), text.end(), separates) - text.begin());
+        std::string_view word = text.substr(0, size);
+        text.remove_prefix(std::min(size + 1, text.size()));
+        if (word.ends_with(':') || word.ends_with(',')) word.remove_suffix(1);
+        if (word.empty()) continue;
+        last = word;
+        const bool is_word =
+            std::all_of(word.begin(), word.end(), [](char c) { return is_letter(c) || c == '_' || (c & 0x80) != 0; });
+        if (is_word && level_of_word(word).empty()) ++count;
+    }
+    return count;
+}
+
+/// Classifies the timestamp at `at` by what precedes it; nothing when the message only mentions it.
+std::optional<FoundTime> classify_time(std::string_view text, size_t at, int64_t ns) {
+    const bool is_access_log = at > 0 && text[at - 1] == '[' && text[at + 2] == '/' && is_letter(text[at + 3]);
+    if (is_access_log) return FoundTime{ns};
+    std::string_view last;
+    const size_t words = count_prose_words(text.substr(0, at), last);
+    if (words == 0 || (text[at - 1] != ' ' && is_timestamp_key(last))) return FoundTime{ns};
+    if (words == 1) return FoundTime{.ns = ns, .is_certain = false};
+    return std::nullopt;
 }
 
 /// Reads from the begin of a text. What does not fit is false, and the text may be read in part then.
@@ -90,10 +134,10 @@ class Reader {
         out.at.hour = out.at.hour % 12 + (half[0] == 'P' || half[0] == 'p' ? 12 : 0);
         return true;
     }
-    /// `Z`, `+01:00`, ` +0100`, `+01`, ` UTC`: what is no zone stays.
+    /// `Z`, `+01:00`, ` +0100`, `+01`, ` UTC`, ` EST`: what is no zone stays.
     void zone(Written& out) {
         const size_t begin = at_;
-        take(' ');
+        const bool is_detached = take(' ');
         const std::string_view rest = text_.substr(at_);
         for (const std::string_view name : {"UTC", "GMT", "Z"})
             if (rest.starts_with(name) && (rest.size() == name.size() || !is_letter(rest[name.size()]))) {
@@ -101,6 +145,13 @@ class Reader {
                 out.offset_s = 0;
                 return;
             }
+        if (rest.size() >= 3 && (rest[2] == 'T' || rest[2] == 'S' || rest[2] == 'D' || rest[2] == 'K'))
+            for (const auto& [name, offset_h] : ZONE_NAMES)
+                if (rest.starts_with(name) && rest.substr(0, rest.find_first_of(" :],")) == name) {
+                    at_ += name.size();
+                    out.offset_s = offset_h * 3'600;
+                    return;
+                }
         const bool west = next() == '-';
         int64_t hours = 0;
         int64_t minutes = 0;
@@ -108,7 +159,8 @@ class Reader {
             hours = (text_[at_] - '0') * 10 + text_[at_ + 1] - '0';
             at_ += 2;
             const bool has_minutes = take(':') || is_digit(next());
-            if ((!has_minutes || number(2, 2, minutes)) && hours <= 18 && minutes < 60) {
+            const bool is_offset = has_minutes ? number(2, 2, minutes) : !is_detached || !at_unit();
+            if (is_offset && hours <= 18 && minutes < 60) {
                 out.offset_s = (hours * 3'600 + minutes * 60) * (west ? -1 : 1);
                 return;
             }
@@ -117,6 +169,11 @@ class Reader {
     }
 
   private:
+    /// Whether the number before is a quantity: `+12 users`, `-10%`, `+12.5`. PostgreSQL writes the zone `+03 [pid]`.
+    [[nodiscard]] bool at_unit() const {
+        if (next() != ' ') return is_letter(next()) || next() == '%' || next() == '.';
+        return at_ + 1 < text_.size() && text_[at_ + 1] >= 'a' && text_[at_ + 1] <= 'z';
+    }
     bool minutes(Written& out) { return number(1, 2, out.at.hour) && take(':') && number(2, 2, out.at.minute); }
     bool seconds(Written& out) {
         if (!number(2, 2, out.at.second)) return false;
@@ -241,7 +298,7 @@ std::optional<SaidTime> read_epoch(std::string_view text) {
         fraction_ns += (in.next() - '0') * unit;
         in.take(in.next());
     }
-    return SaidTime{seconds * SECOND_NS + fraction_ns, in.at()};
+    return SaidTime{seconds * SECOND_NS + fraction_ns, in.at(), true};
 }
 
 bool is_date(const DateTime& at) {
@@ -313,7 +370,7 @@ std::optional<SaidTime> LineClock::read(std::string_view text, int64_t now_ns) {
     if (at.year < YEAR_MIN || at.year > YEAR_MAX) return std::nullopt;
     const int64_t ms = ms_of(at, written.offset_s);
     if (written.has_short_year && (ms > newest_ms || ms < newest_ms - SHORT_YEAR_MS)) return std::nullopt;
-    return SaidTime{ms * MS_NS + written.fraction_ns, weekday + in.at()};
+    return SaidTime{ms * MS_NS + written.fraction_ns, weekday + in.at(), written.offset_s.has_value()};
 }
 
 /// `09:15:07.123`: of the last day that brings it to the present, or at most an hour ahead of it. `[1798063981]` as Nagios has it, and
@@ -324,6 +381,7 @@ std::optional<int64_t> LineClock::read_at_begin(std::string_view text, int64_t n
     constexpr size_t MILLISECONDS = 13;
     Reader in(text);
     if (text.size() >= 8 && text[2] == ':' && text[5] == ':') {
+        if (text.size() > 11 && text[8] == ':' && text[11] == ':') return std::nullopt;  // a MAC address
         Written written;
         written.at = date_time_at(now_ns / MS_NS, zone_);
         if (!in.clock(written) || written.at.hour > 23 || written.at.minute > 59 || written.at.second > 59)
@@ -340,7 +398,7 @@ std::optional<int64_t> LineClock::read_at_begin(std::string_view text, int64_t n
     return out_ms * MS_NS;
 }
 
-std::optional<int64_t> LineClock::find(std::string_view text, int64_t now_ns) {
+std::optional<FoundTime> LineClock::find(std::string_view text, int64_t now_ns) {
     constexpr size_t LOOKED_AT = 64;
     constexpr int WORDS = 6;
     const auto skip_color = [text](size_t at) {
@@ -350,9 +408,10 @@ std::optional<int64_t> LineClock::find(std::string_view text, int64_t now_ns) {
     };
     size_t at = skip_color(0);
     for (int word = 0; word < WORDS && at < std::min(text.size(), LOOKED_AT); ++word) {
-        if (const std::optional<SaidTime> said = read(text.substr(at), now_ns)) return said->ns;
+        if (const std::optional<SaidTime> said = read(text.substr(at), now_ns))
+            return classify_time(text, at, said->ns);
         if (at <= 1)  // maybe behind a bracket; further on such numbers may be of something else
-            if (const std::optional<int64_t> told = read_at_begin(text.substr(at), now_ns)) return told;
+            if (const std::optional<int64_t> told = read_at_begin(text.substr(at), now_ns)) return FoundTime{*told};
         while (at < text.size() && !separates(text[at]))
             ++at;
         while (at < text.size() && separates(text[at]))

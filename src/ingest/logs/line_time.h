@@ -13,7 +13,17 @@ namespace belfry::ingest {
 struct SaidTime {
     int64_t ns = 0;
     size_t size = 0;  // of its text
+    bool has_zone = false;
 };
+
+/// A timestamp that was found in a line.
+struct FoundTime {
+    int64_t ns = 0;
+    bool is_certain = true;  // false: it follows a word, so it may be a date that the message mentions
+};
+
+/// An uncertain timestamp on live input counts only if it lags by no more than this. Time zones differ by more.
+inline constexpr int64_t LIVE_LAG_NS_MAX = 15 * 60'000'000'000;
 
 /// Reads times as programs and devices write them before their lines:
 ///
@@ -31,7 +41,8 @@ class LineClock {
     /// A time at the begin of the text.
     [[nodiscard]] std::optional<SaidTime> read(std::string_view text, int64_t now_ns);
     /// A time among the first words, also in brackets or quotes. At the begin one without a date or a number is enough.
-    [[nodiscard]] std::optional<int64_t> find(std::string_view text, int64_t now_ns);
+    /// A date that follows two or more words of prose is part of the message, and is not returned.
+    [[nodiscard]] std::optional<FoundTime> find(std::string_view text, int64_t now_ns);
 
   private:
     struct Hour {

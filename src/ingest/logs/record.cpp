@@ -6,6 +6,7 @@
 #include "base/time.h"
 #include "ingest/extra_labels.h"
 #include "ingest/logs/label_name.h"
+#include "ingest/logs/line_time.h"
 
 #include <cmath>
 
@@ -114,6 +115,7 @@ Result<RecordFields> RecordFields::of(const http::Request& request) {
                      .added = {}};
     out.added = TRY(extra_labels_of(request));
     if (out.text.empty()) out.text = TEXTS;
+    out.is_time_named = !out.time.empty();
     if (out.time.empty()) out.time = TIMES;
     if (out.source.empty()) out.source = SOURCES;
     for (const std::string& pair : split(told("extra_fields", "vl-extra-fields"))) {
@@ -141,9 +143,11 @@ std::optional<int64_t> record_time_ns(std::string_view text) {
         if (!(std::abs(*seconds) < SECONDS_MAX)) return std::nullopt;
         return std::llround(*seconds * US_PER_S) * 1'000;
     }
-    if (const std::optional<int64_t> ms = parse_rfc3339_ms(text)) return *ms * MS_NS + ns_behind_ms(text);
+    constexpr int64_t MS_MAX = INT64_MAX / MS_NS - 1;
+    if (const std::optional<int64_t> ms = parse_rfc3339_ms(text))
+        return std::abs(*ms) > MS_MAX ? std::nullopt : std::optional(*ms * MS_NS + ns_behind_ms(text));
     const Result<int64_t> ms = read_date_ms(text, {.machine = true});
-    if (!ms.ok()) return std::nullopt;
+    if (!ms.ok() || std::abs(*ms) > MS_MAX) return std::nullopt;
     return *ms * MS_NS;
 }
 
@@ -167,6 +171,29 @@ std::string RecordReader::take(const RecordFields::Names& names) {
     return {};
 }
 
+bool RecordReader::is_plausible(std::string_view name, std::string_view text, int64_t time_ns) const {
+    constexpr int64_t YEAR_2001_NS = 1'000'000'000'000'000'000;  // smaller numbers are durations or counts
+    constexpr size_t DATE_BYTES = 10;                            // 2026-11-22, without a time of day
+    if (fields_.is_time_named) return true;
+    if (time_ns < YEAR_2001_NS || (text.size() <= DATE_BYTES && !parse_int(text))) return false;
+    const bool is_live = fields_.origin == RecordFields::Origin::live;
+    const bool may_be_content = name == "date" || name == "datetime";  // of a booking, say
+    if (!to_.takes(time_ns)) return time_ns < to_.now_ns() && !is_live && !may_be_content;
+    return !is_live || !may_be_content || time_ns >= to_.now_ns() - LIVE_LAG_NS_MAX;
+}
+
+int64_t RecordReader::take_time() {
+    for (const std::string& name : fields_.time)
+        for (auto& [key, value] : members_) {
+            if (key.size() != name.size() || value.empty() || !equals_ignoring_case(key, name)) continue;
+            const std::optional<int64_t> time_ns = record_time_ns(value);
+            if (!time_ns || !is_plausible(name, value, *time_ns)) continue;
+            value.clear();
+            return *time_ns;
+        }
+    return 0;
+}
+
 void RecordReader::begin_stream(Members labels) {
     if (stream_ == labels) return;
     std::vector<model::Label> kept;
@@ -183,12 +210,14 @@ void RecordReader::add_text(std::string_view text, int64_t time_ns) {
     to_.add(time_ns, text);
 }
 
-void RecordReader::add(const JsonView& record, int64_t time_ns) {
+bool RecordReader::add(const JsonView& record, int64_t time_ns) {
     members_.clear();
     flatten(record, "");
-    std::string time = take(fields_.time);
-    const std::optional<int64_t> told_ns = record_time_ns(time);
-    if (!told_ns) members_.emplace_back("time", std::move(time));
+    if (const int64_t own_ns = take_time(); own_ns != 0) time_ns = own_ns;
+    if (fields_.origin == RecordFields::Origin::backlog && time_ns != 0 && !to_.takes(time_ns)) {
+        if (time_ns < to_.now_ns()) return false;
+        time_ns = 0;
+    }
     std::string text = take(fields_.text);
     while (text.ends_with('\n'))  // as Docker has them
         text.pop_back();
@@ -198,9 +227,10 @@ void RecordReader::add(const JsonView& record, int64_t time_ns) {
         if (is_one_of(name, fields_.source) && !value.empty()) labels.emplace_back(name, std::exchange(value, {}));
     labels.insert(labels.end(), fields_.added.begin(), fields_.added.end());
     begin_stream(std::move(labels));
-    to_.add(told_ns.value_or(0) == 0 ? time_ns : *told_ns, to_.keep(text.empty() ? record.dump() : std::move(text)));
+    to_.add(time_ns, to_.keep(text.empty() ? record.dump() : std::move(text)));
     for (auto& [name, value] : members_)
         if (!value.empty()) to_.add_label(to_.keep(label_name(name)), to_.keep(std::move(value)));
+    return true;
 }
 
 }  // namespace belfry::ingest

@@ -22,6 +22,15 @@ struct RecordFields {
     Names ignored;  // "agent.*": all that begin so
     std::vector<std::pair<std::string, std::string>> added;         // labels of the stream
     std::vector<std::pair<std::string, std::string>> assumed = {};  // the same, unless the record says otherwise
+    bool is_time_named = false;  // the sender chose `time`, so its value is not a guess
+
+    /// Decides what happens to a record whose timestamp is older than the retention period.
+    enum class Origin : uint8_t {
+        request,  // it is rejected
+        backlog,  // of a file: it is skipped
+        live,     // it was just appended to a file, so the timestamp is wrong: it gets the time of arrival
+    };
+    Origin origin = Origin::request;
 
     /// As loggers and shippers name them.
     [[nodiscard]] static RecordFields usual();
@@ -44,8 +53,9 @@ class RecordReader {
     /// Both outlive this.
     RecordReader(const RecordFields& fields, LineBuilder& to) : fields_(fields), to_(to) {}
 
-    /// A time that is none becomes the present one and stays with the line; a record without one has `time_ns` (0: now).
-    void add(const JsonView& record, int64_t time_ns = 0);
+    /// A record without a plausible timestamp has `time_ns` (0: now), and the implausible values stay as its fields. False
+    /// when a record of a backlog was skipped.
+    bool add(const JsonView& record, int64_t time_ns = 0);
     /// A line that is no record; 0: now.
     void add_text(std::string_view text, int64_t time_ns = 0);
     /// To be called when others have begun a stream.
@@ -56,6 +66,9 @@ class RecordReader {
     void flatten(const JsonView& value, const std::string& path);
     /// Takes out the first of these names that has a value; "" when none is there.
     std::string take(const RecordFields::Names& names);
+    /// Takes out the first plausible timestamp; 0 when there is none.
+    int64_t take_time();
+    [[nodiscard]] bool is_plausible(std::string_view name, std::string_view text, int64_t time_ns) const;
     void begin_stream(Members labels);
 
     const RecordFields& fields_;

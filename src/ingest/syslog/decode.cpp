@@ -89,6 +89,7 @@ void read_new_form(std::string_view text, LineClock& clock, int64_t now_ns, Mess
     out.time_text = value_of(time);
     const std::optional<SaidTime> said = clock.read(time, now_ns);
     if (said) out.time_ns = said->ns;
+    out.has_zone = said && said->has_zone;
     out.host = value_of(take_word(text));
     // Meraki's devices write seconds since 1970, and nothing but the text behind their name
     if (is_digit(time.empty() ? ' ' : time[0]) && time.find('-') == std::string_view::npos) {
@@ -160,6 +161,7 @@ std::string_view skip_to_time(std::string_view text, LineClock& clock, int64_t n
             constexpr size_t MNEMONIC_WITHIN = 10;  // ` CEST: %SYS-5-...`
             if (part > 0 && at.substr(said->size, MNEMONIC_WITHIN).find('%') == std::string_view::npos) break;
             if (!unset) out.time_ns = said->ns;
+            out.has_zone = said->has_zone;
             out.time_text = at.substr(0, said->size);
             out.host = host;
             return at.substr(said->size);

@@ -16,6 +16,7 @@ struct Message {
     std::optional<uint32_t> priority;  // facility * 8 + severity
     std::optional<int64_t> time_ns;
     std::string_view time_text;  // as it was written
+    bool has_zone = false;       // the timestamp names its time zone
     std::string_view host;
     std::string_view app;
     std::string_view process;

@@ -4,6 +4,13 @@
 #include "ingest/logs/utf8_text.h"
 
 namespace belfry::ingest::syslog {
+namespace {
+
+/// A relay may deliver its queue late, so a timestamp with a time zone is trusted for longer than one without.
+constexpr int64_t ZONED_LAG_NS_MAX = 86'400'000'000'000;
+
+}  // namespace
+
 void MessageMapper::add(std::string_view bytes, std::string_view host, int64_t arrived_ns, LineBuilder& to) {
     Message message = decode(bytes, clock_, arrived_ns);
     if (message.text.empty() && message.app.empty()) return;  // a blank line
@@ -12,7 +19,8 @@ void MessageMapper::add(std::string_view bytes, std::string_view host, int64_t a
     if (!from.empty()) source.push_back({"host", from});
     if (!message.app.empty()) source.push_back({"service_name", utf8_text(message.app, to)});
     to.begin_stream(std::move(source));
-    const bool has_time = message.time_ns && to.takes(*message.time_ns);
+    const int64_t oldest_ns = arrived_ns - (message.has_zone ? ZONED_LAG_NS_MAX : LIVE_LAG_NS_MAX);
+    const bool has_time = message.time_ns && *message.time_ns >= oldest_ns && to.takes(*message.time_ns);
     to.add(has_time ? *message.time_ns : arrived_ns, utf8_text(message.text, to));
     if (!has_time) to.add_label("timestamp", message.time_text);
     if (message.priority) {

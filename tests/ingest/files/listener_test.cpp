@@ -352,3 +352,21 @@ TEST_CASE("at the first start rotated files are read as far as they are history"
     f.read_all();
     CHECK(f.joined() == "one two three ");
 }
+
+TEST_CASE("a guessed timestamp costs no line of a tailed file") {
+    const std::string guesses = R"(ERROR certificate expired 2025-03-01 12:00:00
+expired 2025-03-01 12:00:00
+{"msg":"served","time":0.023}
+{"date":"2025-03-01 12:00:00","msg":"booked"}
+{"msg":"due","time":"2031-01-01T00:00:00Z"}
+)";
+    const std::string old = "2020-01-01 00:00:00 old\n{\"msg\":\"old\",\"time\":\"2020-01-01T00:00:00Z\"}\n";
+    Fixture f;
+    f.write("app.log", guesses + old);
+    f.read_all();
+    CHECK(f.texts().size() == 5);  // the retention period applies to a backlog
+    f.write("app.log", guesses + old);
+    f.read_all();
+    CHECK(f.texts().size() == 12);
+    CHECK(f.stats.snapshot().refused_total == 0);
+}

@@ -198,3 +198,23 @@ TEST_CASE("a time that is none stays with its line") {
     CHECK(f.recorded.lines[0].time_ns == f.recorded.now_ns);
     CHECK(f.recorded.lines[0].labels == Labels{{"time", "soon"}});
 }
+
+TEST_CASE("a guessed timestamp costs no line of an import") {
+    Fixture f;
+    f.recorded.oldest_ns = f.recorded.now_ns - 86'400'000'000'000;
+    const std::string body = R"(ERROR certificate expired 2025-03-01 12:00:00
+expires=2025-03-01T12:00:00Z
+next
+{"msg":"served","time":0.023}
+{"msg":"booked","date":"2026-11-22"}
+{"msg":"born","datetime":"2010-01-01T10:00:00Z"}
+{"msg":"unset","time":"0001-01-01T00:00:00Z"}
+{"msg":"query","time":35,"ts":1795348800})";
+    CHECK(f.post("/api/v1/import/logs", body).status == 204);
+    REQUIRE(f.recorded.lines.size() == 8);
+    for (const auto& line : f.recorded.lines)
+        CHECK_MESSAGE(line.time_ns == f.recorded.now_ns, line.text);
+    CHECK(f.recorded.lines[7].labels == Labels{{"time", "35"}});
+    for (const char* old : {"2025-03-01T12:00:00Z a", R"({"msg":"a","@timestamp":"2025-03-01T12:00:00Z"})"})
+        CHECK(f.post("/api/v1/import/logs", old).status == 400);
+}

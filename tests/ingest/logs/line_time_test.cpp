@@ -67,7 +67,9 @@ TEST_CASE("where the order of day, month and year is open, a date is the one nea
 
 TEST_CASE("a time may stand behind other words") {
     ingest::LineClock clock{Zone{}};
-    const auto find = [&](std::string_view text) { return clock.find(text, NOW_MS * 1'000'000).value_or(0); };
+    const auto find = [&](std::string_view text) {
+        return clock.find(text, NOW_MS * 1'000'000).value_or(ingest::FoundTime{}).ns;
+    };
     const int64_t wanted = 1'795'168'862'000'000'000;  // 2026-11-20T10:01:02Z
     CHECK(find("10.0.0.1 - alice [20/Nov/2026:10:01:02 +0000] \"GET /\"") == wanted);
     CHECK(find("time=\"2026-11-20T10:01:02Z\" level=info") == wanted);
@@ -86,6 +88,21 @@ TEST_CASE("a time may stand behind other words") {
     CHECK(find("1234567890 is a number") == 0);
     CHECK(find("order 1795168862 is paid") == 0);
     CHECK(find("took 10:01:02") == 0);
+    CHECK(find("00:11:22:33:44:55 joined") == 0);
+    CHECK(find("ERROR certificate expired 2026-11-20 10:01:02") == 0);
+    CHECK(find("WARN ann last seen [2026-11-20 10:01:02]") == 0);
+    CHECK(find("INFO 2026-11-20 10:01:02 x") == wanted);
+    CHECK(find("shop 2026-11-20 10:01:02 x") == wanted);
+    CHECK(find("level=info app=shop ts=2026-11-20T10:01:02Z") == wanted);
+    CHECK(find("localhost ident alice [20/Nov/2026:10:01:02 +0000] x") == wanted);
     CHECK(find("10:91:02 x") == 0);
     CHECK(find("no time at all in this line") == 0);
+}
+
+TEST_CASE("a zone abbreviation is a time zone, and a signed quantity is not") {
+    CHECK(read("2026-11-20 10:01:02 EST [7] LOG") == "2026-11-20 15:1:2.0| [7] LOG");
+    CHECK(read("Nov 20 10:01:02 CEST: %SYS") == "2026-11-20 8:1:2.0|: %SYS");
+    CHECK(read("2026-11-20 10:01:02 +03 [7] LOG") == "2026-11-20 7:1:2.0| [7] LOG");
+    for (const std::string rest : {" +12 users", " -10% load", " ESTABLISHED", " EST-gw1 sshd: x"})
+        CHECK(read("2026-11-20 10:01:02" + rest) == "2026-11-20 10:1:2.0|" + rest);
 }

@@ -97,3 +97,18 @@ TEST_CASE("a message that is too large is skipped, the next one is not") {
     REQUIRE(lines.size() == 1);
     CHECK(lines[0].text == "two");
 }
+
+TEST_CASE("a syslog timestamp that lags implausibly is replaced by the time of arrival") {
+    Fixture f({.time_zone = "+02:00"});
+    tests::RawClient tcp(f.address().port);
+    tcp.send(
+        "<13>Nov 22 12:00:00 router a: wrong zone\n<13>1 2026-11-19T12:00:00Z router a - - - wrong clock\n"
+        "<13>1 2026-11-22T10:00:00Z router a - - - relayed late\n");
+    f.receiver->start();
+    const auto lines = f.lines.wait(3);
+    REQUIRE(lines.size() == 3);
+    CHECK(lines[0].time_ns == f.clock.now_ns());
+    CHECK(lines[0].labels.at("timestamp") == "Nov 22 12:00:00");
+    CHECK(lines[1].time_ns == f.clock.now_ns());
+    CHECK(lines[2].time_ns == f.clock.now_ns() - 7'200'000'000'000);
+}
