@@ -19,13 +19,14 @@ struct CountedShop {
     promql::Engine engine{source, workers};
     ManualClock clock{BASE_MS + 600'000};
 
-    CountedShop() {
+    /// `duration_ns` is that of the server spans of `web`.
+    explicit CountedShop(int64_t duration_ns = 30'000'000) {
         trend::TrendEngine trends({}, [this](const ingest::WireBatch& batch) { return keep(batch); });
         SpanMaker maker;
         uint64_t id = 1;
         for (int64_t second = 1; second < 120; ++second) {
             const auto status = second < 60 ? model::SpanStatus::unset : model::SpanStatus::error;
-            maker.add({.service = "web", .name = "GET /", .duration_ns = 30'000'000, .id = id});
+            maker.add({.service = "web", .name = "GET /", .duration_ns = duration_ns, .id = id});
             maker.add({.service = "web", .name = "POST", .kind = model::SpanKind::client, .id = id + 1, .parent = id});
             maker.add({.service = "cart", .name = "POST /cart", .status = status, .id = id + 2, .parent = id + 1});
             maker.add({.service = "cart",

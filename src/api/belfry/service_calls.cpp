@@ -15,6 +15,13 @@ TrendReader::Key key_of(const model::Labels& labels, const std::vector<std::stri
     return out;
 }
 
+std::string label_list(const std::vector<std::string_view>& by) {
+    std::string out;
+    for (const std::string_view name : by)
+        out.append(out.empty() ? "" : ",").append(name);
+    return out;
+}
+
 /// A text as PromQL quotes it.
 std::string quoted(std::string_view text) {
     std::string out = "\"";
@@ -28,11 +35,35 @@ std::string quoted(std::string_view text) {
     return out + "\"";
 }
 
+std::string increase_query(std::string_view metric,
+                           std::string_view matchers,
+                           const std::vector<std::string_view>& by,
+                           model::TimeRange range) {
+    // Anchored: the difference of the counts at both ends, neither more nor less.
+    return fmt::format("sum by ({}) (increase({}{{{}}}[{}ms] anchored))", label_list(by), metric, matchers,
+                       range.to_ms - range.from_ms);
+}
+
+/// A lower bound for the mean duration of the calls in the +Inf bucket; at least one call is in it.
+double overflow_mean_s(const CallCount& count) {
+    double left_s = count.total_s;
+    double before = 0;
+    for (const auto& [bound, calls] : count.up_to) {
+        if (std::isinf(bound)) return left_s / (calls - before);
+        left_s -= bound * (calls - before);
+        before = calls;
+    }
+    return 0;
+}
+
 }  // namespace
 
 CallCount& CallCount::operator+=(const CallCount& other) {
     calls += other.calls;
     failed += other.failed;
+    shortest_s = std::fmin(shortest_s, other.shortest_s);
+    longest_s = std::fmax(longest_s, other.longest_s);
+    total_s += other.total_s;
     for (const auto& [bound, count] : other.up_to)
         up_to[bound] += count;
     return *this;
@@ -44,8 +75,14 @@ double CallCount::quantile(double q) const {
     double lower = 0;
     double before = 0;
     for (const auto& [bound, count] : up_to) {
-        if (count >= rank && count > before)
-            return std::isinf(bound) ? lower : lower + (bound - lower) * (rank - before) / (count - before);
+        if (count >= rank && count > before) {
+            const double from = std::fmin(std::fmax(lower, shortest_s), bound);
+            const double to = std::fmax(std::fmin(bound, longest_s), from);
+            const double share = (rank - before) / (count - before);
+            if (!std::isinf(bound)) return from + (to - from) * share;
+            if (std::isinf(to) || from <= 0) return std::max(from, overflow_mean_s(*this));
+            return from * std::pow(to / from, share);  // geometric, because this bucket can span orders of magnitude
+        }
         lower = bound;
         before = std::max(before, count);
     }
@@ -60,20 +97,20 @@ void CallCount::write(JsonWriter& json, model::TimeRange range) const {
     json.field("p95_ms", quantile(0.95) * 1e3).field("p99_ms", quantile(0.99) * 1e3);
 }
 
+Status TrendReader::evaluate(const std::string& text, const Use& use) const {
+    const promql::QueryResult found = TRY(engine_.run_instant(text, range_.to_ms, {.tenant = tenant_}, budget_));
+    for (const query::ResultSeries& series : found.series)
+        use(series.labels, series.samples.values.at(0));
+    return {};
+}
+
 Status TrendReader::sum(std::string_view metric,
                         std::string_view matchers,
                         const std::vector<std::string_view>& by,
                         const Use& use) const {
-    // Anchored: the difference of the counts at both ends, neither more nor less.
-    std::string names;
-    for (const std::string_view name : by)
-        names.append(names.empty() ? "" : ",").append(name);
-    const std::string text = fmt::format("sum by ({}) (increase({}{{{}}}[{}ms] anchored))", names, metric, matchers,
-                                         range_.to_ms - range_.from_ms);
-    const promql::QueryResult found = TRY(engine_.run_instant(text, range_.to_ms, {.tenant = tenant_}, budget_));
-    for (const query::ResultSeries& series : found.series)
-        if (const double value = series.samples.values.at(0); value > 0) use(series.labels, value);
-    return {};
+    return evaluate(increase_query(metric, matchers, by, range_), [&](const model::Labels& labels, double value) {
+        if (value > 0) use(labels, value);
+    });
 }
 
 Status TrendReader::durations(std::string_view metric,
@@ -82,9 +119,26 @@ Status TrendReader::durations(std::string_view metric,
                               Counts& out) const {
     std::vector<std::string_view> with_bound = by;
     with_bound.emplace_back("le");
-    return sum(metric, matchers, with_bound, [&](const model::Labels& labels, double value) {
-        if (const auto bound = parse_double(labels.get("le"))) out[key_of(labels, by)].up_to[*bound] += value;
-    });
+    // Empty buckets are kept: their bounds are the lower bounds of the next ones.
+    return evaluate(increase_query(metric, matchers, with_bound, range_),
+                    [&](const model::Labels& labels, double value) {
+                        const auto count = out.find(key_of(labels, by));
+                        const auto bound = parse_double(labels.get("le"));
+                        if (count != out.end() && bound) count->second.up_to[*bound] += value;
+                    });
+}
+
+Status TrendReader::extremes(std::string_view matchers, const std::vector<std::string_view>& by, Counts& out) const {
+    const auto read = [&](std::string_view extreme, double CallCount::*member) {
+        const std::string text =
+            fmt::format("{0} by ({1}) ({0}_over_time(traces_spanmetrics_latency_{0}{{{2}}}[{3}ms]))", extreme,
+                        label_list(by), matchers, range_.to_ms - range_.from_ms);
+        return evaluate(text, [&](const model::Labels& labels, double value) {
+            if (const auto count = out.find(key_of(labels, by)); count != out.end()) count->second.*member = value;
+        });
+    };
+    TRY(read("min", &CallCount::shortest_s));
+    return read("max", &CallCount::longest_s);
 }
 
 Result<TrendReader::Counts> TrendReader::spans(const std::vector<std::string_view>& by,
@@ -99,6 +153,7 @@ Result<TrendReader::Counts> TrendReader::spans(const std::vector<std::string_vie
         if (labels.get("status_code") == "STATUS_CODE_ERROR") count.failed += value;
     }));
     TRY(durations("traces_spanmetrics_latency_bucket", matchers, by, out));
+    TRY(extremes(matchers, by, out));
     return out;
 }
 
@@ -110,6 +165,8 @@ Result<TrendReader::Counts> TrendReader::edges() const {
     TRY(sum("traces_service_graph_request_failed_total", "", by,
             [&](const model::Labels& labels, double value) { out[key_of(labels, by)].failed += value; }));
     TRY(durations("traces_service_graph_request_server_seconds_bucket", "", by, out));
+    TRY(sum("traces_service_graph_request_server_seconds_sum", "", by,
+            [&](const model::Labels& labels, double value) { out[key_of(labels, by)].total_s += value; }));
     return out;
 }
 

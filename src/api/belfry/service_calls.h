@@ -6,6 +6,7 @@
 #include "query/budget.h"
 #include "query/promql/engine.h"
 
+#include <cmath>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -18,10 +19,14 @@ namespace belfry::api {
 struct CallCount {
     double calls = 0;
     double failed = 0;
-    std::map<double, double> up_to;  // bound in seconds -> calls that took no longer
+    std::map<double, double> up_to;  // bound in seconds -> calls that took no longer; empty buckets included
+    double shortest_s = NAN;         // of spans; NaN when unknown
+    double longest_s = NAN;
+    double total_s = 0;  // of edges, which have no extremes
 
     CallCount& operator+=(const CallCount& other);
-    /// In seconds, as PromQL's histogram_quantile estimates it; NaN without calls.
+    /// In seconds, interpolated within its bucket like PromQL's histogram_quantile, but between the shortest and the longest
+    /// call; NaN without calls.
     [[nodiscard]] double quantile(double q) const;
     /// Members calls, per_s, failed_ratio, p50_ms, p95_ms, p99_ms of an open object; null where there is nothing to say.
     void write(JsonWriter& json, model::TimeRange range) const;
@@ -43,6 +48,8 @@ class TrendReader {
 
   private:
     using Use = std::function<void(const model::Labels& labels, double value)>;
+    [[nodiscard]] Status evaluate(const std::string& text, const Use& use) const;
+    /// Only series that increased.
     [[nodiscard]] Status sum(std::string_view metric,
                              std::string_view matchers,
                              const std::vector<std::string_view>& by,
@@ -51,6 +58,9 @@ class TrendReader {
                                    std::string_view matchers,
                                    const std::vector<std::string_view>& by,
                                    Counts& out) const;
+    [[nodiscard]] Status extremes(std::string_view matchers,
+                                  const std::vector<std::string_view>& by,
+                                  Counts& out) const;
 
     const promql::Engine& engine_;  // these outlive this
     const std::string_view tenant_;

@@ -11,7 +11,9 @@ constexpr int64_t BASE_MS = tests::CountedShop::BASE_MS;
 struct Fixture : tests::CountedShop {
     http::Router router;
 
-    Fixture() { add_service_routes(router, {.engine = engine, .clock = clock, .limits = {}}); }
+    explicit Fixture(int64_t duration_ns = 30'000'000) : CountedShop(duration_ns) {
+        add_service_routes(router, {.engine = engine, .clock = clock, .limits = {}});
+    }
     http::Response get(const std::string& path, const std::string& start = "0", const std::string& end = "600") {
         const http::RouteMatch match = router.find("GET", "/api/v1/belfry/services" + path);
         REQUIRE(match.route != nullptr);
@@ -47,6 +49,23 @@ TEST_CASE("services have what they were asked, in any range of the past") {
     CHECK(named(second, "cart").double_or("per_s", 0) == 1);
     CHECK(named(second, "cart").double_or("failed_ratio", 0) == 1);
     CHECK(JsonView::parse(f.get("", "300", "360").body).value().get("services").size() == 0);
+}
+
+TEST_CASE("percentiles are right when lower buckets are empty, and beyond the last bucket") {
+    for (const double ms : {0.02, 520.0, 1'000.0, 120'000.0}) {
+        CAPTURE(ms);
+        Fixture f(std::llround(ms * 1e6));
+        const JsonView service = named(JsonView::parse(f.get("").body).value().get("services"), "web");
+        const JsonView operation =
+            named(JsonView::parse(f.get("/web/operations").body).value().get("operations"), "GET /");
+        const JsonView edge = named(JsonView::parse(f.get("/graph").body).value().get("edges"), "web", "server");
+        for (const char* percentile : {"p50_ms", "p95_ms", "p99_ms"}) {
+            CHECK(service.double_or(percentile, 0) == doctest::Approx(ms));
+            CHECK(operation.double_or(percentile, 0) == doctest::Approx(ms));
+            CHECK(edge.double_or(percentile, 0) > ms * 0.7);  // edges have only the buckets
+            CHECK(edge.double_or(percentile, 0) < std::max(ms * 2, 0.5));
+        }
+    }
 }
 
 TEST_CASE("the operations of a service are told apart by name and kind") {
