@@ -5,6 +5,31 @@
 #include "net/connection.h"
 
 namespace belfry::ingest {
+namespace {
+
+/// A message without a length also ends at a NUL (RFC 6587, 3.4.2), as those of Python's SysLogHandler do.
+net::CountedLine first_syslog_frame(std::string_view bytes) {
+    const net::CountedLine line = net::first_counted_line(bytes);
+    if (line.begin > 0) return line;
+    const size_t nul = bytes.substr(0, line.next == 0 ? bytes.size() : line.end).find('\0');
+    return nul == std::string_view::npos ? line : net::CountedLine{0, nul, nul + 1};
+}
+
+class SyslogCutter final : public net::MessageCutter {
+  public:
+    size_t whole_bytes(std::string_view bytes) override {
+        size_t whole = 0;
+        while (whole < bytes.size()) {
+            const size_t next = first_syslog_frame(bytes.substr(whole)).next;
+            if (next == 0 || next > bytes.size() - whole) break;
+            whole += next;
+        }
+        return whole;
+    }
+    void taken(size_t /*bytes*/) override {}
+};
+
+}  // namespace
 
 bool SocketIntake::Chunk::next(size_t& at, std::string_view& message) const {
     if (kind == Kind::datagrams) {
@@ -22,7 +47,7 @@ bool SocketIntake::Chunk::next(size_t& at, std::string_view& message) const {
     }
     if (kind == Kind::counted) {
         const std::string_view rest = std::string_view(bytes).substr(at);
-        const net::CountedLine first = net::first_counted_line(rest);  // whole, as FramedStream gave it
+        const net::CountedLine first = first_syslog_frame(rest);  // whole, as FramedStream gave it
         message = rest.substr(first.begin, first.end - first.begin);
         at += first.next;
         return true;
@@ -93,6 +118,8 @@ std::optional<net::Address> SocketIntake::open_tcp(std::string_view address, con
     options->framing = stream.framing;
     options->line_end = stream.line_end;
     options->make_cutter = stream.make_cutter;
+    if (stream.framing == net::Framing::counted_lines)
+        options->make_cutter = [] { return std::make_unique<SyslogCutter>(); };
     options->frame_bytes_max = limit.bytes_max;
     options->idle_ms = limits_.idle_ms;
     options->accept_tls = stream.accept_tls;

@@ -18,9 +18,28 @@ Error bad(std::string_view what) {
     return make_error(Code::invalid, "invalid forward protocol message: {}", what);
 }
 
-/// A value as JSON, which all records are read as. False when it is torn or too deep.
+bool write_json(MsgpackReader& in, JsonWriter& out, int depth);
+
+/// MessagePack allows keys of any type. Those that are not strings get their JSON form. Inside such a key,
+/// lists and maps are abbreviated, because quoting keys within keys would double their size on every level.
+bool write_key(MsgpackReader& in, JsonWriter& out, int depth) {
+    if (in.kind() == Kind::text) {
+        out.key(in.text());
+        return true;
+    }
+    JsonWriter key;
+    if (!write_json(in, key, std::max(depth + 1, DEPTH_MAX))) return false;
+    out.key(key.text());
+    return true;
+}
+
+/// A value as JSON, which all records are read as. False when it is truncated.
 bool write_json(MsgpackReader& in, JsonWriter& out, int depth) {
-    if (depth > DEPTH_MAX) return false;
+    if (depth > DEPTH_MAX && (in.kind() == Kind::list || in.kind() == Kind::map)) {
+        in.skip();
+        out.string("[nested too deeply]");
+        return in.ok();
+    }
     switch (in.kind()) {
         case Kind::nil:
             in.skip();
@@ -51,10 +70,8 @@ bool write_json(MsgpackReader& in, JsonWriter& out, int depth) {
             break;
         case Kind::map:
             out.begin_object();
-            for (uint32_t left = in.map_size(); left > 0 && in.ok(); --left) {
-                out.key(in.text());
-                if (!write_json(in, out, depth + 1)) return false;
-            }
+            for (uint32_t left = in.map_size(); left > 0 && in.ok(); --left)
+                if (!write_key(in, out, depth) || !write_json(in, out, depth + 1)) return false;
             out.end_object();
             break;
         case Kind::none: return false;
@@ -69,6 +86,10 @@ int64_t read_time_ns(MsgpackReader& in) {
         if (type != 0 || bytes.size() != 8) return 0;
         return int64_t{__builtin_bswap32(get_le<uint32_t>(bytes.data()))} * SECOND_NS +
                __builtin_bswap32(get_le<uint32_t>(bytes.data() + 4));
+    }
+    if (in.kind() != Kind::integer && in.kind() != Kind::real) {
+        in.skip();
+        return 0;
     }
     const double seconds = in.real();
     constexpr double SECONDS_MAX = 9e9;
@@ -96,8 +117,17 @@ class Events {
             reader_.add_text(to_.keep(value->as_string().value_or(value->dump())), time_ns);
         return true;
     }
-    /// `[time, record]`, `[[time, metadata], record]`
+    /// An entry of another shape than expected becomes a line as a whole. False when it is truncated.
     [[nodiscard]] bool add_entry(MsgpackReader& in) {
+        const MsgpackReader begin = in;
+        if (add_timed_record(in)) return true;
+        in = begin;
+        return add(0, in);
+    }
+
+  private:
+    /// `[time, record]`, `[[time, metadata], record]`
+    [[nodiscard]] bool add_timed_record(MsgpackReader& in) {
         if (in.kind() != Kind::list || in.list_size() != 2) return false;
         int64_t time_ns = 0;
         if (in.kind() == Kind::list) {
@@ -110,7 +140,6 @@ class Events {
         return in.ok() && add(time_ns, in);
     }
 
-  private:
     LineBuilder& to_;
     RecordFields fields_;
     RecordReader reader_;
@@ -183,9 +212,20 @@ Status decode_message(MsgpackReader& in, const codec::DecompressLimits& limits, 
 
 Status decode(std::string_view messages, const codec::DecompressLimits& limits, LineBuilder& to, std::string& answers) {
     MsgpackReader in(messages);
-    while (!in.done())
-        TRY(decode_message(in, limits, to, answers));
-    return {};
+    Status first_error;
+    while (in.ok() && !in.done()) {
+        if (in.kind() == Kind::nil) {  // a heartbeat
+            in.skip();
+            continue;
+        }
+        const MsgpackReader begin = in;
+        Status decoded = decode_message(in, limits, to, answers);
+        if (decoded.ok()) continue;
+        if (first_error.ok()) first_error = std::move(decoded);
+        in = begin;
+        in.skip();
+    }
+    return first_error;
 }
 
 size_t Cutter::whole_bytes(std::string_view bytes) {

@@ -2,6 +2,7 @@
 
 #include "base/json.h"
 #include "base/number.h"
+#include "codec/lenient_json.h"
 #include "ingest/logs/label_name.h"
 #include "ingest/logs/record.h"
 #include "ingest/syslog/decode.h"
@@ -14,15 +15,15 @@ constexpr std::string_view SOURCES[] = {"service",          "service_name", "app
                                         "application_name", "facility",     "container_name"};
 
 std::string text_of(const JsonView& value) {
-    return value.as_string().value_or(value.is_string() ? "" : value.dump());
+    return value.as_string().value_or(value.is_string() || value.is_null() ? "" : value.dump());
 }
 
 }  // namespace
 
 Status decode(std::string_view json, std::string_view host, int64_t arrived_ns, LineBuilder& to) {
-    const JsonView message = TRY(JsonView::parse(json));
-    std::string text = message.string_or("short_message", "");
-    std::string whole = message.string_or("full_message", "");
+    const JsonView message = TRY(codec::parse_lenient_json(json));
+    std::string text = text_of(message.get("short_message"));
+    std::string whole = text_of(message.get("full_message"));
     if (!message.is_object() || (text.empty() && whole.empty()))
         return make_error(Code::invalid, "a GELF message needs a short_message");
     if (whole.starts_with(text))
@@ -41,7 +42,7 @@ Status decode(std::string_view json, std::string_view host, int64_t arrived_ns, 
     }
     to.begin_stream(std::move(source));
     const JsonView said = message.get("timestamp");
-    const std::optional<int64_t> time_ns = record_time_ns(said.is_null() ? "" : text_of(said));
+    const std::optional<int64_t> time_ns = record_time_ns(text_of(said));
     const bool has_time = time_ns && *time_ns != 0 && to.takes(*time_ns);
     to.add(has_time ? *time_ns : arrived_ns, to.keep(std::move(text)));
     if (!has_time && !said.is_null()) to.add_label("timestamp", to.keep(text_of(said)));

@@ -1,6 +1,7 @@
 #include "ingest/gelf/listener.h"
 
 #include "base/json.h"
+#include "codec/lenient_json.h"
 #include "http/route_table.h"
 #include "ingest/gelf/datagrams.h"
 #include "ingest/gelf/decode.h"
@@ -11,6 +12,37 @@ namespace {
 
 using Chunk = SocketIntake::Chunk;
 
+/// Where the first message of a TCP stream ends: at a NUL, or at a line feed that is not inside an object. A line that
+/// starts with a brace starts a message, so that a truncated one does not swallow the next.
+size_t message_end(std::string_view bytes) {
+    int depth = 0;
+    bool in_string = false;
+    bool is_escaped = false;
+    for (size_t at = 0; at < bytes.size(); ++at) {
+        const char c = bytes[at];
+        if (c == '\0' || (c == '\n' && (depth <= 0 || bytes.substr(at + 1).starts_with('{')))) return at;
+        if (std::exchange(is_escaped, false)) continue;
+        if (c == '"') in_string = !in_string;
+        if (in_string)
+            is_escaped = c == '\\';
+        else if (c == '{' || c == '}')
+            depth += c == '{' ? 1 : -1;
+    }
+    return std::string_view::npos;
+}
+
+/// Keeps no state, because the stream discards its buffer when a message is too large.
+class StreamCutter final : public net::MessageCutter {
+  public:
+    size_t whole_bytes(std::string_view bytes) override {
+        size_t whole = bytes.rfind('\0') + 1;  // npos + 1 is 0
+        for (size_t end = 0; (end = message_end(bytes.substr(whole))) != std::string_view::npos;)
+            whole += end + 1;
+        return whole;
+    }
+    void taken(size_t /*bytes*/) override {}
+};
+
 /// Whole messages of what came, each as a datagram of its own.
 class Unpacker {
   public:
@@ -19,7 +51,7 @@ class Unpacker {
     [[nodiscard]] Chunk unpack(const Chunk& from) {
         Chunk out{.kind = Chunk::Kind::datagrams, .bytes = {}, .ends = {}, .sender = from.sender};
         const auto put = [&](std::string_view message) {
-            if (message.empty()) return;
+            if (message.find_first_not_of(" \t\r\n") == std::string_view::npos) return;
             out.bytes += message;
             out.ends.push_back(static_cast<uint32_t>(out.bytes.size()));
         };
@@ -32,8 +64,9 @@ class Unpacker {
                 if (message.ok() && *message) put(**message);
                 continue;
             }
+            const bool has_line_feeds = bytes.find('\n') != std::string_view::npos;
             while (!bytes.empty()) {
-                const size_t end = std::min(bytes.find('\0'), bytes.size());
+                const size_t end = std::min(has_line_feeds ? message_end(bytes) : bytes.find('\0'), bytes.size());
                 put(bytes.substr(0, end));
                 bytes.remove_prefix(std::min(end + 1, bytes.size()));
             }
@@ -59,20 +92,21 @@ http::Response take(const Routes& parts, const http::Request& request) {
     LineBuilder lines = parts.sink.begin(request.identity.tenant);
     std::string_view rest = request.body;
     // one message may be written over many lines
-    if (JsonView::parse(rest).ok()) {
+    if (codec::parse_lenient_json(rest).ok()) {
         if (const Status added = decode(rest, request.remote_address, parts.clock.now_ns(), lines); !added.ok())
             return refuse_lines(added.error(), parts.stats);
         rest = {};
     }
+    Status first_error;
     for (int64_t number = 1; !rest.empty(); ++number) {
         const size_t end = std::min(rest.find('\n'), rest.size());
         const std::string_view line = rest.substr(0, end);
         rest.remove_prefix(std::min(end + 1, rest.size()));
         if (line.find_first_not_of(" \r\t") == std::string_view::npos) continue;
-        if (Status added = decode(line, request.remote_address, parts.clock.now_ns(), lines); !added.ok())
-            return refuse_lines(std::move(added).error().context("line {}", number), parts.stats);
+        Status added = decode(line, request.remote_address, parts.clock.now_ns(), lines);
+        if (!added.ok() && first_error.ok()) first_error = std::move(added).context("line {}", number);
     }
-    http::Response answer = store_lines(parts.sink, std::move(lines), request, parts.stats);
+    http::Response answer = store_lines(parts.sink, std::move(lines), request, parts.stats, first_error);
     if (answer.status == 204) answer.status = 202;  // as Graylog says it
     return answer;
 }
@@ -83,7 +117,8 @@ Result<std::unique_ptr<LineReceiver>> open(const GelfConfig& config, const Parts
     LineProtocol protocol{.section = "gelf", .limits = config.sockets};
     protocol.open_ports = [config](SocketIntake& intake) {
         const std::optional<net::Address> tcp = intake.open_tcp(
-            config.listen, {.line_end = '\0'}, {config.sockets.message_bytes_max, "gelf.message_bytes_max"});
+            config.listen, {.line_end = '\0', .make_cutter = [] { return std::make_unique<StreamCutter>(); }},
+            {config.sockets.message_bytes_max, "gelf.message_bytes_max"});
         // port 0: the same one for both, so that there is one address to tell
         intake.open_udp(tcp && config.listen.ends_with(":0") ? tcp->to_string() : config.listen);
     };

@@ -37,10 +37,19 @@ std::string describe_refusals(const LineOutcome& outcome) {
                        outcome.first_message, outcome.first_line);
 }
 
-http::Response store_lines(LogSink& sink, LineBuilder lines, const http::Request& request, ReceiverStats& stats) {
+http::Response store_lines(
+    LogSink& sink, LineBuilder lines, const http::Request& request, ReceiverStats& stats, const Status& decoded) {
     const Result<LineOutcome> written = sink.write(std::move(lines));
     if (!written) return refuse_lines(written.error(), stats);
-    report_lines(*written, request.body.size(), request.remote_address, stats);
+    if (decoded.ok() || written->accepted > 0)
+        report_lines(*written, request.body.size(), request.remote_address, stats);
+    else
+        report_refused_lines(*written, stats);
+    if (!decoded.ok()) {
+        Error error = decoded.error();
+        if (written->accepted > 0) error.message += fmt::format("; {} other lines were stored", written->accepted);
+        return refuse_lines(error, stats);
+    }
     if (written->refused == 0) return http::empty_response(204);
     return refusal_answer(describe_refusals(*written));
 }

@@ -17,10 +17,9 @@ void report_refused_lines(const LineOutcome& outcome, ReceiverStats& stats);
 
 /// Writes the lines, reports them, and answers: 204; 400 with a sentence when some were refused (the others are stored, and
 /// sent again they would be refused again); 503 with Retry-After for what passes by itself; 413, 400 or 500.
-[[nodiscard]] http::Response store_lines(LogSink& sink,
-                                         LineBuilder lines,
-                                         const http::Request& request,
-                                         ReceiverStats& stats);
+/// `decoded` is the first error among the items that were left out; the other lines are still stored.
+[[nodiscard]] http::Response store_lines(
+    LogSink& sink, LineBuilder lines, const http::Request& request, ReceiverStats& stats, const Status& decoded = {});
 /// 400 with a sentence: some lines are refused, the others stored.
 [[nodiscard]] http::Response refusal_answer(std::string message);
 /// The same for a request that could not be read.

@@ -4,6 +4,7 @@
 #include "base/number.h"
 #include "base/rfc3339.h"
 #include "base/time.h"
+#include "codec/lenient_json.h"
 #include "ingest/extra_labels.h"
 #include "ingest/logs/label_name.h"
 #include "ingest/logs/line_time.h"
@@ -70,34 +71,11 @@ int64_t ns_behind_ms(std::string_view text) {
     return out % MS_NS;
 }
 
-/// NaN and Infinity as texts, where they are values.
-std::string with_quoted_numbers(std::string_view json) {
-    std::string out;
-    bool in_text = false;
-    for (size_t at = 0; at < json.size(); ++at) {
-        if (!in_text)
-            for (const std::string_view number : {"NaN", "-Infinity", "Infinity"})
-                if (json.substr(at).starts_with(number)) {
-                    ((out += '"') += number) += '"';
-                    at += number.size();
-                    break;
-                }
-        if (at == json.size()) break;
-        if (json[at] == '"') in_text = !in_text;
-        out += json[at];
-        if (in_text && json[at] == '\\' && at + 1 < json.size()) out += json[++at];
-    }
-    return out;
-}
-
 }  // namespace
 
 Result<JsonView> parse_record(std::string_view line) {
     line = line.substr(0, line.find_last_not_of(" \t\r\n,") + 1);
-    Result<JsonView> record = JsonView::parse(line);
-    const bool has_other_numbers =
-        !record.ok() && (line.find("NaN") != std::string_view::npos || line.find("Infinity") != std::string_view::npos);
-    return has_other_numbers ? JsonView::parse(with_quoted_numbers(line)) : std::move(record);
+    return codec::parse_lenient_json(line);
 }
 
 RecordFields RecordFields::usual() {

@@ -44,7 +44,7 @@ struct RecordFields {
 /// 0: the present one is meant. Nothing: it is no time.
 [[nodiscard]] std::optional<int64_t> record_time_ns(std::string_view text);
 
-/// A record as programs write it into a line: also with a comma behind it, or with NaN and Infinity, which JSON does not have.
+/// A record as programs write it into a line: also with a comma behind it, or with values that JSON forbids.
 [[nodiscard]] Result<JsonView> parse_record(std::string_view line);
 
 /// Makes lines of records. One thread.

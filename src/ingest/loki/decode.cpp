@@ -3,6 +3,7 @@
 #include "base/json.h"
 #include "base/number.h"
 #include "codec/exposition.h"
+#include "codec/lenient_json.h"
 #include "codec/protobuf.h"
 #include "ingest/logs/record.h"
 
@@ -13,6 +14,11 @@ constexpr int64_t SECOND_NS = 1'000'000'000;
 
 Error bad(std::string_view what) {
     return make_error(Code::invalid, "{}", what);
+}
+
+/// A bad stream or entry does not stop decoding.
+void keep_first(Status status, Status& first_error) {
+    if (!status.ok() && first_error.ok()) first_error = std::move(status);
 }
 
 Status begin_stream(std::string_view text, LineBuilder& to) {
@@ -57,31 +63,43 @@ Status take_entry(std::string_view message, LineBuilder& to) {
     return {};
 }
 
-Result<int64_t> time_of(const JsonView& value) {
-    if (const auto number = value.as_int()) return *number;
-    const auto text = value.as_string();
-    const auto number = text ? parse_int(*text) : std::nullopt;
-    if (!number) return bad("the timestamp of a line is not a number of nanoseconds");
-    return *number;
-}
-
 /// A text; of other values their JSON.
 std::string text_of(const JsonView& value) {
-    return value.as_string().value_or(value.is_string() ? "" : value.dump());
+    std::optional<std::string> text = value.as_string();
+    return text ? *std::move(text) : value.dump();
+}
+
+/// Nanoseconds, as a number or a string, or a date; 0 is now.
+std::optional<int64_t> time_of(const JsonView& value) {
+    if (const auto number = value.as_int()) return number;
+    const std::string text = text_of(value);
+    if (const auto number = parse_int(text)) return number;
+    constexpr double NS_MIN = 1e17;  // smaller numbers with a fraction are seconds
+    constexpr double NS_MAX = 9e18;
+    if (const auto real = parse_double(text); real && *real >= NS_MIN && *real < NS_MAX)
+        return static_cast<int64_t>(*real);
+    return record_time_ns(text);
+}
+
+/// A line whose timestamp cannot be read gets the current time and keeps the value as metadata.
+void add_line(std::optional<int64_t> time_ns, const JsonView& time, const JsonView& line, LineBuilder& to) {
+    to.add(time_ns.value_or(0), to.keep(text_of(line)));
+    if (!time_ns) to.add_label("timestamp", to.keep(text_of(time)));
 }
 
 /// `{"labels": "{app=\"shop\"}", "entries": [{"ts": "2026-12-23T10:00:00Z", "line": "..."}]}`, as before Loki 1.0.
 Status take_old_stream(const JsonView& stream, LineBuilder& to) {
     TRY(begin_stream(to.keep(stream.string_or("labels", "")), to));
     const JsonView entries = stream.get("entries");
+    Status first_error;
     for (size_t i = 0; i < entries.size(); ++i) {
         const JsonView entry = entries.at(i);
-        const std::optional<int64_t> time_ns = record_time_ns(text_of(entry.get("ts")));
-        auto line = entry.get("line").as_string();
-        if (!line || !time_ns) return bad("an entry must be {\"ts\": \"2026-12-23T10:00:00Z\", \"line\": \"...\"}");
-        to.add(*time_ns, to.keep(*std::move(line)));
+        if (entry.get("line").is_null())
+            keep_first(bad("an entry must be {\"ts\": \"2026-12-23T10:00:00Z\", \"line\": \"...\"}"), first_error);
+        else
+            add_line(record_time_ns(text_of(entry.get("ts"))), entry.get("ts"), entry.get("line"), to);
     }
-    return {};
+    return first_error;
 }
 
 Status take_stream(const JsonView& stream, LineBuilder& to) {
@@ -90,27 +108,31 @@ Status take_stream(const JsonView& stream, LineBuilder& to) {
     const JsonView values = stream.get("values");
     if (!source.is_object() || !values.is_array()) return bad("a stream needs a `stream` object and a `values` array");
     std::vector<model::Label> labels;
-    for (const std::string& name : source.keys()) {
-        auto value = source.get(name).as_string();
-        if (!value) return bad("a label value is not a string");
-        labels.push_back({to.keep(name), to.keep(*std::move(value))});
-    }
+    for (const std::string& name : source.keys())
+        if (const JsonView value = source.get(name); !value.is_null())
+            labels.push_back({to.keep(name), to.keep(text_of(value))});
     to.begin_stream(std::move(labels));
+    Status first_error;
     for (size_t i = 0; i < values.size(); ++i) {
         const JsonView value = values.at(i);
-        auto line = value.at(1).as_string();
-        if (!line) return bad("a value must be [\"time in nanoseconds\", \"line\"]");
-        to.add(TRY(time_of(value.at(0))), to.keep(*std::move(line)));
+        const JsonView line = value.at(1);
+        if (line.is_null()) {
+            keep_first(bad("a value must be [\"time in nanoseconds\", \"line\"]"), first_error);
+            continue;
+        }
+        const JsonView time = value.at(0);
+        add_line(time_of(time), time, line, to);
         const JsonView metadata = value.at(2);
         for (const std::string& name : metadata.keys())
             to.add_label(to.keep(name), to.keep(text_of(metadata.get(name))));
     }
-    return {};
+    return first_error;
 }
 
 }  // namespace
 
 Status decode_protobuf(std::string_view message, LineBuilder& to) {
+    Status first_error;
     codec::ProtoReader request(message);
     while (request.next()) {
         if (request.field() != 1) continue;
@@ -119,23 +141,26 @@ Status decode_protobuf(std::string_view message, LineBuilder& to) {
         codec::ProtoReader head(stream);
         while (head.next())
             if (head.field() == 1) labels = head.bytes();
-        if (!head.ok()) return bad("malformed stream");
-        TRY(begin_stream(labels, to));
+        if (Status begun = head.ok() ? begin_stream(labels, to) : Status(bad("malformed stream")); !begun.ok()) {
+            keep_first(std::move(begun), first_error);
+            continue;
+        }
         codec::ProtoReader entries(stream);
         while (entries.next())
-            if (entries.field() == 2) TRY(take_entry(entries.bytes(), to));
+            if (entries.field() == 2) keep_first(take_entry(entries.bytes(), to), first_error);
     }
     if (!request.ok()) return bad("the body is not a Loki PushRequest");
-    return {};
+    return first_error;
 }
 
 Status decode_json(std::string_view message, LineBuilder& to) {
-    const JsonView request = TRY(JsonView::parse(message));
+    const JsonView request = TRY(codec::parse_lenient_json(message));
     const JsonView streams = request.get("streams");
     if (!streams.is_array()) return bad("the `streams` array is missing");
+    Status first_error;
     for (size_t i = 0; i < streams.size(); ++i)
-        TRY(take_stream(streams.at(i), to));
-    return {};
+        keep_first(take_stream(streams.at(i), to), first_error);
+    return first_error;
 }
 
 }  // namespace belfry::ingest::loki

@@ -28,9 +28,8 @@ http::Response push(const Parts& parts, const http::Request& request) {
     auto message = codec::decompress(is_block ? codec::Coding::snappy : *named, request.body, parts.limits);
     if (!message) return refuse_lines(message.error(), parts.stats);
     const std::string_view text = lines.keep(*std::move(message));
-    if (const Status decoded = is_json ? decode_json(text, lines) : decode_protobuf(text, lines); !decoded)
-        return refuse_lines(decoded.error(), parts.stats);
-    return store_lines(parts.sink, std::move(lines), request, parts.stats);
+    const Status decoded = is_json ? decode_json(text, lines) : decode_protobuf(text, lines);
+    return store_lines(parts.sink, std::move(lines), request, parts.stats, decoded);
 }
 
 }  // namespace

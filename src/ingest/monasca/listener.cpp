@@ -1,6 +1,7 @@
 #include "ingest/monasca/listener.h"
 
 #include "base/ascii.h"
+#include "codec/lenient_json.h"
 #include "http/route_table.h"
 #include "http/titled_error.h"
 #include "ingest/http_answer.h"
@@ -114,7 +115,7 @@ struct Handler {
             return refuse(stats, 415, "content_type", "the content type must be application/json");
         if (auto refused = too_large(stats, request, to->config.log_bytes_max, "monasca.log_bytes_max"))
             return *std::move(refused);
-        const auto body = JsonView::parse(request.body);
+        const auto body = codec::parse_lenient_json(request.body);
         if (!body) return refuse(stats, 400, "malformed", body.error().message);
         return write_logs(request, *tenant, decode_logs(*body, to->clock.now_ns()));
     }
@@ -128,7 +129,7 @@ struct Handler {
         const std::string type = media_type(request);
         std::string message = request.body;
         if (type == "application/json") {
-            const auto body = JsonView::parse(request.body);
+            const auto body = codec::parse_lenient_json(request.body);
             if (!body) return refuse(stats, 400, "malformed", body.error().message);
             message = body->string_or("message", "");
             if (message.empty()) return refuse(stats, 422, "invalid", "message is missing or not a string");
@@ -166,7 +167,7 @@ struct Handler {
             return refuse(stats, 415, "content_type", "the content type must be application/json");
         if (auto refused = too_large(stats, request, to->config.event_bytes_max, "monasca.event_bytes_max"))
             return *std::move(refused);
-        const auto body = JsonView::parse(request.body);
+        const auto body = codec::parse_lenient_json(request.body);
         if (!body) return refuse(stats, 400, "malformed", body.error().message);
         auto records = decode_events(*body, *tenant, to->clock.now_ms());
         if (!records) return refuse(stats, 422, "invalid", records.error().message);

@@ -13,7 +13,7 @@ constexpr int64_t ZONED_LAG_NS_MAX = 86'400'000'000'000;
 
 void MessageMapper::add(std::string_view bytes, std::string_view host, int64_t arrived_ns, LineBuilder& to) {
     Message message = decode(bytes, clock_, arrived_ns);
-    if (message.text.empty() && message.app.empty()) return;  // a blank line
+    if (message.text.empty() && message.app.empty() && message.fields.empty()) return;  // a blank line
     std::vector<model::Label> source;
     const std::string_view from = message.host.empty() ? to.keep(std::string(host)) : utf8_text(message.host, to);
     if (!from.empty()) source.push_back({"host", from});

@@ -148,3 +148,29 @@ TEST_CASE("who knows the key is let in") {
     CHECK(pong.find("shared_key mismatch") != std::string::npos);
     CHECK(plain.empty());
 }
+
+TEST_CASE("an unusual Fluent event or message does not cost the following ones") {
+    const std::string good = raw("\x93") + text("shop") + TIME + record("last");
+    const std::string head = raw("\x93") + text("shop") + TIME + "\x82" + text("log") + text("a");
+    struct Case {
+        std::string message;
+        size_t lines;
+        bool ok;
+    };
+    const Case cases[] = {
+        {head + text("codes") + "\x81\xcc\xc8\x05", 1, true},                   // {200: 5}
+        {head + std::string(200, '\x81') + std::string(202, '\x01'), 1, true},  // maps as keys of maps
+        {head + text("deep") + std::string(100, '\x91') + "\x01", 1, true},
+        {raw("\x92") + text("shop") + "\x92\x05\x92\xc0" + record("a"), 2, true},  // no entry; no time
+        {"\xc0", 0, true},
+        {text("no message"), 0, false},
+    };
+    for (const Case& one : cases) {
+        CAPTURE(one.message);
+        const Read read(one.message + good);
+        CHECK(read.ok == one.ok);
+        REQUIRE(read.sink.lines.size() == one.lines + 1);
+        CHECK(read.sink.lines.back().text == "last");
+    }
+    CHECK(Read(cases[0].message).sink.lines.at(0).labels.at("codes_200") == "5");
+}

@@ -89,3 +89,21 @@ TEST_CASE("GELF comes by UDP and TCP") {
     receiver->stop();
     CHECK(stats.snapshot().refused_total == 1);
 }
+
+TEST_CASE("a line feed ends a GELF message on TCP, and bad values are repaired") {
+    ManualClock clock{NOW_MS};
+    ingest::ReceiverStats stats{clock, "gelf_test", "GELF", ""};
+    tests::LockedLines lines;
+    const auto receiver =
+        ingest::gelf::open({.listen = "127.0.0.1:0"},
+                           {.clock = clock, .sink = lines, .stats = stats, .own_host = "here", .unpacked = {}})
+            .value();
+    const std::string all = stats.snapshot().listens_on;
+    tests::RawClient tcp(net::Address::parse(all.substr(4, all.find(',') - 4)).value().port);
+    tcp.send("{\"short_message\":\"caf\xe9 {\"}\r\n{\"short_message\":\"trunc\n{\n\"short_message\":404\n}\n");
+    receiver->start();
+    const auto found = lines.wait(2);
+    REQUIRE(found.size() == 2);
+    CHECK(found[0].text == "caf\ufffd {");
+    CHECK(found[1].text == "404");
+}

@@ -218,3 +218,9 @@ next
     for (const char* old : {"2025-03-01T12:00:00Z a", R"({"msg":"a","@timestamp":"2025-03-01T12:00:00Z"})"})
         CHECK(f.post("/api/v1/import/logs", old).status == 400);
 }
+
+TEST_CASE("a JSON record with a byte that is not UTF-8 is still a record") {
+    Fixture f;
+    CHECK(f.post("/insert/jsonline", "{\"msg\":\"caf\xe9\"}").status == 204);
+    CHECK(f.recorded.lines.at(0).text == "caf\ufffd");
+}

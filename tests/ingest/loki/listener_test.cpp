@@ -54,7 +54,7 @@ TEST_CASE("lines are taken as clients wrote them before Loki 1.0") {
     REQUIRE(f.recorded.lines.size() == 1);
     CHECK(f.recorded.lines[0].stream == R"({app="shop",service_name="shop"})");
     CHECK(f.recorded.lines[0].time_ns == 1'795'348'800'000'000'000);
-    CHECK(f.post(R"({"streams":[{"labels":"{app=\"shop\"}","entries":[{"ts":"soon","line":"a"}]}]})").status == 400);
+    CHECK(f.post(R"({"streams":[{"labels":"{app=\"shop\"}","entries":[{"ts":"soon"}]}]})").status == 400);
 }
 
 TEST_CASE("a time in seconds is refused with the date that it means") {
@@ -63,4 +63,36 @@ TEST_CASE("a time in seconds is refused with the date that it means") {
     const http::Response answer = f.post(R"({"streams":[{"stream":{"app":"shop"},"values":[["1795348800","a"]]}]})");
     CHECK(answer.status == 400);
     CHECK(answer.body.find("timestamp 1970-01-01 is older than server.retention") != std::string::npos);
+}
+
+TEST_CASE("values that JSON forbids are repaired in a Loki push") {
+    const std::pair<std::string, std::string> cases[] = {
+        {"\"caf\xe9\"", "caf\ufffd"},
+        {R"("a \ud83c b \udf89 \ud83c\udf89")", "a \ufffd b \ufffd \U0001f389"},
+        {"\"a\tb\x1b\"", "a\tb\x1b"},
+        {R"("C:\users\q \"\\")", R"(C:\users\q "\)"},
+        {"NaN", "NaN"},
+        {"1e999", "1e999"},
+        {"42", "42"},
+    };
+    for (const auto& [sent, stored] : cases) {
+        CAPTURE(sent);
+        Fixture f;
+        CHECK(f.post(R"({"streams":[{"stream":{"pid":7},"values":[[1.7953488e18,)" + sent + R"(],["soon","b"]]}]})")
+                  .status == 204);
+        REQUIRE(f.recorded.lines.size() == 2);
+        CHECK(f.recorded.lines[0].text == stored);
+        CHECK(f.recorded.lines[0].stream.starts_with(R"({pid="7")"));
+        CHECK(f.recorded.lines[0].time_ns == f.recorded.now_ns);
+        CHECK(f.recorded.lines[1].labels.at("timestamp") == "soon");
+    }
+}
+
+TEST_CASE("a malformed stream or entry of a Loki push costs only itself") {
+    Fixture f;
+    const http::Response answer =
+        f.post(R"({"streams":[{"labels":"{a","entries":[]},5,{"stream":{},"values":[["0"],["0","a"]]}]})");
+    CHECK(answer.status == 400);
+    CHECK(answer.body.ends_with("; 1 other lines were stored"));
+    CHECK(f.recorded.lines.size() == 1);
 }

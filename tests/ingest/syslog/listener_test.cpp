@@ -112,3 +112,15 @@ TEST_CASE("a syslog timestamp that lags implausibly is replaced by the time of a
     CHECK(lines[1].time_ns == f.clock.now_ns());
     CHECK(lines[2].time_ns == f.clock.now_ns() - 7'200'000'000'000);
 }
+
+TEST_CASE("a NUL ends a syslog message on TCP, and structured data alone is a message") {
+    Fixture f;
+    tests::RawClient tcp(f.address().port);
+    const std::string nul(1, '\0');
+    tcp.send("<13>a: one" + nul + "10 <13>a: x" + nul + "y<13>1 - h - - - [a@1 door=\"open\"]\n<13>a: two" + nul);
+    f.receiver->start();
+    std::set<std::string> texts;
+    for (const auto& line : f.lines.wait(4))
+        texts.insert(line.labels.contains("door") ? "door" : line.text);
+    CHECK(texts == std::set<std::string>{"one", "x" + nul + "y", "door", "two"});
+}
