@@ -116,12 +116,29 @@ class Transcoder {
             if (field == message.fields.end()) return skip_value(depth + 1);
             if (literal("null")) return true;
             path_.push_back(field->name);
-            const bool good = field->repeated ? items(depth + 1, [&] { return value(*field, depth + 1); })
-                              : field->map    ? entries(*field, depth + 1)
-                                              : value(*field, depth + 1);
+            const auto one = [&] { return value_or_repair(*field, message.bad_value, depth + 1); };
+            const bool good = field->repeated ? items(depth + 1, one) : field->map ? entries(*field, depth + 1) : one();
             if (good) path_.pop_back();
             return good;
         });
+    }
+
+    bool value_or_repair(const JsonField& field, JsonMessage::BadValue bad_value, int depth) {
+        const char* const begin = at_;
+        const size_t out_size = out_.size();
+        const size_t path_size = path_.size();
+        if (value(field, depth)) return true;
+        if (bad_value == JsonMessage::BadValue::fail) return false;
+        at_ = begin;
+        if (!skip_value(depth)) return false;
+        out_.resize(out_size);
+        path_.resize(path_size);
+        problem_.clear();
+        if (bad_value == JsonMessage::BadValue::as_text) {
+            put_tag(out_, 1, BYTES);
+            put_sized(out_, *begin == '"' ? std::string_view(scratch_) : std::string_view(begin, at_));
+        }
+        return true;
     }
 
     /// Each member of a map is a message: 1 key, 2 value.
@@ -222,11 +239,16 @@ class Transcoder {
         if (!bits) {
             if (const auto number = parse_int(token))
                 bits = static_cast<uint64_t>(*number);
-            else if (const auto large = parse_uint(token))
+            else if (const auto large = parse_uint(token); large && field.double_number == 0)
                 bits = *large;
             else if (const auto real = parse_double(token);
                      real && std::abs(*real) < 9.2e18 && std::trunc(*real) == *real)  // 1e3, 5.0
                 bits = static_cast<uint64_t>(static_cast<int64_t>(*real));
+        }
+        if (const auto real = !bits && field.double_number != 0 ? parse_double(token) : std::nullopt) {
+            put_tag(out_, field.double_number, FIXED64);
+            put_le(out_, *real);
+            return true;
         }
         if (!bits) return fail("expected an integer");
         if (field.type == JsonField::Type::fixed64) {
@@ -258,6 +280,7 @@ class Transcoder {
         while (at_ != end_ && ((*at_ >= '0' && *at_ <= '9') || *at_ == '-' || *at_ == '+' || *at_ == '.' ||
                                *at_ == 'e' || *at_ == 'E'))
             ++at_;
+        if (!literal("NaN")) literal("Infinity");  // as Python's json module writes them
         *out = {begin, static_cast<size_t>(at_ - begin)};
         return at_ != begin || fail("expected a value");
     }

@@ -34,10 +34,18 @@ struct JsonField {
     const JsonMessage* message = nullptr;                               // of a message
     std::span<const std::pair<std::string_view, uint64_t>> names = {};  // of an enumeration
     bool repeated = false;
-    bool map = false;  // an object whose names are keys; the type is that of its values
+    bool map = false;            // an object whose names are keys; the type is that of its values
+    uint32_t double_number = 0;  // of an int64: the field that takes the numbers which do not fit; 0: none
 };
 struct JsonMessage {
+    /// What happens to a member, or an item of a list, that is valid JSON but does not fit its field.
+    enum class BadValue : uint8_t {
+        fail,     // the whole document is invalid
+        omit,     // it counts as missing
+        as_text,  // field 1 gets it as a string
+    };
     std::span<const JsonField> fields;
+    BadValue bad_value = BadValue::fail;
 };
 
 /// The protobuf form of a JSON object. Fields that are not known are skipped, null counts as missing, 64-bit numbers

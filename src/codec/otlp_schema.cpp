@@ -4,6 +4,7 @@ namespace belfry::codec {
 namespace {
 
 using Type = JsonField::Type;
+using BadValue = JsonMessage::BadValue;
 
 // messages that refer to one another need a declaration before
 extern const JsonMessage ANY_VALUE;
@@ -20,22 +21,22 @@ constexpr JsonMessage KEY_VALUE_LIST{KEY_VALUE_LIST_FIELDS};
 constexpr JsonField ANY_VALUE_FIELDS[] = {
     {"stringValue", 1, Type::text},
     {"boolValue", 2, Type::boolean},
-    {"intValue", 3, Type::varint},
+    {.name = "intValue", .number = 3, .type = Type::varint, .double_number = 4},
     {"doubleValue", 4, Type::float64},
     {"arrayValue", 5, Type::message, &ARRAY},
     {"kvlistValue", 6, Type::message, &KEY_VALUE_LIST},
     {"bytesValue", 7, Type::base64},
 };
-const JsonMessage ANY_VALUE{ANY_VALUE_FIELDS};
+const JsonMessage ANY_VALUE{ANY_VALUE_FIELDS, BadValue::as_text};
 
 constexpr JsonField attributes(uint32_t number) {
     return {"attributes", number, Type::message, &KEY_VALUE, {}, true};
 }
 
 constexpr JsonField RESOURCE_FIELDS[] = {attributes(1)};
-constexpr JsonMessage RESOURCE{RESOURCE_FIELDS};
+constexpr JsonMessage RESOURCE{RESOURCE_FIELDS, BadValue::omit};
 constexpr JsonField SCOPE_FIELDS[] = {{"name", 1, Type::text}, {"version", 2, Type::text}, attributes(3)};
-constexpr JsonMessage SCOPE{SCOPE_FIELDS};
+constexpr JsonMessage SCOPE{SCOPE_FIELDS, BadValue::omit};
 
 constexpr JsonField EXEMPLAR_FIELDS[] = {
     {"timeUnixNano", 2, Type::fixed64}, {"asDouble", 3, Type::float64},
@@ -53,7 +54,7 @@ constexpr JsonField NUMBER_POINT_FIELDS[] = {
     {"timeUnixNano", 3, Type::fixed64},
     {"asDouble", 4, Type::float64},
     exemplars(5),
-    {"asInt", 6, Type::fixed64},
+    {.name = "asInt", .number = 6, .type = Type::fixed64, .double_number = 4},
     attributes(7),
     {"flags", 8, Type::varint},
 };
@@ -169,7 +170,7 @@ constexpr JsonField EVENT_FIELDS[] = {
     attributes(3),
     {"droppedAttributesCount", 4, Type::varint},
 };
-constexpr JsonMessage EVENT{EVENT_FIELDS};
+constexpr JsonMessage EVENT{EVENT_FIELDS, BadValue::omit};
 constexpr JsonField LINK_FIELDS[] = {
     {"traceId", 1, Type::hex},
     {"spanId", 2, Type::hex},
@@ -178,12 +179,12 @@ constexpr JsonField LINK_FIELDS[] = {
     {"droppedAttributesCount", 5, Type::varint},
     {"flags", 6, Type::fixed32},
 };
-constexpr JsonMessage LINK{LINK_FIELDS};
+constexpr JsonMessage LINK{LINK_FIELDS, BadValue::omit};
 constexpr JsonField STATUS_FIELDS[] = {
     {"message", 2, Type::text},
     {"code", 3, Type::enumeration, nullptr, STATUS_CODES},
 };
-constexpr JsonMessage STATUS{STATUS_FIELDS};
+constexpr JsonMessage STATUS{STATUS_FIELDS, BadValue::omit};
 constexpr JsonField SPAN_FIELDS[] = {
     {"traceId", 1, Type::hex},
     {"spanId", 2, Type::hex},
@@ -202,7 +203,7 @@ constexpr JsonField SPAN_FIELDS[] = {
     {"status", 15, Type::message, &STATUS},
     {"flags", 16, Type::fixed32},
 };
-constexpr JsonMessage SPAN{SPAN_FIELDS};
+constexpr JsonMessage SPAN{SPAN_FIELDS, BadValue::omit};
 constexpr JsonField SCOPE_SPANS_FIELDS[] = {
     {"scope", 1, Type::message, &SCOPE},
     {"spans", 2, Type::message, &SPAN, {}, true},
@@ -242,7 +243,7 @@ constexpr JsonField LOG_RECORD_FIELDS[] = {
     {"observedTimeUnixNano", 11, Type::fixed64},
     {"eventName", 12, Type::text},
 };
-constexpr JsonMessage LOG_RECORD{LOG_RECORD_FIELDS};
+constexpr JsonMessage LOG_RECORD{LOG_RECORD_FIELDS, BadValue::omit};
 constexpr JsonField SCOPE_LOGS_FIELDS[] = {
     {"scope", 1, Type::message, &SCOPE},
     {"logRecords", 2, Type::message, &LOG_RECORD, {}, true},

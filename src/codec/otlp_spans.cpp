@@ -56,12 +56,13 @@ class Decoder {
         return {};
     }
 
+    /// False when it is too long.
     template <size_t N>
-    static Status read_id(std::string_view bytes, std::array<uint8_t, N>& out, std::string_view name) {
-        if (bytes.size() > N) return make_error(Code::invalid, "{} has {} bytes, limit {}", name, bytes.size(), N);
+    static bool read_id(std::string_view bytes, std::array<uint8_t, N>& out) {
         out = {};
+        if (bytes.size() > N) return false;
         if (!bytes.empty()) std::memcpy(out.data() + N - bytes.size(), bytes.data(), bytes.size());
-        return {};
+        return true;
     }
 
     /// Adds one to `rows`, which end where the list does.
@@ -130,16 +131,17 @@ class Decoder {
         if (span_bytes_ != nullptr) span_bytes_->push_back(static_cast<uint32_t>(bytes.size()));
         model::Span& to = out_.spans.back();
         to.scope = scope;
+        ids_fit_ = true;
         ProtoReader fields(bytes);
         // Events and links have attributes, too. They are read afterwards, so that those of the span lie together.
         const char* before = bytes.data();
         const char* lists = nullptr;
         for (; fields.next(); before = fields.position()) {
             switch (fields.field()) {
-                case 1: TRY(read_id(fields.bytes(), to.trace_id, "trace id")); break;
-                case 2: TRY(read_id(fields.bytes(), to.span_id, "span id")); break;
+                case 1: ids_fit_ &= read_id(fields.bytes(), to.trace_id); break;
+                case 2: ids_fit_ &= read_id(fields.bytes(), to.span_id); break;
                 case 3: to.trace_state = fields.bytes(); break;
-                case 4: TRY(read_id(fields.bytes(), to.parent_id, "parent span id")); break;
+                case 4: ids_fit_ &= read_id(fields.bytes(), to.parent_id); break;
                 case 5: to.name = fields.bytes(); break;
                 case 6: to.kind = known(fields.uint64(), model::SpanKind::consumer); break;
                 case 7: to.start_ns = static_cast<int64_t>(fields.fixed64()); break;
@@ -158,7 +160,9 @@ class Decoder {
             }
         }
         TRY(judge(fields, "Span"));
-        return lists == nullptr ? Status() : events_and_links({lists, bytes.data() + bytes.size()}, to);
+        if (lists != nullptr) TRY(events_and_links({lists, bytes.data() + bytes.size()}, to));
+        if (!ids_fit_) to.span_id = {};  // validation rejects this span alone, so such an ID never reaches the WAL
+        return {};
     }
 
     /// The first value for those that this version does not know.
@@ -214,8 +218,8 @@ class Decoder {
         ProtoReader fields(bytes);
         while (fields.next()) {
             switch (fields.field()) {
-                case 1: TRY(read_id(fields.bytes(), to.trace_id, "trace id")); break;
-                case 2: TRY(read_id(fields.bytes(), to.span_id, "span id")); break;
+                case 1: ids_fit_ &= read_id(fields.bytes(), to.trace_id); break;
+                case 2: ids_fit_ &= read_id(fields.bytes(), to.span_id); break;
                 case 3: to.trace_state = fields.bytes(); break;
                 case 4: TRY(attribute(fields.bytes(), to.attributes)); break;
                 case 5: to.dropped_attributes = fields.uint32(); break;
@@ -229,6 +233,7 @@ class Decoder {
     SpanBatch& out_;
     std::vector<uint32_t>* const span_bytes_;
     uint64_t bytes_ = 0;
+    bool ids_fit_ = true;  // of the current span and its links
 };
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "codec/otlp_spans.h"
 
+#include "codec/otlp_schema.h"
 #include "codec/otlp_value.h"
 #include "support/otlp.h"
 #include "support/random_spans.h"
@@ -144,11 +145,17 @@ TEST_CASE("attributes of a span stay together when events stand between them") {
     CHECK(batch.attributes_of(batch.links_of(span)[0].attributes)[0].value.text == "the link");
 }
 
-TEST_CASE("short ids stand at the end, long ones are refused") {
+TEST_CASE("short ids stand at the end, and a long one invalidates only its span") {
     const model::SpanBatch batch = decoded(request({Message().text(1, "\x01\x02").text(2, "\x03")}));
     CHECK(batch.spans[0].trace_id == model::TraceId{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 2});
     CHECK(batch.spans[0].span_id == model::SpanId{0, 0, 0, 0, 0, 0, 0, 3});
-    CHECK(refusal(request({Message().text(2, "123456789")})) == "span id has 9 bytes, limit 8");
+    const std::string bytes =
+        request({Message().text(2, "123456789"), Message().text(2, "1").text(4, "123456789"), Message().text(2, "1")});
+    const model::SpanBatch mixed = decoded(bytes);
+    REQUIRE(mixed.spans.size() == 3);
+    CHECK(mixed.spans[0].span_id == model::SpanId{});
+    CHECK(mixed.spans[1].span_id == model::SpanId{});
+    CHECK(mixed.spans[2].span_id != model::SpanId{});
 }
 
 TEST_CASE("kinds and codes that this version does not know are the first ones") {
@@ -207,4 +214,32 @@ TEST_CASE("values that are nested without an end are refused") {
     CHECK(read_value(value.bytes, out).ok());
     value = Message().add(5, Message().add(1, value));
     CHECK(!read_value(value.bytes, out).ok());
+}
+
+TEST_CASE("one bad value in OTLP's JSON costs at most its span") {
+    std::string message;
+    REQUIRE(codec::json_to_protobuf(R"({"resourceSpans":[{"scopeSpans":[{"spans":[
+        {"traceId":"not hex","spanId":"01","name":"bad"},
+        {"traceId":"01","spanId":"02","kind":"unheard of","attributes":[null,
+            {"key":"a","value":{"intValue":25000000000000000000}},{"key":"b","value":{"intValue":"18446744073709551615"}},
+            {"key":"c","value":{"doubleValue":-Infinity}},{"key":"d","value":{"stringValue":5}},
+            {"key":"e","value":{"intValue":"many"}}]}]}]}]})",
+                                    codec::export_trace_request(), message)
+                .ok());
+    const model::SpanBatch batch = decoded(message);
+    REQUIRE(batch.spans.size() == 2);
+    CHECK(batch.spans[0].trace_id == model::TraceId{});
+    const auto attributes = batch.attributes_of(batch.spans[1].attributes);
+    REQUIRE(attributes.size() == 5);
+    CHECK(attributes[0].value.real == 25e18);
+    CHECK(attributes[1].value.real == 0x1p64);
+    CHECK(std::isinf(attributes[2].value.real));
+    CHECK(attributes[3].value.text == "5");
+    CHECK(attributes[4].value.text == "many");
+    CHECK(codec::json_to_protobuf(R"({"resourceLogs":[{"scopeLogs":[{"logRecords":[{"traceId":"-"}]}]}]})",
+                                  codec::export_logs_request(), message)
+              .ok());
+    CHECK_FALSE(codec::json_to_protobuf(R"({"resourceSpans":[{"scopeSpans":[{"spans":[{"name":"a}]}]}]})",
+                                        codec::export_trace_request(), message)
+                    .ok());
 }

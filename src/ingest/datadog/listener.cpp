@@ -1,6 +1,7 @@
 #include "ingest/datadog/listener.h"
 
 #include "base/version.h"
+#include "codec/lenient_json.h"
 #include "http/route_table.h"
 #include "ingest/datadog/decode.h"
 #include "ingest/traces/span_answer.h"
@@ -26,7 +27,7 @@ Status decode(const Version& version, const http::Request& request, TraceMapper&
     if (request.body.size() > bytes_max)
         return make_error(Code::too_large, "body has {} bytes, limit {}; send fewer spans per request",
                           request.body.size(), bytes_max);
-    return json ? decode_json(TRY(JsonView::parse(request.body)), to) : version.decode(request.body, to);
+    return json ? decode_json(TRY(codec::parse_lenient_json(request.body)), to) : version.decode(request.body, to);
 }
 
 http::Response accepted(const Version& version) {

@@ -1,5 +1,6 @@
 #include "ingest/haystack/listener.h"
 
+#include "codec/lenient_json.h"
 #include "codec/protobuf.h"
 #include "http/grpc.h"
 #include "http/route_table.h"
@@ -12,7 +13,7 @@ namespace {
 Status decode(std::string_view body, bool json, SpanBuilder& to) {
     if (body.size() > BODY_BYTES_MAX)
         return make_error(Code::too_large, "span has {} bytes, limit {}", body.size(), BODY_BYTES_MAX);
-    return json ? decode_json(TRY(JsonView::parse(body)), to) : decode_span(body, to);
+    return json ? decode_json(TRY(codec::parse_lenient_json(body)), to) : decode_span(body, to);
 }
 
 Status take(

@@ -54,7 +54,8 @@ std::optional<SpanRefusal> check_span(const model::SpanBatch& batch,
 
 std::string explain(SpanRefusal reason, const SpanConfig& config) {
     switch (reason) {
-        case SpanRefusal::invalid_id: return "trace ID and span ID are required and must not be all zeros";
+        case SpanRefusal::invalid_id:
+            return "trace ID and span ID are required, and IDs must be well-formed and not all zeros";
         case SpanRefusal::invalid_time: return "start time is missing or outside the years 1970 to 2262";
         case SpanRefusal::too_old:
             return fmt::format("span started more than {} ago (server.retention)",

@@ -1,6 +1,7 @@
 #include "ingest/xray/decode.h"
 
 #include "base/utf8.h"
+#include "codec/lenient_json.h"
 #include "ingest/xray/map.h"
 
 namespace belfry::ingest::xray {
@@ -11,7 +12,7 @@ Result<JsonView> decode_datagram(std::string_view datagram) {
     if (line_end == std::string_view::npos || !header.ok() || header->string_or("format", "") != "json" ||
         header->int_or("version", 0) != 1)
         return Error{Code::invalid, R"(the line {"format":"json","version":1} is expected before a segment)"};
-    JsonView document = TRY(JsonView::parse(datagram.substr(line_end + 1)).context("the segment"));
+    JsonView document = TRY(codec::parse_lenient_json(datagram.substr(line_end + 1)).context("the segment"));
     model::TraceId trace{};
     const std::string trace_id = document.string_or("trace_id", "");
     if (!read_trace_id(trace_id, trace))

@@ -1,5 +1,6 @@
 #include "ingest/xray/waiting.h"
 
+#include "codec/lenient_json.h"
 #include "ingest/xray/decode.h"
 #include "ingest/xray/map.h"
 
@@ -17,7 +18,8 @@ void collect_ids(const JsonView& document, std::vector<model::SpanId>& to) {
 }
 
 void add_text(const std::string& document, uint32_t service, SpanBuilder& to) {
-    if (const Result<JsonView> parsed = JsonView::parse(document); parsed.ok()) add_document(*parsed, service, to);
+    if (const Result<JsonView> parsed = codec::parse_lenient_json(document); parsed.ok())
+        add_document(*parsed, service, to);
 }
 
 }  // namespace
@@ -80,7 +82,7 @@ void WaitingParts::add_all(Traces::iterator trace, SpanBuilder& to) {
     // the segment that is in progress is the best guess of who speaks
     uint32_t service = to.resource("");
     for (const Part& part : trace->second.parts)
-        if (part.is_segment) service = add_service(JsonView::parse(part.document).value(), to);
+        if (part.is_segment) service = add_service(codec::parse_lenient_json(part.document).value(), to);
     for (const Part& part : trace->second.parts) {
         add_text(part.document, service, to);
         bytes_ -= part.document.size();

@@ -1,18 +1,22 @@
 #include "ingest/zipkin/decode.h"
 
+#include "base/number.h"
 #include "ingest/zipkin/map.h"
+
+#include <cmath>
 
 namespace belfry::ingest::zipkin {
 namespace {
 
 using model::SpanKind;
 
-Error bad(size_t index, std::string_view what) {
-    return make_error(Code::invalid, "span {}: {}", index, what);
-}
-
+/// Microseconds in any form of a number, also in quotes: Envoy and Kong write 1.79e+15. 0 when missing, -1 when invalid.
 int64_t time_ns(const JsonView& us) {
-    return ns_of_us(us.as_int().value_or(0));
+    if (const std::optional<int64_t> whole = us.as_int()) return ns_of_us(*whole);
+    if (us.is_null()) return 0;
+    constexpr double US_MAX = 9e15;
+    const std::optional<double> real = us.is_string() ? parse_double(us.as_string().value_or("")) : us.as_double();
+    return real && std::abs(*real) < US_MAX ? ns_of_us(std::llround(*real)) : -1;
 }
 
 /// Text as it is; numbers and booleans, which some senders leave without quotes, in their JSON form.
@@ -22,13 +26,11 @@ std::string_view text_of(const JsonView& value, SpanBuilder& to) {
     return to.keep(text ? std::move(*text) : value.dump());
 }
 
-Status read_ids(const JsonView& span, size_t index, model::Span& to) {
-    if (!read_hex_id(span.string_or("traceId", ""), to.trace_id))
-        return bad(index, "traceId must be 1 to 32 hex digits");
-    if (!read_hex_id(span.string_or("id", ""), to.span_id)) return bad(index, "id must be 1 to 16 hex digits");
-    if (!read_hex_id(span.string_or("parentId", ""), to.parent_id))
-        return bad(index, "parentId must be 1 to 16 hex digits");
-    return {};
+/// A malformed ID becomes zeros: the writer then rejects this span alone, or it has no parent.
+void read_ids(const JsonView& span, model::Span& to) {
+    if (!read_hex_id(span.string_or("traceId", ""), to.trace_id)) to.trace_id = {};
+    if (!read_hex_id(span.string_or("id", ""), to.span_id)) to.span_id = {};
+    if (!read_hex_id(span.string_or("parentId", ""), to.parent_id)) to.parent_id = {};
 }
 
 Endpoint read_endpoint(const JsonView& endpoint, SpanBuilder& to) {
@@ -49,18 +51,18 @@ SpanKind kind_of(std::string_view name) {
     return SpanKind::internal;
 }
 
-Status read_list(const JsonView& spans, SpanBuilder& to, Status (*read)(const JsonView&, size_t, SpanBuilder&)) {
+Status read_list(const JsonView& spans, SpanBuilder& to, void (*read)(const JsonView&, SpanBuilder&)) {
     if (!spans.is_array()) return make_error(Code::invalid, "expected a list of spans");
     if (spans.size() > SPANS_MAX)
         return make_error(Code::too_large, "list has {} spans, limit {}", spans.size(), SPANS_MAX);
     for (size_t i = 0; i < spans.size(); ++i)
-        TRY(read(spans.at(i), i, to));
+        read(spans.at(i), to);
     return {};
 }
 
-Status read_v2(const JsonView& span, size_t index, SpanBuilder& to) {
+void read_v2(const JsonView& span, SpanBuilder& to) {
     TaggedSpan out;
-    TRY(read_ids(span, index, out.span));
+    read_ids(span, out.span);
     out.span.name = to.keep(span.string_or("name", ""));
     out.span.kind = kind_of(span.string_or("kind", ""));
     out.span.start_ns = time_ns(span.get("timestamp"));
@@ -80,12 +82,11 @@ Status read_v2(const JsonView& span, size_t index, SpanBuilder& to) {
     if (span.bool_or("shared", false)) add_flag("zipkin.shared", out);
     if (span.bool_or("debug", false)) add_flag("zipkin.debug", out);
     to.add(out);
-    return {};
 }
 
-Status read_v1(const JsonView& span, size_t index, SpanBuilder& to) {
+void read_v1(const JsonView& span, SpanBuilder& to) {
     SpanV1 out;
-    TRY(read_ids(span, index, out.span));
+    read_ids(span, out.span);
     out.span.name = to.keep(span.string_or("name", ""));
     out.start_ns = time_ns(span.get("timestamp"));
     out.duration_ns = time_ns(span.get("duration"));
@@ -105,7 +106,6 @@ Status read_v1(const JsonView& span, size_t index, SpanBuilder& to) {
              .endpoint = read_endpoint(one.get("endpoint"), to)});
     }
     add_v1(out, to);
-    return {};
 }
 
 }  // namespace

@@ -17,7 +17,7 @@ namespace belfry::ingest::zipkin {
 //
 // Endpoints become service.name, peer.service and network.*.address and port; "shared" is the attribute zipkin.shared.
 
-/// Adds the spans to `to`. `invalid` names the first one that is none.
+/// Adds the spans to `to`. Malformed ones get IDs of zeros, so that the writer rejects them individually.
 [[nodiscard]] Status decode_v2(const JsonView& spans, SpanBuilder& to);
 [[nodiscard]] Status decode_v1(const JsonView& spans, SpanBuilder& to);
 

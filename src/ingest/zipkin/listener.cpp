@@ -1,5 +1,6 @@
 #include "ingest/zipkin/listener.h"
 
+#include "codec/lenient_json.h"
 #include "http/route_table.h"
 #include "ingest/traces/span_answer.h"
 #include "ingest/zipkin/decode.h"
@@ -24,7 +25,7 @@ Status decode(const Version& version, std::string_view type, std::string_view bo
         return make_error(Code::too_large, "body has {} bytes, limit {}; send fewer spans per request", body.size(),
                           BODY_BYTES_MAX);
     if (type.starts_with(version.binary_type)) return version.binary(body, to);
-    return version.json(TRY(JsonView::parse(body)), to);
+    return version.json(TRY(codec::parse_lenient_json(body)), to);
 }
 
 struct Parts {

@@ -156,9 +156,24 @@ TEST_CASE("Zipkin's senders are told what is wrong") {
     CHECK(f.post("/api/v2/spans", "[1").status == 400);
     CHECK(f.post("/api/v2/spans", "x", "application/x-thrift").status == 415);
     CHECK(f.post("/api/v1/spans", "x", "application/x-thrift").status == 400);
-    const http::Response out = f.post("/api/v2/spans", R"([{"traceId":"xyz","id":"1"}])");
-    CHECK(out.status == 400);
-    CHECK(out.body == "span 0: traceId must be 1 to 32 hex digits");
     f.recorded.error = make_error(Code::try_again, "a full disk");
     CHECK(f.post("/api/v2/spans", "[]").status == 503);
+}
+
+TEST_CASE("one bad value in Zipkin's JSON costs at most its span, and times may be any number") {
+    for (const char* path : {"/api/v1/spans", "/api/v2/spans"}) {
+        CAPTURE(path);
+        Fixture f;
+        f.post(path, R"([{"traceId":"x1","id":"1"},
+            {"traceId":"1","id":"2","name":"a \ud83c","timestamp":1.7953488e+15,"duration":5000.0},
+            {"traceId":"1","id":"3","timestamp":"1795348800000000","duration":"5000"}])");
+        const auto& spans = f.recorded.batch.spans;
+        REQUIRE(spans.size() == 3);
+        CHECK(spans[0].trace_id == model::TraceId{});
+        CHECK(spans[1].name == "a \ufffd");
+        for (const size_t i : {1, 2}) {
+            CHECK(spans[i].start_ns == 1'795'348'800'000'000'000);
+            CHECK(spans[i].end_ns - spans[i].start_ns == 5'000'000);
+        }
+    }
 }
