@@ -120,10 +120,10 @@ RawTable write_limit(const ServiceLimit& one) {
 Keys<SpanConfig> span_keys() {
     return {
         count_key("span.attributes_max", "attributes", {16, 1'000'000}, &SpanConfig::attributes_max,
-                  "Maximum number of attributes per span, including those of its events and links. Spans with more are "
-                  "rejected."),
+                  "Maximum number of attributes per span, including those of its events and links. Further attributes "
+                  "are dropped."),
         bytes_key("span.bytes_max", {KIB, 64 * MIB}, &SpanConfig::span_bytes_max,
-                  "Maximum total size of the strings in a span. Larger spans are rejected."),
+                  "Maximum total size of the strings in a span. Larger spans are truncated."),
         duration_key("span.future_max", {0, 1000 * YEAR}, &SpanConfig::future_ms_max,
                      "Spans that end further in the future than this are rejected."),
     };

@@ -11,6 +11,8 @@ inline Counter spans_left_out{
     "Spans dropped by trace sampling because their service exceeded its rate limit (span.limits)."};
 inline Counter spans_turned{"belfry_ingest_spans_turned_total",
                             "Spans that ended before they started, stored with zero duration."};
+inline Counter spans_truncated{"belfry_ingest_spans_truncated_total",
+                               "Spans truncated to fit span.attributes_max or span.bytes_max."};
 inline CounterFamily span_secrets{
     "belfry_ingest_span_secrets_total", "Span strings in which secrets were redacted, by kind.", {"kind"}};
 inline CounterFamily span_secret_places{

@@ -3,6 +3,7 @@
 #include "base/time_units.h"
 #include "codec/otlp_spans.h"
 #include "codec/span_record.h"
+#include "ingest/traces/span_truncation.h"
 #include "ingest/traces/stats.h"
 
 namespace belfry::ingest {
@@ -15,6 +16,18 @@ uint64_t memory_bytes(const codec::DecodedSpans& spans) {
     const auto bytes = [](const auto& list) { return list.capacity() * sizeof list[0]; };
     return spans.message.capacity() + bytes(spans.span_bytes) + bytes(b.resources) + bytes(b.scopes) + bytes(b.spans) +
            bytes(b.attributes) + bytes(b.events) + bytes(b.links);
+}
+
+bool needs_truncation(std::optional<SpanRefusal> reason) {
+    return reason == SpanRefusal::too_many_attributes || reason == SpanRefusal::too_large;
+}
+
+void truncate_oversized(model::SpanBatch& batch, const SpanConfig& config) {
+    for (model::Span& span : batch.spans) {
+        if (!needs_truncation(check_span(batch, span, config, {.oldest_ns = 0, .newest_ns = INT64_MAX}))) continue;
+        truncate_span(batch, span, config);
+        spans_truncated.add();
+    }
 }
 
 }  // namespace
@@ -39,6 +52,10 @@ SpanOutcome SpanWriter::check(std::string_view tenant, model::SpanBatch& batch, 
             continue;
         }
         std::optional<SpanRefusal> reason = check_span(batch, span, config_, times);
+        if (needs_truncation(reason)) {
+            reason.reset();
+            changed = true;
+        }
         if (!reason && has(i, ServiceLimits::Verdict::refuse)) reason = SpanRefusal::over_limit;
         if (reason) {
             ++outcome.by_reason[static_cast<size_t>(*reason)];
@@ -77,7 +94,10 @@ Result<SpanOutcome> SpanWriter::write(std::string_view tenant, std::string messa
                           "the server's clock appears to be behind the span timestamps (span.future_max): retry later");
     if (outcome.accepted > 0) {
         std::deque<std::string> texts;
+        const bool may_be_oversized = changed;
         changed |= rules_.apply(spans->batch, texts);
+        // after redaction, which would not recognize a secret that was cut in half
+        if (may_be_oversized) truncate_oversized(spans->batch, config_);
         if (changed) {
             std::string kept;
             codec::encode_otlp_spans(spans->batch, kept);

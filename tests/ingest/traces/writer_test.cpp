@@ -93,25 +93,22 @@ TEST_CASE("spans are in the log when the writer returns, with what consumers nee
 
 TEST_CASE("bad spans are refused by reason, the others are stored") {
     Bench b({.attributes_max = 16, .span_bytes_max = 1'000});
-    const std::string long_name(2'000, 'x');
     b.add("first");
     b.add("no trace").trace_id = {};
     b.add("no span").span_id = {};
     b.add("of 1970", 5);
     b.add("no time", 0);
     b.add("of 2262", INT64_MAX - 2 * SECOND_NS);
-    b.add(long_name);
     b.add("last");
     const auto outcome = b.write();
     REQUIRE(outcome.ok());
     CHECK(outcome->accepted == 2);
-    CHECK(outcome->refused == 6);
+    CHECK(outcome->refused == 5);
     const auto count = [&](SpanRefusal reason) { return outcome->by_reason[static_cast<size_t>(reason)]; };
     CHECK(count(SpanRefusal::invalid_id) == 2);
     CHECK(count(SpanRefusal::invalid_time) == 1);
     CHECK(count(SpanRefusal::too_old) == 1);
     CHECK(count(SpanRefusal::too_far_ahead) == 1);
-    CHECK(count(SpanRefusal::too_large) == 1);
     CHECK(outcome->first_span == "\"no trace\" of shop, trace 00000000000000000000000000000000");
     CHECK(b.logged() == std::vector<std::string>{"first", "last"});
 }
@@ -152,4 +149,39 @@ TEST_CASE("what the log keeps of a span has no secrets") {
     b.add("GET /");
     CHECK(b.write().value().accepted == 2);
     CHECK(b.logged() == std::vector<std::string>{"GET /users/[mail]", "GET /"});
+}
+
+TEST_CASE("a span beyond the size limits is truncated and kept, with its dropped counts") {
+    const SpanConfig config{.attributes_max = 16, .span_bytes_max = 1'000};
+    Bench b(config);
+    std::string long_text;
+    for (int i = 0; i < 2'000; ++i)
+        long_text += "é";
+    const auto add_attributes = [&](uint32_t count, std::string_view text) {
+        const model::Rows rows{static_cast<uint32_t>(b.batch.attributes.size()), count};
+        b.batch.attributes.insert(b.batch.attributes.end(), count,
+                                  {.key = "k", .value = {.kind = model::ValueKind::text, .text = text}});
+        return rows;
+    };
+    b.batch.events = {{.name = "log", .attributes = add_attributes(10, "v")},
+                      {.name = "exception", .attributes = add_attributes(3, "v")}};
+    b.batch.events.resize(102);
+    b.add("many attributes").attributes = add_attributes(10, "v");
+    b.batch.spans.back().events = {0, 2};
+    b.add("long value").attributes = add_attributes(2, long_text);
+    b.add("many events").events = {2, 100};
+    CHECK(b.write()->accepted == 3);
+    codec::DecodedSpans stored;
+    const auto records = b.reader->poll(0).value();
+    REQUIRE(codec::decode_span_record(records.at(0)->payload, stored).ok());
+    const model::SpanBatch& batch = stored.batch;
+    REQUIRE(batch.spans.size() == 3);
+    for (const model::Span& span : batch.spans)
+        CHECK_FALSE(check_span(batch, span, config, {.oldest_ns = 0, .newest_ns = INT64_MAX}).has_value());
+    CHECK(batch.spans[0].attributes.count == 10);
+    CHECK(batch.events_of(batch.spans[0])[0].dropped_attributes == 7);
+    CHECK(batch.events_of(batch.spans[0])[1].attributes.count == 3);
+    CHECK(batch.spans[1].name == "long value");
+    CHECK(batch.attributes_of(batch.spans[1].attributes)[1].value.text == long_text.substr(0, 494));
+    CHECK(batch.spans[2].events.count + batch.spans[2].dropped_events == 100);
 }
