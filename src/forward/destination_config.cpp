@@ -360,9 +360,10 @@ std::vector<DestinationConfig> destinations_at(const std::string& url, const Sec
         const char* path;
     };
     std::vector<DestinationConfig> out;
-    for (const Kind& kind : {Kind{Protocol::remote_write, "belfry_samples", "/api/v1/write"},
-                             Kind{Protocol::otlp, "belfry_spans", "/v1/traces"},
-                             Kind{Protocol::loki, "belfry_lines", "/loki/api/v1/push"}}) {
+    for (const Kind& kind :
+         {Kind{Protocol::remote_write, "belfry_samples", "/api/v1/write"},
+          Kind{Protocol::otlp, "belfry_spans", "/v1/traces"}, Kind{Protocol::loki, "belfry_lines", "/loki/api/v1/push"},
+          Kind{Protocol::blobs, "belfry_blobs", "/api/v1/belfry/blobs"}}) {
         DestinationConfig& one = out.emplace_back();
         one.protocol = kind.protocol;
         one.name = kind.name;
@@ -382,6 +383,11 @@ std::vector<DestinationConfig> destinations_at(const std::string& url, const Sec
                     .value());
         if (!key.text.empty()) one.headers.emplace_back("Authorization", "Bearer " + key.text);
         if (!key.file.empty()) one.file_headers.push_back({"Authorization", "Bearer ", key.file});
+    }
+    for (DestinationConfig& one : std::vector(out)) {
+        one.name += "_tenants";
+        one.other_tenants = true;
+        out.push_back(std::move(one));
     }
     return out;
 }

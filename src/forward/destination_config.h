@@ -26,6 +26,7 @@ enum class Protocol : uint8_t {
     otlp,          // spans: OpenTelemetry's protocol over HTTP
     span_lines,    // spans: a line of JSON each
     loki,          // lines of logs: Loki's push
+    blobs,         // request and response bodies: one Blob message per request, to another Belfry
 };
 
 /// One entry of `remote_write`, with Prometheus' keys and defaults, or of
@@ -44,6 +45,7 @@ struct DestinationConfig {
     http::TlsOptions tls;
     model::RelabelSteps relabel;     // write_relabel_configs, on the labels as they leave
     std::string tenant = "default";  // Belfry's own key: whose samples go there
+    bool other_tenants = false;      // all tenants except `tenant` go there instead, named by X-Scope-OrgID
     bool send_exemplars = false;
     bool send_native_histograms = false;
     bool send_metadata = true;
@@ -55,6 +57,8 @@ struct DestinationConfig {
     std::string file;                        // in place of a server: lines are appended there
     uint64_t file_bytes_max = 100ULL << 20;  // then it becomes file.1, file.1 becomes file.2 ...
     uint64_t old_files_max = 5;              // ... and what was the last of these goes
+
+    [[nodiscard]] bool takes_tenant(std::string_view name) const { return (name == tenant) != other_tenants; }
 };
 
 struct Destinations {
@@ -71,7 +75,8 @@ struct Destinations {
 /// The same of forward.file; messages name the key and the path.
 [[nodiscard]] Result<Destinations> load_destinations(FileSystem& files, const std::string& path);
 
-/// Another Belfry: samples, spans and lines go there. The key may be empty.
+/// Another Belfry: samples, spans, lines and blobs go there. The key may be empty. Tenants other than the default have
+/// destinations of their own, so that a key that cannot write to them does not block the default tenant.
 [[nodiscard]] std::vector<DestinationConfig> destinations_at(const std::string& url, const Secret& key);
 
 }  // namespace belfry::forward

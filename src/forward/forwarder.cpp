@@ -1,6 +1,7 @@
 #include "forward/forwarder.h"
 
 #include "base/log.h"
+#include "forward/blob_requests.h"
 #include "forward/line_requests.h"
 #include "forward/position_file.h"
 #include "forward/span_requests.h"
@@ -32,6 +33,7 @@ std::unique_ptr<Outgoing> outgoing_for(const DestinationConfig& config,
                                        const Forwarder::Parts& parts,
                                        const model::Labels& external) {
     if (config.protocol == Protocol::loki) return std::make_unique<LineRequestBuilder>(config);
+    if (config.protocol == Protocol::blobs) return std::make_unique<BlobRequestBuilder>(config);
     if (config.protocol != Protocol::remote_write) return std::make_unique<SpanRequestBuilder>(config);
     return std::make_unique<WriteRequestBuilder>(config, external, parts.names, parts.config.labels_bytes_max);
 }
@@ -141,7 +143,8 @@ class Forwarder::Destination {
         done_ = std::max(done_, taken_);
         consumer_->applied_up_to(done_);
         // equal samples and spans are dropped where they arrive, equal lines are not
-        if (config.protocol == Protocol::loki || parts_.clock.monotonic_ms() - saved_at_ms_ >= SAVE_MS) save();
+        const bool sent_lines = std::exchange(has_sent_, false) && config.protocol == Protocol::loki;
+        if (sent_lines || parts_.clock.monotonic_ms() - saved_at_ms_ >= SAVE_MS) save();
     }
 
     void save() {
@@ -181,10 +184,13 @@ class Forwarder::Destination {
     const std::unique_ptr<Outgoing> outgoing_;
     const uint32_t topic_;
     const Outgoing::Emit emit_ = [this](const std::string& message, uint64_t items) {
-        return sender.send(message, items) != Sender::Outcome::stopped;
+        has_sent_ = true;
+        const std::string_view tenant = config.other_tenants ? std::string_view(outgoing_->tenant()) : "";
+        return sender.send(message, items, tenant) != Sender::Outcome::stopped;
     };
-    uint64_t taken_ = 0;  // below it all records are in `outgoing_` or sent
-    uint64_t done_ = 0;   // below it all are sent
+    uint64_t taken_ = 0;     // below it all records are in `outgoing_` or sent
+    uint64_t done_ = 0;      // below it all are sent
+    bool has_sent_ = false;  // since `settle`
     uint64_t saved_ = 0;
     uint64_t skipped_ = 0;
     int64_t began_ms_ = 0;  // of the oldest item that waits

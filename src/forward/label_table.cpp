@@ -16,7 +16,7 @@ LabelTable::Place LabelTable::put(model::HeadId id, model::LabelsView labels) {
         bytes_.clear();
     }
     Place place;
-    if (labels.tenant() == config_.tenant) {
+    if (config_.takes_tenant(labels.tenant())) {
         model::Labels out = model::with_external(labels, external_);
         bool wanted = true;
         if (!config_.relabel.empty()) {
@@ -25,6 +25,8 @@ LabelTable::Place LabelTable::put(model::HeadId id, model::LabelsView labels) {
             if (wanted) out = builder.build();
         }
         if (wanted && !out.empty()) {
+            bytes_ += labels.tenant();
+            place.tenant_size = static_cast<uint32_t>(labels.tenant().size());
             place.begin = static_cast<uint32_t>(bytes_.size());
             codec::append_prometheus_labels(bytes_, 1, out);
             place.size = static_cast<uint32_t>(bytes_.size() - place.begin);

@@ -36,6 +36,7 @@ class LabelTable {
     struct Entry {
         Found found = Found::unknown;
         std::string_view encoded;  // `repeated Label labels = 1`; valid until the next call
+        std::string_view tenant;   // valid as long
     };
     /// `offset` is that of the record after the one that holds the id.
     [[nodiscard]] Entry find(model::HeadId id, uint64_t offset);
@@ -43,12 +44,15 @@ class LabelTable {
   private:
     struct Place {
         uint32_t begin = 0;
-        uint32_t size = 0;  // 0: dropped
+        uint32_t size = 0;         // 0: dropped
+        uint32_t tenant_size = 0;  // its name precedes `begin`
     };
     Place put(model::HeadId id, model::LabelsView labels);
     [[nodiscard]] Entry entry(Place place) const {
-        if (place.size == 0) return {Found::dropped, {}};
-        return {Found::wanted, std::string_view(bytes_).substr(place.begin, place.size)};
+        if (place.size == 0) return {Found::dropped, {}, {}};
+        const std::string_view bytes = bytes_;
+        return {Found::wanted, bytes.substr(place.begin, place.size),
+                bytes.substr(place.begin - place.tenant_size, place.tenant_size)};
     }
 
     const DestinationConfig& config_;  // outlives this

@@ -48,7 +48,8 @@ bool LineRequestBuilder::add(const queue::Record& record, const Emit& emit) {
         }
         lines = std::move(decoded->lines);
     }
-    if (lines->tenant != config_.tenant) return true;
+    if (!config_.takes_tenant(lines->tenant)) return true;
+    if (!switch_tenant(lines->tenant, emit)) return false;
     for (const model::LogLines::Stream& stream : lines->streams) {
         const std::string labels = model::LabelsView(stream.labels).to_string();
         std::string message;

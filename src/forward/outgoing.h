@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <string_view>
 
 namespace belfry::forward {
 
@@ -29,6 +30,20 @@ class Outgoing {
     [[nodiscard]] virtual bool empty() const = 0;
     /// Since the last call.
     virtual void take_left_out(const LeftOut& tell) = 0;
+    /// Of the request that is being built or emitted.
+    [[nodiscard]] const std::string& tenant() const { return tenant_; }
+
+  protected:
+    /// A request holds the data of one tenant, so a change ends it. False when `emit` said so.
+    [[nodiscard]] bool switch_tenant(std::string_view tenant, const Emit& emit) {
+        if (tenant == tenant_) return true;
+        if (!flush(emit)) return false;
+        tenant_ = tenant;
+        return true;
+    }
+
+  private:
+    std::string tenant_;
 };
 
 }  // namespace belfry::forward

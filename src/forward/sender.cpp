@@ -33,7 +33,8 @@ const Form& form_of(Protocol protocol) {
     static constexpr Form FORMS[] = {{"application/x-protobuf", codec::Coding::snappy},
                                      {"application/x-protobuf", codec::Coding::gzip},
                                      {"application/x-ndjson", codec::Coding::identity},
-                                     {"application/x-protobuf", codec::Coding::snappy}};
+                                     {"application/x-protobuf", codec::Coding::snappy},
+                                     {"application/x-protobuf", codec::Coding::identity}};
     return FORMS[static_cast<size_t>(protocol)];
 }
 
@@ -123,8 +124,9 @@ void Sender::pause(int64_t ms) {
     changed_.wait_for(lock, std::chrono::milliseconds(ms), [this] { return stopped_; });
 }
 
-Result<std::vector<std::pair<std::string, std::string>>> Sender::headers() const {
+Result<std::vector<std::pair<std::string, std::string>>> Sender::headers(std::string_view tenant) const {
     auto out = config_.headers;
+    if (!tenant.empty()) out.emplace_back("X-Scope-OrgID", tenant);
     if (config_.basic_auth) {
         const std::string user = TRY(secret_of(config_.basic_auth->first));
         const std::string password = TRY(secret_of(config_.basic_auth->second));
@@ -150,7 +152,7 @@ Sender::Outcome Sender::drop(const char* reason, uint64_t items, const std::stri
     return Outcome::dropped;
 }
 
-Sender::Outcome Sender::send(const std::string& message, uint64_t items) {
+Sender::Outcome Sender::send(const std::string& message, uint64_t items, std::string_view tenant) {
     const codec::Coding coding = form_of(config_.protocol).coding;
     const std::string packed = coding == codec::Coding::identity ? "" : codec::compress(coding, message);
     const std::string& body = coding == codec::Coding::identity ? message : packed;
@@ -158,7 +160,7 @@ Sender::Outcome Sender::send(const std::string& message, uint64_t items) {
     int64_t backoff_ms = config_.min_backoff_ms;
     while (!stopped()) {
         // read for each attempt, so that a replaced key file takes effect
-        const auto with = headers();
+        const auto with = headers(tenant);
         const Result<PostAnswer> answer = with.ok() ? post_(*with, body) : Result<PostAnswer>(with.error());
         uint64_t more = 0;
         if (answer.ok()) {
@@ -176,7 +178,7 @@ Sender::Outcome Sender::send(const std::string& message, uint64_t items) {
                     if (!halves) return drop("too_large", items, said);
                     Outcome outcome = Outcome::taken;
                     for (const RequestPart& half : *halves)
-                        outcome = std::max(outcome, send(half.message, half.items));
+                        outcome = std::max(outcome, send(half.message, half.items, tenant));
                     return outcome;
                 }
                 case Verdict::again: set_trouble(said); break;

@@ -44,7 +44,8 @@ class Sender {
     Sender& operator=(const Sender&) = delete;
 
     enum class Outcome { taken, dropped, stopped };  // from best to worst
-    [[nodiscard]] Outcome send(const std::string& message, uint64_t items);
+    /// `tenant` is sent as X-Scope-OrgID unless it is empty.
+    [[nodiscard]] Outcome send(const std::string& message, uint64_t items, std::string_view tenant = {});
     /// Any thread.
     void stop();
     [[nodiscard]] bool stopped() const;
@@ -58,7 +59,7 @@ class Sender {
   private:
     [[nodiscard]] Outcome drop(const char* reason, uint64_t items, const std::string& response);
     void set_trouble(std::string text);
-    [[nodiscard]] Result<std::vector<std::pair<std::string, std::string>>> headers() const;
+    [[nodiscard]] Result<std::vector<std::pair<std::string, std::string>>> headers(std::string_view tenant) const;
 
     const DestinationConfig& config_;  // outlives this
     Clock& clock_;                     // outlives this

@@ -26,7 +26,8 @@ bool SpanRequestBuilder::add(const queue::Record& record, const Emit& emit) {
         }
         spans = &decoded_;
     }
-    if (spans->tenant != config_.tenant) return true;
+    if (!config_.takes_tenant(spans->tenant)) return true;
+    if (!switch_tenant(spans->tenant, emit)) return false;
     if (config_.protocol == Protocol::otlp) {
         // messages of one type one after the other are one message with the fields of all
         if (message_.size() + spans->message.size() > MESSAGE_BYTES_MAX && !flush(emit)) return false;

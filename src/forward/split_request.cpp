@@ -78,6 +78,7 @@ Halves split_lines(std::string_view text) {
 }  // namespace
 
 std::optional<std::array<RequestPart, 2>> split_request(Protocol protocol, std::string_view message) {
+    if (protocol == Protocol::blobs) return std::nullopt;
     const bool is_text = protocol == Protocol::span_lines;
     Halves halves = is_text ? split_lines(message) : split_message(message, levels_of(protocol));
     if (!halves) return std::nullopt;

@@ -23,6 +23,12 @@ inline CounterFamily lines_sent("belfry_forward_lines_total", "Log lines accepte
 inline CounterFamily lines_dropped("belfry_forward_lines_dropped_total",
                                    "Log lines not forwarded, by reason: refused, too_large, damaged.",
                                    {"destination", "reason"});
+inline CounterFamily blobs_sent("belfry_forward_blobs_total",
+                                "Request and response bodies accepted by a destination.",
+                                {"destination"});
+inline CounterFamily blobs_dropped("belfry_forward_blobs_dropped_total",
+                                   "Request and response bodies not forwarded, by reason: refused, too_large, damaged.",
+                                   {"destination", "reason"});
 inline CounterFamily requests_retried("belfry_forward_retries_total", "Requests that were retried.", {"destination"});
 inline CounterFamily records_given_up(
     "belfry_forward_records_given_up_total",
@@ -37,6 +43,7 @@ struct ItemCounters {
 [[nodiscard]] inline ItemCounters counters_of(Protocol protocol) {
     if (protocol == Protocol::remote_write) return {samples_sent, samples_dropped, "samples"};
     if (protocol == Protocol::loki) return {lines_sent, lines_dropped, "lines"};
+    if (protocol == Protocol::blobs) return {blobs_sent, blobs_dropped, "blobs"};
     return {spans_sent, spans_dropped, "spans"};
 }
 

@@ -41,6 +41,7 @@ bool WriteRequestBuilder::add(const model::MetricBatch& batch, uint64_t next_off
         const model::HeadId id = batch.ids[row];
         const LabelTable::Entry entry = labels_.find(id, next_offset);
         const bool wanted = entry.found == LabelTable::Found::wanted;
+        if (wanted && !switch_tenant(entry.tenant, emit)) return false;
         if (wanted) series_ = entry.encoded;
         const uint64_t before = samples_;
         for (; row < batch.sample_count() && batch.ids[row] == id; ++row) {
@@ -63,16 +64,16 @@ bool WriteRequestBuilder::add(const model::MetricBatch& batch, uint64_t next_off
         if (samples_ > before) codec::ProtoWriter(message_).bytes(1, series_);
         if (samples_ >= config_.samples_per_send && !flush(emit)) return false;
     }
-    if (config_.send_exemplars) add_exemplars(batch, next_offset);
-    if (config_.send_metadata) add_metadata(batch);
-    return true;
+    if (config_.send_exemplars && !add_exemplars(batch, next_offset, emit)) return false;
+    return !config_.send_metadata || add_metadata(batch, emit);
 }
 
-void WriteRequestBuilder::add_exemplars(const model::MetricBatch& batch, uint64_t next_offset) {
+bool WriteRequestBuilder::add_exemplars(const model::MetricBatch& batch, uint64_t next_offset, const Emit& emit) {
     std::string one;
     for (const auto& [id, exemplar] : batch.exemplars) {
         const LabelTable::Entry entry = labels_.find(id, next_offset);
         if (entry.found != LabelTable::Found::wanted) continue;
+        if (!switch_tenant(entry.tenant, emit)) return false;
         series_ = entry.encoded;
         one.clear();
         codec::append_prometheus_labels(one, 1, exemplar.labels);
@@ -82,12 +83,14 @@ void WriteRequestBuilder::add_exemplars(const model::MetricBatch& batch, uint64_
         codec::ProtoWriter(series_).bytes(EXEMPLARS, one);
         codec::ProtoWriter(message_).bytes(1, series_);
     }
+    return true;
 }
 
-void WriteRequestBuilder::add_metadata(const model::MetricBatch& batch) {
+bool WriteRequestBuilder::add_metadata(const model::MetricBatch& batch, const Emit& emit) {
     std::string one;
     for (const model::MetricMetadata& m : batch.metadata) {
-        if (m.tenant != config_.tenant) continue;
+        if (!config_.takes_tenant(m.tenant)) continue;
+        if (!switch_tenant(m.tenant, emit)) return false;
         one.clear();
         codec::ProtoWriter fields(one);
         fields.varint(1, static_cast<uint64_t>(m.type));  // the same numbers as MetricMetadata.MetricType
@@ -96,6 +99,7 @@ void WriteRequestBuilder::add_metadata(const model::MetricBatch& batch) {
         fields.bytes(5, m.unit);
         codec::ProtoWriter(message_).bytes(3, one);
     }
+    return true;
 }
 
 }  // namespace belfry::forward

@@ -29,8 +29,8 @@ class WriteRequestBuilder final : public Outgoing {
   private:
     /// `next_offset` is that of the record behind the batch.
     [[nodiscard]] bool add(const model::MetricBatch& batch, uint64_t next_offset, const Emit& emit);
-    void add_exemplars(const model::MetricBatch& batch, uint64_t next_offset);
-    void add_metadata(const model::MetricBatch& batch);
+    [[nodiscard]] bool add_exemplars(const model::MetricBatch& batch, uint64_t next_offset, const Emit& emit);
+    [[nodiscard]] bool add_metadata(const model::MetricBatch& batch, const Emit& emit);
 
     const DestinationConfig& config_;  // outlives this
     LabelTable labels_;

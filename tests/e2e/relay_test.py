@@ -73,6 +73,38 @@ def test_an_agent_keeps_everything_while_its_line_is_cut():
                 check(len(trace["spans"]) == 1, trace)
 
 
+def test_an_agent_forwards_blobs_and_every_tenant():
+    tenants = ("default", "shop", "depot")
+    content = bytes(range(256)) * 4
+    with Server(env=QUIET) as centre, Agent(centre.port, env=QUIET) as agent:
+        for number, tenant in enumerate(tenants, 1):
+            span = {"traceId": f"{number:032x}", "id": "1", "name": tenant, "timestamp": int(time.time() * 1e6)}
+            push = {"streams": [{"stream": {"app": "till"}, "values": [[str(time.time_ns()), f"line of {tenant}"]]}]}
+            for path, kind, body in (
+                ("/api/v2/spans", "application/json", json.dumps([span])),
+                ("/loki/api/v1/push", "application/json", json.dumps(push)),
+                ("/api/v1/import/prometheus", "text/plain", f'till_open{{of="{tenant}"}} 1\n'),
+                (f"/api/v1/belfry/blobs/order/{tenant}?trace={number:032x}&span=1", "image/png", content),
+            ):
+                status, answer, _ = agent.request("POST", path, body, {"Content-Type": kind, "X-Scope-OrgID": tenant})
+                check(status < 300, f"{path}: {status} {answer!r}")
+        for number, tenant in enumerate(tenants, 1):
+
+            def get(path):
+                return centre.request("GET", path, None, {"X-Scope-OrgID": tenant})[1]
+
+            for path in (
+                f"/api/traces/{number:032x}",
+                "/loki/api/v1/query_range?query=%7B%7D",
+                "/api/v1/query?query=till_open",
+                f"/api/v1/belfry/blobs?trace={number:032x}&span=1",
+            ):
+                wait_until(lambda: f'{tenant}"'.encode() in get(path), f"{path} is missing for {tenant}")
+                others = [other for other in tenants if other != tenant and other.encode() in get(path)]
+                check(not others, f"{path} of {tenant} shows {others}")
+            check(get(f"/api/v1/belfry/blobs/order/{tenant}") == content, "the blob has changed")
+
+
 def test_spans_go_to_files_and_to_programs_as_lines():
     got = []
 

@@ -153,9 +153,12 @@ belfry_traces:
                                "line 7: format must be otlp or json_lines, not xml; this destination is ignored"});
 }
 
-TEST_CASE("another Belfry gets samples, spans and lines") {
+TEST_CASE("another Belfry gets samples, spans, lines and blobs of all tenants") {
     const auto got = destinations_at("https://host/belfry/", {.text = "k", .file = ""});
-    REQUIRE(got.size() == 3);
+    REQUIRE(got.size() == 8);
+    for (const char* tenant : {"default", "shop"})
+        CHECK(std::count_if(got.begin(), got.end(), [&](const auto& one) { return one.takes_tenant(tenant); }) == 4);
+    CHECK(got[3].target == "/belfry/api/v1/belfry/blobs");
     CHECK(got[0].url == "https://host");
     CHECK(got[0].target == "/belfry/api/v1/write");
     CHECK(got[1].target == "/belfry/v1/traces");

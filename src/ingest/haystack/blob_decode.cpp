@@ -1,6 +1,7 @@
 #include "ingest/haystack/blob_decode.h"
 
 #include "codec/protobuf.h"
+#include "ingest/traces/span_builder.h"
 #include "model/text_id.h"
 
 namespace belfry::ingest::haystack {
@@ -58,6 +59,8 @@ Result<model::Blob> decode_blob(std::string_view message) {
     while (reader.next()) {
         if (reader.field() == 1) out.key = reader.bytes();
         if (reader.field() == 3) out.content = reader.bytes();
+        if (reader.field() == 16) put_id_bytes(reader.bytes(), out.trace_id);
+        if (reader.field() == 17) put_id_bytes(reader.bytes(), out.span_id);
         if (reader.field() != 2) continue;
         auto& [key, value] = out.metadata.emplace_back();
         ProtoReader pair(reader.bytes());

@@ -15,6 +15,7 @@ namespace belfry::ingest::haystack {
 //
 // Belfry also takes the metadata `trace-id` and `span-id`, which say whose a blob is; otherwise only the span's attribute does
 // that has its key. The older client has no key: it puts /getBlob/SERVICE/REQUEST/TRACE/PARENT/SPAN into the span.
+// A forwarding Belfry adds the fields 16 trace ID and 17 span ID, as bytes.
 
 [[nodiscard]] Result<model::Blob> decode_blob(std::string_view message);
 

@@ -51,9 +51,20 @@ Result<model::Blob> blob_of(const http::Request& request) {
     return out;
 }
 
-http::Response post(const Parts& parts, const http::Request& request) {
-    const Status stored = take(parts, request, blob_of(request));
+http::Response blob_response(const Status& stored) {
     return stored ? http::empty_response() : render(answer_of(stored.error()));
+}
+
+http::Response post(const Parts& parts, const http::Request& request) {
+    return blob_response(take(parts, request, blob_of(request)));
+}
+
+/// A Blob message, as a forwarding Belfry sends it.
+http::Response post_message(const Parts& parts, const http::Request& request) {
+    if (!request.header("content-type").starts_with("application/x-protobuf"))
+        return text_answer(415,
+                           "send the body to /api/v1/belfry/blobs/KEY, or a Blob message as application/x-protobuf");
+    return blob_response(take(parts, request, decode_blob(request.body)));
 }
 
 }  // namespace
@@ -70,6 +81,11 @@ void register_blob_routes(http::Router& router,
          "/api/v1/belfry/blobs/*key",
          http::Access::ingest,
          post,
+         {.plain_body = true, .body_bytes_max = body_bytes_max}},
+        {"POST",
+         "/api/v1/belfry/blobs",
+         http::Access::ingest,
+         post_message,
          {.plain_body = true, .body_bytes_max = body_bytes_max}},
     };
     http::add_routes(router, parts, rows);
