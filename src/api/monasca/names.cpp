@@ -22,7 +22,8 @@ MonascaApi::Answer MonascaApi::metrics(const http::Request& request) const {
     if (!tenant) return http::titled_error(401, tenant.error().message);
     const size_t limit = TRY(limit_param(request));
     const model::TimeRange range = TRY(optional_range(request));
-    if (range.from_ms >= range.to_ms) return http::titled_error(400, "start_time must be before end_time");
+    const int64_t end_time_ms = range.to_ms - 1;
+    if (range.from_ms >= end_time_ms) return http::titled_error(400, "start_time must be before end_time");
     query::LabelQuery query{.range = range, .selectors = {}, .limit = 0};
     auto matchers = TRY(matchers_of(TRY(metric_name_param(request)), TRY(dimension_param(request, "dimensions"))));
     if (!matchers.empty()) query.selectors.push_back(std::move(matchers));

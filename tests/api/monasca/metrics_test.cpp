@@ -105,6 +105,8 @@ TEST_CASE("Monasca: metrics with filters and pages") {
         CHECK(f.get("/v2.0/metrics", {{"name", name}}).status == 422);
     CHECK(f.get("/v2.0/metrics", {{"limit", "x"}}).status == 422);
     CHECK(f.get("/v2.0/metrics", {{"start_time", "never"}}).status == 422);
+    CHECK(f.get("/v2.0/metrics", {START, {"end_time", START.second}}).status == 400);
+    CHECK(f.get("/v2.0/metrics", {START, {"end_time", "2026-11-22T12:00:00.001Z"}}).status == 200);
     std::string seen;
     std::string offset;
     do {
