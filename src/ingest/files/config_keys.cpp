@@ -49,7 +49,8 @@ Keys<FilesConfig> files_keys() {
                   "How much to read from the end of a file that existed before Belfry first started. Older content is "
                   "skipped."),
         count_key("files.files_max", "files", {1, 100'000}, &FilesConfig::files_max,
-                  "Maximum number of files tailed at once."),
+                  "Maximum number of files tailed at once. Idle files are closed to make room, and reopened when they "
+                  "change."),
     };
 }
 

@@ -91,7 +91,9 @@ Status FollowedFile::look(int64_t now_ms) {
     FileLook now = look_of(found);
     if (!now.is_regular) return make_error(Code::invalid, "{} is not a regular file", path);
     if (unpacked_) now.size = unpacked_->size();
-    if (!unpacked_ && (now.size < position_.offset || (now.size != size_ && !begins_with(position_)))) {
+    const bool has_changed = now.size != size_ || now.changed_ms != changed_ms_;
+    if (!unpacked_ && (now.size < position_.offset || (has_changed && !begins_with(position_)))) {
+        grew_ms_ = now.changed_ms;
         emptied_ = std::exchange(position_, {});
         old_size_ = 0;
         is_stuck_ = false;
@@ -131,6 +133,12 @@ bool FollowedFile::begins_with(const FilePosition& position) const {
     if (position.begin_bytes == 0) return true;
     const Result<std::string> begin = bytes_at(0, position.begin_bytes);
     return begin.ok() && begin->size() == position.begin_bytes && hash64(*begin) == position.begin_hash;
+}
+
+FilePosition FollowedFile::fingerprint() const {
+    const Result<std::string> begin = bytes_at(0, BEGIN_BYTES);
+    if (!begin.ok()) return {};
+    return {.begin_bytes = begin->size(), .begin_hash = hash64(*begin), .path = {}};
 }
 
 bool FollowedFile::holds(const FollowedFile& copy) const {

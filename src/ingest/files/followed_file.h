@@ -61,6 +61,9 @@ class FollowedFile {
     [[nodiscard]] std::optional<FilePosition> take_emptied() { return std::exchange(emptied_, std::nullopt); }
     /// Whether all of `copy` stands at the begin of this file, as far as its two ends tell.
     [[nodiscard]] bool holds(const FollowedFile& copy) const;
+    /// Identifies the first bytes, read or not; `begin_bytes` is 0 for an empty file.
+    [[nodiscard]] FilePosition fingerprint() const;
+    [[nodiscard]] bool begins_with(const FilePosition& position) const;
     /// Leaves out all but the newest lines.
     void begin_near_end(uint64_t bytes);
 
@@ -105,7 +108,6 @@ class FollowedFile {
   private:
     explicit FollowedFile(int fd) : fd_(fd) {}
     [[nodiscard]] Result<std::string> bytes_at(uint64_t offset, size_t count) const;
-    [[nodiscard]] bool begins_with(const FilePosition& position) const;
     /// Gives back the memory that decompression takes.
     void rest();
     void find_charset();

@@ -84,7 +84,7 @@ void FileFollower::stop() {
 }
 
 void FileFollower::note_look() {
-    noted_ms_ = parts_.clock.now_ms();
+    noted_ms_ = listed_ms_;  // files that were rotated since then are unread
     parts_.positions.set({{std::string(LOOKED), std::to_string(noted_ms_)}});
 }
 
@@ -101,22 +101,23 @@ void FileFollower::find() {
     unreadable_.clear();
     archives_.clear();
     is_full_ = false;
-    for (const auto& [id, file] : files_)
-        file->is_listed = false;
-    for (const FoundFile& found : find_files(patterns_, {config_.except, parts_.journal_is_read})) {
-        if (found.is_compressed) {
-            archives_.insert(found.path);
-            continue;
-        }
-        const Result<FileLook> look = look_at(found.path);
-        if (!look.ok() || !look->is_regular || no_texts_.contains(look->id)) continue;
-        const auto known = files_.find(look->id);
-        if (known != files_.end()) {
-            known->second->is_listed = true;
-        } else if (FollowedFile* const file = open_file(found.path, *found.pattern, *look)) {
-            begin(*file, *look);
+    directories_.clear();
+    const Listing before = std::exchange(listed_, {});
+    const int64_t before_ms = std::exchange(listed_ms_, parts_.clock.now_ms());
+    const std::vector<Candidate> candidates = list_files();
+    if (!write_) make_room(candidates.size());  // an unfinished write refers to its files
+    for (const Candidate& candidate : candidates) {
+        if (files_.contains(candidate.look.id)) continue;  // under another name
+        if (files_.size() >= config_.files_max) {
+            is_full_ = true;
+            if (is_first_look_) defer(candidate);
+        } else if (FollowedFile* const file =
+                       open_file(candidate.found.path, *candidate.found.pattern, candidate.look)) {
+            begin(*file, candidate.look);
         }
     }
+    open_unlisted_idle();
+    if (!is_first_look_) open_newly_rotated(before, before_ms);
     if (std::exchange(is_first_look_, false)) {
         open_renamed();
         note_look();
@@ -127,15 +128,81 @@ void FileFollower::find() {
     tell_state();
 }
 
+std::vector<FileFollower::Candidate> FileFollower::list_files() {
+    listed_ids_.clear();
+    auto binary = std::exchange(no_texts_, {});
+    std::vector<Candidate> out;
+    for (FoundFile& found : find_files(patterns_, {config_.except, parts_.journal_is_read})) {
+        if (found.is_compressed) {
+            archives_.insert(found.path);
+            continue;
+        }
+        const Result<FileLook> look = look_at(found.path);
+        if (!look.ok() || !look->is_regular) continue;
+        listed_.emplace(found.path, *look);
+        if (!listed_ids_.insert(look->id).second) continue;
+        const auto is_unchanged = [&](uint64_t size, int64_t changed_ms) {
+            return look->size == size && look->changed_ms == changed_ms;
+        };
+        if (files_.contains(look->id)) {
+            idle_.erase(look->id);
+            continue;
+        }
+        if (auto known = binary.extract(look->id);
+            known && is_unchanged(known.mapped().second.size, known.mapped().second.changed_ms)) {
+            no_texts_.insert(std::move(known));
+            continue;
+        }
+        const auto idle = idle_.find(look->id);
+        if (idle == idle_.end() || !idle->second.position ||
+            !is_unchanged(idle->second.position->offset, idle->second.changed_ms))
+            out.push_back({std::move(found), *look});
+    }
+    for (const auto& [id, file] : files_)
+        file->is_listed = listed_ids_.contains(id);
+    std::stable_sort(out.begin(), out.end(),
+                     [](const Candidate& a, const Candidate& b) { return a.look.changed_ms > b.look.changed_ms; });
+    return out;
+}
+
+void FileFollower::make_room(size_t count) {
+    if (files_.size() + count <= config_.files_max) return;
+    std::vector<std::pair<int64_t, FileId>> resting;
+    for (const auto& [id, file] : files_)
+        if (file->is_listed && !file->is_compressed() && file->rests_for(FIND_MS, listed_ms_))
+            resting.emplace_back(file->changed_ms(), id);
+    std::sort(resting.begin(), resting.end());
+    for (const auto& [changed_ms, id] : resting) {
+        if (files_.size() + count <= config_.files_max) break;
+        idle_[id] = {.position = files_.at(id)->position_after(0), .changed_ms = changed_ms};
+        files_.erase(id);
+    }
+}
+
+void FileFollower::defer(const Candidate& candidate) {
+    IdleFile& idle = idle_[candidate.look.id];
+    if (auto saved = saved_.extract(candidate.look.id))
+        idle.position = std::move(saved.mapped());
+    else
+        idle.is_history = is_history(candidate.found.path, candidate.look);
+}
+
+/// What took the place of a file that was read is read from its begin; so is what appears after the first look.
+bool FileFollower::is_history(const std::string& path, const FileLook& look) const {
+    return look.size > config_.history_bytes &&
+           std::none_of(saved_.begin(), saved_.end(), [&](const auto& other) { return other.second.path == path; });
+}
+
 FollowedFile* FileFollower::open_file(const std::string& path, const Pattern& pattern, const FileLook& look) {
-    if (files_.size() >= config_.files_max) {
+    // Rotated files get as many places again: they are open only briefly, and are not looked for a second time.
+    if (files_.size() >= 2 * size_t{config_.files_max}) {
         is_full_ = true;
         return nullptr;
     }
     Result<std::unique_ptr<FollowedFile>> opened = FollowedFile::open(path, pattern.form);
     if (!opened.ok()) {
         if (opened.error().code == Code::invalid)
-            no_texts_.emplace(look.id, path);
+            no_texts_.insert_or_assign(look.id, std::pair(path, look));
         else if (opened.error().code != Code::not_found)
             unreadable_.insert(path);
         return nullptr;
@@ -148,16 +215,19 @@ FollowedFile* FileFollower::open_file(const std::string& path, const Pattern& pa
 
 /// Where reading goes on, or begins.
 void FileFollower::begin(FollowedFile& file, const FileLook& look) {
+    if (auto idle = idle_.extract(file.id())) {
+        const std::optional<FilePosition>& position = idle.mapped().position;
+        if (idle.mapped().is_history) file.begin_near_end(config_.history_bytes);
+        if (position && !file.resume(*position)) resume_in_copy(file.id(), *position);
+        return;
+    }
     if (!is_first_look_) return begin_copy(file);
     const auto saved = saved_.find(file.id());
     if (saved != saved_.end() && file.resume(saved->second)) {
         saved_.erase(saved);
         return;
     }
-    // What took the place of a file that was read is read from its begin; so is what appears later.
-    const bool replaces =
-        std::any_of(saved_.begin(), saved_.end(), [&](const auto& other) { return other.second.path == file.path; });
-    if (!replaces && look.size > config_.history_bytes) file.begin_near_end(config_.history_bytes);
+    if (is_history(file.path, look)) file.begin_near_end(config_.history_bytes);
 }
 
 bool FileFollower::waits(FollowedFile& file) {
@@ -194,13 +264,14 @@ void FileFollower::close_gone(int64_t now_ms) {
 
 void FileFollower::tell_state() {
     std::string state = fmt::format("{} files", files_.size());
+    if (!idle_.empty()) state += fmt::format(", {} idle", idle_.size());
     if (is_full_) state += ", limit reached (files.files_max)";
     const auto tell = [&state](size_t count, const char* what, const std::string& first) {
         if (count > 0) state += fmt::format("; {} {}: {}{}", count, what, first, count > 1 ? ", ..." : "");
     };
     tell(unreadable_.size(), "unreadable", unreadable_.empty() ? "" : *unreadable_.begin());
     tell(archives_.size(), "compressed (import required)", archives_.empty() ? "" : *archives_.begin());
-    tell(no_texts_.size(), "binary", no_texts_.empty() ? "" : no_texts_.begin()->second);
+    tell(no_texts_.size(), "binary", no_texts_.empty() ? "" : no_texts_.begin()->second.first);
     parts_.stats.set_listens_on(std::move(state));
     files_open.set(static_cast<double>(files_.size()));
 }

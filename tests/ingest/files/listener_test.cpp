@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <filesystem>
 #include <fstream>
+#include <random>
 
 using namespace belfry;
 
@@ -68,9 +69,22 @@ struct Fixture {
         else
             std::filesystem::rename(path, directory.file(to));
         if (is_packed) std::filesystem::remove(path);
-        const int64_t seconds = clock.now_ms() / 1'000 - age;
+        set_age(to, age);
+    }
+    void set_age(const std::string& name, int64_t age_s) const {
+        const int64_t seconds = clock.now_ms() / 1'000 - age_s;
         const std::array<timespec, 2> times{{{seconds, 0}, {seconds, 0}}};
-        REQUIRE(::utimensat(AT_FDCWD, directory.file(to).c_str(), times.data(), 0) == 0);
+        REQUIRE(::utimensat(AT_FDCWD, directory.file(name).c_str(), times.data(), 0) == 0);
+    }
+    /// Appends, with the modification time of the test's clock.
+    void append(const std::string& name, const std::string& text) const {
+        write(name, text);
+        set_age(name, 0);
+    }
+    [[nodiscard]] Texts sorted() const {
+        Texts out = texts();
+        std::sort(out.begin(), out.end());
+        return out;
     }
     /// Works until nothing has come for so long that the last lines are whole.
     void read_all() {
@@ -369,4 +383,106 @@ expired 2025-03-01 12:00:00
     f.read_all();
     CHECK(f.texts().size() == 12);
     CHECK(f.stats.snapshot().refused_total == 0);
+}
+
+TEST_CASE("a tailed file that is rotated several times between two looks is read completely, and once") {
+    Fixture f;
+    f.append("app.log", "1\n");
+    f.read_all();
+    f.rotate("app.log", "app.log.3.gz", 0);
+    f.append("app.log", "2\n");
+    f.rotate("app.log", "app.log.2.gz", 0);
+    f.append("app.log", "3\n");
+    f.rotate("app.log", "app.log.1", 0);
+    f.append("app.log", "4\n");
+    for (int i = 0; i < 5; ++i)
+        f.read_all();
+    CHECK(f.joined() == "1 2 3 4 ");
+    // as the kubelet does it: an earlier file is compressed at the next rotation, with a new modification time
+    f.kill();
+    f.read_all();
+    f.rotate("app.log.1", "app.log.1.gz", 0);
+    f.rotate("app.log", "app.log.0", 0);
+    f.append("app.log", "5\n");
+    f.read_all();
+    CHECK(f.joined() == "1 2 3 4 5 ");
+}
+
+TEST_CASE("idle tailed files make room for others and are resumed when they change") {
+    Fixture f;
+    f.config.files_max = 2;
+    for (const std::string name : {"a", "b", "c", "d", "e"}) {
+        f.write(name + ".log", name + "1\n");
+        f.set_age(name + ".log", name == "e" ? 10 : 3'600);
+    }
+    f.kill();
+    f.follower->work();
+    CHECK(f.sorted() == Texts{"a1", "e1"});
+    f.read_all();
+    CHECK(f.sorted() == Texts{"a1", "b1", "c1", "d1", "e1"});
+    CHECK(f.stats.snapshot().listens_on == "2 files, 3 idle");
+    f.kill();
+    f.read_all();
+    f.append("a.log", "a2\n");
+    f.append("b.log", "b2\n");
+    f.rotate("b.log", "b.log.1", 0);
+    f.write("c.log", "c2\n", std::ios::trunc);
+    f.read_all();
+    f.read_all();
+    CHECK(f.sorted() == Texts{"a1", "a2", "b1", "b2", "c1", "c2", "d1", "e1"});
+}
+
+TEST_CASE("a tailed file is read when it is no longer binary, or was rewritten with the same size") {
+    Fixture f;
+    f.append("a.log", std::string("\x07\0\0\0wtmp\n", 9));
+    f.append("b.log", "backup passed\n");
+    f.read_all();
+    f.write("a.log", "now text\n", std::ios::trunc);
+    f.write("b.log", "backup failed\n", std::ios::trunc);
+    f.read_all();
+    f.set_age("b.log", 0);  // touched only
+    f.read_all();
+    CHECK(f.sorted() == Texts{"backup failed", "backup passed", "now text"});
+}
+
+TEST_CASE("two stars in the pattern of tailed files match any depth") {
+    Fixture f;
+    f.config.paths = {f.directory.file("lo*/**/*.log")};
+    f.config.except = {f.directory.file("logs/**/secret.log")};
+    std::filesystem::create_directories(f.directory.file("logs/a/b"));
+    std::filesystem::create_directory_symlink("..", f.directory.file("logs/a/b/loop"));
+    for (const std::string name :
+         {"logs/0.log", "logs/a/1.log", "logs/a/b/2.log", "logs/a/b/3.txt", "logs/secret.log", "4.log"})
+        f.append(name, name + "\n");
+    f.kill();
+    f.read_all();
+    CHECK(f.sorted() == Texts{"logs/0.log", "logs/a/1.log", "logs/a/b/2.log"});
+}
+
+TEST_CASE("tailed files under random writes, rotations and restarts are read exactly once") {
+    for (uint32_t seed = 1; seed <= 12; ++seed) {
+        CAPTURE(seed);
+        std::mt19937 random(seed);
+        Fixture f;
+        f.config.files_max = seed % 2 == 0 ? 1'000 : 8;
+        f.kill();
+        f.follower->work();
+        Texts written;
+        for (int step = 0; step < 60; ++step) {
+            f.clock.advance_ms(1'000);
+            const std::string name = fmt::format("{:c}.log", static_cast<char>('a' + random() % 10));
+            const auto action = random() % 20;
+            if (action < 14) f.append(name, written.emplace_back(fmt::format("line {:02}", step)) + "\n");
+            if (action < 4) {
+                f.rotate(name, fmt::format("{}.{}{}", name, step, action == 0 ? ".gz" : ""), 0);
+                f.append(name, "");
+            }
+            if (action == 14) f.kill();
+            if (action == 15) f.clock.advance_ms(70'000);
+            if (action >= 12) f.follower->work();
+        }
+        for (int i = 0; i < 10; ++i)
+            f.read_all();
+        CHECK(f.sorted() == written);
+    }
 }
