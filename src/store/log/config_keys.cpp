@@ -43,8 +43,8 @@ RawTable write_retention(const LogRetentionRule& rule) {
 Keys<LogStoreConfig> log_store_keys() {
     return {
         bytes_key("logs.retention_bytes", {0, 1ULL << 50}, &LogStoreConfig::retention_bytes,
-                  "Maximum disk space for logs. Beyond it, the oldest days are deleted, or the oldest hours if a "
-                  "single day exceeds it. 0 disables the limit."),
+                  "Maximum disk space for logs. Beyond it, the oldest files are deleted, but never the newest. 0 "
+                  "disables the limit."),
         tables_key("logs.retention", "rules {label, keep, tenant}", &LogStoreConfig::retention_rules, read_retention,
                    write_retention,
                    "Retention rules for logs, shorter than server.retention. {app = \"debug-.*\", keep = \"3d\"} "

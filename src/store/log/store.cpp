@@ -277,7 +277,7 @@ Status LogStoreImpl::drop_expired() {
     const LogStoreConfig& config = options_.config;
     const std::lock_guard lock(work_mutex_);
     return shelf_.drop_expired(
-        {.keep_ms = config.retention_ms, .bytes_max = config.retention_bytes, .divides_newest = true}, kept_now_ms());
+        {.keep_ms = config.retention_ms, .bytes_max = config.retention_bytes, .divides_spans = true}, kept_now_ms());
 }
 
 }  // namespace belfry::store

@@ -41,6 +41,11 @@ std::set<std::string> files_to_fold(const std::vector<FileEntry>& files, bool ev
         const bool is_touched = sealed > 0 && of_span.front()->last_day >= day_of(min_ms);
         uint64_t items = sealed;
         for (auto f = of_span.rbegin(); f != of_span.rend(); ++f) {
+            const bool is_cut_off = std::any_of(of_span.begin(), of_span.end(), [&](const FileEntry* full) {
+                return full->bytes >= bytes_max && (*f)->max_ms < full->max_ms && full->max_ms <= min_ms;
+            });
+            // A rewritten part has old data and a new number. Merged with new data, it would outlive the parts between.
+            if (is_cut_off) continue;
             const bool fits = is_touched && (*f)->items <= MERGE_RATIO * items;
             if ((*f)->bytes >= bytes_max || (everything ? !is_touched && of_span.size() == 1 : !fits)) break;
             out.insert((*f)->name);

@@ -12,31 +12,30 @@ int64_t kept_now_ms(const Clock& clock, const std::vector<FileEntry>& files, int
 ExpiredFiles expired_files(const std::vector<FileEntry>& files, RetentionLimits limits, int64_t now_ms) {
     ExpiredFiles out;
     uint64_t bytes = 0;
-    std::map<int32_t, std::vector<const FileEntry*>> spans;  // by first day, of what is left
+    std::vector<const FileEntry*> left;
     for (const FileEntry& file : files) {
         if (is_in_span(file.kind) && file.max_ms < now_ms - limits.keep_ms) {
             out.names.insert(file.name);
             continue;
         }
         bytes += file.bytes;
-        if (is_in_span(file.kind)) spans[file.first_day].push_back(&file);
+        if (is_in_span(file.kind)) left.push_back(&file);
     }
     out.by_time = out.names.size();
-    if (limits.bytes_max == 0 || spans.empty()) return out;
-    const auto is_too_much = [&] { return bytes - out.bytes_by_size > limits.bytes_max; };
-    const auto drop = [&](const FileEntry& file) {
-        out.bytes_by_size += file.bytes;
-        out.names.insert(file.name);
+    if (limits.bytes_max == 0 || bytes <= limits.bytes_max) return out;
+    // Ordered by the time of the data: a rewrite gives old data a new sequence number.
+    std::sort(left.begin(), left.end(), [](const FileEntry* a, const FileEntry* b) {
+        return std::tie(a->first_day, a->max_ms, a->seq) < std::tie(b->first_day, b->max_ms, b->seq);
+    });
+    const auto go_together = [&](const FileEntry* a, const FileEntry* b) {
+        return a == b || (!limits.divides_spans && a->first_day == b->first_day);
     };
-    while (spans.size() > 1 && is_too_much()) {
-        const auto oldest = spans.begin();
-        for (const FileEntry* file : oldest->second)
-            drop(*file);
-        spans.erase(oldest);
+    for (size_t i = 0; i < left.size() && !go_together(left[i], left.back()); ++i) {
+        const bool fits = bytes - out.bytes_by_size <= limits.bytes_max;
+        if (fits && !go_together(left[i], left[i - 1])) break;  // the first file is always needed to fit
+        out.bytes_by_size += left[i]->bytes;
+        out.names.insert(left[i]->name);
     }
-    const std::vector<const FileEntry*>& newest = spans.rbegin()->second;
-    for (size_t i = 0; limits.divides_newest && i + 1 < newest.size() && is_too_much(); ++i)
-        drop(*newest[i]);
     return out;
 }
 

@@ -17,10 +17,10 @@ namespace belfry::store {
 struct RetentionLimits {
     /// Files whose newest item is older go.
     int64_t keep_ms = 0;
-    /// When all files together take more, the oldest spans go, never the newest one; 0: no limit.
+    /// When all files together take more, the oldest data is deleted until they fit, but never the newest; 0: no limit.
     uint64_t bytes_max = 0;
-    /// Whether the files of a span hold one time after the other: then the oldest ones of the newest span go, too, never the last.
-    bool divides_newest = false;
+    /// Whether `bytes_max` may delete single files of a span of days. Otherwise it deletes all files of a span together.
+    bool divides_spans = false;
 };
 
 struct ExpiredFiles {

@@ -1,0 +1,65 @@
+#include "store/shelf/retention.h"
+
+#include "store/shelf/folding.h"
+
+#include <doctest/doctest.h>
+
+namespace belfry::store {
+namespace {
+
+constexpr int64_t ONE_HOUR_MS = 3'600'000;
+constexpr uint64_t FULL_BYTES = 100;
+using Names = std::set<std::string>;
+
+/// Parts in the order in which they were written. Each holds one hour, counted from the epoch, and is named after it.
+std::vector<FileEntry> hourly_parts(const std::vector<int>& hours) {
+    std::vector<FileEntry> out;
+    for (const int hour : hours)
+        out.push_back({.name = std::to_string(hour),
+                       .seq = out.size() + 1,
+                       .first_day = hour / 24,
+                       .last_day = hour / 24,
+                       .min_ms = hour * ONE_HOUR_MS,
+                       .max_ms = (hour + 1) * ONE_HOUR_MS - 1,
+                       .items = 10,
+                       .bytes = FULL_BYTES});
+    return out;
+}
+
+Names deleted_by_size(const std::vector<int>& hours, uint64_t bytes_max, bool divides_spans = true) {
+    const RetentionLimits limits{.keep_ms = 30 * DAY_MS, .bytes_max = bytes_max, .divides_spans = divides_spans};
+    const ExpiredFiles expired = expired_files(hourly_parts(hours), limits, 3 * DAY_MS);
+    CHECK(expired.bytes_by_size == expired.names.size() * FULL_BYTES);
+    return expired.names;
+}
+
+TEST_CASE("size-based retention deletes only as much of yesterday as needed") {
+    CHECK(deleted_by_size({21, 22, 23, 24}, 400).empty());
+    CHECK(deleted_by_size({21, 22, 23, 24}, 399) == Names{"21"});
+    CHECK(deleted_by_size({21, 22, 23, 24}, 200) == Names{"21", "22"});
+    CHECK(deleted_by_size({22, 23, 24, 25}, 1) == Names{"22", "23", "24"});
+    CHECK(deleted_by_size({}, 1).empty());
+}
+
+TEST_CASE("size-based retention deletes a rewritten part before newer data") {
+    CHECK(deleted_by_size({1, 2, 0, 3}, 300) == Names{"0"});
+    CHECK(deleted_by_size({1, 2, 0}, 1) == Names{"0", "1"});
+}
+
+TEST_CASE("size-based retention keeps the files of a day together where they depend on each other") {
+    CHECK(deleted_by_size({22, 23, 24, 48}, 399, false) == Names{"22", "23"});
+    CHECK(deleted_by_size({22, 23, 24, 25}, 1, false) == Names{"22", "23"});
+}
+
+TEST_CASE("under size-based retention, compaction does not merge a rewritten part with much newer data") {
+    std::vector<FileEntry> files = hourly_parts({1, 2, 0, 3});
+    files[1].bytes = files[2].bytes = FULL_BYTES / 2;
+    FileEntry& seal = files[3];
+    seal.kind = FileKind::seal;
+    CHECK(files_to_fold(files, false, FULL_BYTES) == Names{"2", "3"});
+    seal.min_ms = 0;  // late data still joins a small part instead of adding a file at each compaction
+    CHECK(files_to_fold(files, false, FULL_BYTES).contains("0"));
+}
+
+}  // namespace
+}  // namespace belfry::store
