@@ -9,8 +9,9 @@
 namespace belfry::app {
 
 /// The directory that holds everything: DATA/lock, log/, metrics/, traces/, blobs/, logs/, catalog.sqlite, alarms.sqlite,
-/// notify.sqlite, clock, log_sources.json, server.json; of a node of a cluster also cluster.json, and incoming/ while it gets
-/// a copy. Held by one process at a time; released when destroyed or when the process ends, however it ends.
+/// notify.sqlite, clock, log_sources.json, server.json, logs.created, blobs.created; of a node of a cluster also cluster.json,
+/// and incoming/ while it gets a copy. Held by one process at a time; released when destroyed or when the process ends,
+/// however it ends.
 class DataDir {
   public:
     /// Creates it (mode 0700) when missing. `unavailable` when another process holds it; names that process.

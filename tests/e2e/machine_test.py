@@ -2,11 +2,13 @@
 import json
 import os
 import resource
+import shutil
 import sqlite3
 import subprocess
 import time
 
 from harness import BINARY, NO_PORTS, Server, check
+from logs_test import lines_of, push
 
 NOW = int(time.time())
 QUIET = [x for s in ("host.enabled=false", "self.enabled=false") for x in ("--set", s)]
@@ -89,6 +91,25 @@ def test_stores_that_are_gone_are_not_made_anew_in_silence():
         os.rename(manifest + ".kept", manifest)
         s.start()
         check(s.query("count(m)", NOW)[0]["value"][1] == "100", "all is there")
+
+
+def test_a_missing_log_or_blob_store_stops_the_start():
+    with Server(*QUIET) as s:
+        check(push(s, {"job": "j"}, [[f"{NOW}000000000", "kept"]])[0] == 204, "the line is accepted")
+        s.stop()
+        for name in ("logs", "blobs"):
+            directory = os.path.join(s.data, name)
+            os.rename(directory, directory + ".away")
+            os.mkdir(directory)  # a mount point without its disk
+            said = refusal(s)
+            check(f"{name}/manifest is missing" in said and f"{name}.created" in said, said)
+            check(not os.listdir(directory), "no empty store is created")
+            os.rename(directory + ".away", directory)
+        # what the error suggests, and also the state of a data directory from before this store
+        shutil.rmtree(os.path.join(s.data, "blobs"))
+        os.remove(os.path.join(s.data, "blobs.created"))
+        s.start()
+        check([line for _, line in lines_of(s, '{job="j"}')] == ["kept"], "the line is still there")
 
 
 def test_queries_that_need_more_memory_than_there_is_are_refused():

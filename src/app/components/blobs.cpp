@@ -19,10 +19,11 @@ Status BlobComponent::open() {
     writer_ = std::make_unique<ingest::haystack::BlobWriter>(
         shared_.clock, log_.queue(), config_.blob_bytes_max,
         TRY(ingest::haystack::BodySecrets::make(shared_.config.span_rules)));
-    store_ =
-        TRY(store::BlobStore::open(shared_.files, shared_.clock,
-                                   {.directory = shared_.data.path() + "/blobs", .config = config_, .crash_point = {}})
-                .context("open the blob store"));
+    TRY(log_.check_marked_not_lost(shared_.data.blobs(), "all request and response bodies"));
+    store_ = TRY(store::BlobStore::open(shared_.files, shared_.clock,
+                                        {.directory = shared_.data.blobs(), .config = config_, .crash_point = {}})
+                     .context("open the blob store"));
+    TRY(log_.mark_created(queue::Topic::spans, shared_.data.blobs(), store_->covered_offset()));
     stage_ = std::make_unique<consumer::BlobStage>(*store_);
     consumer_ =
         std::make_unique<consumer::TopicConsumer>(log_.queue(), static_cast<uint32_t>(queue::Topic::spans), nullptr);

@@ -1,7 +1,9 @@
 #include "app/components/log.h"
 
 #include "app/cluster/shared_log.h"
+#include "base/log.h"
 #include "journal/segment_log.h"
+#include "store/shelf/manifest.h"
 
 namespace belfry::app {
 namespace {
@@ -13,6 +15,10 @@ std::string title_of(std::string_view consumer) {
     std::string out(consumer);
     std::replace(out.begin(), out.end(), '_', ' ');
     return out;
+}
+
+std::string created_marker(const std::string& store_directory) {
+    return store_directory + ".created";
 }
 
 }  // namespace
@@ -41,6 +47,23 @@ Status LogComponent::check_not_lost(queue::Topic topic, const std::string& file,
                       "{} is missing, and with it {}: the WAL starts at record {} of {}. Put the file back, restore a "
                       "backup, or also move the WAL directory away to start without that data",
                       file, what, begin, to_string(topic));
+}
+
+Status LogComponent::check_marked_not_lost(const std::string& directory, std::string_view what) const {
+    const std::string manifest = fmt::format("{}/{}", directory, store::Manifest::NAME);
+    if (shared_.files.exists(manifest) || !shared_.files.exists(created_marker(directory))) return {};
+    return make_error(Code::invalid,
+                      "{} is missing, and with it {}. Mount its disk, put the file back, restore a backup, or delete "
+                      "{} to start without that data",
+                      manifest, what, created_marker(directory));
+}
+
+Status LogComponent::mark_created(queue::Topic topic, const std::string& directory, uint64_t stored_offset) const {
+    if (shared_.files.exists(created_marker(directory))) return {};
+    if (const uint64_t begin = queue_->begin_offset(static_cast<uint32_t>(topic)); stored_offset == 0 && begin > 0)
+        log_warn("app", "starting with an empty store; the WAL no longer has its earlier records",
+                 {{"store", directory}, {"first_record", begin}});
+    return write_file_atomically(shared_.files, created_marker(directory), "");
 }
 
 Status LogComponent::listen() {

@@ -34,10 +34,12 @@ Status LinesComponent::open() {
     writer_ = std::make_unique<ingest::LogWriter>(shared_.clock, log_.queue(), shared_.config.logs,
                                                   TRY(ingest::LineSecrets::make(shared_.config.span_rules)),
                                                   shared_.config.monasca.log_metrics ? &counts_ : nullptr);
+    TRY(log_.check_marked_not_lost(shared_.data.lines(), "all log lines"));
     store_ = TRY(store::LogStore::open(
                      shared_.files, shared_.clock,
                      {.directory = shared_.data.lines(), .config = shared_.config.log_store, .crash_point = {}})
                      .context("open the log store"));
+    TRY(log_.mark_created(queue::Topic::logs, shared_.data.lines(), store_->covered_offset()));
     source_ = std::make_unique<query::LogStoreSource>(*store_, [this] { consumer_->settle(SETTLE_MS, stage_.get()); });
     stage_ = std::make_unique<consumer::LogStage>(*store_);
     tails_ = std::make_unique<loki::Tails>(shared_.clock);
