@@ -3,13 +3,40 @@ import os
 import subprocess
 import time
 
-from cluster_test import Cluster, wait
-from harness import BINARY, check
+from cluster_test import QUIET, Cluster, wait
+from harness import BINARY, Server, check
 
 
 def write(node, name):
     status, body = node.write([({"__name__": name}, [(int(time.time() * 1000), 1)])])
     check(status == 204, f"HTTP {status} {body}")
+
+
+def restore(backup, node):
+    subprocess.run([BINARY, "restore", backup, "--data", node.data], check=True, stdout=subprocess.DEVNULL)
+
+
+def refused_start(node):
+    """The error of a node that must not start."""
+    words = [BINARY, "serve", "--data", node.data, *node.flags]
+    done = subprocess.run(words, env=node.env, capture_output=True, text=True, timeout=60)
+    check(done.returncode == 2, f"exit code {done.returncode}: {done.stderr[-500:]}")
+    return done.stderr
+
+
+def test_joining_does_not_replace_a_restored_backup():
+    cluster = Cluster(2)
+    second = cluster.nodes.pop()
+    with cluster:
+        saved = os.path.join(cluster.dir, "saved")
+        with Server(env=QUIET) as old:
+            write(old, "restored")
+            cluster.command(old, "backup", saved)
+        restore(saved, second)
+        said = refused_start(second)
+        check("already contains data" in said, said)
+        with Server(env=QUIET, data=second.data) as alone:
+            check(alone.query("restored"), "the restored sample is gone")
 
 
 def test_a_restored_backup_is_the_first_node_of_a_cluster():
@@ -20,7 +47,7 @@ def test_a_restored_backup_is_the_first_node_of_a_cluster():
                 write(node, "before")
         saved = os.path.join(cluster.dir, "saved")
         cluster.command(cluster.nodes[0], "backup", saved)
-        subprocess.run([BINARY, "restore", saved, "--data", later.nodes[0].data], check=True, stdout=subprocess.DEVNULL)
+        restore(saved, later.nodes[0])
     with later:
         check([one["node"] for one in later.report()["nodes"]] == [1, 2, 3], "each node has a number of its own")
         write(later.nodes[1], "after")

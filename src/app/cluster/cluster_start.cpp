@@ -170,10 +170,10 @@ Status ClusterStart::found(ClusterNode& node) const {
 }
 
 Status ClusterStart::join(ClusterNode& node) const {
-    if (parts_.files.exists(parts_.data.log()))
+    if (holds_data(parts_.files, parts_.data.path()))
         return make_error(Code::conflict,
-                          "{} already contains data, which joining a cluster would replace: choose another --data, or "
-                          "move the directory",
+                          "{} already contains data, which joining a cluster would replace: choose another --data, "
+                          "move the directory, or start without --join to create a new cluster from this data",
                           parts_.data.path());
     node.file.name = node_name();
     const auto links = TRY(cluster::Links::start(

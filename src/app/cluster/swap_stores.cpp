@@ -41,6 +41,16 @@ Status remove_all(FileSystem& files, const std::string& path) {
 
 }  // namespace
 
+bool holds_data(FileSystem& files, const std::string& data) {
+    const auto holds = [&](std::string_view name) {
+        const std::string path = fmt::format("{}/{}", data, name);
+        if (name == "identity.key" || !files.exists(path)) return false;
+        const auto names = files.list(path);  // fails for a file
+        return !names.ok() || !names->empty();
+    };
+    return holds("topics") || std::any_of(std::begin(REPLACED), std::end(REPLACED), holds);
+}
+
 Status finish_copy(FileSystem& files, const std::string& data) {
     std::string names;
     for (const std::string& name : TRY(files.list(incoming_copy(data))))

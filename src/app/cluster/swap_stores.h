@@ -21,6 +21,9 @@ namespace belfry::app {
     return data + "/topics.wanted";
 }
 
+/// Whether the data directory has a WAL, a store or topics, all of which a copy would replace.
+[[nodiscard]] bool holds_data(FileSystem& files, const std::string& data);
+
 /// Marks the copy as whole: from then on it counts, and not what it replaces.
 [[nodiscard]] Status finish_copy(FileSystem& files, const std::string& data);
 /// A whole copy takes the place of the stores; nothing happens without one. Begun, it is finished by the next call,
