@@ -1,10 +1,12 @@
 """A backup becomes the first node of a cluster, which goes on where the backup ended."""
+import json
 import os
 import subprocess
 import time
 
 from cluster_test import QUIET, Cluster, wait
 from harness import BINARY, Server, check
+from notify_test import API, OPEN, Hook, deliveries
 
 
 def write(node, name):
@@ -53,3 +55,40 @@ def test_a_restored_backup_is_the_first_node_of_a_cluster():
         write(later.nodes[1], "after")
         for node in later.nodes:
             wait("both are there", lambda: node.query("count_over_time(before[10m])") and node.query("after"))
+
+
+def test_a_new_leader_does_not_resend_notifications_after_a_restore():
+    hook = Hook()
+    first, later = (Cluster(size, "--set", "alarm.hold_back=0s", env=OPEN) for size in (1, 3))
+
+    def post(node, path, body):
+        status, answer, _ = node.request("POST", API + path, json.dumps(body), {"Content-Type": "application/json"})
+        check(status < 300, f"{path}: HTTP {status} {answer}")
+        return json.loads(answer)
+
+    def sent(node):
+        return len(deliveries(node, status="sent"))
+
+    def change(node, *values):
+        for value in values:
+            before = len(hook.seen)
+            sample = [({"__name__": "tank"}, [(int(time.time() * 1000), value)])]
+            wait("the sample is accepted", lambda: node.write(sample)[0] == 204)
+            wait("a notification", lambda: len(hook.seen) > before)
+            wait("the delivery is stored", lambda: sent(node) == len(hook.seen))
+
+    with first:
+        node = first.nodes[0]
+        method = post(node, "notification-methods", {"name": "hook", "type": "WEBHOOK", "address": hook.url})["id"]
+        actions = {"alarm_actions": [method], "ok_actions": [method]}
+        post(node, "alarm-definitions", {"name": "tank", "expression": "last(tank) > 50", **actions})
+        change(node, *(90, 1) * 4)
+        saved = os.path.join(first.dir, "saved")
+        first.command(node, "backup", saved)
+        restore(saved, later.nodes[0])
+    with later:
+        change(later.nodes[0], 90, 1)
+        later.command(later.nodes[0], "cluster", "move-leader", "2")
+        change(later.nodes[1], 90)
+        check(len(hook.seen) == 11, f"{len(hook.seen)} notifications for 11 transitions")
+    hook.stop()

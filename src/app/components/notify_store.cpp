@@ -31,8 +31,27 @@ Status NotifyStoreComponent::open() {
     return consumer_->start().context("start the notification state consumer");
 }
 
+// Only a leader can do this: it has all committed records, while any other node's store may be ahead for a moment.
+// One record without rows covers the gap, so that the stores of all nodes apply what follows it.
+Status NotifyStoreComponent::skip_applied_offsets(int64_t next_id) {
+    const uint64_t applied = store_->applied_to();
+    for (uint64_t end = log_.queue().end_offset(topic_); end < applied; end = log_.queue().end_offset(topic_)) {
+        notify::StoreRows no_rows;
+        no_rows.next_id = next_id;
+        queue::Append filler;
+        filler.topic = topic_;
+        filler.payload = notify::encode_rows(no_rows, RECORD_BYTES).front();
+        filler.record_count = static_cast<uint32_t>(std::min<uint64_t>(applied - end, UINT32_MAX));
+        filler.expected_epoch = shared_.leadership.fence();
+        const queue::Ticket ticket = TRY(log_.queue().append(std::move(filler)));
+        TRY(ticket.wait());
+    }
+    return {};
+}
+
 Status NotifyStoreComponent::write(const notify::StoreBatch& batch) {
     if (!shared_.leadership.leads_now()) return make_error(Code::unavailable, "another node is the leader");
+    TRY(skip_applied_offsets(batch.next_id));
     std::vector<queue::Ticket> tickets;
     for (std::string& record : notify::encode_rows(notify::rows_of(batch), RECORD_BYTES)) {
         queue::Append append;

@@ -28,6 +28,9 @@ class NotifyStoreComponent final : public Component {
     void stop() override;
 
   private:
+    /// Moves the end of the topic up to the store's offset, which is ahead after a restore into a new WAL.
+    [[nodiscard]] Status skip_applied_offsets(int64_t next_id);
+
     Shared& shared_;
     LogComponent& log_;
     uint32_t topic_ = 0;
