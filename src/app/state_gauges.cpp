@@ -16,6 +16,10 @@ void StateGauges::show(const api::StatusFacts& facts) {
         gauges->stopped.set(consumer.state == api::ConsumerState::stopped ? 1 : 0);
     }
     disk_.set(static_cast<double>(facts.disk.guard));
+    if (!facts.cluster) return;
+    if (!cluster_) cluster_ = std::make_unique<OfCluster>();
+    cluster_->has_leader.set(facts.cluster->has_leader ? 1 : 0);
+    cluster_->unreachable.set(static_cast<double>(facts.cluster->unreachable.size()));
 }
 
 }  // namespace belfry::app

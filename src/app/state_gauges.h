@@ -9,8 +9,8 @@
 
 namespace belfry::app {
 
-/// What alarms on Belfry itself ask about that no folder counts: how far consumers are behind, and the disk's state.
-/// One thread.
+/// What alarms on Belfry itself ask about that no folder counts: how far consumers are behind, and the state of
+/// the disk and the cluster. One thread.
 class StateGauges {
   public:
     void show(const api::StatusFacts& facts);
@@ -21,7 +21,12 @@ class StateGauges {
         Gauge lag;
         Gauge stopped;
     };
+    struct OfCluster {
+        Gauge has_leader{"belfry_cluster_has_leader", "1 when this node is the leader or is connected to it."};
+        Gauge unreachable{"belfry_cluster_unreachable_nodes", "Cluster members that this node cannot connect to."};
+    };
     std::map<std::string, std::unique_ptr<OfConsumer>> consumers_;
+    std::unique_ptr<OfCluster> cluster_;  // null on a single node
     Gauge disk_{"belfry_disk_guard",
                 "Disk space state of the data directory: 0 OK, 1 low, 2 full (writes are rejected)."};
 };

@@ -164,6 +164,42 @@ def test_keys_hold_on_all_nodes_and_another_node_can_be_made_the_leader():
             check(node.stop() == 0, "\n".join(node.output[-20:]))
 
 
+def status_of(node, *words):
+    """(exit code, output) of `belfry WORDS status`."""
+    command = [BINARY, *words, "status", "--data", node.data]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=30, env=node.env)
+    return done.returncode, done.stdout + done.stderr
+
+
+def test_the_status_names_a_lost_node_and_fails_without_a_quorum():
+    with Cluster(3) as cluster:
+        first, second, third = cluster.nodes
+        wait("all is well", lambda: status_of(first)[1].startswith("All accepted data is stored"))
+        third.kill()
+        wait("the lost node is named", lambda: "degraded. Unreachable: node 3 (" in status_of(first)[1])
+        wait("two nodes are a quorum", lambda: status_of(first)[0] == 0 and status_of(first, "cluster")[0] == 0)
+        wait("it is counted", lambda: first.counter("belfry_cluster_unreachable_nodes") == 1)
+        wait("there is a leader", lambda: first.counter("belfry_cluster_has_leader") == 1)
+        second.kill()
+        wait("there is no leader", lambda: first.counter("belfry_cluster_has_leader") == 0)
+        code, text = status_of(first)
+        check(code == 1 and "cannot reach a cluster leader" in text and "node 2 (" in text, f"{code}: {text}")
+        code, text = status_of(first, "cluster")
+        check(code == 1 and "no quorum: 1 of 3" in text and text.count("unreachable") == 2, f"{code}: {text}")
+        second.start(wait_s=60)
+        wait("the quorum is back", lambda: status_of(first)[0] == 0 and status_of(first, "cluster")[0] == 0)
+
+
+def test_the_status_of_a_non_voting_node_fails_when_the_leader_is_lost():
+    cluster = Cluster(2)
+    replica = cluster.nodes.pop()
+    with cluster:
+        cluster.nodes.append(replica.start(wait_s=60))
+        wait("it follows", lambda: status_of(replica)[0] == 0 and status_of(replica, "cluster")[0] == 0)
+        cluster.nodes[0].kill()
+        wait("both fail", lambda: status_of(replica)[0] == 1 and status_of(replica, "cluster")[0] == 1)
+
+
 def test_what_a_released_version_wrote_becomes_the_first_node_and_a_single_node_again():
     release = os.path.join(releases_test.RELEASES, "9f487ee")
     with open(os.path.join(release, "answers.json")) as f:

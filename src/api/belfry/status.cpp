@@ -269,9 +269,15 @@ void write_config(JsonWriter& json, const std::vector<ConfigRow>& rows, bool sho
     json.end_array();
 }
 
-}  // namespace
+/// " Unreachable: node 2 (b), node 3 (c).", or nothing.
+std::string unreachable_nodes(const ClusterHealth& cluster) {
+    std::string out;
+    for (const std::string& node : cluster.unreachable)
+        out += (out.empty() ? " Unreachable: " : ", ") + node;
+    return out.empty() ? out : out + ".";
+}
 
-Judgement judge(const StatusFacts& facts) {
+Judgement judge_this_node(const StatusFacts& facts) {
     for (const ConsumerFacts& c : facts.consumers) {
         if (c.state == ConsumerState::stopped)
             return {"error",
@@ -296,6 +302,22 @@ Judgement judge(const StatusFacts& facts) {
         return {"warn",
                 fmt::format("All accepted data is stored; {} records were rejected in the last hour.", refused)};
     return {"ok", "All accepted data is stored."};
+}
+
+}  // namespace
+
+Judgement judge(const StatusFacts& facts) {
+    Judgement out = judge_this_node(facts);
+    if (!facts.cluster) return out;
+    if (!facts.cluster->has_leader) {
+        const std::string cause = out.state == "error" ? " " + out.sentence : "";
+        return {"error", "This node cannot reach a cluster leader: writes are rejected until a quorum elects one." +
+                             unreachable_nodes(*facts.cluster) + cause};
+    }
+    if (facts.cluster->unreachable.empty()) return out;
+    const std::string degraded = "The cluster is degraded." + unreachable_nodes(*facts.cluster);
+    if (out.state == "ok") return {"warn", degraded};
+    return {out.state, out.sentence + " " + degraded};
 }
 
 http::Response StatusResource::status(const http::Request& request) const {

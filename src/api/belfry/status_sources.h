@@ -103,6 +103,12 @@ struct LimitFacts {
     std::string unit;
 };
 
+/// The cluster as this node sees it.
+struct ClusterHealth {
+    bool has_leader = false;               // this node leads, or is connected to the leader
+    std::vector<std::string> unreachable;  // other members: "node 3 (name)"
+};
+
 struct StatusFacts {
     std::vector<ReceiverFacts> receivers;
     std::vector<RefusalFacts> refusals;
@@ -115,6 +121,7 @@ struct StatusFacts {
     MemoryFacts memory;
     std::vector<WorkFacts> work;
     std::vector<LimitFacts> limits;
+    std::optional<ClusterHealth> cluster;                         // none on a single node
     std::map<std::string, uint64_t, std::less<>> alarms_ringing;  // by tenant
     std::map<std::string, int64_t, std::less<>> newest_alarm_ms;  // by tenant: when the last of those went to ALARM
 };

@@ -24,15 +24,32 @@ std::string render_nodes(const JsonView& answer) {
     return format_table(rows);
 }
 
+/// Why the cluster rejects writes; empty when it accepts them.
+std::string outage_of(const JsonView& answer) {
+    const int64_t voters = answer.int_or("voters", 0);
+    const int64_t reachable = answer.int_or("voters_there", 0);
+    if (voters > 0 && reachable <= voters / 2)
+        return fmt::format("no quorum: {} of {} voting nodes are reachable", reachable, voters);
+    const JsonView nodes = answer.get("nodes");
+    const int64_t leader = answer.int_or("leader", 0);
+    for (size_t i = 0; i < nodes.size(); ++i)
+        if (nodes.at(i).int_or("node", 0) == leader && !nodes.at(i).bool_or("answers", false))
+            return fmt::format("the leader, node {}, is unreachable", leader);
+    return leader == 0 ? "the cluster has no leader" : "";
+}
+
 }  // namespace
 
 Outcome cluster_status_command(const config::CommandLine& line, const Remote& remote) {
     const auto answer = remote.call("GET", "/api/v1/belfry/nodes");
     if (!answer.ok()) return failed(answer.error());
-    if (line.json) return {.out = answer->dump() + "\n"};
-    if (answer->get("cluster").is_null())
+    const bool is_single = answer->get("cluster").is_null();
+    if (is_single && !line.json)
         return {.out = "Single node. To start a cluster, run `belfry serve --cluster-secret-file FILE`.\n"};
-    return {.out = render_nodes(*answer)};
+    const std::string outage = is_single ? "" : outage_of(*answer);
+    Outcome outcome = outage.empty() ? Outcome() : failed(make_error(Code::unavailable, "{}", outage));
+    outcome.out = line.json ? answer->dump() + "\n" : render_nodes(*answer);
+    return outcome;
 }
 
 Outcome cluster_remove_command(const config::CommandLine& line, const Remote& remote) {

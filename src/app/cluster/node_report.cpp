@@ -74,6 +74,20 @@ cluster::NodeId node_with_room(const ClusterFacts& cluster) {
     return out;
 }
 
+api::ClusterHealth health_of(const ClusterFacts& cluster) {
+    // A non-voting node never starts an election, so it keeps naming a leader that is gone.
+    const cluster::LinkState* to_leader = find_node(cluster.links, cluster.leadership.leader);
+    api::ClusterHealth out;
+    out.has_leader = cluster.leadership.leader == cluster.self || (to_leader != nullptr && to_leader->open);
+    for (const cluster::LinkState& link : cluster.links) {
+        if (link.open) continue;
+        const Member* member = find_node(cluster.members, link.node);
+        out.unreachable.push_back(
+            fmt::format("node {} ({})", link.node, member != nullptr ? member->name : link.address.to_string()));
+    }
+    return out;
+}
+
 std::string report_nodes(const std::optional<ClusterFacts>& cluster) {
     JsonWriter out;
     out.begin_object();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "api/belfry/status_sources.h"
 #include "app/cluster/node_file.h"
 #include "cluster/links.h"
 #include "cluster/raft_log.h"
@@ -38,6 +39,9 @@ struct ClusterFacts {
 
 /// Of the others that vote the one with most room on its disk; 0: no disk takes writes.
 [[nodiscard]] cluster::NodeId node_with_room(const ClusterFacts& cluster);
+
+/// Needs no `facts` and no `in_log`, so no other node has to be asked.
+[[nodiscard]] api::ClusterHealth health_of(const ClusterFacts& cluster);
 
 /// {"cluster": null} of a server that is alone. Else its nodes, each with what its loss would mean.
 [[nodiscard]] std::string report_nodes(const std::optional<ClusterFacts>& cluster);

@@ -328,6 +328,15 @@ std::optional<ClusterFacts> NodesComponent::all_facts() const {
     return out;
 }
 
+void NodesComponent::add_status(api::StatusFacts& out) const {
+    const ClusterNode* node = shared_.cluster;
+    if (node == nullptr) return;
+    out.cluster = health_of({.self = node->file.node,
+                             .leadership = node->parts->raft->leadership(),
+                             .members = members_in(uses_.catalog.catalog(), node->file.cluster),
+                             .links = node->parts->links->states()});
+}
+
 http::Response NodesComponent::move_leadership(const http::Request& request) {
     if (shared_.cluster == nullptr)
         return http::error_response(make_error(Code::conflict, "this server is not part of a cluster"));

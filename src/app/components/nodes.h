@@ -45,6 +45,7 @@ class NodesComponent final : public Component {
     /// Nobody is answered before this node has what the leader has, or for some seconds finds none.
     void start() override;
     void add_routes(http::Router& router) override;
+    void add_status(api::StatusFacts& out) const override;
     /// What stands before `inner` in a cluster, and `inner` itself on a single node. Once; it outlives this.
     [[nodiscard]] http::Authenticator& authenticator(http::Authenticator& inner);
     /// All routes are there: requests that only the leader can answer go to it.
