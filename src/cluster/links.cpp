@@ -154,9 +154,14 @@ Status Links::Impl::look_at(const Greeting& greeting) const {
     if (greeting.formats.oldest > self.formats.newest || greeting.formats.newest < self.formats.oldest)
         return make_error(Code::conflict, "Belfry versions {} and {} have no wire format in common", self.version,
                           greeting.version);
-    if (!greeting.cluster.empty() && !self.cluster.empty() && greeting.cluster != self.cluster)
+    if (!greeting.cluster.empty() && !self.cluster.empty() && greeting.cluster != self.cluster) {
+        static LogLimiter limiter;
+        if (uint64_t suppressed = 0; limiter.allow(&suppressed))
+            log_warn("cluster", "rejected a node of another cluster that has the same secret; the two share no data",
+                     {{"address", greeting.address}, {"cluster", greeting.cluster}, {"suppressed", suppressed}});
         return make_error(Code::conflict, "the nodes belong to different clusters: {} and {}", self.cluster,
                           greeting.cluster);
+    }
     if (greeting.node != 0 && greeting.node == self.node)
         return make_error(Code::conflict, "two nodes have the ID {}", self.node);
     return parts.admits ? parts.admits(greeting) : Status();

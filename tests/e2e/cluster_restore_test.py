@@ -1,12 +1,14 @@
 """A backup becomes the first node of a cluster, which goes on where the backup ended."""
 import json
 import os
+import shutil
 import subprocess
 import time
 
 from cluster_test import QUIET, Cluster, wait
 from harness import BINARY, Server, check
 from notify_test import API, OPEN, Hook, deliveries
+from ports import free_ports
 
 
 def write(node, name):
@@ -92,3 +94,25 @@ def test_a_new_leader_does_not_resend_notifications_after_a_restore():
         change(later.nodes[1], 90)
         check(len(hook.seen) == 11, f"{len(hook.seen)} notifications for 11 transitions")
     hook.stop()
+
+
+def test_a_wiped_first_node_does_not_create_a_second_cluster():
+    with Cluster(3) as cluster:
+        first, second, third = cluster.nodes
+        write(first, "before")
+        first.kill()
+        shutil.rmtree(first.data)
+        said = refused_start(first)
+        check("refusing to create a second cluster" in said, said)
+        # the replacement that the error describes
+        flags = ["--listen", f"127.0.0.1:{free_ports(1)[0]}", *first.flags[2:], "--join", f"127.0.0.1:{second.port}"]
+        with Server(*flags, env=QUIET, data=first.data) as replacement:
+            wait("it has the cluster's data", lambda: replacement.query("before"))
+        second.kill()
+        third.kill()
+        shutil.rmtree(first.data)
+        first.start(wait_s=60)  # the old nodes are gone, so the same secret may start a new cluster
+        wait(
+            "it accepts writes",
+            lambda: first.write([({"__name__": "after"}, [(int(time.time() * 1000), 1)])])[0] == 204,
+        )

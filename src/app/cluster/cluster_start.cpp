@@ -1,5 +1,6 @@
 #include "app/cluster/cluster_start.h"
 
+#include "app/cluster/existing_cluster.h"
 #include "app/cluster/shared_keys.h"
 #include "app/cluster/store_copy.h"
 #include "app/cluster/swap_stores.h"
@@ -26,6 +27,8 @@ constexpr int64_t RESOLVE_MS = 5'000;
 constexpr int64_t PROGRESS_MS = 10'000;  // between two lines of the log about a copy
 constexpr int PAUSES_MAX = 30;           // after copies that failed: each takes the leader a snapshot
 constexpr cluster::Formats FORMATS;
+// Nodes reconnect to a lost member every 2 s. If its host was down, up to 4 s pass between two SYN packets.
+constexpr int64_t DETECT_CLUSTER_MS = 5'000;
 
 /// Where clients of other machines reach this node's port for Kafka's protocol.
 std::string kafka_address(const kafka::KafkaConfig& config, const std::string& node_address) {
@@ -133,11 +136,14 @@ Result<std::optional<ClusterNode>> ClusterStart::prepare() {
             "journal.sync must be \"batch\" in a cluster, so that a node cannot lose acknowledged writes");
     TRY(swap_stores(parts_.files, parts_.data.path()));
     ClusterNode node;
-    node.secret = TRY(secret(!known && config.join.empty()));
+    const bool founds = !known && config.join.empty();
+    const bool had_secret = parts_.files.exists(config.secret_file);  // no cluster can have a new secret
+    node.secret = TRY(secret(founds));
     node.address = TRY(own_address());
+    if (founds && had_secret) TRY(check_no_cluster_exists(node));
     if (known)
         node.file = *std::move(known);
-    else if (config.join.empty())
+    else if (founds)
         TRY(found(node));
     else
         TRY(join(node));
@@ -158,6 +164,28 @@ Result<std::optional<ClusterNode>> ClusterStart::prepare() {
         TRY(copy(node));
     }
     return std::optional(std::move(node));
+}
+
+// The first node has no --join. After it lost its disk, it would accept writes that its cluster never sees.
+Status ClusterStart::check_no_cluster_exists(const ClusterNode& node) const {
+    log_info("cluster", "checking that no existing cluster has a member at this address",
+             {{"address", node.address}, {"wait_ms", DETECT_CLUSTER_MS}});
+    const int64_t until_ms = parts_.clock.monotonic_ms() + DETECT_CLUSTER_MS;
+    const auto keep_waiting = [&]() -> Result<bool> {
+        TRY(pause());
+        return parts_.clock.monotonic_ms() < until_ms;
+    };
+    const net::Address listen = TRY(net::Address::parse(parts_.config.server.listen).context("server.listen"));
+    const std::optional<cluster::Greeting> member = TRY(detect_existing_cluster(
+        {.clock = parts_.clock, .secret = node.secret, .self = greeting_of(node, parts_.config), .call_threads = 1},
+        listen, keep_waiting));
+    if (!member) return {};
+    return make_error(Code::conflict,
+                      "refusing to create a second cluster: node {} at {} expects a member of cluster {} at this "
+                      "address, but {} does not belong to that cluster. To replace the member, start with an empty "
+                      "data directory, another address or port and --join {}, then run `belfry cluster remove` for "
+                      "the old node. To create a new cluster, stop the old nodes or use a new secret",
+                      member->node, member->address, member->cluster, parts_.data.path(), member->address);
 }
 
 Status ClusterStart::found(ClusterNode& node) const {

@@ -67,6 +67,8 @@ class ClusterStart {
   private:
     [[nodiscard]] Result<std::string> secret(bool may_make) const;
     [[nodiscard]] Result<std::string> own_address() const;
+    /// An error when nodes of a running cluster expect a member at this node's address.
+    [[nodiscard]] Status check_no_cluster_exists(const ClusterNode& node) const;
     [[nodiscard]] Status found(ClusterNode& node) const;
     [[nodiscard]] Status join(ClusterNode& node) const;
     [[nodiscard]] Status copy(const ClusterNode& node) const;
