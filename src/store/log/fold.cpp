@@ -83,7 +83,7 @@ class LogStoreImpl::PartWriter {
             day_of_line(summary.begin_ns) >= days.first) {
             TRY(flush());
             block_.summary = summary;
-            block_.words = TRY(block.file->words(block.place));
+            block_.words = TRY(words_of(block));
             block_.bytes.clear();
             put_le(block_.bytes, crc32c(bytes));
             block_.bytes += bytes;
@@ -100,6 +100,7 @@ class LogStoreImpl::PartWriter {
         return waiting_bytes_ < text_bytes_ && waiting_.size() < BLOCK_LINES ? Status() : flush();
     }
     [[nodiscard]] Status end_stream() {
+        letters_.clear();
         TRY(flush());
         for (auto& [first_day, part] : parts_) {
             if (part.has_stream) TRY(part.writer->end_stream());
@@ -155,6 +156,15 @@ class LogStoreImpl::PartWriter {
         return &part;
     }
 
+    [[nodiscard]] Result<BlockWords> words_of(const BlockRef& block) {
+        auto found = letters_.find(block.file);
+        if (found == letters_.end()) {
+            LogFile::StreamLetters read = TRY(block.file->letters_by_block(block.place.tenant, block.place.stream));
+            found = letters_.emplace(block.file, std::move(read)).first;
+        }
+        return block.file->words(block.place, found->second);
+    }
+
     /// Puts `block_` into the part of these days.
     [[nodiscard]] Status write(const DaySpan& days) {
         Part& part = *TRY(part_of(days));
@@ -202,8 +212,9 @@ class LogStoreImpl::PartWriter {
     std::string tenant_;
     std::string labels_;
     int64_t kept_from_ns_ = INT64_MIN;
-    std::map<int32_t, Part> parts_;         // by first day
-    size_t text_bytes_ = BLOCK_TEXT_BYTES;  // that the next block of the stream should have
+    std::map<int32_t, Part> parts_;                             // by first day
+    size_t text_bytes_ = BLOCK_TEXT_BYTES;                      // that the next block of the stream should have
+    std::map<const LogFile*, LogFile::StreamLetters> letters_;  // of the current stream, by input file
     std::vector<LineBlockWriter::Line> waiting_;
     uint64_t waiting_bytes_ = 0;
     std::vector<std::unique_ptr<model::LogLines>> held_;  // those that wait

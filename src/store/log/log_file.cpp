@@ -3,7 +3,9 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "codec/protobuf.h"
+#include "store/log/stats.h"
 
+#include <bit>
 #include <numeric>
 
 namespace belfry::store {
@@ -145,6 +147,7 @@ Result<LogFile::LetterTable> LogFile::letters(uint32_t tenant, uint32_t stream) 
     const Error bad = make_error(Code::damaged, "{}: bad token index of a stream", name_);
     const auto found = TRY(file_->get(LETTERS, key_of(tenant, stream)));
     if (!found) return bad;
+    log_stats::token_indexes_read.add();
     ByteReader reader(TRY(file_->checked(*found).context("{}", name_)));
     LetterTable out;
     uint64_t blocks = 0;
@@ -167,14 +170,35 @@ Result<LogFile::LetterTable> LogFile::letters(uint32_t tenant, uint32_t stream) 
     return out;
 }
 
-Result<BlockWords> LogFile::words(const Place& place) const {
-    const LetterTable table = TRY(letters(place.tenant, place.stream));
+Result<LogFile::StreamLetters> LogFile::letters_by_block(uint32_t tenant, uint32_t stream) const {
+    const LetterTable table = TRY(letters(tenant, stream));
+    StreamLetters out;
+    out.incomplete = table.incomplete;
+    out.of_block.resize(tenants_[tenant].streams[stream].blocks.size());
+    out.runs.reserve(table.runs.size());
+    for (const LetterTable::Run& run : table.runs) {
+        const auto index = static_cast<uint32_t>(out.runs.size());
+        out.runs.emplace_back(run.text);
+        // The sets of a long stream are sparse, so they are read 64 blocks at a time.
+        for (size_t at = 0; at < run.blocks.size(); at += sizeof(uint64_t)) {
+            std::array<char, sizeof(uint64_t)> bytes{};
+            run.blocks.copy(bytes.data(), bytes.size(), at);
+            for (auto bits = get_le<uint64_t>(bytes.data()); bits != 0; bits &= bits - 1) {
+                const size_t block = at * 8 + static_cast<size_t>(std::countr_zero(bits));
+                if (block < out.of_block.size()) out.of_block[block].push_back(index);
+            }
+        }
+    }
+    return out;
+}
+
+Result<BlockWords> LogFile::words(const Place& place, const StreamLetters& of_stream) const {
     const auto filter = TRY(file_->get(WORDS, key_of(place.tenant, place.stream, place.block)));
     BlockWords out;
     if (filter) out.filter = *filter;
-    out.is_complete = !has(table.incomplete, place.block);
-    for (const LetterTable::Run& run : table.runs)
-        if (has(run.blocks, place.block)) out.letters.emplace_back(run.text);
+    out.is_complete = !has(of_stream.incomplete, place.block);
+    for (const uint32_t index : of_stream.of_block[place.block])
+        out.letters.push_back(of_stream.runs[index]);
     return out;
 }
 

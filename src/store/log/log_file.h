@@ -52,6 +52,12 @@ class LogFile {
         uint32_t stream = 0;
         uint32_t block = 0;
     };
+    /// The token index of a stream, by block. The file has it by run, compressed as a whole.
+    struct StreamLetters {
+        std::vector<std::string> runs;                // ascending
+        std::vector<std::vector<uint32_t>> of_block;  // indexes of `runs`
+        std::string incomplete;                       // a set of blocks
+    };
 
     [[nodiscard]] static Result<std::shared_ptr<const LogFile>> open(const std::string& directory,
                                                                      const std::string& name);
@@ -66,8 +72,10 @@ class LogFile {
 
     /// The bytes behind its CRC; valid as long as this.
     [[nodiscard]] Result<std::string_view> block(const Place& place) const;
-    /// What the writer was given of it.
-    [[nodiscard]] Result<BlockWords> words(const Place& place) const;
+    /// Takes time in proportion to the whole stream: call it once for all of its blocks.
+    [[nodiscard]] Result<StreamLetters> letters_by_block(uint32_t tenant, uint32_t stream) const;
+    /// What the writer was given of the block. `of_stream` is that of its stream in this file.
+    [[nodiscard]] Result<BlockWords> words(const Place& place, const StreamLetters& of_stream) const;
     /// One value a block: those of `blocks`, but 0 when no line of it can have all of the wanted words.
     [[nodiscard]] Result<std::vector<uint8_t>> blocks_with(uint32_t tenant,
                                                            uint32_t stream,

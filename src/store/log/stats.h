@@ -7,6 +7,8 @@ namespace belfry::store::log_stats {
 
 inline Counter lines_applied{"belfry_log_store_lines_total", "Log lines appended to the head"};
 inline Counter bytes_written{"belfry_log_store_written_bytes_total", "Bytes written to files"};
+inline Counter token_indexes_read{"belfry_log_store_token_indexes_read_total",
+                                  "Token indexes of streams decompressed by queries and compactions"};
 inline Gauge head_bytes{"belfry_log_store_head_bytes", "Memory used by log lines in the head"};
 inline Timing seal_seconds{"belfry_log_store_seal_seconds", "Duration of head flushes"};
 inline Timing fold_seconds{"belfry_log_store_fold_seconds", "Duration of compactions"};

@@ -1,5 +1,7 @@
 #include "store/log/log_store.h"
 
+#include "store/log/log_file.h"
+#include "store/log/stats.h"
 #include "support/log_store_model.h"
 #include "support/temp_dir.h"
 
@@ -182,6 +184,49 @@ TEST_CASE("a day that takes more than all logs may loses its oldest hours") {
     REQUIRE(store->scan("default", last, model::LogOrder::any, nullptr,
                         [&](const model::LogLine&) { return ++newest > 0; }));
     CHECK(newest == 2);
+}
+
+TEST_CASE("compaction reads the token index of a stream once, not once per block") {
+    const TempDir dir;
+    ManualClock clock(NOW_MS);
+    const auto store = open(dir, clock);
+    for (uint64_t i = 0; i < 3; ++i) {
+        REQUIRE(store->apply(two_streams(clock.now_ms(), std::string(store::LARGE_BLOCK_TEXT_BYTES, ' ')), i).ok());
+        clock.advance_ms(1'000);
+    }
+    const uint64_t before = store::log_stats::token_indexes_read.value();
+    REQUIRE(store->compact().ok());
+    CHECK(store::log_stats::token_indexes_read.value() - before == 2);
+}
+
+TEST_CASE("the token index of a stream gives each block the tokens that it was written with") {
+    constexpr uint32_t BLOCKS = 70;  // more than one 64-bit word of a set
+    const auto words_of = [](uint32_t block) {
+        return store::BlockWords{.filter = std::to_string(block),
+                                 .letters = {"all", std::string(block + 1, 'b'), std::string(block % 3 + 1, 'c')},
+                                 .is_complete = block % 5 != 0};
+    };
+    const TempDir dir;
+    const auto writer = store::LogFileWriter::create(dir.file("part.mdb"), 1).value();
+    REQUIRE(writer->begin_tenant("default").ok());
+    writer->begin_stream(model::Labels{{"app", "a"}}.bytes());
+    for (uint32_t block = 0; block < BLOCKS; ++block) {
+        store::LineBlockWriter::Output output;
+        output.bytes = "never read";
+        output.words = words_of(block);
+        REQUIRE(writer->add(output).ok());
+    }
+    REQUIRE(writer->end_stream().ok());
+    store::FileEntry entry;
+    REQUIRE(writer->finish(entry).ok());
+    const auto file = store::LogFile::open(dir.path(), "part.mdb").value();
+    const auto letters = file->letters_by_block(0, 0).value();
+    for (uint32_t block = 0; block < BLOCKS; ++block) {
+        const store::BlockWords read = file->words({0, 0, block}, letters).value();
+        CHECK(read.filter == words_of(block).filter);
+        CHECK(read.letters == words_of(block).letters);
+        CHECK(read.is_complete == words_of(block).is_complete);
+    }
 }
 
 TEST_CASE("lines that are kept for a thousand years outlive a fold") {
