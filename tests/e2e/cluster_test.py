@@ -164,6 +164,14 @@ def test_keys_hold_on_all_nodes_and_another_node_can_be_made_the_leader():
             check(node.stop() == 0, "\n".join(node.output[-20:]))
 
 
+def test_a_node_exposes_each_of_its_own_series_once():
+    with Cluster(1) as cluster:
+        lines = cluster.nodes[0].request("GET", "/metrics")[1].decode().splitlines()
+        series = [line.rsplit(" ", 1)[0] for line in lines if line and not line.startswith("#")]
+        twice = {name for name in series if series.count(name) > 1}
+        check("belfry_cluster_sent_bytes_total" in series and not twice, f"duplicate series: {twice}")
+
+
 def status_of(node, *words):
     """(exit code, output) of `belfry WORDS status`."""
     command = [BINARY, *words, "status", "--data", node.data]
