@@ -46,7 +46,8 @@ WARNINGS_clang := -Wno-sign-conversion -Wno-implicit-int-float-conversion -Wno-g
 INCLUDES := -iquote . -Isrc -Itests -isystem $(TP)
 COMPILE_FLAGS = -std=c++20 -pthread -pipe $(FLAGS_$(BUILD)) $(LEVEL) $(WARNINGS) $(WARNINGS_$(FAMILY)) $(INCLUDES) $(CXXFLAGS)
 
-LINK_release := -static-libstdc++ -static-libgcc -Wl,--gc-sections -Wl,-z,pack-relative-relocs
+# Sorting by name puts each namespace's functions together, so an idle server maps fewer pages of code.
+LINK_release := -static-libstdc++ -static-libgcc -Wl,--gc-sections,--sort-section=name,-z,pack-relative-relocs
 LINK_asan := $(SANITIZERS)
 LINK_tsan := -fsanitize=thread
 # mold 1.10 writes packed relocations without the version that the loader asks for, so GNU ld links the released program

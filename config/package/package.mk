@@ -30,7 +30,7 @@ $(PKG)/belfry: $(BIN) config/package/old_glibc.py config/package/old_glibc.c
 	@mkdir -p $(PKG) && python3 config/package/old_glibc.py $< $(PKG)/glibc
 	@gcc -O2 -Wall -fPIC -c config/package/old_glibc.c -o $(PKG)/old_glibc.o
 	@echo "  link $@"
-	@g++ -pie -s -nostartfiles -nodefaultlibs -pthread -Wl,--gc-sections -o $@ $(call gcc_file,crti.o) $(call gcc_file,crtbeginS.o) $(PKG)/old_glibc.o \
+	@g++ -pie -s -nostartfiles -nodefaultlibs -pthread -Wl,--gc-sections,--sort-section=name -o $@ $(call gcc_file,crti.o) $(call gcc_file,crtbeginS.o) $(PKG)/old_glibc.o \
 	  $(OBJECTS) $(OUT)/main.o $(OUT)/web.o $(filter-out -Wl$(comma)-Bdynamic -lm -ldl,$(LDLIBS)) -lstdc++ -lgcc -lgcc_eh \
 	  -Wl,-Bdynamic -Wl,--as-needed $(addprefix $(PKG)/glibc/,libm.so.6 libpthread.so.0 libdl.so.2 libanl.so.1 libc.so.6) \
 	  $(call gcc_file,libc_nonshared.a) /lib64/ld-linux-x86-64.so.2 $(call gcc_file,crtendS.o) $(call gcc_file,crtn.o)

@@ -101,7 +101,8 @@ void FreedMemory::release() {
     constexpr uint64_t WORTH_IT = 32ULL << 20;
     const uint64_t bytes = allocated_bytes();
     last_bytes_ = std::min(last_bytes_, bytes);
-    if (bytes < last_bytes_ + WORTH_IT) return;
+    // last_bytes_ is 0 before the first call, which returns what startup has freed, however little that is
+    if (last_bytes_ != 0 && bytes < last_bytes_ + WORTH_IT) return;
     ::malloc_trim(0);
     last_bytes_ = allocated_bytes();
 }

@@ -24,7 +24,9 @@ def test_the_culprit_is_named_while_a_limit_refuses_it():
         check(s.write(series(0, 80))[0] == 204, "below the limit")
         status, body = s.write(series(0, 130))
         check(
-            status == 400 and b"session reached its limit of 100 values" in body and b"metric.max_values_per_label" in body,
+            status == 400
+            and b"session reached its limit of 100 values" in body
+            and b"metric.max_values_per_label" in body,
             f"HTTP {status} {body}",
         )
         check(s.write(series(0, 100))[0] == 204, "known series go on")

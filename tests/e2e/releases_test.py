@@ -299,6 +299,10 @@ def cases(name):
 def compare(found, expected, when):
     for what, answer in expected.items():
         now = json.loads(json.dumps(found[what]))
+        if (
+            what == "series"
+        ):  # a server that runs long enough adds span metrics, and this API selects whole files by time
+            now = [s for s in now if s in answer or not s["__name__"].startswith("traces_")]
         check(now == answer, f"{when}, {what}:\n{json.dumps(now)[:1500]}\nwas\n{json.dumps(answer)[:1500]}")
 
 

@@ -11,6 +11,7 @@ namespace {
 
 constexpr int64_t HOUSEKEEPING_MS = 1'000;
 constexpr int64_t MINUTE_TURNS = 60;
+constexpr int64_t STARTUP_TURNS = 15;  // by then the existing log files have usually been read
 
 http::Response reload_answer(const Status& done) {
     if (!done.ok()) return http::error_response(done.error());
@@ -53,7 +54,7 @@ void OwnPagesComponent::keep_house(int64_t turn) {
     const api::StatusFacts now = status_.facts();
     history_.sample(now, shared_.clock.now_ms());
     gauges_.show(now);
-    if (turn % MINUTE_TURNS == 0) freed_memory_.release();
+    if (turn % MINUTE_TURNS == STARTUP_TURNS) freed_memory_.release();
     if (!shared_.readiness.reasons().empty()) return;
     all_.for_each([&](Component& component) {
         component.every_second();

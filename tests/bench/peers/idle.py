@@ -7,7 +7,9 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 from harness import BINARY, Server  # noqa: E402
 
 seconds = int(sys.argv[1]) if len(sys.argv) > 1 else 60
-with Server() as s:
+server = Server()
+server.env = dict(os.environ)  # the real defaults: protocol ports, log files and built-in alarms
+with server as s:
     ready_ms = s.ready_s * 1000
     time.sleep(5)
     before = s.cpu_s()
