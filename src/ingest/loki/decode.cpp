@@ -43,9 +43,15 @@ Status take_entry(std::string_view message, LineBuilder& to) {
     while (entry.next()) {
         if (entry.field() == 1) {
             codec::ProtoReader timestamp(entry.bytes());
+            int64_t seconds = 0;
+            int64_t nanos = 0;
             while (timestamp.next())
-                time_ns += timestamp.int64() * (timestamp.field() == 1 ? SECOND_NS : 1);
+                (timestamp.field() == 1 ? seconds : nanos) = timestamp.int64();
             if (!timestamp.ok()) return bad("malformed timestamp");
+            // beyond the year 2262, such as milliseconds sent as seconds: the line gets its time of arrival
+            if (__builtin_mul_overflow(seconds, SECOND_NS, &time_ns) ||
+                __builtin_add_overflow(time_ns, nanos, &time_ns))
+                time_ns = 0;
         } else if (entry.field() == 2) {
             text = entry.bytes();
         } else if (entry.field() == 3) {

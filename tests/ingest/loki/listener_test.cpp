@@ -1,5 +1,7 @@
 #include "ingest/loki/listener.h"
 
+#include "codec/compress.h"
+#include "codec/protobuf.h"
 #include "support/recorded_lines.h"
 
 #include <doctest/doctest.h>
@@ -34,6 +36,21 @@ TEST_CASE("lines of Loki's JSON keep their metadata, whatever its values are") {
     CHECK(f.recorded.lines[1].time_ns == 1'795'348'800'000'000'005);
     CHECK(f.recorded.lines[1].labels.at("items") == "3");
     CHECK(f.recorded.lines[1].labels.at("user") == "a");
+}
+
+TEST_CASE("a protobuf timestamp that overflows nanoseconds becomes the time of arrival") {
+    const auto field = [](uint32_t number, std::string_view bytes) {
+        std::string out;
+        codec::ProtoWriter(out).bytes(number, bytes);
+        return out;
+    };
+    std::string timestamp;
+    codec::ProtoWriter(timestamp).int64(1, 1'795'348'800'000);
+    const std::string push = field(1, field(1, R"({app="shop"})") + field(2, field(1, timestamp) + field(2, "a")));
+    Fixture f;
+    CHECK(f.post(codec::compress(codec::Coding::snappy, push), "application/x-protobuf").status == 204);
+    REQUIRE(f.recorded.lines.size() == 1);
+    CHECK(f.recorded.lines[0].time_ns == f.recorded.now_ns);
 }
 
 TEST_CASE("a level that comes with a line is one of six words") {
