@@ -27,11 +27,11 @@ HOT_release := -O2
 COLD_release := -Og
 FLAGS_dev := -g1
 SANITIZERS := -fsanitize=address,undefined
-# The coverage counters let the fuzzers share this tree.
-FLAGS_asan := -g1 $(SANITIZERS) -fno-sanitize-recover=undefined -fno-omit-frame-pointer -fsanitize-address-outline-instrumentation \
+# The coverage counters let the fuzzers share this tree. Unlike g++, clang 19 does not define the __SANITIZE_ macros.
+FLAGS_asan := -g1 -D__SANITIZE_ADDRESS__ $(SANITIZERS) -fno-sanitize-recover=undefined -fno-omit-frame-pointer -fsanitize-address-outline-instrumentation \
   -fsanitize-address-use-after-return=never -fsanitize-ignorelist=config/build/sanitizer_ignorelist.txt \
   -fsanitize-coverage=inline-8bit-counters,pc-table,trace-cmp -fsanitize-coverage-ignorelist=config/build/coverage_ignorelist.txt
-FLAGS_tsan := -g1 -fsanitize=thread
+FLAGS_tsan := -g1 -D__SANITIZE_THREAD__ -fsanitize=thread
 # Source lines per unity unit. Large units build faster in total; small units rebuild faster after an edit.
 UNIT_LINES_dev := 2000
 UNIT_LINES := $(or $(UNIT_LINES_$(BUILD)),7000)

@@ -67,6 +67,7 @@ TEST_CASE("budgets that nobody set follow the memory, and the others stay") {
     CHECK(small.config.query.all_memory->bytes_max() / MIB == 409);
 }
 
+#if !defined(__SANITIZE_THREAD__) && !defined(__SANITIZE_ADDRESS__)  // they replace the allocator
 TEST_CASE("freed memory goes back to the kernel, though something behind it is in use") {
     constexpr size_t BLOCKS = 100'000;
     constexpr uint64_t BLOCK_BYTES = 1'000;
@@ -81,3 +82,4 @@ TEST_CASE("freed memory goes back to the kernel, though something behind it is i
     freed.release();
     CHECK(app::allocated_bytes() + BLOCKS * BLOCK_BYTES * 9 / 10 < before);
 }
+#endif

@@ -11,8 +11,8 @@ namespace {
 
 /// `count` schedules, or as many as the environment asks for.
 void run_all(RaftSchedule schedule, uint64_t count) {
-#ifdef __SANITIZE_THREAD__
-    count /= 50;  // they have one thread
+#if defined(__SANITIZE_THREAD__) || defined(__SANITIZE_ADDRESS__)
+    count /= 50;  // make test runs all of them
 #endif
     const char* rounds = std::getenv("BELFRY_TEST_ROUNDS");
     if (rounds != nullptr) count = std::strtoull(rounds, nullptr, 10);

@@ -51,8 +51,8 @@ void check_file(const std::string& path) {
 
 }  // namespace
 
-// ThreadSanitizer calls sysconf before it can follow any function, and has its own use for the address space.
-#ifndef __SANITIZE_THREAD__
+// The sanitizers call sysconf before instrumented code can run, and have their own use for the address space.
+#if !defined(__SANITIZE_THREAD__) && !defined(__SANITIZE_ADDRESS__)
 // LMDB asks this how large the machine's pages are. The program's own definition comes before libc's.
 extern "C" long sysconf(int name) noexcept {
     static const auto REAL = reinterpret_cast<long (*)(int)>(::dlsym(RTLD_NEXT, "sysconf"));
