@@ -31,7 +31,7 @@ SANITIZERS := -fsanitize=address,undefined
 FLAGS_asan := -g1 -D__SANITIZE_ADDRESS__ $(SANITIZERS) -fno-sanitize-recover=undefined -fno-omit-frame-pointer -fsanitize-address-outline-instrumentation \
   -fsanitize-address-use-after-return=never -fsanitize-ignorelist=config/build/sanitizer_ignorelist.txt \
   -fsanitize-coverage=inline-8bit-counters,pc-table,trace-cmp -fsanitize-coverage-ignorelist=config/build/coverage_ignorelist.txt
-FLAGS_tsan := -g1 -D__SANITIZE_THREAD__ -fsanitize=thread
+FLAGS_tsan := -g1 -ffunction-sections -fdata-sections -D__SANITIZE_THREAD__ -fsanitize=thread
 # Source lines per unity unit. Large units build faster in total; small units rebuild faster after an edit.
 UNIT_LINES_dev := 2000
 UNIT_LINES := $(or $(UNIT_LINES_$(BUILD)),7000)
@@ -74,14 +74,15 @@ release dev asan tsan:
 binary: $(BIN)
 
 # ------------------------------------------------------------------ objects
-SOURCES := $(sort $(shell find src -name '*.cpp'))
+# ROOMS="base queue": compile only these folders of src, for tests that need no more
+SOURCES := $(sort $(shell find $(if $(ROOMS),$(ROOMS:%=src/%),src) -name '*.cpp'))
 # Units are planned only for goals that compile, because the planner needs Python, which `deps` installs.
 COMPILING := $(filter binary %-binary %-objects build/%,$(MAKECMDGOALS))
 # $(call units,KIND,FILES,OPTIONS): writes the units and returns their objects
 units = $(if $(COMPILING),$(shell python3 -B config/build/units.py --out $(OUT) --lines $(UNIT_LINES) $(3) $(1) $(2))$(if \
   $(filter 0,$(.SHELLSTATUS)),,$(error config/build/units.py failed)))
-HOT_OBJECTS := $(call units,hot,$(filter-out $(COLD_SOURCES),$(SOURCES)))
-COLD_OBJECTS := $(call units,cold,$(filter $(COLD_SOURCES),$(SOURCES)))
+HOT_OBJECTS := $(call units,hot$(if $(ROOMS),-rooms),$(filter-out $(COLD_SOURCES),$(SOURCES)))
+COLD_OBJECTS := $(call units,cold$(if $(ROOMS),-rooms),$(filter $(COLD_SOURCES),$(SOURCES)))
 # The linker keeps the first copy of an inline function, and that has to be the optimized one.
 OBJECTS := $(HOT_OBJECTS) $(COLD_OBJECTS)
 

@@ -17,7 +17,7 @@ stress: tsan-load
 asan-unit tsan-unit:
 	@$(MAKE) unit BUILD=$(@:-unit=)
 tsan-rooms:
-	@$(MAKE) tsan-unit M=cluster,consumer,http,journal,queue,store
+	@$(MAKE) tsan-unit M=cluster,consumer,http,journal,queue,store ROOMS="base cluster codec consumer http journal kafka model net queue schema store"
 
 ## asan-load, tsan-load: concurrent clients on every API, against one node and against three with failovers; LOAD_SECONDS=45
 .PHONY: asan-load tsan-load
