@@ -120,7 +120,9 @@ def find_rivals(sources: list[Source], headers: dict[str, Source]) -> None:
 
     def included(source: Source) -> set[str]:
         names = [line[10:-1] for line in source.includes if line.endswith('"')]
-        direct = {path for name in names for root in ("", *INCLUDE_ROOTS) if (path := os.path.join(root, name)) in headers}
+        direct = {
+            path for name in names for root in ("", *INCLUDE_ROOTS) if (path := os.path.join(root, name)) in headers
+        }
         return direct.union(*map(closure, direct))
 
     closure = functools.cache(lambda path: included(headers[path]))
