@@ -168,7 +168,7 @@ void Broker::tick() {
         const std::lock_guard lock(mutex_);
         const bool is_due = save_now_ || unsaved_bytes_ > CHANGES_BYTES ||
                             written_bytes_ > saved_at_bytes_ + RECORDS_BYTES ||
-                            (unsaved_bytes_ > 0 && place_->flush_wanted());
+                            ((unsaved_bytes_ > 0 || written_bytes_ > saved_at_bytes_) && place_->flush_wanted());
         if (!is_due) return;
     }
     const Status saved = save_all();
