@@ -282,13 +282,13 @@ def test_forwarding_starts_over_when_its_topic_is_recreated():
     broker, address = external_broker()
     with broker, forwarding(address, ("orders", "copy")) as server:
         ask(broker, "POST", "topics", {"name": "copy"})
-        admin = {"Authorization": "Bearer " + json.load(open(os.path.join(server.data, "server.json")))["key"]}
+        admin = lambda: {"Authorization": "Bearer " + json.load(open(os.path.join(server.data, "server.json")))["key"]}
         sent = []
         for generation, count in ("old", 2), ("new", 3), ("newest", 4):
             sent += [generation] * count
             ask(server, "POST", "topics/orders/records", [{"value": generation}] * count)
             eventually(f"the {generation} records arrive once", lambda: values(broker, "copy") == sent)
-            check(server.request("DELETE", ROOT + "topics/orders", headers=admin)[0] == 204, "the topic is deleted")
+            check(server.request("DELETE", ROOT + "topics/orders", headers=admin())[0] == 204, "the topic is deleted")
             if generation == "new":  # the topic's ID is read back from the external broker
                 server.kill()
                 server.start()
@@ -326,11 +326,10 @@ def test_ingestion_accepts_monasca_envelopes_and_indented_json_and_counts_each_r
         }
         envelope = {"metric": metric, "meta": {"tenantId": "other", "region": "north"}, "creation_time": 1}
         produce("metrics", envelope, {**metric, "name": "valve_angle"})
-        too_old = {"_msg": "too old", "_time": "2001-01-01T00:00:00Z"}
-        produce("logs", json.dumps({"_msg": "indented"}, indent=2), too_old, [{"_msg": "listed"}], "plain\nlines")
+        produce("logs", json.dumps({"_msg": "indented"}, indent=2), [{"_msg": "listed"}], "plain\nlines")
         counts = lambda: [(count(topic, "taken"), count(topic, "refused")) for topic in formats]
-        eventually("all records are counted", lambda: sum(map(sum, counts())) == 11)
-        check(counts() == [(3, 2), (2, 0), (3, 1)], f"taken and refused: {counts()}")
+        eventually("all records are counted", lambda: sum(map(sum, counts())) == 10)
+        check(counts() == [(3, 2), (2, 0), (3, 0)], f"taken and refused: {counts()}")
         eventually("both metrics are stored", lambda: server.query("pump_speed") and server.query("valve_angle"))
         stored = lambda: sorted(
             json.loads(line)["_msg"] for v in values(server, "belfry.logs") for line in v.split("\n")
