@@ -50,7 +50,7 @@ TEST_CASE("what devices send") {
     CHECK(read("<189>29: *Mar  1 18:48:50.483 UTC: %SYS-5-CONFIG_I: Configured") ==
           "189|||SYS||CONFIG_I|%SYS-5-CONFIG_I: Configured");
     CHECK(read("<187>123: sw1: Nov 22 11:59:00.000 CET: %LINK-3-UPDOWN: down") ==
-          "187|60|sw1|LINK||UPDOWN|%LINK-3-UPDOWN: down");
+          "187|3660|sw1|LINK||UPDOWN|%LINK-3-UPDOWN: down");
     CHECK(read("<189>: 2026 Nov 22 11:59:00 UTC: %ETHPORT-5-IF_UP: up") ==
           "189|60||ETHPORT||IF_UP|%ETHPORT-5-IF_UP: up");
     CHECK(read("<166>Nov 22 2026 11:59:00 fw : %ASA-6-302013: Built") == "166|60|fw|ASA||302013|%ASA-6-302013: Built");
