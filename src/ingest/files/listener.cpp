@@ -218,7 +218,10 @@ void FileFollower::begin(FollowedFile& file, const FileLook& look) {
     if (auto idle = idle_.extract(file.id())) {
         const std::optional<FilePosition>& position = idle.mapped().position;
         if (idle.mapped().is_history) file.begin_near_end(config_.history_bytes);
-        if (position && !file.resume(*position)) resume_in_copy(file.id(), *position);
+        if (position && !file.resume(*position)) {
+            parts_.positions.set({{file.id().to_string(), ""}});
+            resume_in_copy(file.id(), *position);
+        }
         return;
     }
     if (!is_first_look_) return begin_copy(file);

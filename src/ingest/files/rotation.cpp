@@ -67,8 +67,13 @@ void FileFollower::open_newly_rotated(const Listing& before, int64_t before_ms) 
     // Rotated files that were read and closed again are older than this.
     const int64_t after_ms = before_ms - GONE_MS / 2;
     for (const auto& [path, look] : before) {
-        if (const auto now = listed_.find(path); now != listed_.end() && now->second.id == look.id) continue;
-        FollowedFile* const former = open_file_of(before, path);
+        FollowedFile* former = open_file_of(before, path);
+        if (const auto now = listed_.find(path); now != listed_.end() && now->second.id == look.id) {
+            // The inode of a file that was not open can be reused by its successor.
+            const bool is_unread = former == nullptr || former->is_new() || former->position().offset == 0;
+            if (!is_unread || now->second.changed_ms == look.changed_ms) continue;
+            former = nullptr;
+        }
         if (former != nullptr && former->look(listed_ms_).ok()) remember_fingerprint(path, *former);
         open_rotated(path, open_file_of(listed_, path),
                      {.after_ms = std::max(after_ms, look.changed_ms - 1), .is_live = true, .former = former});
