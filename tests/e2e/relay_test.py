@@ -85,6 +85,7 @@ def test_an_agent_forwards_blobs_and_every_tenant():
                 ("/loki/api/v1/push", "application/json", json.dumps(push)),
                 ("/api/v1/import/prometheus", "text/plain", f'till_open{{of="{tenant}"}} 1\n'),
                 (f"/api/v1/belfry/blobs/order/{tenant}?trace={number:032x}&span=1", "image/png", content),
+                (f"/api/v1/belfry/blobs/small?trace={99:032x}", "application/json", '{"seats": 2}'),
             ):
                 status, answer, _ = agent.request("POST", path, body, {"Content-Type": kind, "X-Scope-OrgID": tenant})
                 check(status < 300, f"{path}: {status} {answer!r}")
@@ -103,6 +104,7 @@ def test_an_agent_forwards_blobs_and_every_tenant():
                 others = [other for other in tenants if other != tenant and other.encode() in get(path)]
                 check(not others, f"{path} of {tenant} shows {others}")
             check(get(f"/api/v1/belfry/blobs/order/{tenant}") == content, "the blob has changed")
+            wait_until(lambda: get("/api/v1/belfry/blobs/small") == b'{"seats": 2}', "the small blob is missing")
 
 
 def test_spans_go_to_files_and_to_programs_as_lines():

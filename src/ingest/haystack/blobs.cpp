@@ -86,7 +86,7 @@ void register_blob_routes(http::Router& router,
          "/api/v1/belfry/blobs",
          http::Access::ingest,
          post_message,
-         {.plain_body = true, .body_bytes_max = body_bytes_max}},
+         {.raw_body = true, .plain_body = true, .body_bytes_max = body_bytes_max}},
     };
     http::add_routes(router, parts, rows);
     http::add_grpc_method(
