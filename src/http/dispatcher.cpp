@@ -1,5 +1,6 @@
 #include "http/dispatcher.h"
 
+#include "base/ascii.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "http/authenticator.h"
@@ -17,6 +18,17 @@
 
 namespace belfry::http {
 namespace {
+
+/// Character set and line ending conversion would corrupt such a body.
+bool is_binary(std::string_view content_type, std::string_view body) {
+    const std::string type = lower(content_type.substr(0, content_type.find(';')));
+    if (type.ends_with("json") || type.ends_with("xml")) return false;
+    for (const char* part : {"protobuf", "thrift", "msgpack", "image/", "audio/", "video/", "application/pdf"})
+        if (type.find(part) != std::string::npos) return true;
+    // clients also upload text files with this type
+    return type.starts_with("application/octet-stream") && utf16_name(body).empty() &&
+           std::any_of(body.begin(), body.end(), [](char c) { return static_cast<unsigned char>(c) < '\t'; });
+}
 
 bool is_safe(std::string_view method) {
     return method == "GET" || method == "HEAD" || method == "OPTIONS";
@@ -260,7 +272,10 @@ std::optional<Response> Dispatcher::take_body(Job& job, Request& request, const 
         return refuse(unknown ? "unknown_encoding" : "bad_encoding", unknown ? 415 : 400, "bad_data",
                       body.error().message);
     }
-    // every route that does not undo its encoding itself reads text
+    if (is_binary(request.header("content-type"), *body)) {
+        request.body = *std::move(body);
+        return std::nullopt;
+    }
     auto text = decode_text(*std::move(body), content_type_parameter(request.header("content-type"), "charset"),
                             OddBytes::keep);
     if (!text.ok()) return refuse("charset", 415, "bad_data", text.error().message);

@@ -76,3 +76,19 @@ def test_bodies_have_limits_and_stand_on_the_status_page():
         check(body == b"<script>" and headers["content-type"].startswith("text/plain"), f"no markup: {headers}")
         status = json.loads(server.request("GET", "/api/v1/belfry/status")[1])
         check([s["samples"] for s in status["stores"] if s["id"] == "blob"] == [1], f"stores: {status['stores']}")
+
+
+def test_binary_bodies_are_not_converted_like_text():
+    carriage_return, latin_1, byte_order_mark, wide = b"\x01a\rb", b"\x01caf\xe9", b"\xff\xfe\x01", b"a\0b\0c\0d\0"
+    kinds = ("application/x-protobuf", "Application/X-Thrift", "application/msgpack", "image/png; charset=binary")
+    cases = [(kind, content) for kind in kinds for content in (carriage_return, latin_1, byte_order_mark, wide)]
+    cases += [("application/octet-stream", content) for content in (carriage_return, latin_1)]
+    with Server(env=ENV) as server:
+        for number, (kind, content) in enumerate(cases):
+            status, body, _ = server.request("POST", f"{PATH}{number}", content, {"Content-Type": kind})
+            check(status == 204, f"{kind} {content}: HTTP {status} {body}")
+            stored = server.request("GET", f"{PATH}{number}")[1]
+            check(stored == content, f"{kind}: {content} became {stored}")
+        text = 'room{name="caf\u00e9"} 1\n'.encode("utf-16")
+        server.request("POST", "/api/v1/import/prometheus", text, {"Content-Type": "application/octet-stream"})
+        check(server.query("room")[0]["metric"]["name"] == "caf\u00e9", "a text file is still converted")
