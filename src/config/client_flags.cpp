@@ -96,7 +96,7 @@ void FlagTree::add_keys() {
     add_client_flags(create);
     add_client_flags(command(*keys, "list", Command::keys_list, "List API keys"));
     CLI::App* revoke = command(*keys, "revoke", Command::keys_revoke, "Revoke an API key");
-    revoke->add_option("ID", line.key_id, "Alarm ID or a unique prefix, as shown by `belfry alarms list`")->required();
+    revoke->add_option("ID", line.key_id, "Key ID, as shown by `belfry keys list`")->required();
     add_client_flags(revoke);
 }
 

@@ -138,7 +138,7 @@ void FlagTree::add_agent() {
         ->type_name("KEY")
         ->envname("BELFRY_KEY");
     add_ca_flag(sub);
-    sub->add_option("--config", line.config_file, "Configuration file (TOML); the agent reads its [agent] section")
+    sub->add_option("--config", line.config_file, "Configuration file (TOML); without --listen, only [agent] is used")
         ->type_name("FILE");
     sub->add_option("--set", settings, "Set a configuration key, such as agent.checks_dir=/etc/checks; may be repeated")
         ->type_name("KEY=VALUE");

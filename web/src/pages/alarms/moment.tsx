@@ -56,7 +56,7 @@ export function Moment({ d, entries }: { d: AlarmDetail; entries: readonly Histo
     return (
       <section class="panel oh" aria-labelledby="mo">
         <header>
-          <h2 id="mo">Related to the last ALARM</h2>
+          <h2 id="mo">Context of the last firing</h2>
         </header>
         <Empty icon="check" title="Never in ALARM">
           No ALARM in the retained history.
@@ -79,7 +79,7 @@ export function Moment({ d, entries }: { d: AlarmDetail; entries: readonly Histo
   return (
     <section class="panel oh" aria-labelledby="mo">
       <header>
-        <h2 id="mo">Related to the last ALARM</h2>
+        <h2 id="mo">Context of the last firing</h2>
         <span class="sub">{clock(rang, now.value, true)}</span>
       </header>
       <ul class="feed">
