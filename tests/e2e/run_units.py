@@ -1,6 +1,8 @@
 """Runs a doctest binary on all cores: run_units.py BINARY [DOCTEST FILTERS]. Ends with `N passed, N failed`."""
+import pathlib
 import re
 import sys
+import tempfile
 
 import parallel
 
@@ -17,21 +19,27 @@ def main():
     if not counted.ok:
         sys.exit(counted.output)
     total = int(re.search(r"current filters: (\d+)", counted.output)[1])
-    ranges = [(first, min(first + CASES_PER_JOB - 1, total)) for first in range(1, total + 1, CASES_PER_JOB)]
-    jobs = [parallel.Job(f"cases-{a}-{b}", [*command, "--duration", f"--first={a}", f"--last={b}"]) for a, b in ranges]
     passed, failed = 0, []
-    for done in parallel.run(jobs, parallel.job_count(per_core=1)):
-        finished, failures = DURATION.findall(done.output), FAILURES.search(done.output)
-        failure_count = int(failures[1]) if failures else 0
-        passed += max(0, len(finished) - failure_count)
-        for seconds, name in finished:
-            if float(seconds) >= SLOW_S:
-                print(f"slow   {name} ({float(seconds):.0f} s)", flush=True)
-        if not done.ok:  # a sanitizer fails the process, not a test case
-            failed += [done.name] * max(1, failure_count)
-            print(f"FAILED {done.name}\n{DURATION.sub('', DECORATION.sub('', done.output))}", flush=True)
-    if not failed and passed != total:
-        failed.append(f"only-{passed}-of-{total}-cases-ran")
+    # doctest reports to a file, because log lines on stderr would land in the middle of its lines
+    with tempfile.TemporaryDirectory(prefix="belfry-units-") as reports:
+        jobs = []
+        for first in range(1, total + 1, CASES_PER_JOB):
+            name = f"cases-{first}-{min(first + CASES_PER_JOB - 1, total)}"
+            shard = [f"--first={first}", f"--last={first + CASES_PER_JOB - 1}", f"--out={reports}/{name}"]
+            jobs.append(parallel.Job(name, [*command, "--duration", *shard]))
+        for done in parallel.run(jobs, parallel.job_count(per_core=1)):
+            path = pathlib.Path(reports, done.name)
+            report = path.read_text(errors="replace") if path.exists() else ""
+            failures = FAILURES.findall(report)
+            first, last = map(int, done.name.split("-")[1:])
+            if failures:  # a crash leaves no summary
+                passed += last - first + 1 - int(failures[-1])
+            for seconds, name in DURATION.findall(report):
+                if float(seconds) >= SLOW_S:
+                    print(f"slow   {name} ({float(seconds):.0f} s)", flush=True)
+            if not done.ok or not failures:  # a sanitizer fails the process, not a test case
+                failed += [done.name] * max([1, *map(int, failures)])
+                print(f"FAILED {done.name}\n{done.output}{DURATION.sub('', DECORATION.sub('', report))}", flush=True)
     return parallel.summary(passed, failed)
 
 

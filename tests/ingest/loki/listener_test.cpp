@@ -92,7 +92,9 @@ TEST_CASE("values that JSON forbids are repaired in a Loki push") {
         {"1e999", "1e999"},
         {"42", "42"},
     };
-    for (const auto& [sent, stored] : cases) {
+    for (const auto& one : cases) {
+        const std::string& sent = one.first;
+        const std::string& stored = one.second;
         CAPTURE(sent);
         Fixture f;
         CHECK(f.post(R"({"streams":[{"stream":{"pid":7},"values":[[1.7953488e18,)" + sent + R"(],["soon","b"]]}]})")
