@@ -32,6 +32,9 @@ FLAGS_asan := -g1 -D__SANITIZE_ADDRESS__ $(SANITIZERS) -fno-sanitize-recover=und
   -fsanitize-address-use-after-return=never -fsanitize-ignorelist=config/build/sanitizer_ignorelist.txt \
   -fsanitize-coverage=inline-8bit-counters,pc-table,trace-cmp -fsanitize-coverage-ignorelist=config/build/coverage_ignorelist.txt
 FLAGS_tsan := -g1 -ffunction-sections -fdata-sections -D__SANITIZE_THREAD__ -fsanitize=thread
+# Instrumented code without optimization is slow enough for clients to time out.
+HOT_asan := -O1
+HOT_tsan := -O1
 # Source lines per unity unit. Large units build faster in total; small units rebuild faster after an edit.
 UNIT_LINES_dev := 2000
 UNIT_LINES := $(or $(UNIT_LINES_$(BUILD)),7000)
@@ -97,8 +100,12 @@ $(HOT_OBJECTS): $(call pch,$(HOT))
 $(OUT)/%format_library.o: private WARNINGS := -w
 
 # Everything is rebuilt when the compiler or its flags change.
-SETTINGS := $(COMPILER) $(COMPILE_FLAGS)
-$(if $(COMPILING),$(if $(subst $(SETTINGS),,$(file <$(OUT)/settings))$(if $(wildcard $(OUT)/settings),,new),$(file >$(OUT)/settings,$(SETTINGS))))
+SETTINGS := $(strip $(COMPILER) $(COMPILE_FLAGS))
+ifdef COMPILING
+ifneq ($(SETTINGS),$(strip $(file <$(OUT)/settings)))
+$(file >$(OUT)/settings,$(SETTINGS))
+endif
+endif
 
 PCH_FLAGS_clang := -fpch-instantiate-templates -Xclang -fno-pch-timestamp
 USE_PCH_gcc = -fpch-preprocess -include $(basename $(call pch,$(LEVEL)))
