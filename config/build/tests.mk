@@ -46,6 +46,7 @@ golden:
 .PHONY: test test-inputs other-tests web-test e2e browser-test
 test: test-deps
 	@rm -rf build/test && mkdir -p build/test
+	@$(MAKE) web-test # first, because it rewrites web/dist, which the program embeds
 	@$(MAKE) release
 	@$(MAKE) -j2 test-inputs
 	@$(MAKE) unit BUILD=release 2>&1 | tee build/test/1-unit.txt
@@ -53,7 +54,7 @@ test: test-deps
 test-inputs: $(PROXIES) $(CLIENT_INPUTS)
 # The end-to-end tests mostly wait, so these run beside them.
 other-tests:
-	@MAKEFLAGS= $(MAKE) --no-print-directory -k -o release -o test-deps client-test browser-test web-test package-test
+	@MAKEFLAGS= $(MAKE) --no-print-directory -k -o release -o test-deps client-test browser-test package-test
 
 # $(call report,NAME): also writes a command's output to the file that totals.py adds up
 report = 2>&1 | { mkdir -p build/test; tee build/test/$(1).txt; }
