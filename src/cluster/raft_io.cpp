@@ -15,7 +15,7 @@ using journal::LogEntry;
 void* give(std::string_view bytes) {
     void* out = raft_malloc(std::max<size_t>(bytes.size(), 8));
     INVARIANT(out != nullptr, "there is memory");
-    std::memcpy(out, bytes.data(), bytes.size());
+    if (!bytes.empty()) std::memcpy(out, bytes.data(), bytes.size());
     return out;
 }
 
