@@ -34,8 +34,8 @@ using MakePost = std::function<Post(const DestinationConfig& config, Clock& cloc
 /// How long the header asks to wait: seconds, or an HTTP date; nothing when it is neither.
 [[nodiscard]] std::optional<int64_t> retry_after_ms(std::string_view header, int64_t now_ms);
 
-/// Sends requests one after the other until each is taken, refused for good, or `stop` was called. A request that is
-/// too large for the destination is sent in halves.
+/// Sends requests in order, retrying each until it is accepted or permanently rejected, or `stop` is called. A request
+/// that is too large for the destination is sent in halves.
 class Sender {
   public:
     Sender(const DestinationConfig& config, Clock& clock, const MakePost& make_post);
