@@ -1,14 +1,25 @@
 # Benchmarks, alone and beside peers. docs/internals/performance.md has the results.
 BENCHES := $(patsubst tests/bench/%_bench.cpp,%,$(sort $(wildcard tests/bench/*_bench.cpp)))
 
-## bench-peers: Belfry beside Prometheus and VictoriaMetrics on the same loads (ARGS="--loads steady --scale 0.2")
-##   B=traces: traces beside VictoriaTraces, when victoria-traces is on PATH (ARGS="--spans 1000000")
-##   B=logs: logs beside VictoriaLogs, when victoria-logs is on PATH (ARGS="--mb 512")
+# Current releases of the peers, built with Go 1.26. Prometheus is built without its service discovery plugins.
+GO_PEERS := $(SDKS)/peers
+GO_PEER_prometheus := -tags remove_all_sd github.com/prometheus/prometheus/cmd/prometheus@v0.316.0
+GO_PEER_victoria-metrics := github.com/VictoriaMetrics/VictoriaMetrics/app/victoria-metrics@v1.151.0
+GO_PEER_victoria-logs := github.com/VictoriaMetrics/VictoriaLogs/app/victoria-logs@v1.52.2
+$(GO_PEERS)/%:
+	@GOBIN=$(CURDIR)/$(@D) go install $(GO_PEER_$*)
+BENCH_INPUTS_metrics := $(GO_PEERS)/prometheus $(GO_PEERS)/victoria-metrics
+BENCH_INPUTS_logs := $(GO_PEERS)/victoria-logs
+BENCH_INPUTS_cluster := build/peers/usr/sbin/nats-server build/bench/kafka-load
+
+## bench-peers: Belfry beside Prometheus and VictoriaMetrics on the same loads; needs Go (ARGS="--loads steady --scale 0.2")
+##   B=traces: traces beside VictoriaTraces and Jaeger, when victoria-traces and jaeger are on PATH (ARGS="--spans 1000000")
+##   B=logs: logs beside VictoriaLogs; needs Go (ARGS="--mb 512")
 ##   B=cluster: topics on three nodes beside NATS JetStream (ARGS="--mb 1024")
 .PHONY: bench-peers
-bench-peers: release $(PEERS) $(if $(filter cluster,$(B)),build/peers/usr/sbin/nats-server build/bench/kafka-load)
+bench-peers: release $(BENCH_INPUTS_$(or $(B),metrics))
 	@+$(if $(filter traces logs,$(B)),$(call build,release,build/release/bench-$(B:%s=%)_load))
-	@PATH="$$PWD/build/peers/usr/bin:$$PWD/build/peers/usr/sbin:$$PATH" python3 tests/bench/peers/$(or $(filter traces logs cluster,$(B)),compare).py $(ARGS)
+	@PATH="$$PWD/$(GO_PEERS):$$PWD/build/peers/usr/sbin:$$PATH" python3 tests/bench/peers/$(or $(filter traces logs cluster,$(B)),compare).py $(ARGS)
 build/peers/usr/sbin/nats-server: | $(PEERS)
 	@$(call unpack,build/peers,nats-server)
 build/bench/kafka-load: tests/bench/kafka_load.cpp | build/test-deps.stamp

@@ -1,4 +1,4 @@
-"""Belfry beside Prometheus and VictoriaMetrics (Debian's packages) on the same loads in the same minutes.
+"""Belfry beside Prometheus and VictoriaMetrics on the same loads in the same minutes.
 
     python3 tests/bench/peers/compare.py [--loads steady,churn,jitter] [--peers belfry,prometheus,victoria-metrics] [--scale 1.0]
 
@@ -54,15 +54,15 @@ def run(peer, hosts, scrapes, extra):
 
 def rows(x):
     load, size = x["load"], x["bytes_per_sample"]
-    yield "samples/s, wall", f"{load['samples_per_s']:,.0f}" if "samples_per_s" in load else "-"
-    yield "CPU-s per million samples", f"{x['cpu_s_per_million_samples']['after_settle']:.2f}"
-    yield "samples per CPU-second", f"{x['samples_per_cpu_s']:,}"
-    yield "request p50 / p99, ms", f"{load.get('p50_ms', 0)} / {load.get('p99_ms', 0)}"
-    yield "refused samples", f"{load.get('failed', 0):,}"
-    yield "peak memory after load / queries, MB", f"{x['peak_rss_mb']['after_load']:.0f} / {x['peak_rss_mb']['after_queries']:.0f}"
-    yield "bytes/sample after settling", f"{size['after_settle']:.3f}"
-    yield "bytes/sample in final form", f"{size['after_final_merge']:.3f}"
-    yield "written bytes/sample", f"{x['write_bytes_per_sample']:.2f}"
+    yield "Ingestion, samples per second", f"{load['samples_per_s']:,.0f}" if "samples_per_s" in load else "-"
+    yield "CPU-seconds per million samples, including settling", f"{x['cpu_s_per_million_samples']['after_settle']:.2f}"
+    yield "Ingestion, samples per CPU-second", f"{x['samples_per_cpu_s']:,}"
+    yield "Write latency, p50 / p99, ms", f"{load.get('p50_ms', 0)} / {load.get('p99_ms', 0)}"
+    yield "Rejected samples", f"{load.get('failed', 0):,}"
+    yield "Peak memory after load / queries, MB", f"{x['peak_rss_mb']['after_load']:.0f} / {x['peak_rss_mb']['after_queries']:.0f}"
+    yield "Disk while running, bytes per sample", f"{size['after_settle']:.3f}"
+    yield "Disk after compaction and shutdown, bytes per sample", f"{size['after_shutdown']:.3f}"
+    yield "Bytes written per sample", f"{x['write_bytes_per_sample']:.2f}"
     for name, q in x["queries_ms"].items():
         yield f"{name}, ms", (f"{q['ms']}" if "error" not in q else f"error: {q['error'][:40]}")
 

@@ -48,34 +48,48 @@ PEERS = {
 
 # What is asked, in LogQL and in LogsQL. A number is the step of series in seconds; None: lines.
 QUERIES = {
-    "a word of three lines": ('{env="bench"} |= "NEEDLE1"', None, "NEEDLE1"),
-    "a part of it": ('{env="bench"} |= "EEDL"', None, '~"EEDL"'),
-    "newest 100 of a stream": (
+    "Search for a word that occurs in three lines": ('{env="bench"} |= "NEEDLE1"', None, "NEEDLE1"),
+    "Search for a substring of that word": ('{env="bench"} |= "EEDL"', None, '~"EEDL"'),
+    "Newest 100 lines of one stream": (
         '{app="checkout", host="web-1"}',
         None,
         '{app="checkout", host="web-1"} | sort by (_time desc) limit 100',
     ),
-    "newest 100 with `error`": ('{env="bench"} |= "error"', None, "error | sort by (_time desc) limit 100"),
-    "lines a minute by app": ('sum by (app) (rate({env="bench"}[1m]))', 60, "* | stats by (app, _time:1m) count() n"),
-    "the same with `error`": (
+    "Newest 100 lines containing `error`": ('{env="bench"} |= "error"', None, "error | sort by (_time desc) limit 100"),
+    "Lines per minute by app, 1 h": (
+        'sum by (app) (rate({env="bench"}[1m]))',
+        60,
+        "* | stats by (app, _time:1m) count() n",
+    ),
+    "Lines containing `error` per minute by app, 1 h": (
         'sum by (app) (rate({env="bench"} |= "error" [1m]))',
         60,
         "error | stats by (app, _time:1m) count() n",
     ),
-    "a regular expression, counted": (
+    "Count of lines matching a regular expression": (
         'sum(count_over_time({app="nginx"} |~ "\\" 500 [0-9]+" [1h]))',
         3600,
         '{app="nginx"} ~"\\" 500 [0-9]+" | stats count() n',
     ),
-    "a field of JSON, counted": (
+    "Count with a JSON field filter; the peer unpacks only that field": (
         'sum(count_over_time({app="checkout"} | json | duration_ms > 2990 [1h]))',
         3600,
         '{app="checkout"} | unpack_json fields (duration_ms) | filter duration_ms:>2990 | stats count() n',
     ),
-    "logfmt, counted by level": (
+    "Count with a JSON field filter; the peer unpacks all fields": (
+        'sum(count_over_time({app="checkout"} | json | duration_ms > 2990 [1h]))',
+        3600,
+        '{app="checkout"} | unpack_json | filter duration_ms:>2990 | stats count() n',
+    ),
+    "Count by logfmt `level` field": (
         'sum by (level) (count_over_time({app="gateway"} | logfmt [1h]))',
         3600,
         '{app="gateway"} | unpack_logfmt fields (level) | stats by (level) count() n',
+    ),
+    "Average of an unwrapped JSON field by host, 1 h": (
+        'avg by (host) (avg_over_time({app="checkout"} | json | unwrap duration_ms [5m]))',
+        300,
+        '{app="checkout"} | unpack_json | stats by (host, _time:5m) avg(duration_ms) n',
     ),
 }
 
@@ -144,17 +158,20 @@ def run(name, port, files, load, start_s):
                 get(port, peer["settle"])
             time.sleep(5)
             settled = cpu_s(server.pid)
-            out["MB a second, wall"] = f"{load['bytes'] / 1e6 / seconds:.0f}"
-            out["MB a core-second"] = f"{load['bytes'] / 1e6 / (loaded - before):.0f}"
-            out["the same, with the work of 5 s more"] = f"{load['bytes'] / 1e6 / (settled - before):.0f}"
-            out["peak memory, MB"] = f"{memory_mb(server.pid):.0f}"
+            out["Ingestion, MB per second"] = f"{load['bytes'] / 1e6 / seconds:.0f}"
+            out["Ingestion, MB per CPU-second"] = f"{load['bytes'] / 1e6 / (loaded - before):.0f}"
+            out[
+                "Ingestion including 5 s of background work, MB per CPU-second"
+            ] = f"{load['bytes'] / 1e6 / (settled - before):.0f}"
+            out["Peak memory during ingestion, MB"] = f"{memory_mb(server.pid):.0f}"
+            out["Disk while running, bytes per raw byte"] = f"{disk_bytes(data) / load['bytes']:.3f}"
             for title, query in QUERIES.items():
                 out[title + ", ms"] = median_ms(port, path_of(name, query, start_s))
+            out["Peak memory after the queries, MB"] = f"{memory_mb(server.pid):.0f}"
         finally:
             server.terminate()
             server.wait()
-        lines = os.path.join(data, "logs") if name == "belfry" else data
-        out["bytes a byte of text, stopped"] = f"{disk_bytes(lines) / load['bytes']:.3f}"
+        out["Disk after shutdown, bytes per raw byte"] = f"{disk_bytes(data) / load['bytes']:.3f}"
     return out
 
 

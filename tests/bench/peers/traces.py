@@ -115,8 +115,8 @@ def memory_mb(pid):
 
 
 def disk_bytes(directory):
-    files = (os.path.join(at, name) for at, _, names in os.walk(directory) for name in names)
-    return sum(os.stat(file).st_blocks * 512 for file in files)  # some have holes
+    """Allocated bytes, because some files are sparse. A running server may delete a file meanwhile."""
+    return int(subprocess.run(["du", "-sB1", directory], capture_output=True, text=True).stdout.split()[0])
 
 
 def wait_until_at_rest(pid):
@@ -146,15 +146,15 @@ def searches(port, read):
         window = {"start": now_us - 3_600_000_000, "end": now_us, "limit": 20}
         return f"{read}/api/traces?" + urllib.parse.urlencode({**params, **window})
 
-    yield "newest 20 of a service", search(service="payment")
-    yield "the same, one user", search(service="payment", tags='{"user.id":"u-4711"}')
-    yield "the same, over 500 ms", search(service="payment", minDuration="500ms")
+    yield "Newest 20 traces of a service", search(service="payment")
+    yield "Traces of one service and one user", search(service="payment", tags='{"user.id":"u-4711"}')
+    yield "Traces of one service over 500 ms", search(service="payment", minDuration="500ms")
 
 
 def run(name, port, spans):
     peer = PEERS[name]
     spans = int(spans * peer.get("share", 1))
-    out = {"spans": f"{spans:,}"}
+    out = {"Spans": f"{spans:,}"}
     with tempfile.TemporaryDirectory(prefix=f"bench-{name}-") as data:
         places = {"data": data, "port": port, "write": port + 1, "grpc": port + 2, "health": port + 3}
         command = [part.format(**places) for part in peer["command"]]
@@ -180,21 +180,23 @@ def run(name, port, spans):
                 get(port, peer["settle"])
             wait_until_at_rest(server.pid)
             settled = cpu_s(server.pid)
-            out["spans a second, wall"] = f"{sent['spans'] / sent['seconds']:,.0f}"
-            out["spans a core-second, with the reads"] = f"{sent['spans'] / (loaded - before):,.0f}"
-            out["the same, with what it does afterwards"] = f"{sent['spans'] / (settled - before):,.0f}"
-            out["refused spans"] = f"{sent['refused']:,}"
-            out["request p50 / p99, ms"] = f"{sent['write_p50_ms']} / {sent['write_p99_ms']}"
-            out["trace by id meanwhile p50 / p99, ms"] = f"{sent['read_p50_ms']} / {sent['read_p99_ms']}"
-            out["peak memory, MB"] = f"{memory_mb(server.pid):.0f}"
-            out["trace by id, ms (found)"] = median_ms(port, f"{peer['read']}/api/traces/{sent['trace']}")
+            out["Ingestion, spans per second"] = f"{sent['spans'] / sent['seconds']:,.0f}"
+            out["Ingestion with concurrent reads, spans per CPU-second"] = f"{sent['spans'] / (loaded - before):,.0f}"
+            out[
+                "Ingestion including background work, spans per CPU-second"
+            ] = f"{sent['spans'] / (settled - before):,.0f}"
+            out["Rejected spans"] = f"{sent['refused']:,}"
+            out["Write latency, p50 / p99, ms"] = f"{sent['write_p50_ms']} / {sent['write_p99_ms']}"
+            out["Trace by ID during ingestion, p50 / p99, ms"] = f"{sent['read_p50_ms']} / {sent['read_p99_ms']}"
+            out["Peak memory, MB"] = f"{memory_mb(server.pid):.0f}"
+            out["Disk while running, bytes per span"] = f"{disk_bytes(data) / sent['spans']:.1f}"
+            out["Trace by ID, ms (found)"] = median_ms(port, f"{peer['read']}/api/traces/{sent['trace']}")
             for title, path in searches(port, peer["read"]):
                 out[title + ", ms (found)"] = median_ms(port, path)
         finally:
             server.terminate()
             server.wait()
-        traces = os.path.join(data, "traces") if name == "belfry" else data
-        out["bytes a span, stopped"] = f"{disk_bytes(traces) / sent['spans']:.1f}"
+        out["Disk after shutdown, bytes per span"] = f"{disk_bytes(data) / sent['spans']:.1f}"
     return out
 
 
