@@ -47,7 +47,17 @@ def mark_of(path, settings):
     return Path(PASSED, key_of(path, settings))
 
 
+def unused_using_declarations(path):
+    """clang-tidy applies misc-unused-using-decls only to the main file, which in a unity unit has nothing but includes."""
+    text = read(path).decode()
+    for found in re.finditer(r"^using [\w:]+::(\w+);", text, re.M):
+        if len(re.findall(rf"\b{found[1]}\b", text)) == 1:
+            yield f"{path}: unused using-declaration: {found[1]}"
+
+
 def lint(name, unit, flags, settings):
+    if unused := [finding for source in unit.sources for finding in unused_using_declarations(source.path)]:
+        return "\n".join(unused)
     marks = [mark_of(source.path, settings) for source in unit.sources]
     path = UNITS / f"{name}.cpp"
     units.write_if_changed(path, unit.text())
