@@ -10,8 +10,7 @@ constexpr size_t LINES_MAX = 5;
 std::vector<std::string> to_lines(const Greeting& greeting) {
     const std::string& validity = greeting.link_validity;
     std::vector<std::string> out = {
-        fmt::format("Belfry {} listens on {} and keeps its data in {}", greeting.version, greeting.address,
-                    greeting.data),
+        fmt::format("Belfry {} listens on {} (data directory: {})", greeting.version, greeting.address, greeting.data),
         fmt::format("  open {}{}", greeting.link, validity.empty() ? "" : "  (" + validity + ")")};
     const std::vector<std::string>& ports = greeting.not_open;
     const bool all_fit = out.size() + ports.size() <= LINES_MAX;

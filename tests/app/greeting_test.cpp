@@ -21,7 +21,7 @@ Greeting first_start() {
 TEST_CASE("a start says where the server listens, how to log in and where its data lies") {
     const auto lines = to_lines(first_start());
     REQUIRE(lines.size() == 2);
-    CHECK(lines[0] == "Belfry 1.2.3 listens on 127.0.0.1:2353 and keeps its data in /var/lib/belfry");
+    CHECK(lines[0] == "Belfry 1.2.3 listens on 127.0.0.1:2353 (data directory: /var/lib/belfry)");
     CHECK(lines[1] == "  open http://127.0.0.1:2353/#t=abc  (single use, valid for 15m)");
 }
 
