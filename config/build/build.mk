@@ -20,7 +20,11 @@ export CCACHE_PCH_EXTSUM := 1
 
 # Code that runs at start-up or on a person's request. It is optimized less than the data path.
 COLD_SOURCES := %/config_keys.cpp $(addprefix src/,$(addsuffix /%,app catalog config schema templates notify/senders \
-  alarm/desk alarm/backtest ingest/agent api/alertmanager api/auth api/belfry api/identity api/monasca))
+  alarm/desk alarm/backtest alarm/rules ingest/agent api/alertmanager api/auth api/belfry api/haystack api/identity api/monasca api/zipkin)) \
+  $(patsubst %,src/%.cpp,$(addprefix notify/,mail method% networks receiver_kinds receiver_settings routing_file silence_check smtp time_interval) \
+  $(addprefix api/prometheus/,admin parse_tree rules status targets) $(addprefix api/queue/,groups own_topics topics) \
+  $(addprefix ingest/scrape/,access_config config discovery target_%) $(addprefix kafka/,settings_api sign_in_api topic_settings) \
+  $(addprefix http/,health self_signed static_files) forward/destination_config)
 
 FLAGS_release := -DNDEBUG -ffunction-sections -fdata-sections
 HOT_release := -O2
@@ -32,8 +36,7 @@ FLAGS_asan := -g1 -D__SANITIZE_ADDRESS__ $(SANITIZERS) -fno-sanitize-recover=und
   -fsanitize-address-use-after-return=never -fsanitize-ignorelist=config/build/sanitizer_ignorelist.txt \
   -fsanitize-coverage=inline-8bit-counters,pc-table,trace-cmp -fsanitize-coverage-ignorelist=config/build/coverage_ignorelist.txt
 FLAGS_tsan := -g1 -ffunction-sections -fdata-sections -D__SANITIZE_THREAD__ -fsanitize=thread
-# Instrumented code without optimization is slow enough for clients to time out.
-HOT_asan := -O1
+# Without optimization, ThreadSanitizer's code is slow enough for clients to time out.
 HOT_tsan := -O1
 # Source lines per unity unit. Large units build faster in total; small units rebuild faster after an edit.
 UNIT_LINES_dev := 2000
