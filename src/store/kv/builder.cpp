@@ -2,20 +2,18 @@
 
 #include "base/bytes.h"
 #include "base/file.h"
-#include "base/hash.h"
+#include "store/kv/footer.h"
 #include "store/kv/format.h"
 
 #include <fcntl.h>
 #include <lmdb.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 namespace belfry::kv {
 namespace {
 
-constexpr uint64_t ROOM_COMMITS = 4;         // free in the map when a transaction begins; LMDB's own pages are in it
-constexpr uint16_t PAGE_IS_OVERFLOW = 0x04;  // mp_flags of a page that starts a large value
+constexpr uint64_t ROOM_COMMITS = 4;  // free in the map when a transaction begins; LMDB's own pages are in it
 
 Error kv_error(std::string_view what, int code) {
     if (code > 0) return errno_error(what, code);
@@ -78,43 +76,6 @@ Status write_at(int fd, std::string_view bytes, uint64_t offset) {
         offset += static_cast<uint64_t>(n);
     }
     return {};
-}
-
-// The footer over the first `pages` pages of an open file: which of them hold no large value, and their CRC.
-Result<std::string> make_footer(int fd, uint64_t pages) {
-    const size_t size = pages * PAGE_BYTES;
-    void* const map = ::mmap(nullptr, size, PROT_READ, MAP_SHARED, fd, 0);
-    if (map == MAP_FAILED) return errno_error("map the new file", errno);
-    const char* const base = static_cast<const char*>(map);
-    std::string deltas;
-    uint64_t count = 0;
-    uint64_t last = 0;
-    uint32_t crc = 0;
-    for (uint64_t page = 0; page < pages;) {
-        const char* p = base + page * PAGE_BYTES;
-        const auto flags = get_le<uint16_t>(p + 10);
-        // the two meta pages come first and are never large values
-        if (page >= 2 && (flags & PAGE_IS_OVERFLOW) != 0) {
-            page += std::max<uint32_t>(1, get_le<uint32_t>(p + 12));
-            continue;
-        }
-        put_varint(deltas, page - last);
-        last = page;
-        count++;
-        crc = crc32c({p, PAGE_BYTES}, crc);
-        page++;
-    }
-    ::munmap(map, size);
-    std::string footer;
-    put_varint(footer, count);
-    footer += deltas;
-    put_le(footer, crc);
-    const auto footer_bytes = narrow<uint32_t>(footer.size());
-    const uint32_t footer_crc = crc32c(footer);
-    put_le(footer, footer_bytes);
-    put_le(footer, footer_crc);
-    footer += FOOTER_MAGIC;
-    return footer;
 }
 
 }  // namespace
@@ -259,9 +220,10 @@ Result<uint64_t> Builder::finish() {
     if (file.get() < 0) return errno_error("open " + b.temporary, errno);
     uint64_t size = pages * PAGE_BYTES;
     if (::ftruncate(file.get(), static_cast<off_t>(size)) != 0) return errno_error("size " + b.temporary, errno);
-    const std::string footer = TRY(make_footer(file.get(), pages));
-    TRY(write_at(file.get(), footer, size).context("write {}", b.temporary));
-    size += footer.size();
+    const auto written = TRY(real_file_system().open(b.temporary, OpenMode::read));
+    const std::string trailer = TRY(make_trailer(*written, pages));
+    TRY(write_at(file.get(), trailer, size).context("write {}", b.temporary));
+    size += trailer.size();
     if (::fdatasync(file.get()) != 0) return errno_error("sync " + b.temporary, errno);
     if (::rename(b.temporary.c_str(), b.path.c_str()) != 0) return errno_error("rename " + b.temporary, errno);
     b.finished = true;

@@ -2,13 +2,10 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "store/kv/footer.h"
 #include "store/kv/format.h"
 
-#include <fcntl.h>
 #include <lmdb.h>
-#include <sys/mman.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 namespace belfry::kv {
 namespace {
@@ -24,41 +21,20 @@ std::string_view view_of(const MDB_val& v) {
     return {static_cast<const char*>(v.mv_data), v.mv_size};
 }
 
-/// The file in memory while its footer is checked.
-struct Mapping {
-    const char* base = nullptr;
-    size_t size = 0;
-    ~Mapping() {
-        if (base != nullptr) ::munmap(const_cast<char*>(base), size);
-    }
-};
-
-Status check_footer(std::string_view file) {
-    if (file.size() < 2 * PAGE_BYTES + TAIL_BYTES) return make_error(Code::damaged, "too short");
-    const char* tail = file.data() + file.size() - TAIL_BYTES;
-    if (std::string_view(tail + 8, 8) != FOOTER_MAGIC) return make_error(Code::damaged, "no footer");
-    const auto footer_bytes = get_le<uint32_t>(tail);
-    const auto footer_crc = get_le<uint32_t>(tail + 4);
-    if (footer_bytes > file.size() - TAIL_BYTES) return make_error(Code::damaged, "bad footer size");
-    const uint64_t pages_end = file.size() - TAIL_BYTES - footer_bytes;
-    const std::string_view footer = file.substr(pages_end, footer_bytes);
-    if (crc32c(footer) != footer_crc) return make_error(Code::damaged, "bad footer");
-    if (pages_end % PAGE_BYTES != 0) return make_error(Code::damaged, "bad footer position");
-    ByteReader in(footer);
-    uint64_t count = 0;
-    uint64_t page = 0;
-    uint32_t crc = 0;
-    if (!in.varint(&count)) return make_error(Code::damaged, "bad footer");
-    for (uint64_t i = 0; i < count; i++) {
-        uint64_t delta = 0;
-        if (!in.varint(&delta)) return make_error(Code::damaged, "bad footer");
-        page += delta;
-        if (page >= pages_end / PAGE_BYTES) return make_error(Code::damaged, "bad footer");
-        crc = crc32c(file.substr(page * PAGE_BYTES, PAGE_BYTES), crc);
-    }
-    uint32_t expected = 0;
-    if (!in.le(&expected) || crc != expected) return make_error(Code::damaged, "an index page is corrupt");
-    return {};
+// LMDB does not tell where it maps the file. A key lies in a leaf page, which is verified and starts with its own number.
+Result<const char*> start_of_map(MDB_txn* txn, const std::string& path) {
+    MDB_dbi names = 0;
+    MDB_cursor* cursor = nullptr;
+    MDB_val key{};
+    MDB_val value{};
+    int rc = mdb_dbi_open(txn, nullptr, 0, &names);
+    if (rc == 0) rc = mdb_cursor_open(txn, names, &cursor);
+    if (rc == 0) rc = mdb_cursor_get(cursor, &key, &value, MDB_FIRST);
+    if (cursor != nullptr) mdb_cursor_close(cursor);
+    if (rc != 0) return read_error("list the tables of " + path, rc);
+    const char* const page =
+        static_cast<const char*>(key.mv_data) - reinterpret_cast<uintptr_t>(key.mv_data) % PAGE_BYTES;
+    return page - get_le<uint64_t>(page) * PAGE_BYTES;
 }
 
 }  // namespace
@@ -68,24 +44,14 @@ Result<std::shared_ptr<const ReadFile>> ReadFile::open(const std::string& path,
                                                        size_t required) {
     std::shared_ptr<ReadFile> file(new ReadFile);
     file->path_ = path;
+    uint64_t page_crcs_offset = 0;
     {
-        const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-        if (fd < 0) return errno_error("open " + path, errno);
-        struct stat st {};
-        const int rc = ::fstat(fd, &st);
-        Mapping mapping;
-        mapping.size = static_cast<size_t>(st.st_size);
-        void* const map =
-            rc == 0 && mapping.size > 0 ? ::mmap(nullptr, mapping.size, PROT_READ, MAP_SHARED, fd, 0) : MAP_FAILED;
-        const int map_error = errno;
-        ::close(fd);
-        // what has no bytes cannot be mapped, and is damaged; everything else may pass: memory, address space, I/O
-        if (rc == 0 && mapping.size == 0) return make_error(Code::damaged, "{} is empty", path);
-        if (map == MAP_FAILED) return errno_error("map " + path, map_error);
-        mapping.base = static_cast<const char*>(map);
-        file->file_bytes_ = mapping.size;
-        auto checked_footer = check_footer({mapping.base, mapping.size});
-        if (!checked_footer) return std::move(checked_footer).error().context("{}", path);
+        const Mapping mapping = TRY(Mapping::open(path));
+        const Footer footer = TRY(read_footer(mapping.bytes()).context("{}", path));
+        TRY(check_index_pages(mapping.bytes(), footer).context("{}", path));
+        file->file_bytes_ = mapping.bytes().size();
+        if (footer.pages > 0)
+            page_crcs_offset = static_cast<uint64_t>(footer.page_crcs.data() - mapping.bytes().data());
     }
     MDB_env* env = nullptr;
     if (const int rc = mdb_env_create(&env); rc != 0) return read_error("create environment", rc);
@@ -110,23 +76,13 @@ Result<std::shared_ptr<const ReadFile>> ReadFile::open(const std::string& path,
             return read_error("table " + name + " in " + path, rc);
         }
         file->tables_.push_back(dbi);
-        // The first large value tells where the map begins: LMDB puts a 16-byte page header with the page number before it.
-        MDB_val key{};
-        MDB_val value{};
-        MDB_cursor* cursor = nullptr;
-        if (file->map_ == nullptr && mdb_cursor_open(txn, dbi, &cursor) == 0) {
-            if (mdb_cursor_get(cursor, &key, &value, MDB_FIRST) == 0 && value.mv_size > LEAF_VALUE_BYTES_MAX) {
-                const char* const at = static_cast<const char*>(value.mv_data) - 16;
-                const uint64_t page = get_le<uint64_t>(at);
-                if (page < file->file_bytes_ / PAGE_BYTES) file->map_ = at - page * PAGE_BYTES;
-            }
-            mdb_cursor_close(cursor);
-        }
     }
+    Result<const char*> map = start_of_map(txn, path);
     // Handles opened here serve other transactions once this one is committed.
     if (const int rc = mdb_txn_commit(txn); rc != 0) return read_error("open tables of " + path, rc);
-    const size_t words = file->file_bytes_ / PAGE_BYTES / 64 + 1;
-    file->seen_ = std::make_unique<std::atomic<uint64_t>[]>(words);
+    file->map_ = TRY(std::move(map));
+    if (page_crcs_offset != 0) file->page_crcs_ = file->map_ + page_crcs_offset;
+    file->seen_ = std::make_unique<std::atomic<uint64_t>[]>(file->seen_words());
     return std::shared_ptr<const ReadFile>(std::move(file));
 }
 
@@ -184,23 +140,48 @@ Result<std::optional<std::string_view>> ReadFile::get(size_t table, std::string_
     return std::optional<std::string_view>(view_of(v));
 }
 
+size_t ReadFile::seen_words() const {
+    return file_bytes_ / PAGE_BYTES / 64 + 1;
+}
+
+bool ReadFile::is_seen(uint64_t page) const {
+    return (seen_[page / 64].load(std::memory_order_relaxed) >> (page % 64) & 1) != 0;
+}
+
+void ReadFile::set_seen(uint64_t page) const {
+    seen_[page / 64].fetch_or(1ULL << (page % 64), std::memory_order_relaxed);
+}
+
+void ReadFile::forget_checks() const {
+    for (size_t i = 0; i < seen_words(); ++i)
+        seen_[i].store(0, std::memory_order_relaxed);
+}
+
+uint64_t ReadFile::page_of(std::string_view value) const {
+    return static_cast<uint64_t>(value.data() - map_) / PAGE_BYTES;
+}
+
 Result<std::string_view> ReadFile::checked(std::string_view value) const {
     if (value.size() < 4) return make_error(Code::damaged, "{}: value too short", path_);
     const std::string_view body = value.substr(4);
-    std::atomic<uint64_t>* word = nullptr;
-    uint64_t bit = 0;
-    if (value.size() > LEAF_VALUE_BYTES_MAX && map_ != nullptr && value.data() > map_) {
-        const auto page = static_cast<uint64_t>(value.data() - map_) / PAGE_BYTES;
-        if (page < file_bytes_ / PAGE_BYTES) {
-            word = &seen_[page / 64];
-            bit = 1ULL << (page % 64);
-            if ((word->load(std::memory_order_relaxed) & bit) != 0) return body;
-        }
-    }
+    const bool is_large = value.size() > LEAF_VALUE_BYTES_MAX;
+    if (is_large && is_seen(page_of(value))) return body;
     if (crc32c(body) != get_le<uint32_t>(value.data()))
-        return make_error(Code::damaged, "{}: block CRC mismatch", path_);
-    if (word != nullptr) word->fetch_or(bit, std::memory_order_relaxed);
+        return make_error(Code::damaged, "{}: block CRC mismatch at page {}", path_, page_of(value));
+    if (is_large) set_seen(page_of(value));
     return body;
+}
+
+Status ReadFile::check_pages(std::string_view value) const {
+    if (page_crcs_ == nullptr || value.empty()) return {};
+    const uint64_t last = page_of(value.substr(value.size() - 1));
+    for (uint64_t page = page_of(value); page <= last; ++page) {
+        if (is_seen(page)) continue;
+        if (crc32c({map_ + page * PAGE_BYTES, PAGE_BYTES}) != get_le<uint32_t>(page_crcs_ + page * sizeof(uint32_t)))
+            return make_error(Code::damaged, "{}: CRC mismatch at page {}", path_, page);
+        set_seen(page);
+    }
+    return {};
 }
 
 // ---------------------------------------------------------------- cursor

@@ -65,12 +65,24 @@ class ReadFile {
     /// when it is seen for the first time.
     [[nodiscard]] Result<std::string_view> checked(std::string_view value) const;
 
+    /// For a value without a CRC of its own: verifies the pages that hold it, each once. Always succeeds in a file without page
+    /// checksums.
+    [[nodiscard]] Status check_pages(std::string_view value) const;
+    /// Makes both of the above verify everything again, after corruption was found in the open file.
+    void forget_checks() const;
+    /// The page on which a value of this file starts.
+    [[nodiscard]] uint64_t page_of(std::string_view value) const;
+
+    [[nodiscard]] std::string_view name() const { return std::string_view(path_).substr(path_.rfind('/') + 1); }
     [[nodiscard]] uint64_t file_bytes() const { return file_bytes_; }
     [[nodiscard]] const std::string& path() const { return path_; }
 
   private:
     static constexpr unsigned NO_TABLE = ~0U;
     ReadFile() = default;
+    [[nodiscard]] size_t seen_words() const;
+    [[nodiscard]] bool is_seen(uint64_t page) const;
+    void set_seen(uint64_t page) const;
     [[nodiscard]] Result<void*> acquire() const;
     void release(void* transaction) const;
 
@@ -81,7 +93,9 @@ class ReadFile {
     mutable std::mutex mutex_;         // guards pool_
     mutable std::vector<void*> pool_;  // idle read transactions (MDB_NOTLS); they never need to be renewed
     const char* map_ = nullptr;        // where page 0 lies, for numbering pages
-    mutable std::unique_ptr<std::atomic<uint64_t>[]> seen_;  // a bit a page: the large value that starts there is good
+    const char* page_crcs_ = nullptr;  // in the map; null in a file without page checksums
+    mutable std::unique_ptr<std::atomic<uint64_t>[]>
+        seen_;  // a bit a page: it, or the value that starts there, is good
 };
 
 }  // namespace belfry::kv
