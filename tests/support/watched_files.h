@@ -41,9 +41,13 @@ class WatchedFiles final : public FileSystem {
         return real_.sync_dir(directory);
     }
     Result<std::vector<std::string>> list(const std::string& directory) override { return real_.list(directory); }
-    Result<DiskSpace> space(const std::string& path) override { return real_.space(path); }
+    Result<DiskSpace> space(const std::string& path) override {
+        return free_bytes ? DiskSpace{*free_bytes, *free_bytes} : real_.space(path);
+    }
     Result<uint64_t> disk_usage(const std::string& path) override { return real_.disk_usage(path); }
     bool exists(const std::string& path) override { return real_.exists(path); }
+
+    std::optional<uint64_t> free_bytes;  // what `space` reports instead of the truth
 
   private:
     class WatchedFile final : public File {

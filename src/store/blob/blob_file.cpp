@@ -82,18 +82,24 @@ Status BlobFile::for_each(const std::function<Result<bool>(const kv::ReadFile::E
 Result<bool> BlobFile::has_any(const Wanted& wanted) const {
     bool found = false;
     TRY(for_each([&](const kv::ReadFile::Entry& entry) -> Result<bool> {
-        found = wanted(entry.value.substr(CRC_BYTES));
+        const Result<std::string_view> record = file_->checked(entry.value);
+        found = !record || wanted(*record);
         return !found;
     }));
     return found;
 }
 
-Status BlobFile::add_all(const Wanted& wanted, BlobRecords& to) const {
+Status BlobFile::add_all(const Wanted& wanted, const ReadContext& context, BlobRecords& to) const {
     return for_each([&](const kv::ReadFile::Entry& entry) -> Result<bool> {
-        if (wanted(entry.value.substr(CRC_BYTES)))
-            keep_newest(to, entry.key, TRY(file_->checked(entry.value).context("{}", name_)));
+        const Result<std::string_view> record = file_->checked(entry.value);
+        if (!record) TRY(context.skip(name_, fmt::format("page {}", file_->page_of(entry.value)), record.error()));
+        if (record && wanted(*record)) keep_newest(to, entry.key, *record);
         return true;
     });
+}
+
+Status check_blob_values(const std::string& path, const kv::Pace& pace, kv::Findings& out) {
+    return kv::check_tables(path, {TABLES[BLOB]}, pace, out);
 }
 
 Status write_blob_file(const std::string& directory, const BlobRecords& records, FileEntry& entry) {

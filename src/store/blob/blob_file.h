@@ -3,7 +3,9 @@
 #include "base/result.h"
 #include "model/span.h"
 #include "store/kv/read_file.h"
+#include "store/kv/verify.h"
 #include "store/shelf/manifest.h"
+#include "store/shelf/read_context.h"
 
 #include <functional>
 #include <map>
@@ -41,13 +43,14 @@ class BlobFile {
                                                                       const std::string& name);
 
     [[nodiscard]] const std::string& name() const { return name_; }
+    [[nodiscard]] const kv::ReadFile& kv() const { return *file_; }
     /// Records are valid as long as this.
     [[nodiscard]] Result<std::optional<std::string_view>> find(std::string_view id) const;
     [[nodiscard]] Status add_ids_of(const model::TraceId& trace_id, std::set<std::string>& ids) const;
-    /// It gets records whose checksum is not yet looked at.
     using Wanted = std::function<bool(std::string_view record)>;
+    /// A corrupt record counts, because it may be wanted.
     [[nodiscard]] Result<bool> has_any(const Wanted& wanted) const;
-    [[nodiscard]] Status add_all(const Wanted& wanted, BlobRecords& to) const;
+    [[nodiscard]] Status add_all(const Wanted& wanted, const ReadContext& context, BlobRecords& to) const;
 
   private:
     [[nodiscard]] Status for_each(const std::function<Result<bool>(const kv::ReadFile::Entry& entry)>& visit) const;
@@ -55,6 +58,9 @@ class BlobFile {
     std::string name_;
     std::shared_ptr<const kv::ReadFile> file_;
 };
+
+/// A `kv::CheckValues`.
+[[nodiscard]] Status check_blob_values(const std::string& path, const kv::Pace& pace, kv::Findings& out);
 
 /// Writes `directory/entry.name` and fills in how much is in it. There are records.
 [[nodiscard]] Status write_blob_file(const std::string& directory, const BlobRecords& records, FileEntry& entry);

@@ -19,7 +19,6 @@ struct BlobHead {
     std::atomic<uint64_t> count{0};
     std::atomic<uint64_t> memory_bytes{0};
     std::atomic<int64_t> newest_ms{std::numeric_limits<int64_t>::min()};
-    uint64_t covered_offset = 0;  // of one that is ended: all records below are here or in files
 };
 
 }  // namespace belfry::store

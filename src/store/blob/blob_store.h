@@ -48,12 +48,16 @@ class BlobStore : public Store {
 
     /// The blob is valid until `visit` returns; its error is the caller's.
     using Visit = std::function<Status(const codec::BlobRecord& blob)>;
-    /// The one that came last under that key; `not_found` when there is none.
-    [[nodiscard]] virtual Status find(std::string_view tenant, std::string_view key, const Visit& visit) const = 0;
+    /// The one that came last under that key; `not_found` when there is none, and `damaged` when it is corrupt.
+    [[nodiscard]] virtual Status find(std::string_view tenant,
+                                      std::string_view key,
+                                      const Visit& visit,
+                                      const ReadContext& context = {}) const = 0;
     /// Those that came with the trace's id, each once, in no order.
     [[nodiscard]] virtual Status of_trace(std::string_view tenant,
                                           const model::TraceId& trace_id,
-                                          const Visit& visit) const = 0;
+                                          const Visit& visit,
+                                          const ReadContext& context = {}) const = 0;
 
     [[nodiscard]] virtual BlobStoreStatus status() const = 0;
     [[nodiscard]] StoreStatus store_status() const final { return status(); }  // NOLINT(cppcoreguidelines-slicing)

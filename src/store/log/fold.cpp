@@ -1,8 +1,6 @@
 #include "base/bytes.h"
 #include "base/hash.h"
-#include "base/log.h"
 #include "base/time_units.h"
-#include "store/log/stats.h"
 #include "store/log/store_impl.h"
 #include "store/shelf/folding.h"
 
@@ -13,11 +11,10 @@ namespace {
 
 constexpr int PART_LEVEL = 3;
 constexpr int64_t MS_NS = 1'000'000;
-constexpr int64_t LOOK_MS = 1'000;  // how often, at the newest lines during a merge
 /// Blocks with so much of the text that one should have are taken over as they are.
 constexpr uint64_t WHOLE_PART = 2;
 
-using Files = std::vector<std::shared_ptr<const LogFile>>;
+using Files = LogView::Files;
 
 /// A block of a stream in one of the files.
 struct BlockRef {
@@ -52,13 +49,16 @@ StreamBlocks blocks_of(const Files& files, std::string_view tenant_name) {
 /// Puts the lines of one stream after another into the parts of their days.
 class LogStoreImpl::PartWriter {
   public:
-    /// All outlive this. `others`: see write_parts.
-    PartWriter(LogStoreImpl& store, const LogManifest& erased, Manifest& others)
+    /// All outlive this. `before`: the manifest that names the inputs.
+    PartWriter(LogStoreImpl& store, const LogManifest& before, Compaction& job)
         : store_(store),
-          erased_(erased),
-          manifest_(others),
+          erased_(before),
+          job_(job),
+          others_(before.files),
           today_(day_of(store.clock_.now_ms())),
-          blocks_(PART_LEVEL, true) {}
+          blocks_(PART_LEVEL, true) {
+        std::erase_if(others_, [&](const FileEntry& file) { return job.inputs().contains(file.name); });
+    }
 
     void begin_tenant(std::string_view tenant) { tenant_ = tenant; }
     void end_tenant() {
@@ -77,20 +77,27 @@ class LogStoreImpl::PartWriter {
         if (summary.end_ns < kept_from_ns_ || erased.contain_all(summary.begin_ns, summary.end_ns)) return {};
         const DaySpan days = days_of(summary.end_ns);
         const bool is_changed = summary.begin_ns < kept_from_ns_ || !erased.empty();
-        const std::string_view bytes = TRY(block.file->block(block.place));
+        const auto skip = [&](const Error& error) {
+            return job_.reading().skip(block.file->name(), LogFile::describe(block.place), error);
+        };
+        const Result<std::string_view> read = block.file->block(block.place);
+        if (!read) return skip(read.error());
+        const std::string_view bytes = *read;
         learn_size(summary, bytes.size());
-        if (!is_changed && summary.text_bytes >= text_bytes_ / WHOLE_PART &&
-            day_of_line(summary.begin_ns) >= days.first) {
+        const bool is_copied = !is_changed && summary.text_bytes >= text_bytes_ / WHOLE_PART &&
+                               day_of_line(summary.begin_ns) >= days.first;
+        // A block whose index is corrupt is encoded again, which rebuilds the index.
+        if (std::optional<BlockWords> words = is_copied ? TRY(words_of(block)) : std::nullopt) {
             TRY(flush());
             block_.summary = summary;
-            block_.words = TRY(words_of(block));
+            block_.words = *std::move(words);
             block_.bytes.clear();
             put_le(block_.bytes, crc32c(bytes));
             block_.bytes += bytes;
             return write(days);
         }
         auto lines = std::make_unique<model::LogLines>();
-        TRY(read_line_block(bytes, *lines).context("{}", block.file->name()));
+        if (const Status decoded = read_line_block(bytes, *lines); !decoded) return skip(decoded.error());
         for (const model::LogLines::Line& line : lines->lines) {
             if (line.time_ns < kept_from_ns_ || erased.contain(line.time_ns)) continue;
             waiting_.push_back({lines.get(), &line});
@@ -108,17 +115,16 @@ class LogStoreImpl::PartWriter {
         }
         return {};
     }
-    [[nodiscard]] Result<std::vector<FileEntry>> finish() {
-        std::vector<FileEntry> out;
+    [[nodiscard]] Status finish() {
         for (auto& [first_day, part] : parts_) {
             store_.shelf_.crash_point("part.before_sync");
-            log_stats::bytes_written.add(TRY(part.writer->finish(part.entry)));
+            (void)TRY(part.writer->finish(part.entry));
             store_.shelf_.crash_point("part.written");
             part.entry.max_ms = std::min(part.newest_ns / MS_NS, store_.clock_.now_ms());
             part.entry.min_ms = std::min(part.oldest_ns / MS_NS, part.entry.max_ms);
-            out.push_back(part.entry);
+            job_.add(part.entry);
         }
-        return out;
+        return {};
     }
 
   private:
@@ -134,7 +140,7 @@ class LogStoreImpl::PartWriter {
     /// What claims to be of the future is kept with today's.
     [[nodiscard]] int32_t day_of_line(int64_t time_ns) const { return std::min(day_of(time_ns / MS_NS), today_); }
     [[nodiscard]] DaySpan days_of(int64_t time_ns) const {
-        return store::days_of(day_of_line(time_ns), manifest_.files, store_.options_.config.retention_ms);
+        return store::days_of(day_of_line(time_ns), others_, store_.options_.config.retention_ms);
     }
 
     [[nodiscard]] Result<Part*> part_of(const DaySpan& days) {
@@ -142,7 +148,7 @@ class LogStoreImpl::PartWriter {
         if (!part.writer) {
             FileEntry& entry = part.entry;
             entry.kind = FileKind::part;
-            entry.seq = manifest_.next_seq++;
+            entry.seq = job_.new_seq();
             entry.first_day = days.first;
             entry.last_day = days.last;
             entry.rules = store_.rules_due(days.last);
@@ -156,13 +162,17 @@ class LogStoreImpl::PartWriter {
         return &part;
     }
 
-    [[nodiscard]] Result<BlockWords> words_of(const BlockRef& block) {
+    /// Nothing if the index is corrupt.
+    [[nodiscard]] Result<std::optional<BlockWords>> words_of(const BlockRef& block) {
         auto found = letters_.find(block.file);
-        if (found == letters_.end()) {
-            LogFile::StreamLetters read = TRY(block.file->letters_by_block(block.place.tenant, block.place.stream));
-            found = letters_.emplace(block.file, std::move(read)).first;
-        }
-        return block.file->words(block.place, found->second);
+        if (found == letters_.end())
+            found = letters_.emplace(block.file, block.file->letters_by_block(block.place.tenant, block.place.stream))
+                        .first;
+        const Result<LogFile::StreamLetters>& letters = found->second;
+        Result<BlockWords> words = letters ? block.file->words(block.place, *letters) : letters.error();
+        if (words) return std::optional(*std::move(words));
+        if (!is_corruption(words.error())) return std::move(words).error();
+        return std::optional<BlockWords>();
     }
 
     /// Puts `block_` into the part of these days.
@@ -205,27 +215,29 @@ class LogStoreImpl::PartWriter {
 
     LogStoreImpl& store_;
     const LogManifest& erased_;
-    Manifest& manifest_;
+    Compaction& job_;
+    std::vector<FileEntry> others_;  // the files that stay
     const int32_t today_;
     LineBlockWriter blocks_;
     LineBlockWriter::Output block_;
     std::string tenant_;
     std::string labels_;
     int64_t kept_from_ns_ = INT64_MIN;
-    std::map<int32_t, Part> parts_;                             // by first day
-    size_t text_bytes_ = BLOCK_TEXT_BYTES;                      // that the next block of the stream should have
-    std::map<const LogFile*, LogFile::StreamLetters> letters_;  // of the current stream, by input file
+    std::map<int32_t, Part> parts_;                                     // by first day
+    size_t text_bytes_ = BLOCK_TEXT_BYTES;                              // that the next block of the stream should have
+    std::map<const LogFile*, Result<LogFile::StreamLetters>> letters_;  // of the current stream, by input file
     std::vector<LineBlockWriter::Line> waiting_;
     uint64_t waiting_bytes_ = 0;
     std::vector<std::unique_ptr<model::LogLines>> held_;  // those that wait
 };
 
-Result<std::vector<FileEntry>> LogStoreImpl::write_parts(const Files& inputs, const LogView& view, Manifest& others) {
+Status LogStoreImpl::write_parts(const LogView& view, Compaction& job) {
+    const Files inputs = view.select(job.inputs());
     std::set<std::string> tenants;
     for (const auto& file : inputs)
         for (const LogFile::Tenant& tenant : file->tenants())
             tenants.insert(tenant.name);
-    PartWriter writer(*this, view.manifest, others);
+    PartWriter writer(*this, view.manifest, job);
     const int64_t now_ms = kept_now_ms();
     const int64_t oldest_ns = ns_of_ms(now_ms - options_.config.retention_ms);
     for (const std::string& tenant : tenants) {
@@ -235,7 +247,7 @@ Result<std::vector<FileEntry>> LogStoreImpl::write_parts(const Files& inputs, co
             writer.begin_stream(labels, std::max(oldest_ns, kept_from_ns(tenant, stream, now_ms)));
             for (const BlockRef& block : blocks) {
                 TRY(writer.add(block));
-                look_at_newest();
+                TRY(job.checkpoint());
             }
             TRY(writer.end_stream());
         }
@@ -244,53 +256,19 @@ Result<std::vector<FileEntry>> LogStoreImpl::write_parts(const Files& inputs, co
     return writer.finish();
 }
 
-// A fold may take minutes, in which more lines come than may be held in memory.
-void LogStoreImpl::look_at_newest() {
-    const int64_t now_ms = clock_.monotonic_ms();
-    if (now_ms - last_look_ms_ < LOOK_MS) return;
-    last_look_ms_ = now_ms;
-    Status shown_elsewhere;  // among the troubles
-    seal_if_due(shown_elsewhere);
-    housekeeping_.show(merging_, 0);
-}
-
 Status LogStoreImpl::merge_files(const std::set<std::string>& names, std::string_view work) {
-    shelf_.crash_point(fmt::format("{}.begin", work));
     const std::shared_ptr<const LogView> v = shelf_.view();
-    Files inputs;
-    for (const auto& file : v->files)
-        if (names.contains(file->name())) inputs.push_back(file);
-    LogManifest others = v->manifest;
-    others.leave_out(names);
-    merging_ = std::string(work) + " lines";
-    housekeeping_.show(merging_, 0);
-    auto parts = write_parts(inputs, *v, others);
-    housekeeping_.show("", 0);
-    if (!parts) {
-        const std::lock_guard lock(work_mutex_);
-        TRY(shelf_.leave_out_damaged(parts.error()));
-        return std::move(parts).error().context("{}", merging_);
-    }
-    Files opened;
-    for (const FileEntry& part : *parts)
-        opened.push_back(TRY(LogFile::open(shelf_.directory(), part.name)));
-    const std::lock_guard lock(work_mutex_);
-    LogView next = *shelf_.view();  // with what was sealed and erased meanwhile
-    next.manifest.inherit(v->manifest, names, *parts);
-    next.leave_out(names);
-    next.manifest.next_seq = std::max(next.manifest.next_seq, others.next_seq);
-    next.files.insert(next.files.end(), opened.begin(), opened.end());
-    next.manifest.files.insert(next.manifest.files.end(), parts->begin(), parts->end());
-    return shelf_.publish(std::move(next), names, work);
+    const auto write = [&](Compaction& job) -> Status {
+        TRY(job.take(v->manifest.files, names));
+        return write_parts(*v, job);
+    };
+    return replace_files(work, write, [&](LogView& next, const Compaction& job) {
+        next.manifest.inherit(v->manifest, names, job.outputs());
+    });
 }
 
-Status LogStoreImpl::fold(bool everything) {
-    const std::set<std::string> names = files_to_fold(shelf_.view()->manifest.files, everything, part_bytes_max());
-    const int64_t start_ns = clock_.monotonic_ns();
-    if (!names.empty()) TRY(merge_files(names, "fold"));
-    last_fold_ms_ = clock_.monotonic_ms();
-    log_stats::fold_seconds.observe_ns(clock_.monotonic_ns() - start_ns);
-    return {};
+Status LogStoreImpl::merge(bool everything) {
+    return merge_files(files_to_fold(shelf_.view()->manifest.files, everything, part_bytes_max()), "fold");
 }
 
 // ---------------------------------------------------------------- rules of keeping, deletions
@@ -308,9 +286,12 @@ uint64_t LogStoreImpl::rules_due(int32_t last_day) const {
     return due.empty() ? 0 : hash64(due);
 }
 
-Status LogStoreImpl::rewrite_due() {
-    const std::shared_ptr<const LogView> v = shelf_.view();
-    if (!v->manifest.erasures.empty()) return rewrite_erased();
+Status LogStoreImpl::rewrite(bool all) {
+    std::shared_ptr<const LogView> v = shelf_.view();
+    for (; !v->manifest.erasures.empty(); v = shelf_.view()) {
+        TRY(rewrite_erased(*v));
+        if (!all) return {};
+    }
     if (options_.config.retention_rules.empty()) return {};
     for (const FileEntry& f : v->manifest.files) {
         if (!is_in_span(f.kind)) continue;
@@ -320,13 +301,10 @@ Status LogStoreImpl::rewrite_due() {
     return {};
 }
 
-Status LogStoreImpl::rewrite_erased() {
-    const std::shared_ptr<const LogView> v = shelf_.view();
-    const std::set<std::string>& concerned = v->manifest.erasures.front().files;
-    const bool has_seal = std::any_of(v->manifest.files.begin(), v->manifest.files.end(), [&](const FileEntry& f) {
-        return f.kind == FileKind::seal && concerned.contains(f.name);
-    });
-    return has_seal ? fold(false) : merge_files({*concerned.begin()}, "erase");
+Status LogStoreImpl::rewrite_erased(const LogView& view) {
+    const std::set<std::string>& concerned = view.manifest.erasures.front().files;
+    const bool has_seal = std::any_of(concerned.begin(), concerned.end(), is_flushed);
+    return has_seal ? compact_flushed(false) : merge_files({*concerned.begin()}, "erase");
 }
 
 // A deletion stands in the log and erases what stands before it. When it is applied the head is sealed, so that all it
@@ -334,8 +312,8 @@ Status LogStoreImpl::rewrite_erased() {
 // without it. Until a later seal covers the record, a crash only means that this is done once more.
 Status LogStoreImpl::erase(std::string_view tenant, const model::LogScan& scan, uint64_t offset) {
     if (offset < applied_offset()) return {};
-    const std::lock_guard lock(work_mutex_);
-    TRY(seal_now());
+    const std::lock_guard lock(flush_mutex_);
+    TRY(flush());
     shelf_.crash_point("erase.sealed");
     LogErasure erasure{offset, std::string(tenant), {scan.streams, scan.from_ns, scan.to_ns}, {}};
     LogView next = *shelf_.view();
@@ -357,7 +335,7 @@ Status LogStoreImpl::erase(std::string_view tenant, const model::LogScan& scan, 
         shelf_.crash_point("erase.published");
     }
     const std::lock_guard write_lock(write_mutex_);
-    applied_offset_.store(offset + 1, std::memory_order_release);
+    set_applied(offset);
     return {};
 }
 

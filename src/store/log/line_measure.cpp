@@ -5,6 +5,8 @@
 namespace belfry::store {
 namespace {
 
+constexpr uint64_t ROW_BYTES = 36;  // of a line in model::LogColumns
+
 /// Numbers of the groups of lines that are seen whole, among those that are known.
 class GroupNumbers {
   public:
@@ -25,6 +27,13 @@ class GroupNumbers {
 }  // namespace
 
 Status LineScan::read_columns(const Part& part, size_t turn, model::LogColumns& out) const {
+    const Status read = read_block(part, turn, out);
+    if (read) return {};
+    out = {};
+    return skip(part, read.error());
+}
+
+Status LineScan::read_block(const Part& part, size_t turn, model::LogColumns& out) const {
     const std::string_view bytes = TRY(bytes_of(part));
     if (bytes.empty()) return read_columns(part, part.pieces, out);
     if (scan_.judge != nullptr)
@@ -172,8 +181,12 @@ Status LineScan::read_round(std::span<const Part> parts, std::span<model::LogCol
 Status LineScan::measure(const LogStore::VisitExtent& visit) {
     TRY(find_parts());
     std::vector<model::LogColumns> read(PARTS_A_ROUND);
-    for (size_t begin = 0; begin < parts_.size(); begin += PARTS_A_ROUND) {
-        const auto round = std::span<const Part>(parts_).subspan(begin, std::min(parts_.size() - begin, PARTS_A_ROUND));
+    for (size_t begin = 0, end = 0; begin < parts_.size(); begin = end) {
+        uint64_t bytes = 0;
+        for (; end < parts_.size() && end - begin < PARTS_A_ROUND && bytes <= context_.buffer_bytes_max(); ++end)
+            bytes += is_known(parts_[end]) ? 0 : parts_[end].lines * ROW_BYTES;
+        TRY(memory_.grow_to(parts_.size() * sizeof(Part) + bytes));
+        const auto round = std::span<const Part>(parts_).subspan(begin, end - begin);
         TRY(read_round(round, read));
         for (size_t i = 0; i < round.size(); ++i)
             TRY(is_known(round[i]) ? measure_known(round[i], visit) : measure_read(round[i], read[i], visit));

@@ -4,16 +4,19 @@
 
 namespace belfry::store {
 
-LineScan::LineScan(const LogSources& sources,
+LineScan::LineScan(const LogView& sources,
                    std::string_view tenant,
                    const model::LogScan& scan,
                    const KeptFrom& kept_from,
-                   const LogStore::Meter& meter)
+                   const LogStore::Meter& meter,
+                   const ReadContext& context)
     : sources_(sources),
       tenant_(tenant),
       scan_(scan),
       kept_from_(kept_from),
       meter_(meter),
+      context_(context),
+      memory_(context),
       by_parts_(scan.judge ? PARTS_A_ROUND / PARTS_A_TURN : 0) {
     for (auto& one : by_parts_)
         one = scan.judge->by_parts();
@@ -44,12 +47,13 @@ Status LineScan::check_fields(const LogFile& file,
                               std::vector<uint8_t>& blocks) const {
     for (const WantedField& one : fields_) {
         if (!labels.get(one.field->name).empty()) continue;
-        const std::vector<uint8_t> with_words = TRY(file.blocks_with(stream.tenant, stream.stream, one.words, blocks));
+        const std::vector<uint8_t> with_words =
+            TRY(file.blocks_with(stream.tenant, stream.stream, one.words, blocks, context_));
         if (with_words == blocks) continue;
         for (size_t i = 0; i < blocks.size(); ++i)
             if (with_words[i] != 0) blocks[i] = 0;
         // a character may be written as \u0061
-        blocks = TRY(file.blocks_with(stream.tenant, stream.stream, words_of_escape(), std::move(blocks)));
+        blocks = TRY(file.blocks_with(stream.tenant, stream.stream, words_of_escape(), std::move(blocks), context_));
         for (size_t i = 0; i < blocks.size(); ++i)
             blocks[i] |= with_words[i];
     }
@@ -102,7 +106,7 @@ Status LineScan::find_blocks(const LogFile& file, const LogFile::Tenant& tenant)
             may_match.push_back(is_in_range(block) ? 1 : 0);
         const bool has_some = std::find(may_match.begin(), may_match.end(), 1) != may_match.end();
         if (!has_some || !matches(labels)) continue;
-        may_match = TRY(file.blocks_with(number, s, wanted_, std::move(may_match)));
+        may_match = TRY(file.blocks_with(number, s, wanted_, std::move(may_match), context_));
         TRY(check_fields(file, {number, s, 0}, labels, may_match));
         for (uint32_t b = 0; b < stream.blocks.size(); ++b) {
             if (may_match[b] == 0) continue;
@@ -147,7 +151,7 @@ Status LineScan::find_parts() {
         if (const LogFile::Tenant* tenant = file->find_tenant(tenant_)) TRY(find_blocks(*file, *tenant));
     for (const auto& epoch : sources_.epochs)
         find_in_head(*epoch);
-    return {};
+    return memory_.grow_to(parts_.size() * sizeof(Part));
 }
 
 bool LineScan::is_wanted(const Part& part, const model::LogLines::Line& line, int64_t from_ns) const {
@@ -170,35 +174,72 @@ Result<std::vector<LineScan::Verdict>> LineScan::judge(const Part& part, std::st
     return out;
 }
 
-Status LineScan::open(Part& part) {
-    part.open = std::make_unique<OpenLines>();
+Status LineScan::skip(const Part& part, const Error& error) const {
+    return part.file ? context_.skip(part.file->name(), LogFile::describe(part.place), error) : error;
+}
+
+Status LineScan::decode(Part& part, std::string_view bytes, int64_t from_ns) {
     OpenLines& open = *part.open;
-    const int64_t from_ns = std::max(scan_.from_ns, kept_from_(part.stream));
-    if (const std::string_view bytes = TRY(bytes_of(part)); !bytes.empty()) {
-        if (meter_) TRY(meter_(part.lines, bytes.size()));
-        std::vector<Verdict> verdicts;
-        if (scan_.judge != nullptr) {
-            verdicts = TRY(judge(part, bytes, 0));
-            if (std::all_of(verdicts.begin(), verdicts.end(), is_unwanted)) return {};
-        }
-        TRY(read_line_block(bytes, open.block).context("{}", name_of(part)));
-        for (size_t i = 0; i < open.block.lines.size(); ++i) {
-            const model::LogLines::Line& line = open.block.lines[i];
-            const bool is_judged = verdicts.empty() || !is_unwanted(verdicts[i]);
-            if (is_judged && is_wanted(part, line, from_ns)) open.lines.push_back({&open.block, &line});
-        }
-        return {};
+    std::vector<Verdict> verdicts;
+    if (scan_.judge != nullptr) {
+        verdicts = TRY(judge(part, bytes, 0));
+        if (std::all_of(verdicts.begin(), verdicts.end(), is_unwanted)) return {};
     }
-    for (const LogEpoch::Piece& piece : part.pieces)
-        for (const model::LogLines::Line& line : piece.lines())
-            if (is_wanted(part, line, from_ns)) open.lines.push_back({piece.request.get(), &line});
-    std::stable_sort(open.lines.begin(), open.lines.end(),
-                     [](const auto& a, const auto& b) { return a.line->time_ns < b.line->time_ns; });
+    TRY(read_line_block(bytes, open.block).context("{}", name_of(part)));
+    for (size_t i = 0; i < open.block.lines.size(); ++i) {
+        const model::LogLines::Line& line = open.block.lines[i];
+        const bool is_judged = verdicts.empty() || !is_unwanted(verdicts[i]);
+        if (is_judged && is_wanted(part, line, from_ns)) open.lines.push_back({&open.block, &line});
+    }
     return {};
 }
 
-bool LineScan::give(const Part& part, size_t line, const LogStore::Visit& visit) {
-    const LineBlockWriter::Line& found = part.open->lines[line];
+Status LineScan::open(Part& part, bool newest_first) {
+    part.open = std::make_unique<OpenLines>();
+    OpenLines& open = *part.open;
+    const int64_t from_ns = std::max(scan_.from_ns, kept_from_(part.stream));
+    if (const Result<std::string_view> bytes = bytes_of(part); !bytes) {
+        TRY(skip(part, bytes.error()));
+    } else if (!bytes->empty()) {
+        if (meter_) TRY(meter_(part.rest ? 0 : part.lines, bytes->size()));
+        if (const Status decoded = decode(part, *bytes, from_ns); !decoded) TRY(skip(part, decoded.error()));
+    } else {
+        for (const LogEpoch::Piece& piece : part.pieces)
+            for (const model::LogLines::Line& line : piece.lines())
+                if (is_wanted(part, line, from_ns)) open.lines.push_back({piece.request.get(), &line});
+        std::stable_sort(open.lines.begin(), open.lines.end(),
+                         [](const auto& a, const auto& b) { return a.line->time_ns < b.line->time_ns; });
+    }
+    if (newest_first) std::reverse(open.lines.begin(), open.lines.end());
+    if (part.rest) open.skip_to(*part.rest, newest_first);
+    part.rest.reset();
+    open_bytes_ += open.memory_bytes();
+    return memory_.grow_to(parts_.size() * sizeof(Part) + open_bytes_);
+}
+
+void LineScan::close(Part& part) {
+    open_bytes_ -= part.open->memory_bytes();
+    part.open = nullptr;
+}
+
+// The blocks of many streams overlap in time, and mostly the query ends before it needs more of each than its first lines.
+void LineScan::shrink_open_parts() {
+    const auto is_decoded = [](const Part& part) { return part.open != nullptr && part.summary != nullptr; };
+    const auto count = static_cast<uint64_t>(std::count_if(parts_.begin(), parts_.end(), is_decoded));
+    for (Part& part : parts_) {
+        if (!is_decoded(part)) continue;
+        const uint64_t share_bytes = context_.buffer_bytes_max() / 2 / count;
+        if (part.open->memory_bytes() <= share_bytes) continue;
+        std::unique_ptr<OpenLines> window = part.open->window(share_bytes, part.rest);
+        close(part);
+        open_bytes_ += window->memory_bytes();
+        part.open = std::move(window);
+    }
+    shrunk_bytes_ = open_bytes_;
+}
+
+bool LineScan::give_next(Part& part, const LogStore::Visit& visit) {
+    const LineBlockWriter::Line& found = part.open->lines[part.open->next++];
     return visit({part.stream, found.line->time_ns, found.line->text, found.of->metadata_of(*found.line)});
 }
 
@@ -206,10 +247,10 @@ Status LineScan::run(model::LogOrder order, const LogStore::Visit& visit) {
     TRY(find_parts());
     if (order != model::LogOrder::any) return run_ordered(order == model::LogOrder::newest_first, visit);
     for (Part& part : parts_) {
-        TRY(open(part));
-        for (size_t i = 0; i < part.open->lines.size(); ++i)
-            if (!give(part, i, visit)) return {};
-        part.open.reset();
+        TRY(open(part, false));
+        while (part.open->has_next())
+            if (!give_next(part, visit)) return {};
+        close(part);
     }
     return {};
 }
@@ -232,20 +273,20 @@ Status LineScan::run_ordered(bool newest_first, const LogStore::Visit& visit) {
         waiting.pop();
         Part& part = parts_[number];
         if (!part.open) {
-            TRY(open(part));
-            part.left = part.open->lines.size();
+            // What cannot shrink must not cause another pass for each block.
+            if (open_bytes_ > std::max(context_.buffer_bytes_max(), shrunk_bytes_ + context_.buffer_bytes_max() / 2))
+                shrink_open_parts();
+            TRY(open(part, newest_first));
         }
-        const size_t count = part.open->lines.size();
-        const auto next = [&] { return newest_first ? part.left - 1 : count - part.left; };
-        const auto is_first = [&] {
-            return waiting.empty() || !comes_later({part.open->lines[next()].line->time_ns, number}, waiting.top());
-        };
-        for (; part.left > 0 && is_first(); --part.left)
-            if (!give(part, next(), visit)) return {};
-        if (part.left > 0)
-            waiting.push({part.open->lines[next()].line->time_ns, number});
-        else
-            part.open = nullptr;
+        const OpenLines& lines = *part.open;
+        while (lines.has_next() && (waiting.empty() || !comes_later({lines.next_ns(), number}, waiting.top())))
+            if (!give_next(part, visit)) return {};
+        if (lines.has_next()) {
+            waiting.push({lines.next_ns(), number});
+            continue;
+        }
+        close(part);
+        if (part.rest) waiting.push({part.rest->time_ns, number});
     }
     return {};
 }

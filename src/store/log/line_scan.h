@@ -5,6 +5,8 @@
 #include "store/log/log_file.h"
 #include "store/log/log_manifest.h"
 #include "store/log/log_store.h"
+#include "store/log/open_lines.h"
+#include "store/shelf/file_view.h"
 
 #include <cstdint>
 #include <functional>
@@ -14,30 +16,19 @@
 
 namespace belfry::store {
 
-/// What a reader sees of the store, oldest first.
-struct LogSources {
-    LogManifest manifest;
-    std::vector<std::shared_ptr<const LogFile>> files;
-    std::vector<std::shared_ptr<const LogEpoch>> epochs;
-};
-
-/// Lines of one stream by time, with what keeps their bytes.
-struct OpenLines {
-    model::LogLines block;                                         // of a file
-    std::vector<std::shared_ptr<const model::LogLines>> requests;  // of the head
-    std::vector<LineBlockWriter::Line> lines;
-};
+using LogView = FileView<LogEpoch, LogFile, LogManifest>;
 
 /// Finds the lines of one scan; one thread. All arguments outlive it.
 class LineScan {
   public:
     /// The oldest time that is still kept of a stream.
     using KeptFrom = std::function<int64_t(model::LabelsView stream)>;
-    LineScan(const LogSources& sources,
+    LineScan(const LogView& sources,
              std::string_view tenant,
              const model::LogScan& scan,
              const KeptFrom& kept_from,
-             const LogStore::Meter& meter);
+             const LogStore::Meter& meter,
+             const ReadContext& context);
 
     [[nodiscard]] Status run(model::LogOrder order, const LogStore::Visit& visit);
     [[nodiscard]] Status measure(const LogStore::VisitExtent& visit);
@@ -57,7 +48,8 @@ class LineScan {
         const LineBlockSummary* summary = nullptr;  // of a block
         ErasedTimes erased;                         // of a block in a file
         std::unique_ptr<OpenLines> open;
-        size_t left = 0;  // of its lines, in an ordered run
+        /// In an ordered run: where to decode the block again after `open`, which was cut short.
+        std::optional<OpenLines::Rest> rest;
     };
     [[nodiscard]] Status find_parts();
     [[nodiscard]] Status find_blocks(const LogFile& file, const LogFile::Tenant& tenant);
@@ -81,7 +73,14 @@ class LineScan {
     [[nodiscard]] static std::string name_of(const Part& part);
     /// The bytes of a block behind its CRC; nothing for lines that are in none.
     [[nodiscard]] static Result<std::string_view> bytes_of(const Part& part);
-    [[nodiscard]] Status open(Part& part);
+    /// Succeeds if the error is corruption of the part's block and the scan may go on without it.
+    [[nodiscard]] Status skip(const Part& part, const Error& error) const;
+    /// Finds its wanted lines, in the order in which they are given.
+    [[nodiscard]] Status open(Part& part, bool newest_first);
+    [[nodiscard]] Status decode(Part& part, std::string_view bytes, int64_t from_ns);
+    void close(Part& part);
+    /// Cuts the open blocks down to their next lines, so that they take half of the buffer together.
+    void shrink_open_parts();
 
     // Parts are read in turns, each by one thread with a judge of its own, which knows texts from the parts before.
     static constexpr size_t PARTS_A_TURN = 8;
@@ -101,6 +100,7 @@ class LineScan {
                                       const LogStore::VisitExtent& visit) const;
     /// The wanted lines in numbers; some may lie out of the range.
     [[nodiscard]] Status read_columns(const Part& part, size_t turn, model::LogColumns& out) const;
+    [[nodiscard]] Status read_block(const Part& part, size_t turn, model::LogColumns& out) const;
     [[nodiscard]] Status read_judged(const Part& part,
                                      std::string_view bytes,
                                      size_t turn,
@@ -113,14 +113,18 @@ class LineScan {
                                          std::span<const LinePeriod> periods,
                                          const LogStore::VisitExtent& visit) const;
     [[nodiscard]] bool is_wanted(const Part& part, const model::LogLines::Line& line, int64_t from_ns) const;
-    [[nodiscard]] static bool give(const Part& part, size_t line, const LogStore::Visit& visit);
+    [[nodiscard]] static bool give_next(Part& part, const LogStore::Visit& visit);
     [[nodiscard]] Status run_ordered(bool newest_first, const LogStore::Visit& visit);
 
-    const LogSources& sources_;
+    const LogView& sources_;
     const std::string_view tenant_;
     const model::LogScan& scan_;
     const KeptFrom& kept_from_;
     const LogStore::Meter& meter_;
+    const ReadContext& context_;
+    HeldMemory memory_;
+    uint64_t open_bytes_ = 0;                                           // of the parts that are open
+    uint64_t shrunk_bytes_ = 0;                                         // what the last shrinking left of that
     std::vector<std::unique_ptr<model::LineJudge::ByParts>> by_parts_;  // by turn; empty: there is no judge
     WantedWords wanted_;
     std::vector<WantedField> fields_;

@@ -192,10 +192,15 @@ Result<LogFile::StreamLetters> LogFile::letters_by_block(uint32_t tenant, uint32
     return out;
 }
 
+Result<std::string_view> LogFile::filter(const Place& place) const {
+    const std::string_view bytes = TRY(file_->get(WORDS, key_of(place.tenant, place.stream, place.block))).value_or("");
+    TRY(file_->check_pages(bytes));
+    return bytes;
+}
+
 Result<BlockWords> LogFile::words(const Place& place, const StreamLetters& of_stream) const {
-    const auto filter = TRY(file_->get(WORDS, key_of(place.tenant, place.stream, place.block)));
     BlockWords out;
-    if (filter) out.filter = *filter;
+    out.filter = TRY(filter(place));
     out.is_complete = !has(of_stream.incomplete, place.block);
     for (const uint32_t index : of_stream.of_block[place.block])
         out.letters.push_back(of_stream.runs[index]);
@@ -205,10 +210,13 @@ Result<BlockWords> LogFile::words(const Place& place, const StreamLetters& of_st
 Result<std::vector<uint8_t>> LogFile::blocks_with(uint32_t tenant,
                                                   uint32_t stream,
                                                   const WantedWords& wanted,
-                                                  std::vector<uint8_t> blocks) const {
-    LetterTable table;
-    if (!wanted.letters.empty()) {
-        table = TRY(letters(tenant, stream));
+                                                  std::vector<uint8_t> blocks,
+                                                  const ReadContext& context) const {
+    const Result<LetterTable> read = wanted.letters.empty() ? LetterTable() : letters(tenant, stream);
+    if (!read) TRY(context.bypass(name_, fmt::format("tenant {} stream {} token index", tenant, stream), read.error()));
+    const bool uses_letters = read && !wanted.letters.empty();
+    if (uses_letters) {
+        const LetterTable& table = *read;
         std::string found;
         for (const WantedWords::Letters& letters : wanted.letters) {
             found = table.incomplete;
@@ -223,17 +231,23 @@ Result<std::vector<uint8_t>> LogFile::blocks_with(uint32_t tenant,
     }
     for (uint32_t block = 0; block < blocks.size(); ++block) {
         if (blocks[block] == 0 || wanted.words.empty()) continue;
-        const auto filter = TRY(file_->get(WORDS, key_of(tenant, stream, block)));
-        const bool all = std::all_of(wanted.words.begin(), wanted.words.end(),
-                                     [&](const auto& word) { return filter && may_have_word(*filter, word); });
+        const Result<std::string_view> words = filter({tenant, stream, block});
+        if (!words) TRY(context.bypass(name_, describe({tenant, stream, block}) + " filter", words.error()));
+        const bool all = !words || std::all_of(wanted.words.begin(), wanted.words.end(),
+                                               [&](const auto& word) { return may_have_word(*words, word); });
         blocks[block] = all ? 1 : 0;
     }
-    for (uint32_t block = 0; block < blocks.size() && !wanted.letters.empty(); ++block) {
-        if (blocks[block] == 0 || !has(table.incomplete, block)) continue;
-        const std::string_view bytes = TRY(this->block({tenant, stream, block}));
-        blocks[block] = TRY(may_have_letters(bytes, wanted.letters).context("{}", name_)) ? 1 : 0;
+    for (uint32_t block = 0; block < blocks.size() && uses_letters; ++block) {
+        if (blocks[block] == 0 || !has(read->incomplete, block)) continue;
+        const Result<std::string_view> bytes = this->block({tenant, stream, block});
+        const Result<bool> may_have = bytes ? may_have_letters(*bytes, wanted.letters) : true;
+        blocks[block] = !may_have || *may_have ? 1 : 0;  // reading a corrupt block reports it
     }
     return blocks;
+}
+
+Status check_log_values(const std::string& path, const kv::Pace& pace, kv::Findings& out) {
+    return kv::check_tables(path, {TABLES[TENANTS], TABLES[STREAMS], TABLES[LETTERS], TABLES[DATA]}, pace, out);
 }
 
 // ---------------------------------------------------------------- writing

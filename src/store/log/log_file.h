@@ -3,9 +3,11 @@
 #include "codec/zstd_frames.h"
 #include "store/kv/builder.h"
 #include "store/kv/read_file.h"
+#include "store/kv/verify.h"
 #include "store/log/line_block.h"
 #include "store/log/words.h"
 #include "store/shelf/manifest.h"
+#include "store/shelf/read_context.h"
 
 #include <cstdint>
 #include <map>
@@ -26,7 +28,7 @@ namespace belfry::store {
 //              3 lines  4 bytes of text  5 lines of each level, packed (line_block.h)  6 lines of periods (block_counts.h)
 //   letters  tenant, stream -> CRC | varint blocks | set of the blocks that have other runs of letters than are listed |
 //              packed: varint runs x (sized run, set of the blocks that have it); a set is a bit a block, whole bytes (words.h)
-//   words    tenant, stream, block -> filter of the words with digits
+//   words    tenant, stream, block -> filter of the words with digits; covered by the page checksums of store/kv
 //   data     tenant, stream, block -> block (line_block.h)
 //
 // packed: varint bytes | sized: a zstd frame of them. CRC is the CRC-32C of what follows it; times are zigzag varints.
@@ -63,6 +65,10 @@ class LogFile {
                                                                      const std::string& name);
 
     [[nodiscard]] const std::string& name() const { return name_; }
+    [[nodiscard]] const kv::ReadFile& kv() const { return *file_; }
+    [[nodiscard]] static std::string describe(const Place& place) {
+        return fmt::format("tenant {} stream {} block {}", place.tenant, place.stream, place.block);
+    }
     [[nodiscard]] const std::vector<Tenant>& tenants() const { return tenants_; }
     /// Null: it has no lines here.
     [[nodiscard]] const Tenant* find_tenant(std::string_view name) const;
@@ -76,15 +82,19 @@ class LogFile {
     [[nodiscard]] Result<StreamLetters> letters_by_block(uint32_t tenant, uint32_t stream) const;
     /// What the writer was given of the block. `of_stream` is that of its stream in this file.
     [[nodiscard]] Result<BlockWords> words(const Place& place, const StreamLetters& of_stream) const;
-    /// One value a block: those of `blocks`, but 0 when no line of it can have all of the wanted words.
+    /// One value a block: those of `blocks`, but 0 when no line of it can have all of the wanted words. A corrupt index rules
+    /// out no block.
     [[nodiscard]] Result<std::vector<uint8_t>> blocks_with(uint32_t tenant,
                                                            uint32_t stream,
                                                            const WantedWords& wanted,
-                                                           std::vector<uint8_t> blocks) const;
+                                                           std::vector<uint8_t> blocks,
+                                                           const ReadContext& context) const;
 
   private:
     struct LetterTable;
     [[nodiscard]] Status read_directory();
+    /// Empty if the block has no words.
+    [[nodiscard]] Result<std::string_view> filter(const Place& place) const;
     [[nodiscard]] Result<LetterTable> letters(uint32_t tenant, uint32_t stream) const;
 
     std::string name_;
@@ -92,6 +102,9 @@ class LogFile {
     std::shared_ptr<const kv::ReadFile> file_;
     std::vector<Tenant> tenants_;  // by name
 };
+
+/// A `kv::CheckValues`.
+[[nodiscard]] Status check_log_values(const std::string& path, const kv::Pace& pace, kv::Findings& out);
 
 /// Writes such a file: tenants by name, the streams of each by labels, the blocks of each by time. One thread.
 class LogFileWriter {

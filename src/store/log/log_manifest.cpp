@@ -34,7 +34,7 @@ void LogManifest::inherit(const LogManifest& before,
 }
 
 void LogManifest::leave_out(const std::set<std::string>& gone) {
-    std::erase_if(files, [&](const FileEntry& file) { return gone.contains(file.name); });
+    Manifest::leave_out(gone);
     for (LogErasure& one : erasures)
         std::erase_if(one.files, [&](const std::string& name) { return gone.contains(name); });
     std::erase_if(erasures, [](const LogErasure& one) { return one.files.empty(); });

@@ -52,7 +52,8 @@ class LogStore : public Store {
                                       const model::LogScan& scan,
                                       model::LogOrder order,
                                       const Meter& meter,
-                                      const Visit& visit) const = 0;
+                                      const Visit& visit,
+                                      const ReadContext& context = {}) const = 0;
 
     /// Reads the columns of an extent, if they are needed.
     using ReadColumns = std::function<Status(model::LogColumns& out)>;
@@ -61,7 +62,8 @@ class LogStore : public Store {
     [[nodiscard]] virtual Status measure(std::string_view tenant,
                                          const model::LogScan& scan,
                                          const Meter& meter,
-                                         const VisitExtent& visit) const = 0;
+                                         const VisitExtent& visit,
+                                         const ReadContext& context = {}) const = 0;
 
     struct Volume {
         model::Labels stream;
@@ -71,7 +73,9 @@ class LogStore : public Store {
     };
     /// The streams that may have a line of the scan, whose texts do not count. Blocks that lie only partly in the range count
     /// in proportion.
-    [[nodiscard]] virtual std::vector<Volume> volumes(std::string_view tenant, const model::LogScan& scan) const = 0;
+    [[nodiscard]] virtual std::vector<Volume> volumes(std::string_view tenant,
+                                                      const model::LogScan& scan,
+                                                      const ReadContext& context = {}) const = 0;
 
     [[nodiscard]] virtual LogStoreStatus status() const = 0;
     [[nodiscard]] StoreStatus store_status() const final { return status(); }  // NOLINT(cppcoreguidelines-slicing)

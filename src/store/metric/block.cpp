@@ -10,6 +10,18 @@ namespace {
 constexpr size_t OFFSET_MAX = 65'535;
 constexpr size_t HEADER_BYTES = 6;
 
+Result<Block> block_by_id(const kv::ReadFile& file, const kv::ReadFile::Entry& entry) {
+    if (entry.key.size() != 8) return make_error(Code::corrupt, "{}: bad key", file.path());
+    return Block::parse(TRY(file.checked(entry.value)), true);
+}
+
+Status skip_block(const kv::ReadFile& file,
+                  const kv::ReadFile::Entry& entry,
+                  const ReadContext& context,
+                  const Error& error) {
+    return context.skip(file.name(), fmt::format("page {}", file.page_of(entry.value)), error);
+}
+
 }  // namespace
 
 // ---------------------------------------------------------------- writer
@@ -135,6 +147,30 @@ size_t Block::lower_bound(uint32_t delta) const {
 
 // ---------------------------------------------------------------- readers
 
+Status for_each_by_id(const kv::ReadFile& file,
+                      size_t table,
+                      const ReadContext& context,
+                      const std::function<Status(uint32_t id, std::string_view record)>& visit) {
+    if (!file.has_table(table)) return {};
+    auto cursor = TRY(file.cursor(table));
+    for (auto entry = TRY(cursor.first()); entry; entry = TRY(cursor.next())) {
+        const Result<Block> block = block_by_id(file, *entry);
+        if (!block) TRY(skip_block(file, *entry, context, block.error()));
+        for (size_t i = 0; block && i < block->count(); i++)
+            TRY(visit(get_be32(entry->key.data()) + block->id_delta(i), block->record(i)));
+    }
+    return {};
+}
+
+Result<uint64_t> id_bound(const kv::ReadFile& file, size_t table) {
+    if (!file.has_table(table)) return uint64_t{0};
+    auto cursor = TRY(file.cursor(table));
+    const auto last = TRY(cursor.last());
+    if (!last || last->key.size() != 8) return uint64_t{0};
+    const Result<Block> block = block_by_id(file, *last);
+    return uint64_t{get_be32(last->key.data())} + (block ? block->id_delta(block->count() - 1) : OFFSET_MAX) + 1;
+}
+
 Result<std::string_view> DenseReader::record(uint32_t number) {
     if (block_.count() == 0 || number < first_ || number - first_ >= block_.count()) {
         std::string key;
@@ -155,8 +191,9 @@ Result<std::string_view> DenseReader::record(uint32_t number) {
 
 Status IdReader::load(const kv::ReadFile::Entry& entry) {
     loaded_ = false;
-    if (entry.key.size() != 8) return make_error(Code::corrupt, "{}: bad key", file_.path());
-    block_ = TRY(Block::parse(TRY(file_.checked(entry.value)), true));
+    const Result<Block> block = block_by_id(file_, entry);
+    if (!block) return skip_block(file_, entry, context_, block.error());
+    block_ = *block;
     first_ = get_be32(entry.key.data());
     last_ = first_ + block_.id_delta(block_.count() - 1);
     loaded_ = true;
@@ -179,13 +216,13 @@ Status IdReader::records(uint32_t id, std::vector<std::string_view>& out) {
         TRY(load(*entry));
     }
     for (;;) {
-        if (id >= first_ && id <= last_) {
+        if (loaded_ && id >= first_ && id <= last_) {
             const uint32_t delta = id - first_;
             for (size_t i = block_.lower_bound(delta); i < block_.count() && block_.id_delta(i) == delta; i++) {
                 out.push_back(block_.record(i));
             }
         }
-        if (inside || last_ > id) return {};
+        if (inside || (loaded_ && last_ > id)) return {};
         const auto entry = TRY(cursor_->next());
         if (!entry || entry->key.size() != 8 || get_be32(entry->key.data()) > id) return {};
         TRY(load(*entry));

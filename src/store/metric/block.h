@@ -3,6 +3,7 @@
 #include "base/result.h"
 #include "store/kv/builder.h"
 #include "store/kv/read_file.h"
+#include "store/shelf/read_context.h"
 
 #include <cstdint>
 #include <optional>
@@ -66,6 +67,14 @@ class Block {
     std::string_view records_;
 };
 
+/// Calls `visit(id, record)` for every record of a table by id, except those in corrupt blocks that `context` skips.
+[[nodiscard]] Status for_each_by_id(const kv::ReadFile& file,
+                                    size_t table,
+                                    const ReadContext& context,
+                                    const std::function<Status(uint32_t id, std::string_view record)>& visit);
+/// Above every id in such a table, even if its last block is corrupt.
+[[nodiscard]] Result<uint64_t> id_bound(const kv::ReadFile& file, size_t table);
+
 /// Reads a dense table; remembers the last block. One thread.
 class DenseReader {
   public:
@@ -83,7 +92,9 @@ class DenseReader {
 /// Reads a table by id; remembers the last block, so that ascending ids are cheap. One thread.
 class IdReader {
   public:
-    IdReader(const kv::ReadFile& file, size_t table) : file_(file), table_(table) {}
+    /// `context` decides whether a corrupt block is skipped, and outlives this.
+    IdReader(const kv::ReadFile& file, size_t table, const ReadContext& context)
+        : file_(file), table_(table), context_(context) {}
     /// Appends the records of `id`, in order.
     [[nodiscard]] Status records(uint32_t id, std::vector<std::string_view>& out);
 
@@ -91,6 +102,7 @@ class IdReader {
     [[nodiscard]] Status load(const kv::ReadFile::Entry& entry);
     const kv::ReadFile& file_;  // outlives this
     const size_t table_;
+    const ReadContext& context_;
     std::optional<kv::ReadFile::Cursor> cursor_;
     uint32_t first_ = 0;
     uint32_t last_ = 0;

@@ -152,8 +152,13 @@ Status ChunkWriter::finish() {
 
 // ---------------------------------------------------------------- reader
 
-ChunkReader::ChunkReader(const kv::ReadFile& file, uint64_t file_number, ColumnCache& cache)
-    : file_(file), file_number_(file_number), cache_(cache), slab_(file, SLAB), tcol_(file, TCOL) {}
+ChunkReader::ChunkReader(const kv::ReadFile& file, uint64_t file_number, ColumnCache& cache, const ReadContext& context)
+    : file_(file),
+      file_number_(file_number),
+      cache_(cache),
+      context_(context),
+      slab_(file, SLAB, context),
+      tcol_(file, TCOL) {}
 
 Result<ChunkReader::ColumnHead> ChunkReader::column_head(uint32_t column) {
     const std::string_view record = TRY(tcol_.record(column));
@@ -174,7 +179,12 @@ Result<TimeColumn> ChunkReader::column(uint32_t column, model::TimeRange range) 
         if (known->front() >= range.to_ms || known->back() < range.from_ms) return TimeColumn();
         return known;
     }
-    const ColumnHead head = TRY(column_head(column));
+    const Result<ColumnHead> read = column_head(column);
+    if (!read) {
+        TRY(context_.skip(file_.name(), fmt::format("time column {}", column), read.error()));
+        return TimeColumn();
+    }
+    const ColumnHead& head = *read;
     if (head.first >= range.to_ms || head.last < range.from_ms) return TimeColumn();
     auto times = std::make_shared<std::vector<int64_t>>(head.count);
     TRY(codec::decode_times(head.times, *times).context("{}: time column {}", file_.path(), column));
@@ -254,7 +264,7 @@ Status ChunkReader::read_records(
             return make_error(Code::corrupt, "{}: bad records of series {}", file_.path(), id);
         }
         const TimeColumn ends = TRY(column(static_cast<uint32_t>(number), model::ALL_TIMES));
-        if (ends->back() < range.from_ms || ends->front() - span_ms >= range.to_ms) continue;
+        if (!ends || ends->back() < range.from_ms || ends->front() - span_ms >= range.to_ms) continue;
         counts.bytes += record.size();
         counts.samples += ends->size();
         const size_t begin = out.size();
@@ -344,9 +354,7 @@ Status ChunkReader::read_values(
 }
 
 Result<TimeColumn> ChunkReader::all_times(uint32_t number) {
-    auto times = TRY(column(number, {std::numeric_limits<int64_t>::min(), std::numeric_limits<int64_t>::max()}));
-    if (!times) return make_error(Code::corrupt, "{}: bad time column {}", file_.path(), number);
-    return times;
+    return column(number, {std::numeric_limits<int64_t>::min(), std::numeric_limits<int64_t>::max()});
 }
 
 }  // namespace belfry::store

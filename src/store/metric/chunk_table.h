@@ -58,8 +58,8 @@ class ChunkWriter {
 /// Reads tables slab and tcol. One thread each.
 class ChunkReader {
   public:
-    /// `file_number` tells the file from others in `cache`.
-    ChunkReader(const kv::ReadFile& file, uint64_t file_number, ColumnCache& cache);
+    /// `file_number` tells the file from others in `cache`. `context` decides whether corrupt blocks are skipped.
+    ChunkReader(const kv::ReadFile& file, uint64_t file_number, ColumnCache& cache, const ReadContext& context);
     /// Appends to `out` the samples of `id` in `range`, and to `newer` those that win over them.
     [[nodiscard]] Status read(uint32_t id,
                               model::TimeRange range,
@@ -72,6 +72,7 @@ class ChunkReader {
     /// Appends the records of `id` that overlap `range`; of a file of this resolution.
     [[nodiscard]] Status read_records(
         uint32_t id, int64_t span_ms, model::TimeRange range, model::SampleRecords& out, ReadCounts& counts);
+    /// Null if it was skipped.
     [[nodiscard]] Result<TimeColumn> all_times(uint32_t column);
 
   private:
@@ -90,12 +91,13 @@ class ChunkReader {
     [[nodiscard]] Result<ColumnHead> column_head(uint32_t column);
     [[nodiscard]] static Status read_values(
         ByteReader in, size_t count, size_t low, size_t high, std::span<double> out, ReadCounts& counts);
-    /// Null when the column has no time in `range`.
+    /// Null when the column has no time in `range`, or was skipped.
     [[nodiscard]] Result<TimeColumn> column(uint32_t column, model::TimeRange range);
 
     const kv::ReadFile& file_;
     const uint64_t file_number_;
     ColumnCache& cache_;
+    const ReadContext& context_;
     IdReader slab_;
     DenseReader tcol_;
     std::vector<std::string_view> records_;

@@ -78,7 +78,7 @@ RawTable write_downsample(const DownsampleRule& rule) {
 Keys<MetricStoreConfig> metric_store_keys() {
     return {
         bytes_key("metric.retention_bytes", {0, 1ULL << 50}, &MetricStoreConfig::retention_bytes,
-                  "Maximum disk space for metrics. Beyond it, the oldest days are deleted, but never the newest. 0 "
+                  "Maximum disk space for metrics. Beyond it, the oldest files are deleted, but never the newest. 0 "
                   "disables the limit."),
         tables_key("metric.retention", "rules {match, keep, tenant}", &MetricStoreConfig::retention_rules,
                    read_retention, write_retention,

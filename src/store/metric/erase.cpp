@@ -16,8 +16,9 @@ constexpr std::string_view FAMILY_SUFFIXES[] = {"_bucket", "_sum", "_count", "_t
 }  // namespace
 
 Status MetricStoreImpl::erase(const model::MetricBatch& batch) {
-    const std::lock_guard lock(work_mutex_);
-    TRY(seal_now());
+    const std::lock_guard lock(compaction_mutex_);
+    std::unique_lock flush_lock(flush_mutex_);
+    TRY(flush());
     MetricView next = *shelf_.view();
     std::set<MetadataKey> names;
     bool whole_series = false;
@@ -25,11 +26,13 @@ Status MetricStoreImpl::erase(const model::MetricBatch& batch) {
         next.manifest.add_tombstone(deletion);
         if (deletion.range != model::ALL_TIMES) continue;
         whole_series = true;
-        TRY(metric_names(next, deletion, names));
+        // The names serve only to drop metadata, so corruption must not block the deletion.
+        if (Status named = metric_names(next, deletion, names); !named && !is_corruption(named.error())) return named;
     }
     next.manifest.drop_spent_tombstones();
     shelf_.crash_point("erase.sealed");
     TRY(shelf_.publish(std::move(next)));
+    flush_lock.unlock();
     shelf_.crash_point("erase.published");
     if (!whole_series) return {};
     {
@@ -42,7 +45,7 @@ Status MetricStoreImpl::erase(const model::MetricBatch& batch) {
     }
     TRY(forget_metadata(names));
     // The tombstone holds whatever happens now: a fold that fails is done again later.
-    if (auto folded = fold(false); !folded)
+    if (auto folded = compact_flushed(false); !folded && !housekeeping_.stopped())
         log_error("store", "deleted series remain on disk until the next compaction",
                   {{"error", folded.error().message}});
     return {};
@@ -79,7 +82,9 @@ Status MetricStoreImpl::forget_metadata(const std::set<MetadataKey>& names) {
         std::erase_if(families, [&](const MetadataKey& key) { return !metadata_.contains(key); });
     }
     for (const MetadataKey& key : families) {
-        if (TRY(has_family(key))) continue;
+        const Result<bool> is_used = has_family(key);
+        if (!is_used && !is_corruption(is_used.error())) return is_used.error();
+        if (!is_used || *is_used) continue;
         const std::lock_guard write_lock(write_mutex_);  // changed_metadata_
         const std::lock_guard lock(metadata_mutex_);
         metadata_.erase(key);

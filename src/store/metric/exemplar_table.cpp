@@ -67,22 +67,9 @@ Result<bool> ExemplarReader::any() const {
     return TRY(cursor.first()).has_value();
 }
 
-Status ExemplarReader::for_each_record(const std::function<Status(uint32_t, std::string_view)>& visit) const {
-    if (!file_.has_table(table_)) return {};
-    auto cursor = TRY(file_.cursor(table_));
-    for (auto entry = TRY(cursor.first()); entry; entry = TRY(cursor.next())) {
-        if (entry->key.size() < 4) return make_error(Code::corrupt, "{}: bad key of exemplars", file_.path());
-        const uint32_t first = get_be32(entry->key.data());
-        const Block block = TRY(Block::parse(TRY(file_.checked(entry->value)), true));
-        for (size_t i = 0; i < block.count(); i++)
-            TRY(visit(first + block.id_delta(i), block.record(i)));
-    }
-    return {};
-}
-
 Status ExemplarReader::for_each(const std::function<void(uint32_t, const std::vector<model::Exemplar>&)>& visit) const {
     std::vector<model::Exemplar> exemplars;
-    return for_each_record([&](uint32_t id, std::string_view record) -> Status {
+    return for_each_by_id(file_, table_, context_, [&](uint32_t id, std::string_view record) -> Status {
         exemplars.clear();
         if (!decode_exemplars(record, ALL_TIME, exemplars))
             return make_error(Code::corrupt, "{}: bad exemplars of series {}", file_.path(), id);
@@ -92,7 +79,7 @@ Status ExemplarReader::for_each(const std::function<void(uint32_t, const std::ve
 }
 
 Status ExemplarReader::for_each_id(const std::function<void(uint32_t)>& visit) const {
-    return for_each_record([&](uint32_t id, std::string_view) -> Status {
+    return for_each_by_id(file_, table_, context_, [&](uint32_t id, std::string_view) -> Status {
         visit(id);
         return {};
     });

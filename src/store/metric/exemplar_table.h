@@ -28,7 +28,8 @@ class ExemplarWriter {
 /// Reads table exm; a file that is older than the table reads as one without exemplars. One thread.
 class ExemplarReader {
   public:
-    ExemplarReader(const kv::ReadFile& file, size_t table) : file_(file), table_(table), records_(file, table) {}
+    ExemplarReader(const kv::ReadFile& file, size_t table, const ReadContext& context)
+        : file_(file), table_(table), context_(context), records_(file, table, context) {}
     /// Appends what `id` has in `range`.
     [[nodiscard]] Status read(uint32_t id, model::TimeRange range, std::vector<model::Exemplar>& out);
     /// Calls `visit(id, exemplars)` for every series that has some.
@@ -40,7 +41,7 @@ class ExemplarReader {
   private:
     const kv::ReadFile& file_;  // outlives this
     const size_t table_;
-    [[nodiscard]] Status for_each_record(const std::function<Status(uint32_t, std::string_view)>& visit) const;
+    const ReadContext& context_;  // outlives this
     IdReader records_;
     std::vector<std::string_view> found_;
 };

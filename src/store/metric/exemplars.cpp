@@ -52,7 +52,9 @@ struct ByLabels {
 Result<std::vector<SeriesExemplars>> MetricStoreImpl::exemplars(std::string_view tenant,
                                                                 const model::Matchers& matchers,
                                                                 model::TimeRange range,
-                                                                uint64_t series_max) const {
+                                                                uint64_t series_max,
+                                                                const ReadContext& caller) const {
+    const ReadContext context = observed(caller);
     std::map<std::string, std::vector<model::Exemplar>, ByLabels> found;  // by labels without the tenant
     const auto add = [&](const std::string& labels, std::vector<model::Exemplar>& exemplars) -> Status {
         if (exemplars.empty()) return {};
@@ -70,7 +72,9 @@ Result<std::vector<SeriesExemplars>> MetricStoreImpl::exemplars(std::string_view
         seen = shelf_.view();
         std::set<Slot> holders;
         for (const auto& seal : seen->seals)
-            TRY(ExemplarReader(*seal->file, SEAL_EXM).for_each_id([&](uint32_t slot) { holders.insert(slot); }));
+            TRY(ExemplarReader(*seal->file, SEAL_EXM, context).for_each_id([&](uint32_t slot) {
+                holders.insert(slot);
+            }));
         for (const auto& epoch : seen->epochs) {
             for (const Slot slot : epoch->exemplars().slots())
                 holders.insert(slot);
@@ -85,6 +89,7 @@ Result<std::vector<SeriesExemplars>> MetricStoreImpl::exemplars(std::string_view
         for (size_t i = 0; i < slots.size(); i++)
             index_.append_labels(slots[i], false, labels_of[i]);
     }
+    TRY(context.report_losses(seen->manifest, range.from_ms, range.to_ms));
     const Hidden hidden(seen->manifest, options_.config.retention_rules, kept_now_ms());
     const bool hides = hidden.hides_samples(tenant, range);
     std::vector<HiddenRange> erased;
@@ -101,7 +106,7 @@ Result<std::vector<SeriesExemplars>> MetricStoreImpl::exemplars(std::string_view
         });
     };
     for (const auto& seal : seen->seals) {
-        ExemplarReader reader(*seal->file, SEAL_EXM);
+        ExemplarReader reader(*seal->file, SEAL_EXM, context);
         TRY(visit_exemplars(reader, slots, range, [&](size_t i, std::vector<model::Exemplar>& exemplars) -> Status {
             leave_out_hidden(labels_of[i], seal->meta.seq, exemplars);
             return add(labels_of[i], exemplars);
@@ -126,14 +131,18 @@ Result<std::vector<SeriesExemplars>> MetricStoreImpl::exemplars(std::string_view
         const model::TimeRange days{entry->first_day * DAY_MS, (entry->last_day + int64_t{1}) * DAY_MS};
         if (!days.overlaps(range)) continue;
         PartIndex index(*part);
-        ExemplarReader reader(*part->file, PART_EXM);
-        const Ids ids = TRY(hidden.visible(*part, index, tenant, TRY(find_series(index, tenant, matchers))));
-        TRY(visit_exemplars(reader, ids, range, [&](size_t i, std::vector<model::Exemplar>& exemplars) -> Status {
-            labels.clear();
-            TRY(index.append_labels(ids[i], false, labels));
-            leave_out_hidden(labels, part->meta.seq, exemplars);
-            return add(labels, exemplars);
-        }));
+        ExemplarReader reader(*part->file, PART_EXM, context);
+        const auto add_part = [&]() -> Status {
+            const Ids ids = TRY(hidden.visible(*part, index, tenant, TRY(find_series(index, tenant, matchers))));
+            return visit_exemplars(reader, ids, range,
+                                   [&](size_t i, std::vector<model::Exemplar>& exemplars) -> Status {
+                                       labels.clear();
+                                       TRY(index.append_labels(ids[i], false, labels));
+                                       leave_out_hidden(labels, part->meta.seq, exemplars);
+                                       return add(labels, exemplars);
+                                   });
+        };
+        if (const Status added = add_part(); !added) TRY(index.skip(context, added.error()));
     }
     std::vector<SeriesExemplars> out;
     for (auto& [bytes, all] : found) {
@@ -144,7 +153,8 @@ Result<std::vector<SeriesExemplars>> MetricStoreImpl::exemplars(std::string_view
 }
 
 Result<std::set<Slot>> MetricStoreImpl::slots_with_exemplars(const MetricView& v,
-                                                             const std::vector<FoldPlan>& plans) const {
+                                                             const std::vector<FoldPlan>& plans,
+                                                             const ReadContext& context) const {
     std::set<Slot> slots;
     uint64_t homeless = 0;
     const auto has_home = [&](const model::Exemplar& e) {
@@ -153,7 +163,7 @@ Result<std::set<Slot>> MetricStoreImpl::slots_with_exemplars(const MetricView& v
                            [&](const FoldPlan& p) { return p.first_day <= day && day <= p.last_day; });
     };
     for (const auto& seal : v.seals) {
-        TRY(ExemplarReader(*seal->file, SEAL_EXM)
+        TRY(ExemplarReader(*seal->file, SEAL_EXM, context)
                 .for_each([&](uint32_t slot, const std::vector<model::Exemplar>& exemplars) {
                     slots.insert(slot);
                     homeless += static_cast<uint64_t>(
@@ -164,17 +174,18 @@ Result<std::set<Slot>> MetricStoreImpl::slots_with_exemplars(const MetricView& v
     return slots;
 }
 
-Result<size_t> MetricStoreImpl::exemplars_a_series(
-    const std::vector<std::pair<const MetricFile*, size_t>>& files) const {
+Result<size_t> MetricStoreImpl::exemplars_a_series(const std::vector<std::pair<const MetricFile*, size_t>>& files,
+                                                   const ReadContext& context) const {
     // A series may stand in several files, so its share is a lower bound: it counts only where all are too many
     // together.
     uint64_t series = 0;
     uint64_t all = 0;
     for (const auto& [file, table] : files) {
-        TRY(ExemplarReader(*file->file, table).for_each([&](uint32_t, const std::vector<model::Exemplar>& exemplars) {
-            series++;
-            all += exemplars.size();
-        }));
+        TRY(ExemplarReader(*file->file, table, context)
+                .for_each([&](uint32_t, const std::vector<model::Exemplar>& exemplars) {
+                    series++;
+                    all += exemplars.size();
+                }));
     }
     if (all <= options_.config.exemplars_max) return std::max<size_t>(1, options_.config.exemplars_per_series_max);
     const uint64_t share = options_.config.exemplars_max / std::max<uint64_t>(1, series);

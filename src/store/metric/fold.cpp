@@ -31,15 +31,15 @@ struct Source {
     std::vector<uint64_t> seqs;                              // of the readers' files
     std::vector<std::unique_ptr<ExemplarReader>> exemplars;  // of the readers' files
     const std::vector<Slot>* slots = nullptr;
-    size_t at = 0;
+    uint32_t at = 0;
     std::string labels;
 
     [[nodiscard]] size_t count() const { return part != nullptr ? part->meta.series : slots->size(); }
-    [[nodiscard]] uint32_t id() const { return part != nullptr ? static_cast<uint32_t>(at) : (*slots)[at]; }
-    Status load(const HeadIndex& head) {
+    [[nodiscard]] uint32_t id() const { return part != nullptr ? at : (*slots)[at]; }
+    Status load(const HeadIndex& head, const ReadContext& context) {
+        if (part != nullptr) return index->next_labels(at, context, labels);
         labels.clear();
         if (at >= count()) return {};
-        if (part != nullptr) return index->append_labels(id(), true, labels);
         const std::shared_lock lock(head.mutex());
         head.append_labels(id(), true, labels);
         return {};
@@ -48,29 +48,30 @@ struct Source {
 
 }  // namespace
 
-Status MetricStoreImpl::fold(bool everything) {
-    const int64_t start_ns = clock_.monotonic_ns();
-    auto folded = try_fold(everything);
-    housekeeping_.show("", 0);
-    if (!folded) {
-        TRY(shelf_.leave_out_damaged(folded.error()));
-        return std::move(folded).error().context("fold");
-    }
-    last_fold_ms_ = clock_.monotonic_ms();
-    stats::fold_seconds.observe_ns(clock_.monotonic_ns() - start_ns);
+Status MetricStoreImpl::merge(bool everything) {
+    const std::shared_ptr<const MetricView> before = shelf_.view();
+    const bool replaces_series = !before->seals.empty() || series_file_is_old_;
+    const std::vector<Slot> dropped = forgotten(*before);
+    TRY(replace_files("fold", [&](Compaction& job) { return write_parts(*before, everything, dropped, job); }));
+    series_file_is_old_ = false;
+    if (replaces_series) evict(dropped);
     return {};
 }
 
-Status MetricStoreImpl::try_fold(bool everything) {
-    const std::shared_ptr<const MetricView> before = shelf_.view();
-    housekeeping_.show("fold", 0);
-    shelf_.crash_point("fold.begin");
-    const auto days = TRY(samples_by_day(*before));
-    const std::vector<FoldPlan> plans = plan_fold(*before, days, everything);
-    if (plans.empty() && before->seals.empty() && !series_file_is_old_) return {};
+Status MetricStoreImpl::write_parts(const MetricView& v,
+                                    bool everything,
+                                    const std::vector<Slot>& dropped,
+                                    Compaction& job) {
+    const bool replaces_series = !v.seals.empty() || series_file_is_old_;
+    std::vector<FileEntry> flushed = v.manifest.files;
+    std::erase_if(flushed, [](const FileEntry& file) { return is_in_span(file.kind); });
+    if (replaces_series) TRY(job.take(flushed));
+    const std::vector<FoldPlan> plans = plan_fold(v, TRY(samples_by_day(v, job)), everything);
+    for (const FoldPlan& plan : plans)
+        TRY(job.take(plan.inputs));
 
     std::vector<Slot> slots;
-    const std::set<Slot> with_exemplars = TRY(slots_with_exemplars(*before, plans));
+    const std::set<Slot> with_exemplars = TRY(slots_with_exemplars(v, plans, job.reading()));
     {
         const std::shared_lock lock(index_.mutex());
         index_.for_each([&](Slot slot) {
@@ -80,65 +81,46 @@ Status MetricStoreImpl::try_fold(bool everything) {
         });
         index_.sort_by_labels(slots);
     }
-    MetricView next = *before;
-    std::set<std::string> gone;
     for (size_t i = 0; i < plans.size(); i++) {
         housekeeping_.show(fmt::format("compact days {} to {}", plans[i].first_day, plans[i].last_day),
                            static_cast<double>(i) / static_cast<double>(plans.size()));
-        const uint64_t seq = next.manifest.next_seq++;
-        const auto entry = TRY(write_part(*before, plans[i], slots, seq));
+        TRY(write_part(v, plans[i], slots, job));
         shelf_.crash_point("fold.part");
-        for (const auto& input : plans[i].inputs)
-            gone.insert(input.name);
-        if (!entry) continue;
-        next.manifest.files.push_back(*entry);
-        next.parts.push_back(TRY(open_metric_file(shelf_.directory(), entry->name, entry->kind)));
     }
-    const std::vector<Slot> candidates = forgotten(*before);
-    if (!before->seals.empty() || series_file_is_old_) {
-        std::vector<Slot> kept;
-        {
-            const std::shared_lock lock(index_.mutex());
-            index_.for_each([&](Slot slot) {
-                if (!std::binary_search(candidates.begin(), candidates.end(), slot)) kept.push_back(slot);
-            });
-        }
-        for (const auto& file : before->manifest.files) {
-            if (!is_in_span(file.kind)) gone.insert(file.name);
-        }
-        const uint64_t seq = next.manifest.next_seq++;
-        const std::string name = file_name(FileKind::series, 0, seq);
-        const uint64_t bytes = TRY(write_series_file(name, seq, kept));
-        next.manifest.files.push_back({name, FileKind::series, seq, 0, 0, 0, 0, kept.size(), 0, bytes});
+    if (!replaces_series) return {};
+    std::vector<Slot> kept;
+    {
+        const std::shared_lock lock(index_.mutex());
+        index_.for_each([&](Slot slot) {
+            if (!std::binary_search(dropped.begin(), dropped.end(), slot)) kept.push_back(slot);
+        });
     }
-    next.leave_out(gone);
-    TRY(shelf_.publish(std::move(next), gone, "fold"));
-    series_file_is_old_ = false;
-    evict(candidates);
+    const uint64_t seq = job.new_seq();
+    const std::string name = file_name(FileKind::series, 0, seq);
+    const uint64_t bytes = TRY(write_series_file(name, seq, kept));
+    job.add({name, FileKind::series, seq, 0, 0, 0, 0, kept.size(), 0, bytes});
     return {};
 }
 
 // Exact: every time column is decoded once and weighted by the chunks that use it.
-Result<std::map<int32_t, uint64_t>> MetricStoreImpl::samples_by_day(const MetricView& v) const {
+Result<std::map<int32_t, uint64_t>> MetricStoreImpl::samples_by_day(const MetricView& v, const Compaction& job) {
     std::map<int32_t, uint64_t> days;
     for (const auto& seal : v.seals) {
         std::unordered_map<uint32_t, uint64_t> uses;
-        auto cursor = TRY(seal->file->cursor(SLAB));
-        for (auto entry = TRY(cursor.first()); entry; entry = TRY(cursor.next())) {
-            const Block block = TRY(Block::parse(TRY(seal->file->checked(entry->value)), true));
-            for (size_t i = 0; i < block.count(); i++) {
-                ByteReader in(block.record(i));
-                uint8_t kind = 0;
-                uint64_t column = 0;
-                if (!in.le(&kind) || !in.varint(&column)) return make_error(Code::corrupt, "{}: bad chunk", seal->name);
-                uses[static_cast<uint32_t>(column)]++;
-            }
-        }
+        TRY(for_each_by_id(*seal->file, SLAB, job.reading(), [&](uint32_t, std::string_view record) -> Status {
+            ByteReader in(record);
+            uint8_t kind = 0;
+            uint64_t column = 0;
+            if (!in.le(&kind) || !in.varint(&column)) return make_error(Code::corrupt, "{}: bad chunk", seal->name);
+            uses[static_cast<uint32_t>(column)]++;
+            return {};
+        }));
         ColumnCache cache(0);
-        ChunkReader reader(*seal->file, seal->number, cache);
+        ChunkReader reader(*seal->file, seal->number, cache, job.reading());
         for (const auto& [column, count] : uses) {
+            TRY(job.checkpoint());
             const TimeColumn times = TRY(reader.all_times(column));
-            for (size_t begin = 0; begin < times->size();) {
+            for (size_t begin = 0; times && begin < times->size();) {
                 const int32_t day = day_of((*times)[begin]);
                 size_t end = begin + 1;
                 while (end < times->size() && day_of((*times)[end]) == day)
@@ -265,24 +247,30 @@ std::vector<MetricStoreImpl::FoldPlan> MetricStoreImpl::plan_fold(const MetricVi
         }
         FoldPlan span = std::move(it->second);
         ++it;
-        if (!span.from_seals && !(everything && span.inputs.size() > 1)) continue;
-        if (!everything) {
-            uint64_t taken = span.seal_samples;
-            size_t kept = span.inputs.size();
-            while (kept > 0 && span.inputs[kept - 1].items <= taken * MERGE_RATIO)
-                taken += span.inputs[--kept].items;
-            span.inputs.erase(span.inputs.begin(), span.inputs.begin() + static_cast<ptrdiff_t>(kept));
-            span.whole_span = span.whole_span && kept == 0;
+        if (!span.from_seals && !everything) continue;
+        uint64_t taken = span.seal_samples;
+        uint64_t taken_bytes = 0;
+        size_t kept = span.inputs.size();
+        for (; kept > 0; --kept) {
+            const FileEntry& file = span.inputs[kept - 1];
+            if (!fits_part(file, taken_bytes, part_bytes_max()) || (!everything && file.items > taken * MERGE_RATIO))
+                break;
+            taken += file.items;
+            taken_bytes += file.bytes;
         }
+        span.inputs.erase(span.inputs.begin(), span.inputs.begin() + static_cast<ptrdiff_t>(kept));
+        span.whole_span = span.whole_span && kept == 0;
+        if (!span.from_seals && span.inputs.size() < 2) continue;
         plans.push_back(std::move(span));
     }
     return plans;
 }
 
-Result<std::optional<FileEntry>> MetricStoreImpl::write_part(const MetricView& v,
-                                                             const FoldPlan& plan,
-                                                             const std::vector<Slot>& slots,
-                                                             uint64_t seq) {
+Status MetricStoreImpl::write_part(const MetricView& v,
+                                   const FoldPlan& plan,
+                                   const std::vector<Slot>& slots,
+                                   Compaction& job) {
+    const uint64_t seq = job.new_seq();
     const model::TimeRange range{static_cast<int64_t>(plan.first_day) * DAY_MS,
                                  (static_cast<int64_t>(plan.last_day) + 1) * DAY_MS};
     ColumnCache cache(FOLD_COLUMN_CACHE_BYTES);
@@ -295,9 +283,10 @@ Result<std::optional<FileEntry>> MetricStoreImpl::write_part(const MetricView& v
         }
         INVARIANT(source.part != nullptr, "the manifest names open parts");
         source.index = std::make_unique<PartIndex>(*source.part);
-        source.readers.push_back(std::make_unique<ChunkReader>(*source.part->file, source.part->number, cache));
+        source.readers.push_back(
+            std::make_unique<ChunkReader>(*source.part->file, source.part->number, cache, job.reading()));
         source.seqs.push_back(source.part->meta.seq);
-        source.exemplars.push_back(std::make_unique<ExemplarReader>(*source.part->file, PART_EXM));
+        source.exemplars.push_back(std::make_unique<ExemplarReader>(*source.part->file, PART_EXM, job.reading()));
         exemplar_files.emplace_back(source.part, PART_EXM);
         sources.push_back(std::move(source));
     }
@@ -305,20 +294,20 @@ Result<std::optional<FileEntry>> MetricStoreImpl::write_part(const MetricView& v
         Source source;
         source.slots = &slots;
         for (const auto& seal : v.seals) {
-            auto exemplars = std::make_unique<ExemplarReader>(*seal->file, SEAL_EXM);
+            auto exemplars = std::make_unique<ExemplarReader>(*seal->file, SEAL_EXM, job.reading());
             const bool no_samples =
                 seal->meta.samples == 0 || seal->meta.min_ms >= range.to_ms || seal->meta.max_ms < range.from_ms;
             if (no_samples && !TRY(exemplars->any())) continue;
             source.exemplars.push_back(std::move(exemplars));
             exemplar_files.emplace_back(seal.get(), SEAL_EXM);
-            source.readers.push_back(std::make_unique<ChunkReader>(*seal->file, seal->number, cache));
+            source.readers.push_back(std::make_unique<ChunkReader>(*seal->file, seal->number, cache, job.reading()));
             source.seqs.push_back(seal->meta.seq);
         }
         sources.push_back(std::move(source));  // last: newest
     }
     for (Source& source : sources)
-        TRY(source.load(index_));
-    const size_t exemplars_kept = TRY(exemplars_a_series(exemplar_files));
+        TRY(source.load(index_, job.reading()));
+    const size_t exemplars_kept = TRY(exemplars_a_series(exemplar_files, job.reading()));
 
     const FileKind kind = plan.whole_span ? FileKind::part : FileKind::late;
     const std::string name = file_name(kind, plan.first_day, seq);
@@ -341,6 +330,7 @@ Result<std::optional<FileEntry>> MetricStoreImpl::write_part(const MetricView& v
                 lowest = &source;
         }
         if (lowest == nullptr) break;
+        TRY(job.checkpoint());
         labels = lowest->labels;
         samples.clear();
         exemplars.clear();
@@ -371,7 +361,7 @@ Result<std::optional<FileEntry>> MetricStoreImpl::write_part(const MetricView& v
                     if (!is_erased(erased, source.seqs[r], e.time_ms)) exemplars.push_back(std::move(e));
             }
             source.at++;
-            TRY(source.load(index_));
+            TRY(source.load(index_, job.reading()));
         }
         put_in_order(exemplars);
         if (exemplars.size() > exemplars_kept) {
@@ -380,22 +370,22 @@ Result<std::optional<FileEntry>> MetricStoreImpl::write_part(const MetricView& v
         }
         if (!samples.empty() || !exemplars.empty()) TRY(writer->add(model::LabelsView(labels), samples, exemplars));
     }
-    if (writer->series_count() == 0) return std::optional<FileEntry>();
+    if (writer->series_count() == 0) return {};
     PartMeta meta;
     meta.kind = kind;
     meta.seq = seq;
     shelf_.crash_point("fold.before_sync");
     const uint64_t bytes = TRY(writer->finish(meta));
-    stats::bytes_written.add(bytes);
     log_debug("store", "part written",
               {{"file", name}, {"samples", meta.samples}, {"series", meta.series}, {"bytes", bytes}});
-    return std::optional(FileEntry{name, kind, seq, plan.first_day, plan.last_day, meta.min_ms, meta.max_ms,
-                                   meta.series, meta.samples, bytes});
+    job.add(
+        {name, kind, seq, plan.first_day, plan.last_day, meta.min_ms, meta.max_ms, meta.series, meta.samples, bytes});
+    return {};
 }
 
 // ---------------------------------------------------------------- the head after a fold
 
-std::vector<Slot> MetricStoreImpl::forgotten(const MetricView& v) const {
+std::vector<Slot> MetricStoreImpl::forgotten(const MetricView& v) {
     std::vector<Slot> slots;
     {
         const std::shared_lock lock(index_.mutex());
@@ -413,14 +403,24 @@ std::vector<Slot> MetricStoreImpl::forgotten(const MetricView& v) const {
         }
         slots.resize(kept);
     }
+    // A seal that is flushed during the fold must not define a series that the fold then drops.
+    const std::lock_guard write_lock(write_mutex_);
+    std::vector<Slot> pending = changed_slots_;
+    for (const auto& epoch : v.epochs)
+        pending.insert(pending.end(), epoch->changed_slots.begin(), epoch->changed_slots.end());
+    std::sort(pending.begin(), pending.end());
+    std::erase_if(slots, [&](Slot slot) { return std::binary_search(pending.begin(), pending.end(), slot); });
     return slots;
 }
 
 void MetricStoreImpl::evict(const std::vector<Slot>& candidates) {
+    const std::lock_guard flush_lock(flush_mutex_);
     const std::lock_guard write_lock(write_mutex_);
     const std::lock_guard lock(index_.mutex());
+    const std::pair<int64_t, int64_t> sealed = shelf_.view()->sealed_times();
     index_.for_each([&](Slot slot) {
-        index_.reset_range(slot, std::numeric_limits<int64_t>::max(), std::numeric_limits<int64_t>::min());
+        const bool is_sealed = sealed.first <= sealed.second && index_.overlaps(slot, sealed.first, sealed.second + 1);
+        index_.reset_range(slot, is_sealed ? sealed.first : INT64_MAX, is_sealed ? sealed.second : INT64_MIN);
     });
     // those that were logged again meanwhile stay
     std::vector<Slot> gone;

@@ -78,6 +78,8 @@ class HeadIndex : public PostingSource {
     [[nodiscard]] Slot next_slot() const { return next_slot_; }
     [[nodiscard]] model::HeadId next_head_id() const { return next_head_id_; }
     void reserve_head_ids(model::HeadId next) { next_head_id_ = std::max(next_head_id_, next); }
+    /// No new series gets a slot below this one.
+    void reserve_slots(Slot next) { next_slot_ = std::max(next_slot_, next); }
     [[nodiscard]] uint64_t memory_bytes() const;
 
     // PostingSource; ids are slots

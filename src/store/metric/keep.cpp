@@ -1,12 +1,10 @@
 #include "base/hash.h"
-#include "base/log.h"
 #include "store/metric/chunk_table.h"
 #include "store/metric/hidden.h"
 #include "store/metric/merge.h"
 #include "store/metric/part_writer.h"
 #include "store/metric/records.h"
 #include "store/metric/span_writer.h"
-#include "store/metric/stats.h"
 #include "store/metric/store_impl.h"
 
 // Keeping rewrites the files of a span of days as a whole: when a rule of retention or down-sampling falls due for it,
@@ -123,33 +121,35 @@ Result<bool> MetricStoreImpl::keep_one() {
     if (plans.empty()) {
         if (!clean) return false;
         clean_wanted_.store(false, std::memory_order_relaxed);
-        MetricView next = *before;
+        const std::lock_guard lock(flush_mutex_);
+        MetricView next = *shelf_.view();
         next.manifest.drop_spent_tombstones();
         if (next.manifest.tombstones != before->manifest.tombstones) TRY(shelf_.publish(std::move(next)));
         return false;
     }
     keep_planned_ = std::max(keep_planned_, plans.size());
     const KeepPlan& plan = plans.front();
-    if (!plan.must && !TRY(rules_concern(*before, plan))) {
-        MetricView next = *before;
+    // Where a corrupt index cannot tell, the rewrite builds a new one.
+    if (const Result<bool> is_concerned = plan.must ? true : rules_concern(*before, plan);
+        is_concerned && !*is_concerned) {
+        const std::lock_guard lock(flush_mutex_);
+        MetricView next = *shelf_.view();
         for (auto& file : next.manifest.files) {
             if (is_in_span(file.kind) && file.first_day == plan.first_day) file.rules = plan.rules;
         }
         TRY(shelf_.publish(std::move(next)));
         return true;
     }
-    housekeeping_.show(fmt::format("rewrite days {} to {}", plan.first_day, plan.last_day),
-                       static_cast<double>(keep_planned_ - plans.size()) / static_cast<double>(keep_planned_));
-    auto done = rewrite_span(*before, plan);
-    housekeeping_.show("", 0);
-    if (!done) {
-        TRY(shelf_.leave_out_damaged(done.error()));
-        return std::move(done).error().context("rewrite days {} to {}", plan.first_day, plan.last_day);
-    }
+    const auto write = [&](Compaction& job) {
+        housekeeping_.show(fmt::format("rewrite days {} to {}", plan.first_day, plan.last_day),
+                           static_cast<double>(keep_planned_ - plans.size()) / static_cast<double>(keep_planned_));
+        return rewrite_span(*before, plan, job);
+    };
+    TRY(replace_files("keep", write).context("rewrite days {} to {}", plan.first_day, plan.last_day));
     return true;
 }
 
-Status MetricStoreImpl::keep(bool all) {
+Status MetricStoreImpl::rewrite(bool all) {
     const int64_t now_ms = clock_.monotonic_ms();
     if (!all && !keep_goes_on_ && !clean_wanted_ && now_ms - last_keep_ms_ < LOOK_MS) return {};
     last_keep_ms_ = now_ms;
@@ -161,15 +161,17 @@ Status MetricStoreImpl::keep(bool all) {
     return {};
 }
 
-Status MetricStoreImpl::rewrite_span(const MetricView& v, const KeepPlan& plan) {
-    shelf_.crash_point("keep.begin");
+Status MetricStoreImpl::rewrite_span(const MetricView& v, const KeepPlan& plan, Compaction& job) {
+    TRY(job.take(plan.inputs));
     const model::TimeRange range{static_cast<int64_t>(plan.first_day) * DAY_MS,
                                  (static_cast<int64_t>(plan.last_day) + 1) * DAY_MS};
     const Hidden hidden(v.manifest, options_.config.retention_rules, kept_now_ms());
     ColumnCache cache(KEEP_COLUMN_CACHE_BYTES);
-    SpanReader reader(v, plan.inputs, hidden, cache);
-    SpanWriter writer(shelf_.directory(), plan.first_day, plan.last_day, v.manifest.next_seq);
+    SpanReader reader(v, plan.inputs, hidden, cache, job.reading());
+    const size_t resolutions_max = 1 + options_.config.downsample_rules.size() + plan.inputs.size();
+    SpanWriter writer(shelf_.directory(), plan.first_day, plan.last_day, job.new_seq(resolutions_max + 1));
     while (TRY(reader.next())) {
+        TRY(job.checkpoint());
         const model::LabelsView labels = reader.labels();
         const std::string_view tenant = labels.tenant();
         const RetentionRule* retention = retention_rule(options_.config.retention_rules, tenant, labels);
@@ -185,20 +187,11 @@ Status MetricStoreImpl::rewrite_span(const MetricView& v, const KeepPlan& plan) 
         TRY(writer.add(labels, series, wanted, finest_ms));
     }
     shelf_.crash_point("keep.before_sync");
-    std::vector<FileEntry> entries = TRY(writer.finish());
-    MetricView next = v;
-    next.manifest.next_seq = writer.next_seq();
-    for (FileEntry& entry : entries) {
+    for (FileEntry& entry : TRY(writer.finish())) {
         entry.rules = plan.rules;
-        stats::bytes_written.add(entry.bytes);
-        next.parts.push_back(TRY(open_metric_file(shelf_.directory(), entry.name, entry.kind)));
-        next.manifest.files.push_back(std::move(entry));
+        job.add(std::move(entry));
     }
-    std::set<std::string> gone;
-    for (const auto& input : plan.inputs)
-        gone.insert(input.name);
-    next.leave_out(gone);
-    return shelf_.publish(std::move(next), gone, "keep");
+    return {};
 }
 
 }  // namespace belfry::store

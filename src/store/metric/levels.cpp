@@ -80,7 +80,6 @@ Status StoreSelection::read_level(const PartRef& ref,
     const auto span_ms = static_cast<int64_t>(meta.resolution_ms);
     std::unique_ptr<ChunkReader> reader = take_reader(ref.part);
     const Status done = reader->read_records(ref.id, span_ms, range, out, counts);
-    count_corrupt(done);
     give_back(ref.part, std::move(reader));
     TRY(Status(done));
     // records that are erased as a whole; of the others nothing can be taken away

@@ -64,6 +64,7 @@ struct MetricScope {
     std::span<const model::Matchers> selectors;  // union; empty: everything
     size_t limit = 0;                            // 0: all
     uint64_t series_max = 0;                     // `exhausted` when more series match; 0: no limit
+    ReadContext context = {};
 };
 
 struct MetricStoreStatus : StoreStatus {
@@ -122,8 +123,8 @@ class MetricStore : public Store {
         CrashPoint crash_point;  // may be empty
     };
 
-    /// Removes files that the manifest does not name; refuses when there are files and no manifest. A file with a wrong
-    /// checksum is moved to `<dir>/quarantine` and reported, the rest serves on.
+    /// Removes files that the manifest does not name; refuses when there are files and no manifest. A file that can be
+    /// neither opened nor repaired is moved to `<dir>/quarantine` and reported, the rest serves on.
     [[nodiscard]] static Result<std::unique_ptr<MetricStore>> open(FileSystem& files, Clock& clock, Options options);
 
     // ---- writes: the consumer's thread
@@ -149,7 +150,8 @@ class MetricStore : public Store {
     [[nodiscard]] virtual Result<std::unique_ptr<MetricSelection>> select(std::string_view tenant,
                                                                           const model::Matchers& matchers,
                                                                           model::TimeRange range,
-                                                                          uint64_t series_max) const = 0;
+                                                                          uint64_t series_max,
+                                                                          const ReadContext& context = {}) const = 0;
     /// Sorted. `range` is taken at the grain of files and of head series.
     [[nodiscard]] virtual Result<std::vector<std::string>> label_names(const MetricScope& scope) const = 0;
     [[nodiscard]] virtual Result<std::vector<std::string>> label_values(const MetricScope& scope,
@@ -160,7 +162,8 @@ class MetricStore : public Store {
     [[nodiscard]] virtual Result<std::vector<SeriesExemplars>> exemplars(std::string_view tenant,
                                                                          const model::Matchers& matchers,
                                                                          model::TimeRange range,
-                                                                         uint64_t series_max) const = 0;
+                                                                         uint64_t series_max,
+                                                                         const ReadContext& context = {}) const = 0;
 
     [[nodiscard]] virtual MetricStoreStatus status() const = 0;
     [[nodiscard]] StoreStatus store_status() const final { return status(); }  // NOLINT(cppcoreguidelines-slicing)

@@ -11,7 +11,7 @@ namespace belfry::store {
 struct MetricStoreConfig {
     /// Files whose newest sample is older are removed whole.
     int64_t retention_ms = 15 * 86'400'000LL;
-    /// When all files together take more, the oldest days are removed whole, never the newest one. 0: no limit.
+    /// When all files together take more, the oldest parts are deleted, never the newest one. 0: no limit.
     uint64_t retention_bytes = 0;
     /// What is kept shorter than that.
     std::vector<RetentionRule> retention_rules;

@@ -35,11 +35,17 @@ Result<std::shared_ptr<const MetricFile>> open_metric_file(const std::string& di
     return std::shared_ptr<const MetricFile>(std::move(out));
 }
 
+Status check_metric_values(const std::string& path, const kv::Pace& pace, kv::Findings& out) {
+    std::vector<std::string> tables = PART_TABLES;
+    tables.insert(tables.end(), {SEAL_TABLES[HEAD], SEAL_TABLES[MDAT]});
+    return kv::check_tables(path, tables, pace, out);
+}
+
 PartIndex::PartIndex(const MetricFile& part)
     : part_(part),
       ser_(*part.file, SER),
       sym_(*part.file, SYM),
-      post_(*part.file, POST),
+      post_(*part.file, POST, ReadContext::strict()),
       symbols_(part.first_symbols.back() / SYMBOLS_PER_RECORD + 1) {}
 
 bool PartIndex::has_tenants() const {
@@ -132,6 +138,15 @@ Status PartIndex::append_labels(uint32_t id, bool with_tenant, std::string& out)
         if (!with_tenant && text == model::TENANT_LABEL) continue;
         put_sized(out, text);
         put_sized(out, TRY(symbol(part_.first_symbols[name] + static_cast<uint32_t>(value))));
+    }
+    return {};
+}
+
+Status PartIndex::next_labels(uint32_t& id, const ReadContext& context, std::string& out) {
+    for (out.clear(); id < part_.meta.series; ++id, out.clear()) {
+        const Status read = append_labels(id, true, out);
+        if (read) break;
+        TRY(skip(context, read.error()));
     }
     return {};
 }

@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "store/kv/read_file.h"
+#include "store/kv/verify.h"
 #include "store/metric/arena.h"
 #include "store/metric/block.h"
 #include "store/metric/part_meta.h"
@@ -28,6 +29,9 @@ struct MetricFile {
                                                                          const std::string& name,
                                                                          FileKind kind);
 
+/// A `kv::CheckValues`.
+[[nodiscard]] Status check_metric_values(const std::string& path, const kv::Pace& pace, kv::Findings& out);
+
 /// The index of one part for one query; decoded symbols are kept. One thread.
 class PartIndex : public PostingSource {
   public:
@@ -39,6 +43,13 @@ class PartIndex : public PostingSource {
     [[nodiscard]] Result<const std::vector<uint32_t>*> schema(uint32_t id) { return TRY(parse(id)).schema; }
     /// Appends the canonical bytes.
     [[nodiscard]] Status append_labels(uint32_t id, bool with_tenant, std::string& out);
+    /// Replaces `out` by the labels of `id`, with the tenant. Moves `id` past series that `context` skips; at the end of the part
+    /// `out` is empty.
+    [[nodiscard]] Status next_labels(uint32_t& id, const ReadContext& context, std::string& out);
+    /// Succeeds if the error is corruption of this index and the read may go on without what it looked for.
+    [[nodiscard]] Status skip(const ReadContext& context, const Error& error) const {
+        return context.skip(part_.name, "series index", error);
+    }
     /// "" when the series has no such label.
     [[nodiscard]] Result<std::string_view> value(uint32_t id, std::string_view name);
     [[nodiscard]] const std::vector<PartMeta::Name>& names() const { return part_.meta.names; }

@@ -1,3 +1,4 @@
+#include "store/metric/format.h"
 #include "store/metric/series_table.h"
 #include "store/metric/store_impl.h"
 
@@ -12,43 +13,34 @@ Status MetricStoreImpl::put_first_seal_aside() {
     return {};
 }
 
-Status MetricStoreImpl::recover() {
+Status MetricStoreImpl::recover_with_series() {
     TRY(put_first_seal_aside());
-    MetricView first;
-    first.epochs.push_back(live_);
     const std::lock_guard lock(index_.mutex());
-    TRY(shelf_.recover(std::move(first),
-                       [this](const FileEntry& entry, MetricView& next) { return open_file(entry, next); }));
+    TRY(recover());
     const std::shared_ptr<const MetricView> v = shelf_.view();
     index_.reserve_head_ids(v->manifest.next_head_id);
-    int64_t min_ms = std::numeric_limits<int64_t>::max();
-    int64_t max_ms = std::numeric_limits<int64_t>::min();
-    for (const auto& seal : v->seals) {
-        if (seal->meta.samples == 0) continue;
-        min_ms = std::min(min_ms, seal->meta.min_ms);
-        max_ms = std::max(max_ms, seal->meta.max_ms);
-    }
+    // If the file that defined a series is lost, a new series must not take its slot and with it its samples.
+    for (const auto& seal : v->seals)
+        for (const size_t table : {SLAB, SEAL_EXM})
+            index_.reserve_slots(static_cast<Slot>(std::min<uint64_t>(TRY(id_bound(*seal->file, table)), NO_SLOT)));
+    const std::pair<int64_t, int64_t> sealed = v->sealed_times();
     index_.for_each([&](Slot slot) {
-        index_.reset_range(slot, min_ms, max_ms);
+        index_.reset_range(slot, sealed.first, sealed.second);
         record_day_.store(std::max(record_day_.load(), index_.logged_day(slot)));
     });
-    applied_offset_ = v->manifest.covered_offset;
     return {};
 }
 
 // Under the index's lock.
-Status MetricStoreImpl::open_file(const FileEntry& entry, MetricView& next) {
+Status MetricStoreImpl::recover_file(const FileEntry& entry, MetricView& next) {
+    if (is_in_span(entry.kind)) return next.open(shelf_.directory(), entry);
     std::shared_ptr<const MetricFile> file = TRY(open_metric_file(shelf_.directory(), entry.name, entry.kind));
-    if (is_in_span(entry.kind)) {
-        next.parts.push_back(std::move(file));
-        return {};
-    }
     TRY(restore_series_table(*file->file, index_));
     TRY(read_metadata_table(*file->file, [&](model::MetricMetadata m) {
         MetadataKey key(m.tenant, m.name);
         metadata_[std::move(key)] = std::move(m);
     }));
-    if (entry.kind == FileKind::seal) next.seals.push_back(std::move(file));
+    next.add(entry.kind, std::move(file));
     return {};
 }
 

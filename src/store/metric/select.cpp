@@ -23,10 +23,10 @@ bool is_inside(const MetricFile& file, model::TimeRange range) {
 /// them. One thread.
 class SeriesInRange {
   public:
-    SeriesInRange(const MetricFile& file, model::TimeRange range)
+    SeriesInRange(const MetricFile& file, model::TimeRange range, const ReadContext& context)
         : all_(is_inside(file, range) || file.meta.resolution_ms != 0),
           range_(range),
-          reader_(*file.file, file.number, columns_) {}
+          reader_(*file.file, file.number, columns_, context) {}
 
     [[nodiscard]] Result<bool> has(uint32_t id) {
         if (all_) return true;
@@ -54,7 +54,9 @@ class SeriesInRange {
 Result<std::unique_ptr<MetricSelection>> MetricStoreImpl::select(std::string_view tenant,
                                                                  const model::Matchers& matchers,
                                                                  model::TimeRange range,
-                                                                 uint64_t series_max) const {
+                                                                 uint64_t series_max,
+                                                                 const ReadContext& caller) const {
+    const ReadContext context = observed(caller);
     std::unique_ptr<StoreSelection> out;
     std::shared_ptr<const MetricView> seen;
     std::vector<size_t> runs = {0};
@@ -64,7 +66,7 @@ Result<std::unique_ptr<MetricSelection>> MetricStoreImpl::select(std::string_vie
         // a part is public.
         const std::shared_lock lock(index_.mutex());
         seen = shelf_.view();
-        out = std::make_unique<StoreSelection>(seen, range, options_.config.column_cache_bytes_max, shelf_);
+        out = std::make_unique<StoreSelection>(seen, range, options_.config.column_cache_bytes_max, context);
         bool any_part = false;
         for (const auto& part : seen->parts)
             any_part = any_part || overlaps(*part, range);
@@ -115,16 +117,23 @@ Result<std::unique_ptr<MetricSelection>> MetricStoreImpl::select(std::string_vie
         }
         out->set_marks(std::move(kept_marks));
     }
+    TRY(context.report_losses(seen->manifest, range.from_ms, range.to_ms));
     const Hidden hidden(seen->manifest, options_.config.retention_rules, kept_now_ms());
     for (size_t p = seen->parts.size(); p-- > 0;) {
         const MetricFile& part = *seen->parts[p];
         if (!overlaps(part, range)) continue;
         PartIndex index(part);
-        const Ids ids = TRY(hidden.visible(part, index, tenant, TRY(find_series(index, tenant, matchers))));
+        Result<Ids> found = find_series(index, tenant, matchers);
+        if (found) found = hidden.visible(part, index, tenant, *std::move(found));
+        if (!found) {
+            TRY(index.skip(context, found.error()));
+            continue;
+        }
+        const Ids& ids = *found;
         if (series_max != 0 && ids.size() > series_max) return too_many_series(series_max);
         out->reserve(ids.size());
         runs.push_back(out->size());
-        for (const uint32_t id : ids) {
+        const auto add = [&](uint32_t id) -> Status {
             const Hash128 hash = TRY(index.hash(id));
             auto series = out->find(hash);
             if (!series) {
@@ -133,7 +142,10 @@ Result<std::unique_ptr<MetricSelection>> MetricStoreImpl::select(std::string_vie
                 series = out->add_series(hash, labels);
             }
             out->add_part(*series, static_cast<uint32_t>(p), id);
-        }
+            return {};
+        };
+        for (const uint32_t id : ids)
+            if (const Status added = add(id); !added) TRY(index.skip(context, added.error()));
         if (series_max != 0 && out->size() > series_max) return too_many_series(series_max);
     }
     out->finish(runs);
@@ -176,6 +188,16 @@ Result<Ids> find_in_scope(const PostingSource& source, const MetricScope& scope)
 
 }  // namespace
 
+Status MetricStoreImpl::for_each_part(const MetricView& v, const MetricScope& scope, const VisitPart& visit) const {
+    const ReadContext context = observed(scope.context);
+    for (const auto& part : v.parts) {
+        if (!overlaps(*part, scope.range)) continue;
+        PartIndex index(*part);
+        if (const Status done = visit(*part, index, context); !done) TRY(index.skip(context, done.error()));
+    }
+    return context.report_losses(v.manifest, scope.range.from_ms, scope.range.to_ms);
+}
+
 Result<std::vector<std::string>> MetricStoreImpl::label_names(const MetricScope& scope) const {
     TextSet names;
     std::shared_ptr<const MetricView> seen;
@@ -188,26 +210,26 @@ Result<std::vector<std::string>> MetricStoreImpl::label_names(const MetricScope&
             index_.for_each_label(slot, [&](std::string_view name, std::string_view) { names.add(name); });
     }
     const Hidden hidden(seen->manifest, options_.config.retention_rules, kept_now_ms());
-    for (const auto& part : seen->parts) {
-        if (!overlaps(*part, scope.range)) continue;
-        PartIndex index(*part);
-        if (whole_tenant && !index.has_tenants() && !hidden.hides_series(*part) && is_inside(*part, scope.range)) {
-            for (const auto& name : index.names())
-                names.add(name.name);
-            continue;
-        }
-        SeriesInRange in_range(*part, scope.range);
-        // names by schema: each is looked at once
-        std::set<const std::vector<uint32_t>*> schemas;
-        for (const uint32_t id : TRY(hidden.visible(*part, index, scope.tenant, TRY(find_in_scope(index, scope))))) {
-            const auto* schema = TRY(index.schema(id));
-            if (!schemas.contains(schema) && TRY(in_range.has(id))) schemas.insert(schema);
-        }
-        for (const auto* schema : schemas) {
-            for (const uint32_t name : *schema)
-                names.add(index.names()[name].name);
-        }
-    }
+    TRY(for_each_part(
+        *seen, scope, [&](const MetricFile& part, PartIndex& index, const ReadContext& context) -> Status {
+            if (whole_tenant && !index.has_tenants() && !hidden.hides_series(part) && is_inside(part, scope.range)) {
+                for (const auto& name : index.names())
+                    names.add(name.name);
+                return {};
+            }
+            SeriesInRange in_range(part, scope.range, context);
+            // names by schema: each is looked at once
+            std::set<const std::vector<uint32_t>*> schemas;
+            for (const uint32_t id : TRY(hidden.visible(part, index, scope.tenant, TRY(find_in_scope(index, scope))))) {
+                const auto* schema = TRY(index.schema(id));
+                if (!schemas.contains(schema) && TRY(in_range.has(id))) schemas.insert(schema);
+            }
+            for (const auto* schema : schemas) {
+                for (const uint32_t name : *schema)
+                    names.add(index.names()[name].name);
+            }
+            return {};
+        }));
     std::vector<std::string> out = names.sorted(0);
     std::erase(out, std::string(model::TENANT_LABEL));
     if (scope.limit != 0 && out.size() > scope.limit) out.resize(scope.limit);
@@ -235,30 +257,30 @@ Result<std::vector<std::string>> MetricStoreImpl::label_values(const MetricScope
         }
     }
     const Hidden hidden(seen->manifest, options_.config.retention_rules, kept_now_ms());
-    for (const auto& part : seen->parts) {
-        if (!overlaps(*part, scope.range)) continue;
-        PartIndex index(*part);
-        SeriesInRange in_range(*part, scope.range);
-        if (whole_tenant && !index.has_tenants() && !hidden.hides_series(*part)) {
-            std::vector<std::string> unknown;
-            TRY(index.for_each_value(name, [&](std::string_view value) {
-                if (is_inside(*part, scope.range))
-                    values.add(value);
-                else if (!values.has(value))
-                    unknown.emplace_back(value);
-            }));
-            for (const std::string& value : unknown) {
-                IdUnion with;
-                TRY(index.with_value(name, value, with));
-                if (TRY(in_range.has_any(with.take()))) values.add(value);
+    TRY(for_each_part(
+        *seen, scope, [&](const MetricFile& part, PartIndex& index, const ReadContext& context) -> Status {
+            SeriesInRange in_range(part, scope.range, context);
+            if (whole_tenant && !index.has_tenants() && !hidden.hides_series(part)) {
+                std::vector<std::string> unknown;
+                TRY(index.for_each_value(name, [&](std::string_view value) {
+                    if (is_inside(part, scope.range))
+                        values.add(value);
+                    else if (!values.has(value))
+                        unknown.emplace_back(value);
+                }));
+                for (const std::string& value : unknown) {
+                    IdUnion with;
+                    TRY(index.with_value(name, value, with));
+                    if (TRY(in_range.has_any(with.take()))) values.add(value);
+                }
+                return {};
             }
-            continue;
-        }
-        for (const uint32_t id : TRY(hidden.visible(*part, index, scope.tenant, TRY(find_in_scope(index, scope))))) {
-            const std::string_view value = TRY(index.value(id, name));
-            if (!value.empty() && !values.has(value) && TRY(in_range.has(id))) values.add(value);
-        }
-    }
+            for (const uint32_t id : TRY(hidden.visible(part, index, scope.tenant, TRY(find_in_scope(index, scope))))) {
+                const std::string_view value = TRY(index.value(id, name));
+                if (!value.empty() && !values.has(value) && TRY(in_range.has(id))) values.add(value);
+            }
+            return {};
+        }));
     return values.sorted(scope.limit);
 }
 
@@ -307,7 +329,7 @@ Result<std::vector<model::Labels>> MetricStoreImpl::series(const MetricScope& sc
     });
     for (size_t i = 0; i < count; i++) {
         const auto selection = TRY(select(scope.tenant, scope.selectors.empty() ? EVERYTHING : scope.selectors[i],
-                                          scope.range, scope.series_max));
+                                          scope.range, scope.series_max, scope.context));
         const size_t middle = out.size();
         const auto labels = selection->series();
         model::SampleColumns newest;

@@ -8,10 +8,10 @@ namespace belfry::store {
 StoreSelection::StoreSelection(std::shared_ptr<const MetricView> view,
                                model::TimeRange range,
                                uint64_t column_cache_bytes_max,
-                               const Shelf<MetricView>& shelf)
+                               ReadContext context)
     : view_(std::move(view)),
       columns_(column_cache_bytes_max),
-      shelf_(shelf),
+      context_(std::move(context)),
       readers_(view_->parts.size() + view_->seals.size()) {
     const auto is_records = [](const auto& part) { return part->meta.resolution_ms != 0; };
     if (std::any_of(view_->parts.begin(), view_->parts.end(), is_records)) {
@@ -179,7 +179,6 @@ Status StoreSelection::read_file(size_t number,
         if (!is_first) overlay(out, layer);
         overlay(out, newer);
     }
-    count_corrupt(done);
     give_back(number, std::move(reader));
     return done;
 }
@@ -194,17 +193,12 @@ std::unique_ptr<ChunkReader> StoreSelection::take_reader(size_t number) const {
             return reader;
         }
     }
-    return std::make_unique<ChunkReader>(*file(number).file, file(number).number, columns_);
+    return std::make_unique<ChunkReader>(*file(number).file, file(number).number, columns_, context_);
 }
 
 void StoreSelection::give_back(size_t number, std::unique_ptr<ChunkReader> reader) const {
     const std::lock_guard lock(readers_[number].mutex);
     readers_[number].idle.push_back(std::move(reader));
-}
-
-void StoreSelection::count_corrupt(const Status& done) const {
-    if (done || (done.error().code != Code::corrupt && done.error().code != Code::damaged)) return;
-    shelf_.count_corrupt_read();
 }
 
 // Newest layer first: what an older layer has at the same time does not count, and files that end before are not looked at.
@@ -224,12 +218,7 @@ Status StoreSelection::read_newest(
         std::unique_ptr<ChunkReader> reader = take_reader(number);
         auto done = reader->read_newest(id, range, with_value, out, counts);
         give_back(number, std::move(reader));
-        if (!done) {
-            Status failed = std::move(done).error();
-            count_corrupt(failed);
-            return failed;
-        }
-        if (*done) found();
+        if (TRY(std::move(done))) found();
         return {};
     };
     const Slot slot = slots_[i];

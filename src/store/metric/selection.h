@@ -17,7 +17,7 @@ class StoreSelection final : public MetricSelection {
     StoreSelection(std::shared_ptr<const MetricView> view,
                    model::TimeRange range,
                    uint64_t column_cache_bytes_max,
-                   const Shelf<MetricView>& shelf);
+                   ReadContext context);
 
     std::span<const model::LabelsView> series() const override { return labels_; }
     Status read(size_t i, model::TimeRange range, model::SampleColumns& out, ReadCounts& counts) const override;
@@ -118,11 +118,10 @@ class StoreSelection final : public MetricSelection {
     uint32_t add(const Hash128& hash, model::LabelsView labels, Slot slot);
     [[nodiscard]] std::unique_ptr<ChunkReader> take_reader(size_t file) const;
     void give_back(size_t file, std::unique_ptr<ChunkReader> reader) const;
-    void count_corrupt(const Status& done) const;
 
     const std::shared_ptr<const MetricView> view_;
     mutable ColumnCache columns_;
-    const Shelf<MetricView>& shelf_;  // outlives this
+    const ReadContext context_;
     Arena text_;
     std::shared_ptr<const Arena> head_text_;  // labels that are not in text_
     std::vector<model::LabelsView> labels_;

@@ -6,17 +6,12 @@
 
 namespace belfry::store {
 
-Status SpanReader::Source::load() {
-    labels.clear();
-    if (done()) return {};
-    return index->append_labels(at, true, labels);
-}
-
 SpanReader::SpanReader(const MetricView& view,
                        const std::vector<FileEntry>& files,
                        const Hidden& hidden,
-                       ColumnCache& cache)
-    : hidden_(hidden) {
+                       ColumnCache& cache,
+                       const ReadContext& context)
+    : hidden_(hidden), context_(context) {
     for (const auto& file : files) {
         const auto part =
             std::find_if(view.parts.begin(), view.parts.end(), [&](const auto& p) { return p->name == file.name; });
@@ -24,8 +19,8 @@ SpanReader::SpanReader(const MetricView& view,
         Source source;
         source.part = part->get();
         source.index = std::make_unique<PartIndex>(*source.part);
-        source.reader = std::make_unique<ChunkReader>(*source.part->file, source.part->number, cache);
-        source.exemplars = std::make_unique<ExemplarReader>(*source.part->file, PART_EXM);
+        source.reader = std::make_unique<ChunkReader>(*source.part->file, source.part->number, cache, context);
+        source.exemplars = std::make_unique<ExemplarReader>(*source.part->file, PART_EXM, context);
         sources_.push_back(std::move(source));
     }
 }
@@ -34,7 +29,7 @@ Result<bool> SpanReader::next() {
     for (Source& source : sources_) {
         if (started_ && (source.done() || source.labels != labels_)) continue;
         if (started_) source.at++;
-        TRY(source.load());
+        TRY(source.index->next_labels(source.at, context_, source.labels));
     }
     started_ = true;
     const Source* lowest = nullptr;

@@ -32,7 +32,11 @@ struct SpanSeries {
 class SpanReader {
   public:
     /// All outlive this. `files`: some of the view's, by seq.
-    SpanReader(const MetricView& view, const std::vector<FileEntry>& files, const Hidden& hidden, ColumnCache& cache);
+    SpanReader(const MetricView& view,
+               const std::vector<FileEntry>& files,
+               const Hidden& hidden,
+               ColumnCache& cache,
+               const ReadContext& context);
     /// Moves on; false at the end.
     [[nodiscard]] Result<bool> next();
     /// With the tenant label; valid until `next`.
@@ -48,9 +52,9 @@ class SpanReader {
         uint32_t at = 0;
         std::string labels;
         [[nodiscard]] bool done() const { return at >= part->meta.series; }
-        [[nodiscard]] Status load();
     };
     const Hidden& hidden_;
+    const ReadContext& context_;
     std::vector<Source> sources_;
     std::string labels_;
     bool started_ = false;
@@ -60,6 +64,7 @@ class SpanReader {
 /// Writes the files of one span anew. One thread.
 class SpanWriter {
   public:
+    /// Uses one number more than there are resolutions, from `first_seq` on.
     SpanWriter(std::string directory, int32_t first_day, int32_t last_day, uint64_t first_seq)
         : directory_(std::move(directory)), first_day_(first_day), last_day_(last_day), first_seq_(first_seq) {}
 
@@ -68,7 +73,6 @@ class SpanWriter {
     [[nodiscard]] Status add(model::LabelsView labels, SpanSeries& series, std::set<int64_t> wanted, int64_t finest_ms);
     /// Syncs and publishes the files; the entries lack `rules`.
     [[nodiscard]] Result<std::vector<FileEntry>> finish();
-    [[nodiscard]] uint64_t next_seq() const { return first_seq_ + 1 + writers_.size(); }
 
   private:
     struct Output {

@@ -18,8 +18,7 @@ void keep_largest(std::vector<CountByName>& counts, size_t limit) {
 MetricStoreStatus MetricStoreImpl::status() const {
     MetricStoreStatus out;
     const std::shared_ptr<const MetricView> v = shelf_.view();
-    shelf_.add_to(out, *v);
-    housekeeping_.add_to(out);
+    add_status(out, *v);
     int64_t min_ms = std::numeric_limits<int64_t>::max();
     int64_t max_ms = std::numeric_limits<int64_t>::min();
     for (const auto& epoch : v->epochs) {
@@ -41,7 +40,6 @@ MetricStoreStatus MetricStoreImpl::status() const {
     out.applied_samples = applied_samples_.load();
     out.out_of_order_samples = out_of_order_samples_.load();
     out.dropped_samples = dropped_samples_.load();
-    out.applied_offset = applied_offset();
     out.tombstones = v->manifest.tombstones.size();
     for (const FileEntry& file : out.files)
         out.stored_samples += file.items;

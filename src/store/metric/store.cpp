@@ -4,39 +4,35 @@
 #include "store/metric/store_impl.h"
 
 namespace belfry::store {
-namespace {
-
-constexpr uint64_t HEADS_IN_TROUBLE = 2;  // so much more than usual is held while no file can be written
-
-}  // namespace
 
 Result<std::unique_ptr<MetricStore>> MetricStore::open(FileSystem& files, Clock& clock, Options options) {
     TRY(files.make_dirs(options.dir));
     auto store = std::make_unique<MetricStoreImpl>(files, clock, std::move(options));
-    TRY(store->recover().context("open the metric store"));
+    TRY(store->recover_with_series().context("open the metric store"));
     return std::unique_ptr<MetricStore>(std::move(store));
 }
 
 MetricStoreImpl::MetricStoreImpl(FileSystem& files, Clock& clock, Options options)
-    : clock_(clock),
+    : Lifecycle(files,
+                clock,
+                stats::shelf,
+                {.folder = {options.dir, "samples", options.crash_point},
+                 .retention = {.keep_ms = options.config.retention_ms,
+                               .bytes_max = options.config.retention_bytes,
+                               .is_layered = true},
+                 .flush_interval_ms = options.config.seal_interval_ms,
+                 .compaction_interval_ms = options.config.fold_interval_ms,
+                 .head_bytes_max = options.config.head_bytes_max,
+                 .head_bytes_key = "metric.head_bytes_max",
+                 .check_values = check_metric_values}),
       options_(std::move(options)),
-      shelf_(files, clock, stats::shelf, {options_.dir, "samples", options_.crash_point}),
-      housekeeping_(clock, stats::shelf.work_failing),
-      last_seal_ms_(clock.monotonic_ms()),
-      last_fold_ms_(clock.monotonic_ms()),
       last_keep_ms_(clock.monotonic_ms()),
-      live_(std::make_shared<HeadEpoch>(options_.config)),
       last_apply_ms_(clock.monotonic_ms()) {}
 
 Status MetricStoreImpl::apply(const model::MetricBatch& batch, uint64_t offset) {
     if (offset < applied_offset()) return {};
     if (!batch.deletions.empty()) TRY(erase(batch).context("delete series"));
-    const std::lock_guard lock(write_mutex_);
-    if (sealing_fails_ && live_->memory_bytes() > HEADS_IN_TROUBLE * options_.config.head_bytes_max)
-        return make_error(
-            Code::try_again,
-            "{} MiB of samples are held in memory because they cannot be flushed to disk (metric.head_bytes_max)",
-            live_->memory_bytes() >> 20);
+    const auto lock = TRY(begin_write());
     if (!batch.series.empty()) {
         const std::lock_guard index_lock(index_.mutex());
         record_day_.store(std::max(record_day_.load(), batch.series_day));
@@ -79,7 +75,7 @@ Status MetricStoreImpl::apply(const model::MetricBatch& batch, uint64_t offset) 
     const int64_t now_ms = clock_.monotonic_ms();
     usual_gap_ms_ = std::max(now_ms - last_apply_ms_, usual_gap_ms_ - usual_gap_ms_ / 64);
     last_apply_ms_ = now_ms;
-    applied_offset_.store(offset + 1, std::memory_order_release);
+    set_applied(offset);
     return {};
 }
 
@@ -113,79 +109,55 @@ model::HeadId MetricStoreImpl::next_head_id() const {
 }
 
 void MetricView::leave_out(const std::set<std::string>& gone) {
-    std::erase_if(manifest.files, [&](const FileEntry& f) { return gone.contains(f.name); });
+    manifest.leave_out(gone);
     std::erase_if(parts, [&](const auto& f) { return gone.contains(f->name); });
     std::erase_if(seals, [&](const auto& f) { return gone.contains(f->name); });
     manifest.drop_spent_tombstones();
 }
 
-int64_t MetricStoreImpl::kept_now_ms() const {
-    const std::shared_ptr<const MetricView> v = shelf_.view();
-    int64_t newest_ms = std::numeric_limits<int64_t>::min();
-    for (const auto& epoch : v->epochs)
-        newest_ms = std::max(newest_ms, epoch->max_time_ms());
-    return store::kept_now_ms(clock_, v->manifest.files, newest_ms);
+Status MetricView::open(const std::string& directory, const FileEntry& entry) {
+    add(entry.kind, TRY(open_metric_file(directory, entry.name, entry.kind)));
+    return {};
 }
 
-// ---------------------------------------------------------------- housekeeping
-
-Status MetricStoreImpl::seal() {
-    const std::lock_guard lock(work_mutex_);
-    return seal_now();
+void MetricView::add(FileKind kind, std::shared_ptr<const MetricFile> file) {
+    if (kind != FileKind::series) (is_in_span(kind) ? parts : seals).push_back(std::move(file));
 }
 
-Status MetricStoreImpl::compact() {
-    const std::lock_guard lock(work_mutex_);
-    TRY(seal_now());
-    TRY(fold(true));
-    return keep(true);
+const kv::ReadFile* MetricView::find(const std::string& name) const {
+    for (const auto& file : is_flushed(name) ? seals : parts)
+        if (file->name == name) return file->file.get();
+    return nullptr;
 }
 
-Status MetricStoreImpl::snapshot(const std::string& directory, bool with_head) {
-    const std::lock_guard lock(work_mutex_);
-    if (with_head) TRY(seal_now());
-    return shelf_.snapshot(directory);
+std::pair<int64_t, int64_t> MetricView::sealed_times() const {
+    std::pair<int64_t, int64_t> out{INT64_MAX, INT64_MIN};
+    for (const auto& seal : seals)
+        if (seal->meta.samples > 0)
+            out = {std::min(out.first, seal->meta.min_ms), std::max(out.second, seal->meta.max_ms)};
+    return out;
 }
 
-Status MetricStoreImpl::maintain() {
-    const std::lock_guard lock(work_mutex_);
-    Status first_error;
+HeadLoad MetricStoreImpl::load_of(const MetricHead& head) const {
+    return {head.samples() == 0 && !head.has_changes && head.exemplars().count() == 0, head.memory_bytes(),
+            head.max_time_ms()};
+}
+
+bool MetricStoreImpl::is_idle() const {
+    return clock_.monotonic_ms() - last_apply_ms_ >= std::max(options_.config.idle_ms, 4 * usual_gap_ms_);
+}
+
+bool MetricStoreImpl::is_flush_due(const MetricHead& head, int64_t /*since_flush_ms*/) const {
     const MetricStoreConfig& config = options_.config;
-    const int64_t now_ms = clock_.monotonic_ms();
-    std::shared_ptr<HeadEpoch> live;
-    bool idle = false;
-    {
-        const std::lock_guard write_lock(write_mutex_);
-        live = live_;
-        idle = now_ms - last_apply_ms_ >= std::max(config.idle_ms, 4 * usual_gap_ms_);
-    }
-    stats::head_bytes.set(static_cast<double>(live->memory_bytes()));
-    stats::head_exemplars.set(static_cast<double>(live->exemplars().count()));
-    const bool seal_due = now_ms - last_seal_ms_ >= config.seal_interval_ms ||
-                          live->memory_bytes() > config.head_bytes_max || live->samples() > config.seal_samples_max ||
-                          (idle && live->samples() >= config.idle_samples_min) || !frozen_.empty();
-    if (seal_due && (applied_offset() > covered_offset() || !frozen_.empty()))
-        housekeeping_.attempt(
-            "seal", [&] { return seal_now(); }, first_error);
+    stats::head_exemplars.set(static_cast<double>(head.exemplars().count()));
+    return head.samples() > config.seal_samples_max || (is_idle() && head.samples() >= config.idle_samples_min);
+}
 
-    uint64_t sealed = 0;
-    for (const auto now = shelf_.view(); const auto& seal : now->seals)
-        sealed += seal->meta.samples;
-    const bool fold_due = (now_ms - last_fold_ms_ >= config.fold_interval_ms && !shelf_.view()->seals.empty()) ||
-                          sealed > config.fold_samples_max || (idle && sealed >= config.idle_samples_min);
-    if (fold_due || (clean_wanted_ && sealed > 0))
-        housekeeping_.attempt(
-            "fold", [&] { return fold(false); }, first_error);
-    housekeeping_.attempt(
-        "rewrite", [&] { return keep(false); }, first_error);
-    housekeeping_.attempt(
-        "retention",
-        [&] {
-            return shelf_.drop_expired({.keep_ms = config.retention_ms, .bytes_max = config.retention_bytes},
-                                       kept_now_ms());
-        },
-        first_error);
-    return first_error;
+bool MetricStoreImpl::is_compaction_due(uint64_t flushed_items) {
+    const MetricStoreConfig& config = options_.config;
+    const std::lock_guard lock(write_mutex_);
+    return flushed_items > config.fold_samples_max || (is_idle() && flushed_items >= config.idle_samples_min) ||
+           (clean_wanted_ && flushed_items > 0);
 }
 
 }  // namespace belfry::store

@@ -5,8 +5,7 @@
 #include "store/metric/manifest.h"
 #include "store/metric/metric_store.h"
 #include "store/metric/part_reader.h"
-#include "store/shelf/housekeeping.h"
-#include "store/shelf/shelf.h"
+#include "store/shelf/lifecycle.h"
 
 #include <atomic>
 #include <map>
@@ -18,42 +17,49 @@
 
 namespace belfry::store {
 
+/// An epoch, and once it is frozen, what its file holds beside the samples.
+struct MetricHead : HeadEpoch {
+    using HeadEpoch::HeadEpoch;
+    std::vector<Slot> changed_slots;
+    std::vector<model::MetricMetadata> changed_metadata;
+    std::atomic<bool> has_changes{false};
+};
+
 /// Everything a reader sees, as one immutable value that is swapped whole.
 struct MetricView {
     MetricManifest manifest;
-    std::vector<std::shared_ptr<HeadEpoch>> epochs;        // oldest first; the last one is filled
+    std::vector<std::shared_ptr<MetricHead>> epochs;       // oldest first; the last one is filled
     std::vector<std::shared_ptr<const MetricFile>> seals;  // by seq
     std::vector<std::shared_ptr<const MetricFile>> parts;  // by seq, late files too
 
+    [[nodiscard]] Status open(const std::string& directory, const FileEntry& entry);
+    void add(FileKind kind, std::shared_ptr<const MetricFile> file);
     void leave_out(const std::set<std::string>& gone);
+    [[nodiscard]] const kv::ReadFile* find(const std::string& name) const;
+    /// The times of the samples in the seals, inclusive; the first is the greater one if there are none.
+    [[nodiscard]] std::pair<int64_t, int64_t> sealed_times() const;
 };
 
-/// Locks, in the order in which they are taken: work_mutex_, write_mutex_, index_.mutex(), the shelf's or an epoch's own.
-class MetricStoreImpl final : public MetricStore {
+/// After the life cycle's locks: index_.mutex(), then the shelf's or an epoch's own.
+class MetricStoreImpl final : public Lifecycle<MetricStore, MetricView, MetricHead> {
   public:
     MetricStoreImpl(FileSystem& files, Clock& clock, Options options);
-    [[nodiscard]] Status recover();
+    [[nodiscard]] Status recover_with_series();
 
     Status apply(const model::MetricBatch& batch, uint64_t offset) override;
-    uint64_t applied_offset() const override { return applied_offset_.load(std::memory_order_acquire); }
-    uint64_t covered_offset() const override { return shelf_.covered_offset(); }
     void head_labels(std::span<const model::HeadId> ids,
                      const std::function<void(size_t place, std::string_view canonical)>& visit) const override;
     void for_each_head_series(const std::function<void(model::HeadId id, model::LabelsView labels, int32_t logged_day)>&
                                   visit) const override;
     model::HeadId next_head_id() const override;
 
-    Status maintain() override;
-    Status seal() override;
-    Status compact() override;
     void clean_tombstones() override { clean_wanted_.store(true, std::memory_order_relaxed); }
-    Status snapshot(const std::string& directory, bool with_head) override;
-    void stop() override { housekeeping_.stop(); }
 
     Result<std::unique_ptr<MetricSelection>> select(std::string_view tenant,
                                                     const model::Matchers& matchers,
                                                     model::TimeRange range,
-                                                    uint64_t series_max) const override;
+                                                    uint64_t series_max,
+                                                    const ReadContext& caller) const override;
     Result<std::vector<std::string>> label_names(const MetricScope& scope) const override;
     Result<std::vector<std::string>> label_values(const MetricScope& scope, std::string_view name) const override;
     Result<std::vector<model::Labels>> series(const MetricScope& scope) const override;
@@ -61,7 +67,8 @@ class MetricStoreImpl final : public MetricStore {
     Result<std::vector<SeriesExemplars>> exemplars(std::string_view tenant,
                                                    const model::Matchers& matchers,
                                                    model::TimeRange range,
-                                                   uint64_t series_max) const override;
+                                                   uint64_t series_max,
+                                                   const ReadContext& caller) const override;
 
     MetricStoreStatus status() const override;
     Cardinality cardinality(std::string_view tenant, size_t limit) const override;
@@ -77,14 +84,11 @@ class MetricStoreImpl final : public MetricStore {
     /// Has any of the slots samples in the range? Under the index's lock.
     [[nodiscard]] bool any_in_range(const MetricView& v, const Ids& slots, model::TimeRange range) const;
 
+    using VisitPart = std::function<Status(const MetricFile& part, PartIndex& index, const ReadContext& context)>;
+    /// The parts in the scope's range. One whose index is corrupt is skipped, if the scope's context allows it.
+    [[nodiscard]] Status for_each_part(const MetricView& v, const MetricScope& scope, const VisitPart& visit) const;
+
     using MetadataKey = std::pair<std::string, std::string>;  // tenant, name
-    /// An epoch that takes no more samples, and what its seal file will hold beside them.
-    struct Frozen {
-        std::shared_ptr<HeadEpoch> epoch;
-        uint64_t covered_offset = 0;
-        std::vector<Slot> changed_slots;
-        std::vector<model::MetricMetadata> changed_metadata;
-    };
     /// What one output file of a fold is made of.
     struct FoldPlan {
         int32_t first_day = 0;
@@ -98,12 +102,18 @@ class MetricStoreImpl final : public MetricStore {
 
     // recover.cpp
     [[nodiscard]] Status put_first_seal_aside();
-    [[nodiscard]] Status open_file(const FileEntry& entry, MetricView& next);
+    Status recover_file(const FileEntry& entry, MetricView& next) override;
 
-    // seal.cpp; under work_mutex_
-    [[nodiscard]] Status seal_now();
-    void freeze();
-    [[nodiscard]] Status write_seal(const Frozen& frozen);
+    // store.cpp
+    HeadLoad load_of(const MetricHead& head) const override;
+    bool is_flush_due(const MetricHead& head, int64_t since_flush_ms) const override;
+    bool is_compaction_due(uint64_t flushed_items) override;
+    /// Under write_mutex_.
+    [[nodiscard]] bool is_idle() const;
+
+    // seal.cpp
+    std::shared_ptr<MetricHead> new_head() override;
+    Result<FileEntry> write_head(const MetricHead& head, uint64_t seq, MetricView& next) override;
     [[nodiscard]] Result<uint64_t> write_series_file(const std::string& name,
                                                      uint64_t seq,
                                                      const std::vector<Slot>& slots);
@@ -111,10 +121,11 @@ class MetricStoreImpl final : public MetricStore {
     // exemplars.cpp
     /// Of the seals. Counts those that lie in no span of the plans: they have no file to go to.
     [[nodiscard]] Result<std::set<Slot>> slots_with_exemplars(const MetricView& v,
-                                                              const std::vector<FoldPlan>& plans) const;
+                                                              const std::vector<FoldPlan>& plans,
+                                                              const ReadContext& context) const;
     /// How many a series may keep in a file that is made of these (files and where their table is).
-    [[nodiscard]] Result<size_t> exemplars_a_series(
-        const std::vector<std::pair<const MetricFile*, size_t>>& files) const;
+    [[nodiscard]] Result<size_t> exemplars_a_series(const std::vector<std::pair<const MetricFile*, size_t>>& files,
+                                                    const ReadContext& context) const;
 
     // erase.cpp
     [[nodiscard]] Status erase(const model::MetricBatch& batch);
@@ -124,23 +135,27 @@ class MetricStoreImpl final : public MetricStore {
     [[nodiscard]] Status forget_metadata(const std::set<MetadataKey>& names);
     [[nodiscard]] Result<bool> has_family(const MetadataKey& key) const;
 
-    // fold.cpp; under work_mutex_
-    [[nodiscard]] Status fold(bool everything);
-    [[nodiscard]] Status try_fold(bool everything);
-    [[nodiscard]] Result<std::map<int32_t, uint64_t>> samples_by_day(const MetricView& v) const;
+    // fold.cpp; under compaction_mutex_
+    Status merge(bool everything) override;
+    /// `dropped`: the series that the new series file leaves out.
+    [[nodiscard]] Status write_parts(const MetricView& v,
+                                     bool everything,
+                                     const std::vector<Slot>& dropped,
+                                     Compaction& job);
+    [[nodiscard]] static Result<std::map<int32_t, uint64_t>> samples_by_day(const MetricView& v, const Compaction& job);
     [[nodiscard]] std::vector<FoldPlan> plan_fold(const MetricView& v,
                                                   const std::map<int32_t, uint64_t>& days,
                                                   bool everything) const;
-    [[nodiscard]] Result<std::optional<FileEntry>> write_part(const MetricView& v,
-                                                              const FoldPlan& plan,
-                                                              const std::vector<Slot>& slots,
-                                                              uint64_t seq);
+    [[nodiscard]] Status write_part(const MetricView& v,
+                                    const FoldPlan& plan,
+                                    const std::vector<Slot>& slots,
+                                    Compaction& job);
     /// Series that were not logged today or yesterday and have no samples in the head; ascending.
-    [[nodiscard]] std::vector<Slot> forgotten(const MetricView& v) const;
-    /// After a fold: no seal is left, so only epochs hold samples of slots.
+    [[nodiscard]] std::vector<Slot> forgotten(const MetricView& v);
+    /// After a fold: only epochs, and seals that were flushed during it, hold samples of slots.
     void evict(const std::vector<Slot>& candidates);
 
-    // keep.cpp; under work_mutex_
+    // keep.cpp; under compaction_mutex_
     /// A span of days whose files are to be written anew.
     struct KeepPlan {
         int32_t first_day = 0;
@@ -150,35 +165,25 @@ class MetricStoreImpl final : public MetricStore {
         bool by_rules = false;          // not all files had that
         bool must = false;              // erased samples, or samples that came after records
     };
-    [[nodiscard]] Status keep(bool all);
+    Status rewrite(bool all) override;
     [[nodiscard]] Result<bool> keep_one();
     [[nodiscard]] std::vector<KeepPlan> plan_keep(const MetricView& v, bool clean) const;
     [[nodiscard]] uint64_t rules_due(int32_t last_day) const;
     [[nodiscard]] Result<bool> rules_concern(const MetricView& v, const KeepPlan& plan) const;
-    [[nodiscard]] Status rewrite_span(const MetricView& v, const KeepPlan& plan);
+    [[nodiscard]] Status rewrite_span(const MetricView& v, const KeepPlan& plan, Compaction& job);
     [[nodiscard]] bool is_due(const RetentionRule& rule, int32_t last_day) const;
     [[nodiscard]] bool is_due(const DownsampleRule& rule, int32_t last_day, int64_t age_ms) const;
     [[nodiscard]] static Result<std::vector<std::string>> tenants_of(const PartIndex& index);
 
-    /// What retention and rules count back from (store/shelf/retention.h).
-    [[nodiscard]] int64_t kept_now_ms() const;
-
-    Clock& clock_;  // outlives this
     const Options options_;
-    Shelf<MetricView> shelf_;
-    Housekeeping housekeeping_;
 
-    std::mutex work_mutex_;  // one seal, fold or removal at a time; guards what follows
-    std::vector<Frozen> frozen_;
-    int64_t last_seal_ms_ = 0;
-    int64_t last_fold_ms_ = 0;
+    // under compaction_mutex_
     int64_t last_keep_ms_ = 0;
     bool keep_goes_on_ = false;        // more spans are due
     size_t keep_planned_ = 0;          // when this run of rewriting began
     bool series_file_is_old_ = false;  // it names metadata that is gone
 
-    std::mutex write_mutex_;  // apply against the change of epochs and the removal of series; guards what follows
-    std::shared_ptr<HeadEpoch> live_;
+    // under write_mutex_, which also orders writes against the removal of series
     std::vector<Slot> changed_slots_;
     std::set<MetadataKey> changed_metadata_;
     int64_t last_apply_ms_ = 0;  // monotonic
@@ -186,12 +191,10 @@ class MetricStoreImpl final : public MetricStore {
 
     HeadIndex index_;
     std::atomic<int32_t> record_day_{0};  // the newest day of series records
-    std::atomic<uint64_t> applied_offset_{0};
     std::atomic<uint64_t> applied_samples_{0};
     std::atomic<uint64_t> out_of_order_samples_{0};
     std::atomic<uint64_t> dropped_samples_{0};
     std::atomic<bool> clean_wanted_{false};
-    std::atomic<bool> sealing_fails_{false};
 
     mutable std::mutex metadata_mutex_;  // guards metadata_
     std::map<MetadataKey, model::MetricMetadata> metadata_;

@@ -3,12 +3,6 @@
 #include "base/log.h"
 
 namespace belfry::store {
-namespace {
-
-constexpr std::string_view QUARANTINE = "quarantine";
-constexpr uint64_t MANIFEST_BYTES_MAX = 64ULL << 20;  // a file takes about 60 bytes
-
-}  // namespace
 
 Result<std::vector<std::string>> Folder::store_files() const {
     std::vector<std::string> names = TRY(files_.list(options_.directory));
@@ -17,7 +11,7 @@ Result<std::vector<std::string>> Folder::store_files() const {
 }
 
 Result<std::optional<std::string>> Folder::read_manifest() const {
-    if (has_manifest()) return std::optional(TRY(read_file(files_, path(Manifest::NAME), MANIFEST_BYTES_MAX)));
+    if (has_manifest()) return std::optional(TRY(read_file(files_, path(Manifest::NAME), Manifest::BYTES_MAX)));
     const size_t count = TRY(store_files()).size();
     if (count == 0) return std::optional<std::string>();
     return make_error(Code::invalid,
@@ -49,7 +43,7 @@ void Folder::remove(const std::set<std::string>& names) const {
 
 void Folder::quarantine(const std::string& name, const Error& why) {
     log_error("store", "quarantining a corrupt file", {{"file", name}, {"error", why.message}});
-    quarantined_files_.fetch_add(1, std::memory_order_relaxed);
+    quarantined_gauge_.set(static_cast<double>(++quarantined_files_));
     if (!files_.exists(path(name))) return;
     const std::string directory = path(QUARANTINE);
     Status moved = files_.make_dirs(directory);
@@ -57,8 +51,18 @@ void Folder::quarantine(const std::string& name, const Error& why) {
     if (!moved) log_error("store", "could not quarantine the file", {{"file", name}, {"error", moved.error().message}});
 }
 
+void Folder::note_lost_blocks(const std::string& name, const std::string& why) {
+    log_error("store", "compaction dropped corrupt blocks", {{"file", path(name)}, {"error", why}});
+    quarantined_gauge_.set(static_cast<double>(++quarantined_files_));
+    const std::string note = fmt::format("Compaction dropped corrupt blocks of {}. The first was {}\n", name, why);
+    Status written = files_.make_dirs(path(QUARANTINE));
+    if (written) written = write_file_atomically(files_, fmt::format("{}/{}.txt", path(QUARANTINE), name), note);
+    if (!written) log_error("store", "could not record the loss", {{"file", name}, {"error", written.error().message}});
+}
+
 Status Folder::count_quarantined() {
     if (files_.exists(path(QUARANTINE))) quarantined_files_ = TRY(files_.list(path(QUARANTINE))).size();
+    quarantined_gauge_.set(static_cast<double>(quarantined_files()));
     return {};
 }
 

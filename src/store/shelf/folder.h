@@ -1,5 +1,6 @@
 #pragma once
 
+#include "base/counter.h"
 #include "base/file.h"
 #include "base/result.h"
 #include "store/shelf/store.h"
@@ -22,7 +23,11 @@ class Folder {
         std::string holds;       // what errors call its content: "samples"
         CrashPoint crash_point;  // may be empty
     };
-    Folder(FileSystem& files, Options options) : files_(files), options_(std::move(options)) {}
+    static constexpr std::string_view QUARANTINE = "quarantine";
+
+    /// `quarantined`: the metric of `quarantined_files`; outlives this.
+    Folder(FileSystem& files, Gauge& quarantined, Options options)
+        : files_(files), quarantined_gauge_(quarantined), options_(std::move(options)) {}
 
     [[nodiscard]] std::string path(std::string_view name) const {
         return fmt::format("{}/{}", options_.directory, name);
@@ -47,6 +52,9 @@ class Folder {
     void remove(const std::set<std::string>& names) const;
     /// Moves a damaged file to `quarantine/`, where it can be examined.
     void quarantine(const std::string& name, const Error& why);
+    /// Leaves a note in `quarantine/` about a file whose corrupt blocks a compaction has dropped.
+    void note_lost_blocks(const std::string& name, const std::string& why);
+    [[nodiscard]] Result<uint64_t> free_bytes() const { return TRY(files_.space(options_.directory)).free_bytes; }
     [[nodiscard]] uint64_t quarantined_files() const { return quarantined_files_.load(std::memory_order_relaxed); }
     /// Files that were put aside in earlier runs count, too.
     [[nodiscard]] Status count_quarantined();
@@ -57,6 +65,7 @@ class Folder {
 
   private:
     FileSystem& files_;  // outlives this
+    Gauge& quarantined_gauge_;
     const Options options_;
     std::atomic<uint64_t> quarantined_files_{0};
 };

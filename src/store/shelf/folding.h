@@ -20,8 +20,13 @@ struct DaySpan {
 /// there are not too many.
 [[nodiscard]] DaySpan days_of(int32_t day, const std::vector<FileEntry>& files, int64_t retention_ms);
 
-/// All seals, and the newest files of each span of days as long as they are not much larger than what comes in.
-/// `everything`: until each span has one file. Files of `bytes_max` and more stay as they are.
+/// The size from which a part is not merged again. `retention_bytes`: the store's limit, or 0.
+[[nodiscard]] uint64_t part_bytes_max(uint64_t retention_bytes);
+/// Whether a compaction that has `taken_bytes` of input for a part may take this file, too.
+[[nodiscard]] bool fits_part(const FileEntry& file, uint64_t taken_bytes, uint64_t bytes_max);
+
+/// The oldest seals, up to `bytes_max`, and the newest files of each span of days as long as they are not much larger than what
+/// comes in. `everything`: until each span has one file. No output gets more than twice `bytes_max`, unless one seal has more.
 [[nodiscard]] std::set<std::string> files_to_fold(const std::vector<FileEntry>& files,
                                                   bool everything,
                                                   uint64_t bytes_max = UINT64_MAX);

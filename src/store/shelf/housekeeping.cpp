@@ -9,13 +9,14 @@ constexpr int64_t PAUSE_MS_MAX = 60'000;
 }  // namespace
 
 void Housekeeping::attempt(std::string_view work, const std::function<Status()>& run, Status& first_error) {
-    if (stopped_.load(std::memory_order_relaxed)) return;
+    if (stopped()) return;
     {
         const std::lock_guard lock(mutex_);
         const auto before = pauses_.find(work);
         if (before != pauses_.end() && !before->second.due(clock_.monotonic_ms())) return;
     }
     Status done = run();
+    if (stopped()) return;  // canceled work has not failed
     const std::lock_guard lock(mutex_);
     if (done.ok()) {
         pauses_.erase(std::string(work));
@@ -33,9 +34,14 @@ void Housekeeping::show(std::string work, double done_ratio) {
     done_ratio_ = done_ratio;
 }
 
+void Housekeeping::show_flush(std::string work) {
+    const std::lock_guard lock(mutex_);
+    flush_ = std::move(work);
+}
+
 void Housekeeping::add_to(StoreStatus& out) const {
     const std::lock_guard lock(mutex_);
-    out.work = work_;
+    out.work = work_.empty() ? flush_ : work_;
     out.work_done_ratio = done_ratio_;
     for (const auto& [work, pauses] : pauses_)
         out.troubles.push_back({work, pauses.error(), pauses.attempts(), pauses.since_ms()});

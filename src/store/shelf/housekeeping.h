@@ -26,9 +26,12 @@ class Housekeeping {
     void attempt(std::string_view work, const std::function<Status()>& run, Status& first_error);
     /// No further attempt begins.
     void stop() { stopped_.store(true, std::memory_order_relaxed); }
+    [[nodiscard]] bool stopped() const { return stopped_.load(std::memory_order_relaxed); }
 
     /// What is being done now, and how much of it; "": nothing.
     void show(std::string work, double done_ratio);
+    /// The same for a flush, which may run at the same time.
+    void show_flush(std::string work);
     void add_to(StoreStatus& out) const;
 
   private:
@@ -37,6 +40,7 @@ class Housekeeping {
     std::atomic<bool> stopped_{false};
     mutable std::mutex mutex_;  // guards what follows
     std::string work_;
+    std::string flush_;
     double done_ratio_ = 0;
     std::map<std::string, Backoff, std::less<>> pauses_;  // by kind of work, of those that fail
 };

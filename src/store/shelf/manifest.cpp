@@ -6,7 +6,9 @@
 // "BFYMAN02" | covered offset | next seq | next head id
 // | files, count x (sized name, kind u8, seq, zigzag first day, zigzag last day, zigzag min, zigzag max, series, items, bytes,
 //   resolution, u64 rules)
+// | only in version 03: losses, count x (sized file name, zigzag min, zigzag max)
 // | what the store adds | u32 crc32c of all before
+// Version 03 is written only while there are losses, so that older binaries open every store without any.
 // Version 01 is read, too: without resolution and rules of files.
 
 namespace belfry::store {
@@ -15,6 +17,7 @@ namespace {
 constexpr std::string_view MAGIC = "BFYMAN02";
 constexpr std::string_view MAGIC_ANY = "BFYMAN";
 constexpr std::string_view MAGIC_01 = "BFYMAN01";
+constexpr std::string_view MAGIC_03 = "BFYMAN03";
 constexpr int64_t RESOLUTION_MS_MAX = DAY_MS;
 
 constexpr FileKind KINDS[] = {FileKind::seal, FileKind::part, FileKind::late, FileKind::series, FileKind::records};
@@ -46,8 +49,43 @@ bool is_store_file(std::string_view name) {
     });
 }
 
+bool is_flushed(std::string_view name) {
+    return name.starts_with(to_string(FileKind::seal));
+}
+
+bool has_seq(std::string_view name, uint64_t seq) {
+    return name.ends_with(fmt::format("-{:010}.mdb", seq));
+}
+
+const FileEntry* Manifest::find(std::string_view name) const {
+    const auto found = std::find_if(files.begin(), files.end(), [&](const FileEntry& f) { return f.name == name; });
+    return found == files.end() ? nullptr : &*found;
+}
+
+void Manifest::leave_out(const std::set<std::string>& gone) {
+    std::erase_if(files, [&](const FileEntry& file) { return gone.contains(file.name); });
+}
+
+void Manifest::add_loss(std::string_view name, int64_t now_ms) {
+    const FileEntry* const lost = find(name);
+    INVARIANT(lost != nullptr, "a loss is recorded before its file is left out");
+    Loss loss{lost->name, lost->items > 0 ? lost->min_ms : now_ms, lost->items > 0 ? lost->max_ms : now_ms};
+    if (!is_in_span(lost->kind)) {
+        // Flushed metrics refer to series that earlier files define, and so do the records that are still in the WAL.
+        loss.max_ms = std::max(loss.max_ms, now_ms);
+        for (const FileEntry& file : files) {
+            if (file.kind != FileKind::seal || file.items == 0 ||
+                (file.seq < lost->seq && lost->kind == FileKind::seal))
+                continue;
+            loss.min_ms = std::min(loss.min_ms, file.min_ms);
+            loss.max_ms = std::max(loss.max_ms, file.max_ms);
+        }
+    }
+    losses.push_back(std::move(loss));
+}
+
 std::string Manifest::encode_with(std::string_view more) const {
-    std::string out(MAGIC);
+    std::string out(losses.empty() ? MAGIC : MAGIC_03);
     put_varint(out, covered_offset);
     put_varint(out, next_seq);
     put_varint(out, next_head_id);
@@ -66,6 +104,12 @@ std::string Manifest::encode_with(std::string_view more) const {
         put_varint(out, static_cast<uint64_t>(f.resolution_ms));
         put_le(out, f.rules);
     }
+    if (!losses.empty()) put_varint(out, losses.size());
+    for (const Loss& loss : losses) {
+        put_sized(out, loss.file);
+        put_zigzag(out, loss.min_ms);
+        put_zigzag(out, loss.max_ms);
+    }
     out += more;
     put_le(out, crc32c(out));
     return out;
@@ -77,12 +121,20 @@ Result<Manifest> Manifest::decode(std::string_view bytes) {
     return out;
 }
 
+Result<Manifest> Manifest::decode_shared(std::string_view bytes) {
+    Manifest out;
+    (void)TRY(out.decode_general(bytes));
+    return out;
+}
+
 Result<Manifest::Rest> Manifest::decode_general(std::string_view bytes) {
-    if (bytes.starts_with(MAGIC_ANY) && !bytes.starts_with(MAGIC_01) && !bytes.starts_with(MAGIC))
+    const bool is_01 = bytes.starts_with(MAGIC_01);
+    const bool is_03 = bytes.starts_with(MAGIC_03);
+    const bool is_known = is_01 || is_03 || bytes.starts_with(MAGIC);
+    if (bytes.starts_with(MAGIC_ANY) && !is_known)
         return make_error(Code::invalid, "written by a newer version of Belfry ({}): run that version",
                           bytes.substr(0, MAGIC.size()));
-    const bool is_01 = bytes.starts_with(MAGIC_01);
-    if (bytes.size() < MAGIC.size() + 4 || (!is_01 && !bytes.starts_with(MAGIC))) return bad_manifest();
+    if (bytes.size() < MAGIC.size() + 4 || !is_known) return bad_manifest();
     const std::string_view body = bytes.substr(0, bytes.size() - 4);
     if (crc32c(body) != get_le<uint32_t>(bytes.data() + body.size())) return bad_manifest();
     ByteReader in(body.substr(MAGIC.size()));
@@ -112,6 +164,15 @@ Result<Manifest::Rest> Manifest::decode_general(std::string_view bytes) {
         f.last_day = static_cast<int32_t>(last_day);
         if (f.name.empty() || f.name.find('/') != std::string::npos) return bad_manifest();
         files.push_back(std::move(f));
+    }
+    losses.clear();
+    uint64_t loss_count = 0;
+    if (is_03 && !in.varint(&loss_count)) return bad_manifest();
+    for (; loss_count > 0; --loss_count) {
+        Loss& loss = losses.emplace_back();
+        std::string_view name;
+        if (!in.sized(&name) || !in.zigzag64(&loss.min_ms) || !in.zigzag64(&loss.max_ms)) return bad_manifest();
+        loss.file = name;
     }
     return Rest{is_01 ? 1 : 2, {in.position(), in.left()}};
 }

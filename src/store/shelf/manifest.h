@@ -3,6 +3,7 @@
 #include "base/result.h"
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -34,6 +35,9 @@ enum class FileKind : uint8_t {
 [[nodiscard]] std::string file_name(FileKind kind, int32_t first_day, uint64_t seq);
 /// Is this a name that a store gives to its files, finished or not?
 [[nodiscard]] bool is_store_file(std::string_view name);
+/// Whether this is the name of a flushed head.
+[[nodiscard]] bool is_flushed(std::string_view name);
+[[nodiscard]] bool has_seq(std::string_view name, uint64_t seq);
 
 struct FileEntry {
     std::string name;
@@ -51,16 +55,34 @@ struct FileEntry {
     friend bool operator==(const FileEntry&, const FileEntry&) = default;
 };
 
+/// Data that corruption has destroyed. Queries of these times carry a warning until retention has passed them.
+struct Loss {
+    std::string file;    // where the data was
+    int64_t min_ms = 0;  // inclusive
+    int64_t max_ms = 0;
+    friend bool operator==(const Loss&, const Loss&) = default;
+};
+
 /// The list of a store's living files and the log position that they cover. Replacing the file `manifest` is the only way in
 /// which anything of a store becomes visible or disappears; a file that it does not name is garbage. A store that has more
 /// to say derives its own, whose `encode` and `decode` hide these.
 struct Manifest {
     static constexpr std::string_view NAME = "manifest";  // in the store's directory
+    static constexpr uint64_t BYTES_MAX = 64ULL << 20;    // a file takes about 60 bytes
 
     uint64_t covered_offset = 0;
     uint64_t next_seq = 1;
     uint64_t next_head_id = 1;     // the next number that the head gives to a series
     std::vector<FileEntry> files;  // by seq
+    std::vector<Loss> losses;
+
+    /// Null if there is no such file.
+    [[nodiscard]] const FileEntry* find(std::string_view name) const;
+    void leave_out(const std::set<std::string>& gone);
+    /// Records that some or all of a file is lost, before it is left out.
+    void add_loss(std::string_view name, int64_t now_ms);
+    /// The files and losses in the manifest of any store.
+    [[nodiscard]] static Result<Manifest> decode_shared(std::string_view bytes);
 
     [[nodiscard]] std::string encode() const { return encode_with({}); }
     [[nodiscard]] static Result<Manifest> decode(std::string_view bytes);

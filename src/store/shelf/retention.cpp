@@ -24,15 +24,11 @@ ExpiredFiles expired_files(const std::vector<FileEntry>& files, RetentionLimits 
     out.by_time = out.names.size();
     if (limits.bytes_max == 0 || bytes <= limits.bytes_max) return out;
     // Ordered by the time of the data: a rewrite gives old data a new sequence number.
-    std::sort(left.begin(), left.end(), [](const FileEntry* a, const FileEntry* b) {
-        return std::tie(a->first_day, a->max_ms, a->seq) < std::tie(b->first_day, b->max_ms, b->seq);
-    });
-    const auto go_together = [&](const FileEntry* a, const FileEntry* b) {
-        return a == b || (!limits.divides_spans && a->first_day == b->first_day);
+    const auto age = [&](const FileEntry* file) {
+        return std::tuple(file->first_day, limits.is_layered ? 0 : file->max_ms, file->seq);
     };
-    for (size_t i = 0; i < left.size() && !go_together(left[i], left.back()); ++i) {
-        const bool fits = bytes - out.bytes_by_size <= limits.bytes_max;
-        if (fits && !go_together(left[i], left[i - 1])) break;  // the first file is always needed to fit
+    std::sort(left.begin(), left.end(), [&](const FileEntry* a, const FileEntry* b) { return age(a) < age(b); });
+    for (size_t i = 0; i + 1 < left.size() && bytes - out.bytes_by_size > limits.bytes_max; ++i) {
         out.bytes_by_size += left[i]->bytes;
         out.names.insert(left[i]->name);
     }

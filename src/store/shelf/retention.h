@@ -19,8 +19,9 @@ struct RetentionLimits {
     int64_t keep_ms = 0;
     /// When all files together take more, the oldest data is deleted until they fit, but never the newest; 0: no limit.
     uint64_t bytes_max = 0;
-    /// Whether `bytes_max` may delete single files of a span of days. Otherwise it deletes all files of a span together.
-    bool divides_spans = false;
+    /// Newer files of a span of days overwrite items of older ones. `bytes_max` then deletes them in the order in which they
+    /// were written, so that no overwritten item reappears.
+    bool is_layered = false;
 };
 
 struct ExpiredFiles {

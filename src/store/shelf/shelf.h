@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "store/kv/verify.h"
 #include "store/shelf/folder.h"
 #include "store/shelf/retention.h"
 #include "store/shelf/stats.h"
@@ -20,15 +21,18 @@ namespace belfry::store {
 /// view is swapped whole. A `View` is copied, changed and published; it has
 ///   `manifest`                                a Manifest, or the store's own that derives from it
 ///   `leave_out(const std::set<std::string>&)`   takes files out of the manifest and out of what is open
-/// `view`, `covered_offset`, `count_corrupt_read` and `status`: any thread; the others one at a time.
+/// `view`, `covered_offset` and `add_to`: any thread; the others one at a time.
 template <typename View>
 class Shelf : public Folder {
   public:
     /// All outlive this.
-    Shelf(FileSystem& files, const Clock& clock, ShelfStats& stats, Options options)
-        : Folder(files, std::move(options)), clock_(clock), stats_(stats) {}
+    Shelf(FileSystem& files, const Clock& clock, ShelfStats& stats, Options options, kv::CheckValues check_values)
+        : Folder(files, stats.quarantined_files, std::move(options)),
+          clock_(clock),
+          stats_(stats),
+          check_values_(check_values) {}
 
-    /// Opens a file of the manifest into the view. An error that says `damaged` or `not_found` puts the file aside.
+    /// Opens a file of the manifest into the view. After `damaged` the file is repaired and opened again, or quarantined.
     using OpenFile = std::function<Status(const FileEntry& entry, View& next)>;
     /// The first view is `next` with all files that can serve. What no manifest names is removed.
     [[nodiscard]] Status recover(View next, const OpenFile& open_file);
@@ -48,12 +52,10 @@ class Shelf : public Folder {
     /// The same, of a view that has left out `gone`, and removes these files.
     [[nodiscard]] Status publish(View next, const std::set<std::string>& gone, std::string_view work);
 
-    /// A file that `error` names as damaged is put aside and left out, so that the work that met it can go on.
-    [[nodiscard]] Status leave_out_damaged(const Error& error);
-    void count_corrupt_read() const {
-        stats_.corrupt_reads.add();
-        corrupt_reads_.fetch_add(1, std::memory_order_relaxed);
-    }
+    /// For the outputs of a failed `publish`, which the manifest on disk may name.
+    void remove_after_next_publish(const std::set<std::string>& names) { orphans_.insert(names.begin(), names.end()); }
+    /// Gives up a file of the view and records its data as lost.
+    [[nodiscard]] Status quarantine_and_publish(const std::string& name, const Error& why);
     /// Removes whole files. `now_ms`: see `kept_now_ms`.
     [[nodiscard]] Status drop_expired(RetentionLimits limits, int64_t now_ms);
     /// A store in `directory` that holds what is in files now.
@@ -68,10 +70,11 @@ class Shelf : public Folder {
   private:
     const Clock& clock_;
     ShelfStats& stats_;
+    const kv::CheckValues check_values_;
+    std::set<std::string> orphans_;
     std::atomic<uint64_t> covered_offset_{0};
     std::atomic<uint64_t> files_past_retention_{0};
     std::atomic<uint64_t> bytes_past_size_{0};
-    mutable std::atomic<uint64_t> corrupt_reads_{0};
     mutable std::mutex mutex_;  // guards view_
     std::shared_ptr<const View> view_;
 };
@@ -87,11 +90,15 @@ Status Shelf<View>::recover(View next, const OpenFile& open_file) {
     TRY(count_quarantined());
     std::set<std::string> damaged;
     for (const FileEntry& entry : next.manifest.files) {
-        const Status opened = open_file(entry, next);
+        Status opened = open_file(entry, next);
+        if (!opened && opened.error().code == Code::damaged &&
+            TRY(kv::verify_and_repair(path(entry.name), check_values_, nullptr)).repaired_pages > 0)
+            opened = open_file(entry, next);
         if (opened) continue;
         // what may pass, or what a newer program wrote, must not be put aside
         if (opened.error().code != Code::damaged && opened.error().code != Code::not_found) return opened;
         quarantine(entry.name, opened.error());
+        next.manifest.add_loss(entry.name, clock_.now_ms());
         damaged.insert(entry.name);
     }
     if (!damaged.empty()) {
@@ -118,8 +125,11 @@ template <typename View>
 Status Shelf<View>::publish(View next) {
     auto& files = next.manifest.files;
     std::sort(files.begin(), files.end(), [](const FileEntry& a, const FileEntry& b) { return a.seq < b.seq; });
+    INVARIANT(files.empty() || files.back().seq < next.manifest.next_seq, "sequence numbers are never used again");
+    INVARIANT(next.manifest.covered_offset >= covered_offset(), "the WAL may be trimmed up to the covered offset");
     TRY(write_manifest(next.manifest.encode()));
     swap(std::move(next));
+    remove(std::exchange(orphans_, {}));
     return {};
 }
 
@@ -134,26 +144,24 @@ Status Shelf<View>::publish(View next, const std::set<std::string>& gone, std::s
 }
 
 template <typename View>
-Status Shelf<View>::leave_out_damaged(const Error& error) {
-    if (error.code != Code::damaged) return {};
-    count_corrupt_read();
-    const std::shared_ptr<const View> seen = view();
-    for (const FileEntry& entry : seen->manifest.files) {
-        if (error.message.find(entry.name) == std::string::npos) continue;
-        quarantine(entry.name, error);
-        View next = *seen;
-        next.leave_out({entry.name});
-        return publish(std::move(next));
-    }
-    return {};
+Status Shelf<View>::quarantine_and_publish(const std::string& name, const Error& why) {
+    View next = *view();
+    if (next.manifest.find(name) == nullptr) return {};
+    quarantine(name, why);
+    next.manifest.add_loss(name, clock_.now_ms());
+    next.leave_out({name});
+    return publish(std::move(next));
 }
 
 template <typename View>
 Status Shelf<View>::drop_expired(RetentionLimits limits, int64_t now_ms) {
     const std::shared_ptr<const View> seen = view();
     const ExpiredFiles expired = expired_files(seen->manifest.files, limits, now_ms);
-    if (expired.names.empty()) return {};
+    const auto is_expired = [&](const Loss& loss) { return loss.max_ms < now_ms - limits.keep_ms; };
+    const std::vector<Loss>& losses = seen->manifest.losses;
+    if (expired.names.empty() && std::none_of(losses.begin(), losses.end(), is_expired)) return {};
     View next = *seen;
+    std::erase_if(next.manifest.losses, is_expired);
     next.leave_out(expired.names);
     TRY(publish(std::move(next), expired.names, "retention"));
     files_past_retention_.fetch_add(expired.by_time, std::memory_order_relaxed);
@@ -171,7 +179,6 @@ void Shelf<View>::add_to(StoreStatus& out, const View& seen) const {
     out.quarantined_files = quarantined_files();
     out.files_past_retention = files_past_retention_.load(std::memory_order_relaxed);
     out.bytes_past_size = bytes_past_size_.load(std::memory_order_relaxed);
-    out.corrupt_reads = corrupt_reads_.load(std::memory_order_relaxed);
     out.files = seen.manifest.files;
     sum_up_files(out, day_of(clock_.now_ms()));
 }

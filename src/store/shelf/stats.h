@@ -11,6 +11,13 @@ struct ShelfStats {
     Counter files_past_retention;
     Counter bytes_past_size;
     Counter corrupt_reads;
+    Gauge corrupt_blocks;
+    Gauge quarantined_files;
+    Counter scrubbed_bytes;
+    Gauge head_bytes;
+    Counter bytes_written;
+    Timing seal_seconds;
+    Timing fold_seconds;
 };
 
 }  // namespace belfry::store

@@ -2,6 +2,7 @@
 
 #include "base/result.h"
 #include "store/shelf/manifest.h"
+#include "store/shelf/read_context.h"
 
 #include <cstdint>
 #include <functional>
@@ -12,7 +13,7 @@ namespace belfry::store {
 
 /// Housekeeping that fails and is tried again, after pauses that grow.
 struct StoreTrouble {
-    std::string work;  // "seal", "fold", "rewrite", "retention"
+    std::string work;  // "seal", "fold", "rewrite", "retention", "repair"
     std::string error;
     uint64_t attempts = 0;
     int64_t since_ms = 0;  // monotonic
@@ -28,8 +29,10 @@ struct StoreStatus {
     uint64_t files_past_retention = 0;  // removed since start
     uint64_t bytes_past_size = 0;       // removed since start because the files took too much
     uint64_t quarantined_files = 0;
-    uint64_t corrupt_reads = 0;  // since start
-    std::string work;            // "" or what housekeeping is doing: "fold 2026-11-22"
+    uint64_t corrupt_reads = 0;              // since start
+    uint64_t corrupt_blocks = 0;             // known, in `corrupt_files`
+    std::vector<std::string> corrupt_files;  // still in use
+    std::string work;                        // "" or what housekeeping is doing: "fold 2026-11-22"
     double work_done_ratio = 0;
     std::vector<StoreTrouble> troubles;
     std::vector<FileEntry> files;
@@ -42,8 +45,7 @@ void sum_up_files(StoreStatus& status, int32_t today);
 using CrashPoint = std::function<void(std::string_view)>;
 
 /// What the program asks of every store, whatever it keeps: a view of one topic of the log. What is applied and how it is
-/// read is each store's own. `applied_offset`, `covered_offset`, `store_status` and `stop`: any thread; the others from any
-/// one thread at a time, they wait for each other.
+/// read is each store's own. `Lifecycle` implements all of this but `store_status`. Any thread.
 class Store {
   public:
     virtual ~Store() = default;
@@ -63,7 +65,9 @@ class Store {
     /// Makes in `directory` (empty, on the same disk) a store that holds all that was applied, or without `with_head` all that
     /// is in files. Its files are hard links to this one's, which are never written to.
     [[nodiscard]] virtual Status snapshot(const std::string& directory, bool with_head) = 0;
-    /// From now on `maintain` begins nothing; `seal`, `compact` and the like still work.
+    /// Verifies every file and leaves the corrupt ones to `maintain`. `throttle` is called before each read and may sleep.
+    [[nodiscard]] virtual Status scrub(const std::function<void(uint64_t bytes)>& throttle) = 0;
+    /// Cancels compaction and scrubbing for good, and `maintain` begins nothing. `seal` and `snapshot` still work.
     virtual void stop() = 0;
 
     [[nodiscard]] virtual StoreStatus store_status() const = 0;

@@ -39,7 +39,7 @@ RawTable write_retention(const TraceRetentionRule& rule) {
 Keys<TraceStoreConfig> trace_store_keys() {
     return {
         bytes_key("trace.retention_bytes", {0, 1ULL << 50}, &TraceStoreConfig::retention_bytes,
-                  "Maximum disk space for traces. Beyond it, the oldest days are deleted, but never the newest. 0 "
+                  "Maximum disk space for traces. Beyond it, the oldest files are deleted, but never the newest. 0 "
                   "disables the limit."),
         tables_key("trace.retention", "rules {service, keep, tenant}", &TraceStoreConfig::retention_rules,
                    read_retention, write_retention,

@@ -15,27 +15,30 @@ bool TraceStoreImpl::Erased::has(const model::SpanBatch& trace, const model::Spa
 
 Status TraceStoreImpl::erase(std::string_view tenant, std::string_view key, std::string_view value, uint64_t offset) {
     if (offset < applied_offset()) return {};
-    const std::lock_guard lock(work_mutex_);
-    TRY(seal_now());
+    const std::lock_guard lock(compaction_mutex_);
+    TRY(seal());
     shelf_.crash_point("erase.sealed");
     const std::shared_ptr<const TraceView> v = shelf_.view();
-    std::vector<std::shared_ptr<const TraceFile>> concerned;
-    for (const auto& file : v->files) {
+    const Erased erased{tenant, key, value};
+    std::set<std::string> concerned;
+    uint64_t concerned_bytes = 0;
+    for (const FileEntry& entry : v->manifest.files) {
+        const std::shared_ptr<const TraceFile> file = v->select({entry.name}).front();
         const auto place = file->find_tenant(tenant);
         if (!place) continue;
-        const SeenCounts seen = TRY(file->seen(*place));
-        const bool is_known = key == SERVICE_NAME || seen.keys().contains({Owner::resource, std::string(key)});
-        if (is_known || seen.keys().size() >= SeenCounts::NAMES_MAX) concerned.push_back(file);
+        const Result<SeenCounts> seen = file->seen(*place);
+        const bool may_have = !seen || key == SERVICE_NAME || seen->keys().size() >= SeenCounts::NAMES_MAX ||
+                              seen->keys().contains({Owner::resource, std::string(key)});
+        if (!may_have) continue;
+        concerned.insert(entry.name);
+        concerned_bytes += entry.bytes;
+        if (concerned_bytes < part_bytes_max()) continue;
+        TRY(merge_files(std::exchange(concerned, {}), "erase", &erased));
+        concerned_bytes = 0;
     }
-    if (!concerned.empty()) {
-        const Erased erased{tenant, key, value};
-        erased_ = &erased;
-        Status done = merge_files(*v, concerned, "erase");
-        erased_ = nullptr;
-        TRY(std::move(done));
-    }
+    if (!concerned.empty()) TRY(merge_files(concerned, "erase", &erased));
     const std::lock_guard write_lock(write_mutex_);
-    applied_offset_.store(offset + 1, std::memory_order_release);
+    set_applied(offset);
     return {};
 }
 

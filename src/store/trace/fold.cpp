@@ -1,8 +1,6 @@
 #include "base/bytes.h"
 #include "base/hash.h"
-#include "base/log.h"
 #include "store/shelf/folding.h"
-#include "store/trace/stats.h"
 #include "store/trace/store_impl.h"
 
 #include <numeric>
@@ -12,30 +10,6 @@ namespace {
 
 constexpr int PART_LEVEL = 3;
 constexpr int64_t MS_NS = 1'000'000;
-
-using Files = std::vector<std::shared_ptr<const TraceFile>>;
-
-}  // namespace
-
-Files TraceStoreImpl::fold_inputs(const TraceView& v, bool everything) const {
-    const std::set<std::string> names = files_to_fold(v.manifest.files, everything);
-    Files out;
-    for (const auto& file : v.files)
-        if (names.contains(file->name())) out.push_back(file);
-    return out;
-}
-
-Status TraceStoreImpl::fold(bool everything) {
-    const std::shared_ptr<const TraceView> v = shelf_.view();
-    const Files inputs = fold_inputs(*v, everything);
-    const int64_t start_ns = clock_.monotonic_ns();
-    if (!inputs.empty()) TRY(merge_files(*v, inputs, "fold"));
-    last_fold_ms_ = clock_.monotonic_ms();
-    trace_stats::fold_seconds.observe_ns(clock_.monotonic_ns() - start_ns);
-    return {};
-}
-
-namespace {
 
 /// A part that is being written.
 struct OpenPart {
@@ -51,8 +25,8 @@ struct OpenPart {
 /// Takes traces in the order of their last starts, tenant by tenant, and puts each into the part of its days.
 class TraceStoreImpl::PartWriter {
   public:
-    PartWriter(TraceStoreImpl& store, Manifest& manifest)
-        : store_(store), manifest_(manifest), today_(day_of(store.clock_.now_ms())) {}
+    PartWriter(TraceStoreImpl& store, const Manifest& others, Compaction& job)
+        : store_(store), manifest_(others), job_(job), today_(day_of(store.clock_.now_ms())) {}
 
     void begin_tenant(std::string_view tenant) { tenant_ = tenant; }
     [[nodiscard]] Status add(const model::SpanBatch& trace, bool is_elsewhere) {
@@ -97,17 +71,16 @@ class TraceStoreImpl::PartWriter {
         }
         return {};
     }
-    [[nodiscard]] Result<std::vector<FileEntry>> finish() {
-        std::vector<FileEntry> out;
+    [[nodiscard]] Status finish() {
         for (auto& [first_day, part] : parts_) {
             store_.shelf_.crash_point("part.before_sync");
-            trace_stats::bytes_written.add(TRY(part.writer->finish(part.entry)));
+            (void)TRY(part.writer->finish(part.entry));
             store_.shelf_.crash_point("part.written");
             part.entry.max_ms = std::min(part.newest_ns / MS_NS, store_.clock_.now_ms());
             part.entry.min_ms = std::min(part.oldest_ns / MS_NS, part.entry.max_ms);
-            out.push_back(part.entry);
+            job_.add(part.entry);
         }
-        return out;
+        return {};
     }
 
   private:
@@ -117,7 +90,7 @@ class TraceStoreImpl::PartWriter {
         if (!part.writer) {
             FileEntry& entry = part.entry;
             entry.kind = FileKind::part;
-            entry.seq = manifest_.next_seq++;
+            entry.seq = job_.new_seq();
             entry.first_day = days.first;
             entry.last_day = days.last;
             entry.rules = store_.rules_due(days.last);
@@ -138,7 +111,8 @@ class TraceStoreImpl::PartWriter {
     }
 
     TraceStoreImpl& store_;
-    Manifest& manifest_;
+    const Manifest& manifest_;  // of the files that stay
+    Compaction& job_;
     const int32_t today_;
     std::string tenant_;
     std::map<int32_t, OpenPart> parts_;  // by first day
@@ -148,68 +122,62 @@ class TraceStoreImpl::PartWriter {
     std::vector<uint64_t> hashes_;  // of a block's texts
 };
 
-Result<std::vector<FileEntry>> TraceStoreImpl::write_parts(const Files& inputs,
-                                                           const Files& others,
-                                                           Manifest& manifest) {
+Status TraceStoreImpl::write_parts(const TraceView& v, const Erased* erased, Compaction& job) {
+    const TraceView::Files inputs = v.select(job.inputs());
+    TraceView others = v;
+    others.leave_out(job.inputs());
     std::set<std::string> tenants;
     for (const auto& file : inputs)
         for (const TraceFile::Tenant& tenant : file->tenants())
             tenants.insert(tenant.name);
-    PartWriter writer(*this, manifest);
+    PartWriter writer(*this, others.manifest, job);
     const int64_t now_ms = kept_now_ms();
     const int64_t oldest_ms = now_ms - options_.config.retention_ms;
     for (const std::string& tenant : tenants) {
         const auto is_elsewhere = [&](const model::TraceId& id) {
-            return std::any_of(others.begin(), others.end(), [&](const auto& file) {
+            return std::any_of(others.files.begin(), others.files.end(), [&](const auto& file) {
                 const auto place = file->find_tenant(tenant);
                 return place && file->may_have(*place, id);
             });
         };
         writer.begin_tenant(tenant);
-        TraceMerge merge({inputs, {}}, tenant, nullptr);
+        TraceMerge traces(
+            {inputs, {}}, tenant, [&](uint64_t, uint64_t) { return job.checkpoint(); }, job.reading());
         const auto add = [&](const model::SpanBatch& trace, bool is_joined) -> Result<bool> {
+            TRY(job.checkpoint());
             const bool is_old = trace.spans.back().start_ns / MS_NS < oldest_ms;
             if (is_old || is_expired(tenant, trace, now_ms)) return true;
             const bool joined = is_joined && is_elsewhere(trace.spans.front().trace_id);
-            if (erased_ == nullptr || erased_->tenant != tenant) {
+            if (erased == nullptr || erased->tenant != tenant) {
                 TRY(writer.add(trace, joined));
                 return true;
             }
             model::SpanBatch rest = trace;
-            std::erase_if(rest.spans, [&](const model::Span& span) { return erased_->has(trace, span); });
+            std::erase_if(rest.spans, [&](const model::Span& span) { return erased->has(trace, span); });
             if (!rest.spans.empty()) TRY(writer.add(rest, joined));
             return true;
         };
         const auto add_block = [&](const SpanTable& block) -> Result<bool> {
-            const bool may_lose_some = !options_.config.retention_rules.empty() || erased_ != nullptr ||
+            const bool may_lose_some = !options_.config.retention_rules.empty() || erased != nullptr ||
                                        block.traces.front().newest_ns / MS_NS < oldest_ms;
             return !may_lose_some && TRY(writer.add(block));
         };
-        TRY(merge.scan_all(add, add_block));
+        TRY(traces.scan_all(add, add_block));
         TRY(writer.end_tenant());
     }
     return writer.finish();
 }
 
-Status TraceStoreImpl::merge_files(const TraceView& v, const Files& inputs, std::string_view work) {
-    shelf_.crash_point(fmt::format("{}.begin", work));
-    TraceView next = v;
-    std::set<std::string> gone;
-    for (const auto& file : inputs)
-        gone.insert(file->name());
-    next.leave_out(gone);
-    housekeeping_.show(std::string(work) + " traces", 0);
-    auto parts = write_parts(inputs, next.files, next.manifest);
-    housekeeping_.show("", 0);
-    if (!parts) {
-        TRY(shelf_.leave_out_damaged(parts.error()));
-        return std::move(parts).error().context("{} traces", work);
-    }
-    for (FileEntry& part : *parts) {
-        next.files.push_back(TRY(TraceFile::open(shelf_.directory(), part.name)));
-        next.manifest.files.push_back(std::move(part));
-    }
-    return shelf_.publish(std::move(next), gone, work);
+Status TraceStoreImpl::merge_files(const std::set<std::string>& names, std::string_view work, const Erased* erased) {
+    return replace_files(work, [&](Compaction& job) -> Status {
+        const std::shared_ptr<const TraceView> v = shelf_.view();
+        TRY(job.take(v->manifest.files, names));
+        return write_parts(*v, erased, job);
+    });
+}
+
+Status TraceStoreImpl::merge(bool everything) {
+    return merge_files(files_to_fold(shelf_.view()->manifest.files, everything, part_bytes_max()), "fold", nullptr);
 }
 
 // ---------------------------------------------------------------- rules of keeping
@@ -226,16 +194,15 @@ uint64_t TraceStoreImpl::rules_due(int32_t last_day) const {
     return due.empty() ? 0 : hash64(due);
 }
 
-Status TraceStoreImpl::rewrite_due() {
+Status TraceStoreImpl::rewrite(bool all) {
     if (options_.config.retention_rules.empty()) return {};
     const std::shared_ptr<const TraceView> v = shelf_.view();
     for (const FileEntry& f : v->manifest.files) {
         if (!is_in_span(f.kind)) continue;
         const uint64_t due = rules_due(f.last_day);
         if (due == 0 || due == f.rules) continue;
-        const auto file =
-            std::find_if(v->files.begin(), v->files.end(), [&](const auto& o) { return o->name() == f.name; });
-        return merge_files(*v, {*file}, "rewrite");  // one at a time
+        TRY(merge_files({f.name}, "rewrite", nullptr));
+        if (!all) break;
     }
     return {};
 }

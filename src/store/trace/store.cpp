@@ -7,7 +7,6 @@
 namespace belfry::store {
 namespace {
 
-constexpr uint64_t HEADS_IN_TROUBLE = 2;  // so much more than usual is held while no file can be written
 constexpr int64_t MS_NS = 1'000'000;
 
 bool is_root(const model::Span& s) {
@@ -20,6 +19,12 @@ std::string_view service_of(const model::SpanBatch& trace, const model::Span& sp
     return {};
 }
 
+// A file is dated by the last start of its traces, and their other spans may lie before and after that.
+Status report_losses(const ReadContext& context, const Manifest& manifest, int64_t from_ns, int64_t to_ns) {
+    constexpr int64_t NEAR_MS = TraceMerge::JOIN_GAP_NS / MS_NS;
+    return context.report_losses(manifest, from_ns / MS_NS - NEAR_MS, to_ns / MS_NS + NEAR_MS);
+}
+
 }  // namespace
 
 Result<std::unique_ptr<TraceStore>> TraceStore::open(FileSystem& files, Clock& clock, Options options) {
@@ -30,41 +35,29 @@ Result<std::unique_ptr<TraceStore>> TraceStore::open(FileSystem& files, Clock& c
 }
 
 TraceStoreImpl::TraceStoreImpl(FileSystem& files, Clock& clock, Options options)
-    : clock_(clock),
-      options_(std::move(options)),
-      shelf_(files, clock, trace_stats::shelf, {options_.directory, "spans", options_.crash_point}),
-      housekeeping_(clock, trace_stats::shelf.work_failing),
-      last_seal_ms_(clock.monotonic_ms()),
-      last_fold_ms_(clock.monotonic_ms()),
-      live_(std::make_shared<SpanEpoch>()) {}
+    : Lifecycle(files,
+                clock,
+                trace_stats::shelf,
+                {.folder = {options.directory, "spans", options.crash_point},
+                 .retention = {.keep_ms = options.config.retention_ms, .bytes_max = options.config.retention_bytes},
+                 .flush_interval_ms = options.config.seal_interval_ms,
+                 .compaction_interval_ms = options.config.fold_interval_ms,
+                 .head_bytes_max = options.config.head_bytes_max,
+                 .head_bytes_key = "trace.head_bytes_max",
+                 .check_values = check_trace_values}),
+      options_(std::move(options)) {}
 
-Status TraceStoreImpl::recover() {
-    TraceView first;
-    first.epochs.push_back(live_);
-    TRY(shelf_.recover(std::move(first), [this](const FileEntry& entry, TraceView& next) -> Status {
-        next.files.push_back(TRY(TraceFile::open(shelf_.directory(), entry.name)));
-        return {};
-    }));
-    applied_offset_ = shelf_.covered_offset();
-    return {};
-}
-
-void TraceView::leave_out(const std::set<std::string>& gone) {
-    std::erase_if(manifest.files, [&](const FileEntry& f) { return gone.contains(f.name); });
-    std::erase_if(files, [&](const auto& f) { return gone.contains(f->name()); });
+HeadLoad TraceStoreImpl::load_of(const SpanEpoch& head) const {
+    const bool is_empty = head.spans == 0;
+    return {is_empty, head.memory_bytes, is_empty ? INT64_MIN : head.newest_ns / MS_NS};
 }
 
 // ---------------------------------------------------------------- writing
 
 Status TraceStoreImpl::apply(std::string_view tenant, const model::SpanBatch& batch, uint64_t offset) {
     if (offset < applied_offset()) return {};
-    const std::lock_guard lock(write_mutex_);
+    const auto lock = TRY(begin_write());
     SpanEpoch& epoch = *live_;
-    if (sealing_fails_ && epoch.memory_bytes > HEADS_IN_TROUBLE * options_.config.head_bytes_max)
-        return make_error(
-            Code::try_again,
-            "{} MiB of spans are held in memory because they cannot be flushed to disk (trace.head_bytes_max)",
-            epoch.memory_bytes >> 20);
     if (!batch.spans.empty()) {
         const std::shared_ptr<const TraceView> v = shelf_.view();
         const std::lock_guard epoch_lock(epoch.mutex);
@@ -86,7 +79,7 @@ Status TraceStoreImpl::apply(std::string_view tenant, const model::SpanBatch& ba
     }
     applied_spans_.fetch_add(batch.spans.size(), std::memory_order_relaxed);
     trace_stats::spans_applied.add(batch.spans.size());
-    applied_offset_.store(offset + 1, std::memory_order_release);
+    set_applied(offset);
     return {};
 }
 
@@ -126,15 +119,16 @@ void TraceStoreImpl::mark_joined(const TraceView& v,
 Status TraceStoreImpl::find(std::string_view tenant,
                             const model::TraceId& id,
                             const Meter& meter,
-                            const Visit& visit) const {
+                            const Visit& visit,
+                            const ReadContext& caller) const {
     const std::shared_ptr<const TraceView> v = shelf_.view();
-    TraceMerge merge({v->files, v->epochs}, tenant, meter, &spare_blocks_);
-    const auto found = merge.find(id);
-    if (!found) {
-        if (found.error().code == Code::damaged) shelf_.count_corrupt_read();
-        return found.error();
-    }
-    const model::SpanBatch& trace = **found;
+    const ReadContext context = observed(caller);
+    TraceMerge merge({v->files, v->epochs}, tenant, meter, context, &spare_blocks_);
+    const model::SpanBatch& trace = *TRY(merge.find(id));
+    // Lost spans of the trace would be near those that were found. Without any, they could have been anywhere.
+    const bool is_found = !trace.spans.empty();
+    TRY(report_losses(context, v->manifest, is_found ? trace.spans.front().start_ns : INT64_MIN,
+                      is_found ? trace.spans.back().start_ns : INT64_MAX));
     visit(is_expired(tenant, trace, kept_now_ms()) ? model::SpanBatch() : trace);
     return {};
 }
@@ -142,26 +136,25 @@ Status TraceStoreImpl::find(std::string_view tenant,
 Status TraceStoreImpl::scan(std::string_view tenant,
                             const model::TraceScan& scan,
                             const Meter& meter,
-                            const VisitNext& visit) const {
+                            const VisitNext& visit,
+                            const ReadContext& caller) const {
     const std::shared_ptr<const TraceView> v = shelf_.view();
     const int64_t now_ms = kept_now_ms();
-    TraceMerge merge({v->files, v->epochs}, tenant, meter, &spare_blocks_);
+    const ReadContext context = observed(caller);
+    TraceMerge merge({v->files, v->epochs}, tenant, meter, context, &spare_blocks_);
+    TRY(report_losses(context, v->manifest, scan.from_ns, scan.to_ns));
     model::TraceScan wanted = scan;
     const bool has_rules = !options_.config.retention_rules.empty();
     if (has_rules) {  // they are about the service of a trace's root
         wanted.needs.ids = true;
         if (wanted.needs.keys) wanted.needs.keys->emplace_back(SERVICE_NAME);
     }
-    Status done;
-    if (scan.whole_traces || scan.needs.events || has_rules)
-        done = merge.scan(wanted, TraceMerge::Order::newest_first,
-                          [&](const model::SpanBatch& trace, bool) -> Result<bool> {
-                              return is_expired(tenant, trace, now_ms) || visit(trace);
-                          });
-    else
-        done = merge.scan_spans(wanted, [&](const model::SpanBatch& spans) -> Result<bool> { return visit(spans); });
-    if (!done && done.error().code == Code::damaged) shelf_.count_corrupt_read();
-    return done;
+    if (!scan.whole_traces && !scan.needs.events && !has_rules)
+        return merge.scan_spans(wanted, [&](const model::SpanBatch& spans) -> Result<bool> { return visit(spans); });
+    return merge.scan(wanted, TraceMerge::Order::newest_first,
+                      [&](const model::SpanBatch& trace, bool) -> Result<bool> {
+                          return is_expired(tenant, trace, now_ms) || visit(trace);
+                      });
 }
 
 bool TraceStoreImpl::is_expired(std::string_view tenant, const model::SpanBatch& trace, int64_t now_ms) const {
@@ -186,23 +179,35 @@ SeenCounts TraceStoreImpl::head_counts(const SpanEpoch& epoch, std::string_view 
     return out;
 }
 
-Result<SeenCounts> TraceStoreImpl::seen(std::string_view tenant, int64_t from_ns, int64_t to_ns) const {
+Result<SeenCounts> TraceStoreImpl::seen(std::string_view tenant,
+                                        int64_t from_ns,
+                                        int64_t to_ns,
+                                        const ReadContext& caller) const {
     const std::shared_ptr<const TraceView> v = shelf_.view();
+    const ReadContext context = observed(caller);
+    TRY(report_losses(context, v->manifest, from_ns, to_ns));
     SeenCounts out;
     for (const auto& file : v->files) {
         const auto place = file->find_tenant(tenant);
         if (!place) continue;
         const TraceFile::Tenant& of = file->tenants()[*place];
-        if (is_in({of.begin_ns, of.end_ns}, from_ns, to_ns)) out.add(TRY(file->seen(*place)));
+        if (!is_in({of.begin_ns, of.end_ns}, from_ns, to_ns)) continue;
+        if (const Result<SeenCounts> names = file->seen(*place))
+            out.add(*names);
+        else
+            TRY(context.skip(file->name(), fmt::format("tenant {} names", *place), names.error()));
     }
     for (const auto& epoch : v->epochs)
         if (is_in({epoch->oldest_ns, epoch->newest_ns}, from_ns, to_ns)) out.add(head_counts(*epoch, tenant));
     return out;
 }
 
-Result<TraceStore::Counts> TraceStoreImpl::services(std::string_view tenant, int64_t from_ns, int64_t to_ns) const {
+Result<TraceStore::Counts> TraceStoreImpl::services(std::string_view tenant,
+                                                    int64_t from_ns,
+                                                    int64_t to_ns,
+                                                    const ReadContext& caller) const {
     Counts out;
-    const SeenCounts all = TRY(seen(tenant, from_ns, to_ns));
+    const SeenCounts all = TRY(seen(tenant, from_ns, to_ns, caller));
     for (const auto& [operation, spans] : all.operations())
         out[operation.first] += spans;
     return out;
@@ -211,9 +216,10 @@ Result<TraceStore::Counts> TraceStoreImpl::services(std::string_view tenant, int
 Result<TraceStore::Counts> TraceStoreImpl::operations(std::string_view tenant,
                                                       std::string_view service,
                                                       int64_t from_ns,
-                                                      int64_t to_ns) const {
+                                                      int64_t to_ns,
+                                                      const ReadContext& caller) const {
     Counts out;
-    const SeenCounts all = TRY(seen(tenant, from_ns, to_ns));
+    const SeenCounts all = TRY(seen(tenant, from_ns, to_ns, caller));
     for (const auto& [operation, spans] : all.operations())
         if (service.empty() || operation.first == service) out[operation.second] += spans;
     return out;
@@ -222,9 +228,10 @@ Result<TraceStore::Counts> TraceStoreImpl::operations(std::string_view tenant,
 Result<TraceStore::Counts> TraceStoreImpl::keys(std::string_view tenant,
                                                 model::AttributeScope scope,
                                                 int64_t from_ns,
-                                                int64_t to_ns) const {
+                                                int64_t to_ns,
+                                                const ReadContext& caller) const {
     Counts out;
-    const SeenCounts all = TRY(seen(tenant, from_ns, to_ns));
+    const SeenCounts all = TRY(seen(tenant, from_ns, to_ns, caller));
     const std::span<const Owner> owners = owners_of(scope);
     for (const auto& [key, spans] : all.keys())
         if (std::find(owners.begin(), owners.end(), key.first) != owners.end()) out[key.second] += spans;
@@ -234,8 +241,7 @@ Result<TraceStore::Counts> TraceStoreImpl::keys(std::string_view tenant,
 TraceStoreStatus TraceStoreImpl::status() const {
     TraceStoreStatus out;
     const std::shared_ptr<const TraceView> v = shelf_.view();
-    shelf_.add_to(out, *v);
-    housekeeping_.add_to(out);
+    add_status(out, *v);
     for (const auto& epoch : v->epochs) {
         out.head_spans += epoch->spans;
         out.head_bytes += epoch->memory_bytes;
@@ -247,74 +253,7 @@ TraceStoreStatus TraceStoreImpl::status() const {
         out.stored_traces += file.series;
     }
     out.applied_spans = applied_spans_.load();
-    out.applied_offset = applied_offset();
     return out;
-}
-
-// ---------------------------------------------------------------- housekeeping
-
-int64_t TraceStoreImpl::kept_now_ms() const {
-    const std::shared_ptr<const TraceView> v = shelf_.view();
-    int64_t newest_ms = std::numeric_limits<int64_t>::min();
-    for (const auto& epoch : v->epochs)
-        if (epoch->spans > 0) newest_ms = std::max(newest_ms, epoch->newest_ns / MS_NS);
-    return store::kept_now_ms(clock_, v->manifest.files, newest_ms);
-}
-
-Status TraceStoreImpl::seal() {
-    const std::lock_guard lock(work_mutex_);
-    return seal_now();
-}
-
-Status TraceStoreImpl::compact() {
-    const std::lock_guard lock(work_mutex_);
-    TRY(seal_now());
-    return fold(true);
-}
-
-Status TraceStoreImpl::snapshot(const std::string& directory, bool with_head) {
-    const std::lock_guard lock(work_mutex_);
-    if (with_head) TRY(seal_now());
-    return shelf_.snapshot(directory);
-}
-
-Status TraceStoreImpl::maintain() {
-    const std::lock_guard lock(work_mutex_);
-    Status first_error;
-    const TraceStoreConfig& config = options_.config;
-    const int64_t now_ms = clock_.monotonic_ms();
-    std::shared_ptr<const SpanEpoch> live;
-    {
-        const std::lock_guard write_lock(write_mutex_);
-        live = live_;
-    }
-    trace_stats::head_bytes.set(static_cast<double>(live->memory_bytes));
-    const bool seal_due = now_ms - last_seal_ms_ >= config.seal_interval_ms ||
-                          live->memory_bytes > config.head_bytes_max || live->spans > config.seal_spans_max ||
-                          !frozen_.empty();
-    if (seal_due && (applied_offset() > covered_offset() || !frozen_.empty()))
-        housekeeping_.attempt(
-            "seal", [&] { return seal_now(); }, first_error);
-    uint64_t sealed = 0;
-    bool has_seals = false;
-    for (const FileEntry& file : shelf_.view()->manifest.files) {
-        if (file.kind != FileKind::seal) continue;
-        has_seals = true;
-        sealed += file.items;
-    }
-    if (has_seals && (now_ms - last_fold_ms_ >= config.fold_interval_ms || sealed > config.fold_spans_max))
-        housekeeping_.attempt(
-            "fold", [&] { return fold(false); }, first_error);
-    housekeeping_.attempt(
-        "rewrite", [&] { return rewrite_due(); }, first_error);
-    housekeeping_.attempt(
-        "retention",
-        [&] {
-            return shelf_.drop_expired({.keep_ms = config.retention_ms, .bytes_max = config.retention_bytes},
-                                       kept_now_ms());
-        },
-        first_error);
-    return first_error;
 }
 
 }  // namespace belfry::store

@@ -181,6 +181,30 @@ Result<SeenCounts> TraceFile::seen(uint32_t tenant) const {
     return SeenCounts::decode(TRY(value(SEEN, key_of(tenant)))).context("{}", name_);
 }
 
+// The checksums of a block's streams are in its head.
+Status check_trace_values(const std::string& path, const kv::Pace& pace, kv::Findings& out) {
+    TRY(kv::check_tables(path, {TABLES[DIR], TABLES[HEAD], TABLES[TID], TABLES[JOIN], TABLES[SEEN]}, pace, out));
+    const auto file = TRY(kv::ReadFile::open(path, TABLES));
+    auto cursor = TRY(file->cursor(DATA));
+    for (auto entry = TRY(cursor.first()); entry; entry = TRY(cursor.next())) {
+        const std::string_view streams = entry->value;
+        if (pace) TRY(pace(streams.size()));
+        const Result<std::string_view> head_bytes = file->checked(TRY(file->get(HEAD, entry->key)).value_or(""));
+        if (!head_bytes) continue;  // found above
+        const BlockHead head = TRY(BlockHead::decode(*head_bytes));
+        const auto is_corrupt = [&](const BlockPart& part) {
+            return part.bytes > 0 &&
+                   (part.begin > streams.size() || crc32c(streams.substr(part.begin, part.bytes)) != part.crc);
+        };
+        const auto has_corrupt_part = [&](const BlockStream& stream) {
+            return std::any_of(stream.part.begin(), stream.part.begin() + stream.parts, is_corrupt);
+        };
+        if (std::any_of(head.streams.begin(), head.streams.end(), has_corrupt_part))
+            out.corrupt_pages.push_back(file->page_of(streams));
+    }
+    return {};
+}
+
 // ---------------------------------------------------------------- writing
 
 Result<std::unique_ptr<TraceFileWriter>> TraceFileWriter::create(const std::string& path, int level) {

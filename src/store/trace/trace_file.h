@@ -2,6 +2,7 @@
 
 #include "store/kv/builder.h"
 #include "store/kv/read_file.h"
+#include "store/kv/verify.h"
 #include "store/shelf/manifest.h"
 #include "store/trace/block_format.h"
 #include "store/trace/block_reader.h"
@@ -57,6 +58,7 @@ class TraceFile {
                                                                        const std::string& name);
 
     [[nodiscard]] const std::string& name() const { return name_; }
+    [[nodiscard]] const kv::ReadFile& kv() const { return *file_; }
     [[nodiscard]] const std::vector<Tenant>& tenants() const { return tenants_; }
     /// Its place in `tenants`; nothing: it has no spans here.
     [[nodiscard]] std::optional<uint32_t> find_tenant(std::string_view name) const;
@@ -78,6 +80,9 @@ class TraceFile {
     std::shared_ptr<const kv::ReadFile> file_;
     std::vector<Tenant> tenants_;  // by name
 };
+
+/// A `kv::CheckValues`.
+[[nodiscard]] Status check_trace_values(const std::string& path, const kv::Pace& pace, kv::Findings& out);
 
 /// Writes such a file, tenant by tenant in the order of their names. One thread.
 class TraceFileWriter {

@@ -7,7 +7,8 @@ using model::SpanOperator;
 
 namespace {
 
-constexpr size_t KNOWN_BLOCKS_MAX = 8;  // some 10 MB each
+constexpr uint64_t KNOWN_BLOCKS_MAX = 8;
+constexpr uint64_t KNOWN_BLOCK_BYTES = 10ULL << 20;  // typically
 
 int64_t earlier(int64_t time_ns, int64_t by_ns) {
     return time_ns < INT64_MIN + by_ns ? INT64_MIN : time_ns - by_ns;
@@ -77,8 +78,14 @@ void SpareBlocks::give(std::vector<std::shared_ptr<OpenBlock>> blocks) {
             blocks_.push_back(std::move(block));
 }
 
-TraceMerge::TraceMerge(Sources sources, std::string_view tenant, ReadMeter meter, SpareBlocks* spare)
-    : epochs_(std::move(sources.epochs)), tenant_(tenant), meter_(std::move(meter)), spare_(spare) {
+TraceMerge::TraceMerge(
+    Sources sources, std::string_view tenant, ReadMeter meter, const ReadContext& context, SpareBlocks* spare)
+    : epochs_(std::move(sources.epochs)),
+      tenant_(tenant),
+      meter_(std::move(meter)),
+      context_(context),
+      memory_(context),
+      spare_(spare) {
     for (auto& file : sources.files)
         if (const auto place = file->find_tenant(tenant)) files_.push_back({std::move(file), *place});
 }
@@ -91,6 +98,25 @@ TraceMerge::~TraceMerge() {
 }
 
 // ---------------------------------------------------------------- blocks
+
+Status TraceMerge::skip(uint32_t file, uint32_t number, const Error& error) const {
+    const File& of = files_[file];
+    return context_.skip(of.file->name(), fmt::format("tenant {} block {}", of.tenant, number), error);
+}
+
+Status TraceMerge::charge_memory(const model::SpanBatch* trace) {
+    constexpr uint64_t JOINED_BYTES = 96;  // with its node in the map
+    uint64_t bytes = heap_.capacity() * sizeof(Entry) + joined_.size() * JOINED_BYTES;
+    for (const std::shared_ptr<Block>& block : blocks_) {
+        const SpanTable& table = block->table;
+        bytes += block->reader.memory_bytes() + table.spans.size() * sizeof(SpanTable::Span) +
+                 table.traces.size() * sizeof(SpanTable::Trace) + table.values.size() * sizeof(uint64_t) +
+                 table.events.size() * sizeof(SpanTable::Event) + table.links.size() * sizeof(SpanTable::Link);
+    }
+    if (trace != nullptr)
+        bytes += trace->spans.size() * sizeof(model::Span) + trace->attributes.size() * sizeof(model::Attribute);
+    return memory_.grow_to(bytes);
+}
 
 Result<std::shared_ptr<TraceMerge::Block>> TraceMerge::open_block(uint32_t file, uint32_t number, BlockHead head) {
     const File& of = files_[file];
@@ -111,7 +137,8 @@ Result<std::shared_ptr<TraceMerge::Block>> TraceMerge::loaded_block(uint32_t fil
     model::SpanNeeds needs = needs_;
     needs.ids = true;  // spans that are in several blocks are told apart by them
     TRY(block->reader.load(block->table, needs).context("{}", of.file->name()));
-    if (known_.size() == KNOWN_BLOCKS_MAX) known_.erase(known_.begin());
+    if (known_.size() == std::clamp<uint64_t>(context_.buffer_bytes_max() / KNOWN_BLOCK_BYTES, 1, KNOWN_BLOCKS_MAX))
+        known_.erase(known_.begin());
     known_.push_back({file, number, block});
     return block;
 }
@@ -139,8 +166,14 @@ Result<const model::SpanBatch*> TraceMerge::find(const model::TraceId& id, bool 
     for (uint32_t i = 0; i < files_.size(); ++i) {
         files_[i].file->find_blocks(files_[i].tenant, id, found_blocks_);
         for (const uint32_t number : std::vector(found_blocks_)) {
-            const std::shared_ptr<Block> block = TRY(one_of_many ? loaded_block(i, number) : block_of(id, i, number));
+            const auto read = one_of_many ? loaded_block(i, number) : block_of(id, i, number);
+            if (!read) {
+                TRY(skip(i, number, read.error()));
+                continue;
+            }
+            const std::shared_ptr<Block>& block = *read;
             held_.push_back(block);
+            TRY(charge_memory());
             for (const SpanTable::Trace& trace : block->table.traces)
                 if (trace.id == id) builder_.add(block->table, trace);
         }
@@ -153,7 +186,9 @@ Result<const model::SpanBatch*> TraceMerge::find(const model::TraceId& id, bool 
         if (const auto place = rows->second.find(id))
             builder_.add(table, table.traces[*place], needed_columns(i, table));
     }
-    return &builder_.finish();
+    const model::SpanBatch* const trace = &builder_.finish();
+    TRY(charge_memory(trace));
+    return trace;
 }
 
 const model::SpanBatch* TraceMerge::trace_of_head(uint32_t epoch, uint32_t place) {
@@ -288,6 +323,7 @@ Status TraceMerge::open_entry(const Entry& entry, const model::TraceScan& scan, 
         TRY(block->reader.candidates(scan_of_block(entry, scan)).context("{}", of.file->name()));
     if (std::find(accepted.begin(), accepted.end(), 1) == accepted.end()) return {};
     TRY(block->reader.load(block->table, needs_, &accepted).context("{}", of.file->name()));
+    TRY(charge_memory());
     if (visit_block && is_due_alone(block->table) && TRY(visit_block(block->table))) return {};
     for (uint32_t place = 0; place < block->table.traces.size(); ++place) {
         const SpanTable::Trace& t = block->table.traces[place];
@@ -312,6 +348,7 @@ Status TraceMerge::scan(const model::TraceScan& scan, Order order, const Visit& 
     add_files(scan);
     add_heads(scan);
     add_joined();
+    TRY(charge_memory());
     while (!heap_.empty()) {
         std::pop_heap(heap_.begin(), heap_.end(),
                       [this](const Entry& a, const Entry& b) { return is_due_after(a, b); });
@@ -319,7 +356,8 @@ Status TraceMerge::scan(const model::TraceScan& scan, Order order, const Visit& 
         heap_.pop_back();
         const model::SpanBatch* trace = nullptr;
         if (entry.kind == Entry::Kind::block) {
-            TRY(open_entry(entry, scan, visit_block));
+            if (const Status opened = open_entry(entry, scan, visit_block); !opened)
+                TRY(skip(entry.source, entry.place, opened.error()));
             continue;
         }
         if (entry.kind == Entry::Kind::joined) {
@@ -345,22 +383,31 @@ Status TraceMerge::scan_spans(const model::TraceScan& scan, const SpanBlockReade
     heap_.clear();
     add_heads(scan);
     add_joined();
+    TRY(charge_memory());
     for (const Entry& entry : heap_) {
         const model::SpanBatch* const trace =
             entry.kind == Entry::Kind::joined ? TRY(find(entry.id, true)) : trace_of_head(entry.source, entry.place);
         if (trace != nullptr && !trace->spans.empty() && !TRY(visit(*trace))) return {};
     }
-    SpanBlockReader::IsLeftOut is_joined;
-    if (!joined_.empty()) is_joined = [this](const model::TraceId& id) { return joined_.contains(id); };
     for (const Entry& entry : blocks) {
-        const std::shared_ptr<Block> block = TRY(searched_block(entry, scan));
-        if (!block) continue;
-        const model::TraceScan of_block = scan_of_block(entry, scan);
-        if (!TRY(
-                block->reader.visit_spans(of_block, is_joined, visit).context("{}", files_[entry.source].file->name())))
-            return {};
+        const Result<bool> wants_more = visit_spans(entry, scan, visit);
+        if (!wants_more) TRY(skip(entry.source, entry.place, wants_more.error()));
+        if (wants_more && !*wants_more) return {};
+        TRY(charge_memory());
     }
     return {};
+}
+
+// All columns are read and checked before the first span is visited, so a corrupt block gives none.
+Result<bool> TraceMerge::visit_spans(const Entry& entry,
+                                     const model::TraceScan& scan,
+                                     const SpanBlockReader::VisitSpans& visit) {
+    const std::shared_ptr<Block> block = TRY(searched_block(entry, scan));
+    if (!block) return true;
+    SpanBlockReader::IsLeftOut is_joined;
+    if (!joined_.empty()) is_joined = [this](const model::TraceId& id) { return joined_.contains(id); };
+    return block->reader.visit_spans(scan_of_block(entry, scan), is_joined, visit)
+        .context("{}", files_[entry.source].file->name());
 }
 
 }  // namespace belfry::store

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "store/shelf/read_context.h"
 #include "store/trace/row_filter.h"
 #include "store/trace/span_epoch.h"
 #include "store/trace/trace_file.h"
@@ -50,8 +51,12 @@ class TraceMerge {
         std::vector<std::shared_ptr<const TraceFile>> files;   // what came first stands first
         std::vector<std::shared_ptr<const SpanEpoch>> epochs;  // after the files
     };
-    /// `spare` may be null.
-    TraceMerge(Sources sources, std::string_view tenant, ReadMeter meter, SpareBlocks* spare = nullptr);
+    /// `context` outlives this. `spare` may be null.
+    TraceMerge(Sources sources,
+               std::string_view tenant,
+               ReadMeter meter,
+               const ReadContext& context,
+               SpareBlocks* spare = nullptr);
     ~TraceMerge();
     TraceMerge(const TraceMerge&) = delete;
     TraceMerge& operator=(const TraceMerge&) = delete;
@@ -92,6 +97,10 @@ class TraceMerge {
         uint32_t tenant = 0;
     };
 
+    /// Succeeds if the error is corruption of that block and the read may go on without it.
+    [[nodiscard]] Status skip(uint32_t file, uint32_t number, const Error& error) const;
+    /// Charges the query for the blocks and lists that are held now, and for `trace` if it is not null.
+    [[nodiscard]] Status charge_memory(const model::SpanBatch* trace = nullptr);
     [[nodiscard]] Result<std::shared_ptr<Block>> open_block(uint32_t file, uint32_t number, BlockHead head);
     [[nodiscard]] Result<std::shared_ptr<Block>> loaded_block(uint32_t file, uint32_t number);
     /// A block of which only that trace is loaded.
@@ -116,11 +125,17 @@ class TraceMerge {
     [[nodiscard]] Result<std::shared_ptr<Block>> searched_block(const Entry& entry, const model::TraceScan& scan);
     [[nodiscard]] model::TraceScan scan_of_block(const Entry& entry, const model::TraceScan& scan) const;
     [[nodiscard]] Status open_entry(const Entry& entry, const model::TraceScan& scan, const VisitBlock& visit_block);
+    /// False: `visit` wants no more.
+    [[nodiscard]] Result<bool> visit_spans(const Entry& entry,
+                                           const model::TraceScan& scan,
+                                           const SpanBlockReader::VisitSpans& visit);
 
     std::vector<File> files_;
     std::vector<std::shared_ptr<const SpanEpoch>> epochs_;
     const std::string tenant_;
     const ReadMeter meter_;
+    const ReadContext& context_;
+    HeldMemory memory_;
     SpareBlocks* const spare_;  // outlives this
     TraceBuilder builder_;
     model::SpanNeeds needs_;                          // of the scan and its conditions

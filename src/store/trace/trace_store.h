@@ -56,26 +56,33 @@ class TraceStore : public Store {
     [[nodiscard]] virtual Status find(std::string_view tenant,
                                       const model::TraceId& id,
                                       const Meter& meter,
-                                      const Visit& visit) const = 0;
+                                      const Visit& visit,
+                                      const ReadContext& context = {}) const = 0;
     /// Whole traces that meet all conditions, those whose last span began last first, until `visit` returns false.
     using VisitNext = std::function<bool(const model::SpanBatch& trace)>;
     [[nodiscard]] virtual Status scan(std::string_view tenant,
                                       const model::TraceScan& scan,
                                       const Meter& meter,
-                                      const VisitNext& visit) const = 0;
+                                      const VisitNext& visit,
+                                      const ReadContext& context = {}) const = 0;
 
     /// Spans by name. The range is taken at the grain of files.
     using Counts = std::map<std::string, uint64_t>;
-    [[nodiscard]] virtual Result<Counts> services(std::string_view tenant, int64_t from_ns, int64_t to_ns) const = 0;
+    [[nodiscard]] virtual Result<Counts> services(std::string_view tenant,
+                                                  int64_t from_ns,
+                                                  int64_t to_ns,
+                                                  const ReadContext& context = {}) const = 0;
     /// Of all services when `service` is "".
     [[nodiscard]] virtual Result<Counts> operations(std::string_view tenant,
                                                     std::string_view service,
                                                     int64_t from_ns,
-                                                    int64_t to_ns) const = 0;
+                                                    int64_t to_ns,
+                                                    const ReadContext& context = {}) const = 0;
     [[nodiscard]] virtual Result<Counts> keys(std::string_view tenant,
                                               model::AttributeScope scope,
                                               int64_t from_ns,
-                                              int64_t to_ns) const = 0;
+                                              int64_t to_ns,
+                                              const ReadContext& context = {}) const = 0;
 
     [[nodiscard]] virtual TraceStoreStatus status() const = 0;
     [[nodiscard]] StoreStatus store_status() const final { return status(); }  // NOLINT(cppcoreguidelines-slicing)

@@ -18,7 +18,7 @@ struct TraceRetentionRule {
 struct TraceStoreConfig {
     /// Files whose newest trace is older are removed whole.
     int64_t retention_ms = 15 * 86'400'000LL;
-    /// When all files together take more, the oldest days are removed whole, never the newest one. 0: no limit.
+    /// When all files together take more, the oldest parts are deleted, never the newest one. 0: no limit.
     uint64_t retention_bytes = 0;
     /// The first that names a trace's service and tenant decides.
     std::vector<TraceRetentionRule> retention_rules;

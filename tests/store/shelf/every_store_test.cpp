@@ -482,3 +482,90 @@ TEST_CASE("a store that was stopped begins nothing by itself, and seals when it 
         CHECK(store->covered_offset() == store->applied_offset());
     });
 }
+
+TEST_CASE("a compaction lets a flush go first, and what was flushed meanwhile stays") {
+    for_every_store([](const SubjectRow& row) {
+        const TempDir dir;
+        ManualClock clock(NOW_MS);
+        const auto subject = row.make(14);
+        prepare(*subject, clock, dir.path());
+        std::unique_ptr<store::Store> store;
+        int flushed = 0;
+        const auto at = [&](std::string_view moment) {
+            if ((moment == "fold.begin" || moment == "merge.begin") && store->applied_offset() < 24) {
+                write(*subject, clock, 4);
+                subject->replay(*store);
+            }
+            flushed += moment == "seal.published" ? 1 : 0;
+        };
+        store = open_store(*subject, clock, {.directory = dir.path(), .crash_point = at});
+        subject->replay(*store);
+        REQUIRE(store->compact().ok());
+        CHECK(flushed == 2);
+        CHECK(store->covered_offset() == 24);
+        subject->check(*store);
+        store.reset();
+        store = open_store(*subject, clock, {.directory = dir.path()});
+        subject->check(*store);
+        REQUIRE(store->compact().ok());
+        subject->check(*store);
+    });
+}
+
+TEST_CASE("a compaction ends at shutdown or without disk space, and leaves nothing behind") {
+    for (const bool is_full : {false, true}) {
+        for_every_store([&](const SubjectRow& row) {
+            const TempDir dir;
+            ManualClock clock(NOW_MS);
+            const auto subject = row.make(15);
+            prepare(*subject, clock, dir.path());
+            WatchedFiles files([](std::string_view, const std::string&) { return Status(); });
+            if (is_full) files.free_bytes = 1'000;
+            std::unique_ptr<store::Store> store;
+            const auto at = [&](std::string_view moment) {
+                if (!is_full && (moment == "fold.begin" || moment == "merge.begin")) store->stop();
+            };
+            store = open_store(*subject, clock, {.directory = dir.path(), .crash_point = at}, files);
+            subject->replay(*store);
+            REQUIRE(store->seal().ok());
+            const auto before = files_of(dir.path());
+            const Status done = store->compact();
+            REQUIRE_FALSE(done.ok());
+            CHECK(done.error().code == (is_full ? Code::try_again : Code::unavailable));
+            CHECK(files_of(dir.path()) == before);
+            subject->check(*store);
+        });
+    }
+}
+
+TEST_CASE("a writer that finds two full heads waits for a flush") {
+    for_every_store([](const SubjectRow& row) {
+        const TempDir dir;
+        ManualClock clock(NOW_MS);
+        const auto subject = row.make(16);
+        const auto store =
+            open_store(*subject, clock, {.directory = dir.path(), .seal_interval_ms = DAY_MS, .head_bytes_max = 8});
+        write(*subject, clock, 5);
+        subject->replay(*store);
+        CHECK(store->covered_offset() == 4);
+        subject->check(*store);
+    });
+}
+
+TEST_CASE("the size limit also deletes the older files of the newest day") {
+    for_every_store([](const SubjectRow& row) {
+        const TempDir dir;
+        ManualClock clock(NOW_MS);
+        const auto subject = row.make(17);
+        const auto store = open_store(*subject, clock, {.directory = dir.path(), .bytes_max = 1});
+        write(*subject, clock, 12);
+        subject->replay(*store);
+        REQUIRE(store->compact().ok());
+        write(*subject, clock, 1);  // too little to be merged with the rest
+        subject->replay(*store);
+        clock.advance_ms(DAY_MS);
+        REQUIRE(store->maintain().ok());
+        const std::vector<store::FileEntry> files = store->store_status().files;
+        CHECK(std::count_if(files.begin(), files.end(), [](const auto& f) { return is_in_span(f.kind); }) == 1);
+    });
+}

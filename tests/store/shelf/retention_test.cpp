@@ -26,8 +26,8 @@ std::vector<FileEntry> hourly_parts(const std::vector<int>& hours) {
     return out;
 }
 
-Names deleted_by_size(const std::vector<int>& hours, uint64_t bytes_max, bool divides_spans = true) {
-    const RetentionLimits limits{.keep_ms = 30 * DAY_MS, .bytes_max = bytes_max, .divides_spans = divides_spans};
+Names deleted_by_size(const std::vector<int>& hours, uint64_t bytes_max, bool is_layered = false) {
+    const RetentionLimits limits{.keep_ms = 30 * DAY_MS, .bytes_max = bytes_max, .is_layered = is_layered};
     const ExpiredFiles expired = expired_files(hourly_parts(hours), limits, 3 * DAY_MS);
     CHECK(expired.bytes_by_size == expired.names.size() * FULL_BYTES);
     return expired.names;
@@ -46,9 +46,16 @@ TEST_CASE("size-based retention deletes a rewritten part before newer data") {
     CHECK(deleted_by_size({1, 2, 0}, 1) == Names{"0", "1"});
 }
 
-TEST_CASE("size-based retention keeps the files of a day together where they depend on each other") {
-    CHECK(deleted_by_size({22, 23, 24, 48}, 399, false) == Names{"22", "23"});
-    CHECK(deleted_by_size({22, 23, 24, 25}, 1, false) == Names{"22", "23"});
+TEST_CASE("size-based retention deletes a file that overwrites samples only after the one that it overwrites") {
+    CHECK(deleted_by_size({23, 22, 24, 48}, 399, true) == Names{"23"});
+    CHECK(deleted_by_size({22, 23, 24, 25}, 1, true) == Names{"22", "23", "24"});
+}
+
+TEST_CASE("a compaction takes a bounded amount of input, the oldest flushed files first") {
+    std::vector<FileEntry> files = hourly_parts({0, 1, 2, 3, 4, 5, 6, 7});
+    for (size_t i = 4; i < files.size(); ++i)
+        files[i].kind = FileKind::seal;
+    CHECK(files_to_fold(files, true, 2 * FULL_BYTES) == Names{"2", "3", "4", "5"});
 }
 
 TEST_CASE("under size-based retention, compaction does not merge a rewritten part with much newer data") {

@@ -11,6 +11,7 @@
 
 #include <memory>
 #include <random>
+#include <set>
 #include <string>
 
 namespace belfry::tests {
@@ -23,6 +24,7 @@ class Subject {
         int64_t keep_ms = 400 * store::DAY_MS;
         uint64_t bytes_max = 0;
         int64_t seal_interval_ms = 1'000;
+        uint64_t head_bytes_max = 64 << 20;
         store::CrashPoint crash_point;
     };
     using Opened = Result<std::unique_ptr<store::Store>>;
@@ -35,6 +37,9 @@ class Subject {
     virtual void replay(store::Store& store) = 0;
     /// REQUIREs that the store answers with all that was accepted, each item once.
     virtual void check(const store::Store& store) = 0;
+    /// Adds a description of each item that the store has of the default tenant.
+    using Items = std::multiset<std::string>;
+    [[nodiscard]] virtual Status read(const store::Store& store, const store::ReadContext& context, Items& out) = 0;
 };
 
 class MetricSubject final : public Subject {
@@ -45,6 +50,7 @@ class MetricSubject final : public Subject {
         config.retention_ms = options.keep_ms;
         config.retention_bytes = options.bytes_max;
         config.seal_interval_ms = options.seal_interval_ms;
+        config.head_bytes_max = options.head_bytes_max;
         config.out_of_order_samples_max = 16;
         auto opened = TRY(store::MetricStore::open(
             files, clock, {std::move(options.directory), std::move(config), std::move(options.crash_point)}));
@@ -53,6 +59,19 @@ class MetricSubject final : public Subject {
     void write(int64_t now_ms) override { model_.accept(model_.make_batch(now_ms)); }
     void replay(store::Store& store) override { model_.replay(dynamic_cast<store::MetricStore&>(store)); }
     void check(const store::Store& store) override { model_.check(dynamic_cast<const store::MetricStore&>(store)); }
+    Status read(const store::Store& store, const store::ReadContext& context, Items& out) override {
+        const auto& metrics = dynamic_cast<const store::MetricStore&>(store);
+        const auto selection = TRY(metrics.select("default", {}, {0, INT64_MAX / 2}, 0, context));
+        model::SampleColumns samples;
+        store::ReadCounts counts;
+        for (size_t i = 0; i < selection->series().size(); ++i) {
+            TRY(selection->read(i, {0, INT64_MAX / 2}, samples, counts));
+            for (size_t k = 0; k < samples.size(); ++k)
+                out.insert(fmt::format("{} {} {}", selection->series()[i].bytes(), samples.times_ms[k],
+                                       std::bit_cast<uint64_t>(samples.values[k])));
+        }
+        return {};
+    }
 
   private:
     StoreModel model_;
@@ -66,6 +85,7 @@ class TraceSubject final : public Subject {
         config.retention_ms = options.keep_ms;
         config.retention_bytes = options.bytes_max;
         config.seal_interval_ms = options.seal_interval_ms;
+        config.head_bytes_max = options.head_bytes_max;
         auto opened = TRY(store::TraceStore::open(
             files, clock, {std::move(options.directory), std::move(config), std::move(options.crash_point)}));
         return std::unique_ptr<store::Store>(std::move(opened));
@@ -73,6 +93,15 @@ class TraceSubject final : public Subject {
     void write(int64_t now_ms) override { model_.write(now_ms); }
     void replay(store::Store& store) override { model_.replay(dynamic_cast<store::TraceStore&>(store)); }
     void check(const store::Store& store) override { model_.check(dynamic_cast<const store::TraceStore&>(store)); }
+    Status read(const store::Store& store, const store::ReadContext& context, Items& out) override {
+        const auto add = [&](const model::SpanBatch& trace) {
+            for (const model::Span& span : trace.spans)
+                out.insert(describe(trace, span));
+            return true;
+        };
+        return dynamic_cast<const store::TraceStore&>(store).scan("default", {.from_ns = 0, .to_ns = INT64_MAX},
+                                                                  nullptr, add, context);
+    }
 
   private:
     TraceStoreModel model_;
@@ -86,6 +115,7 @@ class LogSubject final : public Subject {
         config.retention_ms = options.keep_ms;
         config.retention_bytes = options.bytes_max;
         config.seal_interval_ms = options.seal_interval_ms;
+        config.head_bytes_max = options.head_bytes_max;
         auto opened = TRY(store::LogStore::open(
             files, clock, {std::move(options.directory), std::move(config), std::move(options.crash_point)}));
         return std::unique_ptr<store::Store>(std::move(opened));
@@ -93,6 +123,14 @@ class LogSubject final : public Subject {
     void write(int64_t now_ms) override { model_.write(now_ms); }
     void replay(store::Store& store) override { model_.replay(dynamic_cast<store::LogStore&>(store)); }
     void check(const store::Store& store) override { model_.check(dynamic_cast<const store::LogStore&>(store)); }
+    Status read(const store::Store& store, const store::ReadContext& context, Items& out) override {
+        const auto add = [&](const model::LogLine& line) {
+            out.insert(fmt::format("{} {} {}", line.stream.bytes(), line.time_ns, line.text));
+            return true;
+        };
+        return dynamic_cast<const store::LogStore&>(store).scan("default", {.from_ns = 0, .to_ns = INT64_MAX},
+                                                                model::LogOrder::newest_first, nullptr, add, context);
+    }
 
   private:
     LogStoreModel model_;
@@ -106,6 +144,7 @@ class BlobSubject final : public Subject {
         config.retention_ms = options.keep_ms;
         config.retention_bytes = options.bytes_max;
         config.seal_interval_ms = options.seal_interval_ms;
+        config.head_bytes_max = options.head_bytes_max;
         auto opened = TRY(store::BlobStore::open(
             files, clock, {std::move(options.directory), config, std::move(options.crash_point)}));
         return std::unique_ptr<store::Store>(std::move(opened));
@@ -116,7 +155,8 @@ class BlobSubject final : public Subject {
         blob.metadata = {{"content-type", "text/plain"}};
         blob.trace_id[0] = static_cast<uint8_t>(1 + random_() % 3);
         blob.time_ms = now_ms;
-        blob.content = std::string(random_() % 5'000, static_cast<char>('a' + random_() % 26));
+        blob.content.resize(random_() % 5'000);
+        std::generate(blob.content.begin(), blob.content.end(), [&] { return static_cast<char>(random_()); });
     }
     void replay(store::Store& store) override {
         for (uint64_t offset = store.applied_offset(); offset < log_.size(); ++offset)
@@ -137,6 +177,16 @@ class BlobSubject final : public Subject {
         for (const model::Blob& blob : log_)
             REQUIRE(found.at(blob.key) == blob);
     }
+    Status read(const store::Store& store, const store::ReadContext& context, Items& out) override {
+        const auto add = [&](const codec::BlobRecord& record) -> Status {
+            const model::Blob blob = TRY(codec::decode_blob(record));
+            out.insert(blob.key + blob.content);
+            return {};
+        };
+        for (uint8_t trace = 1; trace <= 3; ++trace)
+            TRY(dynamic_cast<const store::BlobStore&>(store).of_trace("default", {trace}, add, context));
+        return {};
+    }
 
   private:
     std::mt19937_64 random_;
@@ -151,6 +201,7 @@ class DiarySubject final : public Subject {
                                       {.directory = std::move(options.directory),
                                        .keep = {.keep_ms = options.keep_ms, .bytes_max = options.bytes_max},
                                        .seal_interval_ms = options.seal_interval_ms,
+                                       .head_bytes_max = options.head_bytes_max,
                                        .crash_point = std::move(options.crash_point)}));
         return std::unique_ptr<store::Store>(std::move(opened));
     }
@@ -160,7 +211,7 @@ class DiarySubject final : public Subject {
     }
     void replay(store::Store& store) override {
         for (uint64_t offset = store.applied_offset(); offset < log_.size(); ++offset)
-            dynamic_cast<Diary&>(store).apply(log_[offset]);
+            REQUIRE(dynamic_cast<Diary&>(store).apply(log_[offset]).ok());
     }
     void check(const store::Store& store) override {
         const auto lines = dynamic_cast<const Diary&>(store).read();
@@ -168,6 +219,11 @@ class DiarySubject final : public Subject {
         std::vector<DiaryLine> wanted = log_;
         std::sort(wanted.begin(), wanted.end());
         REQUIRE(*lines == wanted);
+    }
+    Status read(const store::Store& store, const store::ReadContext& context, Items& out) override {
+        for (const DiaryLine& line : TRY(dynamic_cast<const Diary&>(store).read(context)))
+            out.insert(line.text);
+        return {};
     }
 
   private:
