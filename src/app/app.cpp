@@ -1,5 +1,6 @@
 #include "app/app.h"
 
+#include "api/query_warnings.h"
 #include "app/cluster/cluster_start.h"
 #include "app/components/all.h"
 #include "app/components/known_time.h"
@@ -129,6 +130,7 @@ Status App::Running::open() {
     readiness.hold(PART, READING);
     front_door = TRY(open_all(components, shared, router, clock));
     components.add_routes(router);
+    api::add_query_warnings(router);
     if (!leadership.alone()) components.follow();  // it was opened for its routes, and so that mistakes show at once
     Status listens;
     components.for_each([&](Component& component) {

@@ -36,6 +36,7 @@ struct FlagTree {
     void add_check_rules();
     void add_agent();
     void add_restore();
+    void add_verify();
 
     // what asks a running server: client_flags.cpp
     void add_query();

@@ -23,6 +23,7 @@ FlagTree::FlagTree() {
     add_queue();
     add_backup();
     add_restore();
+    add_verify();
     add_cluster();
     CLI::App* version = command(app, "version", Command::version, "Print the version");
     version->add_flag("--json", line.json, "Print JSON output");
@@ -114,6 +115,13 @@ void FlagTree::add_check_rules() {
         ->type_name("FILE");
     sub->add_option("--set", settings, "Set a configuration key, such as rules.rules_max=50000; may be repeated")
         ->type_name("KEY=VALUE");
+    sub->add_flag("--json", line.json, "Print JSON output");
+}
+
+void FlagTree::add_verify() {
+    CLI::App* sub = command(app, "verify", Command::verify, "Check a data directory or a backup for corruption");
+    sub->add_option("PATH", line.file, "Data directory, snapshot or output of `belfry backup`; - reads standard input")
+        ->required();
     sub->add_flag("--json", line.json, "Print JSON output");
 }
 

@@ -44,6 +44,7 @@ enum class Command {
     queue_groups,
     backup,
     restore,
+    verify,
     cluster_status,
     cluster_remove,
     cluster_move_leader,
@@ -77,7 +78,7 @@ struct CommandLine {
     uint64_t limit = 100;  // logs: lines
     bool follow = false;   // logs: until a signal ends it
 
-    // import, export, backup, restore
+    // import, export, backup, restore, verify
     std::string file;                    // "-" = standard input or output
     std::vector<std::string> selectors;  // export
     bool dry_run = false;                // import: shows what would be stored

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/result.h"
+#include "query/warnings.h"
 
 #include <atomic>
 #include <cstdint>
@@ -69,11 +70,14 @@ class Budget {
     [[nodiscard]] uint64_t bytes_read() const { return bytes_read_.load(std::memory_order_relaxed); }
     [[nodiscard]] int64_t elapsed_ms() const { return clock_.monotonic_ms() - start_ms_; }
     [[nodiscard]] const BudgetLimits& limits() const { return limits_; }
+    /// Those of the request during which the query was created; null if there was none.
+    [[nodiscard]] const std::shared_ptr<Warnings>& warnings() const { return warnings_; }
 
   private:
     const BudgetLimits limits_;
     const Clock& clock_;  // outlives this
     const int64_t start_ms_;
+    const std::shared_ptr<Warnings> warnings_ = WarningScope::current();
     std::atomic<uint64_t> samples_{0};
     std::atomic<uint64_t> series_{0};
     std::atomic<uint64_t> memory_bytes_{0};

@@ -1,5 +1,6 @@
 #include "query/log_store_source.h"
 
+#include "query/store_reads.h"
 #include "store/log/log_store.h"
 
 namespace belfry::query {
@@ -20,7 +21,7 @@ Status LogStoreSource::measure(std::string_view tenant,
                                Budget& budget,
                                const VisitExtent& visit) const {
     budget.once(catch_up_);
-    return store_.measure(tenant, scan, meter_of(budget), visit);
+    return store_.measure(tenant, scan, meter_of(budget), visit, context_of(budget));
 }
 
 Status LogStoreSource::scan(
@@ -29,10 +30,11 @@ Status LogStoreSource::scan(
     constexpr uint32_t LINES_A_CHECK = 4'096;  // those of the head are in memory and cost no reading
     uint32_t lines = 0;
     Status checked;
-    TRY(store_.scan(tenant, scan, order, meter_of(budget), [&](const LogLine& line) {
+    const auto check_and_visit = [&](const LogLine& line) {
         if (++lines % LINES_A_CHECK == 0) checked = budget.check();
         return checked.ok() && visit(line);
-    }));
+    };
+    TRY(store_.scan(tenant, scan, order, meter_of(budget), check_and_visit, context_of(budget)));
     return checked;
 }
 
@@ -42,7 +44,7 @@ Result<std::vector<model::Labels>> LogStoreSource::streams(std::string_view tena
     budget.once(catch_up_);
     TRY(budget.check());
     std::vector<model::Labels> out;
-    for (store::LogStore::Volume& volume : store_.volumes(tenant, scan))
+    for (store::LogStore::Volume& volume : store_.volumes(tenant, scan, context_of(budget)))
         out.push_back(std::move(volume.stream));
     return out;
 }
@@ -53,7 +55,7 @@ Result<std::vector<LogVolume>> LogStoreSource::volumes(std::string_view tenant,
     budget.once(catch_up_);
     TRY(budget.check());
     std::vector<LogVolume> out;
-    for (store::LogStore::Volume& volume : store_.volumes(tenant, scan))
+    for (store::LogStore::Volume& volume : store_.volumes(tenant, scan, context_of(budget)))
         out.push_back({std::move(volume.stream), volume.lines, volume.bytes, volume.blocks});
     return out;
 }

@@ -1,5 +1,7 @@
 #include "query/metric_store_exemplars.h"
 
+#include "query/store_reads.h"
+
 namespace belfry::query {
 
 Result<std::vector<SeriesExemplars>> MetricStoreExemplars::query(std::string_view tenant,
@@ -8,7 +10,8 @@ Result<std::vector<SeriesExemplars>> MetricStoreExemplars::query(std::string_vie
                                                                  Budget& budget) const {
     TRY(budget.check());
     catch_up_();
-    auto found = TRY(store_.exemplars(tenant, matchers, range, budget.limits().series_max));
+    auto found =
+        TRY(store_.exemplars(tenant, matchers, range, budget.limits().series_max, context_of(budget.warnings())));
     TRY(budget.charge_series(found.size()));
     std::vector<SeriesExemplars> out;
     out.reserve(found.size());

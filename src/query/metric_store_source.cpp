@@ -1,5 +1,6 @@
 #include "query/metric_store_source.h"
 
+#include "query/store_reads.h"
 #include "store/metric/metric_store.h"
 
 namespace belfry::query {
@@ -60,7 +61,8 @@ store::MetricScope scope_of(std::string_view tenant, const LabelQuery& query, co
             .range = query.range,
             .selectors = query.selectors,
             .limit = query.limit,
-            .series_max = budget.limits().series_max};
+            .series_max = budget.limits().series_max,
+            .context = context_of(budget.warnings())};
 }
 
 }  // namespace
@@ -78,7 +80,8 @@ Result<std::unique_ptr<SeriesSet>> MetricStoreSource::select_for(std::string_vie
                                                                  const model::SelectHints& hints,
                                                                  Budget& budget) const {
     TRY(budget.check());
-    auto selection = TRY(store_.select(tenant, matchers, range, budget.limits().series_max));
+    auto selection =
+        TRY(store_.select(tenant, matchers, range, budget.limits().series_max, context_of(budget.warnings())));
     selection->set_hints(hints);
     TRY(budget.charge_series(selection->series().size()));
     TRY(budget.charge_memory(selection->memory_bytes()));

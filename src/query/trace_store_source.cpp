@@ -1,5 +1,6 @@
 #include "query/trace_store_source.h"
 
+#include "query/store_reads.h"
 #include "store/trace/trace_store.h"
 
 namespace belfry::query {
@@ -74,7 +75,7 @@ Status TraceStoreSource::find(std::string_view tenant,
                               Budget& budget,
                               const Visit& visit) const {
     catch_up_();
-    return store_.find(tenant, id, meter_of(budget), visit);
+    return store_.find(tenant, id, meter_of(budget), visit, context_of(budget));
 }
 
 Status TraceStoreSource::scan(std::string_view tenant,
@@ -83,10 +84,11 @@ Status TraceStoreSource::scan(std::string_view tenant,
                               const VisitNext& visit) const {
     catch_up_();
     Status checked;
-    TRY(store_.scan(tenant, scan, meter_of(budget), [&](const model::SpanBatch& trace) {
+    const auto check_and_visit = [&](const model::SpanBatch& trace) {
         checked = budget.check();  // the newest spans are in memory and cost no reading
         return checked.ok() && visit(trace);
-    }));
+    };
+    TRY(store_.scan(tenant, scan, meter_of(budget), check_and_visit, context_of(budget)));
     return checked;
 }
 
@@ -94,7 +96,7 @@ Result<std::vector<TraceSource::Seen>> TraceStoreSource::services(std::string_vi
                                                                   int64_t from_ns,
                                                                   int64_t to_ns) const {
     catch_up_();
-    return sorted(TRY(store_.services(tenant, from_ns, to_ns)));
+    return sorted(TRY(store_.services(tenant, from_ns, to_ns, context_of_request())));
 }
 
 Result<std::vector<TraceSource::Seen>> TraceStoreSource::operations(std::string_view tenant,
@@ -102,7 +104,7 @@ Result<std::vector<TraceSource::Seen>> TraceStoreSource::operations(std::string_
                                                                     int64_t from_ns,
                                                                     int64_t to_ns) const {
     catch_up_();
-    return sorted(TRY(store_.operations(tenant, service, from_ns, to_ns)));
+    return sorted(TRY(store_.operations(tenant, service, from_ns, to_ns, context_of_request())));
 }
 
 Result<std::vector<TraceSource::Seen>> TraceStoreSource::keys(std::string_view tenant,
@@ -110,7 +112,7 @@ Result<std::vector<TraceSource::Seen>> TraceStoreSource::keys(std::string_view t
                                                               int64_t from_ns,
                                                               int64_t to_ns) const {
     catch_up_();
-    return sorted(TRY(store_.keys(tenant, scope, from_ns, to_ns)));
+    return sorted(TRY(store_.keys(tenant, scope, from_ns, to_ns, context_of_request())));
 }
 
 Result<std::vector<TraceSource::Seen>> TraceStoreSource::values(
@@ -123,10 +125,11 @@ Result<std::vector<TraceSource::Seen>> TraceStoreSource::values(
     has_key.op = SpanOperator::exists;
     ValueCounter values(scope, key);
     size_t traces = 0;
-    TRY(store_.scan(tenant, scan, nullptr, [&](const model::SpanBatch& trace) {
+    const auto count = [&](const model::SpanBatch& trace) {
         values.add(trace);
         return ++traces < VALUES_TRACES_MAX;
-    }));
+    };
+    TRY(store_.scan(tenant, scan, nullptr, count, context_of_request()));
     return sorted(values.counts());
 }
 

@@ -1,6 +1,8 @@
 #include "app/backup/archive.h"
 
+#include "app/backup/verification.h"
 #include "base/hash.h"
+#include "base/log.h"
 #include "base/number.h"
 
 #include <sys/stat.h>
@@ -76,6 +78,25 @@ ArchiveSource::ArchiveSource(FileSystem& file_system,
       time_s_(time_s),
       checksums_(FIRST_LINE) {}
 
+Status ArchiveSource::open_next() {
+    const std::string name = files_[at_];
+    const std::string path = directory_ + "/" + name;
+    if (const kv::CheckValues check_values = value_check_of(name)) {
+        const kv::Findings found = TRY(kv::verify_and_repair(path, check_values, nullptr));
+        if (!found.clean()) {
+            log_error("app", "copying a corrupt file", {{"file", name}, {"error", found.describe()}});
+            if (corrupt_files_.empty()) files_.emplace_back(CORRUPT_FILES);
+            corrupt_files_ += fmt::format("{}: {}\n", name, found.describe());
+            TRY(write_file_atomically(file_system_, fmt::format("{}/{}", directory_, CORRUPT_FILES), corrupt_files_));
+        }
+    }
+    file_ = TRY(file_system_.open(path, OpenMode::read));
+    size_ = TRY(file_->size());
+    offset_ = 0;
+    crc_ = 0;
+    return {};
+}
+
 Result<bool> ArchiveSource::next(std::string& out) {
     while (out.size() < PART_BYTES) {
         if (!file_) {
@@ -86,10 +107,7 @@ Result<bool> ArchiveSource::next(std::string& out) {
                 out += tar_end();
                 return false;
             }
-            file_ = TRY(file_system_.open(directory_ + "/" + files_[at_], OpenMode::read));
-            size_ = TRY(file_->size());
-            offset_ = 0;
-            crc_ = 0;
+            TRY(open_next());
             out += TRY(tar_header({files_[at_], size_, time_s_}));
         }
         const auto count = static_cast<size_t>(std::min<uint64_t>(PART_BYTES, size_ - offset_));
@@ -121,9 +139,11 @@ Status ArchiveTarget::begin(const TarEntry& entry) {
         checksums_.reserve(entry.size);
         return {};
     }
+    if (directory_.empty()) return {};
     const std::string path = directory_ + "/" + name_;
     TRY(file_system_.make_dirs(parent_dir(path)));
     file_ = TRY(file_system_.open(path, OpenMode::create_empty));
+    if (name_.starts_with("tls/")) ::chmod(path.c_str(), 0600);  // it holds a private key
     return {};
 }
 
@@ -132,7 +152,8 @@ Status ArchiveTarget::content(std::string_view bytes) {
         checksums_.append(bytes);
         return {};
     }
-    TRY(write_all(*file_, bytes, current_.size));
+    if (name_ == CORRUPT_FILES && corrupt_files_.size() < CHECKSUMS_BYTES_MAX) corrupt_files_.append(bytes);
+    if (file_) TRY(write_all(*file_, bytes, current_.size));
     current_.crc = crc32c(bytes, current_.crc);
     current_.size += bytes.size();
     bytes_ += bytes.size();
@@ -141,7 +162,7 @@ Status ArchiveTarget::content(std::string_view bytes) {
 
 Status ArchiveTarget::end() {
     if (name_ == CHECKSUMS) return {};
-    TRY(file_->sync_data());
+    if (file_) TRY(file_->sync_data());
     file_.reset();
     seen_[name_] = current_;
     return {};
@@ -175,9 +196,38 @@ Status ArchiveTarget::finish() {
     for (const auto& [name, s] : seen_) {
         if (!wanted.contains(name)) return make_error(Code::invalid, "{} is not in the checksum list", name);
     }
+    if (directory_.empty()) return {};
     TRY(write_file_atomically(file_system_, directory_ + "/" + std::string(CHECKSUMS), checksums_));
     for (const auto& [name, s] : seen_)
         TRY(file_system_.sync_dir(parent_dir(directory_ + "/" + name)));
+    return {};
+}
+
+Status read_archive(std::FILE* input, ArchiveTarget& target) {
+    TarReader reader(target);
+    std::string buffer(PART_BYTES, '\0');
+    while (const size_t n = std::fread(buffer.data(), 1, buffer.size(), input))
+        TRY(reader.add(std::string_view(buffer).substr(0, n)));
+    if (std::ferror(input) != 0) return errno_error("read the backup", errno);
+    return reader.finish();
+}
+
+Status read_archive(FileSystem& files, const std::string& directory, ArchiveTarget& target) {
+    std::vector<std::string> names = TRY(files_below(files, directory));
+    names.emplace_back(CHECKSUMS);
+    std::string buffer(PART_BYTES, '\0');
+    for (const std::string& name : names) {
+        const auto file = TRY(files.open(directory + "/" + name, OpenMode::read));
+        const uint64_t size = TRY(file->size());
+        TRY(target.begin({name, size, 0}));
+        for (uint64_t at = 0; at < size;) {
+            const auto count = static_cast<size_t>(std::min<uint64_t>(buffer.size(), size - at));
+            TRY(read_exactly(*file, buffer.data(), count, at));
+            TRY(target.content(std::string_view(buffer).substr(0, count)));
+            at += count;
+        }
+        TRY(target.end());
+    }
     return {};
 }
 

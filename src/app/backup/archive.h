@@ -5,6 +5,7 @@
 #include "base/result.h"
 
 #include <cstdint>
+#include <cstdio>
 #include <functional>
 #include <map>
 #include <memory>
@@ -20,15 +21,18 @@ namespace belfry::app {
 //   catalog.sqlite                     tenants, users, keys, dashboards, ...
 //   alarms.sqlite                      alarms and their history
 //   notify.sqlite                      notifications: waiting deliveries, repeats, groups, the log of deliveries
+//   tls/, log_sources.json, trends/    the node's certificate, its read positions in log files, its span metric counters
+//   corrupt-files.txt                  only if store files were corrupt beyond repair: a line for each
 //   checksums                          the last one: "belfry-backup 1\n", then a line a file: crc32c (8 hex digits),
 //                                      size, name
 //
 // The log is not in it: the stores hold all that it held, and its topics go on at their positions.
 
 inline constexpr std::string_view CHECKSUMS = "checksums";
+inline constexpr std::string_view CORRUPT_FILES = "corrupt-files.txt";
 
-/// Reads the files of such a directory as a tar stream, part by part; makes `checksums` on the way. One thread at a
-/// time.
+/// Reads the files of such a directory as a tar stream, part by part; makes `checksums` on the way. Verifies and repairs each
+/// store file before it reads it, and adds `corrupt-files.txt` to the directory if it must. One thread at a time.
 class ArchiveSource {
   public:
     /// `files` as given by `files_below`. `time_s` stands in the headers.
@@ -39,7 +43,10 @@ class ArchiveSource {
     [[nodiscard]] const std::string& checksums() const { return checksums_; }
 
   private:
+    [[nodiscard]] Status open_next();
+
     FileSystem& file_system_;  // outlives this
+    std::string corrupt_files_;
     std::string directory_;
     std::vector<std::string> files_;
     int64_t time_s_;
@@ -57,7 +64,8 @@ class ArchiveSource {
 /// One more file, `name`, of a finished directory: adds it to `checksums`.
 [[nodiscard]] Status add_to_checksums(FileSystem& file_system, const std::string& directory, const std::string& name);
 
-/// Writes the files that a TarReader (or a test) gives into a directory; compares them with `checksums` at the end.
+/// Writes the files that a TarReader (or a test) gives into a directory; compares them with `checksums` at the end. With an
+/// empty `directory` it only compares.
 class ArchiveTarget final : public TarSink {
   public:
     ArchiveTarget(FileSystem& file_system, std::string directory)
@@ -69,6 +77,8 @@ class ArchiveTarget final : public TarSink {
     [[nodiscard]] Status finish();
     [[nodiscard]] uint64_t bytes() const { return bytes_; }
     [[nodiscard]] size_t files() const { return seen_.size(); }
+    /// The content of `corrupt-files.txt`; empty if the backup has none.
+    [[nodiscard]] const std::string& corrupt_files() const { return corrupt_files_; }
 
   private:
     struct Seen {
@@ -83,8 +93,14 @@ class ArchiveTarget final : public TarSink {
     Seen current_;
     std::map<std::string, Seen> seen_;
     std::string checksums_;
+    std::string corrupt_files_;
     uint64_t bytes_ = 0;
 };
+
+/// Gives a whole tar stream to `target`.
+[[nodiscard]] Status read_archive(std::FILE* input, ArchiveTarget& target);
+/// The same for a backup in the form of a directory.
+[[nodiscard]] Status read_archive(FileSystem& files, const std::string& directory, ArchiveTarget& target);
 
 /// Removes a directory with what is in it; fine when it is missing.
 [[nodiscard]] Status remove_tree(FileSystem& file_system, const std::string& directory);

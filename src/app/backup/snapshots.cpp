@@ -42,13 +42,18 @@ std::string Snapshots::new_name() {
     }
 }
 
-Result<std::string> Snapshots::make(bool with_head) {
+Status Snapshots::copy_to(const std::string& directory, bool with_head, bool for_restore) const {
+    if (for_restore && parts_.copy_node_files) TRY(parts_.copy_node_files(directory));
+    return parts_.copy_to(directory, with_head);
+}
+
+Result<std::string> Snapshots::make(bool with_head, bool for_restore) {
     const std::lock_guard lock(mutex_);
     const std::string name = new_name();
     const std::string making = parts_.directory + "/" + std::string(UNFINISHED) + name;
     auto work = [&]() -> Status {
-        TRY(parts_.copy_to(making, with_head));
-        // read once to compute the checksums
+        TRY(copy_to(making, with_head, for_restore));
+        // read once to verify the files and compute the checksums
         ArchiveSource source(parts_.files, making, TRY(files_below(parts_.files, making)), 0);
         std::string part;
         while (TRY(source.next(part)))
@@ -102,7 +107,7 @@ Result<std::function<Result<bool>(std::string& out)>> Snapshots::stream() {
         const std::lock_guard lock(mutex_);
         stream.reset(new Stream{parts_.files, parts_.directory + "/" + std::string(FOR_BACKUP) + new_name(), nullptr});
     }
-    TRY(parts_.copy_to(stream->directory, true).context("create a backup"));
+    TRY(copy_to(stream->directory, true, true).context("create a backup"));
     stream->source = std::make_unique<ArchiveSource>(parts_.files, stream->directory,
                                                      TRY(files_below(parts_.files, stream->directory)),
                                                      parts_.clock.now_ms() / 1000);

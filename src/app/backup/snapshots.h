@@ -24,6 +24,8 @@ class Snapshots {
         std::string directory;
         /// Writes the files of all stores into a directory that it makes; without `with_head` only what is in files.
         std::function<Status(const std::string& directory, bool with_head)> copy_to;
+        /// Adds the files that belong to this node alone, before `copy_to`. May be empty.
+        std::function<Status(const std::string& directory)> copy_node_files;
     };
     struct Entry {
         std::string name;
@@ -34,8 +36,9 @@ class Snapshots {
 
     /// Removes the unfinished snapshots of an earlier process. Call it at the start.
     [[nodiscard]] Status clean();
-    /// Makes a snapshot and gives its name. Without `with_head` it lacks what is only in memory.
-    [[nodiscard]] Result<std::string> make(bool with_head);
+    /// Makes a snapshot and gives its name. Without `with_head` it lacks what is only in memory. Only one that is
+    /// `for_restore` has the files of this node; any other may be given to another node.
+    [[nodiscard]] Result<std::string> make(bool with_head, bool for_restore = false);
     [[nodiscard]] Result<std::vector<Entry>> list() const;
     [[nodiscard]] Status remove(const std::string& name);
 
@@ -44,6 +47,7 @@ class Snapshots {
 
   private:
     [[nodiscard]] std::string new_name();
+    [[nodiscard]] Status copy_to(const std::string& directory, bool with_head, bool for_restore) const;
     const Parts parts_;
     std::mutex mutex_;  // one at a time; guards serial_
     uint64_t serial_ = 0;

@@ -10,8 +10,6 @@
 namespace belfry::app {
 namespace {
 
-constexpr size_t READ_BYTES = 256 * 1024;
-
 using OpenFile = std::unique_ptr<std::FILE, int (*)(std::FILE*)>;
 
 Status fetch(const Remote& remote, const std::function<Status(std::string_view)>& take) {
@@ -31,13 +29,17 @@ Status fetch(const Remote& remote, const std::function<Status(std::string_view)>
     return {};
 }
 
-Result<uint64_t> fetch_to_file(const Remote& remote, std::FILE* out) {
+/// `check` verifies the archive on its way.
+Result<uint64_t> fetch_to_file(const Remote& remote, std::FILE* out, ArchiveTarget& check) {
     uint64_t bytes = 0;
+    TarReader reader(check);
     TRY(fetch(remote, [&](std::string_view part) -> Status {
         if (std::fwrite(part.data(), 1, part.size(), out) != part.size()) return errno_error("write the backup", errno);
         bytes += part.size();
-        return {};
+        return reader.add(part);
     }));
+    TRY(reader.finish());
+    TRY(check.finish());
     if (std::fflush(out) != 0) return errno_error("write the backup", errno);
     return bytes;
 }
@@ -72,34 +74,6 @@ Result<ArchiveTarget> fill(FileSystem& files,
     return target;
 }
 
-Status read_stream(std::FILE* input, ArchiveTarget& target) {
-    TarReader reader(target);
-    std::string buffer(READ_BYTES, '\0');
-    while (const size_t n = std::fread(buffer.data(), 1, buffer.size(), input))
-        TRY(reader.add(std::string_view(buffer).substr(0, n)));
-    if (std::ferror(input) != 0) return errno_error("read the backup", errno);
-    return reader.finish();
-}
-
-Status read_directory(FileSystem& files, const std::string& from, ArchiveTarget& target) {
-    std::vector<std::string> names = TRY(files_below(files, from));
-    names.emplace_back(CHECKSUMS);
-    std::string buffer(READ_BYTES, '\0');
-    for (const std::string& name : names) {
-        const auto file = TRY(files.open(from + "/" + name, OpenMode::read));
-        const uint64_t size = TRY(file->size());
-        TRY(target.begin({name, size, 0}));
-        for (uint64_t at = 0; at < size;) {
-            const auto count = static_cast<size_t>(std::min<uint64_t>(buffer.size(), size - at));
-            TRY(read_exactly(*file, buffer.data(), count, at));
-            TRY(target.content(std::string_view(buffer).substr(0, count)));
-            at += count;
-        }
-        TRY(target.end());
-    }
-    return {};
-}
-
 Outcome told(const std::string& sentence, bool json, uint64_t bytes, size_t files) {
     if (!json) return {.out = sentence + "\n"};
     JsonWriter out;
@@ -107,13 +81,23 @@ Outcome told(const std::string& sentence, bool json, uint64_t bytes, size_t file
     return {.out = out.take() + "\n"};
 }
 
+/// A backup of corrupt files is kept, because it has all the other data. It must not pass for a good one.
+Outcome with_corruption(Outcome outcome, const ArchiveTarget& backup, int status) {
+    if (backup.corrupt_files().empty()) return outcome;
+    outcome.status = status;
+    outcome.err = "belfry: these files were corrupt when the backup was made; all other data is intact:\n" +
+                  backup.corrupt_files();
+    return outcome;
+}
+
 }  // namespace
 
 Outcome backup_command(const config::CommandLine& line, const Remote& remote, std::FILE* output) {
     FileSystem& files = real_file_system();
+    ArchiveTarget check(files, "");
     if (line.file == "-") {
-        auto done = fetch_to_file(remote, output);
-        return done.ok() ? Outcome{} : failed(done.error());
+        auto done = fetch_to_file(remote, output, check);
+        return done.ok() ? with_corruption({}, check, 1) : failed(done.error());
     }
     if (line.file.ends_with(".tar")) {
         if (files.exists(line.file)) return failed(make_error(Code::invalid, "{} already exists", line.file));
@@ -121,7 +105,7 @@ Outcome backup_command(const config::CommandLine& line, const Remote& remote, st
         OpenFile out(std::fopen(making.c_str(), "wbe"), &std::fclose);
         if (!out) return failed(errno_error("create " + making, errno));
         ::fchmod(::fileno(out.get()), 0600);
-        auto done = fetch_to_file(remote, out.get());
+        auto done = fetch_to_file(remote, out.get(), check);
         if (done.ok() && ::fsync(::fileno(out.get())) != 0) done = errno_error("write " + making, errno);
         if (done.ok()) {
             if (Status renamed = files.rename(making, line.file); !renamed.ok()) done = std::move(renamed).error();
@@ -130,8 +114,9 @@ Outcome backup_command(const config::CommandLine& line, const Remote& remote, st
             (void)files.remove(making);
             return failed(done.error());
         }
-        return told(fmt::format("{} written to {}", format_size(static_cast<double>(*done)), line.file), line.json,
-                    *done, 1);
+        return with_corruption(told(fmt::format("{} written to {}", format_size(static_cast<double>(*done)), line.file),
+                                    line.json, *done, 1),
+                               check, 1);
     }
     auto filled = fill(files, line.file, [&](ArchiveTarget& target) -> Status {
         TarReader reader(target);
@@ -139,24 +124,28 @@ Outcome backup_command(const config::CommandLine& line, const Remote& remote, st
         return reader.finish();
     });
     if (!filled.ok()) return failed(filled.error());
-    return told(fmt::format("{} in {} files written to {}", format_size(static_cast<double>(filled->bytes())),
-                            filled->files(), line.file),
-                line.json, filled->bytes(), filled->files());
+    return with_corruption(
+        told(fmt::format("{} in {} files written to {}", format_size(static_cast<double>(filled->bytes())),
+                         filled->files(), line.file),
+             line.json, filled->bytes(), filled->files()),
+        *filled, 1);
 }
 
 Outcome restore_command(const config::CommandLine& line, std::FILE* input) {
     FileSystem& files = real_file_system();
     auto filled = fill(files, line.data_dir, [&](ArchiveTarget& target) -> Status {
-        if (line.file == "-") return read_stream(input, target);
-        if (files.exists(line.file + "/" + std::string(CHECKSUMS))) return read_directory(files, line.file, target);
+        if (line.file == "-") return read_archive(input, target);
+        if (files.exists(line.file + "/" + std::string(CHECKSUMS))) return read_archive(files, line.file, target);
         OpenFile file(std::fopen(line.file.c_str(), "rbe"), &std::fclose);
         if (!file) return errno_error("open " + line.file, errno);
-        return read_stream(file.get(), target).context("{}", line.file);
+        return read_archive(file.get(), target).context("{}", line.file);
     });
     if (!filled.ok()) return failed(std::move(filled).error().context("nothing was restored"));
-    return told(fmt::format("{} in {} files restored; start the server with: belfry --data {}",
-                            format_size(static_cast<double>(filled->bytes())), filled->files(), line.data_dir),
-                line.json, filled->bytes(), filled->files());
+    return with_corruption(
+        told(fmt::format("{} in {} files restored; start the server with: belfry --data {}",
+                         format_size(static_cast<double>(filled->bytes())), filled->files(), line.data_dir),
+             line.json, filled->bytes(), filled->files()),
+        *filled, 0);
 }
 
 }  // namespace belfry::app

@@ -83,6 +83,7 @@ int run_cli(const std::vector<std::string>& arguments, const Serve& serve) {
         case config::Command::check_config: return print(check_config_command(line));
         case config::Command::check_rules: return print(check_rules_command(line, stdin));
         case config::Command::restore: return print(restore_command(line, stdin));
+        case config::Command::verify: return print(verify_command(line, stdin));
         case config::Command::agent: return print(agent_command(line));
         case config::Command::cluster_dissolve: return print(cluster_dissolve_command(line));
         case config::Command::version: return print(version_command(line));

@@ -54,5 +54,7 @@ namespace belfry::app {
 [[nodiscard]] Outcome backup_command(const config::CommandLine& line, const Remote& remote, std::FILE* output);
 /// Needs no server: fills the data directory of one that will start.
 [[nodiscard]] Outcome restore_command(const config::CommandLine& line, std::FILE* input);
+/// Needs no server and changes nothing.
+[[nodiscard]] Outcome verify_command(const config::CommandLine& line, std::FILE* input);
 
 }  // namespace belfry::app

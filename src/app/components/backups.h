@@ -22,6 +22,8 @@ class BackupComponent final : public Component {
     void add_routes(http::Router& router) override;
 
   private:
+    [[nodiscard]] Status copy_node_files(const std::string& directory) const;
+
     Shared& shared_;
     const ComponentList& all_;
     MetricComponent& metrics_;

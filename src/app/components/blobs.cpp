@@ -2,16 +2,15 @@
 
 #include "api/haystack/blobs.h"
 #include "app/components/kept.h"
-#include "base/log.h"
 #include "base/number.h"
 #include "ingest/haystack/blobs.h"
+#include "query/store_reads.h"
 
 namespace belfry::app {
 namespace {
 
 constexpr int64_t MAINTAIN_MS = 1'000;  // the store looks what is due; mostly nothing
 constexpr int64_t SETTLE_MS = 1'000;
-constexpr int64_t STOP_MS = 10'000;
 
 }  // namespace
 
@@ -29,6 +28,7 @@ Status BlobComponent::open() {
         std::make_unique<consumer::TopicConsumer>(log_.queue(), static_cast<uint32_t>(queue::Topic::spans), nullptr);
     consumer_->add_stage(*stage_);
     stats_ = &shared_.receivers.add("haystack_blobs", "Request and response bodies", shared_.config.server.listen);
+    runner_.emplace(*store_, *consumer_, shared_.clock, "blob store");
     return consumer_->start().context("start the blob consumer");
 }
 
@@ -44,20 +44,17 @@ void BlobComponent::add_routes(http::Router& router) {
                  .blobs = {.find =
                                [this, settle](std::string_view tenant, std::string_view key, const auto& visit) {
                                    settle();
-                                   return store_->find(tenant, key, visit);
+                                   return store_->find(tenant, key, visit, query::context_of_request());
                                },
                            .of_trace =
                                [this, settle](std::string_view tenant, const model::TraceId& id, const auto& visit) {
                                    settle();
-                                   return store_->of_trace(tenant, id, visit);
+                                   return store_->of_trace(tenant, id, visit, query::context_of_request());
                                }}});
 }
 
 Status BlobComponent::listen() {
-    maintenance_.emplace("blobs", MAINTAIN_MS, [this] {
-        if (Status done = store_->maintain(); !done.ok())
-            log_warn("app", "blob store maintenance failed; will retry", {{"error", done.error().message}});
-    });
+    runner_->start("blobs", MAINTAIN_MS);
     return {};
 }
 
@@ -66,8 +63,7 @@ void BlobComponent::add_status(api::StatusFacts& out) const {
     std::string kept = describe_retention(config_.retention_ms, config_.retention_bytes);
     std::string detail = fmt::format("{} in memory", s.head_blobs);
     if (s.bytes_past_size > 0) detail += fmt::format(", {} bytes deleted by blob.retention_bytes", s.bytes_past_size);
-    for (const store::StoreTrouble& t : s.troubles)
-        detail += fmt::format("; {} failed {} times, retrying: {}", t.work, t.attempts, t.error);
+    if (!s.troubles.empty()) detail += "; " + describe_troubles(s);
     out.stores.push_back({.id = "blob",
                           .title = "Request bodies",
                           .bytes = s.disk_bytes,
@@ -76,8 +72,8 @@ void BlobComponent::add_status(api::StatusFacts& out) const {
                           .files = s.files.size(),
                           .series = 0,
                           .samples = s.stored_blobs + s.head_blobs,
-                          .detail = std::move(detail),
-                          .damaged = s.quarantined_files});
+                          .detail = detail + describe_corruption(s),
+                          .damaged = s.quarantined_files + s.corrupt_blocks});
     out.memory.parts.push_back({.title = "request bodies: not yet flushed", .bytes = s.head_bytes});
 }
 
@@ -86,11 +82,7 @@ Status BlobComponent::copy_to(const SnapshotRequest& request) {
 }
 
 void BlobComponent::stop() {
-    maintenance_.reset();
-    (void)consumer_->catch_up(STOP_MS);
-    if (Status done = consumer_->flush(); !done.ok())
-        log_warn("app", "cannot flush the blob store; its data remains in the WAL", {{"error", done.error().message}});
-    consumer_->stop();
+    runner_->stop();
 }
 
 }  // namespace belfry::app

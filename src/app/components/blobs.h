@@ -2,8 +2,8 @@
 
 #include "app/component.h"
 #include "app/components/log.h"
+#include "app/components/store_runner.h"
 #include "app/components/traces.h"
-#include "app/periodic.h"
 #include "consumer/blob_stage.h"
 #include "consumer/topic_consumer.h"
 #include "ingest/haystack/blob_writer.h"
@@ -40,7 +40,7 @@ class BlobComponent final : public Component {
     std::unique_ptr<store::BlobStore> store_;
     std::unique_ptr<consumer::BlobStage> stage_;
     std::unique_ptr<consumer::TopicConsumer> consumer_;
-    std::optional<Periodic> maintenance_;
+    std::optional<StoreRunner> runner_;
 };
 
 }  // namespace belfry::app

@@ -2,7 +2,6 @@
 
 #include "api/loki/tails.h"
 #include "app/components/kept.h"
-#include "base/log.h"
 #include "base/number.h"
 #include "consumer/decode_or_wait.h"
 
@@ -12,16 +11,7 @@ namespace {
 constexpr int64_t MAINTAIN_MS = 1'000;  // the store looks what is due; mostly nothing
 constexpr int64_t COUNT_MS = 1'000;
 constexpr int64_t SETTLE_MS = 1'000;
-constexpr int64_t STOP_MS = 10'000;
 constexpr int64_t ERASE_MS = 60'000;
-
-/// What the store tries again.
-std::string trouble_text(const store::LogStoreStatus& status) {
-    std::string out;
-    for (const store::StoreTrouble& t : status.troubles)
-        out += fmt::format("{}{} failed {} times, retrying: {}", out.empty() ? "" : "; ", t.work, t.attempts, t.error);
-    return out;
-}
 
 }  // namespace
 
@@ -48,14 +38,12 @@ Status LinesComponent::open() {
         log_.queue(), static_cast<uint32_t>(queue::Topic::logs),
         consumer::decoder_for<consumer::LogStage::decode>(shared_.leadership.alone()));
     consumer_->add_stage(*stage_);
+    runner_.emplace(*store_, *consumer_, shared_.clock, "log store");
     return consumer_->start().context("start the log consumer");
 }
 
 Status LinesComponent::listen() {
-    maintenance_.emplace("logs", MAINTAIN_MS, [this] {
-        if (Status done = store_->maintain(); !done.ok())
-            log_warn("app", "log store maintenance failed; will retry", {{"error", done.error().message}});
-    });
+    runner_->start("logs", MAINTAIN_MS);
     return {};
 }
 
@@ -88,10 +76,10 @@ void LinesComponent::add_status(api::StatusFacts& out) const {
                           .files = s.files.size(),
                           .series = s.stored_streams,
                           .samples = s.stored_lines + s.head_lines,
-                          .detail = std::move(detail),
-                          .damaged = s.quarantined_files});
+                          .detail = detail + describe_corruption(s),
+                          .damaged = s.quarantined_files + s.corrupt_blocks});
     for (api::ConsumerFacts& consumer : out.consumers)
-        if (consumer.id == stage_->name()) consumer.error = trouble_text(s);
+        if (consumer.id == stage_->name()) consumer.error = describe_troubles(s);
     if (!s.work.empty())
         out.work.push_back({.title = s.work, .done_ratio = s.work_done_ratio, .left_ms = std::nullopt});
     out.memory.parts.push_back({.title = "logs: not yet flushed", .bytes = s.head_bytes});
@@ -111,15 +99,11 @@ Status LinesComponent::copy_to(const SnapshotRequest& request) {
 }
 
 void LinesComponent::stop() {
-    maintenance_.reset();
     if (counting_) {
         counting_.reset();
         counts_.write();
     }
-    (void)consumer_->catch_up(STOP_MS);
-    if (Status done = consumer_->flush(); !done.ok())
-        log_warn("app", "cannot flush the log store; its data remains in the WAL", {{"error", done.error().message}});
-    consumer_->stop();
+    runner_->stop();
     tails_->stop();
 }
 

@@ -2,6 +2,7 @@
 
 #include "app/component.h"
 #include "app/components/metrics.h"
+#include "app/components/store_runner.h"
 #include "app/periodic.h"
 #include "consumer/log_stage.h"
 #include "consumer/topic_consumer.h"
@@ -50,7 +51,7 @@ class LinesComponent final : public Component {
     std::unique_ptr<loki::Tails> tails_;
     std::unique_ptr<consumer::LogStage> stage_;
     std::unique_ptr<consumer::TopicConsumer> consumer_;
-    std::optional<Periodic> maintenance_;
+    std::optional<StoreRunner> runner_;
     std::optional<Periodic> counting_;
 };
 

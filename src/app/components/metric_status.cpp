@@ -33,14 +33,6 @@ std::string keeping_text(const store::MetricStoreConfig& config, const store::Me
     return out;
 }
 
-/// What the store tries again.
-std::string trouble_text(const store::MetricStoreStatus& m) {
-    std::string out;
-    for (const store::StoreTrouble& t : m.troubles)
-        out += fmt::format("{}{} failed {} times, retrying: {}", out.empty() ? "" : "; ", t.work, t.attempts, t.error);
-    return out;
-}
-
 }  // namespace
 
 void MetricComponent::add_status(api::StatusFacts& out) const {
@@ -55,10 +47,10 @@ void MetricComponent::add_status(api::StatusFacts& out) const {
                        .files = m.files.size(),
                        .series = m.head_series,
                        .samples = m.stored_samples + m.head_samples,
-                       .detail = keeping_text(config, m),
-                       .damaged = m.quarantined_files});
+                       .detail = keeping_text(config, m) + describe_corruption(m),
+                       .damaged = m.quarantined_files + m.corrupt_blocks});
     for (api::ConsumerFacts& consumer : out.consumers)
-        if (consumer.id == stage_->name()) consumer.error = trouble_text(m);
+        if (consumer.id == stage_->name()) consumer.error = describe_troubles(m);
     if (!m.work.empty())
         out.work.push_back({.title = m.work, .done_ratio = m.work_done_ratio, .left_ms = std::nullopt});
     out.memory.parts.push_back({.title = "metrics: not yet flushed", .bytes = m.head_bytes});

@@ -1,7 +1,6 @@
 #include "app/components/metrics.h"
 
 #include "app/keep_rules.h"
-#include "base/log.h"
 #include "consumer/decode_or_wait.h"
 
 namespace belfry::app {
@@ -34,6 +33,7 @@ Status MetricComponent::open() {
                              .max_values_per_label = config.metric.max_values_per_label,
                              .pairs_max = config.metric.cardinality_pairs_max});
     writer_ = std::make_unique<ingest::MetricWriter>(shared_.clock, log_.queue(), *dictionary_, config.metric);
+    runner_.emplace(*store_, *consumer_, shared_.clock, "metric store");
     return consumer_->start().context("start the metric consumer");
 }
 
@@ -58,10 +58,7 @@ void MetricComponent::learn(const model::MetricBatch& batch) {
 }
 
 Status MetricComponent::listen() {
-    maintenance_.emplace("maintenance", MAINTAIN_MS, [this] {
-        if (Status done = store_->maintain(); !done.ok())
-            log_warn("app", "metric store maintenance failed; will retry", {{"error", done.error().message}});
-    });
+    runner_->start("maintenance", MAINTAIN_MS);
     return {};
 }
 
@@ -92,12 +89,7 @@ Status MetricComponent::copy_to(const SnapshotRequest& request) {
 }
 
 void MetricComponent::stop() {
-    maintenance_.reset();
-    (void)consumer_->catch_up(APPLY_MS);
-    if (Status done = consumer_->flush(); !done.ok())
-        log_warn("app", "cannot flush the metric store; its data remains in the WAL",
-                 {{"error", done.error().message}});
-    consumer_->stop();
+    runner_->stop();
 }
 
 }  // namespace belfry::app

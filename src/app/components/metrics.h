@@ -2,7 +2,7 @@
 
 #include "app/component.h"
 #include "app/components/log.h"
-#include "app/periodic.h"
+#include "app/components/store_runner.h"
 #include "consumer/metric_stage.h"
 #include "consumer/topic_consumer.h"
 #include "ingest/metric/writer.h"
@@ -61,7 +61,7 @@ class MetricComponent final : public Component {
     std::unique_ptr<ingest::Dictionary> dictionary_;
     std::unique_ptr<ingest::MetricWriter> writer_;
     PassOn pass_on_;
-    std::optional<Periodic> maintenance_;
+    std::optional<StoreRunner> runner_;
 };
 
 }  // namespace belfry::app

@@ -1,7 +1,6 @@
 #include "app/components/traces.h"
 
 #include "app/components/kept.h"
-#include "base/log.h"
 #include "base/number.h"
 #include "consumer/decode_or_wait.h"
 
@@ -10,17 +9,8 @@ namespace {
 
 constexpr int64_t MAINTAIN_MS = 1'000;  // the store looks what is due; mostly nothing
 constexpr int64_t SETTLE_MS = 1'000;
-constexpr int64_t STOP_MS = 10'000;
 constexpr int64_t ERASE_MS = 60'000;
 constexpr size_t SERVICES_SHOWN = 10;  // of those with a limit
-
-/// What the store tries again.
-std::string trouble_text(const store::TraceStoreStatus& status) {
-    std::string out;
-    for (const store::StoreTrouble& t : status.troubles)
-        out += fmt::format("{}{} failed {} times, retrying: {}", out.empty() ? "" : "; ", t.work, t.attempts, t.error);
-    return out;
-}
 
 }  // namespace
 
@@ -40,14 +30,12 @@ Status TraceComponent::open() {
         log_.queue(), static_cast<uint32_t>(queue::Topic::spans),
         consumer::decoder_for<consumer::TraceStage::decode>(shared_.leadership.alone()));
     consumer_->add_stage(*stage_);
+    runner_.emplace(*store_, *consumer_, shared_.clock, "trace store");
     return consumer_->start().context("start the trace consumer");
 }
 
 Status TraceComponent::listen() {
-    maintenance_.emplace("traces", MAINTAIN_MS, [this] {
-        if (Status done = store_->maintain(); !done.ok())
-            log_warn("app", "trace store maintenance failed; will retry", {{"error", done.error().message}});
-    });
+    runner_->start("traces", MAINTAIN_MS);
     return {};
 }
 
@@ -75,10 +63,10 @@ void TraceComponent::add_status(api::StatusFacts& out) const {
                           .files = t.files.size(),
                           .series = t.stored_traces,
                           .samples = t.stored_spans + t.head_spans,
-                          .detail = std::move(detail),
-                          .damaged = t.quarantined_files});
+                          .detail = detail + describe_corruption(t),
+                          .damaged = t.quarantined_files + t.corrupt_blocks});
     for (api::ConsumerFacts& consumer : out.consumers)
-        if (consumer.id == stage_->name()) consumer.error = trouble_text(t);
+        if (consumer.id == stage_->name()) consumer.error = describe_troubles(t);
     if (!t.work.empty())
         out.work.push_back({.title = t.work, .done_ratio = t.work_done_ratio, .left_ms = std::nullopt});
     out.memory.parts.push_back({.title = "traces: not yet flushed", .bytes = t.head_bytes});
@@ -108,11 +96,7 @@ Status TraceComponent::copy_to(const SnapshotRequest& request) {
 }
 
 void TraceComponent::stop() {
-    maintenance_.reset();
-    (void)consumer_->catch_up(STOP_MS);
-    if (Status done = consumer_->flush(); !done.ok())
-        log_warn("app", "cannot flush the trace store; its data remains in the WAL", {{"error", done.error().message}});
-    consumer_->stop();
+    runner_->stop();
 }
 
 }  // namespace belfry::app

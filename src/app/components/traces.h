@@ -2,7 +2,7 @@
 
 #include "app/component.h"
 #include "app/components/log.h"
-#include "app/periodic.h"
+#include "app/components/store_runner.h"
 #include "consumer/topic_consumer.h"
 #include "consumer/trace_stage.h"
 #include "ingest/traces/writer.h"
@@ -46,7 +46,7 @@ class TraceComponent final : public Component {
     std::unique_ptr<query::TraceStoreSource> source_;
     std::unique_ptr<consumer::TraceStage> stage_;
     std::unique_ptr<consumer::TopicConsumer> consumer_;
-    std::optional<Periodic> maintenance_;
+    std::optional<StoreRunner> runner_;
 };
 
 }  // namespace belfry::app

@@ -1,0 +1,17 @@
+#pragma once
+
+#include "http/router.h"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace belfry::api {
+
+/// Makes every route that reads telemetry report the warnings of its queries (query/warnings.h). After all routes are added.
+void add_query_warnings(http::Router& router);
+
+/// Puts warnings into a `Warning` header, and into the body where the API of the route with this pattern has a field for them.
+void put_warnings(std::string_view pattern, const std::vector<std::string>& warnings, http::Response& response);
+
+}  // namespace belfry::api

@@ -1,0 +1,80 @@
+#include "app/backup/verification.h"
+
+#include "store/blob/blob_file.h"
+#include "store/log/log_file.h"
+#include "store/metric/part_reader.h"
+#include "store/shelf/folder.h"
+#include "store/trace/trace_file.h"
+
+namespace belfry::app {
+namespace {
+
+struct StoreFormat {
+    std::string_view directory;
+    kv::CheckValues check_values;
+};
+constexpr StoreFormat STORE_FORMATS[] = {{"metrics", store::check_metric_values},
+                                         {"traces", store::check_trace_values},
+                                         {"logs", store::check_log_values},
+                                         {"blobs", store::check_blob_values}};
+
+Result<store::Manifest> read_store_manifest(FileSystem& files, const std::string& directory) {
+    const std::string path = fmt::format("{}/{}", directory, store::Manifest::NAME);
+    return store::Manifest::decode_shared(TRY(read_file(files, path, store::Manifest::BYTES_MAX)));
+}
+
+Status verify_store(FileSystem& files, const std::string& directory, const StoreFormat& format, Verification& out) {
+    const auto report = [&](std::string_view name, std::string_view problem) {
+        out.problems.push_back(fmt::format("{}/{}: {}", format.directory, name, problem));
+    };
+    const Result<store::Manifest> manifest = read_store_manifest(files, directory);
+    if (!manifest) {
+        report(store::Manifest::NAME, manifest.error().message);
+        return {};
+    }
+    for (const store::FileEntry& file : manifest->files) {
+        const Result<kv::Findings> found = kv::verify(directory + "/" + file.name, format.check_values, nullptr);
+        if (!found && found.error().code == Code::not_found) {
+            // A running server may have compacted it meanwhile.
+            if (TRY(read_store_manifest(files, directory)).find(file.name) != nullptr) report(file.name, "missing");
+            continue;
+        }
+        if (!found) return found.error();
+        if (!found->clean()) report(file.name, found->describe());
+        ++out.files;
+        out.bytes += file.bytes;
+    }
+    const std::string quarantine = fmt::format("{}/{}", directory, store::Folder::QUARANTINE);
+    if (!files.exists(quarantine)) return {};
+    for (const std::string& name : TRY(files.list(quarantine)))
+        report(fmt::format("{}/{}", store::Folder::QUARANTINE, name), "data was lost to earlier corruption");
+    return {};
+}
+
+}  // namespace
+
+kv::CheckValues value_check_of(std::string_view name) {
+    const size_t slash = name.find('/');
+    if (slash == std::string_view::npos || !store::is_store_file(name.substr(slash + 1))) return nullptr;
+    for (const StoreFormat& format : STORE_FORMATS)
+        if (name.substr(0, slash) == format.directory) return format.check_values;
+    return nullptr;
+}
+
+Result<Verification> verify_stores(FileSystem& files, const std::string& directory) {
+    Verification out;
+    bool has_store = false;
+    for (const StoreFormat& format : STORE_FORMATS) {
+        const std::string path = fmt::format("{}/{}", directory, format.directory);
+        if (files.exists(path)) {
+            has_store = true;
+            TRY(verify_store(files, path, format, out));
+        } else if (files.exists(path + ".created")) {
+            out.problems.push_back(fmt::format("{}: missing", format.directory));
+        }
+    }
+    if (!has_store) return make_error(Code::invalid, "{} is neither a data directory nor a backup", directory);
+    return out;
+}
+
+}  // namespace belfry::app

@@ -1,0 +1,65 @@
+// Checks a data directory or a backup for corruption.
+#include "app/backup/archive.h"
+#include "app/backup/verification.h"
+#include "app/cli/commands.h"
+#include "app/cli/table.h"
+
+namespace belfry::app {
+namespace {
+
+/// The store files of an archive cannot be opened in a stream. The backup has verified them and lists the corrupt ones.
+Verification verify_archive(FileSystem& files, const std::function<Status(ArchiveTarget&)>& read) {
+    ArchiveTarget check(files, "");
+    Status done = read(check);
+    if (done) done = check.finish();
+    Verification out{.files = check.files(), .bytes = check.bytes(), .problems = {}};
+    if (!done) out.problems.push_back(done.error().message);
+    std::istringstream lines(check.corrupt_files());
+    for (std::string line; std::getline(lines, line);)
+        out.problems.push_back(line);
+    return out;
+}
+
+Result<Verification> verify_path(FileSystem& files, const std::string& path, std::FILE* input) {
+    if (path == "-") return verify_archive(files, [&](ArchiveTarget& check) { return read_archive(input, check); });
+    if (!files.exists(path)) return make_error(Code::invalid, "{} does not exist", path);
+    if (!files.exists(path + "/.")) {
+        const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "rbe"), &std::fclose);
+        if (!file) return errno_error("open " + path, errno);
+        return verify_archive(files, [&](ArchiveTarget& check) { return read_archive(file.get(), check); });
+    }
+    Verification stores = TRY(verify_stores(files, path));
+    // A restored directory keeps its checksum list, which is outdated once a server has run on it.
+    if (!files.exists(fmt::format("{}/{}", path, CHECKSUMS)) || files.exists(path + "/lock")) return stores;
+    Verification out = verify_archive(files, [&](ArchiveTarget& check) { return read_archive(files, path, check); });
+    for (std::string& problem : stores.problems)
+        if (std::find(out.problems.begin(), out.problems.end(), problem) == out.problems.end())
+            out.problems.push_back(std::move(problem));
+    return out;
+}
+
+}  // namespace
+
+Outcome verify_command(const config::CommandLine& line, std::FILE* input) {
+    const Result<Verification> found = verify_path(real_file_system(), line.file, input);
+    if (!found) return failed(found.error());
+    const std::vector<std::string>& problems = found->problems;
+    Outcome out{.status = problems.empty() ? 0 : 1};
+    if (line.json) {
+        JsonWriter json;
+        json.begin_object().field("ok", problems.empty()).field("files", found->files).field("bytes", found->bytes);
+        json.key("problems").begin_array();
+        for (const std::string& problem : problems)
+            json.string(problem);
+        json.end_array().end_object();
+        out.out = json.take() + "\n";
+        return out;
+    }
+    for (const std::string& problem : problems)
+        out.out += problem + "\n";
+    out.out += fmt::format("Verified {} in {} files: {}.\n", format_size(static_cast<double>(found->bytes)),
+                           found->files, problems.empty() ? "no corruption found" : "corruption found");
+    return out;
+}
+
+}  // namespace belfry::app

@@ -1,0 +1,135 @@
+"""Corrupt store files: warnings in every query API, `belfry verify`, repair from parity, and what backups contain."""
+import glob
+import json
+import os
+import random
+import subprocess
+import tarfile
+import tempfile
+import time
+import urllib.parse
+
+from harness import BINARY, Server, check
+from logs_test import QUIET, push
+
+PAGE = 4096
+NOW_S = int(time.time())
+RANGE = {"start": NOW_S - 3600, "end": NOW_S + 60}
+
+
+def belfry(*arguments):
+    return subprocess.run([BINARY, *arguments], capture_output=True, text=True)
+
+
+def fill(server):
+    rng = random.Random(1)
+    for app in range(4):
+        lines = [[str((NOW_S - 600) * 10**9 + i), rng.randbytes(100).hex()] for i in range(200)]
+        check(push(server, {"job": "j", "app": str(app)}, lines)[0] == 204, "push")
+    span = {
+        "name": "pay",
+        "timestamp": (NOW_S - 600) * 10**6,
+        "duration": 9,
+        "localEndpoint": {"serviceName": "till"},
+    }
+    spans = [{**span, "traceId": "1" * 32, "id": rng.randbytes(8).hex()} for _ in range(2000)]
+    server.request("POST", "/api/v2/spans", json.dumps(spans).encode(), {"Content-Type": "application/json"})
+    times = [(NOW_S - 600 + i) * 1000 for i in range(300)]
+    server.write([({"__name__": "m", "i": str(i)}, [(t, rng.random()) for t in times]) for i in range(30)])
+
+
+def corrupt(path, with_parity):
+    """Flips a bit in the largest value, and one in the parity page that could restore it."""
+    with open(path, "r+b") as file:
+        data = bytearray(file.read())
+        starts = [
+            p for p in range(2 * PAGE, len(data) - PAGE, PAGE) if data[p : p + 8] == (p // PAGE).to_bytes(8, "little")
+        ]
+        largest = max((p for p in starts if data[p + 10] == 4), key=lambda p: data[p + 12])
+        data[largest + 5000] ^= 1
+        if with_parity:
+            data[(len(data) // PAGE - 1) * PAGE] ^= 1
+        file.seek(0)
+        file.write(data)
+
+
+def corrupt_all(server, with_parity):
+    for store in ("metrics", "traces", "logs"):
+        corrupt(max(glob.glob(f"{server.data}/{store}/*.mdb"), key=os.path.getsize), with_parity)
+
+
+def get(server, path, **params):
+    code, body, headers = server.request("GET", path + "?" + urllib.parse.urlencode(params))
+    return code, body, headers.get("warning", "")
+
+
+def test_queries_warn_about_corrupt_blocks_and_verify_and_backup_report_them():
+    with Server(env=QUIET) as server, tempfile.TemporaryDirectory() as scratch:
+        fill(server)
+        server.stop()
+        check(belfry("verify", server.data).returncode == 0, "an intact directory")
+        corrupt_all(server, with_parity=True)
+        verified = belfry("verify", server.data, "--json")
+        check(verified.returncode == 1 and len(json.loads(verified.stdout)["problems"]) == 3, verified)
+        server.start()
+        for path, query in (
+            ("/api/v1/query", "sum(count_over_time(m[1h]))"),
+            ("/loki/api/v1/query_range", '{job="j"}'),
+        ):
+            code, body, warning = get(server, path, query=query, limit=1000)
+            answer = json.loads(body)
+            check(code == 200 and answer["data"]["result"] and "corrupt block" in answer["warnings"][0], body[-300:])
+            check("corrupt block" in warning, warning)
+        code, body, _ = get(server, "/api/traces", service="till")
+        check(code == 200 and "corrupt block" in json.loads(body)["errors"][0]["msg"], body[-300:])
+        code, body, _ = get(server, "/api/v1/belfry/traces", q="{}", **RANGE)
+        check(code == 200 and "corrupt block" in json.loads(body)["warnings"][0], body[-300:])
+        code, body, _ = get(
+            server, "/api/metrics/query_range", q="{} | count_over_time() by (span:id)", step="60s", **RANGE
+        )
+        check(code == 200 and json.loads(body)["status"] == "PARTIAL", body[-300:])
+        code, body, warning = get(server, "/api/v2/traces/" + "1" * 32)
+        check(code == 404 and "corrupt block" in warning, (code, warning))
+        answer = json.loads(get(server, "/api/v1/query", query="count_over_time(m[1h])", limit=1)[1])
+        check(len(answer["warnings"]) == 2, answer)  # with the one about the limit
+        span = {
+            "traceId": "1" * 32,
+            "id": "2" * 16,
+            "timestamp": NOW_S * 10**6,
+            "localEndpoint": {"serviceName": "till"},
+        }
+        server.request("POST", "/api/v2/spans", json.dumps([span]).encode(), {"Content-Type": "application/json"})
+        trace = json.loads(get(server, "/api/traces/" + "1" * 32)[1])["data"][0]
+        check(len(trace["spans"]) == 1 and "corrupt block" in trace["warnings"][0], trace)
+        check(json.loads(get(server, "/api/v2/traces/" + "1" * 32)[1])["status"] == "PARTIAL", "Tempo")
+        body = server.request("GET", "/api/v2/traces/" + "1" * 32, headers={"Accept": "application/protobuf"})[1]
+        check(b"\x18\x01\x22" in body and body.endswith(b".mdb"), body)  # fields 3 and 4
+        check(server.counter("belfry_log_store_corrupt_blocks") > 0, "the metric")
+        check(belfry("status", "--data", server.data).returncode == 1, "the status")
+        for name in ("copy", "copy.tar"):
+            made = belfry("backup", f"{scratch}/{name}", "--data", server.data)
+            check(made.returncode == 1 and "logs/seal-" in made.stderr, made)
+            verified = belfry("verify", f"{scratch}/{name}")
+            check(verified.returncode == 1 and verified.stdout.count(".mdb: ") == 3, verified)
+
+
+def test_a_backup_repairs_what_it_can_and_has_the_files_of_the_node():
+    with Server(env=QUIET) as server, tempfile.TemporaryDirectory() as scratch:
+        fill(server)
+        server.stop()
+        corrupt_all(server, with_parity=False)
+        os.mkdir(server.data + "/tls")
+        with open(server.data + "/tls/key.pem", "w") as file:
+            file.write("secret")
+        server.start()
+        made = belfry("backup", scratch + "/copy.tar", "--data", server.data)
+        check(made.returncode == 0, made)
+        for path in (scratch + "/copy.tar", server.data):
+            check(belfry("verify", path).returncode == 0, path)
+        with tarfile.open(scratch + "/copy.tar") as archive:
+            check({"tls/key.pem", "log_sources.json"} <= set(archive.getnames()), archive.getnames())
+        check(belfry("restore", scratch + "/copy.tar", "--data", scratch + "/new").returncode == 0, "restore")
+        check(os.stat(scratch + "/new/tls/key.pem").st_mode & 0o077 == 0, "the key is private")
+        with Server(env=QUIET, data=scratch + "/new") as restored:
+            answer = json.loads(get(restored, "/loki/api/v1/query_range", query='{job="j"}', limit=1000)[1])
+            check(sum(len(s["values"]) for s in answer["data"]["result"]) == 800 and "warnings" not in answer, "lines")
