@@ -123,6 +123,9 @@ class RaftLog final : public journal::SharedLog {
     Status end_part() override;
     Status forget_below(uint64_t index) override;
     journal::LogSize size() const override;
+    Result<journal::TrimPoint> trim_point(const journal::Trim& trim) const override;
+    std::vector<uint64_t> live_bytes(std::span<const uint64_t> live_from) const override;
+    Result<journal::Reclaimed> reclaim(const journal::Reclaim& plan) override;
     Status tick() override;
     std::optional<int64_t> next_tick_ms() const override;
     bool failed() const override;

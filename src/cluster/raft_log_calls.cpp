@@ -244,6 +244,15 @@ std::vector<journal::LogPart> RaftLog::parts() const {
 journal::LogSize RaftLog::size() const {
     return impl_->log->size();
 }
+Result<journal::TrimPoint> RaftLog::trim_point(const journal::Trim& trim) const {
+    return impl_->log->trim_point(trim);
+}
+std::vector<uint64_t> RaftLog::live_bytes(std::span<const uint64_t> live_from) const {
+    return impl_->log->live_bytes(live_from);
+}
+Result<journal::Reclaimed> RaftLog::reclaim(const journal::Reclaim& plan) {
+    return impl_->log->reclaim(plan);
+}
 std::optional<int64_t> RaftLog::next_tick_ms() const {
     return std::nullopt;
 }

@@ -68,9 +68,11 @@ Result<SegmentHeader> SegmentHeader::decode(std::string_view bytes) {
     if (crc32c(bytes.substr(8, h.header_bytes - 8)) != get_le<uint32_t>(&bytes[4]))
         return make_error(Code::damaged, "segment header: bad crc");
     h.version = get_le<uint32_t>(&bytes[8]);
-    if (h.version != JOURNAL_VERSION && h.version != JOURNAL_VERSION_SHARED)
-        return make_error(Code::invalid, "segment has format version {}; this version of Belfry reads {} and {}",
-                          h.version, JOURNAL_VERSION, JOURNAL_VERSION_SHARED);
+    const bool is_segment = get_le<uint64_t>(&bytes[24]) != 0;  // archives and their manifest have no sequence
+    const uint32_t newest = is_segment ? JOURNAL_VERSION_SHARED : JOURNAL_VERSION_ARCHIVE;
+    if (h.version < JOURNAL_VERSION || h.version > newest)
+        return make_error(Code::invalid, "segment has format version {}; this version of Belfry reads {} to {}",
+                          h.version, JOURNAL_VERSION, newest);
     h.salt = get_le<uint32_t>(&bytes[16]);
     h.term = get_le<uint32_t>(&bytes[20]);
     h.sequence = get_le<uint64_t>(&bytes[24]);

@@ -15,6 +15,12 @@ namespace belfry::journal {
 // programs must not open: they would take for committed what is not):
 //   NNNNNNNNNNNNNNNNNNNN.seg   segment NN..: header, blocks, preallocated rest (zeros, or a recycled file's old bytes)
 //   NNNNNNNNNNNNNNNNNNNN.idx   its sparse index, written when the segment is closed; rebuilt by a scan when missing
+//   NNNNNNNNNNNNNNNNNNNN.map   the position of each of its blocks (journal/block_map.h)
+//   FROM-TO.arc, FROM-TO.map   archive: the blocks with indexes in [FROM, TO) that were still live when their segments were
+//       reclaimed, sorted by partition and offset, after a segment header of version 3 without a partition table
+//   00000000000000000000.seg   the archive manifest: only a segment header, of version 3, so that programs that do not know
+//       archives refuse the directory. Its table has each partition's start offset, without names. It is deleted at a
+//       shutdown that leaves no archives.
 //   spare-N                    a retired segment kept for reuse
 //   clean                      "the open segment's .idx is true": written at shutdown, removed at start
 //       u32 magic "BFCN" | u32 crc32c of the rest | u64 sequence | u32 term of its last block | u32 0
@@ -47,6 +53,7 @@ inline constexpr uint32_t INDEX_MAGIC = 0x58494642;    // "BFIX"
 inline constexpr uint32_t CLEAN_MAGIC = 0x4e434642;    // "BFCN"
 inline constexpr uint32_t JOURNAL_VERSION = 1;
 inline constexpr uint32_t JOURNAL_VERSION_SHARED = 2;
+inline constexpr uint32_t JOURNAL_VERSION_ARCHIVE = 3;  // of archives and their manifest only
 inline constexpr uint64_t SEGMENT_HEADER_ALIGN = 4096;
 inline constexpr uint64_t SEGMENT_HEADER_BYTES_MAX = 64ULL << 20;
 inline constexpr uint64_t BLOCK_HEADER_BYTES = 64;
@@ -100,12 +107,12 @@ struct BlockHeader {
     [[nodiscard]] uint64_t next_offset() const { return offset + record_count; }
 };
 
-/// Where blocks of each partition lie in one segment: one entry each INDEX_DATA_BYTES of the partition's data or
-/// INDEX_STEP_BYTES of the file, whichever comes first.
+/// A summary of one segment, with a sample of block positions: one entry each DATA_BYTES of a partition's data or
+/// STEP_BYTES of the file, whichever comes first. Replication seeks by it; reads of a partition use the `BlockMap`.
 class SegmentIndex {
   public:
     static constexpr uint64_t DATA_BYTES = 64ULL << 10;
-    /// A block without an entry lies less than this behind the entry before it: how far a reader has to look.
+    /// A block without an entry lies less than this behind the entry before it. Earlier releases rely on that.
     static constexpr uint64_t STEP_BYTES = 1ULL << 20;
 
     struct Entry {

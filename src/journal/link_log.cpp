@@ -10,7 +10,9 @@ constexpr uint64_t LAST_BYTES_MAX = 1ULL << 30;
 Status link_log(FileSystem& files, const std::string& from, const std::string& to) {
     TRY(files.make_dirs(to));
     std::vector<std::string> names = TRY(files.list(from));
-    std::erase_if(names, [](const std::string& name) { return !name.ends_with(".seg") && !name.ends_with(".idx"); });
+    std::erase_if(names, [](const std::string& name) {
+        return !name.ends_with(".seg") && !name.ends_with(".idx") && !name.ends_with(".map") && !name.ends_with(".arc");
+    });
     const auto last =
         std::find_if(names.rbegin(), names.rend(), [](const auto& name) { return name.ends_with(".seg"); });
     for (const std::string& name : names) {

@@ -3,6 +3,7 @@
 #include "base/file.h"
 #include "base/result.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -61,6 +62,49 @@ struct ReadFrom {
     PartitionId partition = 0;
     uint64_t offset = 0;
     uint64_t limit_bytes = 1 << 20;  // of bodies; at least one block is given when there is one
+    /// The caller needs only so much of each body. The log may cut bodies that crash recovery has just verified.
+    uint32_t head_bytes = UINT32_MAX;
+};
+
+/// Which of a partition's oldest blocks retention removes. A block is removed if any of the three rules applies to it and
+/// all blocks before it are removed. Sizes are those of bodies.
+struct Trim {
+    PartitionId partition = 0;
+    uint64_t from = 0;                 // offset; blocks below it are removed already
+    uint64_t to = UINT64_MAX;          // offset; blocks that reach past it stay
+    int64_t oldest_ms = INT64_MIN;     // it was appended before this time
+    uint64_t keep_bytes = UINT64_MAX;  // at least so much stays after it
+    uint64_t drop_bytes = 0;           // less than this was removed before it, and it is not the last one
+};
+struct TrimPoint {
+    uint64_t offset = 0;             // `from`, or the end of the last block that is removed
+    std::optional<int64_t> time_ms;  // of the first block that stays
+    uint64_t dropped_bytes = 0;
+    uint64_t kept_bytes = 0;
+
+    /// Removes the next block, or page of blocks, if `trim` says so.
+    bool drop(const Trim& trim, uint64_t end_offset, int64_t newest_ms, uint64_t bytes) {
+        const uint64_t left = kept_bytes - std::min(kept_bytes, bytes);
+        const bool evicted = dropped_bytes < trim.drop_bytes && left > 0;
+        if (end_offset > trim.to || !(newest_ms < trim.oldest_ms || left >= trim.keep_bytes || evicted)) return false;
+        offset = end_offset;
+        dropped_bytes += bytes;
+        kept_bytes = left;
+        return true;
+    }
+};
+
+/// What the log still has to keep.
+struct Reclaim {
+    std::vector<uint64_t> live_from;  // by partition ID: the first offset that is needed. Later partitions need all.
+    uint64_t below_index = 0;         // parts that end after it stay as they are
+    uint64_t slack_bytes = 0;         // less garbage than this is not worth a copy
+    bool urgent = false;              // the disk is almost full
+};
+enum class Reclaimed {
+    nothing,     // there is too little garbage
+    some,        // call again, after forgetting the parts that are `archived`
+    needs_part,  // the garbage is in the last part: call `end_part` first
 };
 
 struct PartitionState {
@@ -76,6 +120,7 @@ struct LogPart {
     uint64_t used_bytes = 0;
     int64_t newest_ms = 0;
     std::vector<std::pair<PartitionId, uint64_t>> end_offsets;  // of the partitions that have blocks in it
+    bool archived = false;  // `reclaim` has copied its live blocks: no read needs it
 };
 
 struct LogSize {
@@ -96,9 +141,9 @@ struct Quarantine {
 };
 
 /// The one ordered, durable log behind all topics. Offsets are a pure function of the log. What is committed stays, in
-/// its place, until it is forgotten from the log's beginning; what is only appended may be cut off and replaced.
-/// `read`, `tail`, `high_watermark`, `partitions`, `size`, `failed`, `space` and `damaged` are for any thread, the rest is
-/// for the one that appends.
+/// its place, until it is forgotten from the log's beginning or reclaimed; what is only appended may be cut off and replaced.
+/// `read`, `trim_point`, `live_bytes`, `tail`, `high_watermark`, `partitions`, `parts`, `size`, `failed`, `space` and `damaged`
+/// are for any thread, `reclaim` is for one thread at a time, and the rest is for the one that appends.
 class Log {
   public:
     virtual ~Log() = default;
@@ -118,6 +163,8 @@ class Log {
 
     /// Committed blocks of a partition from an offset on.
     [[nodiscard]] virtual Result<LogSlice> read(const ReadFrom& from) const = 0;
+    /// Where a partition starts after retention. It reads no blocks and changes nothing.
+    [[nodiscard]] virtual Result<TrimPoint> trim_point(const Trim& trim) const = 0;
     /// The index the next appended block gets.
     [[nodiscard]] virtual uint64_t tail() const = 0;
     /// Everything below this index is committed.
@@ -135,6 +182,10 @@ class Log {
     /// Forgets the oldest parts, as far as they end at or below `index`; never the last one.
     [[nodiscard]] virtual Status forget_below(uint64_t index) = 0;
     [[nodiscard]] virtual LogSize size() const = 0;
+    /// By partition ID: an estimate of the space that its blocks take from `live_from[ID]` on.
+    [[nodiscard]] virtual std::vector<uint64_t> live_bytes(std::span<const uint64_t> live_from) const = 0;
+    /// One step of garbage collection, which copies at most about one part. Live blocks stay readable at their offsets.
+    [[nodiscard]] virtual Result<Reclaimed> reclaim(const Reclaim& plan) = 0;
 
     /// Periodic work: call it about once a second, and at `next_tick_ms`.
     [[nodiscard]] virtual Status tick() = 0;

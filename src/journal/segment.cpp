@@ -19,9 +19,6 @@ Result<SegmentHeader> read_segment_header(const File& file) {
 
 namespace {
 
-constexpr uint64_t READ_WINDOW_BYTES = 1ULL << 20;
-constexpr uint64_t READ_WINDOW_MIN_BYTES = 64ULL << 10;  // when the caller wants little
-
 void report_damage(const Segment& segment, uint64_t position, std::string_view what) {
     static LogLimiter limiter;
     bad_blocks.add();
@@ -31,102 +28,78 @@ void report_damage(const Segment& segment, uint64_t position, std::string_view w
               {{"file", segment.path}, {"byte", position}, {"what", what}, {"suppressed", suppressed}});
 }
 
-/// Replaces the slice's last buffer, which the blocks from `first` on view, by a copy of their bodies if they fill less than
-/// half of it. Otherwise a slice would hold on to the blocks of all partitions that lie between its own.
-void shrink_last_buffer(LogSlice& slice, size_t first) {
-    const std::span<LogBlock> blocks = std::span(slice.blocks).subspan(first);
-    size_t bytes = 0;
-    for (const LogBlock& block : blocks)
-        bytes += block.body.size();
-    if (blocks.empty() || 2 * bytes >= slice.buffers.back()->size()) return;
-    const auto packed = std::make_shared<std::string>();
-    packed->reserve(bytes);  // the bodies view it: it must not move
-    for (LogBlock& block : blocks) {
-        const size_t at = packed->size();
-        packed->append(block.body);
-        block.body = std::string_view(*packed).substr(at);
-    }
-    slice.buffers.back() = packed;
-}
-
 }  // namespace
 
-Status read_segment(const SegmentRead& read, const ReadFrom& from, uint64_t& limit_bytes, LogSlice& out) {
-    const Segment& segment = *read.segment;
-    uint64_t at = read.position;
-    uint64_t entry_at = read.position;  // the partition's last index entry at or before `at`
-    auto later = read.later.begin();
-    std::shared_ptr<std::string> buffer;
-    uint64_t buffer_at = 0;
-    size_t first_in_buffer = out.blocks.size();
-    const auto jump = [&] {  // to the next entry; to the end when there is none
-        entry_at = later == read.later.end() ? read.end_position : *later++;
-        at = entry_at;
+PageRead::PageRead(std::shared_ptr<const Segment> of,
+                   PartitionId id,
+                   const BlockMap::Run& run,
+                   const BlockMap::Page& one)
+    : segment(std::move(of)), partition(id), page(one), map_file(segment->map.file()) {
+    if (!map_file) entries = run.entries.substr(page.entries_at, page.entries_bytes);
+}
+
+Result<std::vector<BlockPlace>> PageRead::places() const {
+    if (!map_file) return BlockMap::decode_entries(page, entries);
+    std::string bytes(page.entries_bytes, '\0');
+    bytes_read.add(bytes.size());
+    if (read_exactly(*map_file, bytes.data(), bytes.size(), page.entries_at).ok() && crc32c(bytes) == page.entries_crc)
+        return BlockMap::decode_entries(page, bytes);
+    // The map is only an index: its corruption must not cost records.
+    std::vector<BlockPlace> out;
+    TRY(each_header(*segment->file, {segment->header.salt, page.position, page.end_position},
+                    [&](const BlockHeader& block, uint64_t at) {
+                        if (block.partition == partition) out.push_back(BlockPlace::of(block, at));
+                    })
+            .context("read {}", segment->path));
+    return out;
+}
+
+Status PageRead::read(std::span<const BlockPlace> blocks, uint32_t head_bytes, LogSlice& out) const {
+    const auto bytes_of = [&](const BlockPlace& block) {
+        return block.body_bytes > head_bytes ? BLOCK_HEADER_BYTES + head_bytes : block.total_bytes();
     };
-    const auto have = [&](uint64_t count) -> Status {  // [at, at + count) is in the buffer
-        if (buffer && at >= buffer_at && at + count <= buffer_at + buffer->size()) return {};
-        shrink_last_buffer(out, std::exchange(first_in_buffer, out.blocks.size()));
-        const uint64_t want = std::clamp(limit_bytes + BLOCK_HEADER_BYTES, READ_WINDOW_MIN_BYTES, READ_WINDOW_BYTES);
-        buffer = std::make_shared<std::string>(std::min(std::max(count, want), read.end_position - at), '\0');
-        buffer_at = at;
-        bytes_read.add(buffer->size());
-        return read_exactly(*segment.file, buffer->data(), buffer->size(), at).context("read {}", segment.path);
-    };
-    while (at < read.end_position && limit_bytes > 0) {
-        while (later != read.later.end() && *later <= at)
-            entry_at = *later++;
-        if (at - entry_at >= SegmentIndex::STEP_BYTES) {
-            jump();
-            continue;
-        }
-        if (at + BLOCK_HEADER_BYTES > read.end_position) break;
-        TRY(have(BLOCK_HEADER_BYTES));
-        const auto h = BlockHeader::decode(buffer->data() + (at - buffer_at));
-        if (!h || h->salt != segment.header.salt || at + h->total_bytes() > read.end_position) {
-            // Known holes are in the index and passed over in silence: they were reported when they were found.
-            bool known = false;
-            for (const auto& hole : segment.index.holes) {
-                if (at < hole.from_byte || at >= hole.to_byte) continue;
-                at = hole.to_byte;
-                known = true;
-                break;
-            }
-            if (!known) {
-                report_damage(segment, at, "header");
-                jump();
-            }
-            continue;
-        }
-        const uint64_t block_at = at;
-        const bool wanted =
-            h->partition == from.partition && h->next_offset() > from.offset && (h->flags & LogEntry::FILLER) == 0;
-        if (wanted) {
-            if (h->body_bytes > limit_bytes && !out.blocks.empty()) {
-                limit_bytes = 0;
-                break;
-            }
-            TRY(have(BLOCK_HEADER_BYTES + h->body_bytes));
-            const std::string_view body(buffer->data() + (at - buffer_at) + BLOCK_HEADER_BYTES, h->body_bytes);
-            if (crc32c(body) != h->body_crc) {
-                report_damage(segment, block_at, "body");
-            } else {
-                if (out.buffers.empty() || out.buffers.back() != buffer) out.buffers.push_back(buffer);
-                if (h->offset > out.next_offset) out.skipped_records += h->offset - out.next_offset;
-                out.blocks.push_back({.index = h->index,
-                                      .offset = h->offset,
-                                      .partition = h->partition,
-                                      .record_count = h->record_count,
-                                      .flags = h->flags & 0xffff,
-                                      .term = h->term,
-                                      .time_ms = h->time_ms,
-                                      .body = body});
-                out.next_offset = h->next_offset();
-                limit_bytes -= std::min<uint64_t>(limit_bytes, h->body_bytes);
-            }
-        }
-        at += h->total_bytes();
+    uint64_t total = 0;
+    for (const BlockPlace& block : blocks)
+        total += bytes_of(block);
+    if (total == 0) return {};
+    const auto buffer = std::make_shared<std::string>(total, '\0');
+    bytes_read.add(total);
+    for (size_t i = 0, filled = 0; i < blocks.size();) {  // one call for adjacent blocks
+        const uint64_t from = blocks[i].position;
+        uint64_t count = 0;
+        for (; i < blocks.size() && blocks[i].position == from + count; ++i)
+            count += bytes_of(blocks[i]);
+        TRY(read_exactly(*segment->file, buffer->data() + filled, count, from).context("read {}", segment->path));
+        filled += count;
     }
-    shrink_last_buffer(out, first_in_buffer);
+    out.buffers.push_back(buffer);
+    const char* next = buffer->data();
+    for (const BlockPlace& block : blocks) {
+        const char* const bytes = std::exchange(next, next + bytes_of(block));
+        const auto h = BlockHeader::decode(bytes);
+        const std::string_view body(bytes + BLOCK_HEADER_BYTES, std::min(block.body_bytes, head_bytes));
+        if (!h || h->salt != segment->header.salt || h->partition != partition || h->offset != block.offset ||
+            h->body_bytes != block.body_bytes) {
+            report_damage(*segment, block.position, "header");
+            continue;
+        }
+        if (body.size() == h->body_bytes && crc32c(body) != h->body_crc) {
+            report_damage(*segment, block.position, "body");
+            continue;
+        }
+        if (h->offset > out.next_offset) out.skipped_records += h->offset - out.next_offset;
+        out.blocks.push_back({.index = h->index,
+                              .offset = h->offset,
+                              .partition = h->partition,
+                              .record_count = h->record_count,
+                              .flags = h->flags & 0xffff,
+                              .term = h->term,
+                              .time_ms = h->time_ms,
+                              .body = body});
+        out.next_offset = h->next_offset();
+    }
+    if (const uint64_t end = blocks.back().next_offset(); end > out.next_offset)
+        out.skipped_records += end - std::exchange(out.next_offset, end);
     return {};
 }
 

@@ -18,6 +18,14 @@ constexpr std::string_view CLEAN_FILE = "clean";
 constexpr size_t CLEAN_BYTES = 24;
 constexpr size_t CLEAN_BYTES_WITHOUT_TERM = 16;  // of the first release
 
+/// `names` are all files of the directory, sorted.
+bool is_orphan_map(const std::string& name, const std::vector<std::string>& names) {
+    const auto has = [&](const char* suffix) {
+        return std::ranges::binary_search(names, name.substr(0, name.size() - 3) + suffix);
+    };
+    return name.ends_with(".map") && !has("seg") && !has("arc");
+}
+
 }  // namespace
 
 SegmentLog::SegmentLog(FileSystem& files, Clock& clock, JournalConfig config, FatalHook on_fatal)
@@ -81,21 +89,53 @@ Status SegmentLog::Impl::load(Segment& segment,
                           "{}: this replica of the WAL is corrupt and must be copied again from another node",
                           segment.path);
     loose = std::move(scan.loose);
+    segment.map = std::move(scan.map);
     segment.index = std::move(scan.index);
     last_term = std::max(last_term, scan.last_term);
     table_out = std::move(scan.table);
     return {};
 }
 
+Status SegmentLog::Impl::load_map(Segment& segment, BlockMap::Entries entries) {
+    if (auto map = BlockMap::open(files, segment.map_path(), segment.content(), entries); map.ok()) {
+        segment.map = *std::move(map);
+        return {};
+    }
+    segment.map = {};
+    TRY(each_header(
+            *segment.file, {segment.header.salt, segment.header.header_bytes, segment.index.used_bytes},
+            [&](const BlockHeader& block, uint64_t at) { segment.map.add(block.partition, BlockPlace::of(block, at)); })
+            .context("index {}", segment.path));
+    if (entries == BlockMap::Entries::in_memory) return {};
+    log_info("journal", "block map rebuilt", {{"file", segment.path}});
+    store_map(segment);
+    return {};
+}
+
+void SegmentLog::Impl::store_map(Segment& segment) {
+    const auto store = [&]() -> Result<BlockMap> {
+        TRY(write_file_atomically(files, segment.map_path(), segment.map.encode(segment.content())));
+        return BlockMap::open(files, segment.map_path(), segment.content(), BlockMap::Entries::on_disk);
+    };
+    Result<BlockMap> stored = store();
+    if (!stored.ok()) {
+        log_warn("journal", "could not save a block map; keeping it in memory", {{"error", stored.error().message}});
+        return;
+    }
+    const std::unique_lock lock(mutex);
+    std::swap(segment.map, *stored);
+}
+
 Status SegmentLog::Impl::recover(RecoveryReport& report) {
     TRY(files.make_dirs(config.directory));
     std::vector<uint64_t> sequences;
-    for (const std::string& name : TRY(files.list(config.directory))) {
+    const std::vector<std::string> names = TRY(files.list(config.directory));
+    for (const std::string& name : names) {
         uint64_t sequence = 0;
         if (name.size() == 24 && name.ends_with(".seg") &&
             std::from_chars(name.data(), name.data() + 20, sequence).ptr == name.data() + 20) {
-            sequences.push_back(sequence);
-        } else if (name.ends_with(".tmp") || name.starts_with("spare-")) {
+            if (sequence > 0) sequences.push_back(sequence);  // 0 is the archive manifest
+        } else if (name.ends_with(".tmp") || name.starts_with("spare-") || is_orphan_map(name, names)) {
             TRY(files.remove(path(name)));
         }
     }
@@ -111,12 +151,16 @@ Status SegmentLog::Impl::recover(RecoveryReport& report) {
     // Files that an earlier process created, but did not sync the directory for, must survive a power cut from now on.
     TRY(files.sync_dir(config.directory));
     report.clean_shutdown = clean;
+    TRY(load_archives(names, report));
     for (size_t i = 0; i < sequences.size(); ++i) {
         auto segment = std::make_shared<Segment>();
         segment->path = path(Segment::file_name(sequences[i]));
         const bool last = i + 1 == sequences.size();
         std::vector<PartitionBase> end_table;
-        Status loaded = load(*segment, last && (!clean || config.committed_below != UINT64_MAX), report, end_table);
+        const bool scans = last && (!clean || config.shared());
+        Status loaded = load(*segment, scans, report, end_table);
+        if (loaded.ok() && !scans)
+            loaded = load_map(*segment, last ? BlockMap::Entries::in_memory : BlockMap::Entries::on_disk);
         if (!loaded.ok()) {
             // A version from the future or a failing disk must not be passed over; a damaged file is set aside.
             if (loaded.error().code != Code::damaged) return loaded;
@@ -130,7 +174,6 @@ Status SegmentLog::Impl::recover(RecoveryReport& report) {
             TRY(files.sync_dir(config.directory));
             continue;
         }
-        segment->visible_bytes = loose.empty() ? segment->index.used_bytes : loose.front().position;
         table = std::move(end_table);
         segments.push_back(std::move(segment));
     }
@@ -139,6 +182,8 @@ Status SegmentLog::Impl::recover(RecoveryReport& report) {
     const bool lost_last =
         !sequences.empty() && (segments.empty() || segments.back()->header.sequence != sequences.back());
     if (table.empty()) table.push_back({0, 0, ""});
+    continue_after_archives();
+    next_index = std::max(next_index, archived_below);
     for (const PartitionBase& p : table)
         ids.emplace(p.name, p.id);
     if (lost_last) {
@@ -184,8 +229,12 @@ Status SegmentLog::Impl::shut_down() {
     Segment& open = open_segment();
     TRY(open.file->truncate(write_at));
     TRY(open.file->sync_data());
+    publish(loose.size());  // a single node's next start counts them as committed, and a replica's scans the segment
     TRY(write_file_atomically(files, open.index_path(), open.index.encode(open.header, table)));
+    store_map(open);
     drop_spares();
+    // Earlier releases can open the directory again.
+    if (has_manifest && archives.empty()) TRY(files.remove(path(Segment::file_name(0))));
     std::string mark;
     put_le<uint32_t>(mark, CLEAN_MAGIC);
     put_le<uint32_t>(mark, 0);
@@ -229,7 +278,6 @@ Status SegmentLog::Impl::begin_segment() {
     TRY(files.sync_dir(config.directory));
     segment->index.used_bytes = header.header_bytes;
     segment->index.next_index = header.first_index;
-    segment->visible_bytes = header.header_bytes;
     write_at = header.header_bytes;
     segments_created.add();
     const std::unique_lock lock(mutex);
@@ -253,6 +301,14 @@ Status SegmentLog::Impl::close_segment(bool full) {
     return write_file_atomically(files, open.index_path(), bytes);
 }
 
+Status SegmentLog::Impl::roll(bool full) {
+    const std::shared_ptr<Segment> closed = segments.back();
+    TRY(close_segment(full));
+    TRY(begin_segment());
+    store_map(*closed);
+    return {};
+}
+
 /// Cuts the open segment off. What stood there must not be found behind later blocks by a start after a crash: the next
 /// write may be as long as the one that is gone.
 Status SegmentLog::Impl::shorten_to(uint64_t bytes) {
@@ -271,9 +327,8 @@ Status SegmentLog::Impl::make_room(uint64_t bytes) {
     Segment* open = &open_segment();
     // Loose blocks keep the segment open past its size, so that no cut reaches into another file.
     if (write_at + bytes > config.segment_bytes && write_at > open->header.header_bytes && loose.empty()) {
-        TRY(close_segment(true));
         last_full_roll_ms = clock.monotonic_ms();
-        TRY(begin_segment());
+        TRY(roll(true));
         open = &open_segment();
     }
     if (write_at + bytes <= open->allocated_bytes) return {};
@@ -433,12 +488,16 @@ Status SegmentLog::commit(uint64_t index) {
         TRY(m.sync_now());
     INVARIANT(index < m.tail, "only appended blocks are committed");
     if (index < m.high_watermark) return {};
-    const std::unique_lock lock(m.mutex);
-    const uint64_t count = index + 1 - m.high_watermark;
-    m.open_segment().visible_bytes = count < m.loose.size() ? m.loose[count].position : m.write_at;
-    m.loose.erase(m.loose.begin(), m.loose.begin() + static_cast<std::ptrdiff_t>(count));
-    m.high_watermark = index + 1;
+    m.publish(index + 1 - m.high_watermark);
     return {};
+}
+
+void SegmentLog::Impl::publish(size_t count) {
+    const std::unique_lock lock(mutex);
+    for (const LooseBlock& block : std::span(loose).first(count))
+        if (!block.is_filler) open_segment().map.add(block.partition, block.place);
+    loose.erase(loose.begin(), loose.begin() + static_cast<std::ptrdiff_t>(count));
+    high_watermark += count;
 }
 
 Status SegmentLog::cut_from(uint64_t index) {
@@ -447,7 +506,7 @@ Status SegmentLog::cut_from(uint64_t index) {
     INVARIANT(index >= m.high_watermark, "what is committed stays");
     if (index >= m.tail) return {};
     const size_t kept = index - m.high_watermark;
-    const uint64_t position = m.loose[kept].position;
+    const uint64_t position = m.loose[kept].place.position;
     m.remains = true;  // from here on, whatever the disk says
     {
         const std::unique_lock lock(m.mutex);
@@ -456,9 +515,9 @@ Status SegmentLog::cut_from(uint64_t index) {
         places.next_index = index;
         for (; m.loose.size() > kept; m.loose.pop_back()) {
             const LooseBlock& block = m.loose.back();
-            m.table[block.partition].next_offset = block.offset;
+            m.table[block.partition].next_offset = block.place.offset;
             if (const auto at = places.partitions.find(block.partition); at != places.partitions.end())
-                at->second.end_offset = block.offset;
+                at->second.end_offset = block.place.offset;
             places.newest_ms = block.newest_before_ms;
             m.last_term = block.term_before;
             if (!block.declares) continue;
@@ -499,58 +558,7 @@ Result<std::vector<PartitionId>> SegmentLog::open_partitions(std::span<const std
     return out;
 }
 
-// ---------------------------------------------------------------------------------------------------- reading
-
-Result<LogSlice> SegmentLog::read(const ReadFrom& from) const {
-    const Impl& m = *impl_;
-    LogSlice out;
-    out.next_offset = from.offset;
-    uint64_t left = std::max<uint64_t>(from.limit_bytes, 1);
-    std::vector<SegmentRead> reads;
-    uint64_t budget = 0;
-    {
-        const std::shared_lock lock(m.mutex);
-        for (const auto& segment : m.segments) {
-            const auto at = segment->index.partitions.find(from.partition);
-            if (at == segment->index.partitions.end() || at->second.end_offset <= from.offset) continue;
-            const auto& entries = at->second.entries;
-            SegmentRead read;
-            read.segment = segment;
-            auto entry =
-                std::upper_bound(entries.begin(), entries.end(), from.offset,
-                                 [](uint64_t offset, const SegmentIndex::Entry& e) { return offset < e.offset; });
-            if (entry != entries.begin()) --entry;
-            read.position = entry->position;
-            read.end_position = segment->visible_bytes;
-            if (read.end_position == segment->index.used_bytes) read.end_offset = at->second.end_offset;
-            // Entries stand at most each STEP_BYTES or DATA_BYTES: more than this many are not passed in one read.
-            const uint64_t reach = left + (left / SegmentIndex::DATA_BYTES + 2) * SegmentIndex::DATA_BYTES;
-            for (++entry; entry != entries.end(); ++entry) {
-                read.later.push_back(entry->position);
-                if (read.later.size() * SegmentIndex::DATA_BYTES > reach) {
-                    if (entry->position < read.end_position) {
-                        read.end_position = entry->position;
-                        read.end_offset = entry->offset;
-                    }
-                    break;
-                }
-            }
-            budget += (read.later.size() + 1) * SegmentIndex::DATA_BYTES;
-            const bool cut = entry != entries.end();
-            reads.push_back(std::move(read));
-            if (cut || budget > reach) break;
-        }
-    }
-    for (const SegmentRead& read : reads) {
-        if (left == 0) break;
-        TRY(read_segment(read, from, left, out));
-        if (left > 0 && read.end_offset > out.next_offset) {  // damaged blocks at the end: go on behind them
-            out.skipped_records += read.end_offset - out.next_offset;
-            out.next_offset = read.end_offset;
-        }
-    }
-    return out;
-}
+// ---------------------------------------------------------------------------------------------------- state
 
 uint64_t SegmentLog::tail() const {
     return impl_->tail;
@@ -571,20 +579,6 @@ uint64_t SegmentLog::block_bytes_max() const {
     return impl_->config.block_bytes_max;
 }
 
-std::vector<PartitionState> SegmentLog::partitions() const {
-    const Impl& m = *impl_;
-    const std::shared_lock lock(m.mutex);
-    std::vector<PartitionState> out;
-    out.reserve(m.table.size());
-    const auto& oldest = m.segments.front()->header.partitions;
-    for (const PartitionBase& p : m.table)
-        out.push_back({.name = p.name,
-                       .id = p.id,
-                       .begin_offset = p.id < oldest.size() ? oldest[p.id].next_offset : 0,
-                       .end_offset = p.next_offset});
-    return out;
-}
-
 std::vector<LogPart> SegmentLog::parts() const {
     const Impl& m = *impl_;
     const std::shared_lock lock(m.mutex);
@@ -593,7 +587,8 @@ std::vector<LogPart> SegmentLog::parts() const {
         LogPart part{.end_index = segment->index.next_index,
                      .used_bytes = segment->index.used_bytes,
                      .newest_ms = segment->index.newest_ms,
-                     .end_offsets = {}};
+                     .end_offsets = {},
+                     .archived = segment != m.segments.back() && segment->index.next_index <= m.archived_below};
         for (const auto& [id, p] : segment->index.partitions)
             part.end_offsets.emplace_back(id, p.end_offset);
         out.push_back(std::move(part));
@@ -627,8 +622,10 @@ Status SegmentLog::forget_below(uint64_t index) {
         } else {
             TRY(m.files.remove(segment->path));
         }
-        const Status removed = m.files.remove(segment->index_path());
-        if (!removed.ok() && removed.error().code != Code::not_found) return removed;
+        for (const std::string& path : {segment->index_path(), segment->map_path()}) {
+            const Status removed = m.files.remove(path);
+            if (!removed.ok() && removed.error().code != Code::not_found) return removed;
+        }
     }
     return m.files.sync_dir(m.config.directory);
 }
@@ -637,8 +634,7 @@ Status SegmentLog::end_part() {
     Impl& m = *impl_;
     if (m.failed) return make_error(Code::unavailable, "the WAL has failed");
     if (m.write_at == m.open_segment().header.header_bytes || !m.loose.empty()) return {};
-    TRY(m.close_segment(false));
-    return m.begin_segment();
+    return m.roll(false);
 }
 
 std::optional<int64_t> SegmentLog::next_tick_ms() const {
@@ -668,6 +664,10 @@ LogSize SegmentLog::size() const {
         out.used_bytes += segment->index.used_bytes;
         out.allocated_bytes += segment->allocated_bytes;
         if (out.oldest_ms == 0) out.oldest_ms = segment->index.oldest_ms;
+    }
+    for (const auto& archive : m.archives) {
+        out.used_bytes += archive->index.used_bytes;
+        out.allocated_bytes += archive->index.used_bytes;
     }
     return out;
 }

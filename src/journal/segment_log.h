@@ -76,6 +76,7 @@ class SegmentLog final : public Log {
     Status cut_from(uint64_t index) override;
     uint32_t term() const override;
     Result<LogSlice> read(const ReadFrom& from) const override;
+    Result<TrimPoint> trim_point(const Trim& trim) const override;
     uint64_t tail() const override;
     uint64_t high_watermark() const override;
     Result<std::vector<PartitionId>> open_partitions(std::span<const std::string> names) override;
@@ -86,6 +87,9 @@ class SegmentLog final : public Log {
     Status end_part() override;
     Status forget_below(uint64_t index) override;
     LogSize size() const override;
+    std::vector<uint64_t> live_bytes(std::span<const uint64_t> live_from) const override;
+    /// Copies the live blocks of the oldest segments into an archive, or rewrites, merges or deletes archives.
+    Result<Reclaimed> reclaim(const Reclaim& plan) override;
 
     /// Interval sync, dropping of spares.
     Status tick() override;

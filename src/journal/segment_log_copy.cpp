@@ -112,7 +112,7 @@ CommittedEnd SegmentLog::committed_end() const {
     const std::shared_lock lock(m.mutex);
     CommittedEnd out{.index = m.high_watermark - 1, .term = m.last_term, .partitions = m.table};
     for (auto block = m.loose.rbegin(); block != m.loose.rend(); ++block) {
-        out.partitions[block->partition].next_offset = block->offset;
+        out.partitions[block->partition].next_offset = block->place.offset;
         out.term = block->term_before;
         if (block->declares) out.partitions.pop_back();
     }

@@ -16,9 +16,15 @@ class Window {
         if (count > file_bytes_ || at > file_bytes_ - count) return static_cast<const char*>(nullptr);
         if (at < begin_ || at + count > begin_ + bytes_.size()) {
             constexpr uint64_t WINDOW_BYTES = 4ULL << 20;
+            bytes_.erase(0, at < begin_ ? std::string::npos : at - begin_);  // the rest is not read twice
+            const size_t kept = bytes_.size();
             bytes_.resize(std::min(std::max(count, WINDOW_BYTES), file_bytes_ - at));
             begin_ = at;
-            TRY(read_exactly(file_, bytes_.data(), bytes_.size(), at));
+            const Status read = read_exactly(file_, bytes_.data() + kept, bytes_.size() - kept, at + kept);
+            if (!read.ok()) {
+                bytes_.clear();
+                return read.error();
+            }
         }
         return static_cast<const char*>(bytes_.data() + (at - begin_));
     }
@@ -146,7 +152,10 @@ Result<SegmentScan> scan_segment(const File& file, const SegmentHeader& header, 
         }
         scan.table[h->partition].next_offset = h->next_offset();
         unsure[h->partition] = false;
-        if (h->index >= loose_from) scan.loose.emplace_back(*h, at, scan.index.newest_ms, scan.last_term);
+        if (h->index >= loose_from)
+            scan.loose.emplace_back(*h, at, scan.index.newest_ms, scan.last_term);
+        else if ((h->flags & LogEntry::FILLER) == 0)
+            scan.map.add(h->partition, BlockPlace::of(*h, at));
         scan.index.add(*h, at);
         scan.last_term = h->term;
         ++scan.blocks;

@@ -1,31 +1,33 @@
 #pragma once
 
 #include "base/file.h"
+#include "journal/block_map.h"
 #include "journal/format.h"
 
 namespace belfry::journal {
 
-/// A block that is not committed, with what a cut puts back.
+/// A block that is not committed, with what a commit publishes and what a cut puts back.
 struct LooseBlock {
-    uint64_t position = 0;
-    uint64_t offset = 0;
+    BlockPlace place;
     int64_t newest_before_ms = 0;
     PartitionId partition = 0;
     uint32_t term_before = 0;
+    bool is_filler = false;
     bool declares = false;
 
     LooseBlock(const BlockHeader& block, uint64_t at, int64_t newest_ms, uint32_t term)
-        : position(at),
-          offset(block.offset),
+        : place(BlockPlace::of(block, at)),
           newest_before_ms(newest_ms),
           partition(block.partition),
           term_before(term),
+          is_filler((block.flags & LogEntry::FILLER) != 0),
           declares((block.flags & LogEntry::DECLARES) != 0) {}
 };
 
 /// What a scan of a segment found.
 struct SegmentScan {
     SegmentIndex index;
+    BlockMap map;                      // without the loose blocks
     std::vector<PartitionBase> table;  // partitions at its end
     uint64_t blocks = 0;
     uint32_t last_term = 0;

@@ -53,6 +53,7 @@ Result<TopicPtr> Broker::open_topic(const TopicInfo& info, const Topic* before) 
     const uint32_t number = TRY(queue_.open_topic(queue_name(info), info.partitions));
     queue_.keep_topic(number, keep_ms(info, config_),
                       is_protected(info) ? queue::Eviction::forbidden : queue::Eviction::allowed);
+    queue_.expires_by_release(number);
     auto out = std::make_shared<Topic>();
     out->info = info;
     if (before != nullptr) out->partitions = before->partitions;
@@ -67,6 +68,8 @@ Result<TopicPtr> Broker::open_topic(const TopicInfo& info, const Topic* before) 
         else
             out->partitions.back()->follow();
     }
+    for (const auto& partition : out->partitions)
+        partition->set_timestamp_rules(timestamp_rules(info));
     return TopicPtr(std::move(out));
 }
 
@@ -164,6 +167,8 @@ Status Broker::save_all() {
 
 void Broker::tick() {
     if (!leads_) return;
+    if (const Status applied = apply_retention(); !applied.ok())
+        log_warn("kafka", "could not apply topic retention; retrying", {{"error", applied.error().message}});
     {
         const std::lock_guard lock(mutex_);
         const bool is_due = save_now_ || unsaved_bytes_ > CHANGES_BYTES ||

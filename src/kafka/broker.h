@@ -131,6 +131,7 @@ class Broker {
     /// Into the topic of changes. Under the lock.
     [[nodiscard]] Result<queue::Ticket> append(std::string record);
     [[nodiscard]] Status save_all();
+    [[nodiscard]] Status apply_retention();
     /// What the partitions know, in records of their own: of many producers it is much.
     [[nodiscard]] Status save_partitions();
     /// All topics together, if this one has `more` partitions. Under the lock.

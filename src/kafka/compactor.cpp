@@ -251,8 +251,14 @@ Status Compactor::look_at(const Topic& topic, uint32_t number, bool all) {
     const std::shared_ptr<const CompactedFile> before = partition.compacted().file();
     const std::shared_ptr<queue::Consumer> keeper = partition.compacted().keeper();
     const uint64_t from = before ? before->end() : partition.begin();
-    const uint64_t to = partition.stable_end();
+    uint64_t to = partition.stable_end();
     if (to <= from || !keeper) return {};
+    const int64_t now_ms = broker_.clock().settled_ms();
+    if (const int64_t lag_ms = compaction_lag_ms_min(topic.info); lag_ms > 0)
+        to = std::min(to, TRY(partition.appended_before(from, now_ms - lag_ms)));
+    if (to <= from) return {};
+    if (const int64_t lag_ms = compaction_lag_ms_max(topic.info); lag_ms != INT64_MAX && !all)
+        all = TRY(partition.appended_before(from, now_ms - lag_ms)) > from;
     const auto fresh = static_cast<double>(to - from);
     const double kept = before ? static_cast<double>(before->records()) : 0;
     if (!all && !keeper->flush_wanted() && fresh < (fresh + kept) * dirty_ratio(topic.info)) return {};

@@ -39,6 +39,7 @@ queue::RecordPtr gap_batch(uint64_t from, uint64_t to) {
 /// Reads what is there; true when there is enough to answer.
 bool read_all(std::vector<Wanted>& wanted, uint64_t bytes_min, uint64_t bytes_max, bool only_committed) {
     uint64_t bytes = 0;
+    uint64_t discarded = 0;  // read, but past a limit
     // who also reads others waits for their news: clients ask again at once
     bool fails = std::ranges::none_of(wanted, [](const Wanted& w) { return w.partition != nullptr; });
     for (Wanted& w : wanted) {
@@ -55,7 +56,8 @@ bool read_all(std::vector<Wanted>& wanted, uint64_t bytes_min, uint64_t bytes_ma
             fails = true;
             continue;
         }
-        if (offset >= readable || bytes >= bytes_max) continue;
+        if (offset >= readable || bytes >= bytes_max || (bytes > 0 && bytes >= bytes_min && discarded > bytes / 2))
+            continue;
         auto found = w.partition->read(offset, std::min(w.bytes_max, bytes_max - bytes));
         if (!found.ok()) {
             w.fault = Fault::storage_error;
@@ -72,22 +74,12 @@ bool read_all(std::vector<Wanted>& wanted, uint64_t bytes_min, uint64_t bytes_ma
             if (bytes + taken > 0 && (taken + size > w.bytes_max || bytes + taken + size > bytes_max)) break;
             taken += size;
         }
+        for (size_t i = count; i < w.records.size(); ++i)
+            discarded += w.records[i]->payload.size();
         w.records.resize(count);
         bytes += taken;
     }
     return fails || bytes >= bytes_min;
-}
-
-/// Waits for news where the wanted records are. Own topics have another log than users': who wants both looks again soon.
-void wait_for_more(const Service& service, const std::vector<Wanted>& wanted, uint64_t& seen, int64_t timeout_ms) {
-    constexpr int64_t BOTH_MS = 50;
-    const queue::Queue* from = nullptr;
-    for (const Wanted& w : wanted) {
-        if (w.partition == nullptr) continue;
-        if (from != nullptr && from != &w.partition->queue()) timeout_ms = std::min(timeout_ms, BOTH_MS);
-        from = &w.partition->queue();
-    }
-    seen = (from == nullptr ? service.broker.queue() : *from).wait_for_commit(seen, timeout_ms);
 }
 
 void put_records(const Wanted& w, ResponseWriter& out) {
@@ -157,13 +149,18 @@ void answer_fetch(Service& service, Call& call) {
 
     const uint64_t most = std::min<uint64_t>(static_cast<uint64_t>(std::max(bytes_max, 1)), ANSWER_BYTES_MAX);
     const int64_t until_ms = service.broker.clock().monotonic_ms() + wait_ms;
-    uint64_t seen = UINT64_MAX;
-    wait_for_more(service, wanted, seen, 0);
-    while (!read_all(wanted, static_cast<uint64_t>(std::max(bytes_min, 0)), most, only_committed) &&
-           !service.stopping) {
-        const int64_t left_ms = until_ms - service.broker.clock().monotonic_ms();
-        if (left_ms <= 0) break;
-        wait_for_more(service, wanted, seen, std::min(left_ms, LOOK_AGAIN_MS));
+    const auto read = [&] {
+        return read_all(wanted, static_cast<uint64_t>(std::max(bytes_min, 0)), most, only_committed);
+    };
+    if (!read() && wait_ms > 0) {
+        queue::Watch watch;
+        for (const Wanted& w : wanted)
+            if (w.partition != nullptr) w.partition->add_to(watch);
+        for (bool changed = true; !(changed && read()) && !service.stopping;) {
+            const int64_t left_ms = until_ms - service.broker.clock().monotonic_ms();
+            if (left_ms <= 0) break;
+            changed = watch.wait(std::min(left_ms, LOOK_AGAIN_MS));
+        }
     }
 
     ResponseWriter& out = call.out;

@@ -6,6 +6,7 @@ namespace {
 constexpr size_t BATCHES_KEPT = 5;         // clients have at most so many on their way
 constexpr size_t PRODUCERS_MAX = 100'000;  // remembered in one partition, about 300 bytes each
 constexpr uint64_t READ_BYTES = 16ULL << 20;
+constexpr uint32_t HEAD_BYTES = 256;  // a batch header, or a whole transaction marker
 constexpr uint64_t SHOWN_BYTES =
     16ULL << 10;  // read at once: a metric has 3 bytes in the log, and 100 when it is shown
 constexpr uint64_t UNSEEN_BYTES = 1ULL << 20;  // of records of others; then a reader gets an empty batch to go on from
@@ -24,6 +25,26 @@ int32_t last_sequence(const BatchHeader& header) {
 
 Sent refuse(Fault fault, std::string reason) {
     return {.fault = fault, .reason = std::move(reason), .ticket = {}};
+}
+
+/// Are all timestamps as close to `now_ms` as the topic requires?
+bool has_valid_timestamps(std::string_view batch, const TimestampRules& rules, int64_t now_ms) {
+    constexpr size_t BATCH_BYTES_MAX = 256UL << 20;  // decompressed
+    if (rules.uses_append_time || (rules.before_ms_max == INT64_MAX && rules.after_ms_max == INT64_MAX)) return true;
+    bool valid = true;
+    const Status read = each_record(batch, 0, BATCH_BYTES_MAX, [&](const BatchRecord& record) {
+        const int64_t ms = record.timestamp_ms;  // negative: it has none
+        valid = ms < 0 || (now_ms - ms <= rules.before_ms_max && ms - now_ms <= rules.after_ms_max);
+        return valid;
+    });
+    return read.ok() && valid;
+}
+
+void set_append_time(std::string& batch, int64_t now_ms) {
+    constexpr size_t ATTRIBUTES_LOW_BYTE = 22;
+    constexpr char APPEND_TIME = 8;
+    batch[ATTRIBUTES_LOW_BYTE] |= APPEND_TIME;
+    set_newest_timestamp(batch, now_ms);
 }
 
 Fault fault_of(const Error& error) {
@@ -126,12 +147,13 @@ Status Partition::catch_up() {
     const uint64_t end = queue_.end_offset(queue_topic_, number_);
     uint64_t at = std::max(read_to_, queue_.begin_offset(queue_topic_, number_));
     while (at < end) {
-        const std::vector<queue::RecordPtr> records = TRY(queue_.read(queue_topic_, number_, at, READ_BYTES));
+        const std::vector<queue::RecordPtr> records =
+            TRY(queue_.read(queue_topic_, number_, at, READ_BYTES, HEAD_BYTES));
         if (records.empty()) break;
         for (const queue::RecordPtr& record : records) {
             const BatchHeader header = read_batch_header(record->payload);
             if (record->offset < read_to_) continue;
-            *written_bytes_ += record->payload.size();
+            *written_bytes_ += header.size;
             note_timestamp(header, record->time_ms);
             if (header.is_control())
                 close(header.producer_id, is_commit(record->payload), record->offset);
@@ -225,12 +247,16 @@ Sent Partition::append(std::string_view batch, const BatchHeader& header, int64_
             if (!is_new) return out;
         }
     }
+    constexpr auto INVALID_TIMESTAMP = static_cast<Fault>(32);
+    if (!has_valid_timestamps(batch, timestamp_rules_, now_ms))
+        return refuse(INVALID_TIMESTAMP, "a timestamp is outside message.timestamp.before.max.ms or after.max.ms");
     queue::Append record;
     record.topic = queue_topic_;
     record.partition = number_;
     record.expected_epoch = epoch_;
     record.admission = queue::Admission::producer;
     record.payload = batch;
+    if (timestamp_rules_.uses_append_time) set_append_time(record.payload, now_ms);
     record.record_count = header.record_count;
     const uint64_t end = queue_.end_offset(queue_topic_, number_);
     if (header.is_transactional()) open_.try_emplace(header.producer_id, end);  // before anybody can read it
@@ -272,6 +298,7 @@ Status Partition::end_transaction(int64_t producer_id, int16_t epoch, bool commi
     const uint64_t offset = TRY(ticket.wait());
     const std::lock_guard lock(mutex_);
     close(producer_id, committed, offset);
+    queue_.wake_watches(queue_topic_, number_);
     return {};
 }
 
@@ -297,6 +324,29 @@ uint64_t Partition::begin() const {
     const std::lock_guard lock(mutex_);
     const auto file = compacted_->file();
     return std::max(begin_, file ? file->begin() : queue_.begin_offset(queue_topic_, number_));
+}
+
+Result<uint64_t> Partition::retained_from(int64_t oldest_ms, uint64_t keep_bytes) {
+    const uint64_t from = begin();
+    if ((keep_bytes == UINT64_MAX && oldest_ms <= first_ms_) || from >= end()) return from;
+    const auto file = compacted_->file();
+    const bool in_file = file && from < file->end();
+    const journal::TrimPoint point = TRY(queue_.trim_point(
+        queue_topic_, number_,
+        {.from = in_file ? file->end() : from, .to = stable_end(), .oldest_ms = oldest_ms, .keep_bytes = keep_bytes}));
+    // A compacted file expires as a whole.
+    if (in_file && file->newest_ms() >= oldest_ms && point.kept_bytes < keep_bytes) return from;
+    if (point.offset == from && point.time_ms) first_ms_ = *point.time_ms;
+    return point.offset;
+}
+
+Result<uint64_t> Partition::appended_before(uint64_t from, int64_t time_ms) const {
+    return TRY(queue_.trim_point(queue_topic_, number_, {.from = from, .oldest_ms = time_ms})).offset;
+}
+
+void Partition::set_timestamp_rules(const TimestampRules& rules) {
+    const std::lock_guard lock(mutex_);
+    timestamp_rules_ = rules;
 }
 
 void Partition::set_begin(uint64_t offset) {

@@ -3,6 +3,7 @@
 #include "kafka/compacted_place.h"
 #include "kafka/record_batch.h"
 #include "kafka/state.h"
+#include "kafka/topic_settings.h"
 #include "queue/queue.h"
 
 #include <atomic>
@@ -60,6 +61,12 @@ class Partition {
     [[nodiscard]] Result<std::vector<queue::RecordPtr>> read(uint64_t offset, uint64_t bytes) const;
     /// Where its records are, for those who wait for more.
     [[nodiscard]] const queue::Queue& queue() const { return queue_; }
+    /// `watch` is woken when the end or the stable end moves.
+    void add_to(queue::Watch& watch) const { watch.add(queue_, queue_topic_, number_); }
+    /// The start offset if batches appended before `oldest_ms` are removed, and those that `keep_bytes` does not need.
+    [[nodiscard]] Result<uint64_t> retained_from(int64_t oldest_ms, uint64_t keep_bytes);
+    /// The end of the batches from `from` on that were appended before `time_ms`.
+    [[nodiscard]] Result<uint64_t> appended_before(uint64_t from, int64_t time_ms) const;
     /// An offset below which all timestamps are earlier than `time_ms`.
     [[nodiscard]] Result<uint64_t> seek_start(int64_t time_ms) const;
 
@@ -70,6 +77,7 @@ class Partition {
     /// Writes the end of a producer's transaction; nothing when it has none here. Returns when it is durable.
     [[nodiscard]] Status end_transaction(int64_t producer_id, int16_t epoch, bool committed, int64_t time_ms);
 
+    void set_timestamp_rules(const TimestampRules& rules);
     void set_begin(uint64_t offset);
     /// The log need not retain the records below `offset`.
     void release_below(uint64_t offset) { queue_.release_below(queue_topic_, number_, offset); }
@@ -115,8 +123,10 @@ class Partition {
     const Show show_;  // empty: the records are batches
     const std::shared_ptr<CompactedPlace> compacted_;
     mutable std::mutex mutex_;  // guards what follows, and the order in which batches are appended
+    TimestampRules timestamp_rules_;
     uint64_t begin_ = 0;
     uint64_t read_to_ = 0;
+    std::atomic<int64_t> first_ms_{INT64_MIN};  // the oldest batch is not older
     uint64_t epoch_ = 0;
     bool follows_ = false;               // another node leads
     int64_t noted_from_ms_ = INT64_MAX;  // `ahead_ms_` covers the batches appended from then on

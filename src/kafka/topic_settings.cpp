@@ -11,28 +11,80 @@ constexpr std::string_view RETENTION = "retention.ms";
 constexpr std::string_view BATCH_BYTES = "max.message.bytes";
 constexpr std::string_view DELETED = "delete.retention.ms";
 constexpr std::string_view DIRTY = "min.cleanable.dirty.ratio";
+constexpr std::string_view RETENTION_BYTES = "retention.bytes";
+constexpr std::string_view LAG_MIN = "min.compaction.lag.ms";
+constexpr std::string_view LAG_MAX = "max.compaction.lag.ms";
 constexpr int64_t DELETED_MS = 86'400'000;
 constexpr double DIRTY_RATIO = 0.5;
 
-/// Others are taken and shown, for clients set them, and change nothing: Belfry decides how it keeps files.
-constexpr std::string_view WITHOUT_EFFECT[] = {"belfry.description",  // people's own
-                                               "compression.type",
-                                               "file.delete.delay.ms",
-                                               "flush.messages",
-                                               "flush.ms",
-                                               "index.interval.bytes",
-                                               "max.compaction.lag.ms",
-                                               "message.timestamp.type",
-                                               "min.compaction.lag.ms",
-                                               "min.insync.replicas",
-                                               "preallocate",
-                                               "retention.bytes",
-                                               "segment.bytes",
-                                               "segment.index.bytes",
-                                               "segment.jitter.ms",
-                                               "segment.ms",
-                                               "message.timestamp.difference.max.ms",
-                                               "unclean.leader.election.enable"};
+constexpr std::string_view NO_LIMIT = "9223372036854775807";
+
+enum class Kind { number, ratio, choice, policies, text };
+
+struct Definition {
+    std::string_view name;
+    Kind kind = Kind::number;
+    std::string_view fallback;
+    int64_t least = 0;
+    int64_t most = INT64_MAX;
+    std::string_view choices = "";  // separated by commas
+    bool is_listed = true;          // else it is described only where it is set
+};
+
+constexpr Definition choice(std::string_view name, std::string_view fallback, std::string_view choices) {
+    return {.name = name, .kind = Kind::choice, .fallback = fallback, .choices = choices};
+}
+
+/// Kafka 4's topic settings. Those without an accessor in topic_settings.h tune storage or replication and have no effect.
+constexpr Definition DEFINITIONS[] = {
+    {.name = CLEANUP, .kind = Kind::policies, .fallback = "delete", .choices = "compact,delete"},
+    {RETENTION, Kind::number, "", -1},
+    {BATCH_BYTES, Kind::number, "", -1},
+    {RETENTION_BYTES, Kind::number, "-1", INT64_MIN},
+    {DELETED, Kind::number, "86400000", -1},
+    {DIRTY, Kind::ratio, "0.5"},
+    {LAG_MIN, Kind::number, "0"},
+    {LAG_MAX, Kind::number, NO_LIMIT, 1},
+    choice("message.timestamp.type", "CreateTime", "CreateTime,LogAppendTime"),
+    {"message.timestamp.after.max.ms", Kind::number, NO_LIMIT},
+    {"message.timestamp.before.max.ms", Kind::number, NO_LIMIT},
+    choice("compression.type", "producer", "uncompressed,zstd,lz4,snappy,gzip,producer"),
+    {"compression.gzip.level", Kind::number, "-1", -1, 9},
+    {"compression.lz4.level", Kind::number, "9", 1, 17},
+    {"compression.zstd.level", Kind::number, "3", -131'072, 22},
+    {"file.delete.delay.ms", Kind::number, "60000"},
+    {"flush.messages", Kind::number, NO_LIMIT, 1},
+    {"flush.ms", Kind::number, NO_LIMIT},
+    {"follower.replication.throttled.replicas", Kind::text, ""},
+    {"leader.replication.throttled.replicas", Kind::text, ""},
+    {"index.interval.bytes", Kind::number, "4096", 0, INT32_MAX},
+    {"local.retention.bytes", Kind::number, "-2", -2},
+    {"local.retention.ms", Kind::number, "-2", -2},
+    {"min.insync.replicas", Kind::number, "1", 1, INT32_MAX},
+    choice("preallocate", "false", "true,false"),
+    choice("remote.log.copy.disable", "false", "true,false"),
+    choice("remote.log.delete.on.disable", "false", "true,false"),
+    choice("remote.storage.enable", "false", "false"),
+    {"segment.bytes", Kind::number, "1073741824", 14, INT32_MAX},
+    {"segment.index.bytes", Kind::number, "10485760", 4, INT32_MAX},
+    {"segment.jitter.ms", Kind::number, "0"},
+    {"segment.ms", Kind::number, "604800000", 1},
+    choice("unclean.leader.election.enable", "false", "true,false"),
+    {.name = "message.timestamp.difference.max.ms", .fallback = NO_LIMIT, .is_listed = false},  // of Kafka 3
+    {.name = "belfry.description", .kind = Kind::text, .fallback = "", .is_listed = false},
+};
+
+/// The items of a comma-separated list, without surrounding spaces.
+std::vector<std::string_view> items_of(std::string_view list) {
+    std::vector<std::string_view> out;
+    for (size_t at = 0; at <= list.size();) {
+        std::string_view item = list.substr(at, list.find(',', at) - at);
+        at += item.size() + 1;
+        item.remove_prefix(std::min(item.find_first_not_of(' '), item.size()));
+        out.push_back(item.substr(0, item.find_last_not_of(' ') + 1));
+    }
+    return out;
+}
 
 std::string_view value_of(const TopicInfo& topic, std::string_view name, std::string_view fallback) {
     const auto at = topic.settings.find(name);
@@ -50,29 +102,46 @@ bool is_topic_name(std::string_view name) {
 }
 
 Status check_setting(std::string_view name, std::string_view value) {
-    if (name == CLEANUP) {
-        if (value == "delete" || value == "compact" || value == "compact,delete" || value == "delete,compact")
-            return {};
-        return make_error(Code::invalid, "{} must be delete or compact, not {}", name, value);
-    }
-    if (name == DIRTY) {
+    const Definition* const known = std::ranges::find(DEFINITIONS, name, &Definition::name);
+    if (known == std::end(DEFINITIONS)) return make_error(Code::invalid, "unknown setting {}", name);
+    if (known->kind == Kind::text) return {};
+    if (known->kind == Kind::ratio) {
         const auto ratio = parse_double(value);
         if (ratio && *ratio >= 0 && *ratio <= 1) return {};
         return make_error(Code::invalid, "{} must be from 0 to 1, not {}", name, value);
     }
-    if (name == RETENTION || name == BATCH_BYTES || name == DELETED) {
+    if (known->kind == Kind::number) {
         const auto number = parse_int(value);
-        if (number && *number >= -1) return {};
-        return make_error(Code::invalid, "{} must be a number, or -1 for no limit, not {}", name, value);
+        if (number && *number >= known->least && *number <= known->most) return {};
+        return make_error(Code::invalid, "{} must be an integer from {} to {}, not {}", name, known->least, known->most,
+                          value);
     }
-    if (std::find(std::begin(WITHOUT_EFFECT), std::end(WITHOUT_EFFECT), name) != std::end(WITHOUT_EFFECT)) return {};
-    return make_error(Code::invalid, "unknown setting {}", name);
+    const std::vector<std::string_view> choices = items_of(known->choices);
+    for (const std::string_view item : known->kind == Kind::policies ? items_of(value) : std::vector{value})
+        if (std::ranges::find(choices, item) == choices.end())
+            return make_error(Code::invalid, "{} must be one of {}, not {}", name, known->choices, value);
+    return {};
+}
+
+TimestampRules timestamp_rules(const TopicInfo& topic) {
+    const std::string_view both = value_of(topic, "message.timestamp.difference.max.ms", NO_LIMIT);
+    const auto limit_ms = [&](std::string_view name) {
+        const int64_t out = parse_int(value_of(topic, name, both)).value_or(-1);
+        return out < 0 ? INT64_MAX : out;
+    };
+    return {.uses_append_time = value_of(topic, "message.timestamp.type", "") == "LogAppendTime",
+            .before_ms_max = limit_ms("message.timestamp.before.max.ms"),
+            .after_ms_max = limit_ms("message.timestamp.after.max.ms")};
 }
 
 std::vector<TopicSetting> settings_of(const TopicInfo& topic, const KafkaConfig& config) {
-    std::vector<TopicSetting> out = {{std::string(CLEANUP), "delete", true},
-                                     {std::string(RETENTION), std::to_string(config.retention_ms), true},
-                                     {std::string(BATCH_BYTES), std::to_string(config.record_bytes_max), true}};
+    std::vector<TopicSetting> out;
+    for (const Definition& known : DEFINITIONS) {
+        if (!known.is_listed) continue;
+        out.push_back({std::string(known.name), std::string(known.fallback), true});
+        if (known.name == RETENTION) out.back().value = std::to_string(config.retention_ms);
+        if (known.name == BATCH_BYTES) out.back().value = std::to_string(config.record_bytes_max);
+    }
     for (const auto& [name, value] : topic.settings) {
         const auto known = std::find_if(out.begin(), out.end(), [&, &n = name](const auto& s) { return s.name == n; });
         if (known == out.end())
@@ -98,6 +167,20 @@ int64_t keep_compacted_ms(const TopicInfo& topic, const KafkaConfig& config) {
     if (value_of(topic, CLEANUP, "delete").find("delete") == std::string_view::npos) return INT64_MAX;
     const int64_t out = parse_int(value_of(topic, RETENTION, "")).value_or(config.retention_ms);
     return out < 0 ? INT64_MAX : out;
+}
+
+uint64_t keep_bytes(const TopicInfo& topic) {
+    if (value_of(topic, CLEANUP, "delete").find("delete") == std::string_view::npos) return UINT64_MAX;
+    const int64_t out = parse_int(value_of(topic, RETENTION_BYTES, "")).value_or(-1);
+    return out < 0 ? UINT64_MAX : static_cast<uint64_t>(out);
+}
+
+int64_t compaction_lag_ms_min(const TopicInfo& topic) {
+    return std::max<int64_t>(0, parse_int(value_of(topic, LAG_MIN, "")).value_or(0));
+}
+
+int64_t compaction_lag_ms_max(const TopicInfo& topic) {
+    return std::max<int64_t>(1, parse_int(value_of(topic, LAG_MAX, "")).value_or(INT64_MAX));
 }
 
 int64_t keep_deleted_ms(const TopicInfo& topic) {

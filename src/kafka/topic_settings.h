@@ -24,12 +24,25 @@ struct TopicSetting {
 /// `invalid` names what is wrong.
 [[nodiscard]] Status check_setting(std::string_view name, std::string_view value);
 
+/// message.timestamp.*
+struct TimestampRules {
+    bool uses_append_time = false;
+    int64_t before_ms_max = INT64_MAX;
+    int64_t after_ms_max = INT64_MAX;
+};
+[[nodiscard]] TimestampRules timestamp_rules(const TopicInfo& topic);
+
 /// How long its records are kept; INT64_MAX: for ever.
 [[nodiscard]] int64_t keep_ms(const TopicInfo& topic, const KafkaConfig& config);
 /// It is compacted or has its own retention.ms, so `kafka.retention_bytes` must not delete its records.
 [[nodiscard]] bool is_protected(const TopicInfo& topic);
 /// Once compacted, records older than this go; INT64_MAX: they stay.
 [[nodiscard]] int64_t keep_compacted_ms(const TopicInfo& topic, const KafkaConfig& config);
+/// retention.bytes, of each partition; UINT64_MAX: no limit.
+[[nodiscard]] uint64_t keep_bytes(const TopicInfo& topic);
+/// min.compaction.lag.ms and max.compaction.lag.ms.
+[[nodiscard]] int64_t compaction_lag_ms_min(const TopicInfo& topic);
+[[nodiscard]] int64_t compaction_lag_ms_max(const TopicInfo& topic);
 /// How long a compacted topic says that a key is gone.
 [[nodiscard]] int64_t keep_deleted_ms(const TopicInfo& topic);
 /// It is compacted when so much of it is new.

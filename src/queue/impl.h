@@ -72,6 +72,12 @@ struct PartitionState {
     uint64_t released_below = 0;
     bool blocks_eviction = false;  // as of the last housekeeping
     std::vector<std::shared_ptr<ConsumerState>> consumers;
+    std::vector<Watch*> watches;
+
+    void wake_watches() const {
+        for (Watch* const watch : watches)
+            watch->wake();
+    }
 };
 
 /// Belfry's own topics that only clusters use; after the built-in ones, opened by name.
@@ -84,6 +90,7 @@ struct TopicState {
     std::string name;
     std::optional<int64_t> keep_ms;  // other than the queue's
     Eviction eviction = Eviction::allowed;
+    bool expires_by_time = true;
     bool own = false;              // Belfry's, not a user's
     std::vector<uint32_t> places;  // of its partitions
     uint32_t next = 0;             // partition of the next record without a key
@@ -97,7 +104,8 @@ struct Queue::Impl {
     std::shared_ptr<journal::Log> log;  // null when closed; readers hold their own
     journal::SharedLog* const shared;   // the same, when several nodes have it; else null
     std::thread writer;
-    Gather gather;  // the writer's own
+    Gather gather;             // the writer's own
+    std::mutex reclaim_mutex;  // held during a step of `reclaim`
 
     mutable std::mutex mutex;               // guards all below
     std::condition_variable work;           // for the writer
@@ -187,6 +195,12 @@ struct Queue::Impl {
     void commit_group(Ticket::Group& group);
     void wake_consumers();  // all of them, under the lock
     void fail_pending(Ticket::Group& group, const Error& error);
+
+    // reclaim.cpp
+    /// By the log's partition ID: the first offset that a consumer or a retention needs.
+    [[nodiscard]] Result<std::vector<uint64_t>> live_offsets(const journal::Log& from) const;
+    /// The index below which parts may be archived.
+    [[nodiscard]] uint64_t archivable_below(const std::vector<journal::LogPart>& parts, bool asks_to_save);
 
     // retention.cpp, on the writer's thread
     void housekeep();

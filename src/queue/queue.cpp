@@ -330,7 +330,7 @@ Status Queue::Impl::check_global(uint64_t more_bytes, Admission admission) const
                           "the WAL holds {} bytes that stores have not flushed yet (queue.log_bytes_max {})",
                           log_used_bytes, config.log_bytes_max);
     }
-    if (admission == Admission::producer && log_used_bytes > config.topic_bytes_max) {
+    if (admission == Admission::producer && rejects_producers) {
         refused_topic_size.add();
         return make_error(Code::try_again,
                           "topics hold {} bytes and their oldest records are still within retention.ms: raise "
@@ -564,6 +564,7 @@ void Queue::Impl::commit_group(Ticket::Group& group) {
             partition.live_bytes += record->payload.size();
             for (const auto& consumer : partition.consumers)
                 consumer->arrived.notify_one();
+            partition.wake_watches();
             ring.push(place, std::move(record));
         }
         appended_records += records.size();

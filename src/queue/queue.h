@@ -6,9 +6,11 @@
 #include "queue/topic.h"
 
 #include <atomic>
+#include <condition_variable>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -35,6 +37,7 @@ struct QueueConfig {
     uint64_t disk_reserve_bytes = 64ULL << 20;      // free; appends are refused below this whatever the ratio
     uint64_t trim_bytes = 1ULL << 20;               // an open segment that nobody needs is dropped above this size
     int64_t housekeeping_ms = 1'000;
+    int64_t catch_up_ms = 0;  // newer segments, up to retention_bytes, are not archived: lagging replicas read them
 };
 
 /// A record as consumers see it. `decoded` is what the producer built anyway (see `Append`); null after a replay.
@@ -158,6 +161,27 @@ class Consumer {
     std::shared_ptr<ConsumerState> state_;
 };
 
+/// Waits for new records in some partitions, of one queue or several, which outlive it. One thread.
+class Watch {
+  public:
+    Watch() = default;
+    ~Watch();
+    Watch(const Watch&) = delete;
+    Watch& operator=(const Watch&) = delete;
+
+    void add(Queue& queue, uint32_t topic, uint32_t partition);
+    /// True if a partition has changed since it was added, or since the last call.
+    [[nodiscard]] bool wait(int64_t timeout_ms);
+    /// Any thread.
+    void wake();
+
+  private:
+    std::vector<std::pair<Queue*, uint32_t>> places_;
+    std::mutex mutex_;  // guards woken_
+    std::condition_variable changed_;
+    bool woken_ = false;
+};
+
 struct ConsumerStatus {
     std::string name;
     std::string topic;
@@ -240,6 +264,16 @@ class Queue {
 
     /// Records of a user's topic are kept so long from now on; 0: no longer than a consumer needs them.
     void keep_topic(uint32_t topic, int64_t keep_ms, Eviction eviction = Eviction::allowed);
+    /// The owner applies that time through `release_below`, so `reclaim` need not. Until the next `keep_topic`.
+    void expires_by_release(uint32_t topic);
+    /// Where the partition starts after retention. `trim.partition` is ignored.
+    [[nodiscard]] Result<journal::TrimPoint> trim_point(uint32_t topic, uint32_t partition, journal::Trim trim) const;
+    /// One step of garbage collection, on the caller's thread. True: there may be more to do.
+    [[nodiscard]] Result<bool> reclaim();
+    /// No file is reclaimed while the result is held.
+    [[nodiscard]] std::unique_lock<std::mutex> pause_reclaim();
+    /// Wakes the partition's watches, for a change other than a commit.
+    void wake_watches(uint32_t topic, uint32_t partition) const;
     /// Retention no longer covers the records below `offset`: they were deleted, or are stored elsewhere.
     void release_below(uint32_t topic, uint32_t partition, uint64_t offset);
     /// The partition has protected records in segments that `topic_retention_bytes` would otherwise delete.
@@ -249,7 +283,8 @@ class Queue {
     [[nodiscard]] Result<std::vector<RecordPtr>> read(uint32_t topic,
                                                       uint32_t partition,
                                                       uint64_t offset,
-                                                      uint64_t limit_bytes) const;
+                                                      uint64_t limit_bytes,
+                                                      uint32_t head_bytes = UINT32_MAX) const;
     /// Runs `copy` while nothing is written and the last part of the log is empty.
     [[nodiscard]] Status copy_log(const std::function<Status()>& copy);
     /// Waits up to `timeout_ms` for something to be written after the state that `seen` stands for; gives the new one.
@@ -274,6 +309,7 @@ class Queue {
 
   private:
     friend class Consumer;
+    friend class Watch;
     struct Impl;
     explicit Queue(std::unique_ptr<Impl> impl);
     std::unique_ptr<Impl> impl_;

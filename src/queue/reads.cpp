@@ -21,10 +21,8 @@ std::vector<RecordPtr> records_of(const journal::LogSlice& slice, uint32_t topic
     return out;
 }
 
-Result<std::vector<RecordPtr>> Queue::read(uint32_t topic,
-                                           uint32_t partition,
-                                           uint64_t offset,
-                                           uint64_t limit_bytes) const {
+Result<std::vector<RecordPtr>> Queue::read(
+    uint32_t topic, uint32_t partition, uint64_t offset, uint64_t limit_bytes, uint32_t head_bytes) const {
     const Impl& m = *impl_;
     std::vector<RecordPtr> out;
     std::unique_lock lock(m.mutex);
@@ -36,7 +34,8 @@ Result<std::vector<RecordPtr>> Queue::read(uint32_t topic,
     const journal::PartitionId id = found->id;
     lock.unlock();
     while (true) {
-        const auto slice = TRY(log->read({.partition = id, .offset = offset, .limit_bytes = limit_bytes}));
+        const auto slice =
+            TRY(log->read({.partition = id, .offset = offset, .limit_bytes = limit_bytes, .head_bytes = head_bytes}));
         if (!slice.blocks.empty() || slice.next_offset <= offset) return records_of(slice, topic, partition);
         offset = slice.next_offset;  // past corrupt blocks: an empty result means that no record follows
     }
@@ -64,6 +63,43 @@ void Queue::keep_topic(uint32_t topic, int64_t keep_ms, Eviction eviction) {
     if (topic >= impl_->topics.size()) return;
     impl_->topics[topic].keep_ms = keep_ms;
     impl_->topics[topic].eviction = eviction;
+    impl_->topics[topic].expires_by_time = true;
+}
+
+void Queue::expires_by_release(uint32_t topic) {
+    const std::lock_guard lock(impl_->mutex);
+    if (topic < impl_->topics.size()) impl_->topics[topic].expires_by_time = false;
+}
+
+void Queue::wake_watches(uint32_t topic, uint32_t partition) const {
+    const std::lock_guard lock(impl_->mutex);
+    if (const PartitionState* const found = impl_->find(topic, partition)) found->wake_watches();
+}
+
+void Watch::add(Queue& queue, uint32_t topic, uint32_t partition) {
+    Queue::Impl& m = *queue.impl_;
+    const std::lock_guard lock(m.mutex);
+    if (m.find(topic, partition) == nullptr) return;
+    places_.emplace_back(&queue, m.topics[topic].places[partition]);
+    m.partitions[places_.back().second].watches.push_back(this);
+}
+
+Watch::~Watch() {
+    for (const auto& [queue, place] : places_) {
+        const std::lock_guard lock(queue->impl_->mutex);
+        std::erase(queue->impl_->partitions[place].watches, this);
+    }
+}
+
+bool Watch::wait(int64_t timeout_ms) {
+    std::unique_lock lock(mutex_);
+    changed_.wait_for(lock, std::chrono::milliseconds(timeout_ms), [&] { return woken_; });
+    return std::exchange(woken_, false);
+}
+
+void Watch::wake() {
+    const std::lock_guard lock(mutex_);
+    if (!std::exchange(woken_, true)) changed_.notify_one();
 }
 
 void Queue::release_below(uint32_t topic, uint32_t partition, uint64_t offset) {

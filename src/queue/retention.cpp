@@ -57,6 +57,7 @@ void Queue::Impl::measure_log() {
 }
 
 bool Queue::Impl::is_kept(const LogPart& part, uint64_t newer_bytes, Cheap cheap) const {
+    if (part.archived) return false;
     const int64_t now_ms = clock.settled_ms();
     const bool low = disk_guard != DiskGuard::ok;
     for (const auto& [id, end] : part.end_offsets) {

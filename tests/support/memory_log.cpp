@@ -112,6 +112,28 @@ Result<LogSlice> MemoryLog::read(const ReadFrom& from) const {
     return out;
 }
 
+Result<TrimPoint> MemoryLog::trim_point(const Trim& trim) const {
+    const LogSlice all = TRY(read({.partition = trim.partition, .offset = trim.from, .limit_bytes = UINT64_MAX}));
+    TrimPoint out{.offset = trim.from, .time_ms = std::nullopt};
+    for (const LogBlock& block : all.blocks)
+        out.kept_bytes += block.body.size();
+    for (const LogBlock& block : all.blocks) {
+        if (out.drop(trim, block.offset + block.record_count, block.time_ms, block.body.size())) continue;
+        out.time_ms = block.time_ms;
+        break;
+    }
+    return out;
+}
+
+std::vector<uint64_t> MemoryLog::live_bytes(std::span<const uint64_t> live_from) const {
+    const std::lock_guard lock(disk_->mutex);
+    std::vector<uint64_t> out(disk_->table.size());
+    for (const Disk::Block& b : disk_->blocks)
+        if (b.partition >= live_from.size() || b.offset + b.record_count > live_from[b.partition])
+            out[b.partition] += BLOCK_BYTES + b.body->size();
+    return out;
+}
+
 uint64_t MemoryLog::tail() const {
     const std::lock_guard lock(disk_->mutex);
     return disk_->tail();

@@ -50,6 +50,10 @@ class MemoryLog final : public journal::Log {
     Status end_part() override;
     Status forget_below(uint64_t index) override;
     journal::LogSize size() const override;
+    Result<journal::TrimPoint> trim_point(const journal::Trim& trim) const override;
+    std::vector<uint64_t> live_bytes(std::span<const uint64_t> live_from) const override;
+    /// It has no archives: space is freed only by `forget_below`.
+    Result<journal::Reclaimed> reclaim(const journal::Reclaim&) override { return journal::Reclaimed::nothing; }
     Status tick() override { return {}; }
     std::optional<int64_t> next_tick_ms() const override { return std::nullopt; }
     bool failed() const override { return false; }

@@ -2,6 +2,7 @@
 
 #include "app/cluster/cluster_start.h"
 #include "app/cluster/shared_log.h"
+#include "base/log.h"
 #include "base/number.h"
 #include "journal/link_log.h"
 #include "journal/segment_log.h"
@@ -11,6 +12,8 @@ namespace belfry::app {
 namespace {
 
 constexpr int64_t MEMBERS_MS = 500;
+constexpr int64_t RECLAIM_MS = 2'000;
+constexpr int64_t CATCH_UP_MS = 3'600'000;  // a node that was away for longer may need a snapshot
 
 /// Where producers are rejected. The headroom gives eviction and relocation time to work.
 uint64_t topic_bytes_max(const config::Config& config) {
@@ -28,6 +31,7 @@ Status TopicLogComponent::open() {
     queue.topic_retention_bytes = config.kafka.retention_bytes;
     queue.topic_bytes_max = topic_bytes_max(config);
     queue.log_bytes_max = UINT64_MAX;  // metadata and alarm transitions are accepted when producers are not
+    if (shared_.cluster != nullptr) queue.catch_up_ms = CATCH_UP_MS;
     std::unique_ptr<journal::Log> log;
     if (shared_.cluster != nullptr)
         log = TRY(open_shared_topics(shared_).context("open topics"));
@@ -46,10 +50,17 @@ Status TopicLogComponent::listen() {
 
 void TopicLogComponent::start() {
     if (members_) work_.emplace("topic-members", MEMBERS_MS, [this] { members_->tick(); });
+    reclaimer_.emplace("topic-reclaim", RECLAIM_MS, [this] {
+        Result<bool> more = true;
+        while (more.ok() && *more && !stopping_)
+            more = queue_->reclaim();
+        if (!more.ok()) log_warn("queue", "could not reclaim topic space; retrying", {{"error", more.error().message}});
+    });
 }
 
 Status TopicLogComponent::copy_to(const SnapshotRequest& request) {
     const std::string to = request.directory + "/topics";
+    const auto paused = queue_->pause_reclaim();
     if (shared_.cluster != nullptr) {
         cluster::RaftLog& log = *shared_.cluster->parts->topics;
         const auto all = log.keep_from(0);  // what is compacted after the links were made is in the log still
@@ -90,6 +101,8 @@ void TopicLogComponent::add_status(api::StatusFacts& out) const {
 }
 
 void TopicLogComponent::stop() {
+    stopping_ = true;
+    reclaimer_.reset();
     work_.reset();
     if (queue_) queue_->close();
 }

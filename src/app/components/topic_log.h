@@ -30,6 +30,8 @@ class TopicLogComponent final : public Component {
     std::unique_ptr<queue::Queue> queue_;
     std::optional<TopicMembers> members_;  // in a cluster
     std::optional<Periodic> work_;
+    std::atomic<bool> stopping_{false};
+    std::optional<Periodic> reclaimer_;
 };
 
 }  // namespace belfry::app

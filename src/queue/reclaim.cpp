@@ -1,0 +1,105 @@
+// Retention within a partition, and garbage collection of the space that it frees.
+#include "queue/impl.h"
+
+namespace belfry::queue {
+
+namespace {
+constexpr uint64_t SLACK_FACTOR = 8;  // x trim_bytes
+}
+
+Result<journal::TrimPoint> Queue::trim_point(uint32_t topic, uint32_t partition, journal::Trim trim) const {
+    std::unique_lock lock(impl_->mutex);
+    const PartitionState* const found = impl_->find(topic, partition);
+    const std::shared_ptr<const journal::Log> log = impl_->log;
+    if (found == nullptr || !log) return make_error(Code::unavailable, "partition {} is not open", partition);
+    trim.partition = found->id;
+    lock.unlock();
+    return log->trim_point(trim);
+}
+
+std::unique_lock<std::mutex> Queue::pause_reclaim() {
+    return std::unique_lock(impl_->reclaim_mutex);
+}
+
+Result<std::vector<uint64_t>> Queue::Impl::live_offsets(const journal::Log& from) const {
+    std::vector<uint64_t> out{UINT64_MAX};                  // the log's own blocks
+    std::vector<std::pair<journal::Trim, uint64_t>> timed;  // with the offset that consumers need
+    const int64_t now_ms = clock.settled_ms();
+    std::unique_lock lock(mutex);
+    for (const PartitionState& partition : partitions) {
+        if (partition.id >= out.size()) out.resize(partition.id + 1);
+        if (partition.topic >= topics.size() || is_own(partition)) continue;
+        uint64_t needed = partition.end;
+        for (const auto& consumer : partition.consumers)
+            needed = std::min(needed, consumer->stored);
+        const int64_t keep_ms = topics[partition.topic].keep_ms.value_or(config.topic_retention_ms);
+        out[partition.id] = keep_ms == 0 ? needed : std::min(needed, partition.released_below);
+        // The broker expires its topics by `release_below`. Others expire here.
+        if (keep_ms != INT64_MAX && out[partition.id] < needed && topics[partition.topic].expires_by_time)
+            timed.push_back(
+                {{.partition = partition.id, .from = out[partition.id], .oldest_ms = now_ms - keep_ms}, needed});
+    }
+    lock.unlock();
+    for (const auto& [trim, needed] : timed)
+        out[trim.partition] = std::min(needed, TRY(from.trim_point(trim)).offset);
+    return out;
+}
+
+uint64_t Queue::Impl::archivable_below(const std::vector<journal::LogPart>& parts, bool asks_to_save) {
+    const int64_t now_ms = clock.settled_ms();
+    const std::lock_guard lock(mutex);
+    // The size limit evicts only from segments, so what it may soon need stays there.
+    const bool nears_limit = log_used_bytes > config.topic_retention_bytes / 2;
+    uint64_t newer_bytes = 0;
+    for (const journal::LogPart& part : parts)
+        newer_bytes += part.used_bytes;
+    uint64_t below = 0;
+    for (const journal::LogPart& part : parts) {
+        bool stays = !part.archived && disk_guard == DiskGuard::ok && config.catch_up_ms > 0 &&
+                     newer_bytes <= config.retention_bytes && part.newest_ms > now_ms - config.catch_up_ms;
+        for (const auto& [id, end] : part.end_offsets) {
+            const auto at = places.find(id);
+            if (part.archived || at == places.end() || at->second == groups_place) continue;
+            const PartitionState& partition = partitions[at->second];
+            stays = stays || (nears_limit && topics[partition.topic].eviction == Eviction::allowed &&
+                              is_retained(partition, part, end, now_ms));
+            for (const auto& consumer : partition.consumers) {
+                if (consumer->options.policy != ConsumerPolicy::must || consumer->stored >= end) continue;
+                stays = true;
+                if (asks_to_save && consumer->options.saves_cheaply && &part != &parts.back())
+                    consumer->flush_wanted = true;
+            }
+        }
+        if (stays) break;
+        below = part.end_index;
+        newer_bytes -= part.used_bytes;
+    }
+    return below;
+}
+
+Result<bool> Queue::reclaim() {
+    Impl& m = *impl_;
+    const auto one_at_a_time = pause_reclaim();
+    std::unique_lock lock(m.mutex);
+    const std::shared_ptr<journal::Log> log = m.log;
+    if (!log || !m.retention_on) return false;
+    journal::Reclaim plan{
+        .live_from = {}, .slack_bytes = SLACK_FACTOR * m.config.trim_bytes, .urgent = m.disk_guard != DiskGuard::ok};
+    lock.unlock();
+    plan.live_from = TRY(m.live_offsets(*log));
+    uint64_t live_bytes = 0;
+    for (const uint64_t bytes : log->live_bytes(plan.live_from))
+        live_bytes += bytes;
+    plan.below_index = m.archivable_below(log->parts(), log->size().used_bytes > live_bytes + plan.slack_bytes);
+    const journal::Reclaimed done = TRY(log->reclaim(plan));
+    if (done == journal::Reclaimed::nothing) return false;
+    Status ended;
+    m.on_writer([&] {
+        if (done == journal::Reclaimed::needs_part) ended = m.log->end_part();
+        m.housekeep();
+    });
+    TRY(Status(ended));
+    return done == journal::Reclaimed::some;
+}
+
+}  // namespace belfry::queue

@@ -1,0 +1,161 @@
+#include "base/log.h"
+#include "journal/segment_log.h"
+#include "journal/stats.h"
+#include "kafka/record_reader.h"
+#include "support/faulty_file.h"
+#include "support/kafka_broker.h"
+
+#include <doctest/doctest.h>
+
+#include <random>
+
+using namespace belfry;
+using namespace belfry::kafka;
+
+namespace {
+
+constexpr uint64_t SEGMENT_BYTES = 64 << 10;
+
+struct DiskBroker {
+    tests::FaultyFileSystem files;
+    ManualClock clock{1'700'000'000'000};
+    std::unique_ptr<queue::Queue> queue;
+    std::unique_ptr<Broker> broker;
+
+    explicit DiskBroker(uint64_t seed) : files(seed) { start(); }
+    void start() {
+        const journal::JournalConfig config{
+            .directory = "/log", .segment_bytes = SEGMENT_BYTES, .spare_segments_max = 0};
+        queue = queue::Queue::open(journal::SegmentLog::open(files, clock, config, [](const Error&) {}).value(), clock,
+                                   {.own_topics = false, .disk_reserve_bytes = 0, .trim_bytes = 1 << 10})
+                    .value();
+        broker = Broker::open(*queue, clock, {}).value();
+        queue->start_retention();
+    }
+    void cut_power() {
+        queue->close();
+        broker.reset();
+        queue.reset();
+        files.power_cut();
+        start();
+    }
+    void make(const std::string& name, const char* setting, const char* value) const {
+        REQUIRE(broker->make_topic({.tenant = "default", .name = name, .settings = {{setting, value}}}).ok());
+    }
+    [[nodiscard]] Partition& partition(const std::string& name) const {
+        return *broker->find("default", name)->partitions[0];
+    }
+    void put(const std::string& name, const std::string& value) const {
+        const std::string batch = make_batch({{.key = std::nullopt, .value = value, .headers = {}}});
+        Sent sent = partition(name).append(batch, read_batch_header(batch), clock.now_ms());
+        sent.wait();
+        REQUIRE(sent.fault == Fault::none);
+    }
+    [[nodiscard]] std::vector<std::string> read(const std::string& name) const {
+        std::vector<std::string> out;
+        CHECK(read_records(partition(name), {}, [&](const BatchRecord& record) {
+                  out.emplace_back(*record.value);
+                  return true;
+              }).ok());
+        return out;
+    }
+    void maintain() const {
+        for (int round = 0; round < 2; ++round) {  // the first asks for a checkpoint
+            broker->tick();
+            for (Result<bool> more = true; more.ok() && *more;)
+                more = queue->reclaim();
+        }
+    }
+};
+
+}  // namespace
+
+TEST_CASE("retention: a busy topic's space is reclaimed around a permanent one, through power cuts") {
+    set_log_level(LogLevel::error);
+    for (uint64_t seed = 1; seed <= 3; ++seed) {
+        CAPTURE(seed);
+        std::mt19937_64 random(seed);
+        DiskBroker b(seed);
+        b.make("kept", "retention.ms", "-1");
+        b.make("busy", "retention.ms", "1500");
+        std::vector<std::string> kept;
+        for (int step = 0; step < 60; ++step) {
+            CAPTURE(step);
+            b.put("kept", kept.emplace_back(fmt::format("{}{}", step, std::string(random() % 1000, 'k'))));
+            for (int i = 0; i < 5; ++i)
+                b.put("busy", std::string(5000, 'b'));
+            b.clock.advance_ms(1000);
+            if (random() % 3 == 0) {
+                b.files.die_after_operations(random() % 20);
+                b.maintain();
+                b.cut_power();
+            }
+            b.maintain();
+            REQUIRE(b.read("kept") == kept);
+            REQUIRE(b.read("busy").size() == 5);
+            const uint64_t live_bytes = 5 * 5200 + kept.size() * 1200;
+            CHECK(b.queue->snapshot().log_used_bytes < live_bytes * 3 / 2 + 2 * SEGMENT_BYTES);
+        }
+        CHECK(b.queue->snapshot().quarantined.empty());
+    }
+    set_log_level(LogLevel::info);
+}
+
+TEST_CASE("retention: retention.bytes keeps the newest batches of a partition, also after a crash") {
+    DiskBroker b(1);
+    b.make("a", "retention.bytes", "3000");
+    for (int i = 0; i < 300; ++i)
+        b.put("a", std::string(1000, 'x'));
+    b.maintain();
+    CHECK(b.partition("a").begin() == 297);
+    b.cut_power();
+    CHECK(b.partition("a").begin() == 297);
+    CHECK(b.read("a").size() == 3);
+}
+
+TEST_CASE("a read of one of 1,000 interleaved partitions touches only its own bytes") {
+    tests::FaultyFileSystem files(1);
+    ManualClock clock(1000);
+    const auto log = journal::SegmentLog::open(files, clock, {.directory = "/log", .segment_bytes = 1 << 20}).value();
+    std::vector<std::string> names;
+    for (int i = 0; i < 1000; ++i)
+        names.push_back(std::to_string(i));
+    const std::string body(200, 'x');
+    std::vector<journal::LogEntry> entries;
+    const std::vector<journal::PartitionId> ids = log->open_partitions(names).value();
+    for (const journal::PartitionId id : ids)
+        entries.push_back({.partition = id, .body = body});
+    for (int i = 0; i < 8; ++i)
+        REQUIRE(log->commit(log->append(entries).value().back().index).ok());
+    const uint64_t before = journal::bytes_read.value();
+    CHECK(log->read({.partition = 500}).value().blocks.size() == 8);
+    CHECK(journal::bytes_read.value() - before <= 2 * 8 * body.size());
+}
+
+TEST_CASE("a commit wakes only the watches of its partition") {
+    tests::KafkaBroker b;
+    queue::Watch busy;
+    queue::Watch quiet;
+    b.topic("busy")->partitions[0]->add_to(busy);
+    b.topic("quiet")->partitions[0]->add_to(quiet);
+    b.fill("busy", 1);
+    CHECK(busy.wait(0));
+    CHECK_FALSE(busy.wait(0));
+    CHECK_FALSE(quiet.wait(0));
+}
+
+TEST_CASE("topic settings: values are checked, and timestamp rules apply") {
+    CHECK(check_setting("cleanup.policy", "compact, delete").ok());
+    CHECK_FALSE(check_setting("cleanup.policy", "").ok());
+    CHECK_FALSE(check_setting("min.insync.replicas", "0").ok());
+    CHECK_FALSE(check_setting("remote.storage.enable", "true").ok());
+    for (const TopicSetting& setting : settings_of({}, {}))
+        CHECK(check_setting(setting.name, setting.value).ok());
+    DiskBroker b(1);
+    b.make("stamped", "message.timestamp.type", "LogAppendTime");
+    b.put("stamped", "x");
+    CHECK(find_time(b.partition("stamped"), 0, false).value().time_ms == b.clock.now_ms());
+    b.make("recent", "message.timestamp.before.max.ms", "1000");
+    CHECK(static_cast<int>(tests::send(b.partition("recent"), tests::batch_of(-1, -1, -1, 1, 5)).first) == 32);
+    CHECK(tests::send(b.partition("recent"), tests::batch_of(-1, -1, -1, 1, b.clock.now_ms())) == tests::at(0));
+}
