@@ -186,8 +186,22 @@ void FlagTree::add_queue() {
     consume->add_flag("-f,--follow", line.follow, "Follow new records until Ctrl+C");
     consume->add_option("--from", line.from, "Start with the oldest or newest (default) records of each partition")
         ->check(CLI::IsMember({"oldest", "newest"}));
-    consume->add_option("--limit", line.limit, "Maximum number of initial records per partition; default: 100")
-        ->check(CLI::Range(1, 10'000));
+    const auto add_limit = [&](CLI::App* sub, const char* help) {
+        sub->add_option("--limit", line.limit, help)->check(CLI::Range(1, 10'000))->each([this](const std::string&) {
+            line.has_limit = true;
+        });
+    };
+    add_limit(consume, "Maximum number of initial records per partition; default: 100, or all with --from oldest");
+    CLI::App* search = of_topic("search", Command::queue_consume, "Print the records that contain a text");
+    search->add_option("TEXT", line.expression, "Text to find in keys, values and headers; case-sensitive")->required();
+    add_limit(search, "Maximum number of records per partition; default: all");
+    CLI::App* reset = command(*queue, "reset", Command::queue_reset, "Reset a consumer group's offsets in a topic");
+    reset->add_option("GROUP", line.group, "Consumer group")->required();
+    reset->add_option("TOPIC", line.topic, "Topic name")->required();
+    reset->add_option("--to", line.to, "oldest, newest, an offset, or a time such as now-1h")->required();
+    reset->add_option("--partition", line.partition, "Reset only this partition")->check(CLI::Range(0, 10'000));
+    reset->add_flag("--dry-run", line.dry_run, "Show the new offsets without committing them");
+    add_client_flags(reset);
     CLI::App* groups = command(*queue, "groups", Command::queue_groups, "List consumer groups and their lag");
     add_client_flags(groups);
     CLI::App* lag = queue->add_subcommand("lag", "Show consumer lag by partition");

@@ -42,6 +42,7 @@ enum class Command {
     queue_produce,
     queue_consume,
     queue_groups,
+    queue_reset,
     backup,
     restore,
     cluster_status,
@@ -113,12 +114,15 @@ struct CommandLine {
     std::string reason;
     std::string method;
 
-    // queue (consume: `limit`, `follow`)
+    // queue (consume: `limit`, `follow`; search: `expression`; reset: `to`, `dry_run`)
     std::string topic;
     uint32_t partitions = 1;
     std::string record_key;
     std::string from = "newest";
-    bool lag = false;  // groups: by partition
+    bool lag = false;        // groups: by partition
+    bool has_limit = false;  // consume, search: --limit was given
+    std::string group;
+    int32_t partition = -1;  // reset: -1 is all
 
     std::string shell;  // completion
 };

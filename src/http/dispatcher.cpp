@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "http/authenticator.h"
 #include "http/content_encoding.h"
+#include "http/deferred.h"
 #include "http/form.h"
 #include "http/grpc.h"
 #include "http/job.h"
@@ -75,6 +76,7 @@ bool is_tenant_name(std::string_view text) {
 
 Response Dispatcher::answer(Job& job) const {
     if (job.upload && job.upload->body) return take_part(job);
+    if (job.deferred) return resume(job);
     Request request;
     request.method = job.head.method;
     request.path = job.head.path;
@@ -95,7 +97,7 @@ Response Dispatcher::finish(const Job& job,
                             const Request& request,
                             Response response,
                             const std::string& route_label) const {
-    if (job.upload && job.upload->goes_on) return response;  // nobody sees it
+    if (job.deferred || (job.upload && job.upload->goes_on)) return response;  // nobody sees it
     if (response.status >= 400) {
         const auto* reword = parts_.router.rewording(job.entrance->path_prefix + request.path);
         if (reword == nullptr) reword = parts_.router.rewording(request.path);
@@ -157,7 +159,40 @@ Response Dispatcher::run(Job& job, Request& request, std::string* route_label) c
     }
     if (match.route->options.long_body) return begin_long_body(job, request, *match.route);
     if (auto refused = take_body(job, request, match.route->options)) return *std::move(refused);
-    return match.route->handler(request);
+    return attempt(job, request, *match.route, parts_.clock.monotonic_ms());
+}
+
+Response Dispatcher::attempt(Job& job, Request& request, const Route& route, int64_t first_attempt_ms) const {
+    Response response = route.handler(request);
+    if (const auto* offer = response.more.target<SocketOffer>())
+        offer->socket->set_access_check(
+            [this, request, access = route.access] { return is_still_allowed(request, access); });
+    const std::optional<Deferral> deferral = take_deferral(response, request);
+    if (deferral && !job.last_attempt && parts_.clock.monotonic_ms() - first_attempt_ms < deferral->timeout_ms)
+        job.deferred = std::make_shared<DeferredRequest>(
+            DeferredRequest{std::move(request), &route, first_attempt_ms, deferral->retry_ms});
+    return response;
+}
+
+Response Dispatcher::resume(Job& job) const {
+    const std::shared_ptr<DeferredRequest> deferred = std::move(job.deferred);
+    Request& request = deferred->request;
+    const Route& route = *deferred->route;
+    Response response;
+    if (job.disconnected && job.disconnected->load(std::memory_order_relaxed))
+        response = error_response(503, "unavailable", "the client closed the connection while its request was waiting");
+    else if (!is_still_allowed(request, route.access))
+        response = needs_login("the credential was revoked while the request was waiting");
+    else
+        response = attempt(job, request, route, deferred->first_attempt_ms);
+    return finish(job, request, std::move(response), route.pattern);
+}
+
+bool Dispatcher::is_still_allowed(Request request, Access access) const {
+    const std::string tenant = request.identity.tenant;
+    // An identity service that is unavailable has not revoked anything.
+    if (const auto refused = identify(request)) return refused->status == 503;
+    return request.identity.tenant == tenant && authorise(access, request.identity, parts_.policy) == Verdict::allowed;
 }
 
 Response Dispatcher::begin_long_body(Job& job, Request& request, const Route& route) const {

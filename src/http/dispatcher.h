@@ -30,6 +30,11 @@ class Dispatcher {
 
   private:
     [[nodiscard]] Response run(Job& job, Request& request, std::string* route_label) const;
+    /// Calls the handler. If it defers the request, that moves into `job`, and the response is to be discarded.
+    [[nodiscard]] Response attempt(Job& job, Request& request, const Route& route, int64_t first_attempt_ms) const;
+    [[nodiscard]] Response resume(Job& job) const;
+    /// Does the credential of an earlier request still grant that access, to the same tenant?
+    [[nodiscard]] bool is_still_allowed(Request request, Access access) const;
     [[nodiscard]] bool too_late(const Job& job, const Request& request) const;
     /// What every answer gets on its way out.
     [[nodiscard]] Response finish(const Job& job,

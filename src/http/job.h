@@ -20,7 +20,8 @@ struct Entrance {
     bool for_proxies = false;  // nobody who comes by it counts as a program of this machine
 };
 
-struct Upload;  // long_body.h
+struct Upload;           // long_body.h
+struct DeferredRequest;  // deferred.h
 
 /// A request with its whole body, or a part of a long one, ready for a worker.
 struct Job {
@@ -39,6 +40,8 @@ struct Job {
     bool chunked = true;                        // of such an answer
     std::weak_ptr<net::Connection> connection;  // where the reply goes; locked on the loop only
     int32_t stream = 0;                         // of HTTP/2; 0 in HTTP/1
+    std::shared_ptr<DeferredRequest> deferred;  // set: no response yet, the handler is to be called again
+    bool last_attempt = false;                  // it may not be deferred again
 };
 
 /// What a worker hands back.

@@ -1,6 +1,7 @@
 #include "http/server.h"
 
 #include "base/log.h"
+#include "http/deferred.h"
 #include "http/dispatcher.h"
 #include "http/front.h"
 #include "http/http1_connection.h"
@@ -59,6 +60,7 @@ Result<std::unique_ptr<Server>> Server::start(const Parts& parts) {
         return Front::BodyLimits{std::max(config.body_bytes_max, route->options.body_bytes_max),
                                  route->options.long_body};
     };
+    out->loop_->run([&] { out->deferred_ = std::make_unique<DeferredJobs>(*out->loop_, *out->front_); });
     out->front_->tls = parts.tls;
     out->front_->take_link = parts.take_link;
     out->front_->links_only = parts.links_only;
@@ -106,6 +108,10 @@ void Server::work() {
         auto reply = std::make_shared<Reply>(given_up    ? Reply{}
                                              : job->more ? next_part(std::move(job->more), job->chunked)
                                                          : runner.run(*job));
+        if (job->deferred && !given_up) {
+            defer_job(std::move(job));
+            continue;
+        }
         reply->stream = job->stream;
         request_duration.observe_ns(parts_.clock.monotonic_ns() - job->ready_ns);
         const std::weak_ptr<net::Connection> weak = std::move(job->connection);
@@ -117,6 +123,13 @@ void Server::work() {
                 static_cast<FrontConnection*>(connection->handler())->reply(std::move(*reply));
         });
     }
+}
+
+void Server::defer_job(std::unique_ptr<Job> job) {
+    loop_->post([this, held = std::make_shared<std::unique_ptr<Job>>(std::move(job))] {
+        front_->job_done();
+        if (deferred_) deferred_->add(std::move(*held));
+    });
 }
 
 void Server::stop() {
@@ -133,6 +146,7 @@ void Server::stop() {
         const auto look = [this, &drained, &timer, until_ms] {
             if (front_->busy() > 0 && loop_->now_ms() < until_ms) return;
             front_->close_all();
+            deferred_.reset();
             timer.reset();
             drained.set_value();
         };

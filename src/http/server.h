@@ -17,6 +17,8 @@
 
 namespace belfry::http {
 
+class DeferredJobs;
+
 /// The front door: listeners and connections on one loop, requests on workers. Opened, given its entrances and stopped
 /// by the main thread.
 class Server {
@@ -55,12 +57,14 @@ class Server {
   private:
     explicit Server(const Parts& parts);
     void work();
+    void defer_job(std::unique_ptr<Job> job);
 
     Parts parts_;
     std::unique_ptr<net::Loop> loop_;
     ProxyWatch proxies_;
     std::unique_ptr<Dispatcher> dispatcher_;
     std::unique_ptr<Front> front_;
+    std::unique_ptr<DeferredJobs> deferred_;  // loop thread; null once the connections are closed
     std::vector<std::unique_ptr<net::TcpListener>> listeners_;
     std::vector<std::shared_ptr<const Entrance>> entrances_;
     std::vector<std::thread> workers_;

@@ -30,6 +30,12 @@ class WebSocket {
 
     // For the connection that carries it.
 
+    /// `check` says whether the client's credential is still valid. Set once, before `attach`.
+    void set_access_check(std::function<bool()> check) { access_check_ = std::move(check); }
+    /// Closes the socket if it is not. On a worker, because it may wait for the identity service.
+    void check_access() {
+        if (access_check_ && !access_check_()) close(SocketEnd::policy_violation, "the credential was revoked");
+    }
     /// `wake` is called when there is something to `take`, by whoever sends.
     void attach(std::function<void()> wake);
     void detach();
@@ -39,6 +45,7 @@ class WebSocket {
 
   private:
     const Options options_;
+    std::function<bool()> access_check_;
     mutable std::mutex mutex_;  // guards what follows
     std::function<void()> wake_;
     std::string waiting_;

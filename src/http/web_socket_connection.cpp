@@ -13,7 +13,7 @@ WebSocketConnection::WebSocketConnection(net::Connection& connection,
                                          std::shared_ptr<WebSocket> socket)
     : FrontConnection(connection, front, std::move(entrance)), socket_(std::move(socket)) {
     stand(Front::Standing::idle);
-    connection_.set_deadline_ms(PING_MS);
+    connection_.set_deadline_ms(ACCESS_CHECK_MS);
     // the loop outlives what hangs on it, and `on_closed` detaches
     socket_->attach([&loop = connection_.loop(), weak = weak()] {
         (void)loop.post([weak] {
@@ -77,8 +77,23 @@ void WebSocketConnection::end(SocketEnd end, std::string_view reason) {
     connection_.set_deadline_ms(CLOSE_MS);
 }
 
+void WebSocketConnection::check_access() {
+    if (checking_) return;
+    auto job = make_job({}, nullptr);
+    job->more = [socket = socket_](std::string& /*out*/) -> Result<bool> {
+        socket->check_access();
+        return false;
+    };
+    checking_ = front_.submit(std::move(job));
+}
+
 void WebSocketConnection::on_deadline() {
     if (ending_) return connection_.close();
+    check_access();
+    connection_.set_deadline_ms(ACCESS_CHECK_MS);
+    since_ping_ms_ += ACCESS_CHECK_MS;
+    if (since_ping_ms_ < PING_MS) return;
+    since_ping_ms_ = 0;
     if (!heard_) {
         timeouts_total.at({"web_socket"}).add();
         return connection_.close();
@@ -87,7 +102,6 @@ void WebSocketConnection::on_deadline() {
     std::string ping;
     append_frame(ping, Kind::ping, "");
     connection_.write({std::move(ping), {}, {}});
-    connection_.set_deadline_ms(PING_MS);
 }
 
 void WebSocketConnection::on_closed() {

@@ -18,6 +18,7 @@ enum class SocketEnd : uint16_t {
     protocol_error = 1002,
     none_given = 1005,  // never sent
     not_text = 1007,
+    policy_violation = 1008,
     too_large = 1009,
     internal = 1011,
 };

@@ -4,14 +4,32 @@ namespace belfry::kafka {
 namespace {
 
 constexpr int16_t NEVER = INT16_MAX;
-constexpr int16_t SASL_HANDSHAKE = 17;
-constexpr int16_t SASL_AUTHENTICATE = 36;
 
-// key, newest version, first flexible version
+/// Kafka Streams deletes the records that it has processed from its repartition topics, which have no retention limit.
+/// A client that may produce and consume may do that; deleting other records needs edit permission.
+void answer_delete_records_or_purge(Service& service, Call& call) {
+    bool is_purge = true;
+    RequestReader in = call.in;
+    in.each([&] {
+        is_purge &= in.text().ends_with("-repartition");
+        in.each([&] {
+            (void)in.i32();
+            (void)in.i64();
+            in.end_struct();
+        });
+        in.end_struct();
+    });
+    Rights& rights = call.client.rights;
+    const bool edits = std::exchange(rights.edits, rights.edits || (is_purge && rights.reads && rights.writes));
+    answer_delete_records(service, call);
+    rights.edits = edits;
+}
+
+// key, newest version, first flexible version, handler, oldest version
 constexpr Api APIS[] = {
-    {1, 12, 12, answer_fetch},
+    {1, 12, 12, answer_fetch, 4},  // older versions cannot carry record batches
     {2, 5, 6, answer_list_offsets},
-    {3, 9, 9, answer_metadata},
+    {3, 12, 9, answer_metadata},
     {8, 8, 8, answer_offset_commit},
     {9, 8, 6, answer_offset_fetch},
     {10, 4, 3, answer_find_coordinator},
@@ -20,25 +38,34 @@ constexpr Api APIS[] = {
     {13, 4, 4, answer_leave_group},
     {14, 4, 4, answer_sync_group},
     {15, 5, 5, answer_describe_groups},
-    {16, 4, 3, answer_list_groups},
+    {16, 5, 3, answer_list_groups},
     {SASL_HANDSHAKE, 1, NEVER, answer_sasl_handshake},
     {API_VERSIONS, 4, 3, answer_api_versions},
     {19, 7, 5, answer_create_topics},
     {20, 6, 4, answer_delete_topics},
-    {21, 2, 2, answer_delete_records},
+    {21, 2, 2, answer_delete_records_or_purge},
     {22, 5, 2, answer_init_producer_id},
     {23, 4, 4, answer_offset_for_leader_epoch},
     {24, 3, 3, answer_add_partitions},
     {25, 4, 3, answer_add_offsets},
     {26, END_RENEWS, 3, answer_end_transaction},
     {28, OFFSETS_ADD, 3, answer_transaction_offsets},
+    {29, 3, 2, answer_describe_acls},
     {32, 4, 4, answer_describe_configs},
     {33, 2, 2, answer_alter_configs},
+    {35, 4, 2, answer_describe_log_dirs},
     {SASL_AUTHENTICATE, 2, 2, answer_sasl_authenticate},
     {37, 2, 2, answer_create_partitions},
     {42, 2, 2, answer_delete_groups},
+    {43, 2, 2, answer_elect_leaders},
     {44, 1, 1, answer_incremental_alter_configs},
+    {46, 0, 0, answer_list_reassignments},
+    {47, 0, NEVER, answer_offset_delete},
+    {48, 1, 1, answer_describe_client_quotas},
     {60, 0, 0, answer_describe_cluster},
+    {61, 0, 0, answer_describe_producers},
+    {65, 0, 0, answer_describe_transactions},
+    {66, 1, 0, answer_list_transactions},
 };
 
 }  // namespace
@@ -58,6 +85,17 @@ int64_t Call::throttle(const Service& service, Quotas::Way way, uint64_t bytes) 
     const std::string_view who = client.rights.user.empty() ? client_id : client.rights.user;
     throttle_ms = service.quotas->take(way, fmt::format("{}/{}", client.rights.tenant, who), bytes);
     return throttle_ms;
+}
+
+std::optional<std::vector<PartitionFaults>> read_topic_partitions(RequestReader& in) {
+    std::vector<PartitionFaults> out;
+    const bool is_list = in.each([&] {
+        PartitionFaults& topic = out.emplace_back();
+        topic.topic = in.text();
+        in.each([&] { topic.partitions.emplace_back(in.i32(), Fault::none); });
+        in.end_struct();
+    });
+    return is_list ? std::optional(std::move(out)) : std::nullopt;
 }
 
 void put_faults(ResponseWriter& out, const std::vector<PartitionFaults>& topics, Fault of_all) {
@@ -103,7 +141,7 @@ void answer_api_versions(Service& service, Call& call) {
     call.out << Fault::none;
     call.out.begin_list(std::size(APIS) + 1);
     const auto put = [&](const Api& api) {
-        call.out.i16(api.key).i16(0).i16(api.version_max);
+        call.out.i16(api.key).i16(api.version_min).i16(api.version_max);
         call.out.end_struct();
     };
     put(PRODUCE_API);

@@ -90,6 +90,11 @@ Keys<KafkaConfig> kafka_keys() {
                    "Create a topic automatically when a client requests one that does not exist."),
         count_key("kafka.partitions", "partitions", {1, 1'000}, &KafkaConfig::partitions,
                   "Default number of partitions for new topics."),
+        count_key("kafka.tenant_partitions_max", "partitions", {1, 10'000}, &KafkaConfig::tenant_partitions_max,
+                  "Maximum number of partitions per tenant; the default tenant is exempt."),
+        duration_key("kafka.offsets_retention", {HOUR, 1000 * YEAR}, &KafkaConfig::offsets_retention_ms,
+                     "Committed offsets expire when their consumer group has had no members and no commits for this "
+                     "long."),
         tables_key("kafka.ingest", "tables {topic, as, tenant, brokers, properties}", &KafkaConfig::ingest, read_intake,
                    write_intake,
                    "Topics to ingest as otlp_metrics, otlp_traces, otlp_logs, zipkin, haystack, monasca_metrics, "

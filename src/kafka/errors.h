@@ -50,6 +50,8 @@ enum class Fault : int16_t {
     invalid_producer_id_mapping = 49,
     invalid_transaction_timeout = 50,
     concurrent_transactions = 51,
+    transactional_id_authorization_failed = 53,
+    security_disabled = 54,
     operation_not_attempted = 55,
     storage_error = 56,
     sasl_authentication_failed = 58,
@@ -61,10 +63,14 @@ enum class Fault : int16_t {
     unsupported_compression_type = 76,
     member_id_required = 79,
     fenced_instance_id = 82,
+    election_not_needed = 84,
+    group_subscribed_to_topic = 86,
     invalid_record = 87,
     unstable_offset_commit = 88,
     throttled = 89,
     producer_fenced = 90,
+    unknown_topic_id = 100,
+    transactional_id_not_found = 105,
     transaction_abortable = 120,
 };
 

@@ -230,6 +230,7 @@ void Groups::remove(Group& group, const std::string& member) {
     group.members.erase(member);
     if (group.members.empty()) {
         group.stage = Stage::empty;
+        ++group.generation;
         changed_.notify_all();
     } else {
         begin_joining(group);
@@ -250,7 +251,7 @@ Fault Groups::leave(const Member& member) {
     return Fault::none;
 }
 
-Fault Groups::may_commit(const Member& member) {
+Fault Groups::may_commit(const Member& member, Commit kind) {
     const std::lock_guard lock(mutex_);
     if (member.group.group.empty()) return Fault::invalid_group_id;
     if (!leads_) return Fault::not_coordinator;
@@ -261,7 +262,8 @@ Fault Groups::may_commit(const Member& member) {
     GroupMember* me = nullptr;
     const Fault fault = find_member(member, group, me);
     if (fault != Fault::none) return fault;
-    return group->stage == Stage::syncing ? Fault::rebalance_in_progress : Fault::none;
+    // Transactional producers treat REBALANCE_IN_PROGRESS as fatal, and the generation already fences them.
+    return group->stage == Stage::syncing && kind == Commit::plain ? Fault::rebalance_in_progress : Fault::none;
 }
 
 // ---------------------------------------------------------------- looking at them
@@ -280,8 +282,9 @@ Groups::GroupInfo Groups::info_of(const GroupKey& key, const Group& group) {
 std::vector<Groups::GroupInfo> Groups::list(std::string_view tenant) const {
     std::vector<GroupInfo> out;
     const std::lock_guard lock(mutex_);
-    for (const auto& [key, group] : groups_)
-        if (key.tenant == tenant) out.push_back(info_of(key, group));
+    for (auto at = groups_.lower_bound({std::string(tenant), ""}); at != groups_.end() && at->first.tenant == tenant;
+         ++at)
+        out.push_back(info_of(at->first, at->second));
     return out;
 }
 
@@ -289,6 +292,20 @@ std::optional<Groups::GroupInfo> Groups::find(const GroupKey& key) const {
     const std::lock_guard lock(mutex_);
     const auto at = groups_.find(key);
     return at == groups_.end() ? std::nullopt : std::optional(info_of(key, at->second));
+}
+
+std::set<std::string> Groups::tenants() const {
+    std::set<std::string> out;
+    const std::lock_guard lock(mutex_);
+    for (const auto& [key, group] : groups_)
+        out.insert(key.tenant);
+    return out;
+}
+
+void Groups::forget_if_empty(const GroupKey& key) {
+    const std::lock_guard lock(mutex_);
+    const auto at = groups_.find(key);
+    if (at != groups_.end() && at->second.members.empty() && at->second.expected.empty()) groups_.erase(at);
 }
 
 void Groups::lead() {
@@ -319,7 +336,7 @@ void Groups::tick() {
             if (member.waiting == 0 && now_ms - member.seen_ms > member.session_ms) silent.push_back(id);
         for (const std::string& id : silent)
             remove(group, id);
-        const bool is_gone = group.members.empty() && group.expected.empty();
+        const bool is_gone = group.members.empty() && group.expected.empty() && group.generation == 0;
         at = is_gone ? groups_.erase(at) : std::next(at);
     }
 }

@@ -8,6 +8,7 @@
 #include <map>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -66,7 +67,8 @@ class Groups {
     [[nodiscard]] Fault heartbeat(const Member& member);
     [[nodiscard]] Fault leave(const Member& member);
     /// May it save offsets? Programs without a group's membership may while the group has no members.
-    [[nodiscard]] Fault may_commit(const Member& member);
+    enum class Commit { plain, transactional };
+    [[nodiscard]] Fault may_commit(const Member& member, Commit kind = Commit::plain);
 
     struct GroupInfo {
         std::string name;
@@ -77,6 +79,9 @@ class Groups {
     };
     [[nodiscard]] std::vector<GroupInfo> list(std::string_view tenant) const;
     [[nodiscard]] std::optional<GroupInfo> find(const GroupKey& key) const;
+    [[nodiscard]] std::set<std::string> tenants() const;
+    /// A group keeps its generation and protocol type until this is called while it has no members.
+    void forget_if_empty(const GroupKey& key);
 
     /// In a cluster: groups gather at the node that leads. Its next leader has none, and their members come to it.
     void lead();

@@ -1,4 +1,6 @@
 // Groups of consumers, and how far they have read.
+#include "base/ascii.h"
+#include "kafka/group_admin.h"
 #include "kafka/service.h"
 
 namespace belfry::kafka {
@@ -143,7 +145,8 @@ void answer_leave_group(Service& service, Call& call) {
     out.end_struct();
 }
 
-SentPositions read_positions(const Service& service, Call& call, int16_t epoch_from, bool has_time) {
+SentPositions read_positions(
+    const Service& service, Call& call, const GroupKey& group, int16_t epoch_from, bool has_time) {
     constexpr size_t METADATA_BYTES_MAX = 4096;  // as Kafka's: all of them stay in memory
     RequestReader& in = call.in;
     SentPositions out;
@@ -152,6 +155,8 @@ SentPositions read_positions(const Service& service, Call& call, int16_t epoch_f
         auto& [name, partitions] = out.answers.emplace_back();
         name = in.text();
         const TopicPtr topic = service.broker.find(call.client.rights.tenant, name);
+        const bool is_protected =
+            !call.client.rights.edits && is_ingestion_offset(service.broker.config(), group, name);
         in.each([&, &partitions = partitions] {
             const int32_t number = in.i32();
             SavedOffset saved{.offset = in.i64(), .time_ms = now_ms};
@@ -160,7 +165,9 @@ SentPositions read_positions(const Service& service, Call& call, int16_t epoch_f
             const std::string_view metadata = in.text();
             in.end_struct();
             Fault fault = Fault::none;
-            if (!topic || topic->partition(number) == nullptr)
+            if (is_protected)
+                fault = Fault::group_authorization_failed;
+            else if (!topic || topic->partition(number) == nullptr)
                 fault = Fault::unknown_topic_or_partition;
             else if (metadata.size() > METADATA_BYTES_MAX)
                 fault = Fault::offset_metadata_too_large;
@@ -186,11 +193,11 @@ void answer_offset_commit(Service& service, Call& call) {
     if (call.version >= 7)
         if (const auto instance = in.text_or_null()) member.instance = std::string(*instance);
     if (call.version >= 2 && call.version <= 4) (void)in.i64();
-    const SentPositions sent = read_positions(service, call, 6, call.version == 1);
+    const SentPositions sent = read_positions(service, call, member.group, 6, call.version == 1);
     if (!in.ok()) return;
     Fault fault = call.client.rights.reads ? service.groups.may_commit(member) : Fault::group_authorization_failed;
     if (fault == Fault::none)
-        if (const Status saved = service.broker.save_offsets(member.group, sent.offsets); !saved.ok())
+        if (const Status saved = service.transactions.commit_offsets(member.group, sent.offsets); !saved.ok())
             fault = saved.error().code == Code::exhausted ? Fault::invalid_commit_offset_size
                                                           : Fault::coordinator_not_available;
     ResponseWriter& out = call.out;
@@ -314,10 +321,8 @@ void answer_describe_groups(Service& service, Call& call) {
         Fault fault = service.groups.leads() ? Fault::none : Fault::not_coordinator;
         if (!call.client.rights.reads)
             fault = Fault::group_authorization_failed;
-        else if (auto found = service.groups.find(key))
+        else if (auto found = describe_group(service.broker, service.groups, key))
             group = *std::move(found);
-        else if (!service.broker.offsets_of(key).empty())
-            group.state = "Empty";
         out << fault;
         out.text(name).text(group.state).text(group.protocol_type).text(group.protocol);
         out.begin_list(group.members.size());
@@ -334,22 +339,18 @@ void answer_describe_groups(Service& service, Call& call) {
 }
 
 void answer_list_groups(Service& service, Call& call) {
-    std::vector<std::string_view> states;
-    if (call.version >= 4) call.in.each([&] { states.push_back(call.in.text()); });
+    constexpr std::string_view GROUP_TYPE = "classic";
+    std::set<std::string> states;
+    std::set<std::string> types;
+    if (call.version >= 4) call.in.each([&] { states.insert(lower(call.in.text())); });
+    if (call.version >= 5) call.in.each([&] { types.insert(lower(call.in.text())); });
     std::vector<Groups::GroupInfo> groups;
-    if (call.client.rights.reads) groups = service.groups.list(call.client.rights.tenant);
     // programs that ask all nodes want each group once
-    const std::vector<std::string> with_offsets = service.groups.leads()
-                                                      ? service.broker.groups_with_offsets(call.client.rights.tenant)
-                                                      : std::vector<std::string>();
-    for (const std::string& name : with_offsets) {
-        const bool known = std::any_of(groups.begin(), groups.end(),
-                                       [&](const Groups::GroupInfo& group) { return group.name == name; });
-        if (!known && call.client.rights.reads)
-            groups.push_back({.name = name, .state = "Empty", .protocol_type = "consumer", .members = {}});
-    }
+    if (call.client.rights.reads && service.groups.leads() &&
+        (types.empty() || types.contains(std::string(GROUP_TYPE))))
+        groups = list_groups(service.broker, service.groups, call.client.rights.tenant);
     std::erase_if(groups, [&](const Groups::GroupInfo& group) {
-        return !states.empty() && std::find(states.begin(), states.end(), group.state) == states.end();
+        return !states.empty() && !states.contains(lower(group.state));
     });
     ResponseWriter& out = call.out;
     if (call.version >= 1) out.i32(0);
@@ -358,10 +359,35 @@ void answer_list_groups(Service& service, Call& call) {
     for (const Groups::GroupInfo& group : groups) {
         out.text(group.name).text(group.protocol_type);
         if (call.version >= 4) out.text(group.state);
+        if (call.version >= 5) out.text(GROUP_TYPE);
         out.end_struct();
     }
     out.end_struct();
 }
+
+namespace {
+
+Fault may_delete(const Service& service, const Call& call) {
+    if (!call.client.rights.edits) return Fault::group_authorization_failed;
+    return service.groups.leads() ? Fault::none : Fault::not_coordinator;
+}
+
+Fault fault_of_deletion(const Status& done) {
+    if (done.ok()) return Fault::none;
+    if (done.error().code == Code::conflict) return Fault::non_empty_group;
+    return done.error().code == Code::not_found ? Fault::group_not_found : Fault::coordinator_not_available;
+}
+
+/// A consumer's metadata begins with a version and the list of its topics. What cannot be read may include any topic.
+bool subscribes_to(const Groups::MemberInfo& member, std::string_view topic) {
+    RequestReader in(member.metadata, false);
+    (void)in.i16();
+    bool found = false;
+    in.each([&] { found |= in.text() == topic; });
+    return found || !in.ok();
+}
+
+}  // namespace
 
 void answer_delete_groups(Service& service, Call& call) {
     std::vector<std::string> names;
@@ -370,23 +396,43 @@ void answer_delete_groups(Service& service, Call& call) {
     ResponseWriter& out = call.out;
     out.i32(0).begin_list(names.size());
     for (const std::string& name : names) {
-        const GroupKey key{call.client.rights.tenant, name};
-        const auto group = service.groups.find(key);
-        Fault fault = Fault::none;
-        if (!call.client.rights.reads)
-            fault = Fault::group_authorization_failed;
-        else if (!service.groups.leads())
-            fault = Fault::not_coordinator;
-        else if (group && !group->members.empty())
-            fault = Fault::non_empty_group;
-        else if (service.broker.offsets_of(key).empty())
-            fault = Fault::group_not_found;
-        else if (!service.broker.forget_group(key).ok())
-            fault = Fault::coordinator_not_available;
+        Fault fault = may_delete(service, call);
+        if (fault == Fault::none)
+            fault = fault_of_deletion(delete_group(service.broker, service.groups, {call.client.rights.tenant, name}));
         out.text(name) << fault;
         out.end_struct();
     }
     out.end_struct();
+}
+
+void answer_offset_delete(Service& service, Call& call) {
+    const GroupKey key{call.client.rights.tenant, std::string(call.in.text())};
+    std::vector<PartitionFaults> topics = read_topic_partitions(call.in).value_or(std::vector<PartitionFaults>());
+    if (!call.in.ok()) return;
+    const std::optional<Groups::GroupInfo> group = describe_group(service.broker, service.groups, key);
+    Fault fault = may_delete(service, call);
+    if (fault == Fault::none && !group) fault = Fault::group_not_found;
+    if (fault == Fault::none && group) {
+        if (!group->members.empty() && group->protocol_type != "consumer") fault = Fault::non_empty_group;
+        Broker::Offsets deleted;
+        for (PartitionFaults& wanted : topics) {
+            const TopicPtr topic = service.broker.find(key.tenant, wanted.topic);
+            const bool is_subscribed = std::ranges::any_of(
+                group->members, [&](const Groups::MemberInfo& member) { return subscribes_to(member, wanted.topic); });
+            for (auto& [number, own] : wanted.partitions) {
+                if (!topic || topic->partition(number) == nullptr)
+                    own = Fault::unknown_topic_or_partition;
+                else if (is_subscribed)
+                    own = Fault::group_subscribed_to_topic;
+                else
+                    deleted[{topic->info.id, static_cast<uint32_t>(number)}] = {};
+            }
+        }
+        if (fault == Fault::none && !service.broker.save_offsets(key, deleted).ok())
+            fault = Fault::coordinator_not_available;
+    }
+    if (fault != Fault::none) topics.clear();
+    put_faults((call.out << fault).i32(0), topics, Fault::none);
 }
 
 }  // namespace belfry::kafka

@@ -35,9 +35,11 @@ struct KafkaConfig {
     int64_t idle_ms = 600'000;               // a connection that asks nothing for so long is closed
     uint64_t record_bytes_max = 8ULL << 20;  // one batch of records, as it is sent
     uint64_t request_bytes_max = 100ULL << 20;
-    uint64_t waiting_bytes_max = 256ULL << 20;  // requests of all connections that are being read or answered
-    bool makes_topics = true;                   // a topic that does not exist is made when it is asked for
-    uint32_t partitions = 1;                    // of a topic whose maker does not say
+    uint64_t waiting_bytes_max = 256ULL << 20;        // requests of all connections that are being read or answered
+    bool makes_topics = true;                         // a topic that does not exist is made when it is asked for
+    uint32_t partitions = 1;                          // of a topic whose maker does not say
+    uint32_t tenant_partitions_max = 2'500;           // of each tenant other than the default one
+    int64_t offsets_retention_ms = 7LL * 86'400'000;  // of an inactive consumer group
     std::vector<TopicIntake> ingest;
     std::vector<TopicOutlet> send;
     uint64_t write_rate = 0;                  // bytes of records a second that one user may write; 0: no limit

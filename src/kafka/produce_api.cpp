@@ -43,7 +43,10 @@ Transactions::Writing begin_write(const Service& service,
                                   const Origin& from,
                                   const BatchHeader& header,
                                   PartitionKey place) {
-    if (!header.is_transactional()) return Transactions::Writing(Fault::none);
+    if (!header.is_transactional()) {
+        const bool is_inside = header.producer_id >= 0 && service.transactions.is_open(header.producer_id, place);
+        return Transactions::Writing(is_inside ? Fault::invalid_transaction_state : Fault::none);
+    }
     if (from.added == Fault::concurrent_transactions || from.added == Fault::coordinator_not_available)
         return Transactions::Writing(Fault::not_enough_replicas);  // clients send again
     Transactions::Writing out =
@@ -71,7 +74,9 @@ Sent append(const Service& service, const Topic& topic, uint32_t number, std::st
         return refuse(Fault::invalid_record, "records in a compacted topic require a key");
     const Transactions::Writing writing = begin_write(service, from, batch.header, {topic.info.id, number});
     if (writing.fault() != Fault::none)
-        return refuse(writing.fault(), "the transaction is not open, or does not include this partition");
+        return refuse(writing.fault(), batch.header.is_transactional()
+                                           ? "the transaction is not open, or does not include this partition"
+                                           : "a producer with an open transaction must write transactional batches");
     std::string corrected;  // seeking by time relies on the header
     if (content->newest_timestamp_ms != batch.header.newest_timestamp_ms) {
         corrected = records;
@@ -91,12 +96,14 @@ Produced begin_produce(Service& service, Call& call) {
     out.acks = call.in.i16();
     out.throttle_ms = call.throttle(service, Quotas::Way::write, call.in.rest().size());
     (void)call.in.i32();  // a sync takes as long as it takes
+    const bool has_valid_acks = out.acks >= -1 && out.acks <= 1;
     const bool adds = call.version >= PRODUCE_ADDS && !from.transaction.id.empty() && call.client.rights.writes;
-    if (adds && service.broker.leads()) from.added = add_written(service, call, from.transaction);
+    if (adds && has_valid_acks && service.broker.leads()) from.added = add_written(service, call, from.transaction);
     call.in.each([&] {
         Produced::Place& place = out.topics.emplace_back();
         place.topic = call.in.text();
-        const TopicPtr topic = service.broker.find(call.client.rights.tenant, place.topic);
+        place.found = service.broker.find(call.client.rights.tenant, place.topic);
+        const TopicPtr& topic = place.found;
         call.in.each([&] {
             const int32_t number = call.in.i32();
             const std::string_view records = call.in.bytes();
@@ -111,6 +118,8 @@ Produced begin_produce(Service& service, Call& call) {
                 sent = {Fault::unsupported_version, "Produce requires API version 3 or later", {}, 0};
             else if (partition == nullptr)
                 sent = {Fault::unknown_topic_or_partition, "unknown partition", {}, 0};
+            else if (!has_valid_acks)
+                sent = {Fault::invalid_required_acks, "acks must be -1, 0 or 1", {}, 0};
             else if (call.in.ok())
                 sent = append(service, *topic, static_cast<uint32_t>(number), records, from);
             place.partitions.emplace_back(number, std::move(sent));
@@ -129,11 +138,12 @@ bool answer_produce(Produced& produced, int16_t version, ResponseWriter& out) {
         for (auto& [number, sent] : place.partitions) {
             sent.wait();
             const bool ok = sent.fault == Fault::none;
+            const Partition* const partition = ok && place.found ? place.found->partition(number) : nullptr;
             all = all && ok;
             out.i32(number) << sent.fault;
             out.i64(ok ? static_cast<int64_t>(sent.offset) : -1);
             if (version >= 2) out.i64(-1);  // records keep the times of their producer
-            if (version >= 5) out.i64(0);
+            if (version >= 5) out.i64(partition != nullptr ? static_cast<int64_t>(partition->begin()) : -1);
             if (version >= 8) {
                 out.begin_list(0);
                 out.text_or_null(ok ? std::nullopt : std::optional<std::string_view>(sent.reason));

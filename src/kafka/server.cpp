@@ -40,8 +40,7 @@ Server::~Server() {
 
 void Server::accept(net::Connection& connection) {
     Client client{.rights = {}, .peer = connection.peer(), .local = connection.local()};
-    // what needs a name stays forbidden until one is given
-    if (Result<Rights> rights = service_.sign_in("", "", client.peer); rights.ok()) client.rights = *std::move(rights);
+    if (client.peer.is_loopback()) client.local_peer = std::make_shared<http::LocalPeer>(client.peer, client.local);
     const std::lock_guard lock(mutex_);
     const auto open = std::ranges::count(connections_, false, &Connection::ended);  // the others go with the next tick
     if (static_cast<uint64_t>(open) >= service_.broker.config().connections_max) {
@@ -58,15 +57,7 @@ void Server::accept(net::Connection& connection) {
     connections_.emplace_back();
     const auto entry = std::prev(connections_.end());
     entry->socket = socket;
-    auto run = [this, entry, socket, client = std::move(client)]() mutable {
-        ::pthread_setname_np(::pthread_self(), "kafka-client");
-        connections_now.add(1);
-        Session(service_, memory_, socket, std::move(client)).run();
-        connections_now.add(-1);
-        const std::lock_guard end(mutex_);
-        ::close(socket);
-        entry->ended = true;
-    };
+    auto run = [this, entry, client = std::move(client)]() mutable { serve(*entry, std::move(client)); };
     try {
         entry->thread = std::thread(std::move(run));
     } catch (const std::system_error&) {  // the machine, or what this process may have of it, has no room for one more
@@ -76,7 +67,40 @@ void Server::accept(net::Connection& connection) {
     }
 }
 
+void Server::serve(Connection& connection, Client client) {
+    ::pthread_setname_np(::pthread_self(), "kafka-client");
+    connections_now.add(1);
+    // The rights of an anonymous client. Proxy detection reads /proc, so this cannot run on the loop.
+    if (Result<Rights> rights = service_.sign_in("", "", client); rights.ok()) client.rights = *std::move(rights);
+    const auto session = std::make_shared<Session>(service_, memory_, connection.socket, std::move(client));
+    {
+        const std::lock_guard lock(mutex_);
+        connection.session = session;
+    }
+    session->run();
+    connections_now.add(-1);
+    const std::lock_guard lock(mutex_);
+    ::close(connection.socket);
+    connection.session = nullptr;
+    connection.ended = true;
+}
+
+void Server::close_revoked() {
+    std::set<std::shared_ptr<Session>> sessions;
+    {
+        const std::lock_guard lock(mutex_);
+        for (const Connection& one : connections_)
+            if (one.session) sessions.insert(one.session);
+    }
+    std::erase_if(sessions, [](const auto& session) { return !session->is_revoked(); });
+    if (sessions.empty()) return;
+    const std::lock_guard lock(mutex_);
+    for (const Connection& one : connections_)
+        if (sessions.contains(one.session)) ::shutdown(one.socket, SHUT_RDWR);
+}
+
 void Server::tick() {
+    close_revoked();
     std::list<Connection> ended;
     {
         const std::lock_guard lock(mutex_);

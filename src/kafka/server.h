@@ -21,19 +21,23 @@ class Server {
     Server& operator=(const Server&) = delete;
 
     [[nodiscard]] const net::Address& address() const { return listener_->address(); }
-    /// About once a second: frees what ended connections have left.
+    /// About once a second: frees what ended connections have left, and closes those with a revoked credential.
     void tick();
     void stop();
 
   private:
     explicit Server(Service& service) : service_(service), memory_(service.broker.config().waiting_bytes_max) {}
     void accept(net::Connection& connection);
+    void close_revoked();
 
     struct Connection {
         std::thread thread;
+        std::shared_ptr<Session> session;  // while it runs
         int socket = -1;
         bool ended = false;
     };
+    void serve(Connection& connection, Client client);
+
     Service& service_;
     RequestMemory memory_;
     std::mutex mutex_;  // guards connections_

@@ -1,9 +1,12 @@
 #pragma once
 
+#include "base/file.h"
 #include "base/result.h"
+#include "http/local_peer.h"
 #include "kafka/broker.h"
 #include "kafka/channel.h"
 #include "kafka/groups.h"
+#include "kafka/partition_quota.h"
 #include "kafka/quotas.h"
 #include "kafka/transactions.h"
 #include "kafka/wire.h"
@@ -25,10 +28,12 @@ struct Rights {
     bool reads = false;
     bool writes = false;
     bool edits = false;  // removes topics and records, changes settings
+    /// False once the credential is revoked or grants other rights. Any thread. Null: they never change.
+    std::function<bool()> is_current = nullptr;
 };
+struct Client;
 /// Without a name and a password: what is allowed to whoever connects from there.
-using SignIn =
-    std::function<Result<Rights>(std::string_view user, std::string_view password, const net::Address& peer)>;
+using SignIn = std::function<Result<Rights>(std::string_view user, std::string_view password, const Client& client)>;
 
 /// A sign-in that takes several messages: SCRAM.
 class SignInTalk {
@@ -40,16 +45,17 @@ class SignInTalk {
     virtual ~SignInTalk() = default;
     [[nodiscard]] virtual Result<Answer> answer(std::string_view message) = 0;
 };
-using BeginTalk = std::function<std::unique_ptr<SignInTalk>(std::string_view mechanism, const net::Address& peer)>;
+using BeginTalk = std::function<std::unique_ptr<SignInTalk>(std::string_view mechanism, const Client& client)>;
 
 struct Client {
     Rights rights;
     net::Address peer;
-    net::Address local;                          // where it connected to
-    bool signs_in = false;                       // a handshake was made, and what it began has not ended
-    bool sends_raw = false;                      // older clients: the messages of a sign-in have no head
-    std::string reason = "";                     // why a sign-in was refused, for the answer
-    std::unique_ptr<SignInTalk> talk = nullptr;  // null: by PLAIN, in one message
+    net::Address local;                                     // where it connected to
+    bool signs_in = false;                                  // a handshake was made, and what it began has not ended
+    bool sends_raw = false;                                 // older clients: the messages of a sign-in have no head
+    std::string reason = "";                                // why a sign-in was refused, for the answer
+    std::unique_ptr<SignInTalk> talk = nullptr;             // null: by PLAIN, in one message
+    std::shared_ptr<http::LocalPeer> local_peer = nullptr;  // null: it connected from another machine
 };
 
 /// The nodes of a cluster, as clients are to know them. A node that is alone is number 1.
@@ -78,6 +84,8 @@ struct Service {
     BeginTalk begin_talk = nullptr;
     Channel::Encrypt encrypt = nullptr;  // without it there is no TLS; with it clients elsewhere need it
     Quotas* quotas = nullptr;            // null: nobody is held back
+    PartitionQuota partition_quota{broker};
+    std::function<Result<DiskSpace>()> disk_space = nullptr;  // of the topics' directory; null: unknown
 };
 
 struct Call {
@@ -98,13 +106,16 @@ struct Api {
     int16_t version_max = 0;
     int16_t flexible_from = 0;  // the first version in the newer encoding
     void (*answer)(Service&, Call&) = nullptr;
+    int16_t version_min = 0;
 };
 /// All but Produce, which is answered later than it is read.
 [[nodiscard]] std::span<const Api> apis();
 [[nodiscard]] const Api* find_api(int16_t key);
 
 inline constexpr int16_t PRODUCE = 0;
+inline constexpr int16_t SASL_HANDSHAKE = 17;
 inline constexpr int16_t API_VERSIONS = 18;
+inline constexpr int16_t SASL_AUTHENTICATE = 36;
 inline constexpr int32_t BATCH_EPOCH = 0;  // what readers have seen is committed, and no leader takes it back
 inline constexpr Api PRODUCE_API{PRODUCE, 12, 9, nullptr};
 
@@ -134,6 +145,7 @@ inline constexpr Api PRODUCE_API{PRODUCE, 12, 9, nullptr};
 struct Produced {
     struct Place {
         std::string topic;
+        TopicPtr found;  // null: there is none
         std::vector<std::pair<int32_t, Sent>> partitions;
     };
     std::vector<Place> topics;
@@ -156,6 +168,8 @@ struct PartitionFaults {
     std::string_view topic;
     std::vector<std::pair<int32_t, Fault>> partitions;
 };
+/// Reads a list of topics with partition numbers, as many requests have it. Nothing when the list is null.
+[[nodiscard]] std::optional<std::vector<PartitionFaults>> read_topic_partitions(RequestReader& in);
 /// `of_all` is that of those without one of their own.
 void put_faults(ResponseWriter& out, const std::vector<PartitionFaults>& topics, Fault of_all);
 
@@ -164,10 +178,8 @@ struct SentPositions {
     std::vector<PartitionFaults> answers;
     Broker::Offsets offsets;  // of what is there
 };
-[[nodiscard]] SentPositions read_positions(const Service& service,
-                                           Call& call,
-                                           int16_t epoch_from,
-                                           bool has_time = false);
+[[nodiscard]] SentPositions read_positions(
+    const Service& service, Call& call, const GroupKey& group, int16_t epoch_from, bool has_time = false);
 
 inline ResponseWriter& operator<<(ResponseWriter& out, Fault fault) {
     return out.i16(static_cast<int16_t>(fault));
@@ -208,5 +220,16 @@ void answer_offset_fetch(Service& service, Call& call);
 void answer_describe_groups(Service& service, Call& call);
 void answer_list_groups(Service& service, Call& call);
 void answer_delete_groups(Service& service, Call& call);
+void answer_offset_delete(Service& service, Call& call);
+
+void answer_describe_producers(Service& service, Call& call);
+void answer_describe_transactions(Service& service, Call& call);
+void answer_list_transactions(Service& service, Call& call);
+
+void answer_describe_log_dirs(Service& service, Call& call);
+void answer_list_reassignments(Service& service, Call& call);
+void answer_elect_leaders(Service& service, Call& call);
+void answer_describe_acls(Service& service, Call& call);
+void answer_describe_client_quotas(Service& service, Call& call);
 
 }  // namespace belfry::kafka

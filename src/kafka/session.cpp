@@ -1,5 +1,6 @@
 #include "kafka/session.h"
 
+#include "base/log.h"
 #include "kafka/stats.h"
 
 namespace belfry::kafka {
@@ -18,7 +19,36 @@ void begin_response(std::string& out, int32_t correlation, bool flexible) {
     if (flexible) out.push_back('\0');
 }
 
+bool is_for_authentication(int16_t key) {
+    return key == API_VERSIONS || key == SASL_HANDSHAKE || key == SASL_AUTHENTICATE;
+}
+
+void report_unauthenticated(const Client& client) {
+    static LogLimiter limiter;
+    refused.at({"unauthenticated"}).add();
+    uint64_t suppressed = 0;
+    if (limiter.allow(&suppressed))
+        log_warn("kafka", "closed a connection that did not authenticate; remote and proxied clients must use SASL",
+                 {{"peer", client.peer.host}, {"suppressed", suppressed}});
+}
+
 }  // namespace
+
+void Session::publish_rights() {
+    const auto& check = client_.rights.is_current;
+    const std::lock_guard lock(mutex_);
+    is_current_ = check ? std::make_shared<const std::function<bool()>>(check) : nullptr;
+}
+
+bool Session::is_revoked() {
+    std::shared_ptr<const std::function<bool()>> check;
+    {
+        const std::lock_guard lock(mutex_);
+        check = is_current_;
+    }
+    if (check && !(*check)() && !revoked_.exchange(true)) refused.at({"revoked"}).add();
+    return revoked_;
+}
 
 bool Session::send(std::string& response) {
     set_le(response.data(), __builtin_bswap32(static_cast<uint32_t>(response.size() - 4)));
@@ -73,6 +103,8 @@ bool Session::answer_now(const Api& api, Call& call, int32_t correlation) {
         refused.at({"malformed"}).add();
         return false;
     }
+    if (api.key == SASL_AUTHENTICATE) publish_rights();
+    if (is_revoked()) return false;  // a fetch may have waited since before the revocation
     const bool sent = send(response_);
     if (response_.capacity() > KEPT_BYTES) response_ = {};
     pause(call.throttle_ms);
@@ -84,6 +116,7 @@ bool Session::answer_now(const Api& api, Call& call, int32_t correlation) {
 bool Session::take_raw() {
     const Result<std::string> reply = continue_sign_in(service_, client_, request_);
     client_.sends_raw = client_.signs_in;
+    publish_rights();
     if (reply.ok()) {
         response_.assign(4, '\0');
         response_ += *reply;
@@ -111,7 +144,13 @@ bool Session::take_request() {
         refused.at({"unknown_request"}).add();
         return false;
     }
-    if (version > api->version_max) {
+    const Rights& rights = client_.rights;
+    if (rights.user.empty() && !rights.reads && !rights.writes && !is_for_authentication(key)) {
+        report_unauthenticated(client_);  // Kafka also closes the connection, and clients then point to SASL
+        return false;
+    }
+    if (is_revoked()) return false;
+    if (version > api->version_max || version < api->version_min) {
         if (key != API_VERSIONS) {
             refused.at({"unknown_version"}).add();
             return false;
@@ -139,6 +178,7 @@ bool Session::take_request() {
 }
 
 void Session::run() {
+    publish_rights();
     while (!service_.stopping) {
         if (!pending_.empty() && (pending_.size() >= PENDING_MAX || !channel_.has_input())) {
             if (!answer_first()) return;

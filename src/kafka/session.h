@@ -4,6 +4,7 @@
 #include "kafka/service.h"
 
 #include <deque>
+#include <mutex>
 #include <string>
 
 namespace belfry::kafka {
@@ -20,6 +21,8 @@ class Session {
 
     /// Until either side ends it.
     void run();
+    /// The client's credential is no longer valid, and the connection has to be closed. Any thread.
+    [[nodiscard]] bool is_revoked();
 
   private:
     struct Pending {
@@ -33,6 +36,8 @@ class Session {
     /// False: the connection ends.
     [[nodiscard]] bool take_request();
     [[nodiscard]] bool take_raw();
+    /// After each step that may have changed the client's rights.
+    void publish_rights();
     [[nodiscard]] bool answer_first();
     [[nodiscard]] bool answer_now(const Api& api, Call& call, int32_t correlation);
     [[nodiscard]] bool send(std::string& response);
@@ -46,6 +51,9 @@ class Session {
     std::string request_;
     std::string response_;
     std::deque<Pending> pending_;
+    std::atomic<bool> revoked_{false};
+    std::mutex mutex_;  // guards is_current_
+    std::shared_ptr<const std::function<bool()>> is_current_;
 };
 
 }  // namespace belfry::kafka

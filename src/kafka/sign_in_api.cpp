@@ -31,7 +31,7 @@ Result<std::string> continue_sign_in(const Service& service, Client& client, std
     std::string_view password;
     if (!read_plain(message, user, password))
         return make_error(Code::invalid, "a user name and a password are required; the password may be an API key");
-    client.rights = TRY(service.sign_in(user, password, client.peer));
+    client.rights = TRY(service.sign_in(user, password, client));
     client.signs_in = false;
     return std::string();
 }
@@ -41,7 +41,7 @@ void answer_sasl_handshake(Service& service, Call& call) {
     Client& client = call.client;
     client.talk = nullptr;
     if (service.begin_talk && std::ranges::find(SCRAM, wanted) != std::end(SCRAM))
-        client.talk = service.begin_talk(wanted, client.peer);
+        client.talk = service.begin_talk(wanted, client);
     client.signs_in = wanted == PLAIN || client.talk;
     client.sends_raw = client.signs_in && call.version == 0;
     call.out << (client.signs_in ? Fault::none : Fault::unsupported_sasl_mechanism);

@@ -34,6 +34,7 @@ bool State::grows_by(const Change& change) const {
     if (change.transaction) return !transactions.contains(change.transaction->first);
     return std::ranges::any_of(change.offsets, [&](const auto& one) {
         const auto& [partition, saved] = one.second;
+        if (saved.offset < 0) return false;  // it is deleted
         const auto group = offsets.find(one.first);
         if (group == offsets.end()) return true;
         const auto at = group->second.find(partition);

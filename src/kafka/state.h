@@ -90,6 +90,7 @@ struct TransactionInfo {
     int16_t epoch = 0;
     int64_t timeout_ms = 0;
     int64_t changed_ms = 0;
+    int64_t started_ms = 0;  // its timeout counts from then
     Stage stage = Stage::idle;
     Stage ended_by = Stage::idle;  // the last one: committing or aborting
     std::set<PartitionKey> partitions;

@@ -20,6 +20,7 @@ using codec::ProtoWriter;
 // Transaction  1 tenant   2 id   3 producer   4 epoch   5 timeout   6 changed   7 stage   8 how the last one ended
 //              9 partition* {1 topic   2 number}   10 offset*, as above   11 partition that ends before the others*
 //              12 1: these are committed   13 1: the epoch ends with it   14, 15 producer and epoch that ended the last one
+//              16 start time; without it, the same as 6
 enum Field : uint32_t {
     TOPIC = 1,
     TOPIC_GONE,
@@ -125,6 +126,7 @@ void put(ProtoWriter& out, const TransactionKey& key, const TransactionInfo& tra
         };
         put_partitions(9, transaction.partitions);
         put_partitions(11, transaction.ending);
+        if (transaction.started_ms != transaction.changed_ms) to.int64(16, transaction.started_ms);
         if (transaction.ending_committed) to.varint(12, 1);
         if (transaction.renews) to.varint(13, 1);
         if (transaction.ended_id >= 0) {
@@ -229,6 +231,7 @@ TransactionInfo::Stage stage_of(uint64_t number) {
 Status read_transaction(std::string_view bytes, TransactionKey& key, TransactionInfo& out) {
     Status inner;
     Change offsets;
+    std::optional<int64_t> started_ms;
     TRY(each_field(bytes, [&](uint32_t field, ProtoReader& in) {
         if (field == 1) key.tenant = in.bytes();
         if (field == 2) key.id = in.bytes();
@@ -243,6 +246,7 @@ Status read_transaction(std::string_view bytes, TransactionKey& key, Transaction
         if (field == 13) out.renews = in.boolean();
         if (field == 14) out.ended_id = in.int64();
         if (field == 15) out.ended_epoch = static_cast<int16_t>(in.int64());
+        if (field == 16) started_ms = in.int64();
         if ((field != 9 && field != 11) || !inner.ok()) return;
         PartitionKey partition;
         inner = each_field(in.bytes(), [&](uint32_t part, ProtoReader& one) {
@@ -250,6 +254,7 @@ Status read_transaction(std::string_view bytes, TransactionKey& key, Transaction
         });
         (field == 9 ? out.partitions : out.ending).insert(partition);
     }));
+    out.started_ms = started_ms.value_or(out.changed_ms);
     for (const auto& [group, what] : offsets.offsets)
         out.offsets[group][what.first] = what.second;
     return inner;

@@ -1,4 +1,5 @@
 // Which topics there are, where they are, and how they are kept.
+#include "base/hash.h"
 #include "kafka/service.h"
 #include "kafka/topic_settings.h"
 
@@ -6,6 +7,35 @@ namespace belfry::kafka {
 namespace {
 
 constexpr int32_t NO_OPERATIONS = INT32_MIN;  // not told
+
+/// Topic numbers are never reused, and the cluster's ID makes them unique beyond it.
+std::string uuid_of(const Service& service, const Topic& topic) {
+    std::string out;
+    put_be64(out, hash64(service.cluster_id) >> 1);  // Kafka's tools cannot take an ID that starts with '-' in base64
+    put_be64(out, topic.info.id);
+    return out;
+}
+
+/// A topic in a request that may name it by its ID instead.
+struct TopicReference {
+    std::optional<std::string_view> name;
+    std::string_view uuid;  // "" is none
+};
+
+std::string_view read_uuid(RequestReader& in) {
+    const std::string_view uuid = in.uuid();
+    return uuid.find_first_not_of('\0') == std::string_view::npos ? std::string_view() : uuid;
+}
+
+std::map<std::string, TopicPtr, std::less<>> topics_by_uuid(const Service& service,
+                                                            const Call& call,
+                                                            const std::vector<TopicReference>& wanted) {
+    std::map<std::string, TopicPtr, std::less<>> out;
+    if (std::ranges::all_of(wanted, [](const TopicReference& one) { return one.uuid.empty(); })) return out;
+    for (const TopicPtr& topic : service.broker.topics(call.client.rights.tenant))
+        out[uuid_of(service, *topic)] = topic;
+    return out;
+}
 
 void put_brokers(const Brokers& brokers, Call& call, bool with_rack) {
     call.out.begin_list(static_cast<size_t>(std::ranges::count(brokers.nodes, true, &Brokers::Node::there)));
@@ -24,10 +54,11 @@ void put_ids(const Brokers& brokers, Call& call, const std::function<bool(const 
 }
 
 /// Each node has all of it, and one leads all partitions.
-void put_topic(const Topic& topic, const Brokers& brokers, Call& call) {
+void put_topic(const Service& service, const Topic& topic, const Brokers& brokers, Call& call) {
     ResponseWriter& out = call.out;
     out << Fault::none;
     out.text(topic.info.name);
+    if (call.version >= 10) out.uuid(uuid_of(service, topic));
     if (call.version >= 1) out.boolean(topic.is_own);  // clients leave internal topics out of patterns
     out.begin_list(topic.partitions.size());
     for (size_t i = 0; i < topic.partitions.size(); ++i) {
@@ -44,12 +75,12 @@ void put_topic(const Topic& topic, const Brokers& brokers, Call& call) {
 }
 
 /// One that is not there is made, if whoever asks may write.
-Result<TopicPtr> find_or_make(const Service& service, const Call& call, std::string_view name, bool may_make) {
+Result<TopicPtr> find_or_make(Service& service, const Call& call, std::string_view name, bool may_make) {
     Broker& broker = service.broker;
     if (TopicPtr there = broker.find(call.client.rights.tenant, name)) return there;
     if (!may_make || !broker.config().makes_topics || !call.client.rights.writes)
         return make_error(Code::not_found, "topic {} not found", name);
-    return broker.find_or_make(call.client.rights.tenant, name);
+    return service.partition_quota.find_or_make(call.client.rights.tenant, name);
 }
 
 }  // namespace
@@ -67,33 +98,40 @@ Brokers brokers_of(const Service& service, const Call& call) {
 }
 
 void answer_metadata(Service& service, Call& call) {
-    std::vector<std::string_view> names;
+    std::vector<TopicReference> wanted;
     const bool named = call.in.each([&] {
-        names.push_back(call.in.text());
+        TopicReference& one = wanted.emplace_back();
+        if (call.version >= 10) one.uuid = read_uuid(call.in);
+        one.name = call.in.text_or_null();
         call.in.end_struct();
     });
     const bool may_make = call.version < 4 || call.in.boolean();
     if (!call.in.ok()) return;
-    const bool all = call.version == 0 ? names.empty() : !named;
+    const bool all = call.version == 0 ? wanted.empty() : !named;
+    const bool may_look = call.client.rights.reads || call.client.rights.writes;
     std::vector<TopicPtr> found;
-    std::vector<std::pair<std::string_view, Fault>> missing;
-    if (all && (call.client.rights.reads || call.client.rights.writes))
-        found = service.broker.topics(call.client.rights.tenant);
-    for (const std::string_view name : names) {
-        if (!call.client.rights.reads && !call.client.rights.writes) {
-            missing.emplace_back(name, Fault::topic_authorization_failed);
-            continue;
-        }
-        const Result<TopicPtr> topic = find_or_make(service, call, name, may_make);
-        if (topic.ok() && *topic)
+    std::vector<std::pair<TopicReference, Fault>> missing;
+    if (all && may_look) found = service.broker.topics(call.client.rights.tenant);
+    const auto by_uuid = topics_by_uuid(service, call, wanted);
+    for (const TopicReference& one : wanted) {
+        if (!may_look) {
+            missing.emplace_back(one, Fault::topic_authorization_failed);
+        } else if (const auto at = by_uuid.find(one.uuid); at != by_uuid.end()) {
+            found.push_back(at->second);
+        } else if (!one.uuid.empty()) {
+            missing.emplace_back(TopicReference{.name = std::nullopt, .uuid = one.uuid}, Fault::unknown_topic_id);
+        } else if (!is_topic_name(one.name.value_or(""))) {
+            missing.emplace_back(one, Fault::invalid_topic);
+        } else if (const Result<TopicPtr> topic = find_or_make(service, call, one.name.value_or(""), may_make);
+                   topic.ok()) {
             found.push_back(*topic);
-        else if (topic.ok() || topic.error().code == Code::not_found)
-            missing.emplace_back(name, Fault::unknown_topic_or_partition);
-        else if (may_pass(topic.error().code))
-            missing.emplace_back(name, Fault::leader_not_available);  // clients ask again
-        else
-            missing.emplace_back(name,
-                                 topic.error().code == Code::invalid ? Fault::invalid_topic : fault_of(topic.error()));
+        } else if (topic.error().code == Code::not_found) {
+            missing.emplace_back(one, Fault::unknown_topic_or_partition);
+        } else {
+            // clients retry after the first of these
+            missing.emplace_back(one,
+                                 may_pass(topic.error().code) ? Fault::leader_not_available : fault_of(topic.error()));
+        }
     }
     const Brokers brokers = brokers_of(service, call);
     ResponseWriter& out = call.out;
@@ -103,16 +141,17 @@ void answer_metadata(Service& service, Call& call) {
     if (call.version >= 1) out.i32(brokers.leader);
     out.begin_list(found.size() + missing.size());
     for (const TopicPtr& topic : found)
-        put_topic(*topic, brokers, call);
-    for (const auto& [name, fault] : missing) {
+        put_topic(service, *topic, brokers, call);
+    for (const auto& [topic, fault] : missing) {
         out << fault;
-        out.text(name);
+        out.text_or_null(call.version >= 12 ? topic.name : topic.name.value_or(""));
+        if (call.version >= 10) out.uuid(topic.uuid);
         if (call.version >= 1) out.boolean(false);
         out.begin_list(0);
         if (call.version >= 8) out.i32(NO_OPERATIONS);
         out.end_struct();
     }
-    if (call.version >= 8) out.i32(NO_OPERATIONS);
+    if (call.version >= 8 && call.version <= 10) out.i32(NO_OPERATIONS);
     out.end_struct();
 }
 
@@ -132,7 +171,7 @@ void answer_create_topics(Service& service, Call& call) {
     struct Made {
         TopicInfo info;
         int16_t replicas = -1;
-        bool has_places = false;  // of replicas, which are Belfry's business
+        std::string uuid;
         Status done;
         Fault fault = Fault::none;
     };
@@ -174,7 +213,7 @@ void answer_create_topics(Service& service, Call& call) {
             refuse(Fault::topic_authorization_failed, "this client is not authorized to create topics");
         } else if (!is_topic_name(one.info.name)) {
             refuse(Fault::invalid_topic, "a topic name must be at most 249 letters, digits, '.', '_' or '-'");
-        } else if (one.replicas > nodes) {
+        } else if (one.replicas > nodes || one.replicas == 0 || one.replicas < -1) {
             refuse(Fault::invalid_replication_factor,
                    fmt::format("every topic is replicated to all nodes ({}); use replication factor -1", nodes));
         } else if (one.info.partitions == 0) {
@@ -184,10 +223,13 @@ void answer_create_topics(Service& service, Call& call) {
                 if (one.done.ok()) one.done = check_setting(name, value);
             if (one.done.ok() && service.broker.find(one.info.tenant, one.info.name))
                 one.done = make_error(Code::conflict, "topic {} already exists", one.info.name);
+            if (one.done.ok()) one.done = service.partition_quota.check(one.info.tenant, one.info.partitions);
             if (!one.done.ok()) one.fault = fault_of(one.done.error());
-        } else if (const Result<TopicPtr> made = service.broker.make_topic(one.info); !made.ok()) {
+        } else if (const Result<TopicPtr> made = service.partition_quota.make_topic(one.info); !made.ok()) {
             one.done = made.error();
             one.fault = fault_of(made.error());
+        } else {
+            one.uuid = uuid_of(service, **made);
         }
     }
     ResponseWriter& out = call.out;
@@ -196,7 +238,7 @@ void answer_create_topics(Service& service, Call& call) {
     for (const Made& one : all) {
         const bool ok = one.done.ok();
         out.text(one.info.name);
-        if (call.version >= 7) out.no_uuid();
+        if (call.version >= 7) out.uuid(one.uuid);
         out << one.fault;
         if (call.version >= 1) out.text_or_null(ok ? std::nullopt : std::optional(message_of(one.done)));
         if (call.version >= 5) {
@@ -216,28 +258,37 @@ void answer_create_topics(Service& service, Call& call) {
 
 void answer_delete_topics(Service& service, Call& call) {
     RequestReader& in = call.in;
-    std::vector<std::string_view> names;
+    std::vector<TopicReference> wanted;
     in.each([&] {
-        names.push_back(in.text());
+        TopicReference& one = wanted.emplace_back();
+        one.name = in.text_or_null();
         if (call.version < 6) return;
-        (void)in.uuid();
+        one.uuid = read_uuid(in);
         in.end_struct();
     });
     (void)in.i32();
     in.end_struct();
     if (!in.ok()) return;
+    const auto by_uuid = topics_by_uuid(service, call, wanted);
     ResponseWriter& out = call.out;
     if (call.version >= 1) out.i32(0);
-    out.begin_list(names.size());
-    for (const std::string_view name : names) {
+    out.begin_list(wanted.size());
+    for (const TopicReference& one : wanted) {
+        TopicPtr topic;
         Fault fault = Fault::topic_authorization_failed;
         Status done = make_error(Code::invalid, "deleting topics requires an authenticated user with edit permission");
         if (call.client.rights.edits) {
-            done = service.broker.remove_topic(call.client.rights.tenant, name);
+            const auto at = by_uuid.find(one.uuid);
+            if (at != by_uuid.end()) topic = at->second;
+            if (one.uuid.empty()) topic = service.broker.find(call.client.rights.tenant, one.name.value_or(""));
+            done = topic ? service.broker.remove_topic(topic->info.tenant, topic->info.name)
+                         : make_error(Code::not_found, "topic not found");
             fault = done.ok() ? Fault::none : fault_of_change(done.error());
+            if (!topic && !one.uuid.empty()) fault = Fault::unknown_topic_id;
         }
-        out.text(name);
-        if (call.version >= 6) out.no_uuid();
+        const auto name = topic ? std::optional<std::string_view>(topic->info.name) : one.name;
+        out.text_or_null(call.version >= 6 ? name : name.value_or(""));
+        if (call.version >= 6) out.uuid(topic ? uuid_of(service, *topic) : std::string(one.uuid));
         out << fault;
         if (call.version >= 5) out.text_or_null(done.ok() ? std::nullopt : std::optional(message_of(done)));
         out.end_struct();
@@ -275,10 +326,10 @@ void answer_create_partitions(Service& service, Call& call) {
             fault = Fault::invalid_partitions;
             done = make_error(Code::invalid, "the topic has {} partitions; the count can only be increased",
                               topic->info.partitions);
-        } else if (!only_check) {
-            TopicInfo changed = topic->info;
-            changed.partitions = static_cast<uint32_t>(count);
-            done = service.broker.change_topic(std::move(changed));
+        } else {
+            const auto total = static_cast<uint32_t>(count);
+            done = only_check ? service.partition_quota.check(topic->info.tenant, total - topic->info.partitions)
+                              : service.partition_quota.grow(*topic, total);
             if (!done.ok()) fault = fault_of_change(done.error());
         }
         out.text(name) << fault;

@@ -8,6 +8,12 @@ namespace {
 using Stage = TransactionInfo::Stage;
 
 constexpr int64_t FORGOTTEN_MS = 7LL * 86'400'000;  // of a producer that does nothing
+constexpr size_t MARKER_THREADS_MAX = 32;
+
+void mark_open(TransactionInfo& info, int64_t now_ms) {
+    if (info.stage != Stage::open) info.started_ms = now_ms;
+    info.stage = Stage::open;
+}
 
 }  // namespace
 
@@ -18,11 +24,13 @@ Transactions::Transactions(Broker& broker) : broker_(broker) {
 void Transactions::lead() {
     {
         const std::lock_guard lock(mutex_);
+        active_.clear();
         entries_.clear();
         for (auto& [key, info] : broker_.transactions()) {
             auto& entry = entries_[key];
             entry = std::make_shared<Entry>();
             entry->info = info;
+            if (info.stage != Stage::idle) active_[info.producer_id] = entry;
         }
     }
     leads_ = true;
@@ -40,6 +48,8 @@ void Transactions::follow() {
         const std::lock_guard lock(entry->mutex);  // who is at it, is refused by the log
         entry->gone = true;
     }
+    const std::lock_guard lock(mutex_);
+    active_.clear();
 }
 
 std::shared_ptr<Transactions::Entry> Transactions::find(const TransactionKey& key) const {
@@ -60,9 +70,42 @@ Fault Transactions::check(const Entry& entry, const Producer& producer) {
 Status Transactions::save(const TransactionKey& key, Entry& entry, TransactionInfo info) {
     info.changed_ms = broker_.clock().now_ms();
     TRY(broker_.save_transaction(key, info));
-    const std::lock_guard lock(mutex_);
-    entry.info = std::move(info);
+    publish(entry, std::move(info));
     return {};
+}
+
+void Transactions::publish(Entry& entry, TransactionInfo info) {
+    const std::lock_guard lock(mutex_);
+    active_.erase(entry.info.producer_id);
+    entry.info = std::move(info);
+    if (entry.info.stage != Stage::idle) active_[entry.info.producer_id] = entry.shared_from_this();
+}
+
+// A partition returns when its marker is durable. Markers that are written concurrently share one sync.
+Status Transactions::write_markers(const TransactionInfo& info,
+                                   const std::set<PartitionKey>& partitions,
+                                   bool committed) const {
+    const std::vector<PartitionKey> all(partitions.begin(), partitions.end());
+    std::vector<Status> results(all.size());
+    std::atomic<size_t> next = 0;
+    const auto write = [&] {
+        for (size_t i = next++; i < all.size(); i = next++)
+            if (const std::shared_ptr<Partition> partition = broker_.partition(all[i]))
+                results[i] =
+                    partition->end_transaction(info.producer_id, info.epoch, committed, broker_.clock().now_ms());
+    };
+    std::vector<std::thread> threads;
+    try {
+        while (threads.size() + 1 < std::min(all.size(), MARKER_THREADS_MAX))
+            threads.emplace_back(write);
+    } catch (const std::system_error& error) {
+        log_debug("kafka", "writing transaction markers with fewer threads", {{"error", error.what()}});
+    }
+    write();
+    for (std::thread& thread : threads)
+        thread.join();
+    const auto failed = std::ranges::find_if(results, [](const Status& one) { return !one.ok(); });
+    return failed == results.end() ? Status() : *failed;
 }
 
 /// Writes the ends, then the positions of groups, which count from then on.
@@ -70,19 +113,23 @@ Status Transactions::finish(const TransactionKey& key, Entry& entry) {
     TRY(finish_partitions(key, entry));
     TransactionInfo info = entry.info;
     const bool committed = info.stage == Stage::committing;
-    for (const PartitionKey& at : info.partitions)
-        if (const std::shared_ptr<Partition> partition = broker_.partition(at))
-            TRY(partition->end_transaction(info.producer_id, info.epoch, committed, broker_.clock().now_ms()));
+    TRY(write_markers(info, info.partitions, committed));
     std::map<GroupKey, Broker::Offsets> offsets = std::exchange(info.offsets, {});
     if (!committed) offsets.clear();
+    for (auto& [group, pending] : offsets) {
+        const Broker::Offsets current = broker_.offsets_of(group);
+        std::erase_if(pending, [&](const auto& one) {
+            const auto at = current.find(one.first);
+            return at != current.end() && at->second.time_ms > one.second.time_ms;
+        });
+    }
     info.ended_by = info.stage;
     info.stage = Stage::idle;
     info.partitions.clear();
     if (std::exchange(info.renews, false)) TRY(renew(info));
     info.changed_ms = broker_.clock().now_ms();
     TRY(broker_.save_transaction(key, info, offsets));
-    const std::lock_guard lock(mutex_);
-    entry.info = std::move(info);
+    publish(entry, std::move(info));
     return {};
 }
 
@@ -95,10 +142,11 @@ Status Transactions::end_now(const TransactionKey& key, Entry& entry, Transactio
     return finish(key, entry);
 }
 
-Status Transactions::cancel_and_renew(const TransactionKey& key, Entry& entry) {
+Status Transactions::cancel_and_renew(const TransactionKey& key, Entry& entry, Abort why) {
     TransactionInfo decided = entry.info;
     decided.renews = true;
-    decided.ended_id = -1;
+    decided.ended_id = why == Abort::timed_out ? decided.producer_id : -1;
+    decided.ended_epoch = decided.epoch;
     return end_now(key, entry, std::move(decided), false);
 }
 
@@ -124,8 +172,9 @@ Transactions::Begun Transactions::start(const Producer& producer, int64_t timeou
     const std::lock_guard lock(entry->mutex);
     if (entry->gone) return {.fault = Fault::not_coordinator};
     TransactionInfo info = entry->info;
-    const bool is_repeated = producer.id >= 0 && info.stage == Stage::idle && info.ended_by == Stage::idle &&
-                             info.ended_id == producer.id && info.ended_epoch == producer.epoch;
+    // It has missed its new epoch: a response was lost, or its transaction timed out (KIP-360, KIP-588).
+    const bool is_repeated = producer.id >= 0 && info.stage == Stage::idle && info.ended_id == producer.id &&
+                             info.ended_epoch == producer.epoch;
     if (is_repeated) return {.fault = Fault::none, .id = info.producer_id, .epoch = info.epoch};
     const bool is_new = info.producer_id < 0;  // or was silent for too long
     if (producer.id >= 0 && !is_new && (info.producer_id != producer.id || info.epoch != producer.epoch))
@@ -133,7 +182,8 @@ Transactions::Begun Transactions::start(const Producer& producer, int64_t timeou
     if (info.stage == Stage::open && how == Start::with_transaction) return {.fault = Fault::concurrent_transactions};
     if (info.stage != Stage::idle) {
         const bool decided = info.stage != Stage::open;
-        const Status ended = decided ? finish(producer.key, *entry) : cancel_and_renew(producer.key, *entry);
+        const Status ended =
+            decided ? finish(producer.key, *entry) : cancel_and_renew(producer.key, *entry, Abort::fenced);
         if (!ended.ok()) return {.fault = Fault::concurrent_transactions};
         info = entry->info;
     }
@@ -142,7 +192,7 @@ Transactions::Begun Transactions::start(const Producer& producer, int64_t timeou
     info.ended_by = Stage::idle;
     info.ended_id = producer.id;
     info.ended_epoch = producer.epoch;
-    if (how == Start::with_transaction) info.stage = Stage::open;
+    if (how == Start::with_transaction) mark_open(info, broker_.clock().now_ms());
     if (!save(producer.key, *entry, info).ok()) return {.fault = Fault::coordinator_not_available};
     return {.fault = Fault::none, .id = info.producer_id, .epoch = info.epoch};
 }
@@ -158,7 +208,7 @@ Fault Transactions::add_partitions(const Producer& producer, const std::vector<P
     if (stage == Stage::open && std::ranges::all_of(partitions, is_there)) return Fault::none;
     TransactionInfo info = entry->info;
     info.partitions.insert(partitions.begin(), partitions.end());
-    info.stage = Stage::open;
+    mark_open(info, broker_.clock().now_ms());
     return save(producer.key, *entry, std::move(info)).ok() ? Fault::none : Fault::coordinator_not_available;
 }
 
@@ -170,8 +220,14 @@ Fault Transactions::add_offsets(const Producer& producer, const GroupKey& group,
     if (const Fault fault = check(*entry, producer); fault != Fault::none) return fault;
     if (info.stage == Stage::committing || info.stage == Stage::aborting) return Fault::concurrent_transactions;
     if (info.stage == Stage::idle) return Fault::invalid_transaction_state;
-    for (const auto& [partition, saved] : offsets)
-        info.offsets[group][partition] = saved;
+    Broker::Offsets ordered = offsets;
+    order_after_pending(group, ordered);
+    const Broker::Offsets current = broker_.offsets_of(group);
+    for (auto& [partition, saved] : ordered) {
+        if (const auto at = current.find(partition); at != current.end())
+            saved.time_ms = std::max(saved.time_ms, at->second.time_ms);
+        info.offsets[group][partition] = std::move(saved);
+    }
     return save(producer.key, *entry, std::move(info)).ok() ? Fault::none : Fault::coordinator_not_available;
 }
 
@@ -181,7 +237,9 @@ Fault Transactions::keep_open(const Producer& producer) {
     const std::lock_guard lock(entry->mutex);
     if (const Fault fault = check(*entry, producer); fault != Fault::none) return fault;
     if (entry->info.stage != Stage::open) return Fault::invalid_transaction_state;
-    return save(producer.key, *entry, entry->info).ok() ? Fault::none : Fault::coordinator_not_available;
+    TransactionInfo info = entry->info;
+    info.started_ms = broker_.clock().now_ms();
+    return save(producer.key, *entry, std::move(info)).ok() ? Fault::none : Fault::coordinator_not_available;
 }
 
 Fault Transactions::end(const Producer& producer, bool committed) {
@@ -229,12 +287,9 @@ Transactions::Begun Transactions::end_and_renew(const Producer& producer, bool c
 Status Transactions::finish_partitions(const TransactionKey& key, Entry& entry) {
     TransactionInfo info = entry.info;
     if (info.ending.empty()) return {};
-    for (const PartitionKey& at : info.ending) {
-        if (const std::shared_ptr<Partition> partition = broker_.partition(at))
-            TRY(partition->end_transaction(info.producer_id, info.epoch, info.ending_committed,
-                                           broker_.clock().now_ms()));
+    TRY(write_markers(info, info.ending, info.ending_committed));
+    for (const PartitionKey& at : info.ending)
         info.partitions.erase(at);
-    }
     info.ending.clear();
     return save(key, entry, std::move(info));
 }
@@ -275,29 +330,50 @@ Transactions::Writing Transactions::begin_write(const Producer& producer,
 std::set<PartitionKey> Transactions::undecided(const GroupKey& group) const {
     std::set<PartitionKey> out;
     const std::lock_guard lock(mutex_);
-    for (const auto& [key, entry] : entries_)
+    for (const auto& [id, entry] : active_)
         if (const auto at = entry->info.offsets.find(group); at != entry->info.offsets.end())
             for (const auto& [partition, saved] : at->second)
                 out.insert(partition);
     return out;
 }
 
+void Transactions::order_after_pending(const GroupKey& group, Broker::Offsets& offsets) const {
+    const std::lock_guard lock(mutex_);
+    for (const auto& [id, entry] : active_) {
+        const auto pending = entry->info.offsets.find(group);
+        if (pending == entry->info.offsets.end()) continue;
+        for (auto& [partition, saved] : offsets)
+            if (const auto at = pending->second.find(partition); at != pending->second.end())
+                saved.time_ms = std::max(saved.time_ms, at->second.time_ms + 1);
+    }
+}
+
+Status Transactions::commit_offsets(const GroupKey& group, Broker::Offsets offsets) {
+    order_after_pending(group, offsets);
+    return broker_.save_offsets(group, offsets);
+}
+
+bool Transactions::is_open(int64_t producer_id, PartitionKey partition) const {
+    const std::lock_guard lock(mutex_);
+    const auto at = active_.find(producer_id);
+    return at != active_.end() && at->second->info.partitions.contains(partition);
+}
+
 void Transactions::tick() {
     const int64_t now_ms = broker_.clock().now_ms();
+    const auto is_due = [&](const TransactionInfo& info) {
+        if (info.stage == Stage::idle) return now_ms - info.changed_ms > FORGOTTEN_MS;
+        return info.stage != Stage::open || !info.ending.empty() || now_ms - info.started_ms > info.timeout_ms;
+    };
     std::vector<std::pair<TransactionKey, std::shared_ptr<Entry>>> due;
     {
         const std::lock_guard lock(mutex_);
-        for (const auto& [key, entry] : entries_) {
-            const int64_t silent_ms = now_ms - entry->info.changed_ms;
-            const bool late = entry->info.stage == Stage::open && silent_ms > entry->info.timeout_ms;
-            const bool undone = entry->info.stage == Stage::committing || entry->info.stage == Stage::aborting ||
-                                !entry->info.ending.empty();
-            if (late || undone || silent_ms > FORGOTTEN_MS) due.emplace_back(key, entry);
-        }
+        for (const auto& [key, entry] : entries_)
+            if (is_due(entry->info)) due.emplace_back(key, entry);
     }
     for (const auto& [key, entry] : due) {
         const std::unique_lock lock(entry->mutex, std::try_to_lock);
-        if (!lock || entry->gone) continue;  // somebody is at it
+        if (!lock || entry->gone || !is_due(entry->info)) continue;  // a request is changing it, or just has
         Status done;
         if (entry->info.stage == Stage::idle) {
             done = broker_.forget_transaction(key);
@@ -307,7 +383,7 @@ void Transactions::tick() {
         } else if (entry->info.stage == Stage::open && !entry->info.ending.empty()) {
             done = finish_partitions(key, *entry);
         } else if (entry->info.stage == Stage::open) {
-            done = cancel_and_renew(key, *entry);  // its producer learns that it is too late
+            done = cancel_and_renew(key, *entry, Abort::timed_out);
         } else {
             done = finish(key, *entry);
         }

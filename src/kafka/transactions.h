@@ -12,6 +12,8 @@
 
 namespace belfry::kafka {
 
+inline constexpr int64_t TRANSACTION_TIMEOUT_MS_MAX = 15 * 60'000;
+
 /// Writes to several partitions, and positions of groups, that count together or not at all. What is decided is in the log
 /// before the first end of a partition is written, so that a restart finishes it. Any thread.
 class Transactions {
@@ -66,11 +68,16 @@ class Transactions {
     /// Where positions of the group are decided by transactions that are open.
     [[nodiscard]] std::set<PartitionKey> undecided(const GroupKey& group) const;
 
+    /// Commits offsets outside a transaction. They take precedence over those that open transactions already hold.
+    [[nodiscard]] Status commit_offsets(const GroupKey& group, Broker::Offsets offsets);
+    /// Does that producer have an open transaction that includes the partition?
+    [[nodiscard]] bool is_open(int64_t producer_id, PartitionKey partition) const;
+
     /// Cancels what is open for too long. About once a second.
     void tick();
 
   private:
-    struct Entry {
+    struct Entry : std::enable_shared_from_this<Entry> {
         std::mutex mutex;   // one change at a time; guards `info` against other writers, and `gone`
         bool gone = false;  // another node leads
         TransactionInfo info;
@@ -84,18 +91,27 @@ class Transactions {
     [[nodiscard]] static Fault check(const Entry& entry, const Producer& producer);
     /// Under the entry's mutex; `entry.info` is `info` afterwards.
     [[nodiscard]] Status save(const TransactionKey& key, Entry& entry, TransactionInfo info);
+    /// Sets `entry.info`, which is already durable.
+    void publish(Entry& entry, TransactionInfo info);
+    /// Commit times decide which offset of a partition wins, so these must be later than all pending ones.
+    void order_after_pending(const GroupKey& group, Broker::Offsets& offsets) const;
+    [[nodiscard]] Status write_markers(const TransactionInfo& info,
+                                       const std::set<PartitionKey>& partitions,
+                                       bool committed) const;
     [[nodiscard]] Status finish(const TransactionKey& key, Entry& entry);
     [[nodiscard]] Status finish_partitions(const TransactionKey& key, Entry& entry);
     /// `decided` is that of the entry with what its end brings beside.
     [[nodiscard]] Status end_now(const TransactionKey& key, Entry& entry, TransactionInfo decided, bool committed);
-    /// Whoever has the epoch now is shut out.
-    [[nodiscard]] Status cancel_and_renew(const TransactionKey& key, Entry& entry);
+    /// Aborts the transaction and ends its epoch. A producer that only timed out may still ask for the next epoch.
+    enum class Abort { fenced, timed_out };
+    [[nodiscard]] Status cancel_and_renew(const TransactionKey& key, Entry& entry, Abort why);
     /// The next epoch, or another number when there is none left.
     [[nodiscard]] Status renew(TransactionInfo& info) const;
 
     Broker& broker_;
-    mutable std::mutex mutex_;  // guards entries_, and each `info` against readers
+    mutable std::mutex mutex_;  // guards entries_ and active_, and each `info` against readers
     std::map<TransactionKey, std::shared_ptr<Entry>> entries_;
+    std::map<int64_t, std::shared_ptr<const Entry>> active_;  // by producer ID: the entries that are not idle
     std::atomic<bool> leads_{false};
 };
 

@@ -4,7 +4,11 @@
 namespace belfry::kafka {
 namespace {
 
-constexpr int64_t TRANSACTION_MS_MAX = 15 * 60'000;
+/// Request versions from `fenced_from` on have an error code of their own for a fenced producer.
+Fault for_version(Fault fault, const Call& call, int16_t fenced_from) {
+    if (fault != Fault::invalid_producer_epoch && fault != Fault::producer_fenced) return fault;
+    return call.version >= fenced_from ? Fault::producer_fenced : Fault::invalid_producer_epoch;
+}
 
 Transactions::Producer read_producer(Call& call) {
     Transactions::Producer out;
@@ -29,7 +33,9 @@ void answer_init_producer_id(Service& service, Call& call) {
     Transactions::Begun begun;
     if (!call.client.rights.writes) {
         begun.fault = Fault::cluster_authorization_failed;
-    } else if (name && (timeout_ms <= 0 || timeout_ms > TRANSACTION_MS_MAX)) {
+    } else if ((name && name->empty()) || (producer.id < 0) != (producer.epoch < 0)) {
+        begun.fault = Fault::invalid_request;
+    } else if (name && (timeout_ms <= 0 || timeout_ms > TRANSACTION_TIMEOUT_MS_MAX)) {
         begun.fault = Fault::invalid_transaction_timeout;
     } else if (name) {
         producer.key = {call.client.rights.tenant, std::string(*name)};
@@ -43,7 +49,7 @@ void answer_init_producer_id(Service& service, Call& call) {
     } else {
         begun.fault = Fault::coordinator_not_available;
     }
-    call.out.i32(0) << begun.fault;
+    call.out.i32(0) << for_version(begun.fault, call, 4);
     call.out.i64(begun.id).i16(begun.epoch);
     call.out.end_struct();
 }
@@ -74,7 +80,7 @@ void answer_add_partitions(Service& service, Call& call) {
         fault = Fault::topic_authorization_failed;
     else if (!missing)
         fault = service.transactions.add_partitions(producer, wanted);
-    put_faults(call.out.i32(0), places, fault);
+    put_faults(call.out.i32(0), places, for_version(fault, call, 2));
     call.out.end_struct();
 }
 
@@ -85,8 +91,9 @@ void answer_add_offsets(Service& service, Call& call) {
     call.in.end_struct();
     if (!call.in.ok()) return;
     // its positions come with the next request
-    call.out.i32(0) << (call.client.rights.writes ? service.transactions.add_partitions(producer, {})
-                                                  : Fault::group_authorization_failed);
+    const Fault fault = call.client.rights.writes ? service.transactions.add_partitions(producer, {})
+                                                  : Fault::group_authorization_failed;
+    call.out.i32(0) << for_version(fault, call, 2);
     call.out.end_struct();
 }
 
@@ -102,7 +109,7 @@ void answer_end_transaction(Service& service, Call& call) {
         ended = service.transactions.end_and_renew(producer, committed);
     else if (call.client.rights.writes)
         ended.fault = service.transactions.end(producer, committed);
-    call.out.i32(0) << ended.fault;
+    call.out.i32(0) << for_version(ended.fault, call, 2);
     if (renews) call.out.i64(ended.id).i16(ended.epoch);
     call.out.end_struct();
 }
@@ -118,11 +125,12 @@ void answer_transaction_offsets(Service& service, Call& call) {
         member.id = in.text();
         if (const auto instance = in.text_or_null()) member.instance = std::string(*instance);
     }
-    const SentPositions sent = read_positions(service, call, 2);
+    const SentPositions sent = read_positions(service, call, member.group, 2);
     if (!in.ok()) return;
     // older clients do not say which member they are
     Fault fault = call.client.rights.writes ? Fault::none : Fault::group_authorization_failed;
-    if (fault == Fault::none && !member.id.empty()) fault = service.groups.may_commit(member);
+    if (fault == Fault::none && !member.id.empty())
+        fault = service.groups.may_commit(member, Groups::Commit::transactional);
     if (fault == Fault::none && call.version >= OFFSETS_ADD) fault = service.transactions.add_partitions(producer, {});
     if (fault == Fault::none) fault = service.transactions.add_offsets(producer, member.group, sent.offsets);
     if (fault == Fault::invalid_transaction_state && call.version >= 4) fault = Fault::transaction_abortable;

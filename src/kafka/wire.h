@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 
+#include <bit>
 #include <cstdint>
 #include <initializer_list>
 #include <optional>
@@ -108,8 +109,10 @@ class ResponseWriter {
         return *this;
     }
     ResponseWriter& boolean(bool value) { return i8(value ? 1 : 0); }
-    ResponseWriter& no_uuid() {
-        out_.append(16, '\0');
+    ResponseWriter& f64(double value) { return i64(std::bit_cast<int64_t>(value)); }
+    /// 16 bytes; "" is the null UUID.
+    ResponseWriter& uuid(std::string_view value) {
+        out_.append(value).append(16 - value.size(), '\0');
         return *this;
     }
     ResponseWriter& text(std::string_view value) {

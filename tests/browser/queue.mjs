@@ -37,6 +37,27 @@ export const journeys = [
       await w.page.getByRole('radio', { name: 'Hex' }).click();
       await until('bytes', async () => /ff 00/.test(await text(w.page, 'main')));
       await picture(w.page, 'queue-topic-dark');
+      await w.page.getByRole('radio', { name: 'Text' }).click();
+      await w.page.getByRole('searchbox', { name: 'Search records' }).fill('paid');
+      await w.page.keyboard.press('Enter');
+      await until('only the match', async () => {
+        const shown = await text(w.page, 'main');
+        return /paid/.test(shown) && !/onerror/.test(shown);
+      });
+      await fetch(server.base + '/api/v1/belfry/queue/groups/billing/positions', {
+        method: 'POST',
+        body: JSON.stringify({ positions: [{ topic: 'tills', offset: 1 }] }),
+      });
+      await w.page.getByRole('button', { name: 'Reset offsets' }).click();
+      await w.page.getByRole('button', { name: 'Reset', exact: true }).click();
+      await until('the reset', async () =>
+        /Offsets of billing reset/.test(await text(w.page, 'body')),
+      );
+      const lag = w.page.getByRole('region', { name: 'Consumer lag' });
+      assert.match(
+        await lag.getByRole('link', { name: 'Alarm on this' }).getAttribute('href'),
+        /kafka_consumergroup_lag/,
+      );
       await w.done();
 
       const narrow = await watched(browser, server.base, { narrow: true, light: true });

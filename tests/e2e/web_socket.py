@@ -6,11 +6,11 @@ import struct
 
 
 class WebSocket:
-    def __init__(self, port, path, timeout=15):
+    def __init__(self, port, path, timeout=15, headers=()):
         self.socket = socket.create_connection(("127.0.0.1", port), timeout)
         key = base64.b64encode(os.urandom(16)).decode()
         head = ["GET " + path + " HTTP/1.1", f"Host: 127.0.0.1:{port}", "Upgrade: websocket", "Connection: Upgrade"]
-        head += ["Sec-WebSocket-Version: 13", "Sec-WebSocket-Key: " + key, "", ""]
+        head += ["Sec-WebSocket-Version: 13", "Sec-WebSocket-Key: " + key, *headers, "", ""]
         self.socket.sendall("\r\n".join(head).encode())
         answer = b""
         while not answer.endswith(b"\r\n\r\n"):

@@ -161,6 +161,7 @@ const TABLE = [
     icon: 'queue',
     group: 'look',
     keys: 'g k',
+    range: HOUR,
     refreshMs: 2000,
     deep: true,
     path: '/queue',

@@ -27,6 +27,11 @@ void write_record(JsonWriter& json,
                   const kafka::BatchRecord& record,
                   Base64 base64 = Base64::if_binary);
 
+/// "0-1234": the partition and the first offset.
+[[nodiscard]] inline std::string transaction_id(uint32_t partition, uint64_t first) {
+    return fmt::format("{}-{}", partition, first);
+}
+
 /// A list of records, an object with such a list, or a record a line.
 [[nodiscard]] Result<std::vector<NewRecord>> read_records_json(std::string_view body, int64_t now_ms);
 

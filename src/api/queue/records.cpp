@@ -10,6 +10,17 @@ namespace {
 constexpr size_t LIMIT_DEFAULT = 100;
 constexpr size_t LIMIT_MAX = 10'000;
 constexpr size_t ANSWER_BYTES_MAX = 16UL << 20;
+constexpr size_t SEARCH_BYTES_MAX = 64UL << 20;  // examined by one request, which then says where to continue
+constexpr size_t RECORD_OVERHEAD_BYTES = 64;     // so that empty records count too
+
+bool contains_text(const kafka::BatchRecord& record, std::string_view text) {
+    const auto has = [&](std::optional<std::string_view> bytes) {
+        return bytes && bytes->find(text) != std::string_view::npos;
+    };
+    return has(record.key) || has(record.value) || std::ranges::any_of(record.headers, [&](const auto& header) {
+               return has(header.name) || has(header.value);
+           });
+}
 
 /// Where to begin: `offset`, `time_ms`, or `from` = oldest or newest, which is `limit` records before the end.
 Result<uint64_t> begin_of(const http::Request& request,
@@ -22,7 +33,8 @@ Result<uint64_t> begin_of(const http::Request& request,
             static_cast<int64_t>(std::min<uint64_t>(TRY(number_param(request, "time_ms", 0)), INT64_MAX));
         return TRY(kafka::find_time(partition, time_ms, committed)).offset;
     }
-    const std::string from = request.param("from").value_or("newest");
+    const bool is_search = !request.param("search").value_or("").empty();
+    const std::string from = request.param("from").value_or(is_search ? "oldest" : "newest");
     if (from == "oldest") return partition.begin();
     if (from != "newest") return make_error(Code::invalid, "from must be oldest or newest, not {}", from);
     const uint64_t end = partition.stable_end();
@@ -39,24 +51,34 @@ Result<http::Response> read(const QueueApiParts& parts, const http::Request& req
         return make_error(Code::not_found, "{} has no partition {}", topic->info.name, only);
     JsonWriter json;
     json.begin_object().key("records").begin_array();
+    const std::string search = request.param("search").value_or("");
+    size_t searched_bytes = 0;
     std::vector<uint64_t> next;
     for (uint32_t i = 0; i < topic->partitions.size(); ++i) {
         const kafka::Partition& partition = *topic->partitions[i];
         const uint64_t from = TRY(begin_of(request, partition, limit, committed));
         uint64_t left = only == UINT64_MAX || only == i ? limit : 0;
         uint64_t at = from;
-        if (left > 0)
-            at = TRY(kafka::read_records(partition, {.from = from, .only_committed = committed},
-                                         [&](const kafka::BatchRecord& record) {
-                                             write_record(json, i, record);
-                                             return --left > 0 && json.text().size() < ANSWER_BYTES_MAX;
-                                         }));
+        if (left > 0 && searched_bytes < SEARCH_BYTES_MAX)
+            at = TRY(kafka::read_records(
+                partition, {.from = from, .only_committed = committed}, [&](const kafka::BatchRecord& record) {
+                    if (!search.empty())
+                        searched_bytes +=
+                            RECORD_OVERHEAD_BYTES + record.key.value_or("").size() + record.value.value_or("").size();
+                    if (search.empty() || contains_text(record, search)) {
+                        write_record(json, i, record);
+                        --left;
+                    }
+                    return left > 0 && json.text().size() < ANSWER_BYTES_MAX && searched_bytes < SEARCH_BYTES_MAX;
+                }));
         next.push_back(at);
     }
     json.end_array().key("next").begin_array();
     for (const uint64_t offset : next)
         json.unsigned_integer(offset);
-    json.end_array().end_object();
+    json.end_array();
+    if (!search.empty()) json.field("truncated", searched_bytes >= SEARCH_BYTES_MAX);
+    json.end_object();
     return http::json_response(json.take());
 }
 
@@ -65,7 +87,7 @@ Result<http::Response> write(const QueueApiParts& parts, const http::Request& re
     const std::vector<NewRecord> records = TRY(read_records_json(request.body, parts.broker.clock().now_ms()));
     const kafka::TopicPtr topic =
         TRY(parts.broker.config().makes_topics
-                ? parts.broker.find_or_make(request.identity.tenant, request.path_params.at("topic"))
+                ? parts.partition_quota.find_or_make(request.identity.tenant, request.path_params.at("topic"))
                 : topic_of(parts, request));
     return write_batches(TRY(make_batches(records, *topic, parts.broker)), *topic, parts.broker);
 }
@@ -74,6 +96,12 @@ Result<http::Response> subscribe(const QueueApiParts& parts, const http::Request
     const std::string from = request.param("from").value_or("newest");
     if (from != "oldest" && from != "newest")
         return make_error(Code::invalid, "from must be oldest or newest, not {}", from);
+    const std::string mode = request.param("mode").value_or("records");
+    if (mode != "records" && mode != "transactions")
+        return make_error(Code::invalid, "mode must be records or transactions, not {}", mode);
+    const kafka::TopicPtr topic = TRY(topic_of(parts, request));
+    const std::string group = request.param("group").value_or("");
+    if (auto forbidden = forbid_protected(parts, request, group, {topic->info.name})) return *std::move(forbidden);
     std::set<uint32_t> partitions;
     const std::string list = request.param("partitions").value_or("");
     std::string_view left = list;
@@ -85,11 +113,13 @@ Result<http::Response> subscribe(const QueueApiParts& parts, const http::Request
         partitions.insert(static_cast<uint32_t>(*number));
         left.remove_prefix(std::min(comma + 1, left.size()));
     }
-    return parts.subscribers.add(request, {.tenant = request.identity.tenant,
-                                           .topic = request.path_params.at("topic"),
-                                           .group = request.param("group").value_or(""),
-                                           .from_oldest = from == "oldest",
-                                           .partitions = std::move(partitions)});
+    return parts.subscribers.add(
+        request,
+        {.topic = topic,
+         .group = {request.identity.tenant, group},
+         .mode = mode == "records" ? SubscriberFeed::Mode::records : SubscriberFeed::Mode::transactions,
+         .partitions = std::move(partitions)},
+        [&](const kafka::Partition& partition) { return begin_of(request, partition, 0, true); });
 }
 
 }  // namespace

@@ -1,58 +1,29 @@
 #include "api/queue/subscribers.h"
 
-#include "api/queue/record_json.h"
 #include "base/counter.h"
 #include "base/json.h"
-#include "kafka/record_reader.h"
 
 #include <pthread.h>
 
 namespace belfry::api {
 namespace {
 
-constexpr int64_t WAIT_MS = 200;  // for records; acknowledgements are saved as often
-constexpr size_t MESSAGE_RECORDS = 100;
-constexpr size_t MESSAGE_BYTES = 256UL << 10;
-constexpr size_t RECORD_JSON_BYTES_MIN = 4UL << 20;
+constexpr int64_t WAIT_MS = 200;            // for records; acknowledgements are saved as often
+constexpr size_t TURN_BYTES = 256UL << 10;  // of one partition, before the others have their turn
 
 Counter oversized_records{"belfry_kafka_subscriber_oversized_records_total",
                           "Records sent to WebSocket subscribers without their content because of their size."};
+LogLimiter subscriber_log;
 
-/// The largest batch fits in base64. Only a record that its producer compressed, or that Belfry built, can exceed it.
-size_t record_json_bytes_max(const kafka::KafkaConfig& config) {
-    return std::max<size_t>(RECORD_JSON_BYTES_MIN, config.record_bytes_max / 2 * 3);
-}
-
-/// Nothing when it exceeds `bytes_max`.
-std::optional<std::string> record_json(uint32_t partition, const kafka::BatchRecord& record, size_t bytes_max) {
-    if (record.value.value_or("").size() > bytes_max) return std::nullopt;
-    // Escaping makes a control character six times as long.
-    for (const Base64 base64 : {Base64::if_binary, Base64::always}) {
-        JsonWriter json;
-        write_record(json, partition, record, base64);
-        if (json.text().size() <= bytes_max) return json.take();
-    }
-    return std::nullopt;
-}
-
-/// Takes the place of a record that is too large, so that the subscriber can fetch it over HTTP.
-void write_oversized(JsonWriter& json, uint32_t partition, const kafka::BatchRecord& record) {
-    json.begin_object()
-        .field("partition", partition)
-        .field("offset", record.offset)
-        .field("time_ms", record.timestamp_ms)
-        .field("too_large", true)
-        .end_object();
-}
-
-/// {"partition": 0, "offset": 12}: all up to there is done.
+/// {"partition": 0, "offset": 12} or {"partition": 0, "next": 13}: gives the offset to commit.
 std::optional<std::pair<uint32_t, uint64_t>> read_acknowledgement(std::string_view text) {
     const auto json = JsonView::parse(text);
     if (!json.ok()) return std::nullopt;
+    const bool is_next = json->has("next");
     const auto partition = json->get("partition").as_int();
-    const auto offset = json->get("offset").as_int();
+    const auto offset = json->get(is_next ? "next" : "offset").as_int();
     if (!partition || !offset || *partition < 0 || *partition > UINT32_MAX || *offset < 0) return std::nullopt;
-    return std::pair(static_cast<uint32_t>(*partition), static_cast<uint64_t>(*offset) + 1);
+    return std::pair(static_cast<uint32_t>(*partition), static_cast<uint64_t>(*offset) + (is_next ? 0 : 1));
 }
 
 }  // namespace
@@ -64,19 +35,18 @@ Subscribers::~Subscribers() {
         one->socket->close(http::SocketEnd::going_away, "the server is shutting down");
 }
 
-Result<http::Response> Subscribers::add(const http::Request& request, Wanted wanted) {
-    const kafka::TopicPtr topic = broker_.find(wanted.tenant, wanted.topic);
-    if (!topic) return make_error(Code::not_found, "topic {} not found", wanted.topic);
+Result<http::Response> Subscribers::add(const http::Request& request, Wanted wanted, const Start& start) {
     const auto one = std::make_shared<Subscriber>();
     one->wanted = std::move(wanted);
-    const auto saved = broker_.offsets_of({one->wanted.tenant, one->wanted.group});
-    for (uint32_t i = 0; i < topic->partitions.size(); ++i) {
-        const auto at = saved.find({topic->info.id, i});
-        const kafka::Partition& partition = *topic->partitions[i];
-        if (!one->wanted.group.empty() && at != saved.end())
-            one->next[i] = static_cast<uint64_t>(at->second.offset);
-        else
-            one->next[i] = one->wanted.from_oldest ? partition.begin() : partition.stable_end();
+    const kafka::Topic& topic = *one->wanted.topic;
+    const auto saved =
+        one->wanted.group.group.empty() ? kafka::Broker::Offsets() : broker_.offsets_of(one->wanted.group);
+    for (uint32_t i = 0; i < topic.partitions.size(); ++i) {
+        if (!one->wanted.partitions.empty() && !one->wanted.partitions.contains(i)) continue;
+        const auto at = saved.find({topic.info.id, i});
+        const uint64_t from =
+            at != saved.end() ? static_cast<uint64_t>(at->second.offset) : TRY(start(*topic.partitions[i]));
+        one->feeds.try_emplace(i, one->wanted.mode, i, from, broker_.config());
     }
     const std::weak_ptr<Subscriber> weak = one;
     one->socket = std::make_shared<http::WebSocket>(
@@ -89,7 +59,7 @@ Result<http::Response> Subscribers::add(const http::Request& request, Wanted wan
                                          uint64_t& known = subscriber->acknowledged[done->first];
                                          known = std::max(known, done->second);
                                      },
-                                 .unsent_bytes_max = record_json_bytes_max(broker_.config()) + 2 * MESSAGE_BYTES});
+                                 .unsent_bytes_max = SubscriberFeed::message_bytes_max(broker_.config())});
     http::Response answer = http::accept_web_socket(request, one->socket);
     if (answer.status != 101) return answer;
     const std::lock_guard lock(mutex_);
@@ -104,47 +74,63 @@ Result<http::Response> Subscribers::add(const http::Request& request, Wanted wan
     return answer;
 }
 
+bool Subscribers::has_group(const kafka::GroupKey& group) {
+    const std::lock_guard lock(mutex_);
+    return std::ranges::any_of(all_,
+                               [&](const auto& one) { return one->wanted.group == group && one->socket->open(); });
+}
+
+bool Subscribers::flush(Subscriber& to) {
+    if (to.unsent.text.empty()) return true;
+    if (!to.socket->send(to.unsent.text)) return false;
+    const uint64_t oversized = std::exchange(to.unsent, {}).oversized;
+    oversized_records.add(oversized);
+    uint64_t suppressed = 0;
+    if (oversized > 0 && subscriber_log.allow(&suppressed))
+        log_warn("queue", "records are too large for a subscriber; sent their offsets only",
+                 {{"topic", to.wanted.topic->info.name}, {"records", oversized}, {"suppressed", suppressed}});
+    return true;
+}
+
+/// True when it made progress.
+bool Subscribers::push_partition(Subscriber& to, const kafka::Topic& topic, uint32_t partition) const {
+    // a partition that was added later is read from its start
+    SubscriberFeed& feed =
+        to.feeds.try_emplace(partition, to.wanted.mode, partition, 0, broker_.config()).first->second;
+    bool has_more = false;
+    for (size_t bytes = 0; bytes < TURN_BYTES;) {
+        Result<SubscriberFeed::Message> message = feed.next(*topic.partitions[partition]);
+        uint64_t suppressed = 0;
+        if (!message.ok() && subscriber_log.allow(&suppressed))
+            log_warn("queue", "cannot read a topic for a subscriber; retrying",
+                     {{"topic", topic.info.name}, {"error", message.error().message}, {"suppressed", suppressed}});
+        if (!message.ok()) break;
+        has_more |= message->has_more;
+        if (message->text.empty()) break;
+        bytes += message->text.size();
+        to.unsent = *std::move(message);
+        if (!flush(to)) break;
+    }
+    feed.release();
+    return has_more;
+}
+
 /// False when there was nothing to send, or no room for it.
 bool Subscribers::push(Subscriber& to) const {
-    const kafka::TopicPtr topic = broker_.find(to.wanted.tenant, to.wanted.topic);
-    if (!topic) {
+    const kafka::TopicInfo& wanted = to.wanted.topic->info;
+    const kafka::TopicPtr topic = broker_.find(wanted.tenant, wanted.name);
+    if (!topic || topic->info.id != wanted.id) {
         to.socket->close(http::SocketEnd::going_away, "the topic was deleted");
         return false;
     }
-    bool sent = false;
-    for (uint32_t i = 0; i < topic->partitions.size(); ++i) {
-        if (!to.wanted.partitions.empty() && !to.wanted.partitions.contains(i)) continue;
-        uint64_t& next = to.next[i];
-        JsonWriter json;
-        json.begin_object().key("records").begin_array();
-        size_t count = 0;
-        uint64_t oversized = 0;
-        const auto read =
-            kafka::read_records(*topic->partitions[i], {.from = next}, [&](const kafka::BatchRecord& record) {
-                if (const auto text = record_json(i, record, record_json_bytes_max(broker_.config()))) {
-                    json.raw(*text);
-                } else {
-                    write_oversized(json, i, record);
-                    ++oversized;
-                }
-                return ++count < MESSAGE_RECORDS && json.text().size() < MESSAGE_BYTES;
-            });
-        static LogLimiter limiter;
-        uint64_t suppressed = 0;
-        if (!read.ok() && limiter.allow(&suppressed))
-            log_warn("queue", "cannot read a topic for a subscriber; retrying",
-                     {{"topic", topic->info.name}, {"error", read.error().message}, {"suppressed", suppressed}});
-        if (!read.ok()) continue;
-        json.end_array().end_object();
-        if (count > 0 && !to.socket->send(json.text())) return sent;  // it reads slowly: the same again later
-        oversized_records.add(oversized);
-        if (oversized > 0 && limiter.allow(&suppressed))
-            log_warn("queue", "records are too large for a subscriber; sent their offsets only",
-                     {{"topic", topic->info.name}, {"records", oversized}, {"suppressed", suppressed}});
-        sent |= count > 0;
-        next = *read;
+    bool progressed = false;
+    for (size_t i = 0; i < topic->partitions.size() && flush(to); ++i) {
+        // in rotation, so that a slow client does not get only the first partitions
+        to.turn = static_cast<uint32_t>((to.turn + 1) % topic->partitions.size());
+        if (to.wanted.partitions.empty() || to.wanted.partitions.contains(to.turn))
+            progressed |= push_partition(to, *topic, to.turn);
     }
-    return sent;
+    return progressed;
 }
 
 void Subscribers::save_acknowledged(Subscriber& of) {
@@ -153,14 +139,15 @@ void Subscribers::save_acknowledged(Subscriber& of) {
         const std::lock_guard lock(of.mutex);
         done.swap(of.acknowledged);
     }
-    const kafka::TopicPtr topic = broker_.find(of.wanted.tenant, of.wanted.topic);
-    if (done.empty() || of.wanted.group.empty() || !topic) return;
+    if (done.empty() || of.wanted.group.group.empty()) return;
+    const kafka::TopicPtr topic = broker_.find(of.wanted.topic->info.tenant, of.wanted.topic->info.name);
+    if (!topic || topic->info.id != of.wanted.topic->info.id) return;
     kafka::Broker::Offsets offsets;
     for (const auto& [partition, offset] : done)
         if (partition < topic->partitions.size())
             offsets[{topic->info.id, partition}] = {
                 .offset = static_cast<int64_t>(offset), .metadata = "", .time_ms = broker_.clock().now_ms()};
-    const Status saved = broker_.save_offsets({of.wanted.tenant, of.wanted.group}, offsets);
+    const Status saved = transactions_.commit_offsets(of.wanted.group, std::move(offsets));
     if (saved.ok()) return;
     uint64_t more = 0;
     if (unsaved_.allow(&more))

@@ -1,10 +1,12 @@
 #pragma once
 
+#include "api/queue/subscriber_feed.h"
 #include "base/log.h"
 #include "http/web_socket.h"
-#include "kafka/broker.h"
+#include "kafka/transactions.h"
 
 #include <atomic>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -18,37 +20,47 @@ namespace belfry::api {
 /// Programs that get committed records as they come, by a WebSocket. What they acknowledge is where their group goes on.
 class Subscribers {
   public:
-    /// The broker outlives it.
-    explicit Subscribers(kafka::Broker& broker) : broker_(broker) {}
+    /// Both outlive it.
+    Subscribers(kafka::Broker& broker, kafka::Transactions& transactions)
+        : broker_(broker), transactions_(transactions) {}
     ~Subscribers();
     Subscribers(const Subscribers&) = delete;
     Subscribers& operator=(const Subscribers&) = delete;
 
     struct Wanted {
-        std::string tenant;
-        std::string topic;
-        std::string group;  // "": nobody's position
-        bool from_oldest = false;
+        kafka::TopicPtr topic;
+        kafka::GroupKey group;  // without a name: no offsets are committed
+        SubscriberFeed::Mode mode = SubscriberFeed::Mode::records;
         std::set<uint32_t> partitions;  // none: all
     };
+    /// Where a partition without a committed offset starts.
+    using Start = std::function<Result<uint64_t>(const kafka::Partition&)>;
     /// The answer that begins the socket.
-    [[nodiscard]] Result<http::Response> add(const http::Request& request, Wanted wanted);
+    [[nodiscard]] Result<http::Response> add(const http::Request& request, Wanted wanted, const Start& start);
+    /// Is a subscriber of that group connected to this node?
+    [[nodiscard]] bool has_group(const kafka::GroupKey& group);
 
   private:
     struct Subscriber {
         Wanted wanted;
         std::shared_ptr<http::WebSocket> socket;
-        std::map<uint32_t, uint64_t> next;  // by partition
-        std::mutex mutex;                   // guards acknowledged
+        std::map<uint32_t, SubscriberFeed> feeds;  // by partition
+        uint32_t turn = UINT32_MAX;                // the partition that was served last
+        SubscriberFeed::Message unsent;            // the socket had no room for it
+        std::mutex mutex;                          // guards acknowledged
         std::map<uint32_t, uint64_t> acknowledged;
     };
     void run();
     [[nodiscard]] bool push(Subscriber& to) const;
+    [[nodiscard]] bool push_partition(Subscriber& to, const kafka::Topic& topic, uint32_t partition) const;
+    /// False when the socket has no room for the unsent message.
+    [[nodiscard]] static bool flush(Subscriber& to);
     void save_acknowledged(Subscriber& of);
 
     static constexpr size_t COUNT_MAX = 1'000;
 
     kafka::Broker& broker_;
+    kafka::Transactions& transactions_;
     std::mutex mutex_;  // guards what follows
     std::vector<std::shared_ptr<Subscriber>> all_;
     std::thread thread_;  // from the first one on

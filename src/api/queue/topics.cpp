@@ -50,10 +50,11 @@ Result<http::Response> make(const QueueApiParts& parts, const http::Request& req
     const JsonView json = TRY(JsonView::parse(request.body));
     const int64_t partitions = json.int_or("partitions", parts.broker.config().partitions);
     if (partitions < 1 || partitions > UINT32_MAX) return make_error(Code::invalid, "partitions must be at least 1");
-    const kafka::TopicPtr made = TRY(parts.broker.make_topic({.tenant = request.identity.tenant,
-                                                              .name = json.string_or("name", ""),
-                                                              .partitions = static_cast<uint32_t>(partitions),
-                                                              .settings = settings_from(json.get("settings"))}));
+    const kafka::TopicPtr made =
+        TRY(parts.partition_quota.make_topic({.tenant = request.identity.tenant,
+                                              .name = json.string_or("name", ""),
+                                              .partitions = static_cast<uint32_t>(partitions),
+                                              .settings = settings_from(json.get("settings"))}));
     JsonWriter out;
     write_topic(out, *made, parts.broker.config());
     return http::json_response(out.take());

@@ -3,6 +3,7 @@
 #include "api/queue/record_json.h"
 #include "base/json.h"
 #include "base/number.h"
+#include "http/deferred.h"
 
 namespace belfry::api {
 namespace {
@@ -12,9 +13,11 @@ using kafka::TransactionInfo;
 using kafka::Transactions;
 
 constexpr int64_t TIMEOUT_MS_DEFAULT = 60'000;
-constexpr int64_t TIMEOUT_MS_MAX = 15 * 60'000;
+constexpr int64_t TIMEOUT_MS_MAX = kafka::TRANSACTION_TIMEOUT_MS_MAX;
 constexpr int64_t QUEUE_MS = 30'000;  // how long a request waits for the open one to end
-constexpr auto LOOK_AGAIN = std::chrono::milliseconds(20);
+// A waiting request is retried more often the closer it is to its turn.
+constexpr int64_t RETRY_STEP_MS = 10;
+constexpr int64_t RETRY_MS_MAX = 250;
 
 Status status_of(Fault fault) {
     switch (fault) {
@@ -23,7 +26,8 @@ Status status_of(Fault fault) {
         case Fault::producer_fenced:
             return make_error(Code::conflict, "the producer was fenced by a newer one, or the transaction timed out");
         case Fault::invalid_transaction_state:
-            return make_error(Code::conflict, "the transaction is not open, or ended with a different outcome");
+            return make_error(Code::conflict,
+                              "the transaction is not open: it timed out, or ended with a different outcome");
         case Fault::invalid_producer_id_mapping: return make_error(Code::not_found, "transaction not found");
         default:
             return make_error(Code::try_again, "the transaction is still completing, or the disk is full: try again");
@@ -45,28 +49,16 @@ Result<Transactions::Producer> producer_of(const QueueApiParts& parts, const htt
     return out;
 }
 
-/// Waits for the one that is open under that name, or ends it.
-Result<Transactions::Begun> open_next(const QueueApiParts& parts,
-                                      const kafka::TransactionKey& key,
-                                      const std::string& on_open,
-                                      int64_t timeout_ms) {
-    const int64_t until_ms = parts.broker.clock().monotonic_ms() + QUEUE_MS;
-    while (true) {
-        const Transactions::Begun begun = parts.transactions.open(key, timeout_ms);
-        if (begun.fault != Fault::concurrent_transactions) {
-            TRY(status_of(begun.fault));
-            return begun;
-        }
-        if (on_open == "error") return make_error(Code::conflict, "transaction {} is already open", key.id);
-        if (parts.broker.clock().monotonic_ms() > until_ms)
-            return make_error(Code::try_again, "transaction {} is still open after {} ms", key.id, QUEUE_MS);
-        const auto open = on_open == "queue" ? std::nullopt : parts.broker.transaction(key);
-        const bool ended =
-            open &&
-            parts.transactions.end_and_renew({key, open->producer_id, open->epoch}, on_open == "commit").fault ==
-                Fault::none;
-        if (!ended) std::this_thread::sleep_for(LOOK_AGAIN);
-    }
+/// Ends the transaction that is open under that name first, if `on_open` says so.
+Transactions::Begun try_open(const QueueApiParts& parts,
+                             const kafka::TransactionKey& key,
+                             const std::string& on_open,
+                             int64_t timeout_ms) {
+    const Transactions::Begun begun = parts.transactions.open(key, timeout_ms);
+    if (begun.fault != Fault::concurrent_transactions || (on_open != "commit" && on_open != "cancel")) return begun;
+    if (const auto open = parts.broker.transaction(key))
+        (void)parts.transactions.end_and_renew({key, open->producer_id, open->epoch}, on_open == "commit");
+    return parts.transactions.open(key, timeout_ms);
 }
 
 Result<http::Response> open(const QueueApiParts& parts, const http::Request& request) {
@@ -78,7 +70,18 @@ Result<http::Response> open(const QueueApiParts& parts, const http::Request& req
     const int64_t timeout_ms = json.int_or("timeout_ms", TIMEOUT_MS_DEFAULT);
     if (timeout_ms < 500 || timeout_ms > TIMEOUT_MS_MAX)
         return make_error(Code::invalid, "timeout_ms must be from 500 to {}", TIMEOUT_MS_MAX);
-    const Transactions::Begun begun = TRY(open_next(parts, key, on_open, timeout_ms));
+    Transactions::Begun begun{.fault = Fault::concurrent_transactions};
+    TransactionWaiters::Place place;
+    if (on_open == "queue") place = parts.waiters.enter(key, http::deferral_ticket(request));
+    if (place.ahead == 0) begun = try_open(parts, key, on_open, timeout_ms);
+    if (begun.fault == Fault::concurrent_transactions) {
+        if (on_open == "error") return make_error(Code::conflict, "transaction {} is already open", key.id);
+        const int64_t retry_ms = std::min(RETRY_MS_MAX, RETRY_STEP_MS * static_cast<int64_t>(place.ahead + 1));
+        return http::defer(http::error_response(make_error(Code::try_again, "transaction {} is still open", key.id)),
+                           {.retry_ms = retry_ms, .timeout_ms = QUEUE_MS, .ticket = place.ticket});
+    }
+    parts.waiters.leave(key, place.ticket);
+    TRY(status_of(begun.fault));
     JsonWriter out;
     out.begin_object().field("id", key.id).field("epoch", begun.epoch).field("timeout_ms", timeout_ms).end_object();
     return http::json_response(out.take());
@@ -126,6 +129,8 @@ Result<http::Response> add_positions(const QueueApiParts& parts, const http::Req
     const kafka::GroupKey group{request.identity.tenant, json.string_or("group", "")};
     if (group.group.empty())
         return make_error(Code::invalid, "group is required: the consumer group to commit offsets for");
+    if (auto forbidden = forbid_protected(parts, request, group.group, topics_in(json.get("positions"))))
+        return *std::move(forbidden);
     const kafka::Broker::Offsets offsets = TRY(read_positions(parts, request, json.get("positions")));
     TRY(status_of(parts.transactions.add_offsets(producer, group, offsets)));
     return http::empty_response();

@@ -4,14 +4,14 @@
 #include "api/queue/record_json.h"
 #include "base/number.h"
 #include "kafka/record_reader.h"
+#include "kafka/transaction_scan.h"
 
 namespace belfry::api {
 namespace {
 
 constexpr uint64_t LIMIT_DEFAULT = 100;
 constexpr uint64_t LIMIT_MAX = 10'000;
-constexpr uint64_t READ_BYTES = 1ULL << 20;
-constexpr uint64_t READ_BYTES_MAX = 256ULL << 20;  // for one answer, which then says where to go on
+constexpr int64_t READ_BYTES_MAX = 256LL << 20;  // for one answer, which then says where to go on
 constexpr size_t ANSWER_BYTES_MAX = 16UL << 20;
 constexpr size_t BATCH_BYTES_MAX = 256UL << 20;  // out of its compression
 
@@ -23,53 +23,51 @@ struct Written {
     std::string_view state = "open";
 };
 
+/// Reads the transaction to its end.
+Result<Written> summarize(const kafka::Partition& partition, kafka::TransactionReader reader, int64_t& budget_bytes) {
+    using State = kafka::TransactionReader::State;
+    Written out{.first = reader.first(), .time_ms = reader.time_ms()};
+    while (const queue::RecordPtr batch = TRY(reader.next(partition))) {
+        out.records += kafka::read_batch_header(batch->payload).record_count;
+        budget_bytes -= static_cast<int64_t>(batch->payload.size());
+    }
+    out.end = reader.end();
+    if (reader.state() != State::open) out.state = reader.state() == State::committed ? "committed" : "cancelled";
+    return out;
+}
+
 /// Gives transactions that begin in [from, to) in the order in which they begin; gives where to go on from.
 Result<uint64_t> each_written(const kafka::Partition& partition,
                               uint64_t from,
                               uint64_t to,
+                              int64_t budget_bytes,
                               const std::function<bool(const Written&)>& visit) {
-    std::map<uint64_t, Written>
-        found;  // by where they begin: those that cannot be given before an earlier one has ended
-    std::map<int64_t, uint64_t> open;  // producer -> its place in `found`
-    uint64_t at = std::max(from, partition.begin());
-    uint64_t read = 0;
-    while (at < partition.end() && read < READ_BYTES_MAX && (at < to || !open.empty())) {
-        const std::vector<queue::RecordPtr> batches = TRY(partition.read(at, READ_BYTES));
-        if (batches.empty()) break;
-        for (const queue::RecordPtr& batch : batches) {
-            const kafka::BatchHeader header = kafka::read_batch_header(batch->payload);
-            at = batch->next_offset();
-            read += batch->payload.size();
-            const auto mine = open.find(header.producer_id);
-            if (mine != open.end()) {
-                Written& one = found[mine->second];
-                one.end = at;
-                if (!header.is_control()) {
-                    one.records += header.record_count;
-                    continue;
-                }
-                one.state = kafka::is_commit(batch->payload) ? "committed" : "cancelled";
-                open.erase(mine);
-            } else if (!header.is_control() && batch->offset < to) {
-                const bool is_open = header.is_transactional();
-                found[batch->offset] = {batch->offset, at, header.record_count, batch->time_ms,
-                                        is_open ? "open" : "committed"};
-                if (is_open) open[header.producer_id] = batch->offset;
-            }
-            while (!found.empty() && found.begin()->second.state != "open") {
-                const Written first = found.begin()->second;
-                found.erase(found.begin());
-                if (!visit(first)) return found.empty() ? at : found.begin()->first;
-            }
-        }
+    kafka::TransactionScan scan(from);
+    bool goes_on = true;
+    while (const auto found = TRY(scan.find(partition, to, budget_bytes))) {
+        if (!goes_on) break;
+        scan.pass();
+        goes_on = visit(TRY(summarize(partition, *found, budget_bytes)));
     }
-    for (const auto& [first, one] : found)
-        if (!visit(one)) return first + 1;
-    return at;
+    return scan.offset();
+}
+
+/// The committed transaction with the highest ID. Searches backwards in growing steps.
+Result<std::optional<Written>> last_committed(const kafka::Partition& partition, uint64_t end) {
+    std::optional<Written> last;
+    for (uint64_t step = 16; !last && end > partition.begin(); step *= 2) {
+        const uint64_t from = end - std::min(end, step);
+        TRY(each_written(partition, from, end, INT64_MAX, [&](const Written& one) {
+            if (one.state == "committed") last = one;
+            return true;
+        }));
+        end = from;
+    }
+    return last;
 }
 
 void write_transaction(JsonWriter& json, uint32_t partition, const Written& one) {
-    json.field("id", fmt::format("{}-{}", partition, one.first))
+    json.field("id", transaction_id(partition, one.first))
         .field("partition", partition)
         .field("state", one.state)
         .field("first", one.first)
@@ -97,26 +95,15 @@ Result<http::Response> list(const QueueApiParts& parts, const http::Request& req
     json.begin_object().key("transactions").begin_array();
     uint64_t next = from;
     if (only_last) {
-        // backwards, in steps that grow, until one was committed
-        std::optional<Written> last;
-        for (uint64_t back = 16; !last; back *= 8) {
-            const uint64_t begin = partition.begin();
-            const uint64_t end = partition.end();
-            from = std::max(begin, end - std::min(end, back));
-            next = TRY(each_written(partition, from, UINT64_MAX, [&](const Written& one) {
-                if (one.state == "committed" && (!last || one.first > last->first)) last = one;
-                return true;
-            }));
-            if (from == begin) break;
-        }
-        if (last) {
+        next = partition.end();
+        if (const std::optional<Written> last = TRY(last_committed(partition, next))) {
             json.begin_object();
             write_transaction(json, static_cast<uint32_t>(number), *last);
             json.end_object();
         }
     } else {
         uint64_t left = limit;
-        next = TRY(each_written(partition, from, to, [&](const Written& one) {
+        next = TRY(each_written(partition, from, to, READ_BYTES_MAX, [&](const Written& one) {
             json.begin_object();
             write_transaction(json, static_cast<uint32_t>(number), one);
             json.end_object();
@@ -137,35 +124,24 @@ Result<http::Response> show(const QueueApiParts& parts, const http::Request& req
     const Error missing = make_error(Code::not_found, "{} has no transaction {}", topic->info.name, id);
     if (!number || !first || *number >= topic->partitions.size()) return missing;
     const kafka::Partition& partition = *topic->partitions[*number];
-    std::optional<Written> found;
-    TRY(each_written(partition, *first, *first + 1, [&](const Written& one) {
-        if (one.first == *first) found = one;
-        return !found;
-    }));
-    if (!found) return missing;
+    int64_t budget_bytes = READ_BYTES_MAX;
+    auto reader = TRY(kafka::TransactionScan(*first).find(partition, *first + 1, budget_bytes));
+    if (!reader) return missing;
 
     JsonWriter json;
     json.begin_object();
-    write_transaction(json, static_cast<uint32_t>(*number), *found);
+    write_transaction(json, static_cast<uint32_t>(*number), TRY(summarize(partition, *reader, budget_bytes)));
     json.key("items").begin_array();
-    std::optional<int64_t> producer;
     bool full = false;
-    for (uint64_t at = *first; at < found->end && !full;) {
-        const std::vector<queue::RecordPtr> batches = TRY(partition.read(at, READ_BYTES));
-        if (batches.empty()) break;
-        for (const queue::RecordPtr& batch : batches) {
-            at = batch->next_offset();
-            if (batch->offset >= found->end || full) break;
-            const kafka::BatchHeader header = kafka::read_batch_header(batch->payload);
-            if (!producer) producer = header.producer_id;
-            if (header.is_control() || header.producer_id != *producer) continue;
-            TRY(kafka::each_record(batch->payload, static_cast<int64_t>(batch->offset), BATCH_BYTES_MAX,
-                                   [&](const kafka::BatchRecord& record) {
-                                       write_record(json, static_cast<uint32_t>(*number), record);
-                                       full = json.text().size() > ANSWER_BYTES_MAX;
-                                       return !full;
-                                   }));
-        }
+    while (!full) {
+        const queue::RecordPtr batch = TRY(reader->next(partition));
+        if (!batch) break;
+        TRY(kafka::each_record(batch->payload, static_cast<int64_t>(batch->offset), BATCH_BYTES_MAX,
+                               [&](const kafka::BatchRecord& record) {
+                                   write_record(json, static_cast<uint32_t>(*number), record);
+                                   full = json.text().size() > ANSWER_BYTES_MAX;
+                                   return !full;
+                               }));
     }
     json.end_array().field("complete", !full).end_object();
     return http::json_response(json.take());

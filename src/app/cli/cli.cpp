@@ -60,6 +60,7 @@ Outcome run_with_server(const config::CommandLine& line) {
         case config::Command::queue_produce: return queue_produce_command(line, *remote, stdin);
         case config::Command::queue_consume: return queue_consume_command(line, *remote, stdout);
         case config::Command::queue_groups: return queue_groups_command(line, *remote);
+        case config::Command::queue_reset: return queue_reset_command(line, *remote);
         case config::Command::backup: return backup_command(line, *remote, stdout);
         default: break;
     }

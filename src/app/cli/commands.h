@@ -44,6 +44,7 @@ namespace belfry::app {
 /// With `follow` it writes to `output` until that is closed or a signal ends it.
 [[nodiscard]] Outcome queue_consume_command(const config::CommandLine& line, const Remote& remote, std::FILE* output);
 [[nodiscard]] Outcome queue_groups_command(const config::CommandLine& line, const Remote& remote);
+[[nodiscard]] Outcome queue_reset_command(const config::CommandLine& line, const Remote& remote);
 /// Runs until a signal ends it.
 [[nodiscard]] Outcome agent_command(const config::CommandLine& line);
 [[nodiscard]] Outcome cluster_status_command(const config::CommandLine& line, const Remote& remote);

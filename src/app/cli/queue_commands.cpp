@@ -1,7 +1,10 @@
 // `belfry queue`: topics, their records and who reads them.
 #include "app/cli/commands.h"
+#include "app/cli/moment.h"
 #include "app/cli/table.h"
 #include "base/base64.h"
+#include "base/number.h"
+#include "base/rfc3339.h"
 #include "http/url.h"
 
 namespace belfry::app {
@@ -17,6 +20,93 @@ std::string records_path(const config::CommandLine& line) {
 std::string text_of(const JsonView& record, const std::string& name) {
     if (const auto coded = record.get(name + "_base64").as_string()) return decode_base64(*coded).value_or("");
     return record.string_or(name, "");
+}
+
+/// Prints the records of one partition at a time, and remembers where each continues.
+class RecordPrinter {
+  public:
+    RecordPrinter(const config::CommandLine& line, const Remote& remote, std::FILE* output)
+        : line_(line), remote_(remote), output_(output) {}
+
+    /// The last `--limit` records of each partition.
+    Status print_newest() {
+        TRY(print(fmt::format("?from=newest&limit={}", line_.limit), std::nullopt));
+        return {};
+    }
+    /// Each partition from its start to the end that it has now, or to `--limit` records.
+    Status print_from_oldest() {
+        const JsonView topic =
+            TRY(remote_.call("GET", fmt::format("{}topics/{}", ROOT, http::percent_encode(line_.topic))));
+        const JsonView partitions = topic.get("partitions");
+        offsets_.resize(partitions.size());
+        for (size_t i = 0; i < partitions.size(); ++i) {
+            offsets_[i] = partitions.at(i).int_or("begin", 0);
+            uint64_t left = line_.has_limit ? line_.limit : UINT64_MAX;
+            for (int64_t before = -1;
+                 left > 0 && before < offsets_[i] && offsets_[i] < partitions.at(i).int_or("committed_end", 0);) {
+                before = offsets_[i];
+                left -= TRY(print_more(i, std::min(left, PAGE_RECORDS)));
+                if (std::fflush(output_) != 0) return {};  // the reader has closed the pipe
+            }
+        }
+        return {};
+    }
+    /// What has arrived since; gives the number of records.
+    Result<size_t> print_new() {
+        size_t count = 0;
+        for (size_t i = 0; i < offsets_.size(); ++i)
+            count += TRY(print_more(i, PAGE_RECORDS));
+        return count;
+    }
+
+  private:
+    static constexpr uint64_t PAGE_RECORDS = 1'000;
+
+    Result<size_t> print_more(size_t partition, uint64_t limit) {
+        std::string query = fmt::format("?partition={}&offset={}&limit={}", partition, offsets_[partition], limit);
+        if (!line_.expression.empty()) query += "&search=" + http::percent_encode(line_.expression);
+        return print(query, partition);
+    }
+    Result<size_t> print(const std::string& query, std::optional<size_t> only) {
+        const JsonView answer = TRY(remote_.call("GET", records_path(line_) + query));
+        const JsonView records = answer.get("records");
+        for (size_t i = 0; i < records.size(); ++i) {
+            const JsonView record = records.at(i);
+            if (!line_.json && !line_.expression.empty())
+                fmt::print(output_, "{}:{}\t{}\t", record.int_or("partition", 0), record.int_or("offset", 0),
+                           text_of(record, "key"));
+            fmt::print(output_, "{}\n", line_.json ? record.dump() : text_of(record, "value"));
+        }
+        const JsonView next = answer.get("next");
+        offsets_.resize(std::max(offsets_.size(), next.size()));  // new partitions are read from their first record on
+        for (size_t i = 0; i < next.size(); ++i)
+            if (!only || i == *only) offsets_[i] = next.at(i).as_int().value_or(0);
+        return records.size();
+    }
+
+    const config::CommandLine& line_;
+    const Remote& remote_;
+    std::FILE* const output_;
+    std::vector<int64_t> offsets_;
+};
+
+/// `--to`: a number is an offset, and anything else but the two words is a time.
+Status write_reset_target(JsonWriter& json, const std::string& to) {
+    if (to == "oldest" || to == "newest") {
+        json.field("to", to);
+    } else if (const auto offset = parse_int(to)) {
+        json.field("offset", *offset);
+    } else {
+        const std::string time = TRY(time_flag("--to", to, system_clock().now_ms()));
+        const auto seconds = parse_double(time);
+        const auto time_ms = seconds && std::abs(*seconds) < 1e12
+                                 ? std::optional<int64_t>(std::llround(*seconds * 1000))
+                                 : parse_rfc3339_ms(time);
+        if (!time_ms)
+            return make_error(Code::invalid, "--to must be oldest, newest, an offset or a time, not \"{}\"", to);
+        json.field("time_ms", *time_ms);
+    }
+    return {};
 }
 
 }  // namespace
@@ -88,32 +178,37 @@ Outcome queue_produce_command(const config::CommandLine& line, const Remote& rem
     return {.out = line.json ? fmt::format("{{\"records\":{}}}\n", count) : fmt::format("{} records written\n", count)};
 }
 
-// The first answer says where each partition goes on.
 Outcome queue_consume_command(const config::CommandLine& line, const Remote& remote, std::FILE* output) {
-    std::vector<int64_t> places;
-    const auto print_from = [&](const std::string& query, std::optional<size_t> only) -> Result<size_t> {
-        const JsonView answer = TRY(remote.call("GET", records_path(line) + query));
-        const JsonView records = answer.get("records");
-        for (size_t i = 0; i < records.size(); ++i)
-            fmt::print(output, "{}\n", line.json ? records.at(i).dump() : text_of(records.at(i), "value"));
-        const JsonView next = answer.get("next");
-        places.resize(std::max(places.size(), next.size()));  // new partitions are read from their first record on
-        for (size_t i = 0; i < next.size(); ++i)
-            if (!only || i == *only) places[i] = next.at(i).as_int().value_or(0);
-        return records.size();
-    };
-    const auto first = print_from(fmt::format("?from={}&limit={}", line.from, line.limit), std::nullopt);
-    if (!first.ok()) return failed(first.error());
+    RecordPrinter printer(line, remote, output);
+    const bool from_oldest = line.from == "oldest" || !line.expression.empty();
+    if (const Status first = from_oldest ? printer.print_from_oldest() : printer.print_newest(); !first.ok())
+        return failed(first.error());
     while (line.follow && std::fflush(output) == 0) {
-        size_t count = 0;
-        for (size_t i = 0; i < places.size(); ++i) {
-            const auto more = print_from(fmt::format("?partition={}&offset={}&limit=1000", i, places[i]), i);
-            if (!more.ok()) return failed(more.error());
-            count += *more;
-        }
-        if (count == 0) std::this_thread::sleep_for(PAUSE);
+        const Result<size_t> count = printer.print_new();
+        if (!count.ok()) return failed(count.error());
+        if (*count == 0) std::this_thread::sleep_for(PAUSE);
     }
     return {};
+}
+
+Outcome queue_reset_command(const config::CommandLine& line, const Remote& remote) {
+    JsonWriter json;
+    json.begin_object().field("topic", line.topic).field("dry_run", line.dry_run);
+    if (line.partition >= 0) json.field("partition", line.partition);
+    if (const Status written = write_reset_target(json, line.to); !written.ok()) return failed(written.error());
+    json.end_object();
+    const auto answer =
+        remote.call("POST", fmt::format("{}groups/{}/reset", ROOT, http::percent_encode(line.group)), json.text());
+    if (!answer.ok()) return failed(answer.error());
+    if (line.json) return {.out = answer->dump() + "\n"};
+    std::vector<std::vector<std::string>> rows = {{"GROUP", "TOPIC", "PARTITION", "PREVIOUS", "OFFSET"}};
+    const JsonView positions = answer->get("positions");
+    for (size_t i = 0; i < positions.size(); ++i) {
+        const JsonView at = positions.at(i);
+        const auto number = [&](std::string_view field) { return at.has(field) ? at.get(field).dump() : "-"; };
+        rows.push_back({line.group, line.topic, number("partition"), number("previous"), number("offset")});
+    }
+    return {.out = format_table(rows) + (line.dry_run ? "Dry run: no offsets were committed.\n" : "")};
 }
 
 Outcome queue_groups_command(const config::CommandLine& line, const Remote& remote) {

@@ -4,13 +4,12 @@
 #include "api/queue/queue_api.h"
 #include "app/cluster/cluster_start.h"
 #include "app/cluster/shared_log.h"
+#include "app/components/kafka_metrics.h"
 #include "app/exposure.h"
 #include "app/leader_place.h"
 #include "app/tls.h"
-#include "base/base64.h"
 #include "base/log.h"
 #include "consumer/alarm_topic.h"
-#include "http/access.h"
 #include "http/route_table.h"
 #include "http/web_socket.h"
 
@@ -28,48 +27,6 @@ http::Response answer_not_here() {
     return out;
 }
 
-kafka::Rights rights_of(const http::Identity& identity, const http::AccessPolicy& policy) {
-    const auto may = [&](http::Access access) {
-        return http::authorise(access, identity, policy) == http::Verdict::allowed;
-    };
-    return {.user = identity.user,
-            .tenant = identity.tenant,
-            .reads = may(http::Access::read),
-            .writes = may(http::Access::ingest),
-            .edits = may(http::Access::edit)};
-}
-
-/// In the first of its projects.
-Result<kafka::Rights> rights_of_account(const api::IdentityService& accounts,
-                                        const catalog::Account& account,
-                                        const net::Address& peer,
-                                        const http::AccessPolicy& policy) {
-    http::Identity identity;
-    identity.loopback = peer.is_loopback();
-    if (!accounts.describe_session(account.name, accounts.clock().now_ms(), "", identity))
-        return make_error(Code::invalid, "{} has no role in any project", account.name);
-    return rights_of(identity, policy);
-}
-
-class ScramTalk final : public kafka::SignInTalk {
-  public:
-    ScramTalk(api::IdentityService& accounts, catalog::ScramHash hash, net::Address peer, http::AccessPolicy policy)
-        : accounts_(accounts), peer_(std::move(peer)), policy_(policy), login_(accounts, hash, peer_.host) {}
-
-    Result<Answer> answer(std::string_view message) override {
-        Answer out{.bytes = TRY(login_.answer(message)), .rights = std::nullopt};
-        if (const auto account = login_.account())
-            out.rights = TRY(rights_of_account(accounts_, *account, peer_, policy_));
-        return out;
-    }
-
-  private:
-    const api::IdentityService& accounts_;  // outlives this
-    const net::Address peer_;
-    const http::AccessPolicy policy_;
-    api::IdentityService::ScramLogin login_;
-};
-
 }  // namespace
 
 Status KafkaComponent::open() {
@@ -82,13 +39,21 @@ Status KafkaComponent::open() {
         TRY(kafka::Broker::open(uses_.topics.queue(), shared_.clock, config.kafka, ask_leader).context("open topics"));
     add_own_topics();
     groups_ = std::make_unique<kafka::Groups>(shared_.clock);
-    subscribers_ = std::make_unique<api::Subscribers>(*broker_);
     transactions_ = std::make_unique<kafka::Transactions>(*broker_);
-    const auto sign_in = [this](std::string_view user, std::string_view password, const net::Address& peer) {
-        return this->sign_in(user, password, peer);
-    };
-    service_.reset(new kafka::Service{
-        *broker_, *groups_, *transactions_, sign_in, uses_.catalog.catalog().instance_id(), {false}});
+    subscribers_ = std::make_unique<api::Subscribers>(*broker_, *transactions_);
+    expiry_ = std::make_unique<kafka::OffsetExpiry>(*broker_, *groups_, *transactions_,
+                                                    std::bind_front(&api::Subscribers::has_group, subscribers_.get()));
+    auth_ = std::make_unique<KafkaAuth>(KafkaAuth::Parts{.authenticator = uses_.identity.authenticator(),
+                                                         .accounts = uses_.identity.service(),
+                                                         .policy = access_policy(config),
+                                                         .proxy_programs = config.auth.proxy_programs});
+    service_.reset(new kafka::Service{*broker_,
+                                      *groups_,
+                                      *transactions_,
+                                      std::bind_front(&KafkaAuth::sign_in, auth_.get()),
+                                      uses_.catalog.catalog().instance_id(),
+                                      {false}});
+    service_->disk_space = [this] { return shared_.files.space(shared_.data.path()); };
     TRY(open_sign_in());
     TRY(check_outside());
     TRY(open_compactor());
@@ -159,10 +124,13 @@ kafka::Brokers KafkaComponent::brokers() const {
 void KafkaComponent::add_routes(http::Router& router) {
     router_ = &router;
     http::Router own;
-    api::add_queue_routes(own, {*broker_, *groups_, *transactions_, *subscribers_});
+    api::add_queue_routes(own,
+                          {*broker_, *groups_, *transactions_, *subscribers_, service_->partition_quota, waiters_});
     for (const http::Route& route : own.routes()) {
         // a socket cannot be passed on, and every node has what it tells
         const auto answer = [this, inner = route.handler](const http::Request& request) {
+            const std::shared_lock running(routes_mutex_);
+            if (stopping_) return http::error_response(503, "unavailable", "the server is shutting down");
             return broker_->leads() || http::asks_for_web_socket(request) ? inner(request) : answer_not_here();
         };
         http::add_row(router, route.method,
@@ -176,12 +144,7 @@ Status KafkaComponent::open_sign_in() {
     quotas_ = std::make_unique<kafka::Quotas>(
         shared_.clock, kafka::Quotas::Rates{.write = config.write_rate, .read = config.read_rate});
     service_->quotas = quotas_.get();
-    service_->begin_talk = [this](std::string_view mechanism, const net::Address& peer) {
-        const bool is_long = mechanism.ends_with("512");
-        return std::make_unique<ScramTalk>(uses_.identity.service(),
-                                           is_long ? catalog::ScramHash::sha512 : catalog::ScramHash::sha256, peer,
-                                           access_policy(shared_.config));
-    };
+    service_->begin_talk = std::bind_front(&KafkaAuth::begin_scram, auth_.get());
     const http::TlsServer::Files certificate = TRY(tls_files(shared_));
     if (certificate.certificate.empty()) return {};
     tls_ = TRY(http::TlsServer::open(certificate, shared_.clock).context("server.tls_certificate"));
@@ -190,24 +153,6 @@ Status KafkaComponent::open_sign_in() {
         return tls_->accept();
     };
     return {};
-}
-
-// The password is a key, or that of an account.
-Result<kafka::Rights> KafkaComponent::sign_in(std::string_view user,
-                                              std::string_view password,
-                                              const net::Address& peer) const {
-    http::Request request;
-    request.remote_address = peer.host;
-    request.identity.loopback = peer.is_loopback();
-    if (!user.empty())
-        request.headers["authorization"] = "Basic " + encode_base64(fmt::format("{}:{}", user, password));
-    const http::AccessPolicy policy = access_policy(shared_.config);
-    const Result<http::Identity> identity = uses_.identity.authenticator().authenticate(request);
-    if (identity.ok()) return rights_of(*identity, policy);
-    api::IdentityService& accounts = uses_.identity.service();
-    if (user.empty() || !accounts.accounts().index()->find("", user)) return identity.error();
-    const auto account = TRY(accounts.log_in({.name = std::string(user)}, password, peer.host));
-    return rights_of_account(accounts, *account, peer, policy);
 }
 
 Status KafkaComponent::listen() {
@@ -225,6 +170,16 @@ void KafkaComponent::start() {
     if (shared_.config.kafka.ingest.empty()) return;
     feeds_ = std::make_unique<ingest::kafka::TopicFeeds>(*broker_, shared_.config.kafka.ingest, send_);
     feeds_->start();
+}
+
+void KafkaComponent::ready() {
+    if (!shared_.config.self.enabled) return;
+    metrics_.emplace("kafka-metrics", shared_.config.self.interval_ms,
+                     [metrics = std::make_shared<KafkaMetrics>(*broker_, *groups_, uses_.metrics.sink("self"))] {
+                         const Status done = metrics->collect();
+                         if (!done.ok() && !may_pass(done.error().code))
+                             log_warn("kafka", "could not store the topic metrics", {{"error", done.error().message}});
+                     });
 }
 
 http::Response KafkaComponent::take_in(const http::Request& request) const {
@@ -300,7 +255,15 @@ void KafkaComponent::every_second() {
     if (server_) server_->tick();
 }
 
+void KafkaComponent::every_minute() {
+    if (const Status done = expiry_->run_once(); !done.ok())
+        log_warn("kafka", "could not expire committed offsets; retrying", {{"error", done.error().message}});
+}
+
 void KafkaComponent::stop() {
+    stopping_ = true;
+    { const std::unique_lock wait_for_requests(routes_mutex_); }
+    metrics_.reset();
     if (shared_.cluster != nullptr) shared_.cluster->parts->links->desk().set_handler(cluster::Call::topics, nullptr);
     leadership_.reset();
     follow();

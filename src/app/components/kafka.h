@@ -1,21 +1,28 @@
 #pragma once
 
 #include "api/queue/subscribers.h"
+#include "api/queue/transaction_waiters.h"
 #include "app/cluster/broker_leadership.h"
 #include "app/component.h"
 #include "app/components/catalog.h"
 #include "app/components/identity.h"
+#include "app/components/kafka_auth.h"
 #include "app/components/metrics.h"
 #include "app/components/topic_log.h"
+#include "app/periodic.h"
 #include "http/tls_server.h"
 #include "ingest/kafka/outside_feed.h"
 #include "ingest/kafka/outside_sender.h"
 #include "ingest/kafka/topic_feed.h"
 #include "kafka/compactor.h"
+#include "kafka/group_admin.h"
 #include "kafka/server.h"
 
+#include <atomic>
 #include <memory>
 #include <mutex>
+#include <optional>
+#include <shared_mutex>
 #include <string>
 #include <vector>
 
@@ -39,12 +46,14 @@ class KafkaComponent final : public Component {
     void add_routes(http::Router& router) override;
     [[nodiscard]] Status listen() override;
     void start() override;
+    void ready() override;
     /// What is exchanged with outside brokers, once in a cluster.
     void lead() override;
     void follow() override;
     [[nodiscard]] std::vector<std::string> not_open() const override;
     void add_status(api::StatusFacts& out) const override;
     void every_second() override;
+    void every_minute() override;
     void stop() override;
 
   private:
@@ -56,9 +65,6 @@ class KafkaComponent final : public Component {
     [[nodiscard]] Status open_compactor();
     void add_own_topics();
     void note_skipped(const std::string& message);
-    [[nodiscard]] Result<kafka::Rights> sign_in(std::string_view user,
-                                                std::string_view password,
-                                                const net::Address& peer) const;
 
     [[nodiscard]] Result<std::string> ask_leader(const std::string& change) const;
     [[nodiscard]] kafka::Brokers brokers() const;
@@ -72,9 +78,16 @@ class KafkaComponent final : public Component {
     std::mutex tls_mutex_;                  // guards tls_
     std::unique_ptr<http::TlsServer> tls_;  // null without a certificate
     std::unique_ptr<kafka::Quotas> quotas_;
+    std::unique_ptr<KafkaAuth> auth_;
     std::unique_ptr<kafka::Service> service_;
     std::unique_ptr<BrokerLeadership> leadership_;  // in a cluster
     std::unique_ptr<api::Subscribers> subscribers_;
+    api::TransactionWaiters waiters_{shared_.clock};
+    std::unique_ptr<kafka::OffsetExpiry> expiry_;
+    std::optional<Periodic> metrics_;
+    // The HTTP server stops after this component, so `stop` waits for running requests and rejects later ones.
+    std::shared_mutex routes_mutex_;
+    std::atomic<bool> stopping_{false};
     const http::Router* router_ = nullptr;
     const ingest::kafka::RecordIntake::Send send_ = [this](const http::Request& request) { return take_in(request); };
     mutable std::mutex skipped_mutex_;  // guards skipped_

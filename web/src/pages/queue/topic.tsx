@@ -1,5 +1,6 @@
 // One topic: its partitions, how it is kept, and its newest records.
 import { Fragment } from 'preact';
+import { useState } from 'preact/hooks';
 import { getRecords, type Group, type QueueRecord, type Topic } from '../../api/queue.ts';
 import { ago, fullTime } from '../../lib/timespec.ts';
 import { plural, whole } from '../../lib/units.ts';
@@ -7,12 +8,16 @@ import { Empty, Fault } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
 import { Seg } from '../../parts/seg.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
-import { usePoll } from '../../state/live.ts';
+import { useAsk, usePoll } from '../../state/live.ts';
 import { now, refreshMs } from '../../state/time.ts';
 import { href, param, setParams } from '../../state/url.ts';
 import { shownKey, shownValue, type Form } from './bytes.ts';
+import { TopicCharts } from './charts.tsx';
+import { searchRecords } from './operations.ts';
+import { ResetOffsets } from './reset.tsx';
 
-const RECORDS = 50;
+const RECORDS = 50,
+  MATCHES = 200;
 const FORMS: readonly (readonly [Form, string])[] = [
   ['text', 'Text'],
   ['json', 'JSON'],
@@ -29,9 +34,16 @@ export function TopicPage({
   groups: Group[];
 }) {
   const form = FORMS.find(([id]) => id === param('as'))?.[0] ?? 'text',
-    l = usePoll((s) => getRecords(name, RECORDS, s), Math.max(1000, refreshMs.value), false, [
+    search = param('search') ?? '',
+    matches = useAsk(
+      search && topic ? (s) => searchRecords(topic, search, MATCHES, s) : null,
+      [topic?.name, search],
+      search,
+    ).value,
+    latest = usePoll((s) => getRecords(name, RECORDS, s), Math.max(1000, refreshMs.value), false, [
       name,
     ]).value,
+    l = search ? matches : latest,
     records = l.data && [...l.data].sort((a, b) => b.time_ms - a.time_ms || b.offset - a.offset);
   return (
     <div class="page">
@@ -53,10 +65,23 @@ export function TopicPage({
         />
       </div>
       {topic && <Partitions topic={topic} groups={groups} />}
+      {topic && <TopicCharts topic={name} />}
       <section class="panel oh" aria-labelledby="rx">
         <header>
-          <h2 id="rx">Latest records</h2>
-          <span class="sub">up to {RECORDS} per partition</span>
+          <h2 id="rx">{search ? 'Matching records' : 'Latest records'}</h2>
+          <span class="sub">
+            {search ? `the first ${MATCHES} at most` : `up to ${RECORDS} per partition`}
+          </span>
+          <span class="r">
+            <input
+              class="inp"
+              type="search"
+              aria-label="Search records"
+              placeholder="Search records"
+              defaultValue={search}
+              onChange={(e) => setParams({ search: e.currentTarget.value || undefined })}
+            />
+          </span>
         </header>
         {!records ? (
           l.error ? (
@@ -101,7 +126,9 @@ export function TopicPage({
           </table>
         ) : (
           <Empty icon="queue" title="No records">
-            Records produced to this topic appear here.
+            {search
+              ? 'No key, value or header contains this text.'
+              : 'Records produced to this topic appear here.'}
           </Empty>
         )}
       </section>
@@ -123,7 +150,8 @@ const Value = ({ r, form }: { r: QueueRecord; form: Form }) => {
 };
 
 const Partitions = ({ topic, groups }: { topic: Topic; groups: Group[] }) => {
-  const readers = groups.filter((g) => g.positions.some((p) => p.topic === topic.name));
+  const readers = groups.filter((g) => g.positions.some((p) => p.topic === topic.name)),
+    [resetting, setResetting] = useState(false);
   return (
     <section class="panel oh" aria-labelledby="px">
       <header>
@@ -131,7 +159,21 @@ const Partitions = ({ topic, groups }: { topic: Topic; groups: Group[] }) => {
         <span class="sub">
           retention {Math.round(Number(topic.settings['retention.ms']) / 3_600_000)} h
         </span>
+        {readers.length > 0 && (
+          <span class="r">
+            <button type="button" class="ctl sm" onClick={() => setResetting(true)}>
+              Reset offsets
+            </button>
+          </span>
+        )}
       </header>
+      {resetting && (
+        <ResetOffsets
+          topic={topic.name}
+          groups={readers.map((g) => g.name)}
+          onClose={() => setResetting(false)}
+        />
+      )}
       <div class="tx">
         <table class="tbl">
           <thead>

@@ -1,0 +1,33 @@
+#pragma once
+
+#include "ingest/metric_sink.h"
+#include "kafka/broker.h"
+#include "kafka/groups.h"
+
+#include <map>
+#include <set>
+#include <string>
+
+namespace belfry::app {
+
+/// Writes topic offsets and consumer lag into each tenant's metrics, under the names that kafka_exporter uses. Only the
+/// leader writes them, and no label names the node, so that the series continue across a failover. One thread.
+class KafkaMetrics {
+  public:
+    /// The references outlive it.
+    KafkaMetrics(kafka::Broker& broker, const kafka::Groups& groups, ingest::MetricSink sink)
+        : broker_(broker), groups_(groups), sink_(std::move(sink)) {}
+
+    /// Writes one sample of each series, and a stale marker for each series that has ended.
+    [[nodiscard]] Status collect();
+
+  private:
+    [[nodiscard]] Status write_tenant(const std::string& tenant);
+
+    kafka::Broker& broker_;
+    const kafka::Groups& groups_;
+    const ingest::MetricSink sink_;
+    std::map<std::string, std::set<std::string>> written_;  // by tenant: the encoded labels of the last samples
+};
+
+}  // namespace belfry::app

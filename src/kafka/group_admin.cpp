@@ -1,0 +1,162 @@
+#include "kafka/group_admin.h"
+
+#include "base/log.h"
+#include "kafka/record_reader.h"
+#include "kafka/stats.h"
+#include "model/labels.h"
+
+namespace belfry::kafka {
+namespace {
+
+constexpr std::string_view INGESTION_GROUP = "belfry";
+constexpr uint64_t COUNTED_LAG_MAX = 100;  // up to this many offsets, the records are read and counted
+
+// Membership is not durable, so a group's activity is stored as its offset in topic 0, which never exists. The time is
+// when it last had a consumer, and the metadata is its protocol type.
+constexpr PartitionKey ACTIVITY{0, 0};
+constexpr int64_t ACTIVITY_STEP_MS = 3'600'000;  // it is rewritten this often, and expiry allows for that
+constexpr int64_t REJOIN_MS = 3'600'000;         // after a restart or failover, nothing expires for this long
+constexpr size_t WRITES_PER_RUN_MAX = 500;       // each waits for a sync; the rest follows in the next run
+
+std::optional<Groups::GroupInfo> from_offsets(const std::string& name, const Broker::Offsets& offsets) {
+    if (offsets.empty()) return std::nullopt;
+    const auto activity = offsets.find(ACTIVITY);
+    return Groups::GroupInfo{.name = name,
+                             .state = "Empty",
+                             .protocol_type = activity == offsets.end() ? "" : activity->second.metadata,
+                             .members = {}};
+}
+
+uint64_t count_lag(const Topic& topic, const Partition& partition, uint64_t committed, uint64_t end) {
+    const uint64_t from = std::min(end, std::max(committed, partition.begin()));
+    // reading a built-in topic renders its records
+    if (from == end || end - from > COUNTED_LAG_MAX || topic.is_own) return end - from;
+    uint64_t count = 0;
+    const Result<uint64_t> read = read_records(partition, {.from = from, .to = end}, [&](const BatchRecord&) {
+        ++count;
+        return true;
+    });
+    return read.ok() ? count : end - from;
+}
+
+}  // namespace
+
+std::optional<Groups::GroupInfo> describe_group(const Broker& broker, const Groups& groups, const GroupKey& key) {
+    if (auto found = groups.find(key)) return found;
+    return from_offsets(key.group, broker.offsets_of(key));
+}
+
+std::vector<Groups::GroupInfo> list_groups(const Broker& broker, const Groups& groups, std::string_view tenant) {
+    std::vector<Groups::GroupInfo> out = groups.list(tenant);
+    const auto in_memory = static_cast<std::ptrdiff_t>(out.size());
+    for (const std::string& name : broker.groups_with_offsets(tenant)) {
+        if (std::ranges::binary_search(out.begin(), out.begin() + in_memory, name, {}, &Groups::GroupInfo::name))
+            continue;
+        if (auto group = from_offsets(name, broker.offsets_of({std::string(tenant), name})))
+            out.push_back(*std::move(group));
+    }
+    std::ranges::inplace_merge(out, out.begin() + in_memory, {}, &Groups::GroupInfo::name);
+    return out;
+}
+
+Status delete_group(Broker& broker, Groups& groups, const GroupKey& key) {
+    const std::optional<Groups::GroupInfo> group = describe_group(broker, groups, key);
+    if (!group) return make_error(Code::not_found, "consumer group {} not found", key.group);
+    if (!group->members.empty())
+        return make_error(Code::conflict, "consumer group {} has {} active members; stop them first", key.group,
+                          group->members.size());
+    TRY(broker.forget_group(key));
+    groups.forget_if_empty(key);
+    return {};
+}
+
+std::set<std::string> tenants_of(const Broker& broker, const Groups& groups) {
+    std::set<std::string> out = groups.tenants();
+    out.emplace(model::DEFAULT_TENANT);
+    for (const TopicPtr& topic : broker.all_topics())
+        out.insert(topic->info.tenant);
+    return out;
+}
+
+bool is_ingestion_offset(const KafkaConfig& config, const GroupKey& group, std::string_view topic) {
+    return group.group == INGESTION_GROUP && std::ranges::any_of(config.ingest, [&](const TopicIntake& intake) {
+               return intake.outside.brokers.empty() && intake.tenant == group.tenant && intake.topic == topic;
+           });
+}
+
+std::vector<PartitionLag> lag_of(const std::vector<TopicPtr>& topics, const Broker::Offsets& committed) {
+    std::vector<PartitionLag> out;
+    for (const TopicPtr& topic : topics)
+        for (auto at = committed.lower_bound({topic->info.id, 0});
+             at != committed.end() && at->first.topic == topic->info.id && at->first.number < topic->partitions.size();
+             ++at) {
+            const Partition& partition = *topic->partitions[at->first.number];
+            const uint64_t end = partition.stable_end();
+            out.push_back({.topic = topic,
+                           .partition = at->first.number,
+                           .committed = at->second,
+                           .end = end,
+                           .lag = count_lag(*topic, partition, static_cast<uint64_t>(at->second.offset), end)});
+        }
+    return out;
+}
+
+Result<bool> OffsetExpiry::check(const GroupKey& key, const Groups::GroupInfo& group, bool may_expire) {
+    const Broker::Offsets offsets = broker_.offsets_of(key);
+    if (offsets.empty()) {
+        groups_.forget_if_empty(key);
+        return false;
+    }
+    const int64_t now_ms = broker_.clock().now_ms();
+    const auto activity = offsets.find(ACTIVITY);
+    const bool is_ingested = std::ranges::any_of(broker_.config().ingest, [&](const TopicIntake& intake) {
+        return is_ingestion_offset(broker_.config(), key, intake.topic);
+    });
+    if (is_ingested) return false;
+    const bool is_active = !group.members.empty() || is_in_use_(key) || !transactions_.undecided(key).empty();
+    const bool is_recorded = activity == offsets.end()
+                                 ? !is_active && group.protocol_type.empty()
+                                 : activity->second.metadata == group.protocol_type &&
+                                       (!is_active || now_ms - activity->second.time_ms < ACTIVITY_STEP_MS);
+    if (!is_recorded) {
+        TRY(broker_.save_offsets(key, {{ACTIVITY, {.offset = 0, .metadata = group.protocol_type, .time_ms = now_ms}}}));
+        return true;
+    }
+    if (is_active || !may_expire) return false;
+    int64_t used_ms = activity == offsets.end() ? 0 : activity->second.time_ms + ACTIVITY_STEP_MS;
+    for (const auto& [partition, saved] : offsets)
+        used_ms = std::max(used_ms, saved.time_ms);
+    if (broker_.clock().settled_ms() - used_ms <= broker_.config().offsets_retention_ms) return false;
+    const Status deleted = delete_group(broker_, groups_, key);
+    if (!deleted.ok() && deleted.error().code == Code::conflict) return false;  // a member has just joined
+    TRY(Status(deleted));
+    expired_groups.add();
+    log_info("kafka", "the offsets of an inactive consumer group expired",
+             {{"tenant", key.tenant}, {"group", key.group}});
+    return true;
+}
+
+Status OffsetExpiry::run_once() {
+    if (!broker_.leads() || !groups_.leads()) {
+        leading_since_ms_.reset();
+        return {};
+    }
+    const int64_t now_ms = broker_.clock().monotonic_ms();
+    const int64_t since_ms = leading_since_ms_.value_or(now_ms);
+    leading_since_ms_ = since_ms;
+    tenants_.merge(tenants_of(broker_, groups_));
+    size_t writes = 0;
+    Status out;
+    for (const std::string& tenant : tenants_)
+        for (const Groups::GroupInfo& group : list_groups(broker_, groups_, tenant)) {
+            // At the state size limit no activity can be recorded, and expiry has to continue to free space.
+            const Result<bool> wrote = check({tenant, group.name}, group, now_ms - since_ms >= REJOIN_MS);
+            if (!wrote.ok())
+                out = wrote.error();
+            else if (*wrote && ++writes >= WRITES_PER_RUN_MAX)
+                return out;
+        }
+    return out;
+}
+
+}  // namespace belfry::kafka

@@ -1,0 +1,147 @@
+"""Operating the queue: access rules, waiting requests, transaction subscribers, lag metrics, offset resets and search."""
+import json
+import os
+import socket
+import struct
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
+
+from harness import BINARY, Server, check
+from ports import free_port
+from queue_test import QUIET, ROOT, ask, eventually, values
+from web_socket import WebSocket
+
+
+def cli(server, *words):
+    return subprocess.check_output([BINARY, *words, "--data", server.data], text=True)
+
+
+def admin(server, tenant="default"):
+    with open(os.path.join(server.data, "server.json")) as file:
+        return {"Authorization": "Bearer " + json.load(file)["key"], "X-Scope-OrgID": tenant}
+
+
+def kafka_request(connection, key, version, body):
+    """The response after its header; b"" if the server closes the connection."""
+    connection.sendall(struct.pack(">ihhih", 10 + len(body), key, version, 1, -1) + body)
+    size = connection.recv(4, socket.MSG_WAITALL)
+    return size and connection.recv(struct.unpack(">i", size)[0], socket.MSG_WAITALL)[4:]
+
+
+def test_revoking_a_key_closes_its_kafka_and_websocket_connections():
+    port = free_port()
+    with Server(env={**QUIET, "BELFRY_KAFKA__LISTEN": f"127.0.0.1:{port}"}) as server:
+        ask(server, "POST", "topics", {"name": "orders"})
+        key = json.loads(cli(server, "keys", "create", "reader", "--scope", "read", "--json"))
+        secret = b"\0any\0" + key["key"].encode()
+        path = ROOT + "topics/orders/subscribe"
+        headers = ["Authorization: Bearer " + key["key"]]
+        with socket.create_connection(("127.0.0.1", port), 15) as kafka, WebSocket(
+            server.port, path, headers=headers
+        ) as subscriber:
+            kafka_request(kafka, 17, 1, b"\0\5PLAIN")
+            check(kafka_request(kafka, 36, 0, struct.pack(">i", len(secret)) + secret)[:2] == b"\0\0", "authenticated")
+            check(subscriber.status == 101, "subscribed")
+            cli(server, "keys", "revoke", key["id"])
+            check(kafka.recv(1) == b"", "the idle Kafka connection is closed")
+            frame = subscriber.socket.recv(4, socket.MSG_WAITALL)
+            check(frame[0] == 0x88 and frame[2:] == struct.pack(">H", 1008), f"the WebSocket is closed: {frame}")
+
+
+def test_a_kafka_client_behind_a_local_proxy_must_authenticate():
+    port = free_port()
+    with open("/proc/self/comm") as file:
+        env = {**QUIET, "BELFRY_KAFKA__LISTEN": f"127.0.0.1:{port}", "BELFRY_AUTH__PROXY_PROGRAMS": file.read().strip()}
+    with Server(env=env), socket.create_connection(("127.0.0.1", port), 15) as kafka:
+        check(kafka_request(kafka, 18, 0, b"")[:2] == b"\0\0", "ApiVersions is answered")
+        check(kafka_request(kafka, 3, 1, struct.pack(">i", -1)) == b"", "Metadata is refused")
+
+
+def test_tenants_have_a_partition_limit_and_ingestion_offsets_need_edit_permission():
+    settings = ["--set", "kafka.tenant_partitions_max=3", "--set", 'kafka.ingest=[{topic = "air", as = "influx"}]']
+    with Server(*settings, env=QUIET) as server:
+        post = lambda path, body, tenant: server.request("POST", ROOT + path, json.dumps(body), admin(server, tenant))[
+            0
+        ]
+        check(post("topics", {"name": "a", "partitions": 3}, "shop") == 200, "within the limit")
+        check(post("topics", {"name": "b"}, "shop") == 422, "beyond the limit")
+        check(post("topics/c/records", {"value": "x"}, "shop") == 422, "also when created automatically")
+        check(post("topics", {"name": "a", "partitions": 3}, "bank") == 200, "another tenant has its own share")
+        ask(server, "POST", "topics", {"name": "air"})
+        positions = {"positions": [{"topic": "air", "offset": 9}]}
+        ask(server, "POST", "groups/belfry/positions", positions, 403)
+        epoch = ask(server, "POST", "transactions/t", {})["epoch"]
+        ask(server, "POST", f"transactions/t/positions?epoch={epoch}", {"group": "belfry", **positions}, 403)
+        with WebSocket(server.port, ROOT + "topics/air/subscribe?group=belfry") as client:
+            check(client.status == 403, f"HTTP {client.status}")
+        check(post("groups/belfry/positions", positions, "default") == 204, "an administrator may")
+
+
+def test_requests_that_wait_for_a_transaction_hold_no_worker_and_keep_their_order():
+    with Server("--set", "http.workers=2", env=QUIET) as server, ThreadPoolExecutor(6) as programs:
+        ask(server, "POST", "topics", {"name": "out"})
+        first = ask(server, "POST", "transactions/till", {})["epoch"]
+
+        def write(name):
+            epoch = ask(server, "POST", "transactions/till", {})["epoch"]
+            ask(server, "POST", f"transactions/till/topics/out?epoch={epoch}", {"value": name})
+            ask(server, "POST", f"transactions/till/commit?epoch={epoch}", status=204)
+
+        waiting = []
+        for name in "123456":
+            waiting.append(programs.submit(write, name))
+            eventually("it is deferred", lambda: server.counter("belfry_http_deferred_requests") == len(waiting))
+        ask(server, "POST", f"transactions/till/commit?epoch={first}", status=204)
+        for one in waiting:
+            one.result()
+        check(values(server, "out") == list("123456"), f"in the order of arrival: {values(server, 'out')}")
+
+
+def test_a_subscriber_gets_whole_transactions_in_order_and_resumes_between_overlapping_ones():
+    with Server(env=QUIET) as server:
+        ask(server, "POST", "topics", {"name": "out"})
+        epochs = {name: ask(server, "POST", f"transactions/{name}", {})["epoch"] for name in "abc"}
+        for value in "a1", "b1", "c1", "a2", "b2" + "x" * 300_000, "b3":
+            ask(server, "POST", f"transactions/{value[0]}/topics/out?epoch={epochs[value[0]]}", {"value": value})
+        ask(server, "POST", "topics/out/records", {"value": "p"})
+        path = ROOT + "topics/out/subscribe?mode=transactions&from=oldest&group=g"
+        summary = lambda m: (m["id"], [r["value"][:2] for r in m["records"]], m["complete"])
+        expected = [
+            ("0-0", ["a1", "a2"], True),
+            ("0-1", ["b1", "b2"], False),
+            ("0-1", ["b3"], True),
+            ("0-6", ["p"], True),
+        ]
+        committed = lambda: [p["offset"] for g in ask(server, "GET", "groups")["groups"] for p in g["positions"]]
+        for skipped in 0, 1:
+            with WebSocket(server.port, path) as client:
+                for name, end in [("b", "commit"), ("c", "cancel"), ("a", "commit")] if skipped == 0 else []:
+                    ask(server, "POST", f"transactions/{name}/{end}?epoch={epochs[name]}", status=204)
+                found = [json.loads(client.read()) for _ in expected[skipped:]]
+                check([summary(m) for m in found] == expected[skipped:], f"{[summary(m) for m in found]}")
+                done = found[-skipped]["next"]  # first only transaction a, then all
+                client.write(json.dumps({"partition": 0, "next": done}))
+                eventually("the offset is committed", lambda: committed() == [done])
+        check(ask(server, "GET", "groups")["groups"][0]["lag"] == 0, "nothing is left")
+        listed = ask(server, "GET", "topics/out/transactions?from=2")["transactions"]
+        check([t["id"] for t in listed] == ["0-2", "0-6"], f"a listing skips transactions that began earlier: {listed}")
+        ask(server, "GET", "topics/out/transactions/0-3", status=404)
+
+
+def test_lag_is_a_metric_and_the_command_line_resets_offsets_and_searches_records():
+    with Server("--set", "self.interval=1s", env={"BELFRY_HOST__ENABLED": "false"}) as server:
+        records = [
+            {"key": f"k{i}", "value": f"order {i}", "time_ms": 1_700_000_000_000 + i * 1000} for i in range(1200)
+        ]
+        ask(server, "POST", "topics/orders/records", records)
+        check(len(cli(server, "queue", "consume", "orders", "--from", "oldest").splitlines()) == 1200, "all records")
+        check(cli(server, "queue", "search", "orders", "order 1199") == "0:1199\tk1199\torder 1199\n", "the match")
+        lag = lambda: [r["value"][1] for r in server.query('kafka_consumergroup_lag{consumergroup="g",topic="orders"}')]
+        for target, expected in ("oldest", 1200), ("1000", 200), ("2023-11-14T22:13:30Z", 1190), ("newest", 0):
+            cli(server, "queue", "reset", "g", "orders", "--to", target)
+            check(ask(server, "GET", "groups")["groups"][0]["lag"] == expected, target)
+        cli(server, "queue", "reset", "g", "orders", "--to", "1100")
+        cli(server, "queue", "reset", "g", "orders", "--to", "oldest", "--dry-run")
+        eventually("the lag is a metric", lambda: lag() == ["100"])
+        check(server.request("DELETE", ROOT + "groups/g", headers=admin(server))[0] == 204, "the group is deleted")
+        eventually("its series ends", lambda: lag() == [])

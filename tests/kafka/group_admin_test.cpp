@@ -1,0 +1,75 @@
+#include "kafka/group_admin.h"
+
+#include "support/kafka_broker.h"
+
+#include <doctest/doctest.h>
+
+using namespace belfry;
+using namespace belfry::kafka;
+
+namespace {
+
+struct Coordinator {
+    tests::KafkaBroker b;
+    Groups groups{b.clock};
+    Transactions transactions{*b.broker};
+    const GroupKey group{"default", "g"};
+    const PartitionKey place{b.topic("a", 2)->info.id, 0};
+
+    Broker::Offsets offset(int64_t value) {
+        return {{place, {.offset = value, .metadata = "", .time_ms = b.clock.now_ms()}}};
+    }
+    Transactions::Producer open_transaction() {
+        const Transactions::Begun begun = transactions.begin({{"default", "till"}}, 1'000);
+        const Transactions::Producer out{{"default", "till"}, begun.id, begun.epoch};
+        CHECK(transactions.add_partitions(out, {place}) == Fault::none);
+        return out;
+    }
+};
+
+}  // namespace
+
+TEST_CASE("offsets expire when their group has been inactive for the retention time") {
+    Coordinator c;
+    bool in_use = true;
+    OffsetExpiry expiry(*c.b.broker, c.groups, c.transactions, [&](const GroupKey&) { return in_use; });
+    const auto survives_days = [&](int64_t days) {
+        c.b.clock.advance_ms(days * 86'400'000);
+        CHECK(expiry.run_once().ok());
+        return c.b.broker->offsets_of(c.group).contains(c.place);
+    };
+    CHECK(c.b.broker->save_offsets(c.group, c.offset(1)).ok());
+    CHECK(survives_days(0));
+    CHECK(survives_days(30));
+    in_use = false;
+    CHECK(survives_days(6));
+    CHECK_FALSE(survives_days(2));
+    CHECK(list_groups(*c.b.broker, c.groups, "default").empty());
+}
+
+TEST_CASE("a transaction's offset does not overwrite a later plain commit") {
+    Coordinator c;
+    const Transactions::Producer producer = c.open_transaction();
+    CHECK(c.transactions.add_offsets(producer, c.group, c.offset(5)) == Fault::none);
+    CHECK(c.transactions.commit_offsets(c.group, c.offset(9)).ok());
+    int64_t expected = 9;
+    SUBCASE("the plain commit is the last one") {}
+    SUBCASE("the transaction commits another offset after it") {
+        expected = 7;
+        CHECK(c.transactions.add_offsets(producer, c.group, c.offset(7)) == Fault::none);
+    }
+    CHECK(c.transactions.end(producer, true) == Fault::none);
+    CHECK(c.b.broker->offsets_of(c.group).at(c.place).offset == expected);
+}
+
+TEST_CASE("a transaction times out from its start, and its producer can abort and continue") {
+    Coordinator c;
+    const Transactions::Producer producer = c.open_transaction();
+    c.b.clock.advance_ms(600);
+    CHECK(c.transactions.add_partitions(producer, {{c.place.topic, 1}}) == Fault::none);
+    c.b.clock.advance_ms(600);
+    c.transactions.tick();
+    CHECK(c.transactions.end_and_renew(producer, true).fault == Fault::invalid_transaction_state);
+    CHECK(c.transactions.end_and_renew(producer, false).epoch == producer.epoch + 1);
+    CHECK(c.transactions.begin(producer, 1'000).epoch == producer.epoch + 1);
+}
