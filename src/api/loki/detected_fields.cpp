@@ -49,7 +49,8 @@ class FieldFinder {
         return out;
     }
 
-    void add(const logql::Entry& entry) {
+    /// Returns about how many bytes it keeps of the line.
+    uint64_t add(const logql::Entry& entry) {
         std::vector<logql::Entry::Label> own, labels;
         entry.labels(own);
         std::vector<model::Label> metadata;
@@ -69,10 +70,10 @@ class FieldFinder {
         }
         // What only the query's own stages read, such as a pattern; not what they say of errors.
         for (const logql::Entry::Label& label : own)
-            if (label.from == logql::Entry::From::parsed && !label.name.starts_with("__") &&
-                std::none_of(labels.begin(), labels.end(), [&](const auto& one) { return one.name == label.name; }))
+            if (label.from == logql::Entry::From::parsed && !label.name.starts_with("__") && !read.find(label.name))
                 count(label);
         if (is_json) add_paths(entry.text());
+        return std::exchange(new_bytes_, 0);
     }
     [[nodiscard]] const Fields& fields() const { return fields_; }
 
@@ -89,7 +90,9 @@ class FieldFinder {
     Field& count(const logql::Entry::Label& label) {
         Field& field = fields_[std::string(label.name)];
         if (field.type.empty()) field.type = type_of(label.value);
-        field.values.emplace(label.value);
+        constexpr uint64_t NODE_BYTES = 80;
+        if (field.lines == 0) new_bytes_ += label.name.size() + sizeof(Field) + NODE_BYTES;
+        if (field.values.emplace(label.value).second) new_bytes_ += label.value.size() + NODE_BYTES;
         ++field.lines;
         return field;
     }
@@ -97,6 +100,7 @@ class FieldFinder {
     logql::Pipeline json_;
     logql::Pipeline logfmt_;
     Fields fields_;
+    uint64_t new_bytes_ = 0;
 };
 
 Result<FieldFinder> find_fields(const LokiParts& parts, const http::Request& request) {
@@ -110,8 +114,8 @@ Result<FieldFinder> find_fields(const LokiParts& parts, const http::Request& req
     query::Budget budget(parts.limits, parts.clock);
     FieldFinder finder = TRY(FieldFinder::make());
     const logql::LineRequest wanted{request.identity.tenant, range.from_ns, range.to_ns, *lines};
-    TRY(logql::find_lines(parts.source, *query.lines(), wanted, budget,
-                          [&](const logql::Entry& entry) { finder.add(entry); }));
+    TRY(logql::keep_lines(parts.source, *query.lines(), wanted, budget,
+                          [&](const logql::Entry& entry) { return finder.add(entry); }));
     return finder;
 }
 

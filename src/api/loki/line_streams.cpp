@@ -7,6 +7,9 @@ namespace {
 
 using From = logql::Entry::From;
 
+constexpr size_t STREAM_JSON_BYTES = 24;  // {"stream":,"values":[]},
+constexpr size_t TRAILER_BYTES = 512;     // what callers append, which must not double the string
+
 }  // namespace
 
 bool wants_categories(const http::Request& request) {
@@ -51,9 +54,11 @@ void LineStreams::write(const logql::Entry& entry, LineJson& out) {
     out.value += ']';
 }
 
-void LineStreams::add(const logql::Entry& entry) {
+size_t LineStreams::add(const logql::Entry& entry) {
+    const size_t before = bytes_;
     write(entry, line_);
     add(line_);
+    return bytes_ - before;
 }
 
 void LineStreams::add(const LineJson& line) {
@@ -61,14 +66,17 @@ void LineStreams::add(const LineJson& line) {
     if (place == numbers_.end()) {
         place = numbers_.emplace(line.labels, streams_.size()).first;
         streams_.push_back({line.labels, {}});
+        bytes_ += line.labels.size() + STREAM_JSON_BYTES;
     }
     std::string& values = streams_[place->second].values;
     if (!values.empty()) values += ',';
     values += line.value;
     ++lines_;
+    bytes_ += line.value.size() + 1;
 }
 
 void LineStreams::append(std::string& out) const {
+    out.reserve(out.size() + bytes_ + TRAILER_BYTES);
     out += '[';
     for (const Stream& stream : streams_) {
         if (&stream != &streams_.front()) out += ',';

@@ -14,6 +14,9 @@ namespace belfry::loki {
 /// Does the client ask for labels by where they come from?
 [[nodiscard]] bool wants_categories(const http::Request& request);
 
+/// A response is in memory this many times at once: as its streams, as one text, and as the HTTP body.
+inline constexpr uint64_t RESPONSE_COPIES = 3;
+
 /// A line as JSON.
 struct LineJson {
     std::string labels;  // {"app":"shop"}
@@ -26,7 +29,8 @@ class LineStreams {
     /// `categorized`: labels of the stream alone tell lines apart, the others stand behind each line.
     explicit LineStreams(bool categorized) : categorized_(categorized) {}
 
-    void add(const logql::Entry& entry);
+    /// Returns how many bytes that adds to the JSON.
+    size_t add(const logql::Entry& entry);
     void add(const LineJson& line);
     /// What `add` makes of an entry, into memory that is used again.
     void write(const logql::Entry& entry, LineJson& out);
@@ -50,6 +54,7 @@ class LineStreams {
     std::vector<logql::Entry::Label> labels_;
     LineJson line_;
     uint64_t lines_ = 0;
+    size_t bytes_ = 0;
 };
 
 }  // namespace belfry::loki

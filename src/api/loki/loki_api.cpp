@@ -53,7 +53,9 @@ http::Response tenant_limits(const LokiParts& /*parts*/, const http::Request& /*
 
 http::Response success(std::string_view data) {
     std::string out = R"({"status":"success","data":)";
-    return http::json_response((out += data) += '}');
+    out.reserve(out.size() + data.size() + 1);
+    (out += data) += '}';
+    return http::json_response(std::move(out));
 }
 
 }  // namespace belfry::loki

@@ -3,6 +3,7 @@
 #include "api/loki/log_params.h"
 #include "api/prometheus/render.h"
 #include "base/json.h"
+#include "base/number.h"
 #include "query/logql/parser.h"
 #include "query/logql/print.h"
 #include "query/logql/search.h"
@@ -34,15 +35,19 @@ Answer answer_lines(const LokiParts& parts, const http::Request& request, const 
     const uint64_t limit = TRY(limit_of(request, LINES_DEFAULT, LINES_MAX));
     const query::LogOrder order = TRY(order_of(request));
     const int64_t interval_ns = TRY(length_of(request, "interval"));
+    const std::optional<uint64_t> skip = parse_uint(request.param("skip").value_or("0"));
+    if (!skip) return make_error(Code::invalid, "skip must be a number of lines");
     const logql::LineRequest wanted{.tenant = request.identity.tenant,
                                     .from_ns = range.from_ns,
                                     .to_ns = range.to_ns,
                                     .limit = limit,
                                     .order = order,
-                                    .interval_ns = interval_ns};
+                                    .interval_ns = interval_ns,
+                                    .skip = *skip};
     const bool categorized = wants_categories(request);
     LineStreams streams(categorized);
-    TRY(logql::find_lines(parts.source, query, wanted, budget, [&](const logql::Entry& entry) { streams.add(entry); }));
+    TRY(logql::keep_lines(parts.source, query, wanted, budget,
+                          [&](const logql::Entry& entry) { return RESPONSE_COPIES * streams.add(entry); }));
     std::string out = "{\"resultType\":\"streams\",";
     if (categorized) out += "\"encodingFlags\":[\"categorize-labels\"],";
     out += "\"result\":";

@@ -36,8 +36,11 @@ Result<std::vector<LineJson>> earlier_lines(const LokiParts& parts,
     query::Budget budget(parts.limits, parts.clock);
     LineStreams writer(wants_categories(request));
     std::vector<LineJson> out;
-    TRY(logql::find_lines(parts.source, query, wanted, budget,
-                          [&](const logql::Entry& entry) { writer.write(entry, out.emplace_back()); }));
+    TRY(logql::keep_lines(parts.source, query, wanted, budget, [&](const logql::Entry& entry) {
+        LineJson& line = out.emplace_back();
+        writer.write(entry, line);
+        return (RESPONSE_COPIES + 1) * (line.labels.size() + line.value.size());
+    }));
     std::reverse(out.begin(), out.end());
     return out;
 }

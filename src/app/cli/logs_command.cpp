@@ -16,7 +16,7 @@ namespace {
 
 constexpr uint64_t LINES_AT_ONCE = 5'000;
 constexpr std::chrono::seconds PAUSE{1};
-constexpr int64_t LATE_NS = 10'000'000'000;  // a line may be stored after newer ones
+constexpr int64_t LATE_NS = 30'000'000'000;  // a line may be stored after newer ones
 
 struct Line {
     int64_t time_ns = 0;
@@ -50,11 +50,10 @@ std::string row_of(const Line& line, bool json) {
             .end_object();
         return out.take() + "\n";
     }
-    return printable(fmt::format("{}  {:5}  {}  {}", format_time_ms(line.time_ns / 1'000'000),
-                                 line.labels.string_or("detected_level", ""), line.labels.string_or("service_name", ""),
-                                 line.text),
-                     false) +
-           "\n";
+    const std::string head =
+        fmt::format("{}  {:5}  {}  ", format_time_ms(line.time_ns / 1'000'000),
+                    line.labels.string_or("detected_level", ""), line.labels.string_or("service_name", ""));
+    return printable(head, false) + printable_log_line(line.text) + "\n";
 }
 
 struct Asked {
@@ -63,6 +62,7 @@ struct Asked {
     std::string end;
     uint64_t limit = 0;
     bool oldest_first = false;
+    uint64_t skip = 0;
 };
 
 /// The `data` of the answer.
@@ -70,6 +70,7 @@ Result<JsonView> ask(const Remote& remote, const Asked& asked) {
     std::string form =
         fmt::format("query={}&start={}&limit={}&direction={}", http::percent_encode(asked.query),
                     http::percent_encode(asked.start), asked.limit, asked.oldest_first ? "forward" : "backward");
+    if (asked.skip > 0) form += fmt::format("&skip={}", asked.skip);
     if (!asked.end.empty()) form += "&end=" + http::percent_encode(asked.end);
     const http::ClientResponse response = TRY(remote.send({.method = "POST",
                                                            .path = "/loki/api/v1/query_range",
@@ -83,20 +84,26 @@ Result<JsonView> ask(const Remote& remote, const Asked& asked) {
 /// printed since `from_ns`.
 Status follow(
     const Remote& remote, const std::string& query, int64_t from_ns, NewLines known, bool json, std::FILE* output) {
-    for (;;) {
-        auto data = ask(
-            remote, {.query = query, .start = std::to_string(from_ns), .limit = LINES_AT_ONCE, .oldest_first = true});
-        if (!data.ok() && !may_pass(data.error().code)) return std::move(data).error();
-        const std::vector<Line> lines = data.ok() ? lines_of(data->get("result"), false) : std::vector<Line>();
-        if (data.ok()) known.begin(from_ns);
-        for (const Line& line : lines) {
-            const std::string row = row_of(line, json);
-            if (known.take(line.time_ns, row)) std::fwrite(row.data(), 1, row.size(), output);
+    for (;; std::this_thread::sleep_for(PAUSE)) {
+        known.begin(from_ns);
+        Asked page{.query = query, .start = std::to_string(from_ns), .limit = LINES_AT_ONCE, .oldest_first = true};
+        int64_t newest_ns = from_ns;
+        for (bool is_full = true; is_full;) {
+            auto data = ask(remote, page);
+            if (!data.ok() && !may_pass(data.error().code)) return std::move(data).error();
+            const std::vector<Line> lines = data.ok() ? lines_of(data->get("result"), false) : std::vector<Line>();
+            for (const Line& line : lines) {
+                const std::string row = row_of(line, json);
+                if (known.take(line.time_ns, row)) std::fwrite(row.data(), 1, row.size(), output);
+                // the next page starts at the last timestamp, after the lines that have it
+                if (std::exchange(newest_ns, line.time_ns) != line.time_ns) page.skip = 0;
+                ++page.skip;
+            }
+            if (std::fflush(output) != 0) return {};
+            page.start = std::to_string(newest_ns);
+            is_full = lines.size() == LINES_AT_ONCE;
         }
-        if (std::fflush(output) != 0) return {};
-        const bool all = lines.size() < LINES_AT_ONCE;
-        if (!lines.empty()) from_ns = std::max(from_ns + 1, lines.back().time_ns - (all ? LATE_NS : 0));
-        if (all) std::this_thread::sleep_for(PAUSE);
+        from_ns = std::max(from_ns, newest_ns - LATE_NS);
     }
 }
 

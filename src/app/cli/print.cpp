@@ -47,4 +47,21 @@ std::string printable(std::string_view text, bool lines) {
     return out;
 }
 
+std::string printable_log_line(std::string_view text) {
+    text = text.substr(0, text.find_last_not_of("\r\n") + 1);
+    std::string plain;
+    for (size_t at = 0; at < text.size(); ++at) {
+        const std::string_view rest = text.substr(at);
+        const size_t end =
+            rest.starts_with("\x1b[") ? rest.find_first_not_of("0123456789;", 2) : std::string_view::npos;
+        if (end != std::string_view::npos && rest[end] == 'm')
+            at += end;
+        else if (rest[0] == '\n')
+            plain += "\n    ";
+        else if (!rest.starts_with("\r\n"))
+            plain += rest[0];
+    }
+    return printable(plain, true);
+}
+
 }  // namespace belfry::app

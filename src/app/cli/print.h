@@ -10,4 +10,8 @@ namespace belfry::app {
 /// otherwise send commands to the terminal.
 [[nodiscard]] std::string printable(std::string_view text, bool lines);
 
+/// A log line for a terminal: like `printable`, but color codes are removed, and further lines are indented so that they cannot
+/// pass for log lines of their own.
+[[nodiscard]] std::string printable_log_line(std::string_view text);
+
 }  // namespace belfry::app

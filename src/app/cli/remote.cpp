@@ -1,6 +1,7 @@
 #include "app/cli/remote.h"
 
 #include "api/auth/local_access.h"
+#include "app/cli/print.h"
 
 namespace belfry::app {
 namespace {
@@ -36,6 +37,9 @@ Result<Remote> Remote::find(const config::CommandLine& line) {
 Error answer_error(const http::ClientResponse& response) {
     std::string sentence;
     if (auto json = JsonView::parse(response.body); json.ok()) sentence = json->string_or("error", "");
+    constexpr size_t PLAIN_BYTES_MAX = 2'000;
+    if (sentence.empty() && response.content_type.starts_with("text/plain") && response.body.size() <= PLAIN_BYTES_MAX)
+        sentence = printable(response.body.substr(0, response.body.find_last_not_of("\r\n") + 1), false);
     if (sentence.empty()) sentence = fmt::format("the server returned status {}", response.status);
     // only what the user wrote wrong is wrong usage
     return Error{response.status == 400 ? Code::invalid : Code::unavailable, sentence};

@@ -1,6 +1,7 @@
 #include "query/logql/entry.h"
 
 #include "base/bytes.h"
+#include "base/hash.h"
 #include "query/logql/names.h"
 
 namespace belfry::logql {
@@ -10,6 +11,7 @@ void Entry::begin(const query::LogLine& line) {
     text_ = line.text;
     stream_ = line.stream;
     count_ = 0;
+    if (!index_.empty()) index_.clear();
     erased_.clear();
     error_.clear();
     error_details_.clear();
@@ -26,10 +28,20 @@ void Entry::set_text(std::string text) {
     text_ = own_text_;
 }
 
+size_t Entry::index_of(std::string_view name) const {
+    if (!index_.empty()) {
+        const auto found = index_.find(name);
+        return found == index_.end() ? count_ : found->second;
+    }
+    size_t i = 0;
+    while (i < count_ && fields_[i].name != name)
+        ++i;
+    return i;
+}
+
 const Entry::Field* Entry::field(std::string_view name) const {
-    for (size_t i = 0; i < count_; ++i)
-        if (fields_[i].name == name) return &fields_[i];
-    return nullptr;
+    const size_t i = index_of(name);
+    return i == count_ ? nullptr : &fields_[i];
 }
 
 bool Entry::is_erased(std::string_view name) const {
@@ -46,20 +58,25 @@ std::optional<std::string_view> Entry::find(std::string_view name) const {
 }
 
 void Entry::remove_field(std::string_view name) {
-    for (size_t i = 0; i < count_; ++i) {
-        if (fields_[i].name != name) continue;
-        std::swap(fields_[i], fields_[--count_]);
-        return;
-    }
+    const size_t i = index_of(name);
+    if (i == count_) return;
+    std::swap(fields_[i], fields_[--count_]);
+    if (index_.empty()) return;
+    index_[fields_[i].name] = i;
+    index_.erase(fields_[count_].name);
 }
 
 void Entry::add(std::string_view name, std::string_view value, From from) {
-    remove_field(name);
-    if (count_ == fields_.size()) fields_.emplace_back();
-    Field& out = fields_[count_++];
-    out.name = name;
+    const size_t i = index_of(name);
+    if (i == fields_.size()) fields_.emplace_back();
+    Field& out = fields_[i];
     out.value = value;
     out.from = from;
+    if (i < count_) return;
+    out.name = name;
+    if (++count_ <= UNINDEXED_MAX && index_.empty()) return;
+    for (size_t k = index_.size(); k < count_; ++k)
+        index_.emplace(fields_[k].name, k);
 }
 
 void Entry::set(std::string_view name, std::string_view value) {
@@ -98,6 +115,18 @@ void Entry::labels(std::vector<Label>& out) const {
     if (!error_.empty()) out.push_back({ERROR_LABEL, error_, From::parsed});
     if (!error_details_.empty()) out.push_back({ERROR_DETAILS_LABEL, error_details_, From::parsed});
     std::sort(out.begin(), out.end(), [](const Label& a, const Label& b) { return a.name < b.name; });
+}
+
+uint64_t Entry::hash_labels(std::string_view except) const {
+    uint64_t out = 0;
+    const auto mix = [&](std::string_view name, std::string_view value) {
+        if (name != except) out += hash64(value, hash64(name));
+    };
+    for (const model::Label& label : stream_)
+        if (!is_erased(label.name) && !field(label.name)) mix(label.name, label.value);
+    for (size_t i = 0; i < count_; ++i)
+        mix(fields_[i].name, fields_[i].value);
+    return out;
 }
 
 void Entry::append_labels(std::string& out) const {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <vector>
 
 namespace belfry::logql {
@@ -51,6 +52,8 @@ class Entry {
     void labels(std::vector<Label>& out) const;
     /// The same in the bytes of `model::LabelsView`, where empty values stay.
     void append_labels(std::string& out) const;
+    /// Equal for entries that have the same labels apart from `except`. Cheaper than `append_labels`, which has to sort.
+    [[nodiscard]] uint64_t hash_labels(std::string_view except) const;
 
   private:
     struct Field {
@@ -58,6 +61,13 @@ class Entry {
         std::string value;
         From from = From::metadata;
     };
+    struct NameHash : std::hash<std::string_view> {
+        using is_transparent = void;
+    };
+    static constexpr size_t UNINDEXED_MAX = 32;  // so few fields are found faster by comparing their names
+
+    /// `count_` when there is none.
+    [[nodiscard]] size_t index_of(std::string_view name) const;
     [[nodiscard]] const Field* field(std::string_view name) const;
     [[nodiscard]] bool is_erased(std::string_view name) const;
     void add(std::string_view name, std::string_view value, From from);
@@ -69,7 +79,8 @@ class Entry {
     model::LabelsView stream_;
     std::vector<Field> fields_;  // the first `count_` count; the others keep their memory
     size_t count_ = 0;
-    std::vector<std::string> erased_;  // of the stream's labels
+    std::unordered_map<std::string, size_t, NameHash, std::equal_to<>> index_;  // of all fields, or empty
+    std::vector<std::string> erased_;                                           // of the stream's labels
     std::string error_;
     std::string error_details_;
     mutable std::vector<Label> sorted_;

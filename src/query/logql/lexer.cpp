@@ -2,6 +2,7 @@
 
 #include "base/number.h"
 #include "base/utf8.h"
+#include "model/field_name.h"
 #include "query/literal.h"
 #include "query/logql/units.h"
 
@@ -75,10 +76,9 @@ Token Lexer::next() {
     if (at_ == text_.size()) return make(TokenKind::end, 0);
     const char c = text_[at_];
     if (is_digit(c) || (c == '.' && at_ + 1 < text_.size() && is_digit(text_[at_ + 1]))) return number();
-    if (is_word(c)) {
-        size_t length = 1;
-        while (length < rest().size() && is_word(rest()[length]))
-            ++length;
+    if (size_t length = model::field_name_character(rest()); length > 0) {
+        while (const size_t more = model::field_name_character(rest().substr(length)))
+            length += more;
         return make(TokenKind::word, length);
     }
     if (c == '"' || c == '`') return quoted();

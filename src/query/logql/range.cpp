@@ -17,19 +17,21 @@ class RangeRun {
   public:
     RangeRun(const RangeAggregation& range,
              const query::Grid& grid,
-             const query::GroupBy* summed_by,
+             const OuterAggregation* outer,
              query::Workspace& space)
         : range_(range),
           space_(space),
           windows_{.grid = grid, .reference = {.offset_ms = range.offset_ms}, .range_ms = range.range_ms},
-          by_(range.by             ? &*range.by
-              : is_additive(range) ? summed_by
-                                   : nullptr) {
+          hashes_series_(!range.by && outer && !outer->by.without && measures() && !can_merge(range, *outer)),
+          by_(range.by                                                ? &*range.by
+              : hashes_series_ || (outer && can_merge(range, *outer)) ? &outer->by
+                                                                      : nullptr) {
         std::vector<std::string> names;
         if (by_) names = by_->labels;
         if (by_ && !by_->without) {
             std::sort(names.begin(), names.end());
             names.erase(std::unique(names.begin(), names.end()), names.end());
+            if (!range.by && range.unwrap) std::erase(names, range.unwrap->label);  // no series has it
             by_names_ = std::move(names);
         } else if (by_ || range.unwrap) {
             if (range.unwrap) names.push_back(range.unwrap->label);
@@ -66,7 +68,7 @@ class RangeRun {
     }
     /// Of its series, and of their samples.
     [[nodiscard]] WantedLabels wanted_labels() const {
-        if (!is_absent() && (by_ == nullptr || by_->without)) return {};
+        if (hashes_series_ || (!is_absent() && (by_ == nullptr || by_->without))) return {};
         std::vector<std::string> names;
         if (!is_absent()) names = by_names_;
         if (range_.unwrap) names.push_back(range_.unwrap->label);
@@ -74,9 +76,12 @@ class RangeRun {
         if (range_.unwrap) out.add(range_.unwrap->filters);
         return out;
     }
-    /// Is the sum of the series that of all their lines?
-    static bool is_additive(const RangeAggregation& range) {
-        return range.function <= RangeFunction::bytes_rate || range.function == RangeFunction::sum_over_time;
+    /// Is the aggregate of a group's series the function of all their lines?
+    static bool can_merge(const RangeAggregation& range, const OuterAggregation& outer) {
+        if (outer.function == VectorFunction::min) return range.function == RangeFunction::min_over_time;
+        if (outer.function == VectorFunction::max) return range.function == RangeFunction::max_over_time;
+        return outer.function == VectorFunction::sum &&
+               (range.function <= RangeFunction::bytes_rate || range.function == RangeFunction::sum_over_time);
     }
 
     /// Can lines be counted without looking at them? The labels of series are those of their streams, the level, and one that the
@@ -172,7 +177,8 @@ class RangeRun {
         const auto value = unwrap(entry, behind);
         if (!value) return {};
         TRY(check(entry));
-        return rows.add(labels_of(entry), entry.time_ns(), *value);
+        const uint64_t series = hashes_series_ ? entry.hash_labels(range_.unwrap->label) : 0;
+        return rows.add(labels_of(entry), series, entry.time_ns(), *value);
     }
 
     /// The sample of a line; nothing when it has none, or is left out.
@@ -187,7 +193,7 @@ class RangeRun {
     }
 
     Result<RowsPtr> measured(std::unique_ptr<UnwrappedRows> rows) {
-        rows->sort();
+        TRY(rows->finish());
         std::vector<std::vector<double>> params;
         if (range_.parameter) params.emplace_back(windows_.grid.count, *range_.parameter);
         RowsPtr out = query::over_windows({.run = kernel_of(range_.function)}, std::move(rows), std::move(params), {});
@@ -227,6 +233,7 @@ class RangeRun {
     const RangeAggregation& range_;
     query::Workspace& space_;
     const Windows windows_;
+    const bool hashes_series_;  // series have the labels of their group, and are told apart by a hash of all labels
     const query::GroupBy* const by_;            // the labels that series have; null: all
     std::vector<std::string> by_names_;         // sorted; without `without`
     std::optional<query::LabelFilter> filter_;  // else
@@ -240,9 +247,9 @@ Result<RowsPtr> range_rows(const query::LogSource& source,
                            const RangeAggregation& range,
                            std::string_view tenant,
                            const query::Grid& grid,
-                           const query::GroupBy* summed_by,
+                           const OuterAggregation* outer,
                            query::Workspace& space) {
-    return RangeRun(range, grid, summed_by, space).run(source, tenant);
+    return RangeRun(range, grid, outer, space).run(source, tenant);
 }
 
 }  // namespace belfry::logql

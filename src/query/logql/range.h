@@ -8,13 +8,19 @@
 
 namespace belfry::logql {
 
-/// The series of a range aggregation: the lines of each window, read once. `summed_by`: the series are only summed up by these
-/// labels, so that no others need to be told apart; null when they are not.
+/// An aggregation that is the only reader of a range aggregation's series, and keeps only the labels of its groups.
+struct OuterAggregation {
+    VectorFunction function = VectorFunction::sum;
+    query::GroupBy by;
+};
+
+/// The series of a range aggregation: the lines of each window, read once. With `outer`, series may have only the labels of
+/// their group, and may be merged where that does not change its result.
 [[nodiscard]] Result<query::RowsPtr> range_rows(const query::LogSource& source,
                                                 const RangeAggregation& range,
                                                 std::string_view tenant,
                                                 const query::Grid& grid,
-                                                const query::GroupBy* summed_by,
+                                                const OuterAggregation* outer,
                                                 query::Workspace& space);
 
 }  // namespace belfry::logql

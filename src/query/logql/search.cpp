@@ -9,6 +9,17 @@ Status find_lines(const query::LogSource& source,
                   const LineRequest& request,
                   query::Budget& budget,
                   const VisitEntry& visit) {
+    return keep_lines(source, query, request, budget, [&](const Entry& entry) -> uint64_t {
+        visit(entry);
+        return 0;
+    });
+}
+
+Status keep_lines(const query::LogSource& source,
+                  const LineQuery& query,
+                  const LineRequest& request,
+                  query::Budget& budget,
+                  const KeepEntry& keep) {
     const Pipeline pipeline = TRY(Pipeline::make(query.stages));
     // Most lines are left out for one or two of their fields; the others are made only of lines that stay.
     const bool has_conditions = std::any_of(query.stages.begin(), query.stages.end(), [](const Stage& stage) {
@@ -23,7 +34,8 @@ Status find_lines(const query::LogSource& source,
     Entry entry;
     uint64_t found = 0;
     int64_t last_ns = 0;  // of those that were found
-    return source.scan(request.tenant, scan, request.order, budget, [&](const query::LogLine& line) {
+    Status charged;
+    TRY(source.scan(request.tenant, scan, request.order, budget, [&](const query::LogLine& line) {
         entry.begin(line);
         if (has_conditions) {
             if (!conditions.run(entry)) return true;
@@ -32,9 +44,11 @@ Status find_lines(const query::LogSource& source,
         if (!pipeline.run(entry)) return true;
         if (found > 0 && std::abs(line.time_ns - last_ns) < request.interval_ns) return true;
         last_ns = line.time_ns;
-        visit(entry);
-        return ++found < request.limit;
-    });
+        if (++found <= request.skip) return true;
+        if (const uint64_t bytes = keep(entry); bytes > 0) charged = budget.charge_memory(bytes);
+        return charged.ok() && found - request.skip < request.limit;
+    }));
+    return charged;
 }
 
 }  // namespace belfry::logql

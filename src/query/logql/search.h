@@ -17,6 +17,7 @@ struct LineRequest {
     uint64_t limit = 100;
     query::LogOrder order = query::LogOrder::newest_first;
     int64_t interval_ns = 0;  // lines are at least so far apart; those between them are left out
+    uint64_t skip = 0;        // lines before the first one that counts, to page through lines of one timestamp
 };
 
 /// The lines of a query, one call each, as its stages leave them.
@@ -26,5 +27,13 @@ using VisitEntry = std::function<void(const Entry& entry)>;
                                 const LineRequest& request,
                                 query::Budget& budget,
                                 const VisitEntry& visit);
+
+/// The same for callers that keep something of each line: `keep` returns how many bytes, which count against the budget.
+using KeepEntry = std::function<uint64_t(const Entry& entry)>;
+[[nodiscard]] Status keep_lines(const query::LogSource& source,
+                                const LineQuery& query,
+                                const LineRequest& request,
+                                query::Budget& budget,
+                                const KeepEntry& keep);
 
 }  // namespace belfry::logql

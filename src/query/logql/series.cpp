@@ -127,10 +127,11 @@ class Run {
         if (series.function == VectorFunction::approx_topk && !request_.instant)
             return make_error(Code::invalid, "approx_topk is only supported on instant queries");
         const query::GroupBy by = series.by.value_or(query::GroupBy{});
-        const bool sums_range = series.function == VectorFunction::sum && series.left->kind == Series::Kind::range;
-        RowsPtr rows = sums_range
-                           ? TRY(range_rows(source_, *series.left->range, request_.tenant, request_.grid, &by, space_))
-                           : TRY(rows_of(*series.left));
+        const bool groups_range = series.left->kind == Series::Kind::range && !sorts(series) && series.count == 0;
+        const OuterAggregation outer{series.function, by};
+        RowsPtr rows =
+            groups_range ? TRY(range_rows(source_, *series.left->range, request_.tenant, request_.grid, &outer, space_))
+                         : TRY(rows_of(*series.left));
         if (sorts(series)) {
             if (!request_.instant) return rows;
             auto table = TRY(query::materialise(space_, std::move(rows)));

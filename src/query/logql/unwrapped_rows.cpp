@@ -30,30 +30,41 @@ void rate_counter(const query::RangeCall& call, const query::RangeSeries& series
 
 }  // namespace
 
-Status UnwrappedRows::add(std::string_view labels, int64_t time_ns, double value) {
+Status UnwrappedRows::add(std::string_view labels, uint64_t series, int64_t time_ns, double value) {
     const uint32_t row = index_.find_or_add(labels);
     if (row == samples_.size()) {
         TRY(space_.budget().charge_series(1));
         samples_.emplace_back();
-        heads_.push_back({index_.labels(row)});
     }
     TRY(space_.budget().charge_samples(1));
     TRY(space_.budget().charge_memory(sizeof(Sample)));
-    samples_[row].push_back({time_ns, value});
+    samples_[row].push_back({series, time_ns, value});
     ++count_;
     return {};
 }
 
-void UnwrappedRows::sort() {
-    for (std::vector<Sample>& samples : samples_)
-        std::stable_sort(samples.begin(), samples.end(),
-                         [](const Sample& a, const Sample& b) { return a.time_ns < b.time_ns; });
+Status UnwrappedRows::finish() {
+    for (size_t labels = 0; labels < samples_.size(); ++labels) {
+        std::vector<Sample>& samples = samples_[labels];
+        std::stable_sort(samples.begin(), samples.end(), [](const Sample& a, const Sample& b) {
+            return a.series != b.series ? a.series < b.series : a.time_ns < b.time_ns;
+        });
+        for (auto begin = samples.begin(); begin != samples.end();) {
+            const auto end =
+                std::find_if(begin, samples.end(), [&](const Sample& one) { return one.series != begin->series; });
+            rows_.emplace_back(begin, end);
+            heads_.push_back({index_.labels(labels)});
+            begin = end;
+        }
+    }
+    return space_.budget().charge_memory(rows_.size() *
+                                         (sizeof(std::span<const Sample>) + 2 * sizeof(query::Rows::Head)));
 }
 
 Status UnwrappedRows::read(size_t row, query::Reader& reader, query::RangeSeries& out) const {
     reader.float_times.clear();
     reader.float_values.clear();
-    for (const Sample& sample : samples_[row]) {
+    for (const Sample& sample : rows_[row]) {
         reader.float_times.push_back(time_ms_of(sample.time_ns));
         reader.float_values.push_back(sample.value);
     }

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -17,21 +18,24 @@ class UnwrappedRows final : public query::RangeRows {
     UnwrappedRows(const query::Windows& windows, query::Workspace& space)
         : RangeRows(windows), space_(space), index_(space.arena()) {}
 
-    [[nodiscard]] Status add(std::string_view labels, int64_t time_ns, double value);
-    /// By time; before anything is read.
-    void sort();
+    /// Samples with the same labels and `series` form one row. Rows can share their labels if they are only aggregated.
+    [[nodiscard]] Status add(std::string_view labels, uint64_t series, int64_t time_ns, double value);
+    /// Builds the rows; before anything is read.
+    [[nodiscard]] Status finish();
 
     [[nodiscard]] size_t cost() const override { return heads_.empty() ? 0 : count_ / heads_.size(); }
     [[nodiscard]] Status read(size_t row, query::Reader& reader, query::RangeSeries& out) const override;
 
   private:
     struct Sample {
+        uint64_t series = 0;
         int64_t time_ns = 0;
         double value = 0;
     };
     query::Workspace& space_;
     query::LabelIndex index_;
-    std::vector<std::vector<Sample>> samples_;
+    std::vector<std::vector<Sample>> samples_;  // by labels
+    std::vector<std::span<const Sample>> rows_;
     size_t count_ = 0;
 };
 

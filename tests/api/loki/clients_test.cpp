@@ -161,3 +161,45 @@ TEST_CASE("Logs Drilldown finds fields with the way to them, and volumes by labe
     CHECK(f.call("/loki/api/v1/index/volume", {{"query", "{}"}, {"aggregateBy", "color"}}).status == 400);
     CHECK(f.call("/config/tenant/v1/limits", {}).body.find("max_entries_limit_per_query: 100000") != std::string::npos);
 }
+
+TEST_CASE("an aggregation of unwrapped series tells them apart by all their labels") {
+    Fixture f;
+    for (const char* text : {R"({"h":"a","u":1,"v":1})", R"({"v":3,"u":1,"h":"a"})", R"({"h":"a","u":2,"v":8})"})
+        f.logs.add({model::Labels{{"app", "u"}}, (NOW_S - 5) * SECOND_NS, text, {}});
+    const auto value = [&](const std::string& outer, const std::string& inner) {
+        const std::string query = outer + " by (h) (" + inner + R"(_over_time({app="u"} | json | unwrap v [1m])))";
+        const JsonView result = JsonView::parse(f.body("query", {{"query", query}})).value().get("data").get("result");
+        CHECK(result.at(0).get("metric").dump() == R"({"h":"a"})");
+        return result.at(0).get("value").at(1).as_string().value_or("");
+    };
+    CHECK(value("avg", "avg") == "5");
+    CHECK(value("count", "avg") == "2");
+    CHECK(value("min", "max") == "3");
+    CHECK(value("min", "min") == "1");
+}
+
+TEST_CASE("skip pages through lines of one timestamp, and fields are found in wide lines and in any script") {
+    Fixture f;
+    for (int i = 0; i < 3; ++i) {
+        std::string text = fmt::format("n={}", i);
+        for (int k = 0; k < 50; ++k)
+            text += fmt::format(" k{}={}", k, k);
+        f.logs.add({model::Labels{{"app", "u"}}, (NOW_S - 5) * SECOND_NS, text, {{"用户", "ann"}}});
+    }
+    const std::string query = R"({app="u"} | logfmt | drop k3 | k49="49" | k3="" | 用户="ann" | keep n)";
+    const std::string page =
+        f.result("query_range", {{"query", query}, {"direction", "forward"}, {"skip", "1"}, {"limit", "1"}});
+    CHECK(page.find(R"({"n":"1"})") != std::string::npos);
+    CHECK(page.find(R"({"n":"2"})") == std::string::npos);
+}
+
+TEST_CASE("the lines of a response count against the query's memory limit") {
+    Fixture f;
+    f.router = {};
+    api::add_loki_routes(f.router, {f.logs, f.clock, f.workers, {.memory_bytes_max = 10'000}});
+    f.logs.add({model::Labels{{"app", "u"}}, (NOW_S - 5) * SECOND_NS, "a=" + std::string(20'000, 'x'), {}});
+    for (const std::string path : {"/loki/api/v1/query_range", "/loki/api/v1/detected_fields"}) {
+        CHECK(f.call(path, {{"query", R"({app="web"})"}}).status == 200);
+        CHECK(f.call(path, {{"query", R"({app="u"})"}}).status == 422);
+    }
+}

@@ -77,10 +77,10 @@ TEST_CASE("query reads - from standard input, gives --json as it came, and fails
 
 TEST_CASE("logs prints lines of all streams by time, and nothing that the terminal obeys") {
     FakeServer server{.body = R"({"status":"success","data":{"resultType":"streams","result":[
-        {"stream":{"service_name":"cart","detected_level":"warn"},"values":[["3000000","c"],["1000000","a\u001b[31m\nx"]]},
+        {"stream":{"service_name":"cart","detected_level":"warn"},"values":[["3000000","c"],["1000000","a\u001b[31m\nx\u001b[2J"]]},
         {"stream":{"service_name":"web"},"values":[["2000000","b"]]}]}})"};
     CHECK(logs_command({}, server.remote(), stdout).out ==
-          "1970-01-01T00:00:00.001Z  warn   cart  a\\u001b[31m\\u000ax\n"
+          "1970-01-01T00:00:00.001Z  warn   cart  a\n    x\\u001b[2J\n"
           "1970-01-01T00:00:00.002Z         web  b\n"
           "1970-01-01T00:00:00.003Z  warn   cart  c\n");
     CHECK(server.asked[0].body.starts_with("query=%7B%7D&start="));
@@ -91,6 +91,13 @@ TEST_CASE("logs prints lines of all streams by time, and nothing that the termin
                   "\n"));
     server.body = R"({"data":{"resultType":"matrix","result":[{"metric":{"a":"b"},"values":[[1,"5"]]}]}})";
     CHECK(logs_command({.expression = "x"}, server.remote(), stdout).out == "{a=\"b\"}\n  1970-01-01T00:00:01Z  5\n");
+}
+
+TEST_CASE("logs shows why the server rejected the query") {
+    const Remote remote("http://h:1", [](const http::ClientRequest&) -> Result<http::ClientResponse> {
+        return http::ClientResponse{.status = 400, .content_type = "text/plain", .body = "parse error\n"};
+    });
+    CHECK(logs_command({.expression = "error"}, remote, stdout).err.starts_with("belfry: parse error\n"));
 }
 
 TEST_CASE("status ends with 1 when the server is not well or does not answer") {
