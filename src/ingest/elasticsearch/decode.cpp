@@ -1,7 +1,5 @@
 #include "ingest/elasticsearch/decode.h"
 
-#include "base/utf8.h"
-
 namespace belfry::ingest::elasticsearch {
 namespace {
 
@@ -35,8 +33,7 @@ Result<std::vector<Item>> decode_bulk(std::string_view body,
             return one == "create" || one == "index" || one == "update" || one == "delete";
         });
         if (known == names.end())
-            return make_error(Code::invalid, "expected an action such as {{\"create\":{{}}}}, got {}",
-                              line.substr(0, utf8_prefix(line.substr(0, 100))));
+            return make_error(Code::invalid, "item {}: expected an action such as {{\"create\":{{}}}}", out.size() + 1);
         const std::string& name = *known;
         Item item{.action = name, .index = action->get(name).string_or("_index", index)};
         const std::string_view record_text = name == "delete" ? "" : next_line(body);
@@ -48,8 +45,10 @@ Result<std::vector<Item>> decode_bulk(std::string_view body,
             item.reason = "the record is not a JSON object";
         } else {
             reader.add(*record);
+            to.add_label(INDEX_FIELD, to.keep(item.index));
             if (to.outcome().refused > refused_before) item.reason = to.outcome().first_message;
         }
+        if (item.index.empty()) item.index = "logs";
         if (!item.reason.empty()) item.status = BAD_REQUEST;
         out.push_back(std::move(item));
     }

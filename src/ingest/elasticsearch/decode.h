@@ -14,6 +14,9 @@ namespace belfry::ingest::elasticsearch {
 //   {"create": {"_index": "logs"}}     or "index"; "delete" has no record, "update" one that is none of ours
 //   {"@timestamp": "2026-12-23T10:00:00Z", "message": "..."}
 
+/// Holds the index that the client named. It is not a stream label, because index names often contain the date.
+inline constexpr std::string_view INDEX_FIELD = "_index";
+
 /// What became of an action, as the answer tells it.
 struct Item {
     std::string action;  // "create"

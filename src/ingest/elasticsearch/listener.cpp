@@ -44,14 +44,15 @@ http::Response take_bulk(const Parts& parts, const http::Request& request) {
     if (!fields.ok()) return refuse_lines(fields.error(), parts.stats);
     const auto index = request.path_params.find("index");
     LineBuilder lines = parts.sink.begin(request.identity.tenant);
+    lines.detect_retries(LineBuilder::Retries::by_timestamps);
     const Result<std::vector<Item>> items =
-        decode_bulk(request.body, index == request.path_params.end() ? "logs" : index->second, *fields, lines);
+        decode_bulk(request.body, index == request.path_params.end() ? "" : index->second, *fields, lines);
     if (!items.ok()) return refuse_lines(items.error(), parts.stats);
     for (const Item& item : *items)
         if (item.status >= 400) parts.stats.refused("malformed", 1, item.reason, item.action);
     const Result<LineOutcome> written = parts.sink.write(std::move(lines));
     if (!written.ok()) return refuse_lines(written.error(), parts.stats);
-    parts.stats.accepted(written->accepted, request.body.size(), request.remote_address);
+    parts.stats.accepted(written->accepted - written->duplicates, request.body.size(), request.remote_address);
     return answer(describe(*items, parts.clock.monotonic_ms() - begin_ms));
 }
 
@@ -63,7 +64,9 @@ http::Response take_document(const Parts& parts, const http::Request& request) {
     if (!record.ok() || !record->is_object())
         return refuse_lines(make_error(Code::invalid, "the document is not a JSON object"), parts.stats);
     LineBuilder lines = parts.sink.begin(request.identity.tenant);
+    lines.detect_retries(LineBuilder::Retries::by_timestamps);
     RecordReader(*fields, lines).add(*record);
+    lines.add_label(INDEX_FIELD, lines.keep(request.path_params.at("index")));
     http::Response stored = store_lines(parts.sink, std::move(lines), request, parts.stats);
     if (stored.status >= 300) return stored;
     JsonWriter json;
@@ -82,6 +85,35 @@ http::Response tell_version(const Parts&, const http::Request&) {
 http::Response tell_license(const Parts&, const http::Request&) {
     return answer(R"({"license":{"uid":"belfry","type":"basic","status":"active"}})");
 }
+http::Response tell_health(const Parts&, const http::Request&) {
+    return answer(R"({"cluster_name":"belfry","status":"green","timed_out":false,"number_of_nodes":1,)"
+                  R"("number_of_data_nodes":1,"unassigned_shards":0})");
+}
+http::Response tell_features(const Parts&, const http::Request&) {
+    return answer(R"({"license":{"uid":"belfry","type":"basic","mode":"basic","status":"active"},)"
+                  R"("features":{"ilm":{"available":false,"enabled":false}}})");
+}
+/// Without nodes, a client that discovers them keeps the address that it was given.
+http::Response tell_nodes(const Parts&, const http::Request&) {
+    return answer(R"({"_nodes":{"total":0,"successful":0,"failed":0},"cluster_name":"belfry","nodes":{}})");
+}
+/// Every index exists. Names with a leading underscore are APIs that Belfry does not have.
+http::Response acknowledge_index(const Parts&, const http::Request& request) {
+    const std::string& index = request.path_params.at("index");
+    if (index.starts_with('_'))
+        return http::error_response(make_error(Code::not_found, "the Elasticsearch API {} is not supported", index));
+    JsonWriter json;
+    json.begin_object();
+    if (request.method == "PUT")
+        json.field("acknowledged", true).field("shards_acknowledged", true).field("index", index);
+    else
+        json.key(index).raw(R"({"aliases":{},"mappings":{},"settings":{}})");
+    return answer(json.end_object().take());
+}
+/// Acknowledged lines are already searchable.
+http::Response acknowledge_refresh(const Parts&, const http::Request&) {
+    return answer(R"({"_shards":{"total":1,"successful":1,"failed":0}})");
+}
 /// Templates, policies and pipelines say how Elasticsearch is to store logs: here they change nothing.
 http::Response acknowledge(const Parts&, const http::Request&) {
     return answer(R"({"acknowledged":true})");
@@ -96,6 +128,14 @@ void register_routes(http::Router& router, const Clock& clock, LogSink& sink, Re
         for (const char* path : {"/_bulk", "/:index/_bulk"})
             rows.push_back({"POST PUT", below + path, Access::ingest, take_bulk, {.plain_body = true}});
         if (below.empty()) continue;  // where the pages are
+        rows.push_back({"POST PUT", below + "/:index/_doc/_bulk", Access::ingest, take_bulk, {.plain_body = true}});
+        rows.push_back({"GET", below + "/_cluster/health", Access::ingest, tell_health});
+        rows.push_back({"GET", below + "/_xpack", Access::ingest, tell_features});
+        for (const char* path : {"/_nodes", "/_nodes/*rest"})
+            rows.push_back({"GET", below + path, Access::ingest, tell_nodes});
+        for (const char* path : {"/_refresh", "/:index/_refresh"})
+            rows.push_back({"GET POST", below + path, Access::ingest, acknowledge_refresh, {.plain_body = true}});
+        rows.push_back({"GET PUT", below + "/:index", Access::ingest, acknowledge_index, {.plain_body = true}});
         for (const char* path : {"/:index/_doc", "/:index/_doc/:id", "/:index/_create/:id"})
             rows.push_back({"POST PUT", below + path, Access::ingest, take_document, {.plain_body = true}});
         rows.push_back({"GET", below, Access::open, tell_version});

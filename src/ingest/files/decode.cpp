@@ -3,6 +3,7 @@
 #include "base/ascii.h"
 #include "base/text.h"
 #include "base/utf8.h"
+#include "ingest/logs/level.h"
 
 namespace belfry::ingest::files {
 namespace {
@@ -33,6 +34,26 @@ bool is_of_go_trace(std::string_view line) {
 /// `/srv/cart.rb:3:in `pay'`
 bool is_of_ruby_trace(std::string_view line) {
     return (line[0] == '/' || line[0] == '.') && line.substr(0, line.find(' ')).ends_with(":in");
+}
+
+/// Log4j's `%5p` right-aligns the level, so ` INFO [main] ...` starts a record despite its indentation.
+bool starts_with_padded_level(std::string_view line) {
+    constexpr size_t LEVEL_WIDTH_MAX = 8;
+    const size_t begin = line.find_first_not_of(' ');
+    const size_t end = line.find_first_of(" :|", begin);
+    if (end > LEVEL_WIDTH_MAX) return false;
+    const std::string_view word = line.substr(begin, end - begin);
+    return !level_of_word(word).empty() && word == upper(word);
+}
+
+/// ` 2026-12-23 22:13:01 ...`, ` 9:15:07 ...`: a timestamp that is padded with one space.
+bool starts_with_padded_time(std::string_view line) {
+    const auto fits = [line](std::string_view shape) {
+        return line.size() >= shape.size() && std::equal(shape.begin(), shape.end(), line.begin(), [](char s, char c) {
+                   return s == '0' ? c >= '0' && c <= '9' : s == '?' || s == c;
+               });
+    };
+    return fits(" 0000-00-00?00:00") || fits(" 0:00:00") || fits(" 0/00/00");
 }
 
 /// What ends an object that is written over many lines.
@@ -90,6 +111,7 @@ bool RecordCutter::text_goes_on(std::string_view line) {
     }
     const char first = is_utf16_ && line[0] == '\0' && line.size() > 1 ? line[1] : line[0];
     const bool indented = first == ' ' || first == '\t';
+    if (first == ' ' && (starts_with_padded_level(line) || starts_with_padded_time(line))) return false;
     if (is_traceback(line)) {
         const bool belongs = lines_ == 1 || trace_ == Trace::python;
         trace_ = Trace::python;
@@ -151,11 +173,20 @@ std::string_view text_of(std::string_view bytes, const std::string& charset, std
         // a hole, where a program went on writing in a file that was emptied
         bytes.remove_prefix(std::min(bytes.find_first_not_of('\0'), bytes.size()));
         bytes = without_ends(bytes);
-        if (is_utf8(bytes)) return bytes;
     }
-    Result<std::string> decoded = decode_text(std::string(bytes), charset, OddBytes::keep);
-    if (!decoded.ok()) return bytes;
-    storage = *std::move(decoded);
+    if (charset.empty() && is_utf8(bytes)) {
+        if (bytes.find("\r\n") == std::string_view::npos) return bytes;
+        storage = bytes;
+    } else {
+        Result<std::string> decoded = decode_text(std::string(bytes), charset, OddBytes::keep);
+        if (!decoded.ok()) return bytes;
+        storage = *std::move(decoded);
+    }
+    // the lines of a multiline record end with a line feed alone
+    size_t size = 0;
+    for (size_t i = 0; i < storage.size(); ++i)
+        if (storage[i] != '\r' || storage[i + 1] != '\n') storage[size++] = storage[i];
+    storage.resize(size);
     return without_ends(storage);
 }
 

@@ -1,7 +1,5 @@
 #include "ingest/files/find.h"
 
-#include "base/file.h"
-
 #include <fnmatch.h>
 #include <glob.h>
 #include <filesystem>
@@ -26,35 +24,6 @@ bool is_of_syslog(std::string_view path) {
 bool is_compressed(std::string_view path) {
     return std::any_of(std::begin(COMPRESSED), std::end(COMPRESSED),
                        [&](std::string_view end) { return path.ends_with(end); });
-}
-
-/// Whether rotation puts this between or behind the parts of a name: ".1", "-20261224", "-2026-12-24_06".
-bool is_rotation_mark(std::string_view text) {
-    return text.find_first_not_of("0123456789.-_") == std::string_view::npos &&
-           text.find_first_of("0123456789") != std::string_view::npos;
-}
-
-/// Whether `other` is what became of files that were called `name`.
-bool is_rotated_name(std::string_view name, std::string_view other) {
-    const bool is_packed = CompressedText::has_name(other);
-    if (is_packed) other.remove_suffix(other.size() - other.rfind('.'));
-    if (is_packed && other == name) return true;
-    if (other.starts_with(name) && is_rotation_mark(other.substr(name.size()))) return true;
-    const size_t dot = std::min(name.rfind('.'), name.size());
-    const std::string_view extension = name.substr(dot);
-    if (other.size() <= name.size() || !other.starts_with(name.substr(0, dot)) || !other.ends_with(extension))
-        return false;
-    // app2.log is another log; app-2.log and app20261224.log are rotated files
-    constexpr size_t DATE_DIGITS_MIN = 6;
-    const std::string_view mark = other.substr(dot, other.size() - name.size());
-    return is_rotation_mark(mark) && (mark.size() >= DATE_DIGITS_MIN || mark.find_first_of(".-_") == 0);
-}
-
-/// What a symbolic link leads to: there rotation takes place. Kubernetes names its containers' files by links.
-std::string target_of(const std::string& path) {
-    std::error_code error;
-    const std::filesystem::path target = std::filesystem::canonical(path, error);
-    return error ? path : target.string();
 }
 
 /// Where the first path component `**` starts; npos when there is none.
@@ -116,6 +85,10 @@ std::vector<std::string> paths_of(const std::string& pattern) {
     return out;
 }
 
+bool is_left_out(const LeftOut& left_out, const Pattern& pattern, const std::string& path) {
+    return (left_out.journal_is_read && pattern.is_usual && is_of_syslog(path)) || is_excepted(left_out.except, path);
+}
+
 }  // namespace
 
 Result<std::vector<Pattern>> read_patterns(const FilesConfig& config) {
@@ -138,27 +111,16 @@ Result<std::vector<Pattern>> read_patterns(const FilesConfig& config) {
     return out;
 }
 
-bool fits(const Pattern& pattern, const std::string& path) {
-    return matches_path(pattern.path, path);
-}
-
 bool is_excepted(const std::vector<std::string>& except, const std::string& path) {
     return std::any_of(except.begin(), except.end(), [&](const std::string& one) {
         return ::fnmatch(one.c_str(), path.c_str(), 0) == 0 || matches_path(one, path);
     });
 }
 
-std::span<const std::string> DirectoryCache::names_with_prefix(const std::string& directory, std::string_view prefix) {
-    const auto [entry, is_new] = names_.try_emplace(directory);
-    std::vector<std::string>& names = entry->second;
-    if (is_new) {
-        if (Result<std::vector<std::string>> listed = real_file_system().list(directory); listed.ok())
-            names = *std::move(listed);
-        std::sort(names.begin(), names.end());
-    }
-    const auto begin = std::lower_bound(names.begin(), names.end(), prefix);
-    return {begin, std::partition_point(begin, names.end(),
-                                        [&](const std::string& name) { return name.starts_with(prefix); })};
+const Pattern* pattern_of(const std::vector<Pattern>& patterns, const LeftOut& left_out, const std::string& path) {
+    const auto found = std::find_if(patterns.begin(), patterns.end(),
+                                    [&](const Pattern& one) { return matches_path(one.path, path); });
+    return found == patterns.end() || is_left_out(left_out, *found, path) ? nullptr : &*found;
 }
 
 std::vector<FoundFile> find_files(const std::vector<Pattern>& patterns, const LeftOut& left_out) {
@@ -166,55 +128,11 @@ std::vector<FoundFile> find_files(const std::vector<Pattern>& patterns, const Le
     std::unordered_set<std::string> seen;
     for (const Pattern& pattern : patterns)
         for (std::string& path : paths_of(pattern.path)) {
-            const bool is_left_out = (left_out.journal_is_read && pattern.is_usual && is_of_syslog(path)) ||
-                                     is_excepted(left_out.except, path);
             const bool is_packed = is_compressed(path);
-            if (!is_left_out && (!is_packed || is_compressed(pattern.path)) && seen.insert(path).second)
+            if (!is_left_out(left_out, pattern, path) && (!is_packed || is_compressed(pattern.path)) &&
+                seen.insert(path).second)
                 out.push_back({std::move(path), &pattern, is_packed});
         }
-    return out;
-}
-
-std::string find_renamed(const std::string& path, const FileId& id, DirectoryCache& directories) {
-    const std::string target = target_of(path);
-    const std::string directory = parent_dir(target);
-    const std::string name = target.substr(target.rfind('/') + 1);
-    // app.log.1, app.log-20261224, app-20261224.log
-    const std::string stem = name.substr(0, name.find('.'));
-    for (const std::string& other : directories.names_with_prefix(directory, stem)) {
-        std::string there = directory + "/" + other;
-        if (const Result<FileLook> look = look_at(there); look.ok() && look->id == id) return there;
-    }
-    return {};
-}
-
-bool is_rotated_path(const std::string& path, const std::string& other) {
-    return parent_dir(path) == parent_dir(other) &&
-           is_rotated_name(std::string_view(path).substr(path.rfind('/') + 1),
-                           std::string_view(other).substr(other.rfind('/') + 1));
-}
-
-std::vector<RotatedFile> find_rotated(const std::string& path, DirectoryCache& directories) {
-    const std::string target = target_of(path);
-    const std::string directory = parent_dir(target);
-    const std::string_view name = std::string_view(target).substr(target.rfind('/') + 1);
-    std::vector<RotatedFile> out;
-    const std::span<const std::string> names =
-        directories.names_with_prefix(directory, name.substr(0, name.rfind('.')));
-    for (const std::string& other : names) {
-        if (!is_rotated_name(name, other)) continue;
-        // while it is compressed both are there
-        if (CompressedText::has_name(other) &&
-            std::binary_search(names.begin(), names.end(), std::string_view(other).substr(0, other.rfind('.'))))
-            continue;
-        std::string there = directory + "/" + other;
-        if (const Result<FileLook> look = look_at(there); look.ok() && look->is_regular)
-            out.push_back({std::move(there), *look});
-    }
-    std::sort(out.begin(), out.end(), [](const RotatedFile& a, const RotatedFile& b) {
-        return std::pair(b.look.changed_ms, std::string_view(a.path)) <
-               std::pair(a.look.changed_ms, std::string_view(b.path));
-    });
     return out;
 }
 

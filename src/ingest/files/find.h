@@ -2,10 +2,7 @@
 
 #include "ingest/files/decode.h"
 #include "ingest/files/files_config.h"
-#include "ingest/files/followed_file.h"
 
-#include <map>
-#include <span>
 #include <string>
 #include <vector>
 
@@ -21,8 +18,6 @@ struct Pattern {
 /// files.sources, then files.paths; `invalid` for a regular expression that is none.
 [[nodiscard]] Result<std::vector<Pattern>> read_patterns(const FilesConfig& config);
 
-[[nodiscard]] bool fits(const Pattern& pattern, const std::string& path);
-
 struct FoundFile {
     std::string path;
     const Pattern* pattern = nullptr;  // the first that fits
@@ -35,31 +30,10 @@ struct LeftOut {
 };
 /// What is there now, by pattern. Compressed files are left out but for patterns that name them, like `*.gz`.
 [[nodiscard]] std::vector<FoundFile> find_files(const std::vector<Pattern>& patterns, const LeftOut& left_out);
+/// The first pattern that matches the path; null if none does or the path is excluded.
+[[nodiscard]] const Pattern* pattern_of(const std::vector<Pattern>& patterns,
+                                        const LeftOut& left_out,
+                                        const std::string& path);
 [[nodiscard]] bool is_excepted(const std::vector<std::string>& except, const std::string& path);
-
-/// Lists each directory once, however many of its files are looked up.
-class DirectoryCache {
-  public:
-    /// Sorted; valid until `clear`.
-    [[nodiscard]] std::span<const std::string> names_with_prefix(const std::string& directory, std::string_view prefix);
-    void clear() { names_.clear(); }
-
-  private:
-    std::map<std::string, std::vector<std::string>> names_;
-};
-
-/// The same file under another name, as log rotation gives them: `/var/log/app.log` -> `/var/log/app.log.1`; "" when it is gone.
-[[nodiscard]] std::string find_renamed(const std::string& path, const FileId& id, DirectoryCache& directories);
-
-/// Whether log rotation gives files that were called `path` the name `other`.
-[[nodiscard]] bool is_rotated_path(const std::string& path, const std::string& other);
-
-struct RotatedFile {
-    std::string path;
-    FileLook look;
-};
-/// What log rotation has made of earlier files of this name, the newest first: app.log.1, app.log.2.gz, app.log-20261224.zst,
-/// app-20261224.log.gz.
-[[nodiscard]] std::vector<RotatedFile> find_rotated(const std::string& path, DirectoryCache& directories);
 
 }  // namespace belfry::ingest::files

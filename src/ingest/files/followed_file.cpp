@@ -18,7 +18,8 @@ FileLook look_of(const struct stat& found) {
             .is_regular = S_ISREG(found.st_mode),
             .size = static_cast<uint64_t>(found.st_size),
             .changed_ms = found.st_mtim.tv_sec * 1'000 + found.st_mtim.tv_nsec / 1'000'000,
-            .names = found.st_nlink};
+            .names = found.st_nlink,
+            .status_changed_ns = found.st_ctim.tv_sec * 1'000'000'000 + found.st_ctim.tv_nsec};
 }
 
 /// Zeros, and next to them no lines or many control characters. A crash of the machine leaves zeros in texts, too, and a program
@@ -45,7 +46,7 @@ Result<FileLook> look_at(const std::string& path) {
 }
 
 std::string FilePosition::to_string() const {
-    return fmt::format("{} {} {} {}", offset, begin_bytes, begin_hash, path);
+    return fmt::format("{} {} {} {}\n{} {}", offset, begin_bytes, begin_hash, path, end_bytes, end_hash);
 }
 
 Result<FilePosition> FilePosition::parse(std::string_view text) {
@@ -57,7 +58,19 @@ Result<FilePosition> FilePosition::parse(std::string_view text) {
         *number = *value;
         text.remove_prefix(std::min(end + 1, text.size()));
     }
-    if (out.begin_bytes > FollowedFile::BEGIN_BYTES) return make_error(Code::corrupt, "invalid file position");
+    const size_t feed = text.rfind('\n');
+    if (const size_t blank = text.find(' ', feed); blank != std::string_view::npos) {
+        const std::optional<uint64_t> bytes = parse_uint(text.substr(feed + 1, blank - feed - 1));
+        const std::optional<uint64_t> hash = parse_uint(text.substr(blank + 1));
+        if (bytes && hash) {
+            out.end_bytes = *bytes;
+            out.end_hash = *hash;
+            text = text.substr(0, feed);
+        }
+    }
+    if (out.begin_bytes > FollowedFile::BEGIN_BYTES ||
+        out.end_bytes > std::min<uint64_t>(out.offset, FollowedFile::BEGIN_BYTES))
+        return make_error(Code::corrupt, "invalid file position");
     out.path = text;
     return out;
 }
@@ -67,13 +80,16 @@ Result<std::unique_ptr<FollowedFile>> FollowedFile::open(const std::string& path
     const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     if (fd < 0) return errno_error("open " + path, errno);
     std::unique_ptr<FollowedFile> out(new FollowedFile(fd));
-    out->path = path;
+    out->set_path(path);
     out->form_ = std::move(form);
     TRY(out->look(INT64_MAX));
     out->old_size_ = out->size_;
     if (const codec::Coding coding = TRY(CompressedText::coding_of(fd)); coding != codec::Coding::identity) {
         out->unpacked_ = std::make_unique<CompressedText>(fd, coding);
         out->old_size_ = UINT64_MAX;
+        out->position_ = {.path = path};  // the fingerprint is that of the text
+        out->size_ = out->unpacked_->size();
+        out->extend_fingerprint();
     }
     if (is_binary(TRY(out->bytes_at(0, BINARY_LOOK_BYTES))))
         return make_error(Code::invalid, "{} is not a text file", path);
@@ -87,25 +103,36 @@ FollowedFile::~FollowedFile() {
 
 Status FollowedFile::look(int64_t now_ms) {
     struct stat found {};
-    if (::fstat(fd_, &found) != 0) return errno_error("stat " + path, errno);
-    FileLook now = look_of(found);
-    if (!now.is_regular) return make_error(Code::invalid, "{} is not a regular file", path);
-    if (unpacked_) now.size = unpacked_->size();
-    const bool has_changed = now.size != size_ || now.changed_ms != changed_ms_;
-    if (!unpacked_ && (now.size < position_.offset || (has_changed && !begins_with(position_)))) {
+    if (::fstat(fd_, &found) != 0) return errno_error("stat " + path(), errno);
+    const FileLook now = look_of(found);
+    if (!now.is_regular) return make_error(Code::invalid, "{} is not a regular file", path());
+    const uint64_t size = unpacked_ ? unpacked_->size() : now.size;
+    const bool has_changed = std::exchange(look_, now) != now;
+    if (!unpacked_ && (size < position_.offset || (has_changed && !begins_with(position_)))) {
         grew_ms_ = now.changed_ms;
-        emptied_ = std::exchange(position_, {});
+        emptied_ = std::exchange(position_, {.path = path()});
         old_size_ = 0;
         is_stuck_ = false;
+        is_syslog.reset();
     }
     // one that was there before rests since it was written last
-    if (now.size != size_) grew_ms_ = now.changed_ms;
+    if (size != size_) grew_ms_ = now.changed_ms;
     grew_ms_ = std::min(grew_ms_, now_ms);  // the clock may have been set back
-    id_ = now.id;
-    size_ = now.size;
-    names_ = now.names;
-    changed_ms_ = now.changed_ms;
+    size_ = size;
+    if (!unpacked_) extend_fingerprint();
     return {};
+}
+
+void FollowedFile::extend_fingerprint() {
+    if (position_.begin_bytes >= BEGIN_BYTES || (!unpacked_ && position_.begin_bytes >= size_)) return;
+    const Result<std::string> begin = bytes_at(0, BEGIN_BYTES);
+    if (!begin.ok() || begin->size() <= position_.begin_bytes) return;
+    // a file that was truncated just now keeps the old hash, so that the next look notices
+    if (position_.begin_bytes > 0 &&
+        hash64(std::string_view(*begin).substr(0, position_.begin_bytes)) != position_.begin_hash)
+        return;
+    position_.begin_bytes = begin->size();
+    position_.begin_hash = hash64(*begin);
 }
 
 Result<std::string> FollowedFile::bytes_at(uint64_t offset, size_t count) const {
@@ -115,7 +142,7 @@ Result<std::string> FollowedFile::bytes_at(uint64_t offset, size_t count) const 
     while (got < count) {
         const ssize_t n = ::pread(fd_, out.data() + got, count - got, static_cast<off_t>(offset + got));
         if (n < 0 && errno == EINTR) continue;
-        if (n < 0) return errno_error("read " + path, errno);
+        if (n < 0) return errno_error("read " + path(), errno);
         if (n == 0) break;
         got += static_cast<size_t>(n);
     }
@@ -153,13 +180,19 @@ bool FollowedFile::holds(const FollowedFile& copy) const {
 
 bool FollowedFile::resume(const FilePosition& position) {
     if (!begins_with(position)) return false;
-    if (position.offset > 0) {
+    if (position.is_complete()) {
+        if (!unpacked_ || position.end_hash != look_.size) return false;
+    } else if (position.offset > 0) {
         // the byte behind tells whether a compressed text goes on
-        const Result<std::string> last = bytes_at(position.offset - 1, 2);
-        if (!last.ok() || last->empty()) return false;
+        const uint64_t count = std::max<uint64_t>(position.end_bytes, 1);
+        const Result<std::string> last = bytes_at(position.offset - count, count + 1);
+        if (unpacked_) size_ = unpacked_->size();
+        if (!last.ok() || last->size() < count) return false;
+        if (position.end_bytes > 0 && hash64(std::string_view(*last).substr(0, count)) != position.end_hash)
+            return false;
     }
     position_ = position;
-    is_new_ = false;
+    extend_fingerprint();
     find_charset();
     rest();
     return true;
@@ -176,7 +209,19 @@ void FollowedFile::begin_near_end(uint64_t bytes) {
     if (feed != std::string::npos) offset += feed + 1;
     if (is_utf16) offset += offset & 1;
     position_.offset = offset;
-    position_ = position_after(0);
+}
+
+void FollowedFile::skip_all() {
+    if (unpacked_) {
+        position_.offset = FilePosition::COMPLETE;
+        position_.end_bytes = 0;
+        position_.end_hash = look_.size;
+        return;
+    }
+    const uint64_t count = std::min<uint64_t>(size_, BEGIN_BYTES);
+    position_.offset = size_ - count;
+    if (const Result<std::string> last = bytes_at(position_.offset, count); last.ok())
+        position_ = position_after(*last);
 }
 
 void FollowedFile::find_charset() {
@@ -188,7 +233,7 @@ void FollowedFile::find_charset() {
 Result<FollowedFile::Piece> FollowedFile::read(int64_t now_ms) {
     TRY(look(now_ms));
     Piece out;
-    is_at_end_ = true;
+    saw_end_ = true;
     if (position_.offset >= size_) return out;
     if (position_.offset == 0) find_charset();
     const size_t most = is_stuck_ ? LONG_PIECE_BYTES : PIECE_BYTES;
@@ -196,40 +241,36 @@ Result<FollowedFile::Piece> FollowedFile::read(int64_t now_ms) {
         bytes_at(position_.offset, unpacked_ ? most : std::min<uint64_t>(size_ - position_.offset, most));
     has_failed_ = !bytes.ok();
     out.bytes = TRY(std::move(bytes));
+    // truncated and rewritten since the look: the bytes are from the middle of the new content
+    if (!unpacked_ && !begins_with(position_)) return Piece();
     if (unpacked_) size_ = unpacked_->size();  // known once the end was read
-    is_at_end_ = position_.offset + out.bytes.size() >= size_;
+    saw_end_ = position_.offset + out.bytes.size() >= size_;
     if (form_.charset.starts_with("utf-16")) out.bytes.resize(out.bytes.size() & ~size_t{1});
     out.is_old = position_.offset < old_size_;
     const int64_t rest_ms = now_ms - grew_ms_;
-    if (is_at_end_)
+    if (saw_end_)
         out.end = rest_ms >= LINE_REST_MS ? End::final : rest_ms >= RECORD_REST_MS ? End::resting : End::goes_on;
     else if (is_stuck_)
         out.end = End::final;  // in parts
     return out;
 }
 
-FilePosition FollowedFile::position_after(size_t bytes) const {
+FilePosition FollowedFile::position_after(std::string_view taken) const {
     FilePosition out = position_;
-    out.offset += bytes;
-    out.path = path;
-    const uint64_t begin_bytes = std::min<uint64_t>(BEGIN_BYTES, out.offset);
-    if (out.begin_bytes >= begin_bytes) return out;
-    const Result<std::string> begin = bytes_at(0, begin_bytes);
-    if (!begin.ok()) return out;
-    out.begin_bytes = begin->size();
-    out.begin_hash = hash64(*begin);
+    out.offset += taken.size();
+    out.end_bytes = std::min(taken.size(), BEGIN_BYTES);
+    out.end_hash = hash64(taken.substr(taken.size() - out.end_bytes));
     return out;
 }
 
 void FollowedFile::advance(const FilePosition& to) {
     position_ = to;
-    is_new_ = false;
     is_stuck_ = false;
     if (is_read()) rest();
 }
 
 void FollowedFile::wait_for_more() {
-    is_stuck_ = !is_at_end_;
+    is_stuck_ = !saw_end_;
 }
 
 }  // namespace belfry::ingest::files

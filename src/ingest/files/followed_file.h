@@ -14,6 +14,8 @@ namespace belfry::ingest::files {
 
 /// Which file it is, whatever it is called.
 struct FileId {
+    static constexpr uint64_t NO_DEVICE = UINT64_MAX;  // in the ID of a position whose file is gone
+
     uint64_t device = 0;
     uint64_t inode = 0;
     [[nodiscard]] std::string to_string() const { return fmt::format("file {}:{}", device, inode); }
@@ -24,18 +26,32 @@ struct FileLook {
     bool is_regular = false;
     uint64_t size = 0;
     int64_t changed_ms = 0;
-    uint64_t names = 0;  // 0: deleted
+    uint64_t names = 0;             // 0: deleted
+    int64_t status_changed_ns = 0;  // ctime, which no program can set back
+    friend bool operator==(const FileLook&, const FileLook&) = default;
 };
 /// `not_found` when there is none.
 [[nodiscard]] Result<FileLook> look_at(const std::string& path);
 
-/// How far a file was read, and how it begins: a number of a file is given to another one when it is deleted.
+/// How far a file was read, with hashes of its first bytes and of the last bytes read. They identify the content, whatever
+/// inode it has. As text:
+///
+///     OFFSET BEGIN_BYTES BEGIN_HASH PATH [line feed END_BYTES END_HASH]
 struct FilePosition {
+    /// The offset of a compressed file that was read completely. `end_hash` is its size on disk then.
+    static constexpr uint64_t COMPLETE = UINT64_MAX;
+
     uint64_t offset = 0;
     uint64_t begin_bytes = 0;
     uint64_t begin_hash = 0;
-    std::string path;  // when it was read last
+    std::string path;  // of its log
+    uint64_t end_bytes = 0;
+    uint64_t end_hash = 0;
 
+    [[nodiscard]] bool is_complete() const { return offset == COMPLETE; }
+    /// Whether a copy of the file can be recognized and resumed.
+    [[nodiscard]] bool can_be_adopted() const { return begin_bytes > 0 && !is_complete(); }
+    friend bool operator==(const FilePosition&, const FilePosition&) = default;
     [[nodiscard]] std::string to_string() const;
     [[nodiscard]] static Result<FilePosition> parse(std::string_view text);
 };
@@ -49,12 +65,10 @@ class FollowedFile {
     FollowedFile(const FollowedFile&) = delete;
     FollowedFile& operator=(const FollowedFile&) = delete;
 
-    [[nodiscard]] const FileId& id() const { return id_; }
+    [[nodiscard]] const FileId& id() const { return look_.id; }
     [[nodiscard]] const RecordCutter::Form& form() const { return form_; }
     /// Goes on where it was read up to, if it is the same file still, or a copy of it.
     [[nodiscard]] bool resume(const FilePosition& position);
-    /// Nothing of it was read, by nobody.
-    [[nodiscard]] bool is_new() const { return is_new_; }
     /// Sees what has happened to the file.
     [[nodiscard]] Status look(int64_t now_ms);
     /// How far it was read when somebody emptied it; told once.
@@ -66,6 +80,9 @@ class FollowedFile {
     [[nodiscard]] bool begins_with(const FilePosition& position) const;
     /// Leaves out all but the newest lines.
     void begin_near_end(uint64_t bytes);
+    /// Moves the position to the current end.
+    void skip_all();
+    [[nodiscard]] Result<std::string> bytes_at(uint64_t offset, size_t count) const;
 
     /// What can be read now: bytes from the position on, and what can be said of their end. Empty: nothing new.
     struct Piece {
@@ -74,8 +91,8 @@ class FollowedFile {
         bool is_old = false;  // it was there when the file was opened
     };
     [[nodiscard]] Result<Piece> read(int64_t now_ms);
-    /// How far it was read when the first so many bytes of the piece are taken.
-    [[nodiscard]] FilePosition position_after(size_t bytes) const;
+    /// The position after `taken`, which is the start of the last piece.
+    [[nodiscard]] FilePosition position_after(std::string_view taken) const;
     void advance(const FilePosition& to);
     /// Nothing of the piece was taken: it holds no whole record.
     void wait_for_more();
@@ -84,20 +101,27 @@ class FollowedFile {
     /// Why a compressed file ends before its end; told once.
     [[nodiscard]] std::optional<Error> take_damage() { return unpacked_ ? unpacked_->take_damage() : std::nullopt; }
 
+    [[nodiscard]] bool is_at_end() const { return position_.offset >= size_; }
+    [[nodiscard]] bool has_failed() const { return has_failed_; }
+    /// Some of what the file had when it was opened is unread.
+    [[nodiscard]] bool has_backlog() const { return !is_read() && position_.offset < old_size_; }
     /// Nothing is left to read, as far as it can be read.
-    [[nodiscard]] bool is_read() const { return has_failed_ || position_.offset >= size_; }
+    [[nodiscard]] bool is_read() const { return has_failed_ || is_at_end(); }
     /// The same, and nothing was written for so long.
     [[nodiscard]] bool rests_for(int64_t ms, int64_t now_ms) const { return is_read() && now_ms - grew_ms_ >= ms; }
     [[nodiscard]] uint64_t size() const { return size_; }
     [[nodiscard]] const FilePosition& position() const { return position_; }
-    [[nodiscard]] bool is_deleted() const { return names_ == 0; }
-    [[nodiscard]] int64_t changed_ms() const { return changed_ms_; }
+    [[nodiscard]] bool is_deleted() const { return look_.names == 0; }
+    [[nodiscard]] int64_t changed_ms() const { return look_.changed_ms; }
+    [[nodiscard]] const FileLook& last_look() const { return look_; }
+    /// The path of its log, which a rotated file keeps.
+    [[nodiscard]] const std::string& path() const { return position_.path; }
+    void set_path(std::string path) { position_.path = std::move(path); }
 
-    std::string path;             // its newest name
-    std::string service;          // of its lines
-    int64_t last_time_ns = 0;     // that a line told
-    bool is_listed = true;        // its name is one that is followed
-    std::optional<FileId> after;  // is read first: the lines before those of this file
+    std::string service;            // of its lines
+    int64_t last_time_ns = 0;       // that a line told
+    std::optional<bool> is_syslog;  // known once enough of the file was seen
+    std::optional<FileId> after;    // is read first: the lines before those of this file
 
     static constexpr int64_t RECORD_REST_MS = 500;  // then whole lines are a whole record
     static constexpr int64_t LINE_REST_MS = 5'000;  // then a line without an end is a line
@@ -107,7 +131,8 @@ class FollowedFile {
 
   private:
     explicit FollowedFile(int fd) : fd_(fd) {}
-    [[nodiscard]] Result<std::string> bytes_at(uint64_t offset, size_t count) const;
+    /// Makes the position's hash cover as much of the first BEGIN_BYTES as exists.
+    void extend_fingerprint();
     /// Gives back the memory that decompression takes.
     void rest();
     void find_charset();
@@ -115,18 +140,15 @@ class FollowedFile {
     const int fd_;
     std::unique_ptr<CompressedText> unpacked_;  // null: the file is its text
     bool has_failed_ = false;                   // the last time it was read
-    FileId id_;
+    FileLook look_;
     RecordCutter::Form form_;
     FilePosition position_;
     std::optional<FilePosition> emptied_;
-    bool is_new_ = true;
     uint64_t size_ = 0;
     uint64_t old_size_ = 0;  // when it was opened
-    uint64_t names_ = 1;
-    int64_t changed_ms_ = 0;  // as the file system has it
-    int64_t grew_ms_ = 0;     // as far as it was seen
-    bool is_at_end_ = false;  // the last piece was all there is
-    bool is_stuck_ = false;   // the last piece had no whole record, although the file goes on
+    int64_t grew_ms_ = 0;    // as far as it was seen
+    bool saw_end_ = false;   // the last piece was all there is
+    bool is_stuck_ = false;  // the last piece had no whole record, although the file goes on
 };
 
 }  // namespace belfry::ingest::files

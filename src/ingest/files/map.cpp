@@ -1,5 +1,6 @@
 #include "ingest/files/map.h"
 
+#include "base/number.h"
 #include "ingest/files/container_line.h"
 #include "ingest/logs/level.h"
 #include "ingest/syslog/decode.h"
@@ -14,6 +15,22 @@ bool is_host_name(std::string_view text) {
         return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '.' ||
                c == '_' || c == ':';
     });
+}
+
+/// `Dec 23 22:13:01 host app[42]: text`, `2026-12-23T22:13:01.123+01:00 host app: text`. Many programs write a level where
+/// syslog has the host.
+std::optional<syslog::Message> parse_syslog_line(std::string_view text, LineClock& clock, int64_t now_ns) {
+    if (text.size() <= 16 || (text[3] != ' ' && text[10] != 'T')) return std::nullopt;
+    syslog::Message out = syslog::decode(text, clock, now_ns);
+    if (!out.time_ns || out.app.empty() || !is_host_name(out.host) || !level_of_word(out.host).empty())
+        return std::nullopt;
+    return out;
+}
+
+/// `Connection`, as in `Connection failed: timeout`.
+bool is_capitalized_word(std::string_view text) {
+    return text[0] >= 'A' && text[0] <= 'Z' && text.size() > 1 &&
+           std::all_of(text.begin() + 1, text.end(), [](char c) { return c >= 'a' && c <= 'z'; });
 }
 
 /// The container that Kubernetes names in `/var/log/containers/POD_NAMESPACE_CONTAINER-ID.log` or
@@ -37,6 +54,26 @@ std::string_view container_of(std::string_view path) {
 
 }  // namespace
 
+bool looks_like_syslog(std::string_view head, LineClock& clock, int64_t now_ns) {
+    size_t lines = 0;
+    size_t matching = 0;
+    bool has_evidence = false;
+    std::string_view last_host;
+    for (size_t end = head.find('\n'); end != std::string_view::npos; end = head.find('\n')) {
+        const std::string_view line = head.substr(0, end);
+        head.remove_prefix(end + 1);
+        if (line.empty() || line[0] == ' ' || line[0] == '\t') continue;
+        ++lines;
+        const std::optional<syslog::Message> message = parse_syslog_line(line, clock, now_ns);
+        if (!message) continue;
+        ++matching;
+        const bool is_host_repeated = std::exchange(last_host, message->host) == message->host;
+        has_evidence = has_evidence || !message->process.empty() ||
+                       (!is_capitalized_word(message->host) && (is_host_repeated || line[3] == ' '));
+    }
+    return has_evidence && matching * 4 >= lines * 3;
+}
+
 std::string service_of(std::string_view path) {
     if (const std::string_view container = container_of(path); !container.empty()) return std::string(container);
     if (path.starts_with(SYSTEM_LOGS))
@@ -55,6 +92,7 @@ FileMapper::FileMapper(const Source& source, LineClock& clock, LineBuilder& to)
       service_(to.keep(source.service)),
       time_ns_(source.time_ns),
       written_ns_(source.written_ns == 0 ? to.now_ns() : source.written_ns),
+      is_syslog_(source.is_syslog),
       fields_(RecordFields::usual()),
       json_(fields_, to) {
     // a service that the record names counts more than "job"
@@ -79,14 +117,13 @@ void FileMapper::begin_plain_stream() {
     to_.begin_stream({{"filename", path_}, {"host", host_}, {"service_name", service_}});
 }
 
-/// `Dec 23 22:13:01 host app[42]: text`, `2026-12-23T22:13:01.123+01:00 host app: text`: what programs write themselves has
-/// seldom a host there, but maybe a level.
 bool FileMapper::add_syslog(std::string_view text) {
-    const bool looks_so = text.size() > 16 && (text[3] == ' ' || text[10] == 'T');
-    if (!looks_so) return false;
-    const syslog::Message message = syslog::decode(text, clock_, written_ns_);
-    if (!message.time_ns || message.app.empty() || !is_host_name(message.host) || !level_of_word(message.host).empty())
-        return false;
+    const std::optional<syslog::Message> parsed = parse_syslog_line(text, clock_, written_ns_);
+    if (!parsed) return false;
+    const syslog::Message& message = *parsed;
+    const bool is_own_host = message.host.substr(0, message.host.find('.')) == host_.substr(0, host_.find('.'));
+    const bool has_pid = parse_uint(message.process) && !is_capitalized_word(message.host);
+    if (!is_syslog_ && !is_own_host && !has_pid) return false;
     last_time_ns_ = *message.time_ns;
     is_plain_ = false;
     json_.leave_stream();

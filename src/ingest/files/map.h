@@ -20,6 +20,7 @@ class FileMapper {
         std::string service;
         int64_t time_ns = 0;     // of a backlog record that tells none; 0: the records are live
         int64_t written_ns = 0;  // until when the records were written, for times without a date or year; 0: now
+        bool is_syslog = false;  // otherwise a line needs a process ID or this host's name to count as syslog
     };
     /// Both outlive this.
     FileMapper(const Source& source, LineClock& clock, LineBuilder& to);
@@ -46,11 +47,16 @@ class FileMapper {
     const std::string_view service_;
     const int64_t time_ns_;
     const int64_t written_ns_;
+    const bool is_syslog_;
     RecordFields fields_;  // of JSON
     RecordReader json_;
     bool is_plain_ = false;  // the stream that lines go to
     int64_t last_time_ns_ = 0;
 };
+
+/// Whether a syslog daemon wrote the file that starts with this text.
+[[nodiscard]] bool looks_like_syslog(std::string_view head, LineClock& clock, int64_t now_ns);
+inline constexpr size_t SYSLOG_SAMPLE_BYTES = 4'096;
 
 /// `/var/log/nginx/access.log` -> "nginx", `/srv/shop/orders.log` -> "orders"; of Kubernetes' files that of the container.
 [[nodiscard]] std::string service_of(std::string_view path);

@@ -1,198 +1,303 @@
-// What FileFollower makes of files that log rotation gave other names, compressed, or copied and emptied.
-#include "ingest/files/listener.h"
+// Matches read positions with the files on disk, which log rotation renames, compresses, copies and truncates.
+#include "ingest/files/file_tracker.h"
+#include "ingest/files/map.h"
 
 namespace belfry::ingest::files {
 namespace {
 
-constexpr int64_t MS_NS = 1'000'000;
+constexpr int64_t MTIME_SLACK_MS = 2'000;  // compressors and file systems round modification times
 
-/// Its lines are those of the file that it once was.
-void take_name(FollowedFile& file, const std::string& path, const Pattern& pattern) {
-    file.is_listed = false;
-    file.path = path;
-    file.service = pattern.service.empty() ? service_of(path) : pattern.service;
+template <typename Files>
+std::set<std::string> logs_of(const Files& tracked) {
+    std::set<std::string> out;
+    for (const auto& [id, one] : tracked)
+        out.insert(one.position.path);
+    return out;
 }
 
 }  // namespace
 
-/// logrotate's copytruncate copies a file and empties it then. The copy is left out until that has happened, and goes on where the
-/// file was read up to.
-void FileFollower::begin_copy(FollowedFile& file) {
-    // two programs may begin with the same few words: then it is no copy after a while
-    const bool may_be_copy =
-        file.size() >= FollowedFile::BEGIN_BYTES || parts_.clock.now_ms() - file.changed_ms() < GONE_MS;
-    for (const auto& [id, other] : files_) {
-        if (!is_rotated_path(other->path, file.path)) continue;
-        if (may_be_copy && other->holds(file)) {
-            files_.erase(FileId(file.id()));
-            return;
-        }
-        if (other->look(parts_.clock.now_ms()).ok()) follow_copy(*other);
-        if (!file.is_new()) return;
+FileTracker::Reconciler::Reconciler(FileTracker& tracker, int64_t retained_from_ms)
+    : tracker_(tracker),
+      retained_from_ms_(retained_from_ms),
+      now_ms_(tracker.parts_.clock.now_ms()),
+      monotonic_ms_(tracker.parts_.clock.monotonic_ms()),
+      watermark_ms_(now_ms_ - WATERMARK_LAG_MS),
+      former_logs_(logs_of(tracker.tracked_)),
+      disk_(tracker.patterns_, {tracker.config_.except, tracker.parts_.journal_is_read}, former_logs_),
+      was_binary_(std::exchange(tracker.binary_, {})) {}
+
+int64_t FileTracker::Reconciler::run() {
+    tracker_.unreadable_.clear();
+    tracker_.archives_ = std::move(disk_.archives);
+    find_moved();
+    std::vector<const File*> untracked;
+    for (const auto& [id, seen] : disk_.files) {
+        if (tracker_.tracked_.contains(id)) verify(seen);
+        if (!tracker_.tracked_.contains(id)) untracked.push_back(&seen);
     }
-}
-
-/// What was written to a file between the last look and its end is in the copy only.
-void FileFollower::follow_copy(FollowedFile& file) {
-    const std::optional<FilePosition> position = file.take_emptied();
-    if (!position || position->offset == 0) return;
-    directories_.clear();
-    resume_in_copy(file.id(), *position);
-}
-
-void FileFollower::resume_in_copy(const FileId& id, const FilePosition& position) {
-    if (const FollowedFile* const copy = open_former(id, position))
-        parts_.positions.set({{copy->id().to_string(), position.to_string()}});
-}
-
-void FileFollower::open_unlisted_idle() {
-    std::erase_if(idle_, [this](const auto& entry) {
-        const auto& [id, idle] = entry;
-        if (files_.contains(id)) return true;
-        if (listed_ids_.contains(id)) return false;
-        if (files_.size() >= 2 * size_t{config_.files_max}) return false;  // at a later look
-        if (idle.position) resume_in_copy(id, *idle.position);
-        if (!files_.contains(id)) parts_.positions.set({{id.to_string(), ""}});
-        return true;
-    });
-}
-
-/// A log can be rotated several times between two looks. The files in between were never seen under its name.
-void FileFollower::open_newly_rotated(const Listing& before, int64_t before_ms) {
-    const auto open_file_of = [this](const Listing& listing, const std::string& path) -> FollowedFile* {
-        const auto listed = listing.find(path);
-        const auto file = listed == listing.end() ? files_.end() : files_.find(listed->second.id);
-        return file == files_.end() ? nullptr : file->second.get();
+    collect_missing();
+    // Several files can start alike. An orphan's copy is the first one that was rotated since the last scan, or else the
+    // last one before it.
+    const auto likelihood = [this](const File* seen) {
+        const int64_t ms = seen->look.changed_ms;
+        return std::tuple(seen->origins.empty(), is_old(*seen), is_old(*seen) ? -ms : ms);
     };
-    // Rotated files that were read and closed again are older than this.
-    const int64_t after_ms = before_ms - GONE_MS / 2;
-    for (const auto& [path, look] : before) {
-        FollowedFile* former = open_file_of(before, path);
-        if (const auto now = listed_.find(path); now != listed_.end() && now->second.id == look.id) {
-            // The inode of a file that was not open can be reused by its successor.
-            const bool is_unread = former == nullptr || former->is_new() || former->position().offset == 0;
-            if (!is_unread || now->second.changed_ms == look.changed_ms) continue;
-            former = nullptr;
-        }
-        if (former != nullptr && former->look(listed_ms_).ok()) remember_fingerprint(path, *former);
-        open_rotated(path, open_file_of(listed_, path),
-                     {.after_ms = std::max(after_ms, look.changed_ms - 1), .is_live = true, .former = former});
+    std::stable_sort(untracked.begin(), untracked.end(),
+                     [&](const File* a, const File* b) { return likelihood(a) < likelihood(b); });
+    std::erase_if(untracked, [this](const File* seen) { return adopt(*seen); });
+    // the newest files use up files.history_bytes
+    std::stable_sort(untracked.begin(), untracked.end(), [](const File* a, const File* b) {
+        return std::pair(a->is_listed(), a->look.changed_ms) > std::pair(b->is_listed(), b->look.changed_ms);
+    });
+    for (const File* const seen : untracked)
+        add_new(*seen);
+    enqueue_unread();
+    return std::max<int64_t>(watermark_ms_, 1);
+}
+
+bool FileTracker::Reconciler::is_old(const File& seen) const {
+    return seen.look.changed_ms <= tracker_.watermark_ms_ || seen.look.changed_ms < retained_from_ms_;
+}
+
+/// Plain files stay tracked, because compressing them can give their lines a new modification time.
+bool FileTracker::Reconciler::is_forgettable(const File& seen) const {
+    return !seen.is_listed() && CompressedText::has_name(seen.location) &&
+           seen.look.changed_ms <= tracker_.watermark_ms_ - FORGET_MS;
+}
+
+void FileTracker::Reconciler::hold_watermark(const File& seen) {
+    if (!is_old(seen)) watermark_ms_ = std::min(watermark_ms_, seen.look.changed_ms - 1);
+}
+
+std::unique_ptr<FollowedFile> FileTracker::Reconciler::open(const File& seen, const std::string& log) {
+    const std::string& shown = seen.is_listed() ? seen.path : seen.location;
+    const auto binary = was_binary_.find(seen.look.id);
+    if (binary != was_binary_.end() && binary->second.second == seen.look) {
+        tracker_.binary_.insert(*binary);
+        return nullptr;
     }
-    for (const auto& [path, look] : listed_)
-        if (!before.contains(path))
-            open_rotated(path, open_file_of(listed_, path), {.after_ms = after_ms, .is_live = true});
-    std::erase_if(fingerprints_,
-                  [&](const auto& entry) { return !listed_.contains(entry.first) && !before.contains(entry.first); });
-}
-
-void FileFollower::remember_fingerprint(const std::string& path, const FollowedFile& file) {
-    FilePosition fingerprint = file.fingerprint();
-    if (fingerprint.begin_bytes == 0) return;
-    std::deque<FilePosition>& known = fingerprints_[path];
-    std::erase_if(known, [&](const FilePosition& one) { return one.begin_hash == fingerprint.begin_hash; });
-    known.push_back(std::move(fingerprint));
-    if (known.size() > FINGERPRINTS_MAX) known.pop_front();
-}
-
-/// Compressing or copying makes a new inode, often with a new modification time, of lines that were already read.
-bool FileFollower::is_copy_of_known(const std::string& path, const FollowedFile& file, const RotationScan& scan) const {
-    if (!scan.is_live) return false;
-    if (!file.is_compressed()) return scan.former != nullptr && scan.former->is_deleted() && scan.former->holds(file);
-    const auto known = fingerprints_.find(path);
-    return known != fingerprints_.end() && std::any_of(known->second.begin(), known->second.end(),
-                                                       [&](const FilePosition& one) { return file.begins_with(one); });
-}
-
-/// What happened to files while nobody looked: they got other names, were compressed, and other files came and went.
-void FileFollower::open_renamed() {
-    std::map<std::string, FollowedFile*> paths;
-    for (const auto& [id, file] : files_)
-        paths.emplace(file->path, file.get());
-    std::vector<SourcePositions::Position> moved;
-    for (const auto& [id, position] : saved_) {
-        const FollowedFile* const file = open_former(id, position);
-        if (file == nullptr || file->id() != id) moved.emplace_back(id.to_string(), "");
-        if (file != nullptr) moved.emplace_back(file->id().to_string(), position.to_string());
-        paths.emplace(position.path, nullptr);
-    }
-    if (looked_ms_ != 0)
-        for (const auto& [path, look] : listed_)
-            paths.emplace(path, nullptr);  // also the logs that found no room
-    saved_.clear();
-    parts_.positions.set(moved);
-    for (const auto& [path, file] : paths) {
-        const uint64_t history_bytes =
-            config_.history_bytes - std::min(config_.history_bytes, file == nullptr ? 0 : file->size());
-        open_rotated(path, file, {.after_ms = looked_ms_, .bytes_max = looked_ms_ == 0 ? history_bytes : UINT64_MAX});
-    }
-}
-
-const Pattern* FileFollower::pattern_of(const std::string& path) const {
-    const auto found =
-        std::find_if(patterns_.begin(), patterns_.end(), [&](const Pattern& one) { return fits(one, path); });
-    return found == patterns_.end() ? nullptr : &*found;
-}
-
-FollowedFile* FileFollower::open_former(const FileId& id, const FilePosition& position) {
-    const Pattern* const pattern = pattern_of(position.path);
-    if (pattern == nullptr) return nullptr;
-    std::vector<std::string> paths = {find_renamed(position.path, id, directories_)};
-    if (position.begin_bytes > 0)
-        for (RotatedFile& rotated : find_rotated(position.path, directories_))
-            paths.push_back(std::move(rotated.path));
-    for (const std::string& path : paths) {
-        const Result<FileLook> look = look_at(path);
-        if (!look.ok() || (look->id != id && idle_.contains(look->id) && idle_.at(look->id).position)) continue;
-        const auto known = files_.find(look->id);
-        const bool is_known = known != files_.end();
-        FollowedFile* const file = is_known ? known->second.get() : open_file(path, *pattern, *look);
-        if (file == nullptr || !file->is_new()) continue;
-        if (file->resume(position)) {
-            take_name(*file, position.path, *pattern);
-            return file;
-        }
-        if (!is_known) files_.erase(look->id);
-    }
+    Result<std::unique_ptr<FollowedFile>> file = FollowedFile::open(seen.location, disk_.logs.at(log).pattern->form);
+    if (file.ok() && (*file)->id() == seen.look.id) return *std::move(file);
+    const Code code = file.ok() ? Code::not_found : file.error().code;
+    if (code == Code::not_found || may_pass(code)) hold_watermark(seen);
+    if (code == Code::invalid)
+        tracker_.binary_.emplace(seen.look.id, std::pair(shown, seen.look));
+    else if (code != Code::not_found && (seen.is_listed() || !is_old(seen)))
+        tracker_.unreadable_.insert(shown);
     return nullptr;
 }
 
-/// Rotated files of this name that nobody has read. `later` is the file that has the name now, if one has.
-void FileFollower::open_rotated(const std::string& path, FollowedFile* later, RotationScan scan) {
-    const Pattern* const pattern = pattern_of(path);
-    if (pattern == nullptr) return;
-    const LineBuilder taken = parts_.sink.begin(model::DEFAULT_TENANT);
-    const std::vector<RotatedFile> all = find_rotated(path, directories_);
-    std::vector<SourcePositions::Position> begun;
-    for (const RotatedFile& rotated : all) {
-        const int64_t changed_ns = std::min(rotated.look.changed_ms * MS_NS, taken.now_ns());
-        if (rotated.look.changed_ms <= scan.after_ms || !taken.takes(changed_ns)) break;
-        const auto known = files_.find(rotated.look.id);
-        FollowedFile* file = known == files_.end() ? nullptr : known->second.get();
-        if (file != nullptr && scan.is_live) continue;  // it may still be written to, so nothing waits for it
-        if (file == nullptr) {
-            if (listed_ids_.contains(rotated.look.id) || is_excepted(config_.except, rotated.path)) continue;
-            file = open_file(rotated.path, *pattern, rotated.look);
-            if (file == nullptr) continue;
-            if (is_copy_of_known(path, *file, scan)) {
-                files_.erase(rotated.look.id);
-                continue;
-            }
-            tell_damage(*file);
-            if (file->size() > scan.bytes_max) {
-                files_.erase(rotated.look.id);
-                break;
-            }
-            scan.bytes_max -= file->size();
-            take_name(*file, path, *pattern);
-            begun.emplace_back(file->id().to_string(), file->position_after(0).to_string());
-        }
-        if (later != nullptr) later->after = file->id();
-        later = file;
+void FileTracker::Reconciler::find_moved() {
+    for (const auto& [id, tracked] : tracker_.tracked_) {
+        if (id.device == FileId::NO_DEVICE || disk_.files.contains(id)) continue;
+        const std::string& log = tracked.position.path;
+        std::string_view prefix = std::string_view(log).substr(log.rfind('/') + 1);
+        // without a fingerprint, only the name tells the file from another one that reuses its inode
+        if (tracked.position.begin_bytes > 0) prefix = prefix.substr(0, prefix.find('.', 1));
+        disk_.add_moved(id, log, tracked.location, tracked.missing_since_ms ? "" : prefix);
     }
-    parts_.positions.set(begun);
-    for (const RotatedFile& rotated : std::span(all).first(std::min(all.size(), FINGERPRINTS_MAX / 2))) {
-        if (CompressedText::has_name(rotated.path)) continue;
-        if (const auto file = FollowedFile::open(rotated.path, {}); file.ok()) remember_fingerprint(path, **file);
+}
+
+void FileTracker::Reconciler::locate(const File& seen, Tracked& tracked, FilePosition& position) {
+    const auto origin = std::find_if(seen.origins.begin(), seen.origins.end(),
+                                     [&](const RotationOrigin& one) { return one.log == position.path; });
+    if (origin != seen.origins.end()) {
+        if (origin->ambiguous_scheme != 0) logs_[origin->log].schemes += origin->ambiguous_scheme;
+    } else if (seen.is_listed()) {
+        position.path = seen.path;
+    } else if (!seen.origins.empty()) {
+        position.path = seen.origins.front().log;
+    }
+    tracked.pattern = disk_.logs.at(position.path).pattern;
+    tracked.location = seen.location;
+    tracked.is_listed = seen.is_listed();
+    tracked.missing_since_ms.reset();
+    tracked.was_offered = false;
+}
+
+/// Checks that a tracked inode still has the content that was read.
+void FileTracker::Reconciler::verify(const File& seen) {
+    const FileId& id = seen.look.id;
+    Tracked& tracked = tracker_.tracked_.at(id);
+    if (const auto entry = tracker_.open_.find(id); entry != tracker_.open_.end()) {
+        FollowedFile& file = *entry->second;
+        FilePosition position = file.position();
+        locate(seen, tracked, position);
+        if (position.path != file.path()) {
+            file.set_path(position.path);
+            file.service = tracked.pattern->service.empty() ? service_of(position.path) : tracked.pattern->service;
+        }
+        if (file.has_failed()) tracker_.unreadable_.insert(seen.location);
+        return tracker_.record(id, position);
+    }
+    if (tracked.position.is_complete() && is_forgettable(seen)) return tracker_.forget(id);
+    const bool has_moved = tracked.location != seen.location;
+    if (tracked.read_look == seen.look && !has_moved && !tracked.missing_since_ms) return;
+    // The inode of an empty file may have been reused, and nothing was read that could be lost.
+    if (tracked.position.begin_bytes == 0 && !seen.origins.empty()) return tracker_.forget(id);
+    FilePosition position = tracked.position;
+    Tracked located = tracked;
+    locate(seen, located, position);
+    const std::unique_ptr<FollowedFile> file = open(seen, position.path);
+    if (file == nullptr && !tracker_.binary_.contains(id)) return;
+    if (file == nullptr || !file->resume(position)) {
+        tracker_.add_orphan(tracked.position, tracked.changed_ms);
+        return tracker_.forget(id);
+    }
+    tracked = std::move(located);
+    tracker_.note_closed(*file);
+    if (!tracked.read_look) unread_.push_back(id);
+}
+
+void FileTracker::Reconciler::collect_missing() {
+    std::vector<FileId> expired;
+    for (auto& [id, tracked] : tracker_.tracked_) {
+        if (disk_.files.contains(id)) continue;
+        tracked.is_listed = false;
+        LogState& log = logs_[tracked.position.path];
+        const bool is_open = tracker_.open_.contains(id);
+        if (is_open || !tracked.missing_since_ms) tracked.missing_since_ms = monotonic_ms_;
+        if (is_open) {
+            log.unlinked.push_back(id);
+            continue;
+        }
+        const int64_t missing_ms = monotonic_ms_ - *tracked.missing_since_ms;
+        if (missing_ms > ORPHAN_MS && std::exchange(tracked.was_offered, true)) {
+            expired.push_back(id);
+        } else if (tracked.position.can_be_adopted()) {
+            log.orphans.push_back(id);
+            log.has_new_orphan = !std::exchange(tracked.was_offered, true) || log.has_new_orphan;
+        }
+    }
+    for (const FileId& id : expired)
+        tracker_.forget(id);
+}
+
+void FileTracker::Reconciler::track(const File& seen, FollowedFile& file, const std::string& log) {
+    Tracked& tracked = tracker_.tracked_[seen.look.id];
+    FilePosition position = file.position();
+    position.path = log;
+    locate(seen, tracked, position);
+    file.set_path(position.path);
+    tracker_.note_closed(file);
+    if (!tracked.read_look) unread_.push_back(seen.look.id);
+}
+
+/// True if the file continues an orphan, and is tracked now.
+bool FileTracker::Reconciler::adopt(const File& seen) {
+    std::vector<const std::string*> logs;
+    for (const RotationOrigin& origin : seen.origins)
+        logs.push_back(&origin.log);
+    if (seen.is_listed()) logs.push_back(&seen.path);
+    for (const std::string* const log : logs) {
+        const auto state = logs_.find(*log);
+        if (state == logs_.end() || (is_forgettable(seen) && !state->second.has_new_orphan)) continue;
+        if (state->second.orphans.empty() && (*log != seen.path || state->second.unlinked.empty())) continue;
+        const std::unique_ptr<FollowedFile> file = open(seen, *log);
+        if (file != nullptr && adopt(seen, *file, *log)) return true;
+    }
+    return false;
+}
+
+bool FileTracker::Reconciler::adopt(const File& seen, FollowedFile& file, const std::string& log) {
+    LogState& state = logs_.at(log);
+    const bool is_replacement = log == seen.path;
+    std::vector<FileId> candidates = state.orphans;
+    if (is_replacement) candidates.insert(candidates.end(), state.unlinked.begin(), state.unlinked.end());
+    const FilePosition fingerprint = file.fingerprint();
+    std::erase_if(candidates, [&](const FileId& id) {
+        const FilePosition& position = tracker_.tracked_.at(id).position;
+        // a new log file often starts with the same few words as its predecessor
+        if (is_replacement && position.begin_bytes < FollowedFile::BEGIN_BYTES) return true;
+        if (position.begin_bytes == fingerprint.begin_bytes) return position.begin_hash != fingerprint.begin_hash;
+        return !file.begins_with(position);
+    });
+    std::stable_sort(candidates.begin(), candidates.end(), [this](const FileId& a, const FileId& b) {
+        return tracker_.tracked_.at(a).position.offset > tracker_.tracked_.at(b).position.offset;
+    });
+    auto match = std::find_if(candidates.begin(), candidates.end(),
+                              [&](const FileId& id) { return file.resume(tracker_.tracked_.at(id).position); });
+    if (match == candidates.end() && !is_replacement) {
+        // The original was written to and read after it had been copied.
+        match = std::find_if(candidates.begin(), candidates.end(), [&](const FileId& id) {
+            const Tracked& orphan = tracker_.tracked_.at(id);
+            return (orphan.changed_ms == 0 || seen.look.changed_ms <= orphan.changed_ms + MTIME_SLACK_MS) &&
+                   file.size() < orphan.position.offset;
+        });
+        if (match != candidates.end()) file.skip_all();
+    }
+    if (match == candidates.end()) return false;
+    std::erase(state.orphans, *match);
+    std::erase(state.unlinked, *match);
+    tracker_.forget(*match);
+    track(seen, file, log);
+    return true;
+}
+
+/// A copy is left alone while its original is still being read. It adopts the position when the original is gone.
+bool FileTracker::Reconciler::is_pending_copy(const File& seen, FollowedFile& file) {
+    for (const RotationOrigin& origin : seen.origins) {
+        for (const FileId& id : logs_[origin.log].unlinked) {
+            const FilePosition& position = tracker_.open_.at(id)->position();
+            if (!position.can_be_adopted() || !file.begins_with(position)) continue;
+            hold_watermark(seen);
+            return true;
+        }
+        // logrotate's copytruncate, between its two steps. Two short files can be equal by chance, so they wait only briefly.
+        const std::optional<FileId>& current = disk_.logs.at(origin.log).current;
+        const bool is_short = file.size() < FollowedFile::BEGIN_BYTES;
+        if (!current || file.is_compressed() || (is_short && now_ms_ - seen.look.changed_ms >= GONE_MS)) continue;
+        const File& original = disk_.files.at(*current);
+        if (original.look.size < file.size() || (file.size() == 0 && seen.is_listed())) continue;
+        const std::unique_ptr<FollowedFile> opened = open(original, origin.log);
+        if (opened == nullptr || !opened->holds(file)) continue;
+        if (is_short) hold_watermark(seen);
+        return true;
+    }
+    return false;
+}
+
+void FileTracker::Reconciler::add_new(const File& seen) {
+    const auto origin = std::find_if(seen.origins.begin(), seen.origins.end(), [this](const RotationOrigin& one) {
+        return one.ambiguous_scheme == 0 || logs_[one.log].schemes.find(one.ambiguous_scheme) != std::string::npos;
+    });
+    if (!seen.is_listed() && (origin == seen.origins.end() || is_forgettable(seen))) return;
+    const std::string& log = seen.is_listed() ? seen.path : origin->log;
+    const std::unique_ptr<FollowedFile> file = open(seen, log);
+    if (file == nullptr || (origin != seen.origins.end() && is_pending_copy(seen, *file))) return;
+    const uint64_t history_bytes = tracker_.config_.history_bytes;
+    const bool is_first_run = tracker_.watermark_ms_ == 0;
+    const bool exceeds_history = is_first_run && (logs_[log].history_bytes += file->size()) > history_bytes;
+    if (!seen.is_listed() && (is_old(seen) || exceeds_history))
+        file->skip_all();
+    else if (seen.is_listed() && tracker_.is_first_scan_ && !former_logs_.contains(log))
+        file->begin_near_end(history_bytes);
+    track(seen, *file, log);
+}
+
+/// The most recently written logs come first, and within a log the oldest file.
+void FileTracker::Reconciler::enqueue_unread() {
+    std::erase_if(unread_, [this](const FileId& id) { return tracker_.tracked_.at(id).is_waiting; });
+    std::map<std::string_view, int64_t> newest_ms;
+    for (const FileId& id : unread_) {
+        const Tracked& tracked = tracker_.tracked_.at(id);
+        int64_t& ms = newest_ms[tracked.position.path];
+        ms = std::max(ms, tracked.changed_ms);
+    }
+    std::vector<std::tuple<int64_t, std::string_view, bool, int64_t, FileId>> order;
+    for (const FileId& id : unread_) {
+        const Tracked& tracked = tracker_.tracked_.at(id);
+        const std::string& log = tracked.position.path;
+        order.emplace_back(-newest_ms.at(log), log, disk_.logs.at(log).current == id, tracked.changed_ms, id);
+    }
+    std::sort(order.begin(), order.end());
+    std::string_view previous_log;
+    for (const auto& [log_order, log, is_current, changed_ms, id] : order) {
+        Tracked& tracked = tracker_.tracked_.at(id);
+        if (std::exchange(previous_log, log) == log) tracked.after = tracker_.waiting_.back();
+        tracked.is_waiting = true;
+        tracker_.waiting_.push_back(id);
     }
 }
 

@@ -171,6 +171,31 @@ Status add_packed(std::string_view packed, Events& events) {
     return {};
 }
 
+/// `{"ack": chunk}`, with a string of up to 255 bytes.
+void acknowledge(std::string_view chunk, std::string& answers) {
+    constexpr size_t CHUNK_BYTES_MAX = 255;
+    chunk = chunk.substr(0, CHUNK_BYTES_MAX);
+    answers +=
+        "\x81\xa3"
+        "ack\xd9";
+    answers += static_cast<char>(chunk.size());
+    answers += chunk;
+}
+
+/// The ID in a message's option, which comes after the events; "" if it has none.
+std::string_view chunk_of(MsgpackReader in) {
+    if (in.kind() != Kind::list) return {};
+    const uint32_t parts = in.list_size();
+    if (parts < 3 || parts > 4 || in.kind() != Kind::text || MsgpackReader(in).text().empty()) return {};
+    in.skip();
+    const bool has_events = in.kind() == Kind::list || in.kind() == Kind::text;
+    if (parts != (has_events ? 3 : 4)) return {};
+    for (uint32_t part = 2; part < parts; ++part)
+        in.skip();
+    const Result<Option> option = read_option(in);
+    return option.ok() && in.ok() ? option->chunk : std::string_view();
+}
+
 Status decode_message(MsgpackReader& in, const codec::DecompressLimits& limits, LineBuilder& to, std::string& answers) {
     if (in.kind() != Kind::list) return bad("expected an array");
     uint32_t parts = in.list_size();
@@ -196,15 +221,7 @@ Status decode_message(MsgpackReader& in, const codec::DecompressLimits& limits, 
         TRY(add_packed(packed, events));
     else
         TRY(add_packed(TRY(codec::decompress(option.compressed, packed, limits)), events));
-    if (option.chunk.empty()) return {};
-    // {"ack": chunk}; a text of up to 255 bytes
-    constexpr size_t CHUNK_BYTES_MAX = 255;
-    const std::string_view chunk = option.chunk.substr(0, CHUNK_BYTES_MAX);
-    answers +=
-        "\x81\xa3"
-        "ack\xd9";
-    answers += static_cast<char>(chunk.size());
-    answers += chunk;
+    if (!option.chunk.empty()) acknowledge(option.chunk, answers);
     return {};
 }
 
@@ -219,8 +236,24 @@ Status decode(std::string_view messages, const codec::DecompressLimits& limits, 
             continue;
         }
         const MsgpackReader begin = in;
+        // a client that got no acknowledgment sends the same message, with the same chunk ID
+        std::optional<Hash128> key;
+        if (const std::string_view chunk = chunk_of(in); !chunk.empty()) {
+            MsgpackReader end = in;
+            end.skip();
+            MsgpackReader tag = in;
+            static_cast<void>(tag.list_size());
+            // with the events, because a client may reuse its IDs
+            key = hash128({tag.text().data(), chunk.data() + chunk.size()});
+            if (!to.begin_unique_message(*key)) {
+                acknowledge(chunk, answers);
+                in = end;
+                continue;
+            }
+        }
         Status decoded = decode_message(in, limits, to, answers);
         if (decoded.ok()) continue;
+        if (key) to.abandon_unique_message(*key);
         if (first_error.ok()) first_error = std::move(decoded);
         in = begin;
         in.skip();

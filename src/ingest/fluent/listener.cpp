@@ -6,7 +6,7 @@
 namespace belfry::ingest::fluent {
 
 Result<std::unique_ptr<LineReceiver>> open(const FluentConfig& config, const Parts& parts) {
-    LineProtocol protocol{.section = "fluent", .limits = config.sockets};
+    LineProtocol protocol{.section = "fluent", .limits = config.sockets, .is_binary = true};
     protocol.open_ports = [config, own_host = parts.own_host](SocketIntake& intake) {
         SocketIntake::Stream stream{.framing = net::Framing::own};
         stream.make_cutter = [] { return std::make_unique<Cutter>(); };

@@ -3,7 +3,6 @@
 #include "base/json.h"
 #include "base/number.h"
 #include "codec/lenient_json.h"
-#include "ingest/logs/label_name.h"
 #include "ingest/logs/record.h"
 #include "ingest/syslog/decode.h"
 
@@ -38,7 +37,7 @@ Status decode(std::string_view json, std::string_view host, int64_t arrived_ns, 
         const std::string_view name = std::string_view(key).substr(is_own ? 1 : 0);
         if (!is_own && name != "facility" && name != "file" && name != "line") continue;
         const bool is_source = std::find(std::begin(SOURCES), std::end(SOURCES), name) != std::end(SOURCES);
-        (is_source ? source : own).push_back({to.keep(label_name(name)), to.keep(text_of(message.get(key)))});
+        (is_source ? source : own).push_back({to.keep(std::string(name)), to.keep(text_of(message.get(key)))});
     }
     to.begin_stream(std::move(source));
     const JsonView said = message.get("timestamp");
@@ -47,7 +46,7 @@ Status decode(std::string_view json, std::string_view host, int64_t arrived_ns, 
     to.add(has_time ? *time_ns : arrived_ns, to.keep(std::move(text)));
     if (!has_time && !said.is_null()) to.add_label("timestamp", to.keep(text_of(said)));
     if (const auto level = message.get("level").as_int(); level && *level >= 0 && *level < 8)
-        to.add_label("severity", syslog::severity_name(static_cast<uint32_t>(*level)));
+        to.add_priority(static_cast<uint32_t>(*level), syslog::severity_name(static_cast<uint32_t>(*level)));
     for (const model::Label& label : own)
         to.add_label(label.name, label.value);
     return {};

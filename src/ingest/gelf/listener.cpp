@@ -83,17 +83,17 @@ class Unpacker {
 };
 
 struct Routes {
-    const Clock& clock;
     LogSink& sink;
     ReceiverStats& stats;
 };
 
 http::Response take(const Routes& parts, const http::Request& request) {
     LineBuilder lines = parts.sink.begin(request.identity.tenant);
+    lines.detect_retries(LineBuilder::Retries::by_timestamps);
     std::string_view rest = request.body;
     // one message may be written over many lines
     if (codec::parse_lenient_json(rest).ok()) {
-        if (const Status added = decode(rest, request.remote_address, parts.clock.now_ns(), lines); !added.ok())
+        if (const Status added = decode(rest, request.remote_address, 0, lines); !added.ok())
             return refuse_lines(added.error(), parts.stats);
         rest = {};
     }
@@ -103,7 +103,7 @@ http::Response take(const Routes& parts, const http::Request& request) {
         const std::string_view line = rest.substr(0, end);
         rest.remove_prefix(std::min(end + 1, rest.size()));
         if (line.find_first_not_of(" \r\t") == std::string_view::npos) continue;
-        Status added = decode(line, request.remote_address, parts.clock.now_ns(), lines);
+        Status added = decode(line, request.remote_address, 0, lines);
         if (!added.ok() && first_error.ok()) first_error = std::move(added).context("line {}", number);
     }
     http::Response answer = store_lines(parts.sink, std::move(lines), request, parts.stats, first_error);
@@ -133,8 +133,8 @@ Result<std::unique_ptr<LineReceiver>> open(const GelfConfig& config, const Parts
     return LineReceiver::open(parts.clock, std::move(protocol), parts.sink, parts.stats);
 }
 
-void register_routes(http::Router& router, const Clock& clock, LogSink& sink, ReceiverStats& stats) {
-    http::add_routes(router, Routes{clock, sink, stats},
+void register_routes(http::Router& router, const Clock& /*clock*/, LogSink& sink, ReceiverStats& stats) {
+    http::add_routes(router, Routes{sink, stats},
                      http::RouteTable<Routes>{{"POST", "/gelf", http::Access::ingest, take, {.plain_body = true}}});
 }
 

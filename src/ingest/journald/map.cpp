@@ -2,7 +2,6 @@
 
 #include "base/ascii.h"
 #include "base/number.h"
-#include "ingest/logs/label_name.h"
 #include "ingest/logs/utf8_text.h"
 #include "ingest/syslog/decode.h"
 
@@ -38,11 +37,11 @@ bool add(const Entry& entry, LineBuilder& to) {
     to.begin_stream(std::move(source));
     to.add(time_ns, utf8_text(text, to));
     if (const std::optional<uint64_t> priority = parse_uint(entry.get("PRIORITY")); priority && *priority < 8)
-        to.add_label("severity", syslog::severity_name(static_cast<uint32_t>(*priority)));
+        to.add_priority(static_cast<uint32_t>(*priority), syslog::severity_name(static_cast<uint32_t>(*priority)));
     to.add_label("pid", first_of(entry, {"SYSLOG_PID", "_PID"}));
     for (const auto& [name, value] : entry.fields)
         if (!name.starts_with('_') && std::find(std::begin(LEFT_OUT), std::end(LEFT_OUT), name) == std::end(LEFT_OUT))
-            to.add_label(to.keep(label_name(lower(name))), utf8_text(value, to));
+            to.add_label(to.keep(lower(name)), utf8_text(value, to));
     return true;
 }
 

@@ -1,6 +1,7 @@
 #include "ingest/log_lines/listener.h"
 
 #include "http/route_table.h"
+#include "ingest/files/decode.h"
 #include "ingest/log_lines/json_list.h"
 #include "ingest/logs/line_answer.h"
 #include "ingest/logs/line_time.h"
@@ -20,7 +21,7 @@ struct Total {
     LineOutcome lines;
     BadLines bad;
     bool is_list = false;  // of JSON, which may be written over many lines
-    std::string rest;      // of the list: an object without its end
+    std::string rest;      // a record that may continue in the next block
     int64_t time_ns = 0;   // that a plain line told last; those behind it that tell none belong to it
 
     void add(const LineOutcome& block) {
@@ -38,23 +39,39 @@ struct Total {
     }
 };
 
-/// Plain lines, which are taken here only, and the time that the last one told.
-struct PlainLines {
-    const LineBuilder& lines;
-    int64_t& time_ns;
+/// Reads the records of a log file as file tailing does. Returns the last record unless it is known to be complete. `text`
+/// lives as long as the lines. Lines without a timestamp get `time_ns`, the latest one so far.
+std::string_view read_records(
+    std::string_view text, bool is_last, int64_t& time_ns, RecordReader& to, LineBuilder& lines) {
     LineClock clock{Zone{.machine = true}};
-
-    void add(std::string_view line, RecordReader& to) {
+    const files::RecordCutter::Form form;
+    files::RecordCutter cutter(text, form, is_last ? files::End::final : files::End::goes_on);
+    for (std::string_view bytes; cutter.next(bytes);) {
+        std::string storage;
+        std::string_view line = files::text_of(bytes, form.charset, storage);
+        if (!storage.empty()) line = lines.keep(std::string(line));
+        if (std::string joined = files::join_container_lines(line); !joined.empty())
+            line = lines.keep(std::move(joined));
+        if (line.find_first_not_of(" \t") == std::string_view::npos) continue;
+        if (line[0] == '{') {
+            const Result<JsonView> record = parse_record(line);
+            if (record.ok() && record->is_object()) {
+                to.add(*record);
+                continue;
+            }
+        }
         const std::optional<FoundTime> found = clock.find(line, lines.now_ns());
         // Only a certain timestamp can make a line too old. One far in the future is the time of something else.
         if (found && (lines.takes(found->ns) || (found->is_certain && found->ns <= lines.now_ns())))
             time_ns = found->ns;
-        to.add_text(line, time_ns);
+        if (const files::ContainerLine container = files::ContainerLine::read(line); found && !container.stream.empty())
+            line = container.text;
+        if (!line.empty()) to.add_text(line, time_ns);
     }
-};
+    return text.substr(cutter.position());
+}
 
-/// `text` lives as long as the lines.
-void read_block(std::string_view text, uint64_t lines_before, PlainLines* plain, RecordReader& to, BadLines& bad) {
+void read_json_lines(std::string_view text, uint64_t lines_before, RecordReader& to, BadLines& bad) {
     std::string_view rest = text;
     for (uint64_t number = lines_before + 1; !rest.empty(); ++number) {
         const size_t end = std::min(rest.find('\n'), rest.size());
@@ -62,11 +79,9 @@ void read_block(std::string_view text, uint64_t lines_before, PlainLines* plain,
         rest.remove_prefix(std::min(end + 1, rest.size()));
         if (line.ends_with('\r')) line.remove_suffix(1);
         if (line.find_first_not_of(" \t") == std::string_view::npos) continue;
-        const Result<JsonView> record = line[0] == '{' || plain == nullptr ? parse_record(line) : JsonView();
+        const Result<JsonView> record = parse_record(line);
         if (record.ok() && record->is_object())
             to.add(*record);
-        else if (plain != nullptr)
-            plain->add(line, to);
         else
             bad.add(number, fmt::format("line {}: not a JSON object", number), line);
     }
@@ -95,6 +110,7 @@ http::Response take(bool takes_text, const Parts& parts, const http::Request& re
     if (memory != nullptr && memory->has_value()) total = std::any_cast<Total&&>(std::move(*memory));
 
     LineBuilder lines = parts.sink.begin(request.identity.tenant);
+    lines.detect_retries(LineBuilder::Retries::by_timestamps, request.block.lines_before);
     RecordReader reader(*fields, lines);
     BadLines bad;
     const bool is_first = request.block.lines_before == 0;
@@ -105,11 +121,16 @@ http::Response take(bool takes_text, const Parts& parts, const http::Request& re
             return refuse_lines(std::move(read).error().context("failed after storing {} lines", total.lines.accepted),
                                 parts.stats);
         if (request.block.last && !total.rest.empty()) bad.add(0, "unterminated JSON array", total.rest);
+    } else if (takes_text) {
+        const std::string_view text = lines.keep(std::exchange(total.rest, {}) + request.body);
+        total.rest = read_records(text, request.block.last, total.time_ns, reader, lines);
     } else {
-        PlainLines plain{.lines = lines, .time_ns = total.time_ns};
-        read_block(lines.keep(request.body), request.block.lines_before, takes_text ? &plain : nullptr, reader, bad);
+        read_json_lines(request.body, request.block.lines_before, reader, bad);
     }
-    if (bad.count > 0) parts.stats.refused("malformed", bad.count, bad.first_message, bad.first_line);
+    // ignored fields cannot be removed from what does not parse
+    if (bad.count > 0)
+        parts.stats.refused("malformed", bad.count, bad.first_message,
+                            fields->ignored.empty() ? parts.sink.redact(bad.first_line) : "");
     if (total.bad.count == 0)
         total.bad = bad;
     else

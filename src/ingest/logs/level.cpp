@@ -24,11 +24,16 @@ constexpr KnownWord WORDS[] = {
     {"crit", "fatal"},
     {"critical", "fatal"},
     {"dbg", "debug"},
+    {"dbug", "debug"},
+    {"debu", "debug", true},
     {"debug", "debug"},
     {"emerg", "fatal"},
     {"emergency", "fatal", true},
+    {"eror", "error"},
     {"err", "error"},
+    {"erro", "error", true},
     {"error", "error"},
+    {"fata", "fatal", true},
     {"fatal", "fatal"},
     {"fine", "debug", true},
     {"finest", "trace", true},
@@ -38,6 +43,7 @@ constexpr KnownWord WORDS[] = {
     {"information", "info", true},
     {"informational", "info", true},
     {"level", ""},
+    {"level_name", ""},
     {"levelname", ""},
     {"log_level", ""},
     {"loglevel", ""},
@@ -107,18 +113,74 @@ bool ends_color(std::string_view text, size_t at) {
            before.find_first_not_of("0123456789;", begin + 2) == std::string_view::npos;
 }
 
-}  // namespace
-
-std::string_view level_of_word(std::string_view word) {
-    const KnownWord* const known = word.empty() ? nullptr : find_word(word);
-    return known == nullptr ? std::string_view() : known->level;
+bool is_digit(char c) {
+    return c >= '0' && c <= '9';
 }
 
+std::string_view level_of_letter(char letter) {
+    constexpr std::string_view LEVELS[] = {"trace", "debug", "info", "warn", "error", "fatal"};
+    const size_t index = std::string_view("TDIWEF").find(letter);
+    return index == std::string_view::npos ? std::string_view() : LEVELS[index];
+}
+
+/// klog's `E0314 09:15:07`, .NET's `fail: `, `[E] ` and Android's `E/Tag(`.
+std::string_view level_of_prefix(std::string_view text) {
+    constexpr size_t SHORTEST = 9;
+    if (text.size() < SHORTEST) return {};
+    if (text[5] == ' ' && text[4] == ':') {
+        if (text.starts_with("fail")) return "error";
+        return text.starts_with("trce") ? "trace" : level_of_word(text.substr(0, 4));
+    }
+    if (text[5] == ' ' && text[8] == ':' && std::all_of(text.begin() + 1, text.begin() + 5, is_digit))
+        return level_of_letter(text[0]);
+    if (text[0] == '[' && text[2] == ']') return level_of_letter(text[1]);
+    if (text[1] == '/' && text.find("): ") != std::string_view::npos) return level_of_letter(text[0]);
+    return {};
+}
+
+/// The level in `":50,`, which follows the name `level` in pino's JSON.
+std::string_view level_of_json_number(std::string_view rest) {
+    if (!rest.starts_with("\":")) return {};
+    rest.remove_prefix(std::min(rest.find_first_not_of(' ', 2), rest.size()));
+    const std::string_view value = rest.substr(0, rest.find_first_of(",}"));
+    return value.size() == 2 ? level_of_value(value) : std::string_view();
+}
+
+/// `daemon.` in BusyBox's `daemon.err`
+bool is_facility(std::string_view text) {
+    constexpr std::string_view NAMES[] = {"kern.", "user.",     "mail.", "daemon.",
+                                          "auth.", "authpriv.", "cron.", "syslog."};
+    return (text.size() == 7 && text.starts_with("local")) ||
+           std::find(std::begin(NAMES), std::end(NAMES), text) != std::end(NAMES);
+}
+
+/// Whether the word in [begin, end) is a key, or belongs to a path, a URL or the name of a package.
+bool is_part_of_name(std::string_view text, size_t begin, size_t end, bool is_capitals) {
+    const std::string_view after = text.substr(end);
+    if (after.starts_with("\":") || after.starts_with("\\\":") || after.starts_with("':")) return true;
+    if (is_capitals) return false;
+    const char next = after.empty() ? ' ' : after[0];
+    const bool continues = after.size() > 1 && (is_letter(after[1]) || is_digit(after[1]));
+    if (is_digit(next) || next == '=' || next == '/' || ((next == '.' || next == '-') && continues)) return true;
+    const size_t token = text.substr(0, begin).find_last_of(" \t\"[(") + 1;  // npos + 1 is 0
+    const std::string_view before = text.substr(token, begin - token);
+    if (before.empty() || is_facility(before)) return false;
+    const char previous = before.back();
+    return is_digit(previous) || std::string_view("/\\.-@$").find(previous) != std::string_view::npos ||
+           before.find('?') != std::string_view::npos;
+}
+
+struct FoundLevel {
+    std::string_view level;
+    bool is_stated = false;
+};
+
 // Called for each line, most of which have no level: where words begin is found for 64 characters at once.
-std::string_view detect_level(std::string_view text) {
+FoundLevel find_level(std::string_view text) {
     constexpr size_t BITS = 64;
     text = text.substr(0, LOOKED_AT);
-    std::string_view first;
+    if (const std::string_view level = level_of_prefix(text); !level.empty()) return {level, true};
+    FoundLevel first;
     const char* behind_name = nullptr;  // where a level would begin that has a name
     uint64_t last = 0;
     for (size_t block = 0; block < text.size(); block += BITS) {
@@ -139,15 +201,44 @@ std::string_view detect_level(std::string_view text) {
             const std::string_view word(rest.begin(), word_end);
             const KnownWord* const known = find_word(word);
             if (known == nullptr) continue;
-            if (known->level.empty())
+            const auto word_begin = static_cast<size_t>(word.data() - text.data());
+            if (known->level.empty()) {
+                if (const std::string_view level = level_of_json_number(rest.substr(word.size())); !level.empty())
+                    return {level, true};
                 behind_name = std::find_if(word_end, rest.end(), is_letter);
-            else if (rest.data() == behind_name)
-                return known->level;
-            else if (first.empty() && (!known->is_everyday || is_in_capitals(word)))
-                first = known->level;
+                continue;
+            }
+            const bool is_capitals = is_in_capitals(word);
+            const bool is_named = rest.data() == behind_name;
+            if (!is_named && (!first.level.empty() || (known->is_everyday && !is_capitals))) continue;
+            if (is_part_of_name(text, word_begin, word_begin + word.size(), is_capitals || is_named)) continue;
+            if (is_named) return {known->level, true};
+            first = {known->level, is_capitals && begin < BITS};
         }
     }
     return first;
+}
+
+}  // namespace
+
+std::string_view level_of_word(std::string_view word) {
+    const KnownWord* const known = word.empty() ? nullptr : find_word(word);
+    return known == nullptr ? std::string_view() : known->level;
+}
+
+std::string_view level_of_value(std::string_view value) {
+    if (value.size() == 1) return level_of_letter(value[0]);
+    const bool is_number = value.size() == 2 && value[0] >= '1' && value[0] <= '6' && value[1] == '0';
+    return is_number ? level_of_letter("TDIWEF"[value[0] - '1']) : level_of_word(value);
+}
+
+std::string_view stated_level(std::string_view text) {
+    const FoundLevel found = find_level(text);
+    return found.is_stated ? found.level : std::string_view();
+}
+
+std::string_view detect_level(std::string_view text) {
+    return find_level(text).level;
 }
 
 }  // namespace belfry::ingest

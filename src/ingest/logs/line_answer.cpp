@@ -17,7 +17,7 @@ http::Response text_answer(const WriteAnswer& judged) {
 }  // namespace
 
 void report_lines(const LineOutcome& outcome, size_t wire_bytes, std::string_view sender, ReceiverStats& stats) {
-    stats.accepted(outcome.accepted, wire_bytes, sender);
+    stats.accepted(outcome.accepted - outcome.duplicates, wire_bytes, sender);
     report_refused_lines(outcome, stats);
 }
 
@@ -47,6 +47,7 @@ http::Response store_lines(
         report_refused_lines(*written, stats);
     if (!decoded.ok()) {
         Error error = decoded.error();
+        error.message = sink.redact(error.message);
         if (written->accepted > 0) error.message += fmt::format("; {} other lines were stored", written->accepted);
         return refuse_lines(error, stats);
     }

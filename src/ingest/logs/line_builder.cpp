@@ -4,6 +4,8 @@
 #include "base/time.h"
 #include "base/utf8.h"
 #include "ingest/logs/level.h"
+#include "ingest/logs/recent_requests.h"
+#include "model/field_name.h"
 
 namespace belfry::ingest {
 namespace {
@@ -21,8 +23,9 @@ constexpr std::string_view SERVICE_LABELS[] = {"service",
                                                "workload",
                                                "job",
                                                "tag"};
-constexpr std::string_view LEVEL_LABELS[] = {"level",     "severity",  "severity_text",  "lvl",
-                                             "log_level", "levelname", "detected_level", "_l"};
+constexpr std::string_view LEVEL_LABELS[] = {"level",     "severity",   "severity_text",  "lvl",
+                                             "log_level", "levelname",  "detected_level", "_l",
+                                             "loglevel",  "level_name", "severitytext",   "_level"};
 constexpr int64_t MS_NS = 1'000'000;
 constexpr int64_t MINUTE_NS = 60'000'000'000;
 
@@ -30,17 +33,25 @@ bool is_plain(char c, bool first) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || (!first && c >= '0' && c <= '9');
 }
 
+bool is_plain_name(std::string_view name) {
+    return !name.empty() && is_plain(name[0], true) &&
+           std::all_of(name.begin(), name.end(), [](char c) { return is_plain(c, false); });
+}
+
+std::string field_name(std::string_view name) {
+    std::string out = name.empty() || (name[0] >= '0' && name[0] <= '9') ? "_" : "";
+    while (!name.empty()) {
+        const size_t length = model::field_name_character(name);
+        out += length == 0 ? "_" : name.substr(0, length);
+        name.remove_prefix(std::max<size_t>(utf8_length(name), 1));
+    }
+    return out;
+}
+
 bool is_level_label(std::string_view name) {
     return std::any_of(std::begin(LEVEL_LABELS), std::end(LEVEL_LABELS), [&](std::string_view known) {
         return known.size() == name.size() && equals_ignoring_case(known, name);
     });
-}
-
-/// Of a word, or of a number as pino and bunyan have them.
-std::string_view level_of_value(std::string_view value) {
-    constexpr std::string_view LEVELS[] = {"trace", "debug", "info", "warn", "error", "fatal"};
-    const bool is_number = value.size() == 2 && value[0] >= '1' && value[0] <= '6' && value[1] == '0';
-    return is_number ? LEVELS[value[0] - '1'] : level_of_word(value);
 }
 
 std::string_view service_of(const std::vector<model::Label>& labels) {
@@ -57,8 +68,8 @@ std::string_view to_string(LineRefusal refusal) {
     return WORDS[static_cast<size_t>(refusal)];
 }
 
-LineBuilder::LineBuilder(std::string_view tenant, const LogConfig& config, const Times& times)
-    : config_(config), times_(times), lines_(std::make_shared<model::LogLines>()) {
+LineBuilder::LineBuilder(std::string_view tenant, const LogConfig& config, const Times& times, RecentRequests* recent)
+    : config_(config), times_(times), lines_(std::make_shared<model::LogLines>()), recent_(recent) {
     lines_->tenant = tenant;
 }
 
@@ -68,8 +79,7 @@ void LineBuilder::refuse(LineRefusal reason, std::string message, std::string_vi
     if (outcome_.first_reason) return;
     outcome_.first_reason = reason;
     outcome_.first_message = std::move(message);
-    constexpr size_t SHOWN = 200;
-    outcome_.first_line = line.substr(0, SHOWN);
+    outcome_.first_line = truncated(line);
 }
 
 void LineBuilder::begin_stream(std::vector<model::Label> labels) {
@@ -78,9 +88,12 @@ void LineBuilder::begin_stream(std::vector<model::Label> labels) {
     stream_level_.clear();
     bool has_service = false;
     for (model::Label& label : labels) {
-        const bool plain = !label.name.empty() && is_plain(label.name[0], true) &&
-                           std::all_of(label.name.begin(), label.name.end(), [](char c) { return is_plain(c, false); });
-        if (!plain) {
+        if (!is_plain_name(label.name)) {
+            if (utf8_prefix(label.name) == label.name.size() &&
+                std::any_of(label.name.begin(), label.name.end(), [](char c) { return (c & 0x80) != 0; })) {
+                label.name = keep(field_name(label.name));
+                continue;
+            }
             std::string name;
             for (const char c : label.name)
                 name += is_plain(c, false) ? c : '_';
@@ -111,7 +124,13 @@ void LineBuilder::begin_stream(std::vector<model::Label> labels) {
 
 void LineBuilder::add(int64_t time_ns, std::string_view text) {
     end_line();
-    if (time_ns == 0) time_ns = times_.now_ns;
+    if (time_ns == 0) {
+        time_ns = times_.now_ns;
+        has_arrival_times_ = true;
+    } else if (!has_unique_times_) {
+        has_unique_times_ = time_ns % MS_NS != 0 || (own_time_ns_ != 0 && own_time_ns_ != time_ns);
+        own_time_ns_ = time_ns;
+    }
     if (stream_is_bad_)
         return refuse(LineRefusal::bad_labels,
                       fmt::format("stream has more than {} labels, or a label longer than {} bytes (logs.labels_max, "
@@ -131,8 +150,7 @@ void LineBuilder::add(int64_t time_ns, std::string_view text) {
                       text);
     const size_t original_bytes = text.size();
     if (text.size() > config_.line_bytes_max) {
-        text = text.substr(0, config_.line_bytes_max);
-        text = text.substr(0, std::max(utf8_prefix(text), text.size() - std::min<size_t>(text.size(), 3)));
+        text = truncated(text);
         ++outcome_.cut;
     }
     model::LogLines::Line& line = lines_->lines.emplace_back();
@@ -141,11 +159,80 @@ void LineBuilder::add(int64_t time_ns, std::string_view text) {
     line.metadata_begin = static_cast<uint32_t>(lines_->metadata.size());
     stream_of_.push_back(stream_);
     is_open_ = true;
+    name_bits_ = 0;
+    may_repeat_name_ = false;
     if (text.size() < original_bytes) add_label("original_bytes", keep(std::to_string(original_bytes)));
 }
 
+std::string_view LineBuilder::truncated(std::string_view text) const {
+    if (text.size() <= config_.line_bytes_max) return text;
+    text = text.substr(0, config_.line_bytes_max);
+    return text.substr(0, std::max(utf8_prefix(text), text.size() - std::min<size_t>(text.size(), 3)));
+}
+
 void LineBuilder::add_label(std::string_view name, std::string_view value) {
-    if (is_open_ && !value.empty()) lines_->metadata.push_back({name, value});
+    if (!is_open_ || value.empty()) return;
+    if (!is_plain_name(name)) name = keep(field_name(name));
+    const size_t hash = name.size() * 7 + static_cast<size_t>(name.front() & 0x7f) * 3 + (name.back() & 0x7f);
+    const uint64_t bit = uint64_t{1} << hash % 64;
+    may_repeat_name_ = may_repeat_name_ || (name_bits_ & bit) != 0;
+    name_bits_ |= bit;
+    lines_->metadata.push_back({name, truncated(value)});
+    if (value.size() <= config_.line_bytes_max) return;
+    ++outcome_.cut;
+    add_label(keep(fmt::format("{}_original_bytes", name)), keep(std::to_string(value.size())));
+}
+
+void LineBuilder::add_priority(uint32_t priority, std::string_view name) {
+    constexpr uint32_t ERR = 3;
+    constexpr uint32_t INFO = 6;
+    add_label("severity", name);
+    if (is_open_ && (priority % 8 == ERR || priority % 8 == INFO))
+        add_label(model::LEVEL_LABEL, stated_level(lines_->lines.back().text));
+}
+
+void LineBuilder::rename_duplicates(std::vector<model::Label>& labels, size_t begin) {
+    constexpr size_t PAIRWISE_MAX = 32;  // comparing so few names is cheaper than hashing them
+    const std::span<const model::Label> own = std::span(labels).subspan(begin);
+    bool may_repeat = own.size() > PAIRWISE_MAX;
+    for (size_t i = 1; i < own.size() && !may_repeat; ++i)
+        for (size_t k = 0; k < i; ++k)
+            may_repeat = may_repeat || own[k].name == own[i].name;
+    if (!may_repeat) return;
+    struct First {
+        const model::Label* label = nullptr;
+        size_t count = 1;
+    };
+    std::unordered_map<std::string_view, First> firsts;
+    for (const model::Label& label : own)
+        firsts.try_emplace(label.name, First{&label});
+    for (size_t i = begin; i < labels.size(); ++i) {
+        model::Label& label = labels[i];
+        First& first = firsts.at(label.name);
+        if (first.label == &label) continue;
+        if (first.label->value == label.value) {
+            label.value = {};
+            continue;
+        }
+        std::string name;
+        do {
+            name = fmt::format("{}_{}", label.name, ++first.count);
+        } while (firsts.contains(name));
+        label.name = keep(std::move(name));
+    }
+    const auto is_dropped = [](const model::Label& label) { return label.value.empty(); };
+    labels.erase(std::remove_if(labels.begin() + static_cast<ptrdiff_t>(begin), labels.end(), is_dropped),
+                 labels.end());
+}
+
+std::optional<uint64_t> LineBuilder::retriable_part() const {
+    const bool is_retriable = (retries_ == Retries::identical && own_time_ns_ != 0) ||
+                              (retries_ == Retries::by_timestamps && has_unique_times_);
+    return is_retriable ? std::optional(part_) : std::nullopt;
+}
+
+bool LineBuilder::begin_unique_message(const Hash128& key) {
+    return recent_ == nullptr || (!recent_->contains(lines_->tenant, key) && message_keys_.insert(key).second);
 }
 
 // The level is said by the line's labels, by those of its stream, or by its text. All ask for it by the same six words.
@@ -154,14 +241,14 @@ void LineBuilder::end_line() {
     is_open_ = false;
     model::LogLines::Line& line = lines_->lines.back();
     std::vector<model::Label>& all = lines_->metadata;
-    const auto begin = all.begin() + line.metadata_begin;
     std::string_view level;
-    const auto said =
-        std::find_if(begin, all.end(), [](const model::Label& one) { return one.name == model::LEVEL_LABEL; });
-    if (said != all.end()) {
-        level = level_of_value(said->value);
-        all.erase(said);
-    }
+    const auto is_said = [&level](const model::Label& one) {
+        if (one.name == model::LEVEL_LABEL && level.empty()) level = level_of_value(one.value);
+        return one.name == model::LEVEL_LABEL;
+    };
+    all.erase(std::remove_if(all.begin() + line.metadata_begin, all.end(), is_said), all.end());
+    if (may_repeat_name_) rename_duplicates(all, line.metadata_begin);
+    const auto begin = all.begin() + line.metadata_begin;
     for (auto label = begin; level.empty() && label != all.end(); ++label)
         if (is_level_label(label->name)) level = level_of_value(label->value);
     if (level.empty()) level = level_of_word(stream_level_);

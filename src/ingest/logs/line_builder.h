@@ -1,5 +1,6 @@
 #pragma once
 
+#include "base/hash.h"
 #include "ingest/logs/log_config.h"
 #include "model/log_lines.h"
 
@@ -7,12 +8,15 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
 #include <vector>
 
 namespace belfry::ingest {
+
+class RecentRequests;
 
 /// The label that every source has, and what it is where nothing names a service.
 inline constexpr std::string_view SERVICE_LABEL = "service_name";
@@ -31,8 +35,9 @@ struct LineOutcome {
     std::array<uint64_t, LINE_REFUSAL_COUNT> by_reason{};
     std::optional<LineRefusal> first_reason;
     std::string first_message;  // with the limit
-    std::string first_line;
-    uint64_t offset = 0;  // of the record in topic `logs`
+    std::string first_line;     // LogWriter redacts and shortens it
+    uint64_t offset = 0;        // of the record in topic `logs`
+    uint64_t duplicates = 0;    // of the accepted lines, those that an earlier attempt of the request had stored
 };
 
 /// Collects the lines of a request, whatever the protocol: checks them, brings labels into their form, finds levels. Stores
@@ -44,7 +49,8 @@ class LineBuilder {
         int64_t oldest_ns = 0;
         int64_t newest_ns = 0;
     };
-    LineBuilder(std::string_view tenant, const LogConfig& config, const Times& times);
+    /// `recent` may be null, else it outlives this.
+    LineBuilder(std::string_view tenant, const LogConfig& config, const Times& times, RecentRequests* recent = nullptr);
 
     [[nodiscard]] std::string_view keep(std::string text) { return lines_->texts.emplace_back(std::move(text)); }
 
@@ -53,8 +59,31 @@ class LineBuilder {
     void begin_stream(std::vector<model::Label> labels);
     /// `time_ns` 0: now. A line that is too long is cut, and its label `original_bytes` says how long it was.
     void add(int64_t time_ns, std::string_view text);
-    /// Of the line that was added last.
+    /// A field of the line that was added last. Its name is made one that LogQL can refer to: "http.route" becomes
+    /// "http_route". If the line already has that name with another value, the field becomes "http_route_2".
     void add_label(std::string_view name, std::string_view value);
+    /// The priority that syslog, the journal or GELF gives the last line, as the field `severity`. Docker and systemd give all
+    /// output of a program `info` or `err`, so a level that the text states overrides those two.
+    void add_priority(uint32_t priority, std::string_view name);
+
+    /// How a retry of the request is told from equal lines that really occurred twice.
+    enum class Retries : uint8_t {
+        none,           // the source does not retry, so everything is stored
+        by_timestamps,  // an identical request is a retry if its timestamps cannot be equal by chance
+        identical,      // any identical request with a timestamp is a retry, as in Loki
+    };
+    /// `part` tells the blocks of one long request apart.
+    void detect_retries(Retries retries, uint64_t part = 0) {
+        retries_ = retries;
+        part_ = part;
+    }
+    /// After `finish`: the request's part if an identical request would be a retry.
+    [[nodiscard]] std::optional<uint64_t> retriable_part() const;
+    /// For a message that carries a unique ID. False if it is a retry, whose lines must not be added.
+    [[nodiscard]] bool begin_unique_message(const Hash128& key);
+    /// The message was not accepted whole, so its retry is not one to skip.
+    void abandon_unique_message(const Hash128& key) { message_keys_.erase(key); }
+    [[nodiscard]] const std::set<Hash128>& message_keys() const { return message_keys_; }
 
     /// Would a line with this time be taken?
     [[nodiscard]] bool takes(int64_t time_ns) const {
@@ -67,10 +96,16 @@ class LineBuilder {
     /// The lines that were accepted; afterwards nothing may be added. Others may read them once nobody changes them any more.
     [[nodiscard]] std::shared_ptr<model::LogLines> finish();
     [[nodiscard]] LineOutcome& outcome() { return outcome_; }
+    /// Some lines came without a timestamp.
+    [[nodiscard]] bool has_arrival_times() const { return has_arrival_times_; }
+    [[nodiscard]] int64_t oldest_ns() const { return times_.oldest_ns; }
     [[nodiscard]] int64_t now_ns() const { return times_.now_ns; }
 
   private:
     void end_line();
+    /// Gives labels with equal names and different values distinct names, and drops repetitions.
+    void rename_duplicates(std::vector<model::Label>& labels, size_t begin);
+    [[nodiscard]] std::string_view truncated(std::string_view text) const;
     void refuse(LineRefusal reason, std::string message, std::string_view line);
 
     const LogConfig& config_;  // outlives this
@@ -84,6 +119,15 @@ class LineBuilder {
     bool is_open_ = false;  // the last line may get labels
     LineOutcome outcome_;
     std::string mark_;
+    uint64_t name_bits_ = 0;  // a Bloom filter of the last line's field names
+    bool may_repeat_name_ = false;
+    RecentRequests* recent_;
+    Retries retries_ = Retries::none;
+    uint64_t part_ = 0;
+    int64_t own_time_ns_ = 0;        // the last timestamp that came with a line
+    bool has_unique_times_ = false;  // they differ, or are finer than milliseconds
+    bool has_arrival_times_ = false;
+    std::set<Hash128> message_keys_;
 };
 
 }  // namespace belfry::ingest

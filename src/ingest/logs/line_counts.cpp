@@ -9,7 +9,6 @@ namespace {
 constexpr std::string_view ERRORS = "log.error";
 constexpr std::string_view WARNINGS = "log.warn";
 constexpr int64_t MS_NS = 1'000'000;
-constexpr int64_t SECOND_MS = 1'000;
 constexpr std::string_view UNKNOWN = "unknown_service";
 
 LogLimiter write_log;
@@ -36,6 +35,22 @@ std::string labels_of(std::string_view metric, model::LabelsView source) {
 }
 
 }  // namespace
+
+int64_t LineCounts::UsedTimes::next_free(int64_t time_ms) const {
+    const auto after = ranges.upper_bound(time_ms);
+    return after == ranges.begin() ? time_ms : std::max(time_ms, std::prev(after)->second);
+}
+
+void LineCounts::UsedTimes::add(int64_t time_ms) {
+    int64_t to_ms = time_ms + 1;
+    if (const auto next = ranges.extract(to_ms)) to_ms = next.mapped();
+    const auto after = ranges.upper_bound(time_ms);
+    if (after != ranges.begin() && std::prev(after)->second == time_ms)
+        std::prev(after)->second = to_ms;
+    else
+        ranges.emplace(time_ms, to_ms);
+    if (ranges.size() > RANGES_MAX) ranges.erase(ranges.begin());
+}
 
 void LineCounts::add(const model::LogLines& lines) {
     for (const model::LogLines::Stream& stream : lines.streams) {
@@ -66,6 +81,8 @@ void LineCounts::count(const Key& key, const Times& times) {
 
 void LineCounts::write() {
     const std::lock_guard one_at_a_time(write_mutex_);
+    if (++writes_ % REMEMBERED_WRITES == 0)
+        std::erase_if(used_, [this](const auto& one) { return writes_ - one.second.last_write > REMEMBERED_WRITES; });
     Lines lines;
     {
         const std::lock_guard lock(mutex_);
@@ -86,9 +103,7 @@ bool LineCounts::write(Lines::iterator begin, Lines::iterator end) {
     batch.tenant = begin->first.first;
     for (auto one = begin; one != end; ++one) {
         Times& times = one->second;
-        // where lines tell whole seconds only, those of several writes would fall on one sample
-        for (int64_t& time_ms : times)
-            if (time_ms % SECOND_MS == 0) time_ms += static_cast<int64_t>(++spread_ % SECOND_MS);
+        const UsedTimes& used = used_[one->first];
         std::sort(times.begin(), times.end());
         batch.add_series(one->first.second);
         int64_t last_ms = times.front() - 1;
@@ -97,7 +112,7 @@ bool LineCounts::write(Lines::iterator begin, Lines::iterator end) {
                 batch.samples.back().value += 1;
                 continue;
             }
-            last_ms = std::max(time_ms, last_ms + 1);
+            last_ms = used.next_free(std::max(time_ms, last_ms + 1));
             batch.add_sample(last_ms, 1);
         }
     }
@@ -109,6 +124,14 @@ bool LineCounts::write(Lines::iterator begin, Lines::iterator end) {
                                       .help = "Log lines of this level; each line is a sample of value 1"});
     const Result<WriteOutcome> written = sink_(batch);
     is_described_ = is_described_ || written.ok();
+    size_t sample = 0;
+    auto series = batch.series.begin();
+    for (auto one = begin; written.ok() && one != end; ++one, ++series) {
+        UsedTimes& used = used_.at(one->first);
+        used.last_write = writes_;
+        for (; sample < series->samples_end; ++sample)
+            used.add(batch.samples[sample].time_ms);
+    }
     if (written.ok() || may_pass(written.error().code)) return written.ok();
     uint64_t more = 0;
     if (write_log.allow(&more))

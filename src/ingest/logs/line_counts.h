@@ -28,11 +28,22 @@ class LineCounts {
     /// A series has one sample a millisecond: lines of the same one lie behind each other. Those that would come later than
     /// this are counted by the last sample.
     static constexpr int64_t SPREAD_MS = 1'000;
+    /// The milliseconds that have a sample are remembered for so many writes, and in so many ranges per series.
+    static constexpr uint64_t REMEMBERED_WRITES = 600;
+    static constexpr size_t RANGES_MAX = 1'024;
 
   private:
     using Key = std::pair<std::string, std::string>;  // tenant, labels of the metric
     using Times = std::vector<int64_t>;               // ms
     using Lines = std::map<Key, Times>;
+    /// The milliseconds of a series that have a sample. Another sample at the same time would replace it.
+    struct UsedTimes {
+        std::map<int64_t, int64_t> ranges;  // [from, to)
+        uint64_t last_write = 0;
+
+        [[nodiscard]] int64_t next_free(int64_t time_ms) const;
+        void add(int64_t time_ms);
+    };
     void count(const Key& key, const Times& times);
     /// Those of one tenant; false when it can be tried again.
     bool write(Lines::iterator begin, Lines::iterator end);
@@ -40,7 +51,8 @@ class LineCounts {
     const MetricSink sink_;
     std::mutex write_mutex_;  // one write at a time; guards what follows
     bool is_described_ = false;
-    uint64_t spread_ = 0;
+    uint64_t writes_ = 0;
+    std::map<Key, UsedTimes> used_;
     std::mutex mutex_;  // guards what follows
     Lines lines_;
     size_t waiting_ = 0;

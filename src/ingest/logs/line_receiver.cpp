@@ -63,8 +63,8 @@ void LineReceiver::decode(Piece& piece, LineBuilder& to, Refused& refused) const
         if (decoded.ok()) {
             ++piece.messages;
         } else if (refused.messages++ == 0) {
-            refused.why = decoded.error().message;
-            refused.sample = message.substr(0, ReceiverStats::SAMPLE_BYTES_MAX);
+            refused.why = sink_.redact(decoded.error().message);
+            if (!protocol_.is_binary) refused.sample = sink_.redact(message);
         }
     }
 }

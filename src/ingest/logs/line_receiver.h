@@ -32,6 +32,8 @@ struct LineProtocol {
     std::function<Status(const LineMessage& message, LineBuilder& to)> decode;
     /// Puts together or unpacks what came, once, before that; may be null.
     std::function<SocketIntake::Chunk(SocketIntake::Chunk)> unpack = nullptr;
+    /// Messages are not text, so secrets in them cannot be redacted and no sample of a rejected one is shown.
+    bool is_binary = false;
 };
 
 /// Lines that come by UDP and TCP. The ports open at once; what comes is decoded and written by a thread of its own from

@@ -6,7 +6,6 @@
 #include "base/time.h"
 #include "codec/lenient_json.h"
 #include "ingest/extra_labels.h"
-#include "ingest/logs/label_name.h"
 #include "ingest/logs/line_time.h"
 
 #include <cmath>
@@ -19,8 +18,21 @@ constexpr int64_t MS_NS = 1'000'000;
 const RecordFields::Names TEXTS = {
     "_msg",           "message", "msg", "log", "body", "text", "short_message", "event", "@m", "@mt", "renderedmessage",
     "messagetemplate"};
-const RecordFields::Names TIMES = {"_time",   "@timestamp", "timestamp",        "time", "ts", "date", "datetime", "@t",
-                                   "t.$date", "eventtime",  "timestamp.seconds"};
+const RecordFields::Names TIMES = {"_time",
+                                   "@timestamp",
+                                   "timestamp",
+                                   "time",
+                                   "ts",
+                                   "date",
+                                   "datetime",
+                                   "@t",
+                                   "t.$date",
+                                   "eventtime",
+                                   "timestamp.seconds",
+                                   "asctime",
+                                   "timemillis",
+                                   "instant.epochsecond",
+                                   "__realtime_timestamp"};
 const RecordFields::Names SOURCES = {
     "service.name",
     "service_name",
@@ -58,6 +70,43 @@ bool is_one_of(std::string_view name, const RecordFields::Names& names) {
     return std::any_of(names.begin(), names.end(), [&](std::string_view known) {
         return known.ends_with('*') ? name.starts_with(known.substr(0, known.size() - 1)) : name == known;
     });
+}
+
+/// Ignoring an object ignores everything in it.
+bool is_ignored(std::string_view name, const RecordFields::Names& ignored) {
+    if (ignored.empty()) return false;
+    for (size_t dot = name.find('.'); dot != std::string_view::npos; dot = name.find('.', dot + 1))
+        if (is_one_of(name.substr(0, dot), ignored)) return true;
+    return is_one_of(name, ignored);
+}
+
+/// The members of an array's elements have the array's path.
+void write_without(const JsonView& value,
+                   const std::string& path,
+                   const RecordFields::Names& ignored,
+                   JsonWriter& out) {
+    if (value.is_array()) {
+        out.begin_array();
+        for (size_t i = 0; i < value.size(); ++i)
+            write_without(value.at(i), path, ignored, out);
+        out.end_array();
+    } else if (value.is_object()) {
+        out.begin_object();
+        for (const std::string& key : value.keys()) {
+            const std::string name = path.empty() ? key : fmt::format("{}.{}", path, key);
+            if (!is_ignored(name, ignored)) write_without(value.get(key), name, ignored, out.key(key));
+        }
+        out.end_object();
+    } else {
+        out.raw(value.dump());
+    }
+}
+
+std::string dump_without(const JsonView& value, const std::string& path, const RecordFields::Names& ignored) {
+    if (ignored.empty()) return value.dump();
+    JsonWriter out;
+    write_without(value, path, ignored, out);
+    return out.take();
 }
 
 /// Of `10.123456789Z`: what stands behind the milliseconds.
@@ -118,13 +167,19 @@ std::optional<int64_t> record_time_ns(std::string_view text) {
     if (const std::optional<double> seconds = parse_double(text)) {
         constexpr double SECONDS_MAX = 9e9;
         constexpr double US_PER_S = 1e6;
+        constexpr double MS_MIN = 1e11;
+        constexpr double MS_PER_S = 1e3;
+        if (*seconds >= MS_MIN && *seconds < SECONDS_MAX * MS_PER_S) return std::llround(*seconds * MS_PER_S) * 1'000;
         if (!(std::abs(*seconds) < SECONDS_MAX)) return std::nullopt;
         return std::llround(*seconds * US_PER_S) * 1'000;
     }
     constexpr int64_t MS_MAX = INT64_MAX / MS_NS - 1;
     if (const std::optional<int64_t> ms = parse_rfc3339_ms(text))
         return std::abs(*ms) > MS_MAX ? std::nullopt : std::optional(*ms * MS_NS + ns_behind_ms(text));
-    const Result<int64_t> ms = read_date_ms(text, {.machine = true});
+    std::string date(text);
+    constexpr size_t COMMA_AT = 19;  // Python's and Log4j's `2026-12-23 22:13:01,123`
+    if (date.size() > COMMA_AT && date[COMMA_AT] == ',' && date[COMMA_AT - 3] == ':') date[COMMA_AT] = '.';
+    const Result<int64_t> ms = read_date_ms(date, {.machine = true});
     if (!ms.ok() || std::abs(*ms) > MS_MAX) return std::nullopt;
     return *ms * MS_NS;
 }
@@ -132,12 +187,12 @@ std::optional<int64_t> record_time_ns(std::string_view text) {
 void RecordReader::flatten(const JsonView& value, const std::string& path) {
     for (const std::string& key : value.keys()) {
         const JsonView member = value.get(key);
-        std::string name = path.empty() ? key : fmt::format("{}.{}", path, key);
+        const std::string name = path.empty() ? key : fmt::format("{}.{}", path, key);
         if (member.is_object())
             flatten(member, name);
         else if (!member.is_null())
-            members_.emplace_back(std::move(name),
-                                  member.as_string().value_or(member.is_string() ? "" : member.dump()));
+            members_.emplace_back(name, member.is_string() ? member.as_string().value_or("")
+                                                           : dump_without(member, name, fields_.ignored));
     }
 }
 
@@ -167,7 +222,9 @@ int64_t RecordReader::take_time() {
             const std::optional<int64_t> time_ns = record_time_ns(value);
             if (!time_ns || !is_plausible(name, value, *time_ns)) continue;
             value.clear();
-            return *time_ns;
+            if (name != "instant.epochsecond") return *time_ns;
+            constexpr int64_t NANOS_MAX = 999'999'999;  // Log4j writes the fraction separately
+            return *time_ns + std::clamp<int64_t>(parse_int(take({"instant.nanoofsecond"})).value_or(0), 0, NANOS_MAX);
         }
     return 0;
 }
@@ -199,15 +256,15 @@ bool RecordReader::add(const JsonView& record, int64_t time_ns) {
     std::string text = take(fields_.text);
     while (text.ends_with('\n'))  // as Docker has them
         text.pop_back();
-    std::erase_if(members_, [&](const auto& member) { return is_one_of(member.first, fields_.ignored); });
+    std::erase_if(members_, [&](const auto& member) { return is_ignored(member.first, fields_.ignored); });
     Members labels = fields_.assumed;
     for (auto& [name, value] : members_)
         if (is_one_of(name, fields_.source) && !value.empty()) labels.emplace_back(name, std::exchange(value, {}));
     labels.insert(labels.end(), fields_.added.begin(), fields_.added.end());
     begin_stream(std::move(labels));
-    to_.add(time_ns, to_.keep(text.empty() ? record.dump() : std::move(text)));
+    to_.add(time_ns, to_.keep(text.empty() ? dump_without(record, "", fields_.ignored) : std::move(text)));
     for (auto& [name, value] : members_)
-        if (!value.empty()) to_.add_label(to_.keep(label_name(name)), to_.keep(std::move(value)));
+        if (!value.empty()) to_.add_label(to_.keep(std::move(name)), to_.keep(std::move(value)));
     return true;
 }
 

@@ -96,4 +96,12 @@ uint64_t LineSecrets::apply(model::LogLines& lines) const {
     return rules_.apply(spans.batch(), lines.texts) ? spans.take_over() : 0;
 }
 
+std::string LineSecrets::redact(std::string_view text) const {
+    model::LogLines lines;
+    lines.streams.push_back({.labels = {}, .line_count = 1});
+    lines.lines.push_back({.text = text});
+    apply(lines);
+    return std::string(lines.lines.front().text);
+}
+
 }  // namespace belfry::ingest

@@ -15,6 +15,8 @@ class LineSecrets {
 
     /// How many lines had some, in their own texts or in their source's labels.
     uint64_t apply(model::LogLines& lines) const;
+    /// A text that belongs to no service, so no exception applies.
+    [[nodiscard]] std::string redact(std::string_view text) const;
 
   private:
     bool on_ = false;

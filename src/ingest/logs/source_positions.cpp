@@ -131,6 +131,7 @@ uint64_t SourcePositions::settled_offset(uint64_t end) const {
 }
 
 Status SourcePositions::save() {
+    const std::lock_guard one_at_a_time(save_mutex_);
     const uint64_t end = queue_.end_offset(TOPIC);
     JsonWriter json;
     uint64_t offset = 0;

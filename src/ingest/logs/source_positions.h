@@ -71,6 +71,7 @@ class SourcePositions {
     const std::string path_;
     std::string id_;  // of this file: marks of others are none of ours
     std::unique_ptr<queue::Consumer> consumer_;
+    std::mutex save_mutex_;     // one save at a time, so that an older state never replaces a newer one
     mutable std::mutex mutex_;  // guards what follows
     std::map<std::string, std::string, std::less<>> positions_;
     std::multiset<uint64_t> writing_;  // `from` of all writes that are not finished

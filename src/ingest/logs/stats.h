@@ -5,6 +5,8 @@
 namespace belfry::ingest {
 
 inline Counter lines_accepted{"belfry_ingest_lines_total", "Log lines durably written"};
+inline Counter lines_duplicate{"belfry_ingest_lines_duplicate_total",
+                               "Log lines of retried HTTP requests that were already stored"};
 inline Counter lines_cut{"belfry_ingest_lines_cut_total", "Log lines truncated (logs.line_bytes_max)"};
 inline Counter lines_past_streams{
     "belfry_ingest_lines_past_streams_total",

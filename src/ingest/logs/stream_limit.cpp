@@ -31,12 +31,15 @@ void add_labels(const std::vector<model::Label>& labels,
 uint64_t StreamLimit::apply(model::LogLines& lines, int64_t now_ns) {
     {
         const std::lock_guard lock(mutex_);
-        if (now_ns / DAY_NS != day_) streams_.clear();
-        day_ = now_ns / DAY_NS;
+        if (std::exchange(day_, now_ns / DAY_NS) != now_ns / DAY_NS) {
+            streams_.clear();
+            tenants_.clear();
+            total_ = {};
+        }
     }
     uint64_t changed = 0;
     for (model::LogLines::Stream& stream : lines.streams) {
-        if (takes(lines.tenant, stream.labels, streams_max_)) continue;
+        if (takes(lines.tenant, stream.labels, as_sent)) continue;
         std::vector<model::Label> of_lines;
         std::string_view service;
         for (const model::Label& label : model::LabelsView(stream.labels))
@@ -45,7 +48,7 @@ uint64_t StreamLimit::apply(model::LogLines& lines, int64_t now_ns) {
             else
                 of_lines.push_back(label);
         std::string kept = model::Labels{{SERVICE_LABEL, service}}.bytes();
-        if (!takes(lines.tenant, kept, streams_max_ + SERVICES_MORE)) {
+        if (!takes(lines.tenant, kept, service_only)) {
             of_lines.push_back({SERVICE_OF_LINE, service});
             kept = model::Labels{{SERVICE_LABEL, UNKNOWN_SERVICE}}.bytes();
         }
@@ -61,11 +64,18 @@ uint64_t StreamLimit::used() const {
     return streams_.size();
 }
 
-bool StreamLimit::takes(std::string_view tenant, std::string_view labels, uint64_t streams_max) {
+bool StreamLimit::takes(std::string_view tenant, std::string_view labels, Kind kind) {
     const uint64_t hash = hash64(labels, hash64(tenant));
     const std::lock_guard lock(mutex_);
     if (streams_.contains(hash)) return true;
-    if (streams_.size() >= streams_max) return false;
+    auto own = tenants_.find(tenant);
+    const uint64_t limit = kind == as_sent ? streams_max_ : SERVICES_MORE;
+    const bool is_new = own == tenants_.end();
+    const uint64_t share = limit / (tenants_.size() + (is_new ? 1 : 0));
+    if (total_[kind] >= limit && (is_new ? 0 : own->second[kind]) >= share) return false;
+    if (is_new) own = tenants_.emplace(tenant, Counts{}).first;
+    ++own->second[kind];
+    ++total_[kind];
     streams_.insert(hash);
     return true;
 }

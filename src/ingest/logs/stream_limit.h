@@ -2,14 +2,18 @@
 
 #include "model/log_lines.h"
 
+#include <array>
 #include <cstdint>
+#include <map>
 #include <mutex>
+#include <string>
 #include <string_view>
 #include <unordered_set>
 
 namespace belfry::ingest {
 
-/// Bounds how many sources of lines a day has: whoever puts an id into a label makes one with each line. Any thread.
+/// Bounds how many sources of lines a day has: whoever puts an id into a label makes one with each line. One tenant can use
+/// the whole limit, but the others still get an equal share of it then. Any thread.
 class StreamLimit {
   public:
     explicit StreamLimit(uint64_t streams_max) : streams_max_(streams_max) {}
@@ -21,12 +25,16 @@ class StreamLimit {
     [[nodiscard]] uint64_t used() const;
 
   private:
-    [[nodiscard]] bool takes(std::string_view tenant, std::string_view labels, uint64_t streams_max);
+    enum Kind : uint8_t { as_sent, service_only, KINDS };
+    using Counts = std::array<uint64_t, KINDS>;
+    [[nodiscard]] bool takes(std::string_view tenant, std::string_view labels, Kind kind);
 
     const uint64_t streams_max_;
     mutable std::mutex mutex_;  // guards what follows
     int64_t day_ = 0;
     std::unordered_set<uint64_t> streams_;  // hashes
+    Counts total_{};
+    std::map<std::string, Counts, std::less<>> tenants_;
 };
 
 }  // namespace belfry::ingest

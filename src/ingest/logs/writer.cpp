@@ -17,6 +17,29 @@ uint64_t memory_bytes(const model::LogLines& lines) {
     return out;
 }
 
+/// Lines without a timestamp get consecutive nanoseconds, because clients page through results by timestamp.
+void spread_arrival_times(model::LogLines& lines, int64_t now_ns) {
+    int64_t next_ns = now_ns;
+    for (model::LogLines::Line& line : lines.lines)
+        if (line.time_ns == now_ns) line.time_ns = next_ns++;
+}
+
+/// Identifies a request by its lines. Those that got the time of arrival count without it, because a retry arrives later.
+Hash128 key_of(const model::LogLines& lines, uint64_t part, int64_t now_ns) {
+    uint64_t texts = hash64(lines.tenant, part);
+    uint64_t rest = lines.lines.size();
+    for (const model::LogLines::Stream& stream : lines.streams) {
+        texts = hash64(stream.labels, texts + stream.line_count);
+        for (const model::LogLines::Line& line : lines.lines_of(stream)) {
+            texts = hash64(line.text, texts + (line.time_ns == now_ns ? 0 : static_cast<uint64_t>(line.time_ns)));
+            for (const model::Label& label : lines.metadata_of(line))
+                rest = hash64(label.value, hash64(label.name, rest));
+            ++rest;
+        }
+    }
+    return {texts, rest};
+}
+
 }  // namespace
 
 LineBuilder LogWriter::begin(std::string_view tenant) const {
@@ -25,14 +48,21 @@ LineBuilder LogWriter::begin(std::string_view tenant) const {
             config_,
             {.now_ns = now_ns,
              .oldest_ns = ns_of_ms(clock_.settled_ms() - config_.retention_ms),
-             .newest_ns = now_ns + config_.future_ms_max * MS_NS}};
+             .newest_ns = now_ns + config_.future_ms_max * MS_NS},
+            &recent_};
 }
 
 Result<LineRecord> LogWriter::prepare(LineBuilder lines) const {
     const std::shared_ptr<model::LogLines> all = lines.finish();
+    std::optional<Hash128> key;  // before redaction, which can make different requests equal
+    if (const std::optional<uint64_t> part = lines.retriable_part(); part && !all->lines.empty())
+        key = key_of(*all, *part, lines.has_arrival_times() ? lines.now_ns() : 0);
     lines_scrubbed.add(secrets_.apply(*all));
     lines_past_streams.add(streams_.apply(*all, clock_.now_ns()));
-    LineRecord out{.record = {}, .lines = all, .outcome = std::move(lines.outcome())};
+    LineRecord out{.record = {}, .lines = all, .outcome = std::move(lines.outcome()), .request_key = key};
+    constexpr size_t SAMPLE_BYTES = 200;
+    // redacted first, because half a secret is not recognized
+    if (out.outcome.refused > 0) out.outcome.first_line = redact(out.outcome.first_line).substr(0, SAMPLE_BYTES);
     const uint64_t ahead = out.outcome.by_reason[static_cast<size_t>(LineRefusal::too_far_ahead)];
     if (out.outcome.accepted == 0 && ahead > 0 && ahead == out.outcome.refused && clock_.behind())
         return make_error(Code::try_again,
@@ -41,6 +71,12 @@ Result<LineRecord> LogWriter::prepare(LineBuilder lines) const {
     auto decoded = std::make_shared<codec::DecodedLogs>();
     decoded->lines = all;
     out.record.topic = static_cast<uint32_t>(queue::Topic::logs);
+    if (key) {
+        lines.set_mark(encode_request_mark({&*key, 1}));
+    } else if (const std::set<Hash128>& keys = lines.message_keys(); !keys.empty()) {
+        lines.set_mark(encode_request_mark(std::vector(keys.begin(), keys.end())));
+    }
+    if (lines.has_arrival_times()) spread_arrival_times(*all, lines.now_ns());
     out.record.payload = codec::encode_log_lines(*all, lines.mark());
     out.record.decoded = std::move(decoded);
     out.record.decoded_bytes = memory_bytes(*all);
@@ -49,6 +85,15 @@ Result<LineRecord> LogWriter::prepare(LineBuilder lines) const {
 
 Result<LineOutcome> LogWriter::write(LineRecord record) {
     LineOutcome& outcome = record.outcome;
+    std::optional<RecentRequests::Attempt> attempt;
+    if (record.request_key) {
+        attempt.emplace(recent_, *record.request_key);
+        if (recent_.contains(record.lines->tenant, *record.request_key)) {
+            outcome.duplicates = outcome.accepted;
+            lines_duplicate.add(outcome.duplicates);
+            return std::move(outcome);
+        }
+    }
     if (outcome.accepted > 0) {
         outcome.offset = TRY(records_.write(std::move(record.record)));
         if (counts_ != nullptr) counts_->add(*record.lines);

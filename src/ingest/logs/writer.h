@@ -5,6 +5,7 @@
 #include "codec/log_lines_record.h"
 #include "ingest/logs/line_builder.h"
 #include "ingest/logs/line_counts.h"
+#include "ingest/logs/recent_requests.h"
 #include "ingest/logs/scrub.h"
 #include "ingest/logs/stream_limit.h"
 #include "ingest/record_writer.h"
@@ -25,6 +26,8 @@ class LogSink {
     /// Returns when the lines are durable. An error means that nothing of them was taken: `try_again` and `unavailable` (503),
     /// `too_large` (413).
     [[nodiscard]] virtual Result<LineOutcome> write(LineBuilder lines) = 0;
+    /// Input that is shown on the status page or quoted in an error must pass through this first.
+    [[nodiscard]] virtual std::string redact(std::string_view text) const { return std::string(text); }
 };
 
 /// The lines of one request, ready for the log. Written again it is the same record, by which the log of a cluster knows it.
@@ -32,6 +35,7 @@ struct LineRecord {
     queue::Append record;  // none when no line was accepted
     std::shared_ptr<const model::LogLines> lines;
     LineOutcome outcome;
+    std::optional<Hash128> request_key = {};  // by which a retry is recognized
 };
 
 /// The one way of lines into the log.
@@ -48,12 +52,14 @@ class LogWriter final : public LogSink {
           config_(config),
           secrets_(std::move(secrets)),
           streams_(config.streams_max),
+          recent_(clock, queue),
           counts_(counts) {}
 
     [[nodiscard]] LineBuilder begin(std::string_view tenant) const override;
     [[nodiscard]] Result<LineOutcome> write(LineBuilder lines) override {
         return write(TRY(prepare(std::move(lines))));
     }
+    [[nodiscard]] std::string redact(std::string_view text) const override { return secrets_.redact(text); }
 
     /// The two steps of `write`, for senders that write until they know what became of their lines. `try_again` when the
     /// clock seems to be wrong.
@@ -73,6 +79,7 @@ class LogWriter final : public LogSink {
     const LogConfig config_;
     const LineSecrets secrets_;
     mutable StreamLimit streams_;
+    mutable RecentRequests recent_;
     LineCounts* const counts_;
 };
 

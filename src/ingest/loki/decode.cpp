@@ -26,7 +26,8 @@ Status begin_stream(std::string_view text, LineBuilder& to) {
     std::vector<std::string> unescaped;
     unescaped.reserve(std::count(text.begin(), text.end(), '\\') + 1);  // what is viewed must not move
     if (!text.empty() && text != "{}")
-        TRY(codec::decode_exemplar_labels(text, labels, unescaped).context("labels {}", text.substr(0, 200)));
+        TRY(codec::decode_exemplar_labels(text, labels, unescaped)
+                .context("labels {}", text.size() <= 200 ? text : "of a stream"));
     for (model::Label& label : labels)
         if (std::any_of(unescaped.begin(), unescaped.end(),
                         [&](const std::string& own) { return own.data() == label.value.data(); }))

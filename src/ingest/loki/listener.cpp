@@ -25,8 +25,12 @@ http::Response push(const Parts& parts, const http::Request& request) {
     // the protobuf form is a snappy block whether the header says so or not
     const bool is_block = !is_json && *named == codec::Coding::identity;
     LineBuilder lines = parts.sink.begin(request.identity.tenant);
+    lines.detect_retries(LineBuilder::Retries::identical);
     auto message = codec::decompress(is_block ? codec::Coding::snappy : *named, request.body, parts.limits);
     if (!message) return refuse_lines(message.error(), parts.stats);
+    // Loki's clients can compress the snappy block once more; other clients compress the message itself
+    if (!is_json && !is_block && *named != codec::Coding::snappy)
+        if (auto inner = codec::decompress(codec::Coding::snappy, *message, parts.limits)) message = std::move(inner);
     const std::string_view text = lines.keep(*std::move(message));
     const Status decoded = is_json ? decode_json(text, lines) : decode_protobuf(text, lines);
     return store_lines(parts.sink, std::move(lines), request, parts.stats, decoded);

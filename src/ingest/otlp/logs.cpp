@@ -4,7 +4,6 @@
 #include "codec/otlp_value.h"
 #include "codec/protobuf.h"
 #include "ingest/http_answer.h"
-#include "ingest/logs/label_name.h"
 #include "ingest/logs/line_answer.h"
 #include "ingest/otlp/export_call.h"
 
@@ -81,13 +80,13 @@ class Decoder {
     Result<model::Label> label_of(std::string_view key_value) {
         model::Attribute attribute;
         TRY(codec::read_attribute(key_value, attribute));
-        return model::Label{to_.keep(label_name(attribute.key)), text_of(attribute.value)};
+        return model::Label{attribute.key, text_of(attribute.value)};
     }
 
     Status resource_attribute(std::string_view key_value, std::vector<model::Label>& stream) {
         model::Attribute attribute;
         TRY(codec::read_attribute(key_value, attribute));
-        const model::Label label{to_.keep(label_name(attribute.key)), text_of(attribute.value)};
+        const model::Label label{attribute.key, text_of(attribute.value)};
         (STREAM_ATTRIBUTES.contains(attribute.key) ? stream : common_).push_back(label);
         return {};
     }
@@ -124,7 +123,7 @@ class Decoder {
             switch (fields.field()) {
                 case 1: time_ns = static_cast<int64_t>(fields.fixed64()); break;
                 case 2: severity = fields.uint64(); break;
-                case 3: labels_.push_back({"severity_text", fields.bytes()}); break;
+                case 3: to_front({"severity_text", fields.bytes()}); break;
                 case 5: {
                     model::AttributeValue body;
                     TRY(codec::read_value(fields.bytes(), body));
@@ -135,26 +134,29 @@ class Decoder {
                 case 9: add_id("trace_id", fields.bytes()); break;
                 case 10: add_id("span_id", fields.bytes()); break;
                 case 11: observed_ns = static_cast<int64_t>(fields.fixed64()); break;
-                case 12: labels_.push_back({"event_name", fields.bytes()}); break;
+                case 12: to_front({"event_name", fields.bytes()}); break;
                 default: break;
             }
         }
         if (!fields.ok()) return torn();
         to_.add(time_ns != 0 ? time_ns : observed_ns, text);
+        // of equal names the first keeps its name: the record's, then the scope's, then the resource's
+        if (severity > 0 && severity <= 24) to_.add_label(model::LEVEL_LABEL, LEVELS[(severity + 3) / 4]);
         for (const model::Label& label : labels_)
             to_.add_label(label.name, label.value);
-        for (const model::Label& label : common_)
-            to_.add_label(label.name, label.value);
-        if (severity > 0 && severity <= 24) to_.add_label(model::LEVEL_LABEL, LEVELS[(severity + 3) / 4]);
+        for (auto label = common_.rbegin(); label != common_.rend(); ++label)
+            to_.add_label(label->name, label->value);
         return {};
     }
+
+    void to_front(const model::Label& label) { labels_.insert(labels_.begin(), label); }
 
     void add_id(std::string_view name, std::string_view bytes) {
         if (bytes.find_first_not_of('\0') == std::string_view::npos) return;
         std::string hex;
         for (const char c : bytes)
             hex += fmt::format("{:02x}", static_cast<unsigned char>(c));
-        labels_.push_back({name, to_.keep(std::move(hex))});
+        to_front({name, to_.keep(std::move(hex))});
     }
 
     LineBuilder& to_;
@@ -168,6 +170,7 @@ struct Receiver {
 
     ExportOutcome take(std::string_view message, const http::Request& request, size_t wire_bytes) const {
         LineBuilder lines = sink.begin(request.identity.tenant);
+        lines.detect_retries(LineBuilder::Retries::by_timestamps);
         if (const Status decoded = decode_logs(lines.keep(std::string(message)), lines); !decoded)
             return refuse_export(decoded.error(), "malformed", stats);
         const Result<LineOutcome> written = sink.write(std::move(lines));

@@ -125,6 +125,35 @@ bool read_mnemonic(std::string_view text, Message& out) {
     return true;
 }
 
+/// `45: %SYS-5-CONFIG_I: text`, `45: sw1: 3w2d: %SYS-5-...`: Cisco's sequence numbers, name and uptime, without a timestamp.
+bool read_numbered_mnemonic(std::string_view text, Message& out) {
+    constexpr int PARTS_MAX = 4;
+    if (text.empty() || !is_digit(text[0])) return false;
+    std::string_view host;
+    for (int part = 0; part < PARTS_MAX; ++part) {
+        const std::string_view word = take_word(text);
+        if (!word.ends_with(':')) return false;
+        if (!is_digit(word[0])) host = word.substr(0, word.size() - 1);
+        if (!read_mnemonic(text, out)) continue;
+        out.host = host;
+        return true;
+    }
+    return false;
+}
+
+/// `%%01IFNET/4/LINK_STATE(l)[12]:text`, as Huawei and H3C write it: app and id; the text keeps them.
+bool read_slashed_mnemonic(std::string_view text, Message& out) {
+    constexpr size_t APP_AT = 4;
+    if (!text.starts_with("%%") || text.size() <= APP_AT || !is_digit(text[2]) || !is_digit(text[3])) return false;
+    const std::string_view name = text.substr(APP_AT, text.find_first_of("([: ", APP_AT) - APP_AT);
+    const size_t slash = name.find('/');
+    if (slash == std::string_view::npos || name.rfind('/') != slash + 2) return false;
+    out.app = name.substr(0, slash);
+    out.id = name.substr(slash + 3);
+    out.text = text;
+    return true;
+}
+
 /// `app[42]: text`, `app: text`.
 bool read_tag(std::string_view text, Message& out) {
     const size_t end = text.find_first_of(" :[");
@@ -204,6 +233,7 @@ void read_old_form(std::string_view text, LineClock& clock, int64_t now_ns, Mess
         if (zone.substr(letters).starts_with(letters == 0 ? ":" : ": %")) rest = zone.substr(letters + 1);
     }
     skip_blanks(rest);
+    if (!has_time && read_numbered_mnemonic(rest, out)) return;
     if (read_mnemonic(rest, out) || read_tag(rest, out)) return;
     out.text = rest;
     if (!has_time) return;
@@ -213,7 +243,7 @@ void read_old_form(std::string_view text, LineClock& clock, int64_t now_ns, Mess
     out.host = host;
     if (behind.starts_with(": ")) behind.remove_prefix(2);
     skip_blanks(behind);
-    if (!read_mnemonic(behind, out) && !read_tag(behind, out)) out.text = behind;
+    if (!read_mnemonic(behind, out) && !read_slashed_mnemonic(behind, out) && !read_tag(behind, out)) out.text = behind;
 }
 
 }  // namespace

@@ -1,6 +1,5 @@
 #include "ingest/syslog/map.h"
 
-#include "ingest/logs/label_name.h"
 #include "ingest/logs/utf8_text.h"
 
 namespace belfry::ingest::syslog {
@@ -25,12 +24,12 @@ void MessageMapper::add(std::string_view bytes, std::string_view host, int64_t a
     if (!has_time) to.add_label("timestamp", message.time_text);
     if (message.priority) {
         to.add_label("facility", facility_name(*message.priority));
-        to.add_label("severity", severity_name(*message.priority));
+        to.add_priority(*message.priority, severity_name(*message.priority));
     }
     to.add_label("pid", message.process);
     to.add_label("msgid", message.id);
     for (auto& [name, value] : message.fields)
-        to.add_label(to.keep(label_name(name)), utf8_text(to.keep(std::move(value)), to));
+        to.add_label(name, utf8_text(to.keep(std::move(value)), to));
 }
 
 }  // namespace belfry::ingest::syslog

@@ -75,6 +75,11 @@ TEST_CASE("shippers of logs find a version before they send") {
     Fixture f;
     const std::string told = f.send("GET", "/elasticsearch").body;
     CHECK(JsonView::parse(told).value().get("version").string_or("number", "").starts_with("8."));
+    for (const std::string path : {"_cluster/health", "_xpack", "_nodes/http", "shop", "shop/_refresh"})
+        CHECK(f.send("GET", "/elasticsearch/" + path).status == 200);
+    CHECK(f.send("GET", "/elasticsearch/_search").status == 404);
+    CHECK(f.send("POST", "/elasticsearch/shop/_doc/_bulk", "{\"index\":{}}\n{\"message\":\"a\"}\n").status == 200);
+    CHECK(f.recorded.lines.at(0).labels.at("_index") == "shop");
     CHECK(f.send("GET", "/insert/elasticsearch/_license").status == 200);
     CHECK(f.send("PUT", "/elasticsearch/_index_template/filebeat", "{}").status == 200);
 }

@@ -487,3 +487,103 @@ TEST_CASE("tailed files under random writes, rotations and restarts are read exa
             CHECK_MESSAGE(std::count(read.begin(), read.end(), line) == 1, line);
     }
 }
+
+TEST_CASE("tailed files are read exactly once under every kind of rotation, also with more logs than open files") {
+    for (uint32_t seed = 1; seed <= 12; ++seed) {
+        CAPTURE(seed);
+        std::mt19937 random(seed);
+        Fixture f;
+        f.config.files_max = seed % 3 == 0 ? 8 : seed % 3 == 1 ? 2 : 1'000;
+        f.kill();
+        f.follower->work();
+        Texts written;
+        Texts uncompressed;
+        for (int step = 0; step < 120; ++step) {
+            f.clock.advance_ms(1'000);
+            const std::string name = fmt::format("{:c}.log", static_cast<char>('a' + random() % 10));
+            const std::string rotated = fmt::format("{}.{}", name, step);
+            const auto action = random() % 20;
+            if (action < 14) f.append(name, written.emplace_back(fmt::format("line {:03}", step)) + "\n");
+            if (action < 4) f.rotate(name, action == 0 ? rotated + ".gz" : uncompressed.emplace_back(rotated), 0);
+            if (action == 4) {
+                std::filesystem::copy(f.directory.file(name), f.directory.file(uncompressed.emplace_back(rotated)));
+                f.set_age(rotated, 0);
+                f.write(name, "", std::ios::trunc);
+            }
+            if (action <= 4) f.append(name, "");
+            if (action == 14) f.kill();
+            if (action == 15) f.clock.advance_ms(70'000);
+            if (action == 16 && !uncompressed.empty()) {
+                f.rotate(uncompressed.back(), uncompressed.back() + ".gz", 0);
+                uncompressed.pop_back();
+            }
+            if (action >= 12) f.follower->work();
+        }
+        for (int i = 0; i < 15; ++i)
+            f.read_all();
+        const Texts read = f.sorted();
+        for (const std::string& line : written)
+            CHECK_MESSAGE(std::count(read.begin(), read.end(), line) == 1, line);
+    }
+}
+
+TEST_CASE("a tailed file that is replaced by a longer copy is resumed, and one that only starts alike is not") {
+    Fixture f;
+    const std::string banner = std::string(300, '#') + "\n";
+    const auto replace = [&](const std::string& text) {
+        f.append(".copy", text);
+        std::filesystem::rename(f.directory.file(".copy"), f.directory.file("app.log"));
+        f.read_all();
+    };
+    replace(banner + "one\n");
+    replace(banner + "one\ntwo\n");
+    CHECK(f.texts().size() == 3);
+    replace(banner + "three\nfour\n");
+    CHECK(f.texts().size() == 6);
+}
+
+TEST_CASE("a neighbor of a tailed file is not taken for its rotated file") {
+    Fixture f;
+    f.config.paths = {f.directory.file("web.log")};
+    f.config.except = {"*.log.7"};
+    for (const std::string name : {"web.log", "web-2.log", "web2.log", "web.log.7"})
+        f.append(name, name + "\n");
+    f.kill();
+    f.read_all();
+    f.rotate("web.log", "web.2.log", 0);
+    f.append("web.log", "between\n");
+    f.rotate("web.log", "web.1.log", 0);
+    f.append("web.log", "");
+    f.append("web-2.log", "private\n");
+    f.read_all();
+    CHECK(f.joined() == "web.log between ");
+}
+
+TEST_CASE("waiting tailed files are opened without another scan") {
+    Fixture f;
+    f.config.files_max = 20;
+    for (int i = 0; i < 200; ++i) {
+        f.write(fmt::format("{}.log", i), "line\n");
+        f.set_age(fmt::format("{}.log", i), 60);
+    }
+    f.kill();
+    for (int turn = 0; turn < 10; ++turn)
+        f.follower->work();
+    CHECK(f.texts().size() == 200);
+}
+
+TEST_CASE("two words and a colon are a host and a program only in a file that syslog writes") {
+    Fixture f;
+    f.append("a.log", "2026-11-22T11:59:00Z starting\n2026-11-22T11:59:01Z db failed: timeout\n");
+    f.append("b.log", "2026-11-22T11:59:00Z db kernel: one\n2026-11-22T11:59:01Z db kernel: two\n");
+    f.append("c.log", " INFO three\r\n\tat x\r\n WARN four\r\n");
+    f.read_all();
+    CHECK(f.sorted() == Texts{" INFO three\n\tat x", " WARN four", "2026-11-22T11:59:00Z starting",
+                              "2026-11-22T11:59:01Z db failed: timeout", "one", "two"});
+}
+
+TEST_CASE("a file position of an earlier release is read") {
+    const auto position = ingest::files::FilePosition::parse("8 8 77 /var/log/a b.log").value();
+    CHECK(position == ingest::files::FilePosition{8, 8, 77, "/var/log/a b.log"});
+    CHECK(ingest::files::FilePosition::parse(position.to_string()).value() == position);
+}

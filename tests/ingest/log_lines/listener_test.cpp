@@ -81,11 +81,13 @@ TEST_CASE("plain lines have the times that they tell") {
     Fixture f;
     constexpr int64_t SECOND_NS = 1'000'000'000;
     const std::string body =
-        "begin\n2026-11-22T11:59:58Z no stock\n  at shop.c:7\n10.0.0.1 - - [22/Nov/2026:11:59:59 +0000] \"GET /\" "
+        "begin\n2026-11-22T11:59:58Z no stock\n  at shop.c:7\nnext\n10.0.0.1 - - [22/Nov/2026:11:59:59 +0000] \"GET "
+        "/\" "
         "200\n";
     CHECK(f.post("/api/v1/import/logs", body).status == 204);
     REQUIRE(f.recorded.lines.size() == 4);
     CHECK(f.recorded.lines[0].time_ns == f.recorded.now_ns);
+    CHECK(f.recorded.lines[1].text.ends_with("no stock\n  at shop.c:7"));
     for (const size_t i : {1, 2})
         CHECK(f.recorded.lines[i].time_ns == 1'795'348'798 * SECOND_NS);
     CHECK(f.recorded.lines[3].time_ns == 1'795'348'799 * SECOND_NS);
@@ -223,4 +225,25 @@ TEST_CASE("a JSON record with a byte that is not UTF-8 is still a record") {
     Fixture f;
     CHECK(f.post("/insert/jsonline", "{\"msg\":\"caf\xe9\"}").status == 204);
     CHECK(f.recorded.lines.at(0).text == "caf\ufffd");
+}
+
+TEST_CASE("ignored fields are removed from a record without a message, and from the sample of a malformed one") {
+    Fixture f;
+    const std::string body = R"({"a":{"b":"secret"},"list":[{"c":"secret","d":1}]})"
+                             "\n"
+                             R"({"a":"secret)";
+    CHECK(f.post("/insert/jsonline", body, {{"ignore_fields", "a,list.c"}}).status == 400);
+    CHECK(f.recorded.lines.at(0).text == R"({"list":[{"d":1}]})");
+    CHECK(f.recorded.lines.at(0).labels == Labels{{"list", R"([{"d":1}])"}});
+    CHECK(f.stats.snapshot().refusals.at(0).sample.empty());
+}
+
+TEST_CASE("timestamps of Python, Log4j and journalctl records are read") {
+    for (const std::string time :
+         {R"("instant":{"epochSecond":1795348790,"nanoOfSecond":500000000})", R"("time":1795348790500.0)",
+          R"("__REALTIME_TIMESTAMP":"1795348790500000")", R"("asctime":"2026-11-22 11:59:50,500Z")"}) {
+        Fixture f;
+        f.post("/insert/jsonline", R"({"msg":"a",)" + time + "}");
+        CHECK_MESSAGE(f.recorded.lines.at(0).time_ns == 1'795'348'790'500'000'000, time);
+    }
 }

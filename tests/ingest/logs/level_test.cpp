@@ -19,6 +19,16 @@ TEST_CASE("a line tells its level") {
         {"GET /index.html 200", ""},
         {"\x1b[2m10:00:00\x1b[0m \x1b[1;31mERROR\x1b[0m no stock", "error"},
         {"31mERROR", ""},
+        {"E0314 09:15:07.123456 1 sync.go:41] pod does not start", "error"},
+        {R"({"level":50,"msg":"database is away"})", "error"},
+        {"fail: Shop.Cart[0] payment declined", "error"},
+        {"daemon.err dnsmasq[1]: no", "error"},
+        // paths, names and keys
+        {"GET /img/error.png HTTP/1.1", ""},
+        {"GET /a?type=error HTTP/1.1", ""},
+        {"Setting up libgpg-error0:amd64", ""},
+        {R"({"ok":true,"error":null})", ""},
+        {"done err=nil", ""},
         // everyday words
         {"price alert sent", ""},
         {"all is fine", ""},

@@ -116,3 +116,17 @@ TEST_CASE("what metrics do not take now is counted later, what they refuse is no
     counts.write();
     CHECK(recorder.series.empty());
 }
+
+TEST_CASE("samples of a burst do not replace those of an earlier write") {
+    Recorder recorder;
+    LineCounts counts(recorder.sink());
+    for (int64_t i = 0; i < 4; ++i) {
+        counts.add(*lines_of({{"service_name", "a"}}, std::vector<Said>(500, {7'001 + i * 50, "ERROR x"})));
+        counts.write();
+    }
+    const auto& written = recorder.series.begin()->second;
+    double sum = 0;
+    for (const auto& [time_ms, value] : std::map<int64_t, double>(written.begin(), written.end()))
+        sum += value;
+    CHECK(sum == 2'000);
+}

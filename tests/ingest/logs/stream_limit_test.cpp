@@ -66,3 +66,11 @@ TEST_CASE("where each line names a service of its own, there is an end to servic
     const std::string line = "{service_name=\"unknown_service\"} status=200 pod=a service=last\n";
     CHECK(all_of(*last) == line + line);
 }
+
+TEST_CASE("a tenant that reaches the stream limit leaves the others their share") {
+    ingest::StreamLimit limit(4);
+    CHECK(limit.apply(*lines_of({"a", "b", "c", "d", "e"}, "web"), NOW_NS) == 2);
+    const auto other = lines_of({"a", "b", "c"}, "web");
+    other->tenant = "other";
+    CHECK(limit.apply(*other, NOW_NS) == 2);
+}

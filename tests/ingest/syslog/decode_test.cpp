@@ -54,6 +54,9 @@ TEST_CASE("what devices send") {
     CHECK(read("<189>: 2026 Nov 22 11:59:00 UTC: %ETHPORT-5-IF_UP: up") ==
           "189|60||ETHPORT||IF_UP|%ETHPORT-5-IF_UP: up");
     CHECK(read("<166>Nov 22 2026 11:59:00 fw : %ASA-6-302013: Built") == "166|60|fw|ASA||302013|%ASA-6-302013: Built");
+    CHECK(read("<189>45: sw1: 3w2d: %SYS-5-CONFIG_I: x") == "189||sw1|SYS||CONFIG_I|%SYS-5-CONFIG_I: x");
+    CHECK(read("<188>Nov 22 2026 11:59:00 hw %%01IFNET/4/UP(l)[12]:x") ==
+          "188|60|hw|IFNET||UP|%%01IFNET/4/UP(l)[12]:x");
     // Meraki, Fortinet
     CHECK(read("<134>1 1795348740.5 mx events type=vpn") == "134|59|mx||||events type=vpn");
     CHECK(read("<189>date=2026-11-22 time=11:59:00 devname=\"fg\" level=\"notice\" msg=\"x\"")

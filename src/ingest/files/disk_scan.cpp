@@ -1,0 +1,161 @@
+#include "ingest/files/disk_scan.h"
+
+#include "base/file.h"
+
+#include <filesystem>
+
+namespace belfry::ingest::files {
+namespace {
+
+constexpr std::string_view DIGITS = "0123456789";
+constexpr std::string_view MARK_CHARACTERS = "0123456789.-_";
+
+/// `20261224`, `-2026-12-24_06`, `.1798063981`
+bool is_date_mark(std::string_view mark) {
+    constexpr size_t DATE_DIGITS_MIN = 6;
+    constexpr size_t YEAR_DIGITS = 4;
+    const std::string_view rest = mark.substr(mark.find_first_of(DIGITS));
+    const size_t first = std::min(rest.find_first_not_of(DIGITS), rest.size());
+    return first >= DATE_DIGITS_MIN ||
+           (first == YEAR_DIGITS && rest.starts_with("20") && rest.size() > DATE_DIGITS_MIN);
+}
+
+/// Adds the names that remain when a counter or date is removed from the end of `stem`.
+void add_origins(std::string_view stem, std::string_view extension, std::vector<RotationOrigin>& out) {
+    const size_t marks = std::max<size_t>(stem.find_last_not_of(MARK_CHARACTERS) + 1, 1);  // npos + 1 is 0
+    for (size_t cut = marks; cut < stem.size(); ++cut) {
+        const std::string_view mark = stem.substr(cut);
+        if (mark.find_first_of(DIGITS) == std::string_view::npos) break;
+        const std::string_view base = stem.substr(0, cut);
+        const bool has_separator = DIGITS.find(mark[0]) == std::string_view::npos;
+        const bool is_date = is_date_mark(mark);
+        if (!has_separator && !is_date && !extension.empty()) continue;  // app2.log is another log
+        const bool follows_name = extension.empty() && has_separator && (mark[0] == '.' || base.find('.') < cut);
+        const char scheme = is_date || follows_name ? '\0' : has_separator ? mark[0] : '0';
+        out.push_back({std::string(base).append(extension), scheme});
+    }
+}
+
+/// Rotation takes place where a symbolic link points, even while the link dangles. Kubernetes names its logs by links.
+std::string target_of(const std::string& path) {
+    constexpr int LINKS_MAX = 8;
+    std::string out = path;
+    for (int i = 0; i < LINKS_MAX; ++i) {
+        std::error_code error;
+        const std::filesystem::path next = std::filesystem::read_symlink(out, error);
+        if (error) break;
+        out = next.is_absolute() ? next.string() : parent_dir(out) + "/" + next.string();
+    }
+    return out;
+}
+
+std::string name_of(const std::string& path) {
+    return path.substr(path.rfind('/') + 1);
+}
+
+std::vector<std::string> sorted_names(const std::string& directory) {
+    Result<std::vector<std::string>> listed = real_file_system().list(directory);
+    if (!listed.ok()) return {};
+    std::sort(listed->begin(), listed->end());
+    return *std::move(listed);
+}
+
+}  // namespace
+
+std::vector<RotationOrigin> rotation_origins(std::string_view name) {
+    std::vector<RotationOrigin> out;
+    if (CompressedText::has_name(name)) {
+        name = name.substr(0, name.rfind('.'));
+        out.push_back({std::string(name)});
+    }
+    add_origins(name, "", out);
+    const size_t dot = name.rfind('.');
+    if (dot != std::string_view::npos && name.find_first_not_of(MARK_CHARACTERS, dot) != std::string_view::npos)
+        add_origins(name.substr(0, dot), name.substr(dot), out);
+    // the longest first: `web-2-20261224.log` is from `web-2.log` rather than from `web.log`
+    std::stable_sort(out.begin(), out.end(),
+                     [](const RotationOrigin& a, const RotationOrigin& b) { return a.log.size() > b.log.size(); });
+    return out;
+}
+
+DiskScan::DiskScan(const std::vector<Pattern>& patterns, LeftOut left_out, const std::set<std::string>& former_logs)
+    : left_out_(std::move(left_out)) {
+    std::map<std::string, LogsByName> directories;
+    const auto add_log = [&](const std::string& path, const Log& log) {
+        std::string target = target_of(path);
+        logs.emplace(path, log);
+        directories[parent_dir(target)].emplace(name_of(target), path);
+        return target;
+    };
+    for (const FoundFile& found : find_files(patterns, left_out_)) {
+        if (found.is_compressed) {
+            archives.insert(found.path);
+            continue;
+        }
+        const Result<FileLook> look = look_at(found.path);
+        if (!look.ok() || !look->is_regular) continue;
+        std::string location = add_log(found.path, {found.pattern, look->id});
+        files.emplace(look->id, File{found.path, std::move(location), *look, {}});
+    }
+    for (const std::string& path : former_logs)
+        if (!logs.contains(path))
+            if (const Pattern* const pattern = pattern_of(patterns, left_out_, path)) add_log(path, {pattern, {}});
+    for (const auto& [directory, logs_by_name] : directories)
+        add_rotated(directory, logs_by_name);
+}
+
+void DiskScan::add_rotated(const std::string& directory, const LogsByName& logs_by_name) {
+    const std::vector<std::string> names = sorted_names(directory);
+    for (const std::string& name : names) {
+        // both exist while the file is being compressed
+        if (CompressedText::has_name(name) &&
+            std::binary_search(names.begin(), names.end(), std::string_view(name).substr(0, name.rfind('.'))))
+            continue;
+        const std::vector<RotationOrigin> candidates = rotation_origins(name);
+        std::vector<RotationOrigin> origins;
+        for (const RotationOrigin& candidate : candidates)
+            for (auto [log, end] = logs_by_name.equal_range(candidate.log); log != end; ++log)
+                origins.push_back({log->second, candidate.ambiguous_scheme});
+        if (origins.empty()) continue;
+        const auto is_excluded = [&](const std::string& other) {
+            return is_excepted(left_out_.except, directory + "/" + other);
+        };
+        if (is_excluded(name) || std::any_of(candidates.begin(), candidates.end(), [&](const RotationOrigin& one) {
+                return one.ambiguous_scheme == 0 && is_excluded(one.log);
+            }))
+            continue;
+        std::string location = directory + "/" + name;
+        const Result<FileLook> look = look_at(location);
+        if (!look.ok() || !look->is_regular) continue;
+        File& file = files.try_emplace(look->id, File{{}, std::move(location), *look, {}}).first->second;
+        for (RotationOrigin& origin : origins)
+            if (origin.log != file.path) file.origins.push_back(std::move(origin));
+    }
+}
+
+const std::map<FileId, std::string>& DiskScan::names_by_id(const std::string& directory) {
+    const auto [entry, is_new] = names_by_id_.try_emplace(directory);
+    if (is_new)
+        for (std::string& name : sorted_names(directory))
+            if (const Result<FileLook> look = look_at(directory + "/" + name); look.ok())
+                entry->second.emplace(look->id, std::move(name));
+    return entry->second;
+}
+
+void DiskScan::add_moved(const FileId& id,
+                         const std::string& log,
+                         const std::string& location,
+                         std::string_view name_prefix) {
+    const auto add = [&](const std::string& path) {
+        const Result<FileLook> look = look_at(path);
+        return look.ok() && look->id == id && look->is_regular && !is_excepted(left_out_.except, path) &&
+               files.emplace(id, File{{}, path, *look, {}}).second;
+    };
+    if (!logs.contains(log) || (!location.empty() && add(location)) || name_prefix.empty()) return;
+    const std::string directory = parent_dir(target_of(log));
+    const std::map<FileId, std::string>& names = names_by_id(directory);
+    if (const auto name = names.find(id); name != names.end() && name->second.starts_with(name_prefix))
+        add(directory + "/" + name->second);
+}
+
+}  // namespace belfry::ingest::files

@@ -1,0 +1,208 @@
+#include "ingest/files/file_tracker.h"
+
+#include "base/hash.h"
+#include "base/log.h"
+#include "base/number.h"
+#include "ingest/files/map.h"
+#include "ingest/files/stats.h"
+
+namespace belfry::ingest::files {
+namespace {
+
+constexpr std::string_view PREFIX = "file ";
+constexpr std::string_view WATERMARK = "files were followed until";
+
+/// "file 2049:77"
+std::optional<FileId> parse_id(std::string_view source) {
+    source.remove_prefix(PREFIX.size());
+    const size_t colon = std::min(source.find(':'), source.size());
+    const std::optional<uint64_t> device = parse_uint(source.substr(0, colon));
+    const std::optional<uint64_t> inode = parse_uint(source.substr(std::min(colon + 1, source.size())));
+    if (!device || !inode) return std::nullopt;
+    return FileId{*device, *inode};
+}
+
+}  // namespace
+
+void FileTracker::load() {
+    for (const auto& [source, text] : parts_.positions.find(PREFIX)) {
+        const std::optional<FileId> id = parse_id(source);
+        Result<FilePosition> position = FilePosition::parse(text);
+        if (id && position.ok()) tracked_[*id].position = *std::move(position);
+    }
+    for (const auto& [source, text] : parts_.positions.find(WATERMARK))
+        watermark_ms_ = static_cast<int64_t>(parse_uint(text).value_or(0));
+    // an earlier version did not record it
+    if (watermark_ms_ == 0 && !tracked_.empty()) watermark_ms_ = parts_.clock.now_ms();
+}
+
+void FileTracker::record(const std::string& source, const std::string& position) {
+    unsaved_[source] = position;
+    parts_.positions.set({{source, position}});
+}
+
+void FileTracker::record(const FileId& id, const FilePosition& position) {
+    FilePosition& recorded = tracked_[id].position;
+    if (recorded == position) return;
+    recorded = position;
+    record(id.to_string(), position.to_string());
+}
+
+void FileTracker::record_watermark() {
+    if (is_first_scan_) return;
+    recorded_watermark_ms_ = watermark_ms_;
+    record(std::string(WATERMARK), std::to_string(watermark_ms_));
+}
+
+void FileTracker::forget(const FileId& id) {
+    record(id.to_string(), "");
+    open_.erase(id);
+    tracked_.erase(id);
+}
+
+void FileTracker::add_orphan(const FilePosition& position, int64_t changed_ms) {
+    if (!position.can_be_adopted()) return;
+    const FileId id{FileId::NO_DEVICE, hash64(position.to_string())};
+    record(id, position);
+    tracked_[id].changed_ms = changed_ms;
+}
+
+void FileTracker::scan(int64_t retained_from_ms) {
+    if (is_first_scan_) load();
+    close_finished();
+    watermark_ms_ = Reconciler(*this, retained_from_ms).run();
+    const bool was_first = std::exchange(is_first_scan_, false);
+    if (was_first || std::abs(watermark_ms_ - recorded_watermark_ms_) >= WATERMARK_LAG_MS) record_watermark();
+    // after a failure `keep_up` retries and reports it
+    if ((was_first || unsaved_.size() > UNSAVED_MAX) && parts_.positions.save().ok()) mark_saved();
+    has_scanned_ = true;
+}
+
+void FileTracker::check(FollowedFile& file) {
+    Tracked& tracked = tracked_.at(file.id());
+    if (const std::optional<FilePosition> emptied = file.take_emptied()) {
+        add_orphan(*emptied, tracked.changed_ms);
+        record(file.id(), file.position());
+    }
+    tracked.changed_ms = file.changed_ms();
+    const std::optional<Error> damage = file.take_damage();
+    if (!damage || std::exchange(tracked.is_damaged, true)) return;
+    log_warn("ingest", "compressed file is corrupt; reading up to the corruption",
+             {{"file", tracked.location}, {"bytes", file.size()}, {"error", damage->message}});
+    parts_.stats.refused("damaged_file", 1, damage->message, tracked.location);
+}
+
+void FileTracker::advance(FollowedFile& file, const FilePosition& to) {
+    file.advance(to);
+    tracked_.at(file.id()).position = to;
+    // a pending change must not undo this one
+    if (const auto pending = unsaved_.find(file.id().to_string()); pending != unsaved_.end())
+        pending->second = to.to_string();
+}
+
+void FileTracker::note_closed(FollowedFile& file) {
+    check(file);
+    Tracked& tracked = tracked_.at(file.id());
+    tracked.read_look.reset();
+    if (file.is_at_end()) tracked.read_look = file.last_look();
+    if (file.is_at_end() && file.is_compressed() && !tracked.is_damaged) file.skip_all();
+    record(file.id(), file.position());
+}
+
+void FileTracker::close(const FileId& id) {
+    note_closed(*open_.at(id));
+    open_.erase(id);
+}
+
+void FileTracker::close_finished() {
+    const int64_t now_ms = parts_.clock.now_ms();
+    std::vector<FileId> finished;
+    for (const auto& [id, file] : open_) {
+        if (file->look(now_ms).ok()) check(*file);
+        if (file->is_compressed() ? file->is_read() : !tracked_.at(id).is_listed && file->rests_for(GONE_MS, now_ms))
+            finished.push_back(id);
+    }
+    for (const FileId& id : finished)
+        close(id);
+}
+
+/// Closes the files that have been idle longest, and then busy ones that have had their turn.
+void FileTracker::make_room(size_t count) {
+    if (open_.size() + count <= config_.files_max) return;
+    const int64_t now_ms = parts_.clock.now_ms();
+    const int64_t turn_from_ms = parts_.clock.monotonic_ms() - 2 * SCAN_MS;
+    std::vector<std::tuple<bool, int64_t, FileId>> closable;
+    for (const auto& [id, file] : open_) {
+        const Tracked& tracked = tracked_.at(id);
+        if (file->is_deleted() || tracked.missing_since_ms) {  // it cannot be opened again
+            if (file->rests_for(SCAN_MS, now_ms)) closable.emplace_back(false, file->changed_ms(), id);
+        } else if (file->is_read()) {
+            closable.emplace_back(false, file->changed_ms(), id);
+        } else if (!file->is_compressed() && tracked.opened_ms <= turn_from_ms) {
+            closable.emplace_back(true, tracked.opened_ms, id);
+        }
+    }
+    std::sort(closable.begin(), closable.end());
+    for (const auto& [is_busy, since_ms, id] : closable) {
+        if (open_.size() + count <= config_.files_max) break;
+        FollowedFile& file = *open_.at(id);
+        if (file.look(now_ms).ok() && file.is_deleted() && !file.is_read()) continue;
+        close(id);
+    }
+}
+
+/// A file that has changed its name or content since the scan is left to the next scan.
+void FileTracker::open(const FileId& id) {
+    Tracked& tracked = tracked_.at(id);
+    Result<std::unique_ptr<FollowedFile>> opened = FollowedFile::open(tracked.location, tracked.pattern->form);
+    if (!opened.ok() || (*opened)->id() != id || !(*opened)->resume(tracked.position)) return;
+    FollowedFile& file = **opened;
+    file.service = tracked.pattern->service.empty() ? service_of(file.path()) : tracked.pattern->service;
+    file.after = std::exchange(tracked.after, std::nullopt);
+    tracked.opened_ms = parts_.clock.monotonic_ms();
+    open_.emplace(id, *std::move(opened));
+}
+
+void FileTracker::open_waiting() {
+    make_room(waiting_.size());
+    for (; !waiting_.empty() && open_.size() < config_.files_max; waiting_.pop_front()) {
+        const auto tracked = tracked_.find(waiting_.front());
+        if (tracked != tracked_.end() && std::exchange(tracked->second.is_waiting, false) &&
+            !tracked->second.missing_since_ms)
+            open(tracked->first);
+    }
+    if (!std::exchange(has_scanned_, false)) return;
+    open_idle();
+    report_state();
+}
+
+/// New lines of an open file appear without waiting for the next scan.
+void FileTracker::open_idle() {
+    if (open_.size() >= config_.files_max) return;
+    std::vector<std::pair<int64_t, FileId>> idle;
+    for (const auto& [id, tracked] : tracked_)
+        if (tracked.is_listed && tracked.read_look && !tracked.position.is_complete() && !open_.contains(id))
+            idle.emplace_back(tracked.changed_ms, id);
+    std::sort(idle.rbegin(), idle.rend());
+    for (auto one = idle.begin(); one != idle.end() && open_.size() < config_.files_max; ++one)
+        open(one->second);
+}
+
+void FileTracker::report_state() {
+    std::string state = fmt::format("{} files", open_.size());
+    const auto idle = std::count_if(tracked_.begin(), tracked_.end(), [this](const auto& one) {
+        return one.second.is_listed && !one.second.is_waiting && !open_.contains(one.first);
+    });
+    if (idle > 0) state += fmt::format(", {} idle", idle);
+    if (!waiting_.empty()) state += fmt::format(", {} waiting (files.files_max)", waiting_.size());
+    const auto tell = [&state](size_t count, const char* what, const std::string& first) {
+        if (count > 0) state += fmt::format("; {} {}: {}{}", count, what, first, count > 1 ? ", ..." : "");
+    };
+    tell(unreadable_.size(), "unreadable", unreadable_.empty() ? "" : *unreadable_.begin());
+    tell(archives_.size(), "compressed (import required)", archives_.empty() ? "" : *archives_.begin());
+    tell(binary_.size(), "binary", binary_.empty() ? "" : binary_.begin()->second.first);
+    parts_.stats.set_listens_on(std::move(state));
+    files_open.set(static_cast<double>(open_.size()));
+}
+
+}  // namespace belfry::ingest::files
