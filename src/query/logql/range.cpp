@@ -31,7 +31,9 @@ class RangeRun {
         if (by_ && !by_->without) {
             std::sort(names.begin(), names.end());
             names.erase(std::unique(names.begin(), names.end()), names.end());
-            if (!range.by && range.unwrap) std::erase(names, range.unwrap->label);  // no series has it
+            // no series has the unwrapped label, but a sum that is grouped by it keeps it
+            const bool is_merged_sum = !hashes_series_ && outer && outer->function == VectorFunction::sum;
+            if (!range.by && range.unwrap && !is_merged_sum) std::erase(names, range.unwrap->label);
             by_names_ = std::move(names);
         } else if (by_ || range.unwrap) {
             if (range.unwrap) names.push_back(range.unwrap->label);
