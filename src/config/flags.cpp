@@ -138,7 +138,8 @@ void FlagTree::add_agent() {
         ->type_name("KEY")
         ->envname("BELFRY_KEY");
     add_ca_flag(sub);
-    sub->add_option("--config", line.config_file, "Configuration file (TOML); without --listen, only [agent] is used")
+    sub->add_option("--config", line.config_file,
+                    "Configuration file (TOML); without --listen, only [agent] and [host] are used")
         ->type_name("FILE");
     sub->add_option("--set", settings, "Set a configuration key, such as agent.checks_dir=/etc/checks; may be repeated")
         ->type_name("KEY=VALUE");

@@ -19,14 +19,16 @@ constexpr size_t ANSWER_SHOWN_BYTES = 200;
 LogLimiter template_log;
 
 using Tell = Outcome (*)(const Telling&);
-constexpr std::array<std::pair<std::string_view, Tell>, 8> SENDERS = {{{"WEBHOOK", tell_webhook},
-                                                                       {"EMAIL", tell_email},
-                                                                       {"PAGERDUTY", tell_pagerduty},
-                                                                       {"SLACK", tell_slack},
-                                                                       {"JIRA", tell_jira},
-                                                                       {"TEAMS", tell_teams},
-                                                                       {"TELEGRAM", tell_telegram},
-                                                                       {"ALERTMANAGER", tell_alertmanager}}};
+constexpr std::array<std::pair<std::string_view, Tell>, 10> SENDERS = {{{"WEBHOOK", tell_webhook},
+                                                                        {"EMAIL", tell_email},
+                                                                        {"PAGERDUTY", tell_pagerduty},
+                                                                        {"SLACK", tell_slack},
+                                                                        {"JIRA", tell_jira},
+                                                                        {"TEAMS", tell_teams},
+                                                                        {"TELEGRAM", tell_telegram},
+                                                                        {"DISCORD", tell_discord},
+                                                                        {"NTFY", tell_ntfy},
+                                                                        {"ALERTMANAGER", tell_alertmanager}}};
 
 std::string shown(std::string_view text) {
     std::string out(text.substr(0, utf8_prefix(text.substr(0, ANSWER_SHOWN_BYTES))));

@@ -43,6 +43,8 @@ struct Telling {
 [[nodiscard]] Outcome tell_jira(const Telling& telling);
 [[nodiscard]] Outcome tell_teams(const Telling& telling);
 [[nodiscard]] Outcome tell_telegram(const Telling& telling);
+[[nodiscard]] Outcome tell_discord(const Telling& telling);
+[[nodiscard]] Outcome tell_ntfy(const Telling& telling);
 [[nodiscard]] Outcome tell_alertmanager(const Telling& telling);
 [[nodiscard]] Outcome tell_payload(const Telling& telling);
 

@@ -88,6 +88,8 @@ def test_the_agent_reports_with_a_token_and_waits_for_a_server_that_is_away():
         )
         try:
             wait_for(s, '{"mem.total_mb", hostname="far"}')
+            for name in ("node_load1", "node_uname_info", "node_cpu_seconds_total", "node_memory_MemAvailable_bytes"):
+                wait_for(s, name + '{job="host", instance="far"}')
             s.stop()
             s.flags += ["--listen", f"127.0.0.1:{s.port}"]
             time.sleep(2.5)

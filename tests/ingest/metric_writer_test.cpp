@@ -562,3 +562,23 @@ TEST_CASE("a histogram that no query could work with is refused with the reason"
         CHECK(b.log().empty());
     }
 }
+
+TEST_CASE("buckets whose le differs only in spelling are added up, and a repeated row counts once") {
+    Bench b;
+    for (int round = 0; round < 2; ++round) {  // new series, then known ones
+        b.add({{"__name__", "a_bucket"}, {"le", "0.2"}}, 1);
+        b.add({{"__name__", "a_bucket"}, {"le", "1"}}, 20);
+        b.add({{"__name__", "a_bucket"}, {"le", "2e-1"}}, 2);
+        b.add({{"__name__", "a_bucket"}, {"le", "2e-1"}}, 2);
+        b.add({{"__name__", "a_bucket"}, {"le", "2.0e-1"}}, 4);
+        b.add({{"__name__", "a_bucket"}, {"le", "1"}}, 20);
+        b.add({{"__name__", "a_bucket"}, {"le", "1.0"}}, 30, NOON_MS - 1'000);
+        b.add({{"__name__", "a"}, {"quantile", "0.5"}}, 5);
+        b.add({{"__name__", "a"}, {"quantile", "5e-1"}}, 5);
+        CHECK(b.write().rejected_samples == 0);
+    }
+    const std::vector<model::MetricBatch> records = b.log();
+    REQUIRE(records.size() == 2);
+    for (const model::MetricBatch& record : records)
+        CHECK(record.values == std::vector<double>{7, 20, 7, 7, 7, 20, 30, 5, 5});
+}

@@ -33,6 +33,40 @@ TEST_CASE("Teams gets a message with one adaptive card") {
     CHECK(card.get("actions").at(0).string_or("url", "").starts_with("http://belfry/"));
 }
 
+TEST_CASE("Discord gets one embed within its limits, with markup escaped") {
+    NotifyFixture f;
+    f.method("chat", "DISCORD", 0, {}, "http://hook/api/webhooks/1/abc");
+    f.definition({"chat"});
+    f.ring("a1", {{"host", "*web*"}, {"note", std::string(9'000, 'x')}});
+    f.engine->step();
+    REQUIRE(f.network.seen.size() == 1);
+    CHECK(f.network.seen[0].target == "/api/webhooks/1/abc");
+    const JsonView body = JsonView::parse(f.network.seen[0].body).value();
+    REQUIRE(body.get("embeds").size() == 1);
+    const JsonView embed = body.get("embeds").at(0);
+    CHECK(embed.string_or("title", "") == "\\[ALARM] HIGH cpu high");
+    CHECK(embed.string_or("description", "").find("host=\\*web\\*") != std::string::npos);
+    CHECK(notify::characters_of(embed.string_or("description", "")) <= 4'096);
+}
+
+TEST_CASE("ntfy gets the message as text below its attachment size, with title, priority and token") {
+    NotifyFixture f;
+    f.method("phone", "NTFY", 0, {{"token", "tk_secret"}}, "http://hook/ops");
+    f.definition({"phone"});
+    std::string wide;
+    for (int i = 0; i < 3'000; ++i)
+        wide += "€";
+    f.ring("a1", {{"note", wide}});
+    f.engine->step();
+    REQUIRE(f.network.seen.size() == 1);
+    const auto& seen = f.network.seen[0];
+    CHECK(seen.target.starts_with("/ops?title=%5BALARM%5D%20HIGH%20cpu%20high&priority=4&tags=rotating_light&click="));
+    CHECK(seen.body.starts_with("ALARM HIGH cpu high note=€"));
+    CHECK(seen.body.size() < 4'096);
+    const std::pair<std::string, std::string> token("Authorization", "Bearer tk_secret");
+    CHECK(std::count(seen.headers.begin(), seen.headers.end(), token) == 1);
+}
+
 TEST_CASE("Telegram gets sendMessage of the bot, and its ok:false is a failure") {
     NotifyFixture f;
     f.method("tg", "TELEGRAM", 0, {{"token", "123:AB-c_/../x"}}, "-100200");

@@ -118,6 +118,14 @@ QueryRun::QueryRun(const QueryParts& parts,
     publish();
 }
 
+model::Labels QueryRun::Entry::known_labels() const {
+    if (!labels.bytes().empty()) return labels;
+    model::LabelsBuilder stored;
+    for (const auto& [name, text] : shown_labels)
+        stored.set(name, text);
+    return stored.build();
+}
+
 QueryRun::~QueryRun() {
     query_alarms_now.add(-counted_);
 }
@@ -304,7 +312,8 @@ model::Alarm QueryRun::alarm_of(const std::string& id, const Entry& entry, int64
     if (texts_.ok() && !texts_->annotations.empty()) {
         const AlertTextContext text_context = context(at_ms);
         const templates::Functions functions = alert_functions(text_context);
-        const templates::Value data = alert_data(entry.labels.view(), entry.last_value, text_context);
+        const model::Labels known = entry.known_labels();
+        const templates::Value data = alert_data(known.view(), entry.last_value, text_context);
         for (const auto& [name, text] : texts_->annotations)
             out.annotations.emplace_back(name, expand_alert_text(text, data, functions));
     }
@@ -341,11 +350,12 @@ void QueryRun::tell(int64_t at_ms) {
         if (entry.told && *entry.told == state && !texts_changed_) continue;
         if (!entry.told && !condition_->split && state != AlarmState::alarm) continue;
         if (entry.shown_labels.empty() || texts_changed_) {
-            model::LabelsBuilder labels(entry.labels.view());
+            const model::Labels known = entry.known_labels();
+            model::LabelsBuilder labels(known.view());
             if (texts_.ok() && !texts_->labels.empty()) {
                 const AlertTextContext text_context = context(at_ms);
                 const templates::Functions functions = alert_functions(text_context);
-                const templates::Value data = alert_data(entry.labels.view(), entry.last_value, text_context);
+                const templates::Value data = alert_data(known.view(), entry.last_value, text_context);
                 for (const auto& [name, text] : texts_->labels)
                     labels.set(name, expand_alert_text(text, data, functions));
             }
@@ -445,8 +455,11 @@ void QueryRun::publish() {
     view->duration_s = duration_s_;
     view->missed = missed_;
     view->alarms = entries_.size();
-    for (const auto& [id, entry] : entries_)
+    for (const auto& [id, entry] : entries_) {
         if (entry.value) view->values.emplace_hint(view->values.end(), id, *entry.value);
+        if (entry.machine.state != AlarmState::alarm && entry.machine.bad_since_ms != 0)
+            view->pending_since_ms.emplace_hint(view->pending_since_ms.end(), id, entry.machine.bad_since_ms);
+    }
     if (evaluated_ms_ > 0 && !stopped_.load())
         for (const auto& [id, entry] : entries_) {
             if (entry.machine.state != AlarmState::alarm) continue;

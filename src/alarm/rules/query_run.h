@@ -44,7 +44,8 @@ struct QueryView {
     double duration_s = 0;
     uint64_t missed = 0;
     size_t alarms = 0;
-    std::map<std::string, double, std::less<>> values;  // current ones, by alarm id
+    std::map<std::string, double, std::less<>> values;             // current ones, by alarm id
+    std::map<std::string, int64_t, std::less<>> pending_since_ms;  // of alarms within their `for` period, by alarm id
     struct Texts {
         std::string reason;
         model::Dimensions annotations;
@@ -107,6 +108,8 @@ class QueryRun final : public Turn {
         int64_t seen_ms = 0;
         int64_t created_ms = 0;
         int64_t changed_ms = 0;  // of the state
+        /// `labels`, or the stored ones of a restored alarm whose series has not been seen since the start.
+        [[nodiscard]] model::Labels known_labels() const;
     };
     [[nodiscard]] Result<promql::QueryResult> ask(const promql::Expr& expr, std::string_view text, int64_t time_ms);
     [[nodiscard]] Result<promql::QueryResult> ask_condition(const promql::QueryRange& times);

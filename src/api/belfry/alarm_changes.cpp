@@ -11,7 +11,11 @@ http::Response answer(const AlarmApiParts& parts, const http::Request& request, 
     const int64_t now_ms = parts.clock.now_ms();
     const SilencesNow silences(parts.catalog, request.identity.tenant, now_ms);
     JsonWriter json;
-    write_alarm_view(json, {.alarm = **done, .silences = silences, .now_ms = now_ms, .value = std::nullopt});
+    write_alarm_view(json, {.alarm = **done,
+                            .silences = silences,
+                            .now_ms = now_ms,
+                            .value = std::nullopt,
+                            .pending = parts.pending(**done)});
     return http::json_response(json.take());
 }
 

@@ -2,6 +2,7 @@
 #include "api/belfry/alarm_json.h"
 #include "api/belfry/alarm_routes.h"
 #include "api/belfry/alarm_words.h"
+#include "base/number.h"
 #include "codec/alarm_record.h"
 #include "http/route_table.h"
 
@@ -50,7 +51,9 @@ Result<http::Response> detail(const AlarmApiParts& parts, const http::Request& r
     std::optional<AlarmChart> chart;
     JsonWriter json;
     json.begin_object().key("alarm");
-    write_alarm_view(json, {.alarm = *alarm, .silences = silences, .now_ms = now_ms, .value = value});
+    const std::optional<Pending> pending = parts.pending(*alarm);
+    write_alarm_view(json,
+                     {.alarm = *alarm, .silences = silences, .now_ms = now_ms, .value = value, .pending = pending});
     json.key("definition");
     if (const auto definition = parts.definitions.find(tenant, alarm->definition_id); definition.ok()) {
         const auto parsed = parts.definitions.parse((*definition)->language, (*definition)->expression);
@@ -76,7 +79,11 @@ Result<http::Response> detail(const AlarmApiParts& parts, const http::Request& r
     } else {
         json.null();
     }
-    json.field("words", words_of(*alarm, chart, value, now_ms)).key("siblings").begin_object();
+    std::string words = words_of(*alarm, chart, value, now_ms);
+    if (pending)
+        words += fmt::format(" It is pending and fires in {} if the condition still holds.",
+                             format_duration_ms(std::max<int64_t>(1, (pending->until_ms - now_ms) / 1000) * 1000));
+    json.field("words", words).key("siblings").begin_object();
     json.field("total", siblings[0] + siblings[1] + siblings[2]);
     json.field("ringing", siblings[static_cast<size_t>(model::AlarmState::alarm)]).end_object();
     json.key("notified").begin_array();

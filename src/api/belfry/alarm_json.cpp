@@ -95,6 +95,14 @@ void write_alarm_view(JsonWriter& json, const AlarmView& view) {
         json.null();
     json.field("since_ms", a.state_updated_ms).field("created_ms", a.created_ms).field("updated_ms", a.updated_ms);
     json.field("actions_enabled", a.actions_enabled).field("lifecycle_state", a.lifecycle_state).field("link", a.link);
+    json.key("pending");
+    if (view.pending)
+        json.begin_object()
+            .field("since_ms", view.pending->since_ms)
+            .field("until_ms", view.pending->until_ms)
+            .end_object();
+    else
+        json.null();
     json.key("acknowledged");
     if (const model::Acknowledgement* ack = alarm::acknowledgement(a, view.now_ms)) {
         json.begin_object().field("by", ack->by).field("reason", ack->reason).field("at_ms", ack->at_ms);

@@ -32,6 +32,7 @@ struct AlarmView {
     const SilencesNow& silences;
     int64_t now_ms = 0;
     std::optional<double> value;
+    std::optional<Pending> pending = std::nullopt;
 };
 void write_alarm_view(JsonWriter& json, const AlarmView& view);
 

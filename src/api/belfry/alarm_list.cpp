@@ -4,6 +4,8 @@
 #include "base/ascii.h"
 #include "http/route_table.h"
 
+#include <unordered_set>
+
 namespace belfry::api {
 namespace {
 
@@ -133,12 +135,18 @@ Result<http::Response> list(const AlarmApiParts& parts, const http::Request& req
     const uint64_t version = parts.store.version();
     std::vector<AlarmPtr> found = parts.store.alarms(request.identity.tenant);
     StateCounts counts{};
+    std::unordered_set<const Alarm*> pending;
     std::erase_if(found, [&](const AlarmPtr& a) {
         if (!accepts(filter, *a)) return true;
+        if (parts.pending(*a)) pending.insert(a.get());
         ++counts[static_cast<size_t>(a->state)];  // of all states, so that a page can offer them
         return (filter.states & (1U << static_cast<uint32_t>(a->state))) == 0;
     });
+    // The default order begins with the state, so this puts pending alarms ahead of the other OK ones.
+    const bool pending_first = !pending.empty() && request.query.get("sort").value_or("").empty();
     const auto less = [&](const AlarmPtr& a, const AlarmPtr& b) {
+        if (pending_first && a->state == b->state && pending.contains(a.get()) != pending.contains(b.get()))
+            return pending.contains(a.get());
         for (const SortKey& key : sort) {
             if (const int order = key.compare(*a, *b); order != 0) return key.descending ? order > 0 : order < 0;
         }
@@ -152,13 +160,14 @@ Result<http::Response> list(const AlarmApiParts& parts, const http::Request& req
     JsonWriter json;
     json.begin_object().field("version", version).key("counts");
     write_counts(json, counts);
-    json.field("total", found.size()).key("alarms").begin_array();
+    json.field("pending", pending.size()).field("total", found.size()).key("alarms").begin_array();
     for (size_t i = begin; i < end; ++i) {
         const Alarm& a = *found[i];
         write_alarm_view(json, {.alarm = a,
                                 .silences = silences,
                                 .now_ms = now_ms,
-                                .value = parts.value_now ? parts.value_now(a) : std::nullopt});
+                                .value = parts.value_now ? parts.value_now(a) : std::nullopt,
+                                .pending = parts.pending(a)});
     }
     json.end_array().end_object();
     return http::json_response(json.take());

@@ -36,6 +36,12 @@ struct NotifiedQuery {
     size_t limit = 0;
 };
 
+/// The condition of an alarm holds, but its `for` period has not passed yet.
+struct Pending {
+    int64_t since_ms = 0;
+    int64_t until_ms = 0;  // it fires at the first evaluation from then on
+};
+
 /// What the resources of alarms stand on; all outlive the router.
 struct AlarmApiParts {
     Clock& clock;
@@ -53,6 +59,11 @@ struct AlarmApiParts {
     std::function<std::vector<NotifiedFacts>(const NotifiedQuery&)> notified;  // newest first
     /// The rule of a rule file that decides an alarm, written as a definition.
     std::function<std::optional<catalog::AlarmDefinition>(const model::Alarm&)> rule_of;
+    std::function<std::optional<Pending>(const model::Alarm&)> pending_of = {};
+
+    [[nodiscard]] std::optional<Pending> pending(const model::Alarm& alarm) const {
+        return pending_of && alarm.state != model::AlarmState::alarm ? pending_of(alarm) : std::nullopt;
+    }
 };
 
 /// /api/v1/belfry/alarms and /api/v1/belfry/alarm-definitions.

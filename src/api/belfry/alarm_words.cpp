@@ -1,5 +1,6 @@
 #include "api/belfry/alarm_words.h"
 
+#include "api/belfry/alarm_query.h"
 #include "base/number.h"
 #include "codec/alarm_record.h"
 #include "query/promql/functions.h"
@@ -100,8 +101,10 @@ std::string time_text(int64_t time_ms) {
 model::Dimensions own_labels(const model::Alarm& alarm, const catalog::AlarmDefinition& definition) {
     model::Dimensions out;
     for (const auto& label : alarm.labels) {
-        const bool added =
-            std::find(definition.labels.begin(), definition.labels.end(), label) != definition.labels.end();
+        const bool added = std::any_of(definition.labels.begin(), definition.labels.end(), [&](const auto& own) {
+            return own.first == label.first &&
+                   (own.second == label.second || own.second.find("{{") != std::string::npos);
+        });
         const bool grouped =
             definition.match_by.empty() ||
             std::find(definition.match_by.begin(), definition.match_by.end(), label.first) != definition.match_by.end();
@@ -133,23 +136,6 @@ AlarmChart monasca_chart(const SubExpression& sub, const model::Dimensions& labe
         case Function::last: chart.query = selector; break;
     }
     return chart;
-}
-
-/// The series of `value` that has these labels, whatever the value is made of. In PromQL and in LogQL.
-std::string narrowed(const std::string& value, const model::Dimensions& labels) {
-    if (labels.empty()) return value;
-    std::string names;
-    std::string wanted = "vector(1)";
-    for (const auto& [name, text] : labels) {
-        names += (names.empty() ? "" : ", ") + promql::print_label_name(name);
-        // the replacement of a label_replace reads $ as a group
-        std::string literal;
-        for (const char c : text)
-            literal += c == '$' ? "$$" : std::string(1, c);
-        wanted =
-            fmt::format("label_replace({}, {}, {}, \"\", \"\")", wanted, promql::quote(name), promql::quote(literal));
-    }
-    return fmt::format("({}) and on ({}) {}", value, names, wanted);
 }
 
 }  // namespace
@@ -214,9 +200,9 @@ std::optional<AlarmChart> chart_of(const model::Alarm& alarm,
         chart.query = condition.value_text;
     } else if (condition.lines) {
         chart.language = "logql";
-        chart.query = narrowed(condition.value_text, labels);
+        chart.query = logql_for_labels(condition.value_text, labels);
     } else {
-        chart.query = narrowed(promql::print(promql::unwrap(*condition.value)), labels);
+        chart.query = promql_for_labels(promql::unwrap(*condition.value), labels);
     }
     return chart;
 }

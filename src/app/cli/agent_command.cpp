@@ -1,9 +1,11 @@
 // `belfry agent`: this host and its checks, reported elsewhere, without a server.
 #include "app/agent_checks.h"
 #include "app/cli/commands.h"
+#include "app/node_name.h"
 #include "base/log.h"
 #include "config/load.h"
 #include "http/trust.h"
+#include "ingest/agent/node_metrics.h"
 #include "ingest/agent/runner.h"
 #include "ingest/agent/sender.h"
 
@@ -14,6 +16,9 @@ namespace {
 
 using namespace ingest::agent;
 
+constexpr std::string_view BELFRY_MONASCA_PATH = "/monasca/v2.0";
+constexpr int64_t NODE_INTERVAL_MS_MAX = 30'000;  // "Host is down" expects a sample every two minutes
+
 std::string environment(const char* name, const char* fallback = "") {
     const char* value = std::getenv(name);
     return value == nullptr || *value == '\0' ? fallback : value;
@@ -23,7 +28,7 @@ Result<SenderConfig> sender_config(const config::CommandLine& line, const AgentC
     SenderConfig out{.url = line.to, .key = line.key};
     while (out.url.ends_with('/'))
         out.url.pop_back();
-    if (TRY(http::parse_url(out.url)).path.empty()) out.url += "/monasca/v2.0";  // a Belfry's address
+    if (TRY(http::parse_url(out.url)).path.empty()) out.url += BELFRY_MONASCA_PATH;  // a Belfry's address
     out.backlog_bytes_max = agent.backlog_bytes_max;
     out.batch_max = agent.batch_max;
     out.auth_url = environment("OS_AUTH_URL");
@@ -61,6 +66,12 @@ Outcome agent_command(const config::CommandLine& line) {
     std::vector<std::string> warnings;
     auto checks = load_checks(agent, system_clock(), warnings);
     if (!checks.ok()) return failed(checks.error());
+    // A Monasca server has no use for node_exporter's names.
+    if (ingest::host::HostConfig host = loaded->config.host; host.enabled && to->url.ends_with(BELFRY_MONASCA_PATH)) {
+        if (host.instance.empty()) host.instance = agent.hostname.empty() ? node_name() : agent.hostname;
+        checks->push_back({"node", "host.enabled", std::min(agent.interval_ms, NODE_INTERVAL_MS_MAX),
+                           make_node_check(system_clock(), host)});
+    }
     for (const std::string& warning : warnings)
         log_warn("agent", "a check configuration file has unsupported settings", {{"what", warning}});
     auto sender = Sender::open(*to, system_clock());

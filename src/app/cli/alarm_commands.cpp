@@ -90,6 +90,9 @@ Outcome alarms_list_command(const config::CommandLine& line, const Remote& remot
         const JsonView a = alarms.at(i);
         std::string note;
         if (!a.get("acknowledged").is_null()) note = "acknowledged by " + a.get("acknowledged").string_or("by", "");
+        if (const JsonView pending = a.get("pending"); !pending.is_null())
+            note += fmt::format("{}pending until {}", note.empty() ? "" : ", ",
+                                format_time_ms(pending.int_or("until_ms", 0)));
         if (!a.get("muted_until_ms").is_null())
             note += fmt::format("{}muted until {}", note.empty() ? "" : ", ",
                                 format_time_ms(a.int_or("muted_until_ms", 0)));

@@ -36,6 +36,14 @@ void AlarmPagesComponent::add_routes(http::Router& router) {
         if (alarm.source != model::AlarmSource::threshold) return std::string();
         return uses_.threshold.engine().sub_alarms_json(alarm.id).value_or("");
     };
+    const auto pending_of = [this](const model::Alarm& alarm) -> std::optional<api::Pending> {
+        if (alarm.source != model::AlarmSource::query) return std::nullopt;
+        const auto view = uses_.query_alarms.book().view(alarm.definition_id);
+        if (!view) return std::nullopt;
+        const auto found = view->pending_since_ms.find(alarm.id);
+        if (found == view->pending_since_ms.end()) return std::nullopt;
+        return api::Pending{.since_ms = found->second, .until_ms = found->second + view->definition->for_ms};
+    };
     api::add_alarm_routes(
         router,
         {.clock = shared_.clock,
@@ -50,7 +58,8 @@ void AlarmPagesComponent::add_routes(http::Router& router) {
          .value_now = value_now,
          .sub_alarms_now = sub_alarms_now,
          .notified = [this](const api::NotifiedQuery& query) { return notified(uses_.notifications.engine(), query); },
-         .rule_of = [this](const model::Alarm& alarm) { return uses_.rules.definition_of(alarm); }});
+         .rule_of = [this](const model::Alarm& alarm) { return uses_.rules.definition_of(alarm); },
+         .pending_of = pending_of});
 }
 
 }  // namespace belfry::app

@@ -53,7 +53,7 @@ void OwnPagesComponent::keep_house(int64_t turn) {
     measure_process(shared_.server.start_ms);
     const api::StatusFacts now = status_.facts();
     history_.sample(now, shared_.clock.now_ms());
-    gauges_.show(now);
+    gauges_.show(now, shared_.clock.monotonic_ms());
     if (turn % MINUTE_TURNS == STARTUP_TURNS) freed_memory_.release();
     if (!shared_.readiness.reasons().empty()) return;
     all_.for_each([&](Component& component) {

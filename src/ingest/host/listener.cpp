@@ -3,6 +3,15 @@
 #include "ingest/http_answer.h"
 
 namespace belfry::ingest::host {
+namespace {
+
+/// Pages link to a host by the name that its series have.
+HostIdentity under_instance_name(HostIdentity identity, const std::string& instance) {
+    if (!instance.empty()) identity.node_name = instance;
+    return identity;
+}
+
+}  // namespace
 
 HostCollector::HostCollector(
     Clock& clock, HostConfig config, MetricSink sink, ReceiverStats& stats, std::function<uint64_t()> received_total)
@@ -15,7 +24,7 @@ HostCollector::HostCollector(
       identity_(reader_.identity()),
       mapper_(identity_, config_.instance.empty() ? identity_.node_name : config_.instance),
       processes_(config_.root + "/proc", config_.processes_top),
-      live_(identity_) {}
+      live_(under_instance_name(identity_, config_.instance)) {}
 
 HostCollector::~HostCollector() {
     stop();

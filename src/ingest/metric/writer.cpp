@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/utf8.h"
 #include "codec/metric_record.h"
+#include "ingest/metric/bucket_merge.h"
 #include "ingest/metric/dictionary_tables.h"
 #include "ingest/metric/label_check.h"
 #include "ingest/metric/sample_check.h"
@@ -441,10 +442,13 @@ void fill_samples(const WireBatch& batch, const Scratch& s, model::MetricBatch& 
     TimeColumn times(record.times_ms);
     SparseWalk histograms(batch.histogram_rows, begin);
     SparseWalk starts(batch.start_rows, begin);
+    thread_local std::vector<ResolvedRow> resolved;
+    resolved.clear();
     for (size_t i = 0; i < s.rows.size(); ++i) {
         const size_t end = batch.series[s.first_row + i].samples_end;
         const Scratch::Row& row = s.rows[i];
         if (row.wanted && !row.refused) {
+            resolved.push_back({row.id, static_cast<uint32_t>(s.first_row + i)});
             for (size_t k = begin; k < end; ++k) {
                 const model::Sample& sample = batch.samples[k];
                 if (!s.takes(batch, k)) continue;
@@ -467,6 +471,7 @@ void fill_samples(const WireBatch& batch, const Scratch& s, model::MetricBatch& 
         }
         begin = end;
     }
+    merge_respelled_buckets(batch, resolved, record);
     outcome.accepted_samples += record.ids.size();
     for (const uint32_t place : s.exemplars) {
         const uint32_t series = batch.exemplar_rows[place];

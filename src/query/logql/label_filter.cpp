@@ -1,5 +1,6 @@
 #include "base/number.h"
 #include "query/logql/address_range.h"
+#include "query/logql/any_field.h"
 #include "query/logql/names.h"
 #include "query/logql/steps.h"
 #include "query/logql/units.h"
@@ -81,6 +82,7 @@ class JoinedStep final : public Step {
 }  // namespace
 
 Result<StepPtr> label_filter_step(const LabelFilter& stage) {
+    if (stage.matcher && stage.matcher->name() == ANY_FIELD_LABEL) return any_field_step(*stage.matcher);
     switch (stage.kind) {
         case LabelFilter::Kind::text: return StepPtr(std::make_unique<TextStep>(*stage.matcher));
         case LabelFilter::Kind::address:

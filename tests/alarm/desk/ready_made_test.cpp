@@ -2,6 +2,7 @@
 
 #include "alarm/desk/desk_fixture.h"
 #include "alarm/rules/split.h"
+#include "base/json.h"
 #include "query/promql/engine.h"
 #include "query/workers.h"
 #include "support/memory_source.h"
@@ -119,4 +120,33 @@ TEST_CASE("samples have stopped coming only of what came for hours") {
     came("an import", 60, 40);
     came("never", 0, 0);
     CHECK(rings(source, "belfry_silent_sender", "receiver") == "stopped;");
+}
+
+TEST_CASE("the cluster alarms fire on any node's view, and never on a single node") {
+    test::MemorySource source;
+    CHECK(rings(source, "cluster_node_down", "instance").empty());
+    for (const char* name : {"belfry_cluster_unreachable_nodes", "belfry_cluster_leaderless_seconds"})
+        source.add({{"__name__", name}, {"instance", "one"}}, NOW_MS, 0);
+    source.add({{"__name__", "belfry_cluster_leaderless_seconds"}, {"instance", "elected"}}, NOW_MS, 3);
+    CHECK(rings(source, "cluster_node_down", "instance").empty());
+    CHECK(rings(source, "cluster_no_leader", "instance").empty());
+    source.add({{"__name__", "belfry_cluster_unreachable_nodes"}, {"instance", "two"}}, NOW_MS, 1);
+    source.add({{"__name__", "belfry_cluster_leaderless_seconds"}, {"instance", "two"}}, NOW_MS, 90);
+    CHECK(rings(source, "cluster_node_down", "instance") == ";");
+    CHECK(rings(source, "cluster_no_leader", "instance") == ";");
+}
+
+TEST_CASE("an installation of an earlier release gets the new built-in alarms and no others") {
+    DeskFixture f;
+    JsonWriter json;
+    json.begin_object().key("made").begin_array();
+    for (const alarm::ReadyMade& entry : alarm::ready_made())
+        if (entry.key != "host_down" && !entry.key.starts_with("cluster_")) json.string(entry.key);
+    json.end_array().end_object();
+    REQUIRE(f.changes.make(catalog::Setting{.name = "alarms.ready_made", .json = json.take()}, "belfry").ok());
+    CHECK(alarm::make_ready_made(f.definitions, *f.catalog, f.changes, all).value() == 3);
+    std::set<std::string> names;
+    for (const auto& d : f.definitions.list("default"))
+        names.insert(d->name);
+    CHECK(names == std::set<std::string>{"Cluster has no leader", "Cluster node is down", "Host is down"});
 }

@@ -1,5 +1,6 @@
 #include "alarm/rules/query_book.h"
 
+#include "alarm/desk/ready_made.h"
 #include "query/workers.h"
 #include "support/memory_alarms.h"
 #include "support/memory_logs.h"
@@ -109,6 +110,59 @@ TEST_CASE("every series of the compared side is an alarm with a state") {
     CHECK(!w.book->value("d1", "other"));
     w.clock.advance_ms(300'000);
     CHECK(w.minute() == Lines{"transition Load ALARM->UNDETERMINED a", "transition Load OK->UNDETERMINED b"});
+}
+
+TEST_CASE("an alarm is pending from its first breach until it fires or recovers") {
+    auto d = definition("x > 5");
+    d.for_ms = 120'000;
+    World w(d);
+    w.sample("a", 9);
+    w.sample("b", 9);
+    w.sample("c", 1);
+    w.minute();
+    const auto first = w.book->view("d1")->pending_since_ms;
+    REQUIRE(first.size() == 2);
+    w.sample("b", 1);
+    w.minute();
+    const auto second = w.book->view("d1")->pending_since_ms;
+    REQUIRE(second.size() == 1);
+    CHECK(second.begin()->second == first.begin()->second);
+    CHECK(w.minute() == Lines{"transition Load OK->ALARM a"});
+    CHECK(w.book->view("d1")->pending_since_ms.empty());
+}
+
+TEST_CASE("a silent host fires Host is down, across a restart, until it reports again or is dismissed") {
+    const auto all = ready_made();
+    auto d = to_definition(*std::find_if(all.begin(), all.end(), [](const auto& e) { return e.key == "host_down"; }));
+    d.id = "d1";
+    World w(d);
+    const auto minutes = [&](int count, std::initializer_list<const char*> reporting) {
+        for (; count > 0; --count) {
+            for (const char* host : reporting)
+                w.source.add(model::Labels{{"__name__", "node_load1"}, {"instance", host}}, w.clock.now_ms(), 0);
+            w.minute();
+        }
+        std::set<std::string> firing;
+        for (const auto& alarm : w.alarms.all())
+            if (alarm->state == model::AlarmState::alarm) firing.insert(alarm->annotations.at(0).second);
+        return fmt::format("{}", fmt::join(firing, ", "));
+    };
+    CHECK(minutes(3, {"db:9100", "web"}).empty());
+    CHECK(minutes(1, {"web"}).empty());
+    CHECK(minutes(3, {"web"}) == "db:9100 has stopped sending metrics");
+    CHECK(minutes(60, {"web"}) == "db:9100 has stopped sending metrics");
+    CHECK(minutes(1, {"db:9100", "web"}).empty());
+    // The host dies while Belfry is stopped, so only the stored alarm knows its name.
+    w.clock.advance_ms(600'000);
+    w.open();
+    CHECK(minutes(5, {"web"}) == "db:9100 has stopped sending metrics");
+    d.severity = model::Severity::high;
+    w.define(d);
+    CHECK(minutes(2, {"web"}) == "db:9100 has stopped sending metrics");
+    for (const auto& alarm : w.alarms.all())
+        if (alarm->state == model::AlarmState::alarm) w.alarms.alarms.erase(alarm->id);
+    CHECK(minutes(10, {"web"}).empty());
+    CHECK(w.alarms.all().size() == 1);
 }
 
 TEST_CASE("an expression in TraceQL rings by series of spans") {

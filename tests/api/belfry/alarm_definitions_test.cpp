@@ -161,8 +161,7 @@ TEST_CASE("the chart of an alarm on lines is its own series, that of one on span
     const auto chart = api::chart_of(alarm, d, parsed);
     REQUIRE(chart.has_value());
     CHECK(chart->language == "logql");
-    CHECK(chart->query ==
-          R"((sum by (app) (rate({x="y"} [1m]))) and on (app) label_replace(vector(1), "app", "a", "", ""))");
+    CHECK(chart->query == R"(sum by (app) (rate({x="y"} | app="a" [1m])))");
     CHECK(logql::parse(chart->query).ok());
     parsed.promql =
         std::make_shared<const alarm::Condition>(alarm::read_condition("{ status = error } | rate() > 1").value());
@@ -177,9 +176,7 @@ TEST_CASE("the chart of a PromQL alarm is its own series of the value") {
     parsed.promql = std::make_shared<const alarm::Condition>(alarm::read_condition("rate(errors[5m]) > 0.5").value());
     const auto chart = api::chart_of(alarm, d, parsed);
     REQUIRE(chart.has_value());
-    CHECK(
-        chart->query ==
-        R"((rate(errors[5m])) and on ("a.b", host) label_replace(label_replace(vector(1), "a.b", "$$x", "", ""), "host", "h", "", ""))");
+    CHECK(chart->query == R"(rate(errors{"a.b"="$x",host="h"}[5m]))");
     CHECK(promql::parse(chart->query).ok());
     CHECK(chart->op == ">");
     parsed.promql = std::make_shared<const alarm::Condition>(alarm::read_condition("up and up == 0").value());

@@ -203,6 +203,14 @@ TEST_CASE("a host without any of the files is stored as far as it goes") {
     CHECK(collector.live().view(0).times_ms.size() == 2);
 }
 
+TEST_CASE("the live view names the host as its series do") {
+    Fixture f;
+    HostCollector collector(f.clock, {.root = f.directory.path(), .instance = "db-1"}, f.recorder.sink(), f.stats,
+                            [] { return uint64_t{0}; });
+    collector.tick();
+    CHECK(collector.live().view(0).host == "db-1");
+}
+
 TEST_CASE("a full queue is counted and the next reading is tried") {
     Fixture f;
     f.recorder.error = make_error(Code::try_again, "the queue is full");

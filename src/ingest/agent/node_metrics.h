@@ -1,0 +1,16 @@
+#pragma once
+
+#include "ingest/agent/check.h"
+#include "ingest/host/listener.h"
+
+namespace belfry::ingest::agent {
+
+/// This host's metrics under node_exporter's names, as a check. These are the series that the Hosts page and the
+/// built-in alarms read. `config.instance` must be set.
+[[nodiscard]] std::unique_ptr<Check> make_node_check(Clock& clock, const host::HostConfig& config);
+
+/// The float samples of a batch of canonical labels, adjusted to the Monasca API, which rejects a whole request for one
+/// forbidden character in a dimension or one value that is not finite.
+[[nodiscard]] Measurements to_measurements(const WireBatch& batch);
+
+}  // namespace belfry::ingest::agent
