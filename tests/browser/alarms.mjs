@@ -75,7 +75,7 @@ export const journeys = [
       );
       await until(
         'a limit was guessed',
-        async () => Number(await p.getByLabel('Threshold', { exact: true }).inputValue()) > 0,
+        async () => parseFloat(await p.getByLabel('Threshold', { exact: true }).inputValue()) > 0,
       );
       await p.getByLabel('Threshold', { exact: true }).fill('-1');
       await p.getByLabel('Name', { exact: true }).fill('Load seen');

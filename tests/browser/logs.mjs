@@ -76,7 +76,7 @@ export const journeys = [
       await p.getByRole('radio', { name: 'LogQL' }).click();
       assert.equal(
         await p.getByLabel('LogQL', { exact: true }).last().inputValue(),
-        '{} |~ "(?i)GATEWAY" | detected_level="error"',
+        '{} | __any__=~"(?is).*GATEWAY.*" | detected_level="error"',
       );
       await picture(p, 'logs-filtered-dark');
       await w.done();

@@ -11,6 +11,8 @@ import { journeys as calls } from './calls.mjs';
 import { journeys as chain } from './chain.mjs';
 import { journeys as charts } from './charts.mjs';
 import { journeys as dashboards } from './dashboards.mjs';
+import { journeys as logSearch } from './log_search.mjs';
+import { journeys as paging } from './paging.mjs';
 import { journeys as logs } from './logs.mjs';
 import { journeys as queue } from './queue.mjs';
 import { journeys as nodes } from './nodes.mjs';
@@ -36,6 +38,8 @@ const all = [
   ...targets,
   ...traces,
   ...traceTools,
+  ...logSearch,
+  ...paging,
 ].filter((j) => !only.length || only.some((part) => j.name.includes(part)));
 const browser = await launch();
 let server,

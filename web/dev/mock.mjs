@@ -596,6 +596,8 @@ export function startMock(o = {}) {
     const bell = path.startsWith(B) && alarms.api(method, path.slice(B.length), p, body);
     if (bell) return bell;
     if (path.startsWith(B + 'services')) return ok(services(path.slice((B + 'services').length)));
+    if (path === '/tempo/api/metrics/query_range') return ok({ series: [] });
+    if (path === '/tempo/api/metrics/query') return ok(traces('/counts', p));
     if (path.startsWith(B + 'traces')) {
       const found = traces(path.slice((B + 'traces').length), p);
       return found ? ok(found) : fail(404, 'There is no such trace.', 'not_found');
@@ -941,7 +943,7 @@ export function startMock(o = {}) {
       });
       res.end(body);
     };
-    if (/^\/(api|loki|-)\//.test(u.pathname)) {
+    if (/^\/(api|loki|tempo|-)\//.test(u.pathname)) {
       let body = '';
       req.on('data', (d) => {
         body += d;

@@ -35,6 +35,14 @@ function testOf(query) {
     tests.push((x) => wanted.test(x.text) === (op === '|~'));
   }
   for (const [, name, op, quoted] of query.matchAll(/(\w+)(=~|!~|!=|=)("(?:\\.|[^"])*")/g)) {
+    if (name === '__error__') continue;
+    if (name === '__any__') {
+      const wanted = new RegExp(JSON.parse(quoted).replace('(?is)', ''), 'is');
+      tests.push(
+        (x) => wanted.test([x.text, ...Object.values(x.sent)].join(' ')) === (op === '=~'),
+      );
+      continue;
+    }
     const value = JSON.parse(quoted),
       same = op.includes('~') ? (v) => new RegExp(`^(?:${value})$`).test(v) : (v) => v === value;
     tests.push((x) => same({ ...x.stream, ...x.sent }[name] ?? '') === !op.startsWith('!'));
@@ -53,6 +61,7 @@ export function mockLogs(o) {
       to = Number(p.get('end') ?? Infinity) / 1e6,
       found = lines.filter((x) => fits(x) && x.ms >= from && x.ms < to);
     if (path === 'labels') return success(o.empty ? [] : ['host_name', 'service_name']);
+    if (path === 'index/stats') return { entries: found.length, bytes: found.length * 80 };
     if (path === 'detected_fields')
       return {
         fields: o.empty

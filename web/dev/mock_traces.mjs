@@ -232,6 +232,22 @@ export function mockTraces(o, hostile) {
       };
     }
     const seen = inTime.flatMap((t) => t.spans);
+    if (path === '/counts') {
+      const key = /by\((.*)\)$/.exec(p.get('q'))?.[1] ?? '',
+        values = seen.flatMap((s) =>
+          key === 'resource.service.name'
+            ? s.service
+            : key === 'name'
+              ? s.name
+              : s.attributes.filter(([k]) => key.endsWith(k)).map(([, v]) => String(v)),
+        );
+      return {
+        series: count(values).map((c) => ({
+          labels: [{ key, value: { stringValue: c.name } }],
+          value: c.spans,
+        })),
+      };
+    }
     if (path === '/services') return { services: count(seen.map((s) => s.service)) };
     if (path === '/operations')
       return {

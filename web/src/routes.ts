@@ -22,6 +22,8 @@ export interface Page {
   filters?: RegExp;
   /** The labels that things on the page have, when they are few: filters by others wait. */
   filterBy?: readonly string[];
+  /** It lists logs or traces, so its time range may extend into the future. */
+  listsRecords?: boolean;
 }
 
 const HOUR: RangeSpec = { from: 'now-1h', to: 'now' };
@@ -62,6 +64,7 @@ const TABLE = [
   },
   {
     id: 'logs',
+    listsRecords: true,
     filters: /./,
     title: 'Logs',
     icon: 'logs',
@@ -73,6 +76,7 @@ const TABLE = [
   },
   {
     id: 'traces',
+    listsRecords: true,
     filters: /^\/traces$/,
     title: 'Traces',
     icon: 'traces',

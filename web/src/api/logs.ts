@@ -294,3 +294,8 @@ export async function placesOf(query: string, r: Range, signal?: AbortSignal): P
     if (!out.has(f.label)) out.set(f.label, ((f.parsers ?? []).join(' | ') || 'sent') as Place);
   return out;
 }
+
+/** The uncompressed size of all logs in a range. It is read from the index. */
+export const logBytes = async (r: Range, signal?: AbortSignal): Promise<number> =>
+  (await get<{ bytes: number }>(LOKI + 'index/stats' + qs({ query: '{}', ...within(r) }), signal))
+    .bytes;

@@ -1,4 +1,5 @@
 // Who is told: methods, silences, routing, and what was sent.
+import { defaultReceivers, defaultRouteYaml } from '../lib/default_route.ts';
 import { ask, get, qs } from './http.ts';
 import type { AlarmState, Counts, Names } from './alarms.ts';
 
@@ -66,6 +67,7 @@ export interface Delivery {
 }
 export interface Routing {
   yaml: string;
+  from_file?: boolean;
   error: null | string | { message: string; line?: number | null };
 }
 
@@ -109,6 +111,13 @@ export const expireSilence = async (of: string): Promise<void> => {
 export const getRouting = (s?: AbortSignal): Promise<Routing> => get(B + '/routing', s);
 export const saveRouting = async (yaml: string): Promise<Routing | undefined> =>
   (await ask<Routing | undefined>(B + '/routing', { method: 'PUT', body: { yaml } })).body;
+/** Changes who receives all alarms. Does nothing to a routing configuration that was written by hand. */
+export async function changeDefaultReceivers(change: (names: string[]) => string[]): Promise<void> {
+  const now = await getRouting(),
+    names = now.from_file ? null : defaultReceivers(now.yaml),
+    yaml = names && defaultRouteYaml([...new Set(change(names))]);
+  if (yaml !== null && yaml !== now.yaml) await saveRouting(yaml);
+}
 export const listDeliveries = async (
   p: { alarm_id?: string; method_id?: string; status?: string; limit: number; before?: string },
   s?: AbortSignal,

@@ -1,9 +1,10 @@
 // TraceQL for panels of dashboards: curves of its metrics functions by Tempo's API, tables of traces by the list of traces.
 import type { Labels } from '../lib/series.ts';
+import type { Range } from '../lib/timespec.ts';
 import { asksNumbers } from '../lib/traceql.ts';
 import { get, qs } from './http.ts';
 import type { InstantData, RangeResult, Reply } from './prom.ts';
-import { listTraces } from './traces.ts';
+import { listTraces, type Seen } from './traces.ts';
 
 interface TempoValue {
   stringValue?: string;
@@ -92,4 +93,26 @@ export async function traceRows(
       value: [t.start_ms / 1000, String(t.duration_ms / 1000)],
     })),
   });
+}
+
+/** How many spans of a query have each value of a field, the most frequent first. */
+export async function spanCountsBy(
+  q: string,
+  field: string,
+  r: Range,
+  signal?: AbortSignal,
+): Promise<Seen[]> {
+  const { series = [] } = await get<{ series?: (TempoSeries & { value?: number })[] }>(
+    '/tempo/api/metrics/query' +
+      qs({
+        q: `${q || '{}'} | { ${field} != nil } | count_over_time() by(${field})`,
+        start: (r.fromMs / 1000).toFixed(3),
+        end: (r.toMs / 1000).toFixed(3),
+      }),
+    signal,
+  );
+  return series
+    .map((s) => ({ name: Object.values(labelsOf(s))[0] ?? '', spans: s.value ?? 0 }))
+    .filter((v) => v.spans > 0)
+    .sort((a, b) => b.spans - a.spans);
 }

@@ -42,6 +42,7 @@ const NODES_MOST = 100,
   NODE_PX = 84,
   COLUMN_PX = 72,
   HEIGHT_MOST_PX = 6000,
+  SCALE_LEAST = 0.7,
   RADIUS = { least: 16, most: 28 };
 
 const radiusOf = (n: GraphNode, most: number): number =>
@@ -112,8 +113,10 @@ export function CallGraph({
       [shape],
     );
   const spots = [...placed.spots.values()],
-    width = Math.max(size.w, widthFor(spots)),
     height = Math.max(size.h, roomFor(spots)),
+    // A map that is slightly too tall is scaled down to fit. A larger one scrolls.
+    scale = size.h / height >= SCALE_LEAST ? size.h / height : 1,
+    width = Math.max(size.w / scale, widthFor(spots)),
     most = Math.max(...nodes.map((n) => n.weight)),
     point = (s: Spot): Point => ({
       x: MARGIN_PX + s.x * (width - 2 * MARGIN_PX),
@@ -155,7 +158,7 @@ export function CallGraph({
         <svg
           class="graph"
           viewBox={`0 0 ${width} ${height}`}
-          style={{ width: `${width}px`, height: `${height}px` }}
+          style={{ width: `${width * scale}px`, height: `${height * scale}px` }}
           role="group"
           aria-label="Service map; the table shows the same data"
           data-arrows

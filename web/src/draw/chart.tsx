@@ -17,9 +17,11 @@ import {
   paintBrush,
   paintLimit,
   paintMark,
+  paintMarker,
   paintShade,
   placeOfMark,
   type Limit,
+  type Marker,
   type Shade,
 } from './paint.ts';
 import { Tip, type TipRow } from './tip.tsx';
@@ -53,6 +55,7 @@ export interface ChartProps {
   high?: number | null;
   limits?: readonly Limit[];
   shades?: readonly Shade[];
+  markers?: readonly Marker[];
   /** Example traces: diamonds that can be clicked. */
   marks?: readonly Mark[];
   onMark?: (m: Mark) => void;
@@ -293,6 +296,7 @@ export function Chart(p: ChartProps) {
           drawClear: [
             (c) => {
               for (const x of latest.current.shades ?? []) paintShade(c, x);
+              for (const x of latest.current.markers ?? []) paintMarker(c, x);
               const b = latest.current.brush;
               if (b) paintBrush(c, b);
             },
@@ -348,7 +352,7 @@ export function Chart(p: ChartProps) {
   }, [rows, p.fromMs, p.toMs, scale]);
   useEffect(() => {
     plot.current?.redraw(true);
-  }, [p.chosen, p.brush, p.unit, p.limits, p.shades, p.marks]);
+  }, [p.chosen, p.brush, p.unit, p.limits, p.shades, p.markers, p.marks]);
 
   const wheel = (e: WheelEvent): void => {
     const u = plot.current;

@@ -19,6 +19,8 @@ export interface MiniProps extends Line {
   toMs: number;
   max?: number;
   note?: string;
+  /** Labels the top of the value axis. */
+  scale?: boolean;
   /** Where an alarm on this begins. */ alarm?: string;
   /** Where it is drawn large. */ open?: string;
 }
@@ -67,6 +69,15 @@ export function Mini(p: MiniProps) {
     const x = (t: number): number => ((t - q.fromMs) / Math.max(1, q.toMs - q.fromMs)) * w,
       y = (v: number): number => h - 1 - (Math.max(0, v) / top) * (h - 3);
     strokePieces(g, pieces(q, x, y), token('s' + q.colour), h);
+    if (q.scale && high > 0 && !mine.current) {
+      g.fillStyle = token('grid');
+      g.fillRect(0, Math.round(y(top)), w, 1);
+      g.font = `10px ${getComputedStyle(canvas.current!).fontFamily}`;
+      g.fillStyle = token('text-3');
+      g.textBaseline = 'top';
+      g.textAlign = 'left';
+      g.fillText(fmt(top, q.unit), 0, y(top) + 3);
+    }
     if (drag.current != null && at != null) {
       const from = x(drag.current);
       g.fillStyle = token('bronze');

@@ -15,6 +15,11 @@ export interface Shade {
   toMs: number;
   token: string;
 }
+/** An event, such as a deployment. */
+export interface Marker {
+  atMs: number;
+  label: string;
+}
 export const colourOf = (c: number): string => (c ? token('s' + c) : token('s8'));
 
 /** Points with no neighbour, which a line alone would not show. */
@@ -62,6 +67,27 @@ export function paintLimit(u: uPlot, l: Limit, unit: Unit): void {
     bbox.left + bbox.width - 4 * dpr,
     y + (ctx.textBaseline === 'top' ? 3 : -2) * dpr,
   );
+  ctx.restore();
+}
+
+export function paintMarker(u: uPlot, m: Marker): void {
+  const { ctx, bbox } = u,
+    x = Math.round(u.valToPos(m.atMs, 'x', true)),
+    dpr = devicePixelRatio,
+    onRight = x > bbox.left + bbox.width / 2;
+  if (x < bbox.left || x > bbox.left + bbox.width) return;
+  ctx.save();
+  ctx.strokeStyle = ctx.fillStyle = token('bronze');
+  ctx.lineWidth = dpr;
+  ctx.setLineDash([3 * dpr, 3 * dpr]);
+  ctx.beginPath();
+  ctx.moveTo(x + 0.5, bbox.top);
+  ctx.lineTo(x + 0.5, bbox.top + bbox.height);
+  ctx.stroke();
+  ctx.font = `${11 * dpr}px ${getComputedStyle(document.body).fontFamily}`;
+  ctx.textAlign = onRight ? 'right' : 'left';
+  ctx.textBaseline = 'bottom';
+  ctx.fillText(m.label, x + (onRight ? -4 : 4) * dpr, bbox.top + bbox.height - 2 * dpr);
   ctx.restore();
 }
 

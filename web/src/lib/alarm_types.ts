@@ -22,6 +22,8 @@ export interface Alarm {
   actions_enabled: boolean;
   lifecycle_state: string;
   link: string;
+  /** Its condition holds, but its `for` period lasts until `until_ms`. */
+  pending?: { since_ms: number; until_ms: number } | null;
   acknowledged: null | { by: string; reason: string; at_ms: number; until_ms: number | null };
   muted_until_ms: number | null;
   silenced_by: string[];

@@ -8,6 +8,11 @@ export type Short = 'ok' | 'alarm' | 'undet';
 export const STATES: readonly AlarmState[] = ['ALARM', 'UNDETERMINED', 'OK'];
 export const shortOf = (s: AlarmState | null | undefined): Short =>
   s === 'ALARM' ? 'alarm' : s === 'OK' ? 'ok' : 'undet';
+/** How an alarm is displayed. Pending is not a stored state: the API reports such an alarm as OK. */
+export const lookOf = (a: Pick<Alarm, 'state' | 'pending'>): Short | 'pending' =>
+  a.pending ? 'pending' : shortOf(a.state);
+export const stateWord = (a: Pick<Alarm, 'state' | 'pending'>): string =>
+  a.pending ? 'PENDING' : a.state;
 export const WORD: Record<AlarmState, string> = {
   ALARM: 'ALARM',
   UNDETERMINED: 'UNDETERMINED',
@@ -99,7 +104,7 @@ export function listRows(alarms: readonly Alarm[], by: GroupBy, counts: Counts |
   const groups = new Map<string, Alarm[]>();
   const key = (a: Alarm): string =>
     by === 'state'
-      ? a.state
+      ? stateWord(a)
       : by === 'name'
         ? a.name
         : by === 'severity'
@@ -111,7 +116,7 @@ export function listRows(alarms: readonly Alarm[], by: GroupBy, counts: Counts |
     if (g) g.push(a);
     else groups.set(k, [a]);
   }
-  const rank = (a: Alarm): number => STATES.indexOf(a.state),
+  const rank = (a: Alarm): number => STATES.indexOf(a.state) - (a.pending ? 0.5 : 0),
     worst = (g: Alarm[]): number => Math.min(...g.map(rank));
   const order = [...groups].sort(([ka, a], [kb, b]) =>
     by === 'severity'
@@ -122,8 +127,11 @@ export function listRows(alarms: readonly Alarm[], by: GroupBy, counts: Counts |
   return order.flatMap(([k, g]): ListRow[] => [
     {
       head: by === 'state' ? (WORD[k as AlarmState] ?? k) : by === 'severity' ? severityWord(k) : k,
-      n: by === 'state' && counts ? counts[k as AlarmState] : g.length,
-      ...(by === 'state' ? { state: k as AlarmState } : {}),
+      n:
+        by === 'state' && counts && k !== 'PENDING'
+          ? counts[k as AlarmState] - (k === 'OK' ? (groups.get('PENDING')?.length ?? 0) : 0)
+          : g.length,
+      ...(by === 'state' ? { state: g[0]!.state } : {}),
     },
     ...[...g].sort((a, b) => rank(a) - rank(b)).map((alarm) => ({ alarm, at: at++ })),
   ]);

@@ -11,7 +11,8 @@ export const SHAPE: Record<string, Shape> = {
   cpu: {
     title: 'CPU',
     colour: 1,
-    stored: '1 - avg(rate(node_cpu_seconds_total{mode="idle", %h}[%w]))',
+    stored:
+      '1 - sum(rate(node_cpu_seconds_total{mode="idle", %h}[%w])) / sum(rate(node_cpu_seconds_total{%h}[%w]))',
   },
   load: { title: 'Load', colour: 1, stored: 'node_load1{%h}' },
   memory: {

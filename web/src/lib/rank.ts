@@ -65,7 +65,10 @@ export interface TypedChip {
 }
 /** `service=cart`, `service!=cart`, `service="two words"`; `open` while the value is still being typed. */
 export function chipOf(text: string): TypedChip | null {
-  const m = /^\s*([a-zA-Z_][\w.]*)\s*(!=|=)\s*(.*)$/s.exec(text);
+  const m =
+    /^\s*([a-zA-Z_][\w.]*)\s*(!=|=)\s*(.*)$/s.exec(text) ??
+    // Other names before a colon are recording rules or host names.
+    /^\s*(service|host)(:)([^:]+)$/s.exec(text);
   if (!m) return null;
   const value = m[3]!.trim(),
     quoted = /^"([^"]*)"$/.exec(value);

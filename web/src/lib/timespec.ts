@@ -358,3 +358,10 @@ export function lasted(ms: number): string {
   if (s < 86_400) return `${Math.floor(s / 3600)} h ${Math.floor((s % 3600) / 60)} min`;
   return `${Math.floor(s / 86_400)} d`;
 }
+
+/** A range without its future part. One that lies entirely in the future becomes the last minute. */
+export const untilNow = (r: Range, nowMs: number): Range => {
+  if (r.toMs <= nowMs) return r;
+  const toMs = Math.floor(nowMs);
+  return { fromMs: r.fromMs < toMs - 1000 ? r.fromMs : toMs - 60_000, toMs };
+};

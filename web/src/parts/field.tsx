@@ -43,6 +43,7 @@ export function NumberInput({
   whole,
   class: cls = 'num-in',
   placeholder,
+  format,
 }: {
   label: string;
   /** null: empty, which only fields with a placeholder may be. */
@@ -52,16 +53,19 @@ export function NumberInput({
   whole?: boolean;
   class?: string;
   placeholder?: string;
+  /** For values with a unit. `id` changes when the unit does. */
+  format?: { id: string; read: (text: string) => number | null; write: (v: number) => string };
 }) {
-  const [text, setText] = useState(value == null ? '' : plainNumber(value));
+  const written = value == null ? '' : (format?.write ?? plainNumber)(value),
+    [text, setText] = useState(written);
   const read = (t: string): { n: number | null; wrong: string } => {
     if (!t.trim()) return { n: null, wrong: placeholder ? '' : `${label}: enter a number.` };
-    const n = parseNumber(t);
+    const n = (format?.read ?? parseNumber)(t);
     return {
       n,
       wrong:
         n === null
-          ? `${label}: “${t.trim()}” is not a number.`
+          ? `${label}: “${t.trim()}” is not a number${format ? ' in the unit of the query' : ''}.`
           : whole && !Number.isInteger(n)
             ? `${label}: must be an integer.`
             : least !== undefined && n < least
@@ -72,12 +76,12 @@ export function NumberInput({
   const { wrong } = read(text);
   useWrong(wrong);
   useEffect(() => {
-    if (read(text).n !== value) setText(value == null ? '' : plainNumber(value));
-  }, [value]);
+    if (read(text).n !== value) setText(written);
+  }, [value, format?.id]);
   return (
     <input
       class={'inp ' + cls}
-      inputMode="decimal"
+      inputMode={format ? 'text' : 'decimal'}
       autocomplete="off"
       aria-label={label}
       aria-invalid={!!wrong}

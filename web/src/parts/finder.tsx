@@ -141,7 +141,7 @@ const ACTIONS: readonly Action[] = [
     id: 'methods',
     icon: 'share',
     text: 'Notification receivers and deliveries',
-    words: 'email slack webhook pagerduty contact channel method routing alertmanager',
+    words: 'email slack discord ntfy webhook pagerduty contact channel method routing alertmanager',
     run: () => go('/alarms/notifications'),
   },
   {

@@ -1,14 +1,14 @@
 // The chart onto a dashboard: a list to choose from; the dashboard opens with the new panel, to be looked at and saved.
 import { useState } from 'preact/hooks';
-import { listDashboards } from '../../api/dashboards.ts';
-import { mayChange, session } from '../../api/session.ts';
-import { best } from '../../lib/rank.ts';
-import { Fault } from '../../parts/empty.tsx';
-import { Ico } from '../../parts/icon.tsx';
-import { Pop } from '../../parts/pop.tsx';
-import { Waiting } from '../../parts/waiting.tsx';
-import { useAsk } from '../../state/live.ts';
-import { href } from '../../state/url.ts';
+import { listDashboards } from '../api/dashboards.ts';
+import { mayChange, session } from '../api/session.ts';
+import { best } from '../lib/rank.ts';
+import { Fault } from './empty.tsx';
+import { Ico } from './icon.tsx';
+import { Pop } from './pop.tsx';
+import { Waiting } from './waiting.tsx';
+import { useAsk } from '../state/live.ts';
+import { href } from '../state/url.ts';
 
 const SHOWN_MOST = 30;
 

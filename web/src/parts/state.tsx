@@ -1,8 +1,13 @@
 // States are always shape, colour and word together.
 import type { ComponentChildren } from 'preact';
 
-export type State = 'ok' | 'alarm' | 'undet';
-const WORD: Record<State, string> = { ok: 'OK', alarm: 'ALARM', undet: 'UNDETERMINED' };
+export type State = 'ok' | 'alarm' | 'undet' | 'pending';
+const WORD: Record<State, string> = {
+  ok: 'OK',
+  alarm: 'ALARM',
+  undet: 'UNDETERMINED',
+  pending: 'PENDING',
+};
 
 export const Glyph = ({ s }: { s: State }) => (
   <svg class={`glyph c-${s}`} viewBox="0 0 12 12" aria-hidden="true">
@@ -23,6 +28,12 @@ export const Glyph = ({ s }: { s: State }) => (
         />
         <path class="cut-out" d="M6 4.2v3.2M6 9.1v.5" />
       </>
+    )}
+    {s === 'pending' && (
+      <g fill="none" stroke="currentColor" stroke-width="1.3" stroke-linecap="round">
+        <circle cx="6" cy="6" r="5" />
+        <path d="M6 3.2V6l1.9 1.2" />
+      </g>
     )}
     {s === 'undet' && (
       <>

@@ -60,7 +60,8 @@ export function Strip({
           ))}
           {ticks.map((t) => {
             const at = x(t);
-            if (at - last < LABEL_PX) return null;
+            // A label at the right edge extends to the left only.
+            if (at - last < (at > w - 24 ? 1.5 : 1) * LABEL_PX) return null;
             last = at < 24 ? at + LABEL_PX / 2 : at;
             return (
               <text

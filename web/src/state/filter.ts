@@ -1,8 +1,11 @@
 // What the filters in the search bar let through, for every page that shows series or things with labels. Reading these in a
 // component follows the bar.
+import { computed, effect, signal } from '@preact/signals';
 import { listAlarms, type AlarmList, type AlarmState } from '../api/alarms.ts';
+import { labelValues } from '../api/prom.ts';
 import {
   filterWords,
+  jobSelector,
   keptAlarms,
   matchersOf,
   passes,
@@ -23,8 +26,27 @@ export const keepsHere = (labels: Labels): boolean =>
     chips.value.filter((c) => filterActs(c.name)),
   );
 
+const METRICS_MOST = 10_000,
+  byJobSelector = computed(() => jobSelector(chips.value));
+/** The metrics that have the filtered service in `job` instead of `service`, as OpenTelemetry's do. */
+export const metricsByJob = signal<ReadonlySet<string>>(new Set());
+effect(() => {
+  const match = byJobSelector.value,
+    stop = new AbortController();
+  if (metricsByJob.peek().size) metricsByJob.value = new Set();
+  if (match)
+    labelValues('__name__', [match], METRICS_MOST, stop.signal).then(
+      (names) => {
+        if (names.length) metricsByJob.value = new Set(names);
+      },
+      () => undefined, // the filter then matches `service` alone
+    );
+  return () => stop.abort();
+});
+
 /** The query as it is asked while the filters hold. */
-export const filtered = (query: string): string => withFilters(query, chips.value);
+export const filtered = (query: string): string =>
+  withFilters(query, chips.value, metricsByJob.value);
 /** For lists: whether a thing with these labels stays. */
 export const keeps = (labels: Labels): boolean => passes(labels, chips.value);
 /** `service="checkout", env!="dev"`, for queries that are put together; empty without filters. */

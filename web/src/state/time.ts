@@ -7,6 +7,7 @@ import {
   parseRange,
   rangeText,
   resolveRange,
+  untilNow,
   type Range,
   type RangeSpec,
 } from '../lib/timespec.ts';
@@ -46,8 +47,9 @@ export const serverNow = (): number => Date.now() + skewMs.value;
 /** The clock that panels follow: ticks once per refresh of the page, stands still while paused or hidden. */
 export const now = signal(serverNow());
 
+const rangeParam = computed(() => param('t'));
 export const spec = computed<RangeSpec>(() => {
-  const asked = parseRange(param('t'));
+  const asked = parseRange(rangeParam.value);
   if (asked && resolveRange(asked, Date.now())) return asked;
   return page.value?.range ?? FALLBACK;
 });
@@ -64,8 +66,14 @@ export const setRefresh = (ms: number): void => {
     refresh: ms === page.value?.refreshMs ? undefined : ms ? durationText(ms) : 'off',
   });
 };
-export const range = computed<Range>(
+const selected = computed<Range>(
   () => resolveRange(spec.value, now.value) ?? { fromMs: now.value - 3_600_000, toMs: now.value },
+);
+/** The selected range up to now. In the future, rate windows drain and show a recovery that has not happened. */
+export const pastRange = computed<Range>(() => untilNow(selected.value, untracked(serverNow)));
+/** Pages that list stored records keep the future, because a sender's clock can be ahead. */
+export const range = computed<Range>(() =>
+  page.value?.listsRecords ? selected.value : pastRange.value,
 );
 
 /** The difference is measured each second; only a clock that is wrong by much moves the panels. */

@@ -51,7 +51,7 @@ test('filters of the search bar hold for alarms, and those of other states are c
   assert.equal(keptAlarms(list, [chip('service', 'cart', true)], [], 1).alarms.length, 1);
   assert.equal(keptAlarms(list, [chip('service', 'cart', true)], [], 1).total, 2);
   // The server's search may find too much, but never too little.
-  assert.equal(searchWords([...cart, chip('env', 'dev', true)]), 'service=cart');
+  assert.equal(searchWords([...cart, chip('env', 'dev', true)]), 'cart');
   assert.equal(searchWords([...cart, chip('service', 'web')]), '');
   assert.equal(matchersOf([...cart, chip('service', 'web')]), 'service=~"cart|web"');
   assert.equal(matchersOf([]), '');

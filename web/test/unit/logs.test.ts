@@ -33,6 +33,7 @@ const places = new Map<string, Place>([
   // Its alias comes first.
   ['level', 'json'],
 ]);
+const DROP = 'drop __error__, __error_details__';
 const logql = (words: string): string => logqlOf(readWords(words), places);
 
 test('words become LogQL', () => {
@@ -49,11 +50,24 @@ test('words become LogQL', () => {
     ['service:cart host:tower-1', '{service_name="cart", host_name="tower-1"}'],
     ['service:cart* x', '{service_name=~"cart.*"} |~ "(?i)x"'],
     ['http.status:500', '{} | http_status="500"'],
-    ['took:>500ms', '{} | json | took > 500ms'],
+    ['took:>500ms', `{} | json | ${DROP} | took > 500ms | __error__=""`],
+    ['-took>500ms', `{} | json | ${DROP} | took <= 500ms | __error__=""`],
     ['caller:"a b"', '{} | logfmt | caller="a b"'],
-    ['user:ann took:>1s', '{} | json | logfmt | user="ann" | took > 1s'],
+    ['user:ann took:>1s', `{} | json | logfmt | ${DROP} | user="ann" | took > 1s | __error__=""`],
     // It may be anywhere.
-    ['unknown:1', '{} | json | logfmt | unknown="1"'],
+    ['unknown:"1"', '{} | json | logfmt | unknown="1"'],
+    ['service=cart level!=debug', '{service_name="cart"} | detected_level!="debug"'],
+    ['service=~ca.+', '{service_name=~"ca.+"}'],
+    ['a AND b', '{} |~ "(?i)a" |~ "(?i)b"'],
+    ['a NOT b', '{} |~ "(?i)a" !~ "(?i)b"'],
+    ['a OR', '{} |~ "(?i)a" |~ "(?i)OR"'],
+    ['reserv*', '{} |~ "(?i)reserv"'],
+    ['“timed out”', '{} |~ "(?i)timed out"'],
+    ['std::bad_alloc', '{} |~ "(?i)std::bad_alloc"'],
+    ['List<String>', '{} |~ "(?i)List<String>"'],
+    ['--force', '{} |~ "(?i)--force"'],
+    ['level:error OR slow', '{} | detected_level="error" or __any__=~"(?is).*slow.*"'],
+    ['-a OR b', '{} | __any__!~"(?is).*a.*" or __any__=~"(?is).*b.*"'],
     ['level:WARNING', '{} | detected_level="warn"'],
     ['trace_id:ab', '{} | trace_id="ab"'],
     // What looks like a field and is none.
@@ -97,6 +111,7 @@ test('words are written as they are read', () => {
     '"exact phrase" took:>500ms',
     'caller:"a \\"quoted\\" b"',
     '"service:cart" "OR" "-x"',
+    'status=502 took>=1s path=~/a.* user:"ann" level:error OR slow',
   ]) {
     const read = readWords(words);
     assert.deepEqual(readWords(writeWords(read)), read, words);

@@ -76,6 +76,8 @@ export interface Shown {
 }
 const MESSAGES = ['message', 'msg', 'log', 'body', 'event', 'short_message', '@message'],
   TOLD = /^(@?timestamp|time|ts|level|lvl|severity|severity_text|trace_?id|span_?id|trace_flags)$/i,
+  /** OpenTelemetry's attributes that would fill a row. The expanded line shows them. */
+  BULKY = /^(code_|telemetry_sdk_|exception_stacktrace$|observed_timestamp$)/,
   FIELDS_MOST = 24;
 
 const valueText = (v: unknown): string => (typeof v === 'string' ? v : JSON.stringify(v));
@@ -113,22 +115,43 @@ export function fieldsIn(text: string): TextField[] {
   return out;
 }
 
+/** The values of a valid JSON object as they are written. Parsing would round long IDs and turn 1.50 into 1.5. */
+function writtenValues(json: string): Map<string, string> {
+  const out = new Map<string, string>();
+  let depth = 0,
+    key = '',
+    from = -1;
+  for (const m of json.matchAll(/"(?:[^"\\]|\\.)*"|[{}[\],:]/g)) {
+    const token = m[0];
+    if (depth === 1 && from >= 0 && (token === ',' || token === '}')) {
+      out.set(key, json.slice(from, m.index).trim());
+      from = -1;
+    } else if (depth === 1 && from < 0 && token[0] === '"') key = JSON.parse(token) as string;
+    else if (depth === 1 && token === ':') from = m.index + 1;
+    depth += /^[{[]/.test(token) ? 1 : /^[}\]]/.test(token) ? -1 : 0;
+  }
+  return out;
+}
+
 /** An object of JSON gives its message, then what else it says; the columns beside it are left out. */
 export function shownOf(r: LogRow): Shown {
-  const sent = Object.entries(r.sent).filter(([k]) => !TOLD.test(k) && k !== 'detected_level');
+  const sent = Object.entries(r.sent).filter(
+    ([k]) => !TOLD.test(k) && !BULKY.test(k) && k !== 'detected_level',
+  );
   if (r.text.startsWith('{'))
     try {
       const all = Object.entries(JSON.parse(r.text) as Record<string, unknown>),
         message = MESSAGES.map((m) => all.find(([k]) => k === m)).find(
           (m) => m && typeof m[1] === 'string',
-        );
+        ),
+        written = writtenValues(r.text);
       if (message)
         return {
           message: inert(message[1] as string),
           fields: [
             ...all
               .filter(([k]) => k !== message[0] && !TOLD.test(k))
-              .map(([k, v]) => [k, valueText(v)] as const),
+              .map(([k, v]) => [k, typeof v === 'string' && v ? v : written.get(k)!] as const),
             ...sent,
           ]
             .slice(0, FIELDS_MOST)
@@ -150,7 +173,10 @@ export function finder(text: string): (r: LogRow) => boolean {
     if (wanted.test(r.text)) return true;
     for (const labels of [r.sent, r.stream])
       for (const name in labels) if (wanted.test(labels[name]!)) return true;
-    return false;
+    // A row displays fields as name=value, and JSON strings without their escapes.
+    if (!text.includes('=') && !r.text.includes('\\')) return false;
+    const { message, fields } = shownOf(r);
+    return wanted.test([message, ...fields.map(([k, v]) => `${k}=${v}`)].join(' '));
   };
 }
 
@@ -215,11 +241,21 @@ export function following(rows: readonly LogRow[], next: readonly LogRow[]): Log
 export const sameLine = (a: LogRow, b: LogRow): boolean =>
   a === b || (a.timeNs === b.timeNs && a.text === b.text && serviceOf(a) === serviceOf(b));
 
+/** Labels, attributes and parsed fields after those of `first`. A taken name gets Loki's suffix `_extracted`. */
+export function fieldsObject(r: LogRow, first: Labels = {}): Labels {
+  const out = new Map(Object.entries(first));
+  for (const labels of [r.stream, r.sent, r.read])
+    for (const [name, value] of Object.entries(labels)) {
+      let free = name;
+      while (out.has(free) && out.get(free) !== value) free += '_extracted';
+      out.set(free, value);
+    }
+  return Object.fromEntries(out);
+}
+
 /** All that is known of a line, as one object. */
-export const lineObject = (r: LogRow): Record<string, unknown> => ({
-  timestamp: new Date(r.timeMs).toISOString().replace(/\d{3}Z$/, r.timeNs.slice(-9) + 'Z'),
-  line: r.text,
-  ...r.stream,
-  ...r.sent,
-  ...r.read,
-});
+export const lineObject = (r: LogRow): Record<string, unknown> =>
+  fieldsObject(r, {
+    timestamp: new Date(r.timeMs).toISOString().replace(/\d{3}Z$/, r.timeNs.slice(-9) + 'Z'),
+    line: r.text,
+  });

@@ -1,73 +1,136 @@
-// The plain search: `error -debug level:error service:cart "exact phrase" took:>500ms`, read and written. Pure.
+// The simple search: `error -debug level=error service:cart "exact phrase" took>500ms`, parsed and printed. Pure.
 
 export interface Word {
   not: boolean;
-  /** '' for a text of the line. */
+  /** '' for free text. */
   field: string;
-  op: '' | '<' | '<=' | '>' | '>=';
+  op: '' | '<' | '<=' | '>' | '>=' | '=~';
   /** One of them must be there. */
   any: readonly string[];
+  /** Written without a colon, as rows display fields and as the other pages write filters: `status=502`, `took>1s`. */
+  bare?: boolean;
+  /** Written `field:"value"`: compares the field and never searches text. */
+  exact?: boolean;
+  /** Joined to the previous word by OR instead of AND. */
+  or?: boolean;
 }
 
-const FIELD = /^([\p{L}_][\p{L}\p{N}_.-]*):(?!\/\/)(<=|>=|<|>)?(?=\S)/u;
+export const AMOUNT = /^-?\d+(\.\d+)?((ns|us|µs|ms|s|m|h)|([kKMGT]i?)?B)?$/;
+const FIELD = /^([\p{L}_][\p{L}\p{N}_.-]*)(:(?!\/\/|:)(?:[<>]=?)?|=~|!~|!=|[<>]=?|=)(?=\S)/u,
+  /** Opening quotes with those that close them. Documents and chats replace the plain ones. */
+  QUOTES: Record<string, string> = { '"': '"', '“': '”"', '„': '“”"' },
+  OPERATOR = /^(AND|OR|NOT)$/;
 
 /** A quoted text or one up to the next space. */
-function valueAt(text: string, at: number): { value: string; end: number } {
-  if (text[at] === '"') {
+function valueAt(text: string, at: number): { value: string; end: number; quoted: boolean } {
+  const closing = QUOTES[text[at]!];
+  if (closing) {
     let value = '',
       i = at + 1;
-    for (; i < text.length && text[i] !== '"'; i++) {
+    for (; i < text.length && !closing.includes(text[i]!); i++) {
       if (text[i] === '\\' && (text[i + 1] === '"' || text[i + 1] === '\\')) i++;
       value += text[i];
     }
-    return { value, end: i + 1 };
+    return { value, end: i + 1, quoted: true };
   }
   let end = at;
   while (end < text.length && !/\s/.test(text[end]!)) end++;
-  return { value: text.slice(at, end), end };
+  return { value: text.slice(at, end), end, quoted: false };
 }
 
-export function readWords(text: string): Word[] {
-  const out: Word[] = [];
-  let at = 0,
-    or = false;
-  for (;;) {
-    while (at < text.length && /\s/.test(text[at]!)) at++;
-    if (at >= text.length) return out;
-    const not = text[at] === '-' && /\S/.test(text[at + 1] ?? ' ');
-    if (not) at++;
-    const quoted = text[at] === '"',
-      named = quoted ? null : FIELD.exec(text.slice(at));
-    const { value, end } = valueAt(text, at + (named?.[0].length ?? 0));
-    at = end;
-    if (value === 'OR' && !quoted && !not && out.length) {
-      or = true;
-      continue;
-    }
-    if (!value) continue;
-    const w: Word = {
-        not,
-        field: named?.[1] ?? '',
-        op: (named?.[2] ?? '') as Word['op'],
-        any: [value],
-      },
-      before = out[out.length - 1];
-    if (or && before && !w.op && before.field === w.field && before.not === not)
-      out[out.length - 1] = { ...before, any: [...before.any, value] };
-    else out.push(w);
-    or = false;
+function isRegex(text: string): boolean {
+  try {
+    return !/\(\?[=!<]|\\\d/.test(text) && !!new RegExp(text.replace(/^\(\?\w+\)/, ''), 'u');
+  } catch {
+    return false;
   }
 }
+
+/** A field filter at `at`; null if the text only looks like one, as `List<String>` does. */
+function fieldAt(text: string, at: number): { word: Word; end: number } | null {
+  const [head, field, sign] = FIELD.exec(text.slice(at)) ?? [];
+  if (!head || !field || !sign) return null;
+  const { value, end, quoted } = valueAt(text, at + head.length),
+    op = (/~/.test(sign) ? '=~' : (/[<>]=?/.exec(sign)?.[0] ?? '')) as Word['op'];
+  if (op === '=~' ? !isRegex(value) : op && !AMOUNT.test(value)) return null;
+  const word: Word = { not: sign[0] === '!', field, op, any: [value] };
+  if (sign[0] !== ':') word.bare = true;
+  else if (quoted && !op) word.exact = true;
+  return { word, end };
+}
+
+function tokensOf(text: string): (Word | string)[] {
+  const out: (Word | string)[] = [];
+  for (let at = 0; at < text.length;) {
+    if (/\s/.test(text[at]!)) {
+      at++;
+      continue;
+    }
+    // `--force` and a lone dash are text.
+    const not = text[at] === '-' && /[^\s-]/.test(text[at + 1] ?? ' ');
+    if (not) at++;
+    const named = fieldAt(text, at),
+      { value, end, quoted } = valueAt(text, at);
+    at = named?.end ?? end;
+    if (named) out.push({ ...named.word, not: not !== named.word.not });
+    else if (!quoted && !not && OPERATOR.test(value)) out.push(value);
+    else if (value) out.push({ not, field: '', op: '', any: [value] });
+  }
+  return out;
+}
+
+/** OR binds tighter than AND. An operator that lacks an operand is searched as text. */
+export function readWords(text: string): Word[] {
+  const out: Word[] = [],
+    tokens = tokensOf(text),
+    lastWord = tokens.findLastIndex((t) => typeof t !== 'string');
+  let or = false,
+    not = false;
+  tokens.forEach((token, i) => {
+    if (typeof token === 'string' && i < lastWord && (token === 'NOT' || out.length)) {
+      if (token === 'NOT') not = !not;
+      else or = token === 'OR';
+      return;
+    }
+    const w: Word =
+        typeof token === 'string'
+          ? { not, field: '', op: '', any: [token] }
+          : { ...token, not: token.not !== not },
+      before = out.at(-1),
+      alike = (x: Word): boolean =>
+        !x.not && !x.op && x.field === w.field && x.bare === w.bare && x.exact === w.exact;
+    if (or && before && alike(before) && alike(w))
+      out[out.length - 1] = { ...before, any: [...before.any, ...w.any] };
+    else out.push(or ? { ...w, or } : w);
+    or = not = false;
+  });
+  return out;
+}
+
+/** What stands between the field and its value. */
+export const signOf = (w: Word): string => (w.bare || w.op === '=~' ? w.op || '=' : `:${w.op}`);
 
 const wordText = (w: Word): string =>
   w.any
     .map((v) => {
-      const plain = /^[^\s"-][^\s"]*$/.test(v) && v !== 'OR' && (w.field || !FIELD.test(v));
+      const plain =
+        !w.exact &&
+        /^[^\s"“„][^\s"]*$/.test(v) &&
+        (w.field
+          ? !!w.op || !/^([<>:~]|\/\/)/.test(v)
+          : !/^-/.test(v) && !OPERATOR.test(v) && !fieldAt(v, 0));
       return (
         (w.not ? '-' : '') +
-        (w.field ? w.field + ':' + w.op : '') +
+        (w.field ? w.field + signOf(w) : '') +
         (plain ? v : `"${v.replace(/[\\"]/g, '\\$&')}"`)
       );
     })
     .join(' OR ');
-export const writeWords = (words: readonly Word[]): string => words.map(wordText).join(' ');
+export const writeWords = (words: readonly Word[]): string =>
+  words.map((w, i) => (w.or && i ? 'OR ' : '') + wordText(w)).join(' ');
+
+/** Whether a text that was typed into the simple search is a LogQL query. */
+export const looksLikeLogql = (text: string): boolean =>
+  /^\s*([a-z_]+[\w\s(),.]*\(\s*)?\{\s*(\}\s*(\[|[|!]|$)|\w+\s*(=~|!~|!=|=)\s*["`][\s\S]*\})/.test(
+    text,
+  );

@@ -199,15 +199,19 @@ export function toggleMatcher(text: string, name: string, value: string, not = f
   }
   return out;
 }
+export type NewMatchers = readonly { name: string; op: '=' | '!=' | '=~' | '!~'; value: string }[];
 /** The query with further matchers in every selector; one that stands there already is not repeated. */
 export function addMatchers(
   text: string,
-  add: readonly { name: string; op: '=' | '!=' | '=~'; value: string }[],
+  wanted: NewMatchers | ((metric: string) => NewMatchers),
 ): string {
-  if (!add.length) return text;
   let out = text;
   for (const s of spans(text).reverse()) {
     const have = s.open < 0 ? [] : splitMatchers(text.slice(s.open + 1, s.close)),
+      add =
+        typeof wanted === 'function'
+          ? wanted(metricsOf(text.slice(s.from, s.to))[0] ?? '')
+          : wanted,
       more = add
         .filter((a) => !have.some((h) => h.name === a.name && h.op === a.op && h.value === a.value))
         .map((a) => matcher(a.name, a.op, a.value));

@@ -41,7 +41,8 @@ const NUMBER = /^-?\d+(\.\d+)?$/;
 const kindOf = (key: string): Kind | null =>
   Object.hasOwn(INTRINSICS, key) ? INTRINSICS[key]! : null;
 
-function fieldOf(key: string): string {
+/** The key of a filter as TraceQL writes it. */
+export function fieldOf(key: string): string {
   if (Object.hasOwn(ALIASES, key)) return ALIASES[key]!;
   if (kindOf(key)) return key;
   const scope = SCOPED.exec(key)?.[0] ?? '.',

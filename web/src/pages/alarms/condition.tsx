@@ -3,6 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import type { Draft, Part } from '../../api/definitions.ts';
 import { newPart, OPS, partsText } from '../../lib/alarm_words.ts';
 import { joinCondition, splitCondition } from '../../lib/parse/condition.ts';
+import { parseQuantity, quantityText, unreachableThreshold } from '../../lib/threshold.ts';
 import { Choose } from '../../parts/choose.tsx';
 import { Duration, NumberInput } from '../../parts/field.tsx';
 import { Ico } from '../../parts/icon.tsx';
@@ -12,6 +13,7 @@ import { Glyph } from '../../parts/state.tsx';
 import { Names } from './names.tsx';
 import { PartRow } from './part_row.tsx';
 import { MonascaText, NO_DATA } from './rings_when.tsx';
+import { chartUnit } from './value_chart.tsx';
 
 export type Mode = 'words' | 'text' | 'promql' | 'logql';
 const MODES = [
@@ -184,6 +186,8 @@ function QueryCondition({ d, set }: { d: Draft; set: (c: Partial<Draft>) => void
     setHeld(next);
     set({ expression: next.query.trim() ? joinCondition(next) : '' });
   };
+  const unit = chartUnit(held.query),
+    warning = c ? unreachableThreshold(c.query, chartUnit(c.query), c) : '';
   const typed = (t: string): void => (apart ? put({ query: t }) : set({ expression: t }));
   return (
     <>
@@ -220,6 +224,11 @@ function QueryCondition({ d, set }: { d: Draft; set: (c: Partial<Draft>) => void
             <NumberInput
               label="Threshold"
               value={held.threshold}
+              format={{
+                id: unit,
+                read: (text) => parseQuantity(text, unit),
+                write: (v) => quantityText(v, unit),
+              }}
               onChange={(threshold) => threshold !== null && put({ threshold })}
             />
           </>
@@ -238,6 +247,11 @@ function QueryCondition({ d, set }: { d: Draft; set: (c: Partial<Draft>) => void
           threshold is part of the query
         </label>
       </div>
+      {warning && (
+        <p class="small c-warn" role="status">
+          {warning}
+        </p>
+      )}
     </>
   );
 }

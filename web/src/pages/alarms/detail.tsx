@@ -11,11 +11,12 @@ import {
   type AlarmDetail,
 } from '../../api/alarms.ts';
 import { messageOf } from '../../api/http.ts';
-import { forText, segsOf, shortOf, toldOfState } from '../../lib/alarm_words.ts';
+import { forText, lookOf, segsOf, stateWord, toldOfState } from '../../lib/alarm_words.ts';
 import { clock, fullTime, lasted } from '../../lib/timespec.ts';
 import { Ask } from '../../parts/ask.tsx';
 import { Fault } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
+import { later } from '../../parts/later.tsx';
 import { Pop } from '../../parts/pop.tsx';
 import { Sev } from '../../parts/sev.tsx';
 import { Chip, Glyph, StateBadge } from '../../parts/state.tsx';
@@ -36,6 +37,7 @@ import { chartUnit, nameOfValue, pageOf, ValueChart } from './value_chart.tsx';
 
 type Open = '' | 'ack' | 'mute' | 'more' | 'delete';
 const HISTORY_FIRST = 50;
+const MatchingLines = later(() => import('../../parts/matching_lines.tsx'));
 
 export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
   const [open, setOpen] = useState<Open>(''),
@@ -109,7 +111,7 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
         <h2 class="dt cut" title={a.name}>
           {a.name}
         </h2>
-        <StateBadge s={shortOf(a.state)} />
+        <StateBadge s={lookOf(a)} />
         <Sev s={a.severity} word />
         <span class="grow" />
         <span class="dacts">
@@ -129,6 +131,17 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
                 Acknowledge
               </button>
             )
+          )}
+          {a.state !== 'OK' && a.source === 'query' && a.reason.startsWith('No data') && (
+            <button
+              type="button"
+              class="ctl sm"
+              title="Delete this alarm if its host or service was retired"
+              onClick={() => setOpen('delete')}
+            >
+              <Ico n="trash" s />
+              Dismiss…
+            </button>
           )}
           {a.muted_until_ms ? (
             <button
@@ -170,7 +183,7 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
                 {d.chart && (
                   <a class="pi" href={pageOf(d.chart).to}>
                     <Ico n="metrics" s />
-                    Open in Metrics
+                    Open in {pageOf(d.chart).name}
                   </a>
                 )}
                 <a
@@ -214,6 +227,7 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
       </div>
       <Sentence d={d} a={a} stale={l.error} />
       <ValueChart d={d} segs={segs} />
+      {d.chart?.language === 'logql' && <MatchingLines query={d.chart.query} />}
       <RingsWhen d={d} />
       {d.definition && <Tried definition={d.definition} chart={d.chart} />}
       <div class="cols2">
@@ -255,8 +269,8 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
           }}
         >
           <p class="dim">
-            This removes the alarm’s state and history. If its series still receive data, the
-            definition recreates the alarm.
+            This removes the alarm’s state and history. If its series receive data, the definition
+            recreates the alarm. Delete an alarm to dismiss a retired host or service.
           </p>
         </Ask>
       )}
@@ -267,13 +281,17 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
 function Sentence({ d, a, stale }: { d: AlarmDetail; a: Alarm; stale: string }) {
   useEffect(wantAlarmUnits, []);
   const t = now.value,
-    told = toldOfState(d.notified, a.since_ms);
+    sinceMs = (a.pending ?? a).since_ms,
+    leftMs = (a.pending?.until_ms ?? 0) - serverNow(),
+    told = toldOfState(d.notified, sinceMs);
   const unit = d.chart ? chartUnit(d.chart.query, a.unit) : 'count',
     value = a.value == null ? '' : a.unit || !d.chart ? alarmValue(a) : fmt(a.value, unit);
   return (
     <>
       <p class="dim small dsay" title={d.words || a.reason}>
-        {a.state} since {clock(a.since_ms, t)}, {lasted(serverNow() - a.since_ms)}.{' '}
+        {stateWord(a)} since {clock(sinceMs, t)}, {lasted(serverNow() - sinceMs)}.{' '}
+        {a.pending &&
+          `Fires ${leftMs >= 1000 ? `in ${lasted(leftMs)}` : 'at the next evaluation'} if the condition still holds. `}
         {value && (
           <>
             {nameOfValue(d.chart) ?? 'The value'} is <b>{value}</b>

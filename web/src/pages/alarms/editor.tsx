@@ -12,10 +12,11 @@ import { messageOf } from '../../api/http.ts';
 import { lineCurves } from '../../api/logs.ts';
 import { queryRange, type Reply, type RangeResult } from '../../api/prom.ts';
 import { mayEdit, session } from '../../api/session.ts';
-import { guessLimit, newPart, partsText } from '../../lib/alarm_words.ts';
-import { splitCondition } from '../../lib/parse/condition.ts';
+import { newPart, partsText } from '../../lib/alarm_words.ts';
+import { joinCondition, splitCondition } from '../../lib/parse/condition.ts';
 import { metricsOf, selector } from '../../lib/parse/promql.ts';
 import { parseValue } from '../../lib/series.ts';
+import { suggestThreshold } from '../../lib/threshold.ts';
 import { Fault } from '../../parts/empty.tsx';
 import { FormFields, useForm } from '../../parts/field.tsx';
 import { useLeaveGuard } from '../../parts/leave.tsx';
@@ -70,14 +71,15 @@ function fromUrl(): { draft: Draft; given: boolean } {
     d = emptyDraft();
   if (!q) return { draft: d, given: false };
   const c = splitCondition(q),
-    limit = param('limit');
+    limit = param('limit'),
+    suggested = suggestThreshold(q, chartUnit(q), []);
   return {
     given: true,
     draft: {
       ...d,
       ...(param('language') === 'logql' ? OF_LINES : { language: 'promql', for_ms: 300_000 }),
       name: param('name'),
-      expression: c ? q : `${q} > ${limit || 0}`,
+      expression: c ? q : `${q} ${suggested.op} ${limit || suggested.threshold}`,
     },
   };
 }
@@ -105,7 +107,7 @@ function Form({ before }: { before: Definition | null }) {
     before ? `“${before.name}”` : 'the new alarm',
   );
 
-  // A chart gives no limit by itself: a little above what it was in the last day is where to begin.
+  // A chart has no threshold, so the suggestion is refined with the values of the last day.
   useEffect(() => {
     const c = splitCondition(d.expression);
     if (!first.given || param('limit') || splitCondition(param('q')) || !c) return;
@@ -119,16 +121,17 @@ function Form({ before }: { before: Definition | null }) {
       stop.signal,
     ).then(
       (r: Reply<{ result: RangeResult[] }>) => {
-        const g = guessLimit(
+        const suggested = suggestThreshold(
+          c.query,
+          chartUnit(c.query),
           r.data.result.flatMap((x) => (x.values ?? []).map(([, v]) => parseValue(v))),
         );
-        if (g != null)
-          setD((x) => {
-            if (x.expression !== d.expression) return x;
-            const next = { ...x, expression: `${c.query} > ${g}` };
-            if (JSON.stringify(x) === begun.current) begun.current = JSON.stringify(next);
-            return next;
-          });
+        setD((x) => {
+          if (x.expression !== d.expression) return x;
+          const next = { ...x, expression: joinCondition({ query: c.query, ...suggested }) };
+          if (JSON.stringify(x) === begun.current) begun.current = JSON.stringify(next);
+          return next;
+        });
       },
       () => undefined,
     );

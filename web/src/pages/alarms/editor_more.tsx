@@ -3,6 +3,7 @@ import type { Draft } from '../../api/definitions.ts';
 import { getRouting, listMethods } from '../../api/notify.ts';
 import { useEffect } from 'preact/hooks';
 import { SEVERITIES, severityWord, shortOf, STATES } from '../../lib/alarm_words.ts';
+import { defaultReceivers } from '../../lib/default_route.ts';
 import { Fld } from '../../parts/ask.tsx';
 import { Empty, Fault } from '../../parts/empty.tsx';
 import { Seg } from '../../parts/seg.tsx';
@@ -84,13 +85,22 @@ export function TellPanel({
   const l = useAsk((s) => listMethods(s), []).value,
     m = l.data,
     // An editor may read routes; who may not is not told more than the table says.
-    routed = useAsk((s) => getRouting(s), []).value.data?.yaml.trim() ?? '',
+    routing = useAsk((s) => getRouting(s), []).value,
+    routed = routing.data?.yaml.trim() ?? '',
+    loaded = !!(routing.data || routing.error),
     chosen = STATES.some((s) => d[FIELD[s]].length > 0),
     told = d.actions_enabled && (d.alarm_actions.length > 0 || !!routed);
   useEffect(() => {
-    if (fresh && m?.length === 1 && !chosen)
+    // A receiver that gets all alarms would be notified twice.
+    if (
+      fresh &&
+      loaded &&
+      m?.length === 1 &&
+      !chosen &&
+      !defaultReceivers(routing.data?.yaml ?? '')?.length
+    )
       onBegin({ alarm_actions: [m[0]!.id], ok_actions: [m[0]!.id] });
-  }, [m?.length]);
+  }, [m?.length, loaded]);
   useEffect(() => onTold(told), [told]);
   const flip = (state: keyof typeof FIELD, id: string): void => {
     const f = FIELD[state],

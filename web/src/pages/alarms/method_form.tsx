@@ -1,7 +1,13 @@
 // A notification method: its type says what it wants. Secrets are written, never shown again.
 import { useState } from 'preact/hooks';
 import { messageOf } from '../../api/http.ts';
-import { methodTypes, saveMethod, type Method, type MethodType } from '../../api/notify.ts';
+import {
+  changeDefaultReceivers,
+  methodTypes,
+  saveMethod,
+  type Method,
+  type MethodType,
+} from '../../api/notify.ts';
 import { Fld } from '../../parts/ask.tsx';
 import { Choose } from '../../parts/choose.tsx';
 import { Fault } from '../../parts/empty.tsx';
@@ -10,16 +16,9 @@ import { Glyph } from '../../parts/state.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { useAsk } from '../../state/live.ts';
 import { toast } from '../../state/toast.ts';
-import { isFlag, isNeeded, optionTitle } from './method_words.ts';
+import { isFlag, isNeeded, optionTitle, typeTitle } from './method_words.ts';
 
 const MASK = '***';
-const word = (t: string): string =>
-  ({
-    PAGERDUTY: 'PagerDuty',
-    EMAIL: 'Email',
-    TEAMS: 'Microsoft Teams',
-    ALERTMANAGER: 'Alertmanager',
-  })[t] ?? t.charAt(0) + t.slice(1).toLowerCase();
 
 export function MethodForm({
   before,
@@ -129,20 +128,29 @@ function Fields({
         options: kept,
       },
       before?.id,
-    ).then(
-      () => {
-        toast({
-          kind: 'ok',
-          text: `Receiver “${name.trim()}” saved`,
-          detail: 'Use “Test” to send a test notification.',
-        });
-        onDone(true);
-      },
-      (x: unknown) => {
-        setError(messageOf(x));
-        setBusy(false);
-      },
-    );
+    )
+      // Routes refer to receivers by name.
+      .then(() =>
+        before && before.name !== name.trim()
+          ? changeDefaultReceivers((names) =>
+              names.map((n) => (n === before.name ? name.trim() : n)),
+            )
+          : undefined,
+      )
+      .then(
+        () => {
+          toast({
+            kind: 'ok',
+            text: `Receiver “${name.trim()}” saved`,
+            detail: 'Use “Test” to send a test notification.',
+          });
+          onDone(true);
+        },
+        (x: unknown) => {
+          setError(messageOf(x));
+          setBusy(false);
+        },
+      );
   };
   return (
     <FormFields value={form.fields}>
@@ -167,7 +175,7 @@ function Fields({
             <Choose
               label="Type"
               value={type}
-              options={types.map((x) => [x.type, word(x.type)] as const)}
+              options={types.map((x) => [x.type, typeTitle(x.type)] as const)}
               onPick={setType}
             />
           </div>

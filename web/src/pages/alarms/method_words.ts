@@ -31,6 +31,14 @@ const NEEDED: Record<string, readonly string[]> = {
   SLACK: ['channel', 'token'],
   JIRA: ['user', 'password'],
   TELEGRAM: ['token'],
+  NTFY: ['token'],
   ALERTMANAGER: ['authorization'],
 };
 export const isNeeded = (type: string, o: Option): boolean => !!NEEDED[type]?.includes(o.name);
+const TYPE_TITLES: Record<string, string> = {
+  PAGERDUTY: 'PagerDuty',
+  TEAMS: 'Microsoft Teams',
+  NTFY: 'ntfy',
+};
+export const typeTitle = (type: string): string =>
+  TYPE_TITLES[type] ?? type.charAt(0) + type.slice(1).toLowerCase();

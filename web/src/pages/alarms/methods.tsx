@@ -2,13 +2,16 @@
 import { useState } from 'preact/hooks';
 import { messageOf } from '../../api/http.ts';
 import {
+  changeDefaultReceivers,
   deleteMethod,
+  getRouting,
   listMethods,
   testMethod,
   type Method,
   type Tested,
 } from '../../api/notify.ts';
 import { mayEdit, session } from '../../api/session.ts';
+import { defaultReceivers } from '../../lib/default_route.ts';
 import { ago, lasted } from '../../lib/timespec.ts';
 import { fmt, plural } from '../../lib/units.ts';
 import { Ask } from '../../parts/ask.tsx';
@@ -16,11 +19,12 @@ import { Empty, Fault } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
 import { Glyph } from '../../parts/state.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
-import { usePoll } from '../../state/live.ts';
+import { useAsk, usePoll } from '../../state/live.ts';
 import { serverNow } from '../../state/time.ts';
 import { toast } from '../../state/toast.ts';
 import { href, param, setParams } from '../../state/url.ts';
 import { MethodForm } from './method_form.tsx';
+import { typeTitle } from './method_words.ts';
 
 const EVERY_MS = 5000;
 type Answer = Tested | { failed: string } | 'running';
@@ -66,6 +70,23 @@ export function Methods() {
   const again = (): void => setTurn((n) => n + 1),
     close = (): void => setParams({ new: undefined, edit: undefined }),
     chosen = l.data?.find((m) => m.id === editing);
+  const routing = useAsk(getRouting, [turn]).value.data,
+    defaults = routing && !routing.from_file ? defaultReceivers(routing.yaml) : null;
+  const sendAll = (m: Method, on: boolean): void => {
+    changeDefaultReceivers((names) => (on ? [...names, m.name] : names.filter((n) => n !== m.name)))
+      .then(
+        () =>
+          toast({
+            kind: 'ok',
+            text: on
+              ? `All alarms are sent to “${m.name}”`
+              : `“${m.name}” no longer receives all alarms`,
+          }),
+        (e: unknown) =>
+          toast({ kind: 'error', text: 'Could not change the routing', detail: messageOf(e) }),
+      )
+      .finally(again);
+  };
   const test = (m: Method): void => {
     setTests((x) => ({ ...x, [m.id]: 'running' }));
     testMethod(m.id)
@@ -170,8 +191,20 @@ export function Methods() {
                       >
                         {m.name}
                       </a>
+                      {defaults && (may || defaults.includes(m.name)) && (
+                        <label class="chk small all-alarms">
+                          <input
+                            type="checkbox"
+                            checked={defaults.includes(m.name)}
+                            disabled={!may}
+                            aria-label={`Send all alarms to ${m.name}`}
+                            onChange={(e) => sendAll(m, e.currentTarget.checked)}
+                          />
+                          Send all alarms here
+                        </label>
+                      )}
                     </td>
-                    <td class="dim">{m.type.charAt(0) + m.type.slice(1).toLowerCase()}</td>
+                    <td class="dim">{typeTitle(m.type)}</td>
                     <td class="only-l dim cut mono" title={m.address}>
                       {m.address}
                     </td>
@@ -230,6 +263,21 @@ export function Methods() {
           </tbody>
         </table>
       )}
+      {!!l.data?.length && routing && !defaults?.length && (
+        <p class="note">
+          {defaults ? (
+            'Built-in alarms notify nobody until a receiver gets all alarms or is selected in their definitions.'
+          ) : (
+            <>
+              The{' '}
+              <a class="link" href={href('/alarms/notifications', { tab: 'routing' })}>
+                routing configuration
+              </a>{' '}
+              decides which alarms each receiver gets.
+            </>
+          )}
+        </p>
+      )}
       {gone && (
         <Ask
           title={`Delete “${gone.name}”?`}
@@ -238,6 +286,7 @@ export function Methods() {
           onClose={() => setGone(null)}
           run={async () => {
             await deleteMethod(gone.id);
+            await changeDefaultReceivers((names) => names.filter((n) => n !== gone.name));
             toast({ kind: 'ok', text: `Receiver “${gone.name}” deleted` });
             again();
           }}

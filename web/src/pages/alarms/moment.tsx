@@ -1,6 +1,10 @@
 // The last time it went to ALARM: what to look at, each with the time set to it.
 import { getStrips, listAlarms, type AlarmDetail, type HistoryEntry } from '../../api/alarms.ts';
+import { logLabelValues } from '../../api/logs.ts';
+import { servicesSeen } from '../../api/traces.ts';
+import { subjectOf } from '../../lib/alarm_subject.ts';
 import { forText, shortOf } from '../../lib/alarm_words.ts';
+import { lineQueryOf } from '../../lib/logs/logql.ts';
 import { writeWords } from '../../lib/logs/words.ts';
 import { selector } from '../../lib/parse/promql.ts';
 import { clock, lasted } from '../../lib/timespec.ts';
@@ -52,6 +56,21 @@ export function Moment({ d, entries }: { d: AlarmDetail; entries: readonly Histo
           },
       [a.id, rang],
     ).value.data ?? [];
+  const q = d.chart?.query,
+    services =
+      useAsk(
+        rang == null || !(a.labels.job || /\bjob\s*=/.test(q ?? ''))
+          ? null
+          : async (s) => {
+              const r = { fromMs: rang - BEFORE_MS, toMs: rang + AFTER_MS },
+                [traced, logged] = await Promise.all([
+                  servicesSeen(r, s),
+                  logLabelValues('service_name', '', r, s),
+                ]);
+              return [...traced.map((x) => x.name), ...logged];
+            },
+        [a.id, rang],
+      ).value.data ?? [];
   if (rang == null)
     return (
       <section class="panel oh" aria-labelledby="mo">
@@ -65,16 +84,9 @@ export function Moment({ d, entries }: { d: AlarmDetail; entries: readonly Histo
     );
   const t = around(rang),
     minute = `${Math.round(rang - MINUTE_MS)}..${Math.round(rang + MINUTE_MS)}`,
-    q = d.chart?.query,
     metric = nameOfValue(d.chart),
-    host = a.labels.hostname ?? a.labels.host ?? a.labels.host_name ?? a.labels.instance;
-  // Sums over all series of a service have no label left: the query still names it.
-  const service =
-    a.labels.service ??
-    a.labels.service_name ??
-    a.labels.component ??
-    a.labels.server ??
-    /\bservice="([^"\\]+)"/.exec(q ?? '')?.[1];
+    lines = d.chart?.language === 'logql' ? lineQueryOf(d.chart.query) : '',
+    { service, host } = subjectOf(a.labels, q ?? '', services);
   const names = [...new Set(d.metrics.map((m) => m.name))].filter((n) => n !== metric);
   return (
     <section class="panel oh" aria-labelledby="mo">
@@ -89,6 +101,14 @@ export function Moment({ d, entries }: { d: AlarmDetail; entries: readonly Histo
             to={pageOf(d.chart!, t).to}
             a="Chart around that time"
             b={metric ?? '30 minutes before to 15 minutes after'}
+          />
+        )}
+        {lines && (
+          <Link
+            icon="logs"
+            to={href('/logs', { q: lines, t, f: undefined })}
+            a="Matching log lines"
+            b="the lines that this alarm counts"
           />
         )}
         {names.slice(0, 2).map((n) => (
@@ -111,24 +131,21 @@ export function Moment({ d, entries }: { d: AlarmDetail; entries: readonly Histo
             b="1 minute before to 1 minute after"
           />
         )}
-        {(service || host) && (
-          <Link
-            icon="logs"
-            to={href('/logs', {
-              w: writeWords([
-                {
-                  not: false,
-                  field: service ? 'service' : 'host',
-                  op: '',
-                  any: [service ?? host!],
-                },
-              ]),
-              t: minute,
-              f: undefined,
-            })}
-            a={`Logs for ${service ?? host}`}
-            b="1 minute before to 1 minute after"
-          />
+        {Object.entries({ service, host }).map(
+          ([field, value]) =>
+            value && (
+              <Link
+                key={field}
+                icon="logs"
+                to={href('/logs', {
+                  w: writeWords([{ not: false, field, op: '', any: [value] }]),
+                  t: minute,
+                  f: undefined,
+                })}
+                a={`Logs for ${value}`}
+                b="1 minute before to 1 minute after"
+              />
+            ),
         )}
         {host && (
           <Link
@@ -138,12 +155,6 @@ export function Moment({ d, entries }: { d: AlarmDetail; entries: readonly Histo
             b="host metrics and alarms at that time"
           />
         )}
-        <Link
-          icon="home"
-          to={href('/', { t })}
-          a="This host at that time"
-          b="CPU, memory, disk and network"
-        />
         {near.slice(0, SHOWN).map(({ alarm, at }) => (
           <li key={alarm.id}>
             <a class="feed-a" href={href(`/alarms/${encodeURIComponent(alarm.id)}`)}>

@@ -1,6 +1,6 @@
 import { useEffect } from 'preact/hooks';
 import type { Alarm } from '../../api/alarms.ts';
-import { forText, shortOf } from '../../lib/alarm_words.ts';
+import { forText, lookOf, stateWord } from '../../lib/alarm_words.ts';
 import { fullTime, lasted } from '../../lib/timespec.ts';
 import { whole } from '../../lib/units.ts';
 import { Ico } from '../../parts/icon.tsx';
@@ -14,8 +14,7 @@ import { keep } from './head.tsx';
 import { strips, wantStrip } from './strips.ts';
 
 const to = (a: Alarm): string => href(`/alarms/${encodeURIComponent(a.id)}`, keep());
-const since = (a: Alarm): string => lasted(serverNow() - a.since_ms);
-const WORD = { ok: 'OK', alarm: 'ALARM', undet: 'UNDETERMINED' } as const;
+const since = (a: Alarm): string => lasted(serverNow() - (a.pending ?? a).since_ms);
 
 function RowStrip({ a }: { a: Alarm }) {
   const held = strips.value.get(a.id),
@@ -76,8 +75,8 @@ export const AlarmRow = ({
         href={to(a)}
         title={[a.name, a.description, a.reason].filter(Boolean).join('\n')}
       >
-        <Glyph s={shortOf(a.state)} />
-        <span class="vh">{WORD[shortOf(a.state)]}</span>
+        <Glyph s={lookOf(a)} />
+        <span class="vh">{stateWord(a)}</span>
         <span class="cut">{a.name}</span>
         <Marks a={a} />
       </a>
@@ -94,7 +93,7 @@ export const AlarmRow = ({
     <span role="cell" class="num cut" title={a.value == null ? a.reason : String(a.value)}>
       {alarmValue(a)}
     </span>
-    <span role="cell" class="num faint" title={fullTime(a.since_ms)}>
+    <span role="cell" class="num faint" title={fullTime((a.pending ?? a).since_ms)}>
       {since(a)}
     </span>
   </div>
@@ -112,7 +111,7 @@ export const AlarmCard = ({ a }: { a: Alarm }) => (
   <div role="listitem" class="acard">
     <a class="card" data-id={a.id} href={to(a)}>
       <div class="r1">
-        <StateBadge s={shortOf(a.state)} />
+        <StateBadge s={lookOf(a)} />
         <Sev s={a.severity} />
         <Marks a={a} />
         <span class="when faint small">{since(a)}</span>

@@ -20,7 +20,7 @@ import { Waiting } from '../../parts/waiting.tsx';
 import { unitOf } from '../../state/catalog.ts';
 import { now, range, setAbsolute, setRange } from '../../state/time.ts';
 import { useRange } from '../../state/query.ts';
-import { href } from '../../state/url.ts';
+import { href, param, place } from '../../state/url.ts';
 
 const NEAR_MS = 3_600_000,
   HEIGHT = 172,
@@ -46,15 +46,31 @@ export const nameOfValue = (c: AlarmDetail['chart']): string | undefined =>
 export const chartUnit = (query: string, word?: string | null): Unit =>
   unitFromWord(word ?? undefined) ?? unitFromQuery(splitCondition(query)?.query ?? query, unitOf);
 
+/** Unless a time range is selected, a recent incident is shown in the last 1 or 6 hours. 0 is the whole range. */
+function recentMs(a: AlarmDetail['alarm']): number {
+  if (param('t') || (a.state !== 'ALARM' && !a.pending)) return 0;
+  const ageMs = now.value - (a.pending ?? a).since_ms;
+  return [NEAR_MS, 6 * NEAR_MS].find((ms) => ageMs < ms / 2) ?? 0;
+}
+
 export function ValueChart({ d, segs }: { d: AlarmDetail; segs: readonly Stretch[] }) {
   const q = d.chart?.query ?? '',
-    r = range.value;
+    lastMs = recentMs(d.alarm),
+    r = lastMs ? { fromMs: range.value.toMs - lastMs, toMs: range.value.toMs } : range.value;
   return (
     <section class="panel" aria-labelledby="vl">
       <header>
         <h2 id="vl">Value and threshold</h2>
         <span class="sub mono">{nameOfValue(d.chart) ?? d.metrics[0]?.name ?? ''}</span>
         <span class="r">
+          {lastMs > 0 && (
+            <a
+              class="link small"
+              href={href(place.value.path, { ...place.value.params, t: 'now-24h..now' })}
+            >
+              Show 24 hours
+            </a>
+          )}
           {d.chart && (
             <a class="link small" href={pageOf(d.chart).to}>
               Open in {pageOf(d.chart).name}
@@ -70,6 +86,7 @@ export function ValueChart({ d, segs }: { d: AlarmDetail; segs: readonly Stretch
           unit={chartUnit(q, d.alarm.unit)}
           segs={segs}
           title={`Value of ${d.alarm.name}`}
+          lastMs={lastMs}
         />
       ) : (
         <Empty icon="metrics" title="No chart for this alarm">
@@ -78,7 +95,9 @@ export function ValueChart({ d, segs }: { d: AlarmDetail; segs: readonly Stretch
       )}
       <div class="dstrip">
         <Strip
-          segs={segs}
+          segs={segs.flatMap((s) =>
+            s.toMs > r.fromMs ? [{ ...s, fromMs: Math.max(s.fromMs, r.fromMs) }] : [],
+          )}
           fromMs={r.fromMs}
           toMs={r.toMs}
           label={`States from ${new Date(r.fromMs).toLocaleString()}: ${segs.filter((s) => s.state === 'alarm').length} times in ALARM`}
@@ -98,6 +117,7 @@ export function QueryChart({
   segs,
   title,
   height = HEIGHT,
+  lastMs = 0,
 }: {
   query: string;
   language?: AskedIn;
@@ -106,14 +126,16 @@ export function QueryChart({
   segs: readonly Stretch[];
   title: string;
   height?: number;
+  /** Shows only this much of the end of the time range. */
+  lastMs?: number;
 }) {
   const [box, width] = useWidth<HTMLDivElement>(),
     [chosen, setChosen] = useState(ALL_SHOWN),
     [near, setNear] = useState(''),
     close = near === query,
-    { l, again } = useRange(query, width || 600, close ? NEAR_MS : 0, ASK[language]),
+    { l, again } = useRange(query, width || 600, close ? NEAR_MS : lastMs, ASK[language]),
     data = l.data,
-    span = range.value.toMs - range.value.fromMs;
+    span = lastMs || range.value.toMs - range.value.fromMs;
   // A server that has just begun has nothing at the steps of a day: the end of it is shown then, and said to be.
   useEffect(() => {
     if (data && data.query === query && !data.m.series.length && span > NEAR_MS && !close)

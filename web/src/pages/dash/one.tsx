@@ -182,9 +182,13 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
           ? ('heatmap' as const)
           : param('as') === 'table'
             ? ('table' as const)
-            : ('timeseries' as const);
+            : param('as') === 'logs'
+              ? ('logs' as const)
+              : ('timeseries' as const);
       add(type, {
-        queries: [{ expr, legend: '', hidden: false }],
+        queries: [
+          { expr, legend: '', hidden: false, ...(/^log/.test(param('as')) ? { logs: true } : {}) },
+        ],
         title: param('title'),
         stack: param('as') === 'stacked',
       });

@@ -22,7 +22,9 @@ export const COLUMNS: readonly Column[] = [
     unit: 'ratio',
     colour: 's1',
     max: 1,
-    query: '1 - avg by (instance) (rate(node_cpu_seconds_total{mode="idle"%m}[%w]))',
+    // The rates of a new host cover only a part of the window, so idle time is divided by all modes.
+    query:
+      '1 - sum by (instance) (rate(node_cpu_seconds_total{mode="idle"%m}[%w])) / sum by (instance) (rate(node_cpu_seconds_total{%m}[%w]))',
   },
   {
     id: 'memory',

@@ -24,7 +24,7 @@ const last = (v: readonly (number | null)[] | undefined): number | null =>
 
 /** The host that an alarm speaks of; '' when its labels name none. */
 export const hostOfAlarm = (a: Alarm): string =>
-  hostOf(a.labels.instance ?? a.labels.hostname ?? a.labels.host ?? '');
+  hostOf(a.labels.instance ?? a.labels.hostname ?? a.labels.host ?? a.labels.host_name ?? '');
 
 export function HostList() {
   const m = filterMatchers(),

@@ -1,10 +1,11 @@
 // One host: everything measured of it on one time axis, its alarms, its processes with their history.
 import { useEffect } from 'preact/hooks';
-import { listAlarms } from '../../api/alarms.ts';
+import { listAlarms, type Alarm } from '../../api/alarms.ts';
 import { listHosts } from '../../api/hosts.ts';
 import { query, queryRange } from '../../api/prom.ts';
+import { spanCountsBy } from '../../api/traceql.ts';
 import { Mini } from '../../draw/mini.tsx';
-import { forText, shortOf } from '../../lib/alarm_words.ts';
+import { forText, lookOf, stateWord } from '../../lib/alarm_words.ts';
 import { ofHost } from '../../lib/hosts.ts';
 import { HOST_CHARTS, SHAPE } from '../../lib/host_shape.ts';
 import { writeWords } from '../../lib/logs/words.ts';
@@ -29,6 +30,7 @@ import { hostOfAlarm } from './list.tsx';
 
 const STEP_MS = 10_000,
   DUE_MS = 10_000,
+  SERVICES_MS = 900_000,
   AT_ONCE = 4,
   WIDTH_PX = 260,
   PROCESSES = 15,
@@ -79,6 +81,7 @@ export function OneHost({ host }: { host: string }) {
         </a>
         <Facts host={host} />
       </div>
+      <HostServices host={host} />
       <Charts host={host} />
       <div class="cols2">
         <Alarms host={host} />
@@ -87,6 +90,33 @@ export function OneHost({ host }: { host: string }) {
       <NewestLines field="host" value={host} />
     </div>
   );
+}
+
+/** The services whose spans name this host. */
+function HostServices({ host }: { host: string }) {
+  const { toMs } = range.value,
+    services =
+      useAsk(
+        (s) =>
+          spanCountsBy(
+            `{ resource.host.name = ${quote(host)} }`,
+            'resource.service.name',
+            { fromMs: toMs - SERVICES_MS, toMs },
+            s,
+          ),
+        [host, Math.floor(toMs / SERVICES_MS)],
+        host,
+      ).value.data ?? [];
+  return services.length ? (
+    <nav class="tags" aria-label="Services on this host">
+      <span class="faint small">Services</span>
+      {services.map((x) => (
+        <a key={x.name} class="chip" href={href(`/services/${encodeURIComponent(x.name)}`)}>
+          {x.name}
+        </a>
+      ))}
+    </nav>
+  ) : null;
 }
 
 /** Cores, memory, kernel, uptime: what does not change. */
@@ -164,7 +194,14 @@ function Charts({ host }: { host: string }) {
             }
         }),
       );
-      return { rows: out, fromMs, toMs, stepMs };
+      const total = await query(`max(node_memory_MemTotal_bytes{${ofHost(host)}})`, toMs, s).catch(
+          () => null,
+        ),
+        memoryBytes =
+          Number(
+            (total?.data.result as { value: [number, string] }[] | undefined)?.[0]?.value[1],
+          ) || undefined;
+      return { rows: out, memoryBytes, fromMs, toMs, stepMs };
     },
     [host, fromMs, toMs, stepMs, said],
   ).value;
@@ -196,7 +233,8 @@ function Charts({ host }: { host: string }) {
                     title={SHAPE[c.id]!.title}
                     unit={c.unit}
                     colour={SHAPE[c.id]!.colour}
-                    max={c.share ? 1 : undefined}
+                    max={c.share ? 1 : c.id === 'memory' ? d.memoryBytes : undefined}
+                    scale
                     timesMs={row.timesMs}
                     values={row.values}
                     stepMs={d.stepMs}
@@ -229,6 +267,10 @@ function Charts({ host }: { host: string }) {
   );
 }
 
+/** Beside charts of usage, a bare percentage of free space would be read as usage. */
+const valueNoun = (a: Alarm): string =>
+  /^\(?node_\w+(avail_bytes|files_free|MemAvailable_bytes)/.test(a.reason) ? 'free: ' : '';
+
 function Alarms({ host }: { host: string }) {
   const l = usePoll(async (s) => {
     return (await listAlarms({ q: host, limit: ALARMS_MOST }, s)).alarms.filter(
@@ -255,11 +297,11 @@ function Alarms({ host }: { host: string }) {
                 .sort((a, b) => rank[a.state] - rank[b.state] || b.since_ms - a.since_ms)
                 .map((a) => (
                   <li key={a.id}>
-                    <Glyph s={shortOf(a.state)} />
+                    <Glyph s={lookOf(a)} />
                     <a class="two" href={href(`/alarms/${encodeURIComponent(a.id)}`)}>
                       <span>
                         {a.name}
-                        <span class="vh"> {a.state}</span>
+                        <span class="vh"> {stateWord(a)}</span>
                       </span>
                       <span class="faint">
                         {[
@@ -270,7 +312,11 @@ function Alarms({ host }: { host: string }) {
                               ),
                             ),
                           ),
-                          a.value == null ? a.reason : alarmValue(a),
+                          a.state === 'ALARM' && a.annotations['summary']
+                            ? a.annotations['summary']
+                            : a.value == null
+                              ? a.reason
+                              : `${valueNoun(a)}${alarmValue(a)}`,
                         ]
                           .filter(Boolean)
                           .join(', ') || a.state}

@@ -39,9 +39,10 @@ function fieldsOf(r: LogRow): TextField[] {
     named = [r.read, r.sent, r.stream].flatMap((labels) =>
       Object.entries(labels).map(([name, value]) => ({ name, value })),
     );
-  return [...fieldsIn(r.text), ...named].filter(
-    (f) => !(read && failed(f.name)) && !seen.has(f.name) && seen.add(f.name),
-  );
+  const stackTrace = (f: TextField): number => Number(/stack_?trace$/i.test(f.name));
+  return [...fieldsIn(r.text), ...named]
+    .filter((f) => !(read && failed(f.name)) && !seen.has(f.name) && seen.add(f.name))
+    .sort((a, b) => stackTrace(b) - stackTrace(a));
 }
 
 /** Everything that its source logs. */

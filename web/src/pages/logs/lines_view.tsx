@@ -10,6 +10,7 @@ import { Ico } from '../../parts/icon.tsx';
 import { useKeys } from '../../state/keyboard.ts';
 import { narrow } from '../../state/theme.ts';
 import { param } from '../../state/url.ts';
+import { ColumnsMenu } from './columns.tsx';
 import { ROWS_MOST, useLines } from './lines.ts';
 import { List } from './list.tsx';
 import { Nothing } from './nothing.tsx';
@@ -56,6 +57,7 @@ export function LinesView({
                 `Scanned ${fmt(l.data.bytesRead, 'bytes')} in ${fmt(l.data.ms, 'milliseconds')}`}
           </span>
         )}
+        <ColumnsMenu />
         <label class="field find">
           <Ico n="search" s />
           <input

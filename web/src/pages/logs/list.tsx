@@ -1,4 +1,4 @@
-// The lines as rows of one height; one of them can be open in its place.
+// The lines as virtual rows of one height, or wrapped and rendered as far as they were scrolled. One can be expanded.
 import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import {
   inert,
@@ -11,6 +11,7 @@ import {
 import { LineText, timeOf } from '../../parts/line_text.tsx';
 import { useKeys } from '../../state/keyboard.ts';
 import { param, setParams } from '../../state/url.ts';
+import { columns, columnValue, wraps } from './columns.tsx';
 import { Detail } from './detail.tsx';
 
 const ROW_PX = 24,
@@ -18,6 +19,7 @@ const ROW_PX = 24,
   /** Rows that stay in view above a line that is gone to. */
   ABOVE = 4,
   NEAR_END_PX = 2000,
+  WRAPPED_STEP = 200,
   UNMOVED = { preventScroll: true };
 
 /** Where a line is now: new ones come above it, and a filter takes others away. */
@@ -59,7 +61,23 @@ export function List({
     wanted = useRef(param('sel')),
     sought = useRef(false),
     at = usePlace(rows, chosen),
-    open = usePlace(rows, opened);
+    open = usePlace(rows, opened),
+    wrap = wraps.value,
+    [wrapped, setWrapped] = useState(WRAPPED_STEP),
+    /** The row to bring into view once it is rendered. */
+    reveal = useRef(-1),
+    template = columns.value.length
+      ? {
+          gridTemplateColumns: `92px 48px 116px repeat(${columns.value.length}, 128px) minmax(0, 1fr)`,
+        }
+      : undefined;
+  useLayoutEffect(() => {
+    if (wrap && reveal.current >= 0)
+      box
+        .current!.querySelector(`[data-row='${reveal.current}']`)
+        ?.scrollIntoView({ block: 'nearest' });
+    reveal.current = -1;
+  }, [chosen]);
   const sizes = useMemo(
       () =>
         new ResizeObserver(() => {
@@ -85,7 +103,8 @@ export function List({
       onHold();
       setChosen(rows[i]!);
       setOpened(rows[i]!);
-      box.current!.scrollTop = (i - ABOVE) * ROW_PX;
+      if (wrap) reveal.current = i;
+      else box.current!.scrollTop = (i - ABOVE) * ROW_PX;
     } else if (wanted.current && !sought.current) {
       sought.current = true;
       onSeek(wanted.current);
@@ -95,7 +114,7 @@ export function List({
   useLayoutEffect(() => {
     const b = box.current!,
       end = (open + 1) * ROW_PX + openPx;
-    if (openPx && end > b.scrollTop + b.clientHeight)
+    if (!wrap && openPx && end > b.scrollTop + b.clientHeight)
       b.scrollTop = Math.min(open * ROW_PX, end - b.clientHeight);
   }, [opened, openPx]);
   // The focus goes along with the keys, so that Tab leads into an open line.
@@ -113,8 +132,11 @@ export function List({
         (open >= 0 && px > (open + 1) * ROW_PX ? Math.max((open + 1) * ROW_PX, px - extra) : px) /
           ROW_PX,
       ),
-    first = Math.max(0, Math.min(rowAt(scroll), rows.length) - SLACK),
-    last = Math.min(rows.length, rowAt(scroll + view) + SLACK);
+    first = wrap ? 0 : Math.max(0, Math.min(rowAt(scroll), rows.length) - SLACK),
+    last = Math.min(
+      rows.length,
+      (wrap ? Math.max(wrapped, at, open) : rowAt(scroll + view)) + SLACK,
+    );
   const toggle = (i: number): void => {
     setChosen(rows[i]!);
     setOpenPx(0);
@@ -133,7 +155,8 @@ export function List({
       b = box.current!;
     if (next > 0) onHold();
     setChosen(rows[next]!);
-    if (top(next) < b.scrollTop) b.scrollTop = top(next);
+    if (wrap) reveal.current = next;
+    else if (top(next) < b.scrollTop) b.scrollTop = top(next);
     else if (top(next) + ROW_PX > b.scrollTop + b.clientHeight)
       b.scrollTop = top(next) + ROW_PX - b.clientHeight;
   };
@@ -149,15 +172,18 @@ export function List({
   });
   return (
     <>
-      <div class="lg-r lg-h" aria-hidden="true">
+      <div class="lg-r lg-h" aria-hidden="true" style={template}>
         <span>Time</span>
         <span>Level</span>
         <span class="lg-s">Service</span>
+        {columns.value.map((name) => (
+          <span key={name}>{inert(name)}</span>
+        ))}
         <span>Message</span>
       </div>
       <div
         ref={box}
-        class="lg-list"
+        class={'lg-list' + (wrap ? ' wrap' : '')}
         role="list"
         aria-label="Log lines, newest first"
         onScroll={(e) => {
@@ -165,10 +191,12 @@ export function List({
           setScroll(b.scrollTop);
           if (b.scrollTop > ROW_PX) onHold();
           else if (open < 0) onTop();
-          if (b.scrollTop + b.clientHeight > b.scrollHeight - NEAR_END_PX) onEnd();
+          if (b.scrollTop + b.clientHeight <= b.scrollHeight - NEAR_END_PX) return;
+          if (wrap && last < rows.length) setWrapped(last + WRAPPED_STEP);
+          else onEnd();
         }}
       >
-        <div class="lg-pad" style={{ height: `${rows.length * ROW_PX + extra}px` }}>
+        <div class="lg-pad" style={{ height: wrap ? 'auto' : `${rows.length * ROW_PX + extra}px` }}>
           {Array.from({ length: Math.max(0, last - first) }, (_, n) => {
             const i = first + n,
               r = rows[i]!,
@@ -179,6 +207,7 @@ export function List({
                 <button
                   type="button"
                   class={`lg-r ${group}${i === open ? ' open' : i === at ? ' at' : ''}`}
+                  style={template}
                   data-row={i}
                   aria-expanded={i === open}
                   onClick={() => toggle(i)}
@@ -186,6 +215,11 @@ export function List({
                   <span class="lg-t mono">{timeOf(r, nearMs)}</span>
                   <span class="lv">{level}</span>
                   <span class="lg-s">{inert(serviceOf(r))}</span>
+                  {columns.value.map((name) => (
+                    <span key={name} class="lg-c">
+                      {columnValue(r, name)}
+                    </span>
+                  ))}
                   <LineText r={r} marks={marks} />
                 </button>
                 {i === open && (

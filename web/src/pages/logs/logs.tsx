@@ -1,12 +1,13 @@
 // Logs: what there is to filter by, how much was logged when, and the lines.
 import { useEffect } from 'preact/hooks';
-import { placesOf, volumeOf, type Volume } from '../../api/logs.ts';
+import { logBytes, placesOf, volumeOf, type Volume } from '../../api/logs.ts';
 import { VolumeChart } from '../../draw/volume.tsx';
 import { LEVELS } from '../../lib/logs/line.ts';
 import { gridRange } from '../../lib/trace/grid.ts';
 import { clock } from '../../lib/timespec.ts';
 import { plural, whole } from '../../lib/units.ts';
 import { later } from '../../parts/later.tsx';
+import { Pin } from '../../parts/pin.tsx';
 import { Seg } from '../../parts/seg.tsx';
 import { asTables } from '../../state/keyboard.ts';
 import { useAsk } from '../../state/live.ts';
@@ -15,8 +16,8 @@ import { range, setAbsolute } from '../../state/time.ts';
 import { param, setParams } from '../../state/url.ts';
 import { Fields } from './fields.tsx';
 import { LinesView } from './lines_view.tsx';
-import { asksNumbers, learn, places, query } from './query.ts';
-import { QueryBar } from './query_bar.tsx';
+import { asksNumbers, learn, places, query, rangeBytes } from './query.ts';
+import { QueryBar, SearchScope } from './query_bar.tsx';
 
 const HEIGHT = 128,
   FIELDS_DUE_MS = 60_000;
@@ -49,6 +50,14 @@ export default function LogsPage() {
     if (found.data) learn(found.data);
     else if (found.error) learn(new Map());
   }, [found]);
+  const bytes = useAsk(
+    (s) => logBytes(r, s),
+    [due, Math.round((r.toMs - r.fromMs) / FIELDS_DUE_MS)],
+  ).value;
+  useEffect(() => {
+    if (!bytes.loading && (bytes.data !== null || bytes.error))
+      rangeBytes.value = bytes.data ?? Infinity;
+  }, [bytes]);
   const v = volume.data,
     tabs = (
       <Seg
@@ -84,8 +93,13 @@ export default function LogsPage() {
                   'error',
                 )}`}
             </span>
+            <span class="grow" />
+            {!narrow.value && q !== null && (
+              <Pin query={q} view={numbers ? 'logql' : 'logs'} title={param('w') || 'Logs'} />
+            )}
           </div>
           <QueryBar narrow={narrow.value} />
+          <SearchScope />
         </div>
         {numbers ? (
           <LateNumbers q={q} />

@@ -1,15 +1,24 @@
 // Why there are no lines: filtered out, none in this time, or none ever.
 import { useState } from 'preact/hooks';
-import { linesIn } from '../../api/logs.ts';
+import { linesIn, logBytes } from '../../api/logs.ts';
 import type { LogRow } from '../../lib/logs/line.ts';
+import { describeWords } from '../../lib/logs/logql.ts';
+import { writeWords } from '../../lib/logs/words.ts';
 import { ago, clock, fullTime, type Range } from '../../lib/timespec.ts';
 import { Empty } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
 import { dropFilters } from '../../state/filter.ts';
 import { useAsk } from '../../state/live.ts';
 import { serverNow, setAbsolute } from '../../state/time.ts';
-import { href } from '../../state/url.ts';
-import { search } from './query.ts';
+import { href, param } from '../../state/url.ts';
+import {
+  indexedQuery,
+  places,
+  SCAN_BYTES_MOST,
+  search,
+  searchedWords,
+  searchesEverywhere,
+} from './query.ts';
 
 const ALL = '{}';
 
@@ -19,8 +28,11 @@ export function Nothing({ q, range: r }: { q: string; range: Range }) {
       async (s) => {
         const last = async (query: string): Promise<LogRow | undefined> =>
             (await linesIn({ query, range: { fromMs: 0, toMs: now }, limit: 1 }, s)).rows[0],
-          match = await last(q);
-        return { match, any: !!match || (q !== ALL && !!(await last(ALL))) };
+          indexed = indexedQuery.peek() ?? q,
+          // All stored logs may be too much for a full scan.
+          partly = indexed !== q && (await logBytes({ fromMs: 0, toMs: now }, s)) > SCAN_BYTES_MOST,
+          match = await last(partly ? indexed : q);
+        return { match, partly, any: !!match || (q !== ALL && !!(await last(ALL))) };
       },
       [q],
       q,
@@ -39,6 +51,7 @@ export function Nothing({ q, range: r }: { q: string; range: Range }) {
       Go to {clock(t.timeMs, now)}
     </button>
   );
+  const words = searchedWords.value;
   if (q !== ALL && newest.data?.any !== false)
     return (
       <Empty
@@ -47,6 +60,17 @@ export function Nothing({ q, range: r }: { q: string; range: Range }) {
         actions={
           <>
             {jump}
+            {words.some((w) => w.field) && param('w') && (
+              <button
+                type="button"
+                class="ctl sm"
+                onClick={() =>
+                  search(writeWords([{ not: false, field: '', op: '', any: [param('w')] }]))
+                }
+              >
+                Search as text
+              </button>
+            )}
             <button
               type="button"
               class="ctl sm"
@@ -60,11 +84,15 @@ export function Nothing({ q, range: r }: { q: string; range: Range }) {
           </>
         }
       >
+        {words.length > 0 &&
+          `Searched for ${describeWords(words, places.value ?? new Map(), searchesEverywhere.value)}. `}
         {t
           ? `The latest match was logged ${ago(t.timeMs, now)}, ${fullTime(t.timeMs)}.`
           : newest.error
             ? `Could not check for older matches: ${newest.error}`
-            : 'There are no matches outside this time range either.'}
+            : newest.data?.partly || !searchesEverywhere.value
+              ? 'No message outside this time range matches either.'
+              : 'There are no matches outside this time range either.'}
       </Empty>
     );
   if (newest.error) return <Empty icon="clock" title="No logs in this time range" />;

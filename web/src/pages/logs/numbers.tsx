@@ -3,13 +3,14 @@ import { curvesOf } from '../../api/logs.ts';
 import { Curves } from '../../draw/curves.tsx';
 import { toGrid } from '../../lib/series.ts';
 import { queryStep } from '../../lib/ticks.ts';
+import MatchingLines from '../../parts/matching_lines.tsx';
 import { useAsk } from '../../state/live.ts';
-import { range } from '../../state/time.ts';
+import { pastRange } from '../../state/time.ts';
 
 const POINTS = 240;
 
 export default function Numbers({ q }: { q: string }) {
-  const r = range.value,
+  const r = pastRange.value,
     stepMs = queryStep(r.toMs - r.fromMs, POINTS),
     fromMs = Math.floor(r.fromMs / stepMs) * stepMs,
     toMs = Math.floor(r.toMs / stepMs) * stepMs,
@@ -19,13 +20,16 @@ export default function Numbers({ q }: { q: string }) {
       q,
     ).value;
   return (
-    <Curves
-      l={l}
-      title="LogQL"
-      unit={/\b(bytes_over_time|bytes_rate)\b/.test(q) ? 'bytes' : 'count'}
-      none="No matching logs in this time range"
-      fromMs={fromMs}
-      toMs={toMs}
-    />
+    <div class="lg-num">
+      <Curves
+        l={l}
+        title="LogQL"
+        unit={/\b(bytes_over_time|bytes_rate)\b/.test(q) ? 'bytes' : 'count'}
+        none="No matching logs in this time range"
+        fromMs={fromMs}
+        toMs={toMs}
+      />
+      <MatchingLines query={q} />
+    </div>
   );
 }

@@ -1,7 +1,7 @@
 // What is asked for: words, or LogQL. The address has what was written; words become LogQL here.
 import { computed, signal } from '@preact/signals';
-import { logqlOf, resolve, type Places } from '../../lib/logs/logql.ts';
-import { readWords, writeWords, type Word } from '../../lib/logs/words.ts';
+import { logqlOf, matchesText, resolve, type Places } from '../../lib/logs/logql.ts';
+import { looksLikeLogql, readWords, writeWords, type Word } from '../../lib/logs/words.ts';
 import { chips, param, setParams } from '../../state/url.ts';
 
 /** Where fields are, as far as lines have been seen; null before the first answer. */
@@ -14,23 +14,44 @@ export const learn = (more: Places): void => {
   if (!old || [...out].some(([k, v]) => old.get(k) !== v)) places.value = out;
 };
 
-export const isLogql = computed(() => param('q') !== '');
-const barWords = computed((): Word[] =>
-  chips.value.map((c) => ({ not: c.not, field: c.name, op: '', any: [c.value] })),
+/** Searching attributes needs a full scan. Beyond this size of the time range, it is done only on request. */
+export const SCAN_BYTES_MOST = 64 * 2 ** 20;
+/** The size of the logs in the time range; null before the first response. */
+export const rangeBytes = signal<number | null>(null);
+export const searchesEverywhere = computed(
+  () => param('in') === 'all' || (rangeBytes.value ?? 0) <= SCAN_BYTES_MOST,
 );
 
-/** Null while it is not known yet where a field is. */
+/** A LogQL query is recognized in the simple search, too. */
+export const logqlText = computed(
+  () => param('q') || (looksLikeLogql(param('w')) ? param('w') : ''),
+);
+export const isLogql = computed(() => logqlText.value !== '');
+const barWords = computed((): Word[] =>
+  chips.value.map((c) => ({ not: c.not, field: c.name, op: '', any: [c.value], exact: true })),
+);
+/** The simple search together with the filters of the search bar. */
+export const searchedWords = computed((): Word[] =>
+  isLogql.value ? [] : [...readWords(param('w')), ...barWords.value],
+);
+
+/** Null while it is not known yet where a field is, or how much there is to scan. */
 export const query = computed((): string | null => {
   if (isLogql.value) {
-    const own = param('q');
+    const own = logqlText.value;
     // A query for numbers has no place for filters behind it.
     if (!barWords.value.length || !own.trim().startsWith('{')) return own;
     return own + logqlOf(barWords.value, asSent(places.value ?? new Map())).slice('{}'.length);
   }
-  const words = [...readWords(param('w')), ...barWords.value];
+  const words = searchedWords.value;
   if (!places.value && words.some((w) => w.field)) return null;
-  return logqlOf(words, places.value ?? new Map());
+  if (rangeBytes.value === null && words.length) return null;
+  return logqlOf(words, places.value ?? new Map(), searchesEverywhere.value);
 });
+/** The same search in messages only, which uses the index. */
+export const indexedQuery = computed(() =>
+  isLogql.value ? query.value : logqlOf(searchedWords.value, places.value ?? new Map()),
+);
 /** Labels of streams can be compared behind the selector as well. */
 const asSent = (p: Places): Places =>
   new Map([...p].map(([k, v]) => [k, v === 'stream' ? 'sent' : v]));
@@ -43,10 +64,11 @@ export const searchLogql = (q: string): void =>
 
 /** Adds a condition, or takes away the one that is there. */
 export function filterBy(field: string, value: string, not = false): void {
-  const word: Word = { not, field, op: '', any: [value] };
+  const known = places.peek() ?? new Map(),
+    word: Word = { not, field, op: '', any: [value] };
+  if (field && matchesText(word, known, true)) word.exact = true;
   if (isLogql.peek()) {
-    const known = places.peek() ?? new Map();
-    searchLogql(`${param('q')}${logqlOf([word], asSent(known)).slice('{}'.length)}`);
+    searchLogql(`${logqlText.peek()}${logqlOf([word], asSent(known)).slice('{}'.length)}`);
     return;
   }
   const words = readWords(param('w')),

@@ -1,23 +1,60 @@
 // What is searched for: words for most questions, LogQL for all.
 import { useRef, useState } from 'preact/hooks';
-import { countOver } from '../../lib/logs/logql.ts';
+import { logLabelValues, valuesOf } from '../../api/logs.ts';
+import { completeLogql } from '../../lib/complete.ts';
+import { countOver, logqlOf, type Place } from '../../lib/logs/logql.ts';
+import { looksLikeLogql } from '../../lib/logs/words.ts';
+import { fmt } from '../../lib/units.ts';
+import { CompletingInput, type Completer } from '../../parts/completing_input.tsx';
 import { Ico } from '../../parts/icon.tsx';
 import { Pop } from '../../parts/pop.tsx';
 import { Seg } from '../../parts/seg.tsx';
 import { useKeys } from '../../state/keyboard.ts';
-import { range } from '../../state/time.ts';
+import { pastRange, range } from '../../state/time.ts';
 import { toast } from '../../state/toast.ts';
-import { href, param } from '../../state/url.ts';
-import { asksNumbers, isLogql, query, search, searchLogql } from './query.ts';
+import { href, param, setParams } from '../../state/url.ts';
+import {
+  asksNumbers,
+  indexedQuery,
+  isLogql,
+  logqlText,
+  places,
+  query,
+  rangeBytes,
+  SCAN_BYTES_MOST,
+  search,
+  searchedWords,
+  searchesEverywhere,
+  searchLogql,
+} from './query.ts';
 import { saveLines } from './save.ts';
 import { switchTail, tailing } from './tail.ts';
 import { Views } from './views.tsx';
+
+const VALUES_MOST = 100,
+  LOGQL: Completer = {
+    at: completeLogql,
+    load: async (c, signal) => {
+      const known = places.peek() ?? new Map<string, Place>(),
+        name = c.valuesOf;
+      if (!name)
+        return [...known].filter(([, p]) => c.names === 'fields' || p === 'stream').map(([n]) => n);
+      const place = known.get(name) ?? 'stream';
+      if (place === 'stream') return logLabelValues(name, '', range.peek(), signal);
+      const lines = place === 'sent' ? '{}' : `{} | ${place}`;
+      // The last minutes are enough for suggestions, and keep the scan short.
+      const { toMs } = pastRange.peek();
+      return (
+        await valuesOf(lines, name, { fromMs: toMs - 900_000, toMs }, VALUES_MOST, signal)
+      ).map((v) => v.name);
+    },
+  };
 
 export function QueryBar({ narrow }: { narrow: boolean }) {
   const box = useRef<HTMLInputElement>(null),
     [wanted, setWanted] = useState(false),
     asText = wanted || isLogql.value,
-    text = asText ? param('q') || (query.value ?? '') : param('w'),
+    text = asText ? logqlText.value || (query.value ?? '') : param('w'),
     tail = tailing.value;
   useKeys({ editor: () => box.current?.focus() });
   return (
@@ -34,7 +71,7 @@ export function QueryBar({ narrow }: { narrow: boolean }) {
         onPick={(v) => {
           setWanted(v === 'logql');
           if (v !== 'words' || !isLogql.value) return;
-          const left = param('q');
+          const left = logqlText.value;
           search('');
           toast({
             kind: 'info',
@@ -48,26 +85,32 @@ export function QueryBar({ narrow }: { narrow: boolean }) {
         onSubmit={(e) => {
           e.preventDefault();
           const now = box.current!.value.trim();
-          if (asText) searchLogql(now);
+          if (asText || looksLikeLogql(now)) searchLogql(now);
           else search(now);
         }}
       >
         <Ico n={asText ? 'code' : 'search'} />
-        <input
-          ref={box}
-          key={`${asText} ${text}`}
-          class={asText ? 'mono' : ''}
-          defaultValue={text}
-          aria-label={asText ? 'LogQL' : 'Search terms'}
-          placeholder={
-            asText
-              ? '{service_name="cart"} |= "timeout" | json | took > 500ms'
-              : 'error -debug service:cart "exact phrase" took:>500ms'
-          }
-          autocomplete="off"
-          autocapitalize="off"
-          spellcheck={false}
-        />
+        {asText ? (
+          <CompletingInput
+            key={text}
+            box={box}
+            text={text}
+            label="LogQL"
+            placeholder={'{service_name="cart"} |= "timeout" | json | took > 500ms'}
+            completer={LOGQL}
+          />
+        ) : (
+          <input
+            ref={box}
+            key={text}
+            defaultValue={text}
+            aria-label="Search terms"
+            placeholder={'error -debug service=cart "exact phrase" took>500ms'}
+            autocomplete="off"
+            autocapitalize="off"
+            spellcheck={false}
+          />
+        )}
         <button type="submit" class="ctl sm primary">
           {asText ? 'Run' : 'Search'}
         </button>
@@ -90,6 +133,31 @@ export function QueryBar({ narrow }: { narrow: boolean }) {
         </>
       )}
     </div>
+  );
+}
+
+/** Says when a large time range limits the search to messages, and offers the full scan. */
+export function SearchScope() {
+  const bytes = rangeBytes.value ?? 0,
+    all = searchesEverywhere.value;
+  if (
+    isLogql.value ||
+    bytes <= SCAN_BYTES_MOST ||
+    logqlOf(searchedWords.value, places.value ?? new Map(), true) === indexedQuery.value
+  )
+    return null;
+  return (
+    <p class="small faint lg-scope" role="status">
+      {all ? 'Searching messages and attributes.' : 'Text is searched in messages only.'}
+      {Number.isFinite(bytes) && ` This time range has ${fmt(bytes, 'bytes')} of logs.`}
+      <button
+        type="button"
+        class="ctl sm"
+        onClick={() => setParams({ in: all ? undefined : 'all' })}
+      >
+        {all ? 'Search messages only' : 'Also search attributes (slower)'}
+      </button>
+    </p>
   );
 }
 

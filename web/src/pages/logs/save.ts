@@ -2,22 +2,15 @@
 import { findLines, within } from '../../api/logs.ts';
 import { messageOf } from '../../api/http.ts';
 import { plainText, toCsv } from '../../lib/csv.ts';
-import {
-  following,
-  inert,
-  levelOf,
-  lineObject,
-  serviceOf,
-  tied,
-  type LogRow,
-} from '../../lib/logs/line.ts';
+import { fieldsObject, inert, levelOf, lineObject, serviceOf } from '../../lib/logs/line.ts';
+import { readAllLines } from '../../lib/logs/paging.ts';
 import type { Range } from '../../lib/timespec.ts';
 import { whole } from '../../lib/units.ts';
 import { saveFile } from '../../state/save_file.ts';
 import { toast } from '../../state/toast.ts';
 
-const AT_ONCE = 5000,
-  SAVED_MOST = 200_000;
+/** `pageMost` is the server's limit for one response. */
+const SIZES = { page: 5000, pageMost: 100_000, most: 200_000 };
 
 /** Nothing in it acts when a terminal prints the file; for a program the texts are the same. */
 const json = (o: object): string =>
@@ -26,23 +19,14 @@ const json = (o: object): string =>
     (c) => '\\u' + c.charCodeAt(0).toString(16).padStart(4, '0'),
   );
 
-async function all(query: string, r: Range): Promise<{ rows: LogRow[]; more: boolean }> {
-  const rows: LogRow[] = [],
-    { start } = within(r);
-  let { end } = within(r);
-  for (;;) {
-    const next = await findLines({ query, start, end, limit: AT_ONCE });
-    for (const x of following(rows, next.rows)) rows.push(x);
-    // More lines of one nanosecond than an answer holds cannot be told apart by time.
-    if (!next.more || rows.length >= SAVED_MOST || tied(rows) >= AT_ONCE)
-      return { rows, more: next.more };
-    end = String(BigInt(rows[rows.length - 1]!.timeNs) + 1n);
-  }
-}
-
 export async function saveLines(kind: 'csv' | 'ndjson', query: string, r: Range): Promise<void> {
   try {
-    const { rows, more } = await all(query, r);
+    const { start, end: last } = within(r),
+      { rows, more, overfull } = await readAllLines(
+        async (end, limit) => (await findLines({ query, start, end, limit })).rows,
+        last,
+        SIZES,
+      );
     saveFile(
       'logs.' + kind,
       kind === 'csv'
@@ -55,16 +39,21 @@ export async function saveLines(kind: 'csv' | 'ndjson', query: string, r: Range)
                 levelOf(x),
                 inert(serviceOf(x)),
                 plainText(inert(x.text)),
-                json({ ...x.stream, ...x.sent, ...x.read }),
+                json(fieldsObject(x)),
               ]),
             })
         : rows.map((x) => json(lineObject(x)) + '\n').join(''),
       kind === 'csv' ? 'text/csv;charset=utf-8' : 'application/x-ndjson',
     );
     toast({
-      kind: 'info',
-      text: `${whole(rows.length)} lines saved`,
-      detail: more ? 'These are the newest ones. A shorter time saves the others.' : undefined,
+      // Errors stay on the screen until they are dismissed.
+      kind: more || overfull ? 'error' : 'info',
+      text: `${whole(rows.length)} lines saved${more || overfull ? '; the export is incomplete' : ''}`,
+      detail: overfull
+        ? `More than ${whole(SIZES.pageMost)} lines have the same timestamp. Add a filter to export them in parts.`
+        : more
+          ? 'These are the newest lines. Export an earlier time range to get the others.'
+          : undefined,
     });
   } catch (e) {
     toast({ kind: 'error', text: 'Export failed', detail: messageOf(e) });

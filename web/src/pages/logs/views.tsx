@@ -16,7 +16,14 @@ export function Views() {
     e.preventDefault();
     const wanted = name.current!.value.trim();
     if (!wanted) return;
-    const logs = { w: param('w'), q: param('q'), f: param('f'), view: param('view') };
+    const logs = {
+      w: param('w'),
+      q: param('q'),
+      f: param('f'),
+      view: param('view'),
+      cols: param('cols'),
+      wrap: param('wrap'),
+    };
     savedQueries.value = [
       ...all.filter((s) => !s.logs || s.name !== wanted),
       { name: wanted, query, logs },

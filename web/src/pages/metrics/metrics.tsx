@@ -10,6 +10,7 @@ import { go, href, param, setParams } from '../../state/url.ts';
 import { Cardinality } from './cardinality.tsx';
 import { Explain } from './explain.tsx';
 import { LabelPanel } from './labels.tsx';
+import { MoreQueries, withMoreQueries } from './more_queries.tsx';
 import { QueryBox } from './query_box.tsx';
 import { Related, type Reference } from './related.tsx';
 import { Result } from './result.tsx';
@@ -42,7 +43,7 @@ export default function Metrics() {
   const explain = param('explain') === '1',
     cardinality = param('view') === 'cardinality';
   // The filters of the search bar hold for whatever is asked; the text stays as it was written.
-  const effective = filtered(asked),
+  const effective = filtered(withMoreQueries(asked)),
     result = useRange(cardinality ? '' : effective, width);
 
   const run = (q: string): void => {
@@ -117,6 +118,7 @@ export default function Metrics() {
             <Cardinality onPick={pick} />
           ) : (
             <>
+              <MoreQueries />
               {explain && <Explain query={effective} />}
               <Result
                 query={effective}
@@ -126,7 +128,7 @@ export default function Metrics() {
                 onBrush={setBrush}
                 onReference={setReference}
               />
-              <LabelPanel query={asked} asked={effective} onRun={run} />
+              <LabelPanel query={asked} asked={filtered(asked)} onRun={run} />
             </>
           )}
         </div>

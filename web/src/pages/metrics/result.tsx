@@ -27,7 +27,7 @@ import { go, href, param, setParams } from '../../state/url.ts';
 import { useBellOf } from './bell.ts';
 import { ExampleTraces, useExamples } from './examples.tsx';
 import { Legend } from './legend.tsx';
-import { Pin } from './pin.tsx';
+import { Pin } from '../../parts/pin.tsx';
 import type { RangeState } from '../../state/query.ts';
 import type { Reference } from './related.tsx';
 

@@ -4,7 +4,7 @@ import { listExamples, listOperations, type Example, type Operation } from '../.
 import { queryRange } from '../../api/prom.ts';
 import { label, toGrid } from '../../lib/series.ts';
 import { queryStep } from '../../lib/ticks.ts';
-import { ago, fullTime } from '../../lib/timespec.ts';
+import { ago, clock, fullTime } from '../../lib/timespec.ts';
 import { fmt, plural } from '../../lib/units.ts';
 import { Empty, Panel } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
@@ -24,6 +24,7 @@ import {
   successQuery,
   windowOf,
 } from './queries.ts';
+import { useDeploys } from './deploys.ts';
 import { TrendChart } from './trend_chart.tsx';
 import { Watch } from './watch.tsx';
 import { Failed, lasting, rate, toLogs, toTrace, toTraces } from './words.tsx';
@@ -50,7 +51,8 @@ export function OneService({ name }: { name: string }) {
     l = useAsk((s) => listOperations(name, range.peek(), s), [name, due, r.toMs - r.fromMs]).value,
     answers = l.data?.some((o) => ANSWERING.includes(o.kind)) ?? true,
     selector = selectorOf(name, operation, answers),
-    window = windowOf(r.toMs - r.fromMs);
+    window = windowOf(r.toMs - r.fromMs),
+    deploys = useDeploys(name);
   return (
     <div class="page service-one">
       <div class="head">
@@ -91,14 +93,22 @@ export function OneService({ name }: { name: string }) {
           Logs
         </a>
       </div>
+      {!!deploys?.length && (
+        <p class="small faint">
+          Deployed:{' '}
+          {deploys.map((d) => `${d.label} at ${clock(d.atMs, range.value.toMs)}`).join(', ')}
+        </p>
+      )}
       <div class="trends3">
         <TrendChart
+          markers={deploys}
           title="Requests"
           unit="per_s"
           query={countQuery(selector, window)}
           colours={[1]}
         />
         <TrendChart
+          markers={deploys}
           title="Latency"
           unit="seconds"
           query={durationQuery(selector, window)}
@@ -106,6 +116,7 @@ export function OneService({ name }: { name: string }) {
           colours={[3, 2, 4]}
         />
         <TrendChart
+          markers={deploys}
           title="Success rate"
           unit="ratio"
           query={successQuery(selector, window)}

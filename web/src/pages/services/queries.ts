@@ -28,8 +28,11 @@ export const durationQuery = (selector: string, window: string): string =>
 export const p95Query = (selector: string, window: string): string =>
   `histogram_quantile(0.95, sum by (le) (rate(${LATENCY}{${selector}}[${window}])))`;
 
+export const errorQuery = (selector: string, window: string): string =>
+  `(sum(rate(${CALLS}{${selector}, ${FAILED}}[${window}])) or vector(0)) / sum(rate(${CALLS}{${selector}}[${window}]))`;
+
 export const successQuery = (selector: string, window: string): string =>
-  `1 - (sum(rate(${CALLS}{${selector}, ${FAILED}}[${window}])) or vector(0)) / sum(rate(${CALLS}{${selector}}[${window}]))`;
+  `1 - ${errorQuery(selector, window)}`;
 
 /** A curve for each operation. */
 export const operationsQuery = (service: string, window: string): string =>

@@ -1,5 +1,6 @@
 // One chart of a service: a query over the range, drawn as its lines.
 import { Chart } from '../../draw/chart.tsx';
+import type { Marker } from '../../draw/paint.ts';
 import type { Unit } from '../../lib/units.ts';
 import { label } from '../../lib/series.ts';
 import { Empty, Fault } from '../../parts/empty.tsx';
@@ -19,6 +20,7 @@ export function TrendChart({
   name,
   colours,
   high,
+  markers,
 }: {
   title: string;
   unit: Unit;
@@ -27,10 +29,17 @@ export function TrendChart({
   name?: string;
   colours: readonly number[];
   high?: number;
+  markers?: readonly Marker[];
 }) {
   const [box, width] = useWidth<HTMLDivElement>(),
     { l, again } = useRange(query, width || 400),
-    d = l.data;
+    d = l.data,
+    names = (d?.m.series ?? []).map((s) => {
+      const value = name ? label(s.labels, name) : '';
+      return value && name === 'quantile'
+        ? `p${Number((Number(value) * 100).toFixed(1))}`
+        : value || title;
+    });
   const zoom = (fromMs: number, toMs: number): void => {
     if (toMs - fromMs >= LEAST_PART_MS) setAbsolute(fromMs, Math.min(toMs, now.value));
   };
@@ -57,7 +66,7 @@ export function TrendChart({
         ) : (
           <Chart
             m={d.m}
-            names={d.m.series.map((s) => (name && label(s.labels, name)) || title)}
+            names={names}
             colours={d.m.series.map((_, i) => colours[i % colours.length]!)}
             unit={unit}
             fromMs={d.fromMs}
@@ -65,6 +74,7 @@ export function TrendChart({
             height={HEIGHT}
             draw={d.m.series.length === 1 ? 'area' : 'lines'}
             high={high}
+            markers={markers}
             chosen={-1}
             onChoose={() => undefined}
             brush={null}
@@ -75,6 +85,15 @@ export function TrendChart({
           />
         )}
       </div>
+      {names.length > 1 && (
+        <span class="small dim trend-l">
+          {names.map((n, i) => (
+            <span key={n}>
+              <span class={`sw s${colours[i % colours.length]}`} /> {n}
+            </span>
+          ))}
+        </span>
+      )}
     </section>
   );
 }

@@ -1,12 +1,12 @@
 // Ready-made alarms and anomaly monitors of a service: each opens its form, filled in; nothing runs until it is saved.
 import { Ico } from '../../parts/icon.tsx';
 import { href } from '../../state/url.ts';
-import { countQuery, p95Query, successQuery } from './queries.ts';
+import { countQuery, errorQuery, p95Query } from './queries.ts';
 
 const WINDOW = '5m';
 
 export function Watch({ name, selector }: { name: string; selector: string }) {
-  const failures = `1 - (${successQuery(selector, WINDOW)})`,
+  const failures = errorQuery(selector, WINDOW),
     alarms = [
       [`${name} error rate`, 'Error rate', failures],
       [`${name} latency`, 'p95 latency', p95Query(selector, WINDOW)],

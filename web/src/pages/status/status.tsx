@@ -33,7 +33,7 @@ export default function StatusPage() {
         </section>
       </div>
     );
-  const [state, word] = STATE[s.judgement.state],
+  const [state, word] = l.error ? (['undet', 'UNKNOWN'] as const) : STATE[s.judgement.state],
     refused = s.pipeline.received.refused_last_hour;
   return (
     <div class="page fit">
@@ -41,6 +41,7 @@ export default function StatusPage() {
         <h1>Status</h1>
         <StateBadge s={state} word={word} />
         <span class="sub" role="status">
+          {l.error && 'Last known status: '}
           {s.judgement.sentence}
           {refused > 0 && !/refused|rejected/.test(s.judgement.sentence)
             ? ` ${plural(refused, 'record was', 'records were')} rejected in the last hour; see Ingestion.`

@@ -109,6 +109,15 @@ export default function Drawer({
             + {fmt(t.at[i]!, 'milliseconds')}
           </span>
           {s.kind !== 'unspecified' && <span class="chip">{s.kind}</span>}
+          {t.services[i] && (
+            <a
+              class="chip"
+              href={href(`/services/${encodeURIComponent(t.services[i]!)}`)}
+              title="Open service"
+            >
+              Service page
+            </a>
+          )}
           {typeof host === 'string' && host && (
             <a class="chip" href={href(`/hosts/${encodeURIComponent(host)}`)} title="Open host">
               {host}

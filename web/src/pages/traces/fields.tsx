@@ -1,17 +1,44 @@
 // What there is to filter by, with how many spans have it: services, the operations of the chosen one, attributes.
 import { useState } from 'preact/hooks';
-import { attributesSeen, operationsSeen, valuesSeen, type Seen } from '../../api/traces.ts';
-import type { Condition } from '../../lib/trace/chips.ts';
+import { spanCountsBy } from '../../api/traceql.ts';
+import {
+  attributesSeen,
+  operationsSeen,
+  servicesSeen,
+  valuesSeen,
+  type Seen,
+} from '../../api/traces.ts';
+import { fieldOf, type Condition } from '../../lib/trace/chips.ts';
 import type { Range } from '../../lib/timespec.ts';
 import { fmt } from '../../lib/units.ts';
 import { Ico } from '../../parts/icon.tsx';
 import { Mid } from '../../parts/mid.tsx';
 import { Bar } from '../../parts/state.tsx';
-import { useAsk } from '../../state/live.ts';
+import { useAsk, type Loaded } from '../../state/live.ts';
 import { addCondition } from './query_bar.tsx';
 
 const SHOWN = 8,
   ATTRIBUTES_MOST = 200;
+
+/** The index counts spans per file, not per filter or minute. It serves only long ranges without a filter. */
+const INDEXED_RANGE_MS = 6 * 3_600_000,
+  REFRESH_MS = 30_000;
+function useCounts(
+  key: string | null,
+  q: string,
+  range: Range,
+  fromIndex: (signal: AbortSignal) => Promise<readonly Seen[]>,
+): Loaded<readonly Seen[]> {
+  const width = range.toMs - range.fromMs;
+  return useAsk(
+    key === null
+      ? null
+      : (s) =>
+          !q && width >= INDEXED_RANGE_MS ? fromIndex(s) : spanCountsBy(q, fieldOf(key), range, s),
+    [key, q, width, Math.floor(range.toMs / REFRESH_MS)],
+    q,
+  ).value;
+}
 
 function Values({
   rows,
@@ -56,9 +83,9 @@ function Values({
   );
 }
 
-function Group({ name, range }: { name: string; range: Range }) {
+function Group({ name, q, range }: { name: string; q: string; range: Range }) {
   const [open, setOpen] = useState(false),
-    rows = useAsk(open ? (s) => valuesSeen(name, range, s) : null, [open, name]).value;
+    rows = useCounts(open ? '.' + name : null, q, range, (s) => valuesSeen(name, range, s));
   return (
     <div class="fg">
       <button type="button" class="fg-h" aria-expanded={open} onClick={() => setOpen(!open)}>
@@ -73,12 +100,13 @@ function Group({ name, range }: { name: string; range: Range }) {
 }
 
 export function Fields({
-  services,
+  q,
   conditions,
   colours,
   range,
 }: {
-  services: readonly Seen[];
+  /** The spans that are counted. */
+  q: string;
   conditions: readonly Condition[];
   colours: ReadonlyMap<string, number>;
   range: Range;
@@ -87,8 +115,10 @@ export function Fields({
     service = conditions.find((c) => c.key === 'service' && c.op === '=')?.value,
     due = Math.floor(range.toMs / 60_000),
     width = range.toMs - range.fromMs;
-  const operations =
-      useAsk(service ? (s) => operationsSeen(service, range, s) : null, [service, due, width]).value
+  const counted = useCounts('service', q, range, (s) => servicesSeen(range, s)),
+    services = counted.data ?? [],
+    operations =
+      useCounts(service ? 'name' : null, q, range, (s) => operationsSeen(service!, range, s))
         .data ?? [],
     attributes = useAsk((s) => attributesSeen(range, s), [due, width]).value.data ?? [],
     fits = (r: Seen): boolean => r.name.toLowerCase().includes(find.toLowerCase());
@@ -111,6 +141,7 @@ export function Fields({
             service <span class="n">{services.length}</span>
           </h2>
           <Values rows={services.filter(fits)} keyOf="service" colours={colours} />
+          {counted.error && counted.status !== 400 && <p class="small c-undet">{counted.error}</p>}
         </div>
         {service && operations.length > 0 && (
           <div class="fg">
@@ -124,7 +155,7 @@ export function Fields({
           .filter((a) => fits(a) && a.name !== 'service.name')
           .slice(0, ATTRIBUTES_MOST)
           .map((a) => (
-            <Group key={a.name} name={a.name} range={range} />
+            <Group key={a.name} name={a.name} q={q} range={range} />
           ))}
         {attributes.length > ATTRIBUTES_MOST && (
           <p class="small faint">

@@ -84,7 +84,7 @@ export function TraceList() {
   return (
     <div class="page split tr">
       {!narrow.value && (
-        <Fields services={services} conditions={conditions} colours={colours} range={r} />
+        <Fields q={numbers ? '' : q} conditions={conditions} colours={colours} range={r} />
       )}
       <div class="col">
         <div class="thead">

@@ -5,12 +5,12 @@ import { toGrid } from '../../lib/series.ts';
 import { queryStep } from '../../lib/ticks.ts';
 import { unitOfTraceql } from '../../lib/traceql.ts';
 import { useAsk } from '../../state/live.ts';
-import { range } from '../../state/time.ts';
+import { pastRange } from '../../state/time.ts';
 
 const POINTS = 240;
 
 export default function Numbers({ q }: { q: string }) {
-  const r = range.value,
+  const r = pastRange.value,
     stepMs = queryStep(r.toMs - r.fromMs, POINTS),
     fromMs = Math.floor(r.fromMs / stepMs) * stepMs,
     toMs = Math.floor(r.toMs / stepMs) * stepMs,

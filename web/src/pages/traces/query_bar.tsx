@@ -1,8 +1,10 @@
 // What is searched for: chips for most questions, TraceQL for all. The query in the address is TraceQL; chips are a view of it.
 import { useRef, useState } from 'preact/hooks';
-import { operationsSeen, servicesSeen, valuesSeen } from '../../api/traces.ts';
+import { attributesSeen, operationsSeen, servicesSeen, valuesSeen } from '../../api/traces.ts';
+import { completeTraceql } from '../../lib/complete.ts';
 import {
   conditionsOf,
+  fieldOf,
   isError,
   isTraceId,
   KNOWN_KEYS,
@@ -11,6 +13,7 @@ import {
   typedCondition,
   type Condition,
 } from '../../lib/trace/chips.ts';
+import { CompletingInput, type Completer } from '../../parts/completing_input.tsx';
 import { Ico } from '../../parts/icon.tsx';
 import { Seg } from '../../parts/seg.tsx';
 import { Chip } from '../../parts/state.tsx';
@@ -53,6 +56,18 @@ function useValues(text: string, conditions: readonly Condition[]): string[] {
   if (key === 'kind') return ['server', 'client', 'producer', 'consumer', 'internal'];
   return (l.data ?? []).slice(0, VALUES_MOST).map((v) => v.name);
 }
+
+const TRACEQL: Completer = {
+  at: completeTraceql,
+  load: async ({ valuesOf: name }, signal) => {
+    const r = range.peek();
+    if (!name) return (await attributesSeen(r, signal)).map((a) => fieldOf('.' + a.name));
+    if (/service\.name$|^rootServiceName$/.test(name))
+      return (await servicesSeen(r, signal)).map((s) => s.name);
+    const attribute = /^(?:span|resource)?\.(.+)/.exec(name)?.[1];
+    return attribute ? (await valuesSeen(attribute, r, signal)).map((v) => v.name) : [];
+  },
+};
 
 export function QueryBar({ services }: { services: readonly string[] }) {
   const q = param('q'),
@@ -99,15 +114,13 @@ export function QueryBar({ services }: { services: readonly string[] }) {
           }}
         >
           <Ico n="code" />
-          <input
-            ref={box}
+          <CompletingInput
             key={q}
-            class="mono"
-            defaultValue={q}
-            aria-label="TraceQL"
+            box={box}
+            text={q}
+            label="TraceQL"
             placeholder={'{ resource.service.name = "cart" && duration > 500ms }'}
-            autocomplete="off"
-            spellcheck={false}
+            completer={TRACEQL}
           />
           <button type="submit" class="ctl sm primary">
             Run

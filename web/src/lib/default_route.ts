@@ -1,0 +1,26 @@
+// The routing configuration behind "Send all alarms here". Pure.
+
+const MARK =
+  '# Written by "Send all alarms here". Once it is edited by hand, that button no longer changes it.\n';
+
+/** Sends every alarm to each of these receivers. */
+export const defaultRouteYaml = (receivers: readonly string[]): string =>
+  receivers.length
+    ? `${MARK}route:\n  receiver: ${JSON.stringify(receivers[0])}\n  group_by: [alertname]\n  routes:\n` +
+      receivers
+        .map((name) => `    - receiver: ${JSON.stringify(name)}\n      continue: true\n`)
+        .join('')
+    : '';
+
+/** The receivers of all alarms; null if the configuration was written by someone else and must not be replaced. */
+export function defaultReceivers(yaml: string): string[] | null {
+  if (!yaml.trim()) return [];
+  try {
+    const names = [...yaml.matchAll(/^ {4}- receiver: (".*")$/gm)].map(
+      (m) => JSON.parse(m[1]!) as string,
+    );
+    return defaultRouteYaml(names) === yaml ? names : null;
+  } catch {
+    return null;
+  }
+}
