@@ -120,7 +120,7 @@ def test_rules_record_ring_and_follow_their_files():
         )
         check(alarm["labels"]["host"] == "b" and alarm["annotations"] == {"summary": "b is down"}, f"{alarm}")
         chart = json.loads(s.request("GET", f"/api/v1/belfry/alarms/{alarm['id']}")[1])["chart"]
-        check("(up)" in chart["query"] and '"host", "b"' in chart["query"], f"its curve: {chart}")
+        check(chart["query"].startswith("up{") and 'host="b"' in chart["query"], f"its curve: {chart}")
         check((chart["op"], chart["threshold"]) == ("==", 0), f"its limit: {chart}")
         # resolved
         up(s, "b", 1)
