@@ -75,7 +75,7 @@ TEST_CASE("the query of an alarm returns its series alone, with the value that t
 
 TEST_CASE("the query of a log alarm filters its lines, unless the label is made afterwards") {
     CHECK(api::logql_for_labels(R"(sum by (a) (rate({} |= "x" [1m])) / sum by (a) (rate({} [1m])))", {{"a", "1"}}) ==
-          R"(sum by (a) (rate({} |= "x" | a="1" [1m])) / sum by (a) (rate({} | a="1" [1m])))");
+          R"((sum by (a) (rate({} |= "x" | a="1" [1m])) / sum by (a) (rate({} | a="1" [1m]))))");
     CHECK(api::logql_for_labels(R"(topk(1, rate({} [1m])))", {{"a", "1"}}) ==
           R"((topk(1, rate({} [1m]))) and on (a) label_replace(vector(1), "a", "1", "", ""))");
 }
