@@ -2,6 +2,7 @@
 
 #include "base/number.h"
 #include "query/literal.h"
+#include "query/traceql/parser.h"
 
 namespace belfry::api {
 namespace {
@@ -57,6 +58,17 @@ SpanFilter& SpanFilter::duration(std::string_view comparison, int64_t ns) {
 
 SpanFilter& SpanFilter::trace_duration(std::string_view comparison, int64_t ns) {
     return add(fmt::format("traceDuration {} {}ns", comparison, ns));
+}
+
+Result<std::string> validated_query(std::string query) {
+    const auto parsed = traceql::parse(query);
+    if (parsed) return query;
+    // The position refers to text that the client never saw.
+    constexpr std::string_view POSITION_END = "parse error: ";
+    std::string_view reason = parsed.error().message;
+    if (const size_t at = reason.find(POSITION_END); at != std::string_view::npos)
+        reason.remove_prefix(at + POSITION_END.size());
+    return make_error(Code::invalid, "invalid search condition: {}", reason);
 }
 
 }  // namespace belfry::api

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "base/result.h"
+
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -27,5 +29,9 @@ class SpanFilter {
   private:
     std::string conditions_;
 };
+
+/// Returns TraceQL that was translated from another API's search if it parses, and `invalid` with the reason otherwise:
+/// an empty attribute name, a malformed regular expression, a value of the wrong type or too many conditions.
+[[nodiscard]] Result<std::string> validated_query(std::string query);
 
 }  // namespace belfry::api

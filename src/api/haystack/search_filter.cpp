@@ -110,6 +110,7 @@ Result<Search> read_search(std::string_view message) {
         out.query = tree;
     else if (!fields.empty())
         out.query = "{ " + fields + " }";
+    out.query = TRY(api::validated_query(std::move(out.query)));
     return out;
 }
 
@@ -170,7 +171,7 @@ Result<Search> read_search(const http::Params& query, std::string_view name_of_n
         if (!number) return make_error(Code::invalid, "{} must be an integer, not {}", name, value);
         *to = *number;
     }
-    if (!filters.empty()) out.query = filters;
+    if (!filters.empty()) out.query = TRY(api::validated_query(std::move(filters)));
     return out;
 }
 

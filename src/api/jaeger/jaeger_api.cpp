@@ -98,7 +98,7 @@ Result<std::string> query_of(const http::Request& request) {
     }
     for (const std::string& tags : request.params("tags"))
         TRY(jaeger::add_attributes(tags, "tags", filter));
-    return filter.query();
+    return validated_query(filter.query());
 }
 
 /// `raw`: times as they were sent.

@@ -92,7 +92,7 @@ Result<Search> search_params(const http::Request& request) {
                               DEPTH_MAX);
         out.depth = static_cast<size_t>(*depth);
     }
-    out.query = filter.query();
+    out.query = TRY(api::validated_query(filter.query()));
     return out;
 }
 
@@ -142,7 +142,7 @@ Result<Search> search_message(std::string_view message) {
         }
     }
     if (!fields.ok()) return make_error(Code::invalid, "malformed TraceQueryParameters message");
-    out.query = filter.query();
+    out.query = TRY(api::validated_query(filter.query()));
     return out;
 }
 
