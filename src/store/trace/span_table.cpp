@@ -1,12 +1,66 @@
 #include "store/trace/span_table.h"
 
 #include "base/bytes.h"
+#include "store/trace/span_merge.h"
 
 namespace belfry::store {
 
 using model::SpanField;
 using model::SpanOperator;
 using model::ValueKind;
+
+namespace {
+
+using Key = SpanOrder::Key;
+
+bool by_start(const Key& a, const Key& b) {
+    return a.start_ns != b.start_ns ? a.start_ns < b.start_ns : a.place < b.place;
+}
+
+/// Then by arrival. True when an ID is repeated.
+bool sort_by_id(std::vector<Key>& keys) {
+    std::sort(keys.begin(), keys.end(),
+              [](const Key& a, const Key& b) { return std::pair(a.span_id, a.place) < std::pair(b.span_id, b.place); });
+    return std::adjacent_find(keys.begin(), keys.end(),
+                              [](const Key& a, const Key& b) { return a.span_id == b.span_id; }) != keys.end();
+}
+
+uint64_t number_of(const model::SpanId& id) {
+    return get_le<uint64_t>(reinterpret_cast<const char*>(id.data()));
+}
+
+bool is_equal(const SpanTable& table, AttributeRow a, AttributeRow b) {
+    const uint64_t* const values = table.values.data();
+    return a.shape == b.shape &&
+           std::equal(values + a.values, values + a.values + table.shapes[a.shape].count, values + b.values);
+}
+
+bool is_equal(const SpanTable& table, const SpanTable::Span& a, const SpanTable::Span& b) {
+    const auto fields = [](const SpanTable::Span& s) {
+        return std::tie(s.parent_id, s.start_ns, s.end_ns, s.scope, s.name, s.status_message, s.trace_state, s.flags,
+                        s.events.count, s.links.count, s.kind, s.status);
+    };
+    if (fields(a) != fields(b) || !is_equal(table, a.attributes, b.attributes)) return false;
+    for (uint32_t i = 0; i < a.events.count; ++i) {
+        const SpanTable::Event& x = table.events[a.events.begin + i];
+        const SpanTable::Event& y = table.events[b.events.begin + i];
+        if (x.time_ns != y.time_ns || x.name != y.name || !is_equal(table, x.attributes, y.attributes)) return false;
+    }
+    for (uint32_t i = 0; i < a.links.count; ++i) {
+        const SpanTable::Link& x = table.links[a.links.begin + i];
+        const SpanTable::Link& y = table.links[b.links.begin + i];
+        if (x.trace_id != y.trace_id || x.span_id != y.span_id || !is_equal(table, x.attributes, y.attributes))
+            return false;
+    }
+    return true;
+}
+
+SpanReport report_of(const SpanTable& table, const SpanTable::Span& span) {
+    const uint32_t service = service_of(table, table.resources[table.scopes[span.scope].resource]);
+    return {span.kind, span.flags, span.start_ns, span.end_ns, table.texts[service]};
+}
+
+}  // namespace
 
 std::span<const Owner> owners_of(model::AttributeScope scope) {
     static constexpr Owner ANY[] = {Owner::span, Owner::resource};
@@ -48,9 +102,6 @@ void SpanTable::clear() {
 }
 
 void SpanOrder::settle() {
-    const auto by_start = [](const Key& a, const Key& b) {
-        return a.start_ns != b.start_ns ? a.start_ns < b.start_ns : a.place < b.place;
-    };
     const auto by_id = [](const Key& a, const Key& b) {
         return std::tuple(a.span_id, a.kind, a.place) < std::tuple(b.span_id, b.kind, b.place);
     };
@@ -58,6 +109,40 @@ void SpanOrder::settle() {
     const auto is_same = [](const Key& a, const Key& b) { return a.span_id == b.span_id && a.kind == b.kind; };
     keys.erase(std::unique(keys.begin(), keys.end(), is_same), keys.end());
     std::sort(keys.begin(), keys.end(), by_start);
+}
+
+bool SpanOrder::settle(const SpanTable& table) {
+    constexpr size_t COMPARED_MAX = 64;  // a trace with more spans of one ID is left to the reader
+    bool has_parts = false;
+    if (sort_by_id(keys)) {
+        size_t kept = 0;
+        size_t first = 0;  // of the kept keys that have the current ID
+        for (const Key key : keys) {
+            if (keys[first].span_id != key.span_id) first = kept;
+            const SpanTable::Span& span = table.spans[key.place];
+            const auto earlier = std::span(keys).subspan(first, std::min(kept - first, COMPARED_MAX));
+            const auto repeats = [&](const Key& other) { return is_equal(table, table.spans[other.place], span); };
+            const auto continues = [&](const Key& other) {
+                return is_same_span(report_of(table, table.spans[other.place]), report_of(table, span));
+            };
+            if (std::any_of(earlier.begin(), earlier.end(), repeats)) continue;
+            has_parts =
+                has_parts || kept - first > COMPARED_MAX || std::any_of(earlier.begin(), earlier.end(), continues);
+            keys[kept++] = key;
+        }
+        keys.resize(kept);
+    }
+    std::sort(keys.begin(), keys.end(), by_start);
+    return has_parts;
+}
+
+bool has_repeated_span_ids(const SpanTable& table, const SpanTable::Trace& trace) {
+    std::vector<uint64_t> ids;
+    ids.reserve(trace.spans);
+    for (uint32_t at = trace.first; at != SpanTable::NONE; at = table.spans[at].next)
+        ids.push_back(number_of(table.spans[at].span_id));
+    std::sort(ids.begin(), ids.end());
+    return std::adjacent_find(ids.begin(), ids.end()) != ids.end();
 }
 
 void TraceBuilder::clear() {
@@ -145,13 +230,36 @@ void TraceBuilder::add(const SpanTable& from, const SpanTable::Trace& trace, std
     }
 }
 
+void TraceBuilder::merge_repeated_ids() {
+    std::vector<Key>& keys = order_.keys;
+    std::vector<uint32_t> places;
+    std::vector<uint32_t> arrivals;  // of each span in `ordered_`
+    ordered_.clear();
+    for (size_t i = 0; i < keys.size(); ++i) {
+        places.push_back(keys[i].place);
+        if (i + 1 < keys.size() && keys[i + 1].span_id == keys[i].span_id) continue;
+        if (places.size() == 1)
+            ordered_.push_back(batch_.spans[places[0]]);
+        else
+            merge_reports(batch_, places, ordered_);
+        for (size_t k = 0; arrivals.size() < ordered_.size(); ++k)
+            arrivals.push_back(places[k]);
+        places.clear();
+    }
+    keys.clear();
+    for (size_t i = 0; i < ordered_.size(); ++i) {
+        batch_.spans[arrivals[i]] = ordered_[i];
+        keys.push_back({.start_ns = ordered_[i].start_ns, .place = arrivals[i]});
+    }
+}
+
 const model::SpanBatch& TraceBuilder::finish() {
     auto& spans = batch_.spans;
     order_.keys.clear();
     for (uint32_t i = 0; i < spans.size(); ++i)
-        order_.keys.push_back({get_le<uint64_t>(reinterpret_cast<const char*>(spans[i].span_id.data())),
-                               spans[i].start_ns, i, spans[i].kind});
-    order_.settle();
+        order_.keys.push_back({number_of(spans[i].span_id), spans[i].start_ns, i, spans[i].kind});
+    if (sort_by_id(order_.keys)) merge_repeated_ids();
+    std::sort(order_.keys.begin(), order_.keys.end(), by_start);
     ordered_.clear();
     for (const SpanOrder::Key& key : order_.keys)
         ordered_.push_back(spans[key.place]);

@@ -145,8 +145,10 @@ struct SpanTable {
 /// The text that names the service of a resource; 0: it says none.
 [[nodiscard]] uint32_t service_of(const SpanTable& table, const SpanTable::Resource& resource);
 
-/// The order in which the spans of a trace are kept: by start, those that came first before others of the same time, and of
-/// equal span and kind only the first that came. One thread.
+/// True when two spans of the trace have one ID, so that reading it may merge them (span_merge.h).
+[[nodiscard]] bool has_repeated_span_ids(const SpanTable& table, const SpanTable::Trace& trace);
+
+/// The order in which the spans of a trace are stored: by start time, then by arrival. One thread.
 class SpanOrder {
   public:
     struct Key {
@@ -157,8 +159,11 @@ class SpanOrder {
     };
     std::vector<Key> keys;
 
-    /// Orders `keys` and leaves out the repeated ones.
+    /// Orders `keys`, keeping only the first of those with one span ID and kind.
     void settle();
+    /// Orders `keys`, whose places are spans of `table`, and removes exact duplicates only. True when parts of one span
+    /// remain: the trace must then be stored as `joined`, so that it is read through `TraceBuilder::finish`.
+    [[nodiscard]] bool settle(const SpanTable& table);
 };
 
 /// Puts a trace together from the tables that have spans of it. One thread.
@@ -168,7 +173,7 @@ class TraceBuilder {
     /// What came first is added first. The texts of the table outlive `batch`. `columns`: a byte for each, 0 where its
     /// attributes are not needed; empty: all are.
     void add(const SpanTable& from, const SpanTable::Trace& trace, std::span<const uint8_t> columns = {});
-    /// After the last table: orders the spans, each once.
+    /// After the last table: merges the reports of each span (span_merge.h), and orders the spans.
     [[nodiscard]] const model::SpanBatch& finish();
     /// The same when all spans are of one block of a file, where they are in order and each once.
     [[nodiscard]] const model::SpanBatch& finish_ordered() const { return batch_; }
@@ -176,6 +181,8 @@ class TraceBuilder {
   private:
     [[nodiscard]] model::Rows add_attributes(const SpanTable& from, AttributeRow row);
     [[nodiscard]] uint32_t add_scope(const SpanTable& from, uint32_t scope);
+    /// `order_` is sorted by span ID.
+    void merge_repeated_ids();
 
     model::SpanBatch batch_;
     std::span<const uint8_t> columns_;

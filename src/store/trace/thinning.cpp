@@ -9,7 +9,7 @@
 namespace belfry::store {
 namespace {
 
-constexpr int64_t QUIET_NS = 30'000'000'000;  // a trace without new spans for so long is over
+constexpr int64_t QUIET_NS = 30'000'000'000;  // a trace whose last span ended so long ago is complete
 constexpr size_t SLOW_OF = 100;               // the slowest of so many
 
 struct Ranked {
@@ -29,14 +29,13 @@ bool has_error(const SpanTable& table, const SpanTable::Trace& trace) {
     return false;
 }
 
-/// The root, or what began first.
-const SpanTable::Span& first_span(const SpanTable& table, const SpanTable::Trace& trace) {
-    uint32_t first = trace.first;
+/// Null until the root has ended: it is usually reported last, and an early report of it has no duration.
+const SpanTable::Span* finished_root(const SpanTable& table, const SpanTable::Trace& trace) {
     for (uint32_t place = trace.first; place != SpanTable::NONE; place = table.spans[place].next) {
-        if (table.spans[place].parent_id == model::SpanId{}) return table.spans[place];
-        if (table.spans[place].start_ns < table.spans[first].start_ns) first = place;
+        const SpanTable::Span& span = table.spans[place];
+        if (span.parent_id == model::SpanId{} && span.end_ns > span.start_ns) return &span;
     }
-    return table.spans[first];
+    return nullptr;
 }
 
 }  // namespace
@@ -49,14 +48,15 @@ std::vector<uint32_t> thinned(const SpanTable& table, const TraceSampling& sampl
     std::unordered_map<uint64_t, std::vector<Ranked>> kinds;  // service and name
     for (uint32_t i = 0; i < table.traces.size(); ++i) {
         const SpanTable::Trace& trace = table.traces[i];
-        if (newest_ns - trace.newest_ns < QUIET_NS || has_error(table, trace)) {
+        const SpanTable::Span* const root = finished_root(table, trace);
+        const bool in_progress = root == nullptr || duration_ns_of({trace.end_ns, newest_ns}) < QUIET_NS;
+        if (trace.joined || in_progress || has_error(table, trace)) {
             out.push_back(i);
             continue;
         }
-        const SpanTable::Span& first = first_span(table, trace);
-        const uint64_t service = service_of(table, table.resources[table.scopes[first.scope].resource]);
+        const uint64_t service = service_of(table, table.resources[table.scopes[root->scope].resource]);
         const std::string_view id(reinterpret_cast<const char*>(trace.id.data()), trace.id.size());
-        kinds[service << 32 | first.name].push_back({i, hash64(id), trace.end_ns - trace.begin_ns});
+        kinds[service << 32 | root->name].push_back({i, hash64(id), duration_ns_of({trace.begin_ns, trace.end_ns})});
     }
     for (auto& [kind, traces] : kinds) {
         const size_t least = std::min(traces.size(), static_cast<size_t>(sampling.keep_least));
@@ -67,7 +67,9 @@ std::vector<uint32_t> thinned(const SpanTable& table, const TraceSampling& sampl
         traces.erase(traces.begin(), traces.begin() + static_cast<ptrdiff_t>(least));
         const size_t slow = (traces.size() + least + SLOW_OF - 1) / SLOW_OF;
         const size_t slowest = std::min(slow, traces.size());
-        const auto by_duration = [](const Ranked& a, const Ranked& b) { return a.duration_ns > b.duration_ns; };
+        const auto by_duration = [](const Ranked& a, const Ranked& b) {
+            return std::pair(b.duration_ns, a.hash) < std::pair(a.duration_ns, b.hash);
+        };
         std::nth_element(traces.begin(), traces.begin() + static_cast<ptrdiff_t>(slowest), traces.end(), by_duration);
         for (size_t i = 0; i < traces.size(); ++i)
             if (i < slowest || share_of(traces[i].hash) < sampling.keep_ratio) out.push_back(traces[i].trace);

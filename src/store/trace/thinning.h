@@ -12,9 +12,9 @@ struct TraceSampling {
     uint64_t keep_least = 0;  // of each kind
 };
 
-/// The traces of a table that are kept (`trace.keep_ratio`): those with errors, the slowest percent of each kind, some of
-/// each kind, those that may still get spans, and of the others a share, decided by their ids. A kind is the service and the
-/// name of the first span.
+/// Tail sampling (`trace.keep_ratio`). Keeps traces with errors, traces that an earlier flush kept a part of (`joined`), and
+/// traces that may still get spans: without a finished root, or recently active. Of the others it keeps, for each root service
+/// and name, the slowest percent, `keep_least`, and a share chosen by trace ID. The order of arrival does not matter.
 [[nodiscard]] std::vector<uint32_t> thinned(const SpanTable& table, const TraceSampling& sampling);
 
 }  // namespace belfry::store

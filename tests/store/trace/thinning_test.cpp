@@ -72,3 +72,49 @@ TEST_CASE("all traces are there until the head is written to a file") {
     CHECK(count() < 100);
     CHECK(count() > 50);
 }
+
+TEST_CASE("a trace that is cut by a flush stays whole, whichever part has the error") {
+    const tests::TempDir dir;
+    ManualClock clock(static_cast<int64_t>(TRACES) * 1'000);
+    TraceStoreConfig config;
+    config.keep_ratio = 0;
+    config.keep_least = 1;
+    const auto store = TraceStore::open(real_file_system(), clock, {dir.path(), config, {}}).value();
+    constexpr size_t JOBS = 200;
+    for (const bool root : {false, true}) {
+        model::SpanBatch part = batch();
+        part.spans.resize(JOBS);
+        for (size_t i = 0; i < JOBS; ++i) {
+            model::Span& span = part.spans[i];
+            span.status = (i % 2 == 0) == root ? model::SpanStatus::error : model::SpanStatus::unset;
+            if (!root) span.parent_id = std::exchange(span.span_id, {2});
+        }
+        REQUIRE(store->apply("default", part, store->applied_offset()).ok());
+        REQUIRE(store->seal().ok());
+    }
+    size_t whole = 0;
+    const model::TraceScan all{.from_ns = INT64_MIN, .to_ns = INT64_MAX, .conditions = {}};
+    const auto count = [&](const model::SpanBatch& trace) {
+        whole += trace.spans.size() == 2 ? 1 : 0;
+        return true;
+    };
+    REQUIRE(store->scan("default", all, nullptr, count).ok());
+    CHECK(whole == JOBS);
+}
+
+TEST_CASE("the sampled traces do not depend on the order of arrival, even with equal durations") {
+    model::SpanBatch spans = batch();
+    for (model::Span& span : spans.spans)
+        span.end_ns = span.start_ns + 1;
+    const auto kept_ids = [&] {
+        SpanRows rows;
+        rows.add(spans);
+        std::set<model::TraceId> out;
+        for (const uint32_t place : thinned(rows.table(), {.keep_ratio = 0.1, .keep_least = 20}))
+            out.insert(rows.table().traces[place].id);
+        return out;
+    };
+    const std::set<model::TraceId> first = kept_ids();
+    std::reverse(spans.spans.begin(), spans.spans.end());
+    CHECK(kept_ids() == first);
+}
