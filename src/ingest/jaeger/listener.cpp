@@ -1,6 +1,7 @@
 #include "ingest/jaeger/listener.h"
 
 #include "base/json.h"
+#include "codec/protobuf.h"
 #include "http/grpc.h"
 #include "http/route_table.h"
 #include "ingest/jaeger/decode.h"
@@ -63,7 +64,20 @@ void register_sampling(http::Router& router, double ratio) {
         json.begin_object().field("samplingRate", share).end_object().end_object();
         return http::json_response(json.take());
     };
-    http::add_routes<double>(router, ratio, {{"GET", "/sampling", http::Access::open, answer}});
+    http::add_routes<double>(
+        router, ratio,
+        {{"GET", "/sampling", http::Access::open, answer}, {"GET", "/api/sampling", http::Access::open, answer}});
+    // SamplingStrategyResponse: 1 strategyType (0: probabilistic)   2 probabilisticSampling {1 samplingRate}
+    const auto strategy = [ratio](const http::Request&, std::string_view) {
+        std::string probabilistic;
+        codec::ProtoWriter(probabilistic).float64(1, ratio);
+        http::GrpcReply reply;
+        codec::ProtoWriter(reply.body).bytes(2, probabilistic);
+        return reply;
+    };
+    constexpr uint64_t REQUEST_BYTES_MAX = 64 << 10;  // it holds a service name
+    http::add_grpc_method(router, "/jaeger.api_v2.SamplingManager/GetSamplingStrategy", http::Access::open, strategy,
+                          {.message_bytes_max = REQUEST_BYTES_MAX});
 }
 
 }  // namespace belfry::ingest::jaeger

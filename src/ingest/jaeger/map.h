@@ -17,8 +17,8 @@ struct Reference {
     model::SpanLink link;
 };
 
-/// The parent is the span's own parent id, else the first reference of the kind "child of" within the trace; the others
-/// are links.
+/// The parent is the span's own parent ID, else the first CHILD_OF reference within the trace, else the first FOLLOWS_FROM.
+/// Every reference but a CHILD_OF parent becomes a link, with `opentracing.ref_type` unless it is an ordinary FOLLOWS_FROM.
 void set_parent(const std::vector<Reference>& references, TaggedSpan& to);
 
 }  // namespace belfry::ingest::jaeger

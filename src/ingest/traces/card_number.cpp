@@ -1,3 +1,4 @@
+#include "base/ascii.h"
 #include "ingest/traces/span_rules.h"
 
 namespace belfry::ingest {
@@ -64,11 +65,23 @@ bool has_network(std::string_view digits) {
     return false;
 }
 
+bool mentions_card(std::string_view text) {
+    constexpr size_t CONTEXT_BYTES = 32;
+    const std::string near = lower(text.substr(text.size() - std::min(text.size(), CONTEXT_BYTES)));
+    if (near.find("card") != std::string::npos) return true;
+    for (size_t at = near.find("pan"); at != std::string::npos;
+         at = near.find("pan", at + 1))  // primary account number
+        if ((at == 0 || !is_letter_or_digit(near[at - 1])) && !is_letter_or_digit(near[at + 3])) return true;
+    return false;
+}
+
 }  // namespace
 
-std::optional<CardNumber> find_card(std::string_view text, size_t from) {
+std::optional<CardNumber> find_card(std::string_view text, size_t from, std::string_view name) {
+    constexpr size_t USUAL_DIGITS_MAX = 16;
     for (size_t begin = from; begin + DIGITS_MIN <= text.size(); ++begin) {
         if (!is_digit(text[begin]) || (begin > 0 && is_letter_or_digit(text[begin - 1]))) continue;
+        if (begin > 1 && text[begin - 1] == '.' && is_digit(text[begin - 2])) continue;
         // groups of digits with one blank or hyphen between them; other numbers may follow the card's
         std::string digits;
         size_t end = 0;
@@ -79,9 +92,11 @@ std::optional<CardNumber> find_card(std::string_view text, size_t from) {
             }
             digits += text[i];
             const bool ends = i + 1 == text.size() || !is_letter_or_digit(text[i + 1]);
-            if (ends && digits.size() >= DIGITS_MIN && digits.size() <= DIGITS_MAX && has_network(digits) &&
-                luhn(digits))
-                end = i + 1;
+            if (!ends || digits.size() < DIGITS_MIN || digits.size() > DIGITS_MAX || !has_network(digits) ||
+                !luhn(digits))
+                continue;
+            const bool like_an_id = digits.size() > USUAL_DIGITS_MAX && digits.size() == i + 1 - begin;
+            if (!like_an_id || mentions_card(name) || mentions_card(text.substr(0, begin))) end = i + 1;
         }
         if (end > 0) return CardNumber{begin, end - begin};
     }

@@ -20,12 +20,19 @@ constexpr FormText FORMS[] = {
     {R"re((cookie ?: ?)(?:[^\s"'\\]|\\[^"']| )+)re", "$1[token]"},
     {R"re(((?:[\w.-]*WORDS(?: ?: ?| = |=)|\btoken=))VALUE)re", "$1[token]"},
     {R"re((--[\w-]*WORDS +)(?:"[^"]*"|'[^']*'|[^\s"'-][^\s"']*))re", "$1[token]"},
+    {R"re(("--?NAME"\s*,\s*")(?:[^"\\-]|\\.)(?:[^"\\]|\\.)*)re", "$1[token]"},
+    {R"re(('--?NAME'\s*,\s*')(?:[^'\\-]|\\.)(?:[^'\\]|\\.)*)re", "$1[token]"},
+    {R"re((\bpwd ?= ?)(?:\{[^}]*\}|"[^"]*"|'[^']*'|[^\s"'&;/\\][^\s"'&;\\]*))re",
+     "$1[token]"},  // not the shell's PWD=/home
+    {R"re((<(?:[\w.-]+:)?(?:NAME|pwd)(?:\s[^<>]*[^<>/])?\s*>)(?:\s*<!\[CDATA\[.*?\]\]>\s*|[^<]+)</)re", "$1[token]</"},
+    {R"re((\b(?:key|name)=\\?["']NAME\\?["']\s+value=\\?["'])(?:[^"'\\]|\\[^"'])+)re", "$1[token]"},
+    {R"re(([?&;](?:(?:x-amz-|x-goog-)?signature|sig)=)[^\s"'&<\\]+)re", "$1[token]"},
     {R"re((://[^/\s:@"']*:)[^/\s@"']+@)re", "$1[token]@"},
 };
 constexpr std::string_view NAME = R"((?:[\w.-]*WORDS|token))";
 constexpr std::string_view VALUE =
     R"re((?:(?:basic|bearer|digest|token|apikey) +)?(?:"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|(?:[^\s"'&,;\\]|\\[^\s"'])+))re";
-constexpr std::string_view HINT = R"(WORDS|\btoken["'\\=]|://[^/\s@]*@)";
+constexpr std::string_view HINT = R"(WORDS|\btoken["'\\=>]|[<:]token\s|\bpwd|[?&;-]sig(?:nature)?=|://[^/\s@]*@)";
 
 /// A regular expression that knows no capitals, with the words filled in.
 Result<model::Pattern> make_pattern(std::string_view regex) {
@@ -56,6 +63,7 @@ std::optional<std::string> NamedSecrets::scrub(std::string_view text) const {
         const Result<std::string> changed = form.pattern.replace_all(now, form.replacement, SCRUBBED_BYTES_MAX);
         out = changed.ok() ? *changed : "[token]";
     }
+    if (out && *out == text) out.reset();  // it was redacted before
     return out;
 }
 

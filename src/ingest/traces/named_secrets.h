@@ -12,11 +12,12 @@ namespace belfry::ingest {
 
 /// Regular expression of what names end with whose value is a secret: "password", "x.api_key", "clientSecret".
 inline constexpr std::string_view SECRET_WORDS =
-    R"((?:authorization|cookie|password|passwd|passphrase|secret|(?:api|secret|private|access|encryption)[_-]?key)"
-    R"(|(?:access|refresh|auth|id|session|api|csrf|bearer)[_-]?token))";
+    R"((?:authorization|cookie|password|passwd|passphrase|secret|(?:api|secret|private|access|account|encryption)[_.-]?key)"
+    R"(|(?:access|refresh|auth|id|session|api|csrf|xsrf|bearer|private|security|deploy|vault)[_.-]?token))";
 
 /// Finds values that stand behind such a name in a text, as programs write them: in JSON (also within a text of JSON), in
-/// dictionaries, forms and logfmt, headers, options of commands, and between the name and the host of a URL. Immutable; any
+/// dictionaries, forms and logfmt, headers, command options and argument lists, XML, connection strings, and the
+/// credentials and signatures of URLs. Immutable; any
 /// thread.
 class NamedSecrets {
   public:

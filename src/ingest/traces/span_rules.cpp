@@ -1,6 +1,7 @@
 #include "ingest/traces/span_rules.h"
 
 #include "codec/otlp_value.h"
+#include "ingest/traces/encoded_secrets.h"
 #include "ingest/traces/stats.h"
 
 namespace belfry::ingest {
@@ -14,7 +15,12 @@ using model::ValueKind;
 
 constexpr std::string_view KINDS[] = {"card", "mail", "token"};
 
-constexpr const char* MAIL = R"([A-Za-z0-9._%+-]+@[A-Za-z0-9-]+(?:\.[A-Za-z0-9-]+)*\.[A-Za-z]{2,})";
+/// Letters include the accented Latin ones, Greek and Cyrillic.
+constexpr const char* MAIL =
+    R"([A-Za-z0-9\x{C0}-\x{52F}._%+-]+@(?:[A-Za-z0-9\x{C0}-\x{52F}-]+\.)+[A-Za-z\x{C0}-\x{52F}]{2,})";
+/// No top-level domains: logo@2x.png and getty@tty1.service are not email addresses.
+constexpr std::string_view FILE_TYPES[] = {"png", "jpg", "jpeg", "gif",     "webp",   "avif",
+                                           "svg", "js",  "css",  "service", "socket", "timer"};
 /// JSON web tokens; what follows "Bearer" and "Basic"; keys of GitHub, GitLab, Slack, AWS, Google, Stripe and OpenAI;
 /// private keys as files have them.
 constexpr const char* TOKEN =
@@ -34,10 +40,47 @@ bool fits(const std::string& wanted, std::string_view found) {
     return wanted.empty() || wanted == found;
 }
 
-std::string replace_cards(std::string_view text) {
+/// The position of the next `@` that belongs to a file name, or the end of the text.
+size_t next_file_name(std::string_view text, size_t from) {
+    const auto ends_name = [](unsigned char c) { return c < 0x80 && std::isalnum(c) == 0 && c != '.' && c != '-'; };
+    for (size_t at = text.find('@', from); at != text.npos; at = text.find('@', at + 1)) {
+        std::string_view name = text.substr(at + 1);
+        name = name.substr(0, static_cast<size_t>(std::find_if(name.begin(), name.end(), ends_name) - name.begin()));
+        name = name.substr(0, name.find_last_not_of('.') + 1);
+        const size_t dot = name.rfind('.');
+        const bool is_file =
+            dot != name.npos && std::count(std::begin(FILE_TYPES), std::end(FILE_TYPES), name.substr(dot + 1)) > 0;
+        // ann@example.org.png still contains an address
+        const bool has_domain =
+            is_file && std::isdigit(static_cast<unsigned char>(name[0])) == 0 && name.find('.') < dot;
+        if (is_file && !has_domain) return at;
+    }
+    return text.size();
+}
+
+/// Nothing when there is no match.
+std::optional<std::string> replace_matches(const model::Pattern& pattern,
+                                           std::string_view kind,
+                                           std::string_view text) {
+    if (!pattern.found_in(text)) return std::nullopt;
+    const std::string mark = fmt::format("[{}]", kind);
+    std::string out;
+    for (size_t begin = 0; begin < text.size();) {
+        const size_t end = kind == "mail" ? next_file_name(text, begin + 1) : text.size();
+        const Result<std::string> changed =
+            pattern.replace_all(text.substr(begin, end - begin), mark, SCRUBBED_BYTES_MAX);
+        out += changed.ok() ? *changed : mark;
+        begin = end;
+    }
+    if (out == text) return std::nullopt;
+    count(kind);
+    return out;
+}
+
+std::string replace_cards(std::string_view text, std::string_view name) {
     std::string out;
     size_t at = 0;
-    for (auto card = find_card(text); card; card = find_card(text, at)) {
+    for (auto card = find_card(text, 0, name); card; card = find_card(text, at, name)) {
         out.append(text.substr(at, card->begin - at)).append("[card]");
         at = card->begin + card->size;
         count("card");
@@ -75,17 +118,20 @@ Result<SpanRules> SpanRules::make(SpanRulesConfig config) {
     return out;
 }
 
-std::optional<std::string> SpanRules::scrub(std::string_view text) const {
+std::optional<std::string> SpanRules::scrub(std::string_view text, std::string_view name) const {
+    if (finders_.empty() && !cards_) return std::nullopt;
+    std::optional<std::string> out = scrub_plain(text, name);
+    const Redact plain = [this, &name](std::string_view decoded) { return scrub_plain(decoded, name); };
+    if (auto clean = redact_encoded(out ? std::string_view(*out) : text, plain)) out = std::move(clean);
+    return out;
+}
+
+std::optional<std::string> SpanRules::scrub_plain(std::string_view text, std::string_view name) const {
     std::optional<std::string> out;
-    if (cards_ && find_card(text)) out = replace_cards(text);
-    for (const Finder& finder : finders_) {
-        const std::string_view now = out ? std::string_view(*out) : text;
-        if (!finder.pattern.found_in(now)) continue;
-        const Result<std::string> changed =
-            finder.pattern.replace_all(now, fmt::format("[{}]", finder.kind), SCRUBBED_BYTES_MAX);
-        out = changed.ok() ? *changed : fmt::format("[{}]", finder.kind);
-        count(finder.kind);
-    }
+    if (cards_ && find_card(text, 0, name)) out = replace_cards(text, name);
+    for (const Finder& finder : finders_)
+        if (auto clean = replace_matches(finder.pattern, finder.kind, out ? std::string_view(*out) : text))
+            out = std::move(clean);
     if (!named_) return out;
     if (std::optional<std::string> clean = named_->scrub(out ? std::string_view(*out) : text)) {
         out = std::move(clean);
@@ -117,6 +163,10 @@ class SpanRules::Run {
         }
         for (model::Span& span : batch_.spans)
             change(span, services[batch_.scopes[span.scope].resource]);
+        for (size_t i = 0; i < batch_.resources.size(); ++i)
+            drop(batch_.resources[i].attributes, services[i], "service.name");
+        for (model::SpanScope& scope : batch_.scopes)
+            drop(scope.attributes, services[scope.resource]);
         if (rules_.finders_.empty() && !rules_.cards_) return changed_;
         for (size_t i = 0; i < batch_.resources.size(); ++i)
             scrub(batch_.resources[i].attributes, {.service = services[i], .operation = ""});
@@ -128,7 +178,34 @@ class SpanRules::Run {
     }
 
   private:
+    /// Applies the drop rules to attributes other than a span's own.
+    void drop(Rows& rows, std::string_view service, std::optional<std::string_view> exempt = std::nullopt) {
+        const std::vector<AttributeChange>& rules = rules_.config_.changes;
+        const auto is_dropped = [&](const Attribute& attribute) {
+            return std::any_of(rules.begin(), rules.end(), [&](const AttributeChange& rule) {
+                return rule.kind == AttributeChange::Kind::drop && rule.attribute == attribute.key &&
+                       fits(rule.service, service) && attribute.key != exempt;
+            });
+        };
+        const auto old = batch_.attributes_of(rows);
+        if (std::none_of(old.begin(), old.end(), is_dropped)) return;
+        std::vector<Attribute> attributes;
+        std::remove_copy_if(old.begin(), old.end(), std::back_inserter(attributes), is_dropped);
+        replace(rows, attributes);
+    }
+
+    void replace(Rows& rows, const std::vector<Attribute>& attributes) {
+        changed_ = true;
+        rows = {static_cast<uint32_t>(batch_.attributes.size()), static_cast<uint32_t>(attributes.size())};
+        batch_.attributes.insert(batch_.attributes.end(), attributes.begin(), attributes.end());
+    }
+
     void change(model::Span& span, std::string_view service) {
+        if (rules_.config_.changes.empty()) return;
+        for (uint32_t i = 0; i < span.events.count; ++i)
+            drop(batch_.events[span.events.begin + i].attributes, service);
+        for (uint32_t i = 0; i < span.links.count; ++i)
+            drop(batch_.links[span.links.begin + i].attributes, service);
         std::vector<Attribute> attributes;
         bool changed = false;
         for (const AttributeChange& rule : rules_.config_.changes) {
@@ -139,10 +216,7 @@ class SpanRules::Run {
             }
             changed |= change(rule, attributes);
         }
-        if (!changed) return;
-        changed_ = true;
-        span.attributes = {static_cast<uint32_t>(batch_.attributes.size()), static_cast<uint32_t>(attributes.size())};
-        batch_.attributes.insert(batch_.attributes.end(), attributes.begin(), attributes.end());
+        if (changed) replace(span.attributes, attributes);
     }
 
     /// What the span has under the new name stays as it is.
@@ -151,8 +225,7 @@ class SpanRules::Run {
             return std::find_if(attributes.begin(), attributes.end(),
                                 [&](const Attribute& one) { return one.key == key; });
         };
-        const auto at = find(rule.attribute);
-        const bool there = at != attributes.end();
+        const bool there = find(rule.attribute) != attributes.end();
         switch (rule.kind) {
             case AttributeChange::Kind::add:
                 if (there) return false;
@@ -160,10 +233,11 @@ class SpanRules::Run {
                 return true;
             case AttributeChange::Kind::rename:
                 if (!there || find(rule.value) != attributes.end()) return false;
-                at->key = rule.value;
+                for (Attribute& one : attributes)
+                    if (one.key == rule.attribute) one.key = rule.value;
                 return true;
             case AttributeChange::Kind::drop:
-                if (there) attributes.erase(at);
+                std::erase_if(attributes, [&](const Attribute& one) { return one.key == rule.attribute; });
                 return there;
         }
         return false;
@@ -176,8 +250,12 @@ class SpanRules::Run {
             scrub(event.attributes, place);
             scrub(event.name, place);
         }
-        for (const model::SpanLink& link : batch_.links_of(span))
+        for (uint32_t i = 0; i < span.links.count; ++i) {
+            model::SpanLink& link = batch_.links[span.links.begin + i];
             scrub(link.attributes, place);
+            scrub(link.trace_state, place);
+        }
+        scrub(span.trace_state, place);
         scrub(span.status_message, place);
         scrub(span.name, place);
     }
@@ -199,8 +277,7 @@ class SpanRules::Run {
         for (uint32_t i = 0; i < rows.count; ++i) {
             Attribute& attribute = batch_.attributes[rows.begin + i];
             AttributeValue& value = attribute.value;
-            if (value.kind == ValueKind::none || value.kind == ValueKind::boolean || value.kind == ValueKind::real)
-                continue;
+            if (value.kind == ValueKind::none || value.kind == ValueKind::boolean) continue;
             if (rules_.kept(place, attribute.key)) continue;
             if (rules_.secret_names_ && rules_.secret_names_->found_in(attribute.key)) {
                 count("token");
@@ -208,11 +285,12 @@ class SpanRules::Run {
                 found(place, attribute.key);
                 continue;
             }
+            if (value.kind == ValueKind::real) continue;
             // numbers, lists and maps with a secret become texts
             const bool as_it_is = value.kind == ValueKind::text || value.kind == ValueKind::bytes;
             std::string text;
             if (!as_it_is) codec::append_text(text, value);
-            std::optional<std::string> clean = rules_.scrub(as_it_is ? value.text : text);
+            std::optional<std::string> clean = rules_.scrub(as_it_is ? value.text : text, attribute.key);
             if (!clean) continue;
             value = {.kind = as_it_is ? value.kind : ValueKind::text, .text = texts_.emplace_back(std::move(*clean))};
             found(place, attribute.key);

@@ -23,12 +23,13 @@ class SpanRules {
 
     /// True when `batch` was changed. It refers to `texts` then.
     [[nodiscard]] bool apply(model::SpanBatch& batch, std::deque<std::string>& texts) const;
+    /// The redacted text, if it contains a secret, plain or encoded. `name`: of the attribute whose value it is.
+    [[nodiscard]] std::optional<std::string> scrub(std::string_view text, std::string_view name = {}) const;
 
   private:
     struct Place;
     class Run;
-    /// What the text becomes, when it has a secret.
-    [[nodiscard]] std::optional<std::string> scrub(std::string_view text) const;
+    [[nodiscard]] std::optional<std::string> scrub_plain(std::string_view text, std::string_view name) const;
     [[nodiscard]] bool kept(const Place& place, std::string_view attribute) const;
 
     struct Finder {
@@ -43,11 +44,12 @@ class SpanRules {
 };
 
 /// Begin and size of the first card number in `text`, from `from` on: 13 to 19 digits, maybe with blanks or hyphens
-/// between them, with a card network's first digits and Luhn's check digit.
+/// between them, with a card network's first digits and Luhn's check digit. Decimal fractions are not card numbers. More
+/// than 16 ungrouped digits are taken for a 64-bit ID, unless `name` or the preceding text mentions a card.
 struct CardNumber {
     size_t begin = 0;
     size_t size = 0;
 };
-[[nodiscard]] std::optional<CardNumber> find_card(std::string_view text, size_t from = 0);
+[[nodiscard]] std::optional<CardNumber> find_card(std::string_view text, size_t from = 0, std::string_view name = {});
 
 }  // namespace belfry::ingest

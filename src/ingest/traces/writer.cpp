@@ -5,6 +5,8 @@
 #include "codec/span_record.h"
 #include "ingest/traces/span_truncation.h"
 #include "ingest/traces/stats.h"
+#include "model/span_parts.h"
+#include "model/span_text.h"
 
 namespace belfry::ingest {
 namespace {
@@ -28,6 +30,43 @@ void truncate_oversized(model::SpanBatch& batch, const SpanConfig& config) {
         truncate_span(batch, span, config);
         spans_truncated.add();
     }
+}
+
+/// Gives spans without a start time that of another span of their trace, or makes them end now. True when there were any.
+bool assign_missing_times(model::SpanBatch& batch, int64_t now_ns) {
+    const auto lacks_time = [](const model::Span& span) {
+        return (span.flags & model::SPAN_UNTIMED) != 0 && span.start_ns == 0;
+    };
+    if (std::none_of(batch.spans.begin(), batch.spans.end(), lacks_time)) return false;
+    std::map<model::TraceId, int64_t> starts_ns;
+    for (const model::Span& span : batch.spans)
+        if (span.start_ns > 0) starts_ns.try_emplace(span.trace_id, span.start_ns);
+    for (model::Span& span : batch.spans) {
+        if (!lacks_time(span)) continue;
+        const int64_t duration_ns = model::duration_ns_of(span);
+        const auto known = starts_ns.find(span.trace_id);
+        span.start_ns = std::min(known != starts_ns.end() ? known->second : now_ns, now_ns - duration_ns);
+        span.end_ns = span.start_ns + duration_ns;
+    }
+    return true;
+}
+
+/// True when a resource had no service name.
+bool name_unknown_services(model::SpanBatch& batch) {
+    bool changed = false;
+    for (model::SpanResource& resource : batch.resources) {
+        const auto old = batch.attributes_of(resource.attributes);
+        const auto is_service = [](const model::Attribute& one) { return one.key == "service.name"; };
+        const auto named = std::find_if(old.begin(), old.end(), is_service);
+        if (named != old.end() && (named->value.kind > model::ValueKind::text || !named->value.text.empty())) continue;
+        std::vector<model::Attribute> all = {
+            {.key = "service.name", .value = {.kind = model::ValueKind::text, .text = model::UNKNOWN_SERVICE}}};
+        std::remove_copy_if(old.begin(), old.end(), std::back_inserter(all), is_service);
+        resource.attributes = {static_cast<uint32_t>(batch.attributes.size()), static_cast<uint32_t>(all.size())};
+        batch.attributes.insert(batch.attributes.end(), all.begin(), all.end());
+        changed = true;
+    }
+    return changed;
 }
 
 }  // namespace
@@ -63,6 +102,8 @@ SpanOutcome SpanWriter::check(std::string_view tenant, model::SpanBatch& batch, 
             if (outcome.first_reason) continue;
             outcome.first_reason = reason;
             outcome.first_message = explain(*reason, config_);
+            const std::optional<std::string> redacted = rules_.scrub(span.name);
+            if (redacted) span.name = *redacted;  // the span is not kept
             outcome.first_span = show_span(batch, span);
             continue;
         }
@@ -86,7 +127,8 @@ Result<SpanOutcome> SpanWriter::write(std::string_view tenant, std::string messa
     spans->tenant = tenant;
     spans->message = std::move(message);
     TRY(codec::decode_otlp_spans(spans->message, spans->batch, spans->span_bytes));
-    bool changed = false;
+    bool changed = assign_missing_times(spans->batch, clock_.now_ms() * NS_PER_MS);
+    changed |= name_unknown_services(spans->batch);
     SpanOutcome outcome = check(tenant, spans->batch, changed);
     const uint64_t ahead = outcome.by_reason[static_cast<size_t>(SpanRefusal::too_far_ahead)];
     if (outcome.accepted == 0 && ahead > 0 && ahead == outcome.refused && clock_.behind())

@@ -38,6 +38,11 @@ Status WaitingParts::take(std::string_view datagram, SpanBuilder& to) {
         join(trace, std::move(part.ids), service, to);
         return {};
     }
+    if (const auto service = part.is_segment ? std::nullopt : recent_.resource_of(trace, part.parent, to)) {
+        add_document(document, *service, to);
+        join(trace, std::move(part.ids), *service, to);
+        return {};
+    }
     part.document = datagram.substr(datagram.find('\n') + 1);
     keep(trace, std::move(part));
     while (bytes_ > BYTES_MAX)
@@ -59,10 +64,9 @@ void WaitingParts::join(const model::TraceId& trace,
                         uint32_t service,
                         SpanBuilder& to) {
     const auto at = traces_.find(trace);
-    if (at == traces_.end()) return;
     const auto is_known = [&](const model::SpanId& id) { return std::find(ids.begin(), ids.end(), id) != ids.end(); };
     // a part may stand below another one that waits, too
-    for (bool found = true; found;) {
+    for (bool found = at != traces_.end(); found;) {
         found = false;
         std::erase_if(at->second.parts, [&](const Part& part) {
             const bool is_replaced = part.is_segment && !part.ids.empty() && is_known(part.ids.front());
@@ -75,7 +79,8 @@ void WaitingParts::join(const model::TraceId& trace,
             return found = true;
         });
     }
-    if (at->second.parts.empty()) traces_.erase(at);
+    if (at != traces_.end() && at->second.parts.empty()) traces_.erase(at);
+    recent_.remember(trace, ids, service, to, clock_.monotonic_ms());
 }
 
 void WaitingParts::add_all(Traces::iterator trace, SpanBuilder& to) {
@@ -92,6 +97,7 @@ void WaitingParts::add_all(Traces::iterator trace, SpanBuilder& to) {
 
 void WaitingParts::add_late(SpanBuilder& to, bool all) {
     const int64_t before_ms = clock_.monotonic_ms() - WAIT_MS;
+    recent_.forget_before(before_ms);
     for (auto at = traces_.begin(); at != traces_.end();) {
         const auto trace = at++;
         if (all || trace->second.since_ms <= before_ms) add_all(trace, to);

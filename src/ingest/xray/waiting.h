@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/json.h"
 #include "ingest/traces/span_builder.h"
+#include "ingest/xray/recent_segments.h"
 
 #include <cstdint>
 #include <map>
@@ -41,13 +42,14 @@ class WaitingParts {
     using Traces = std::map<model::TraceId, Trace>;
 
     void keep(const model::TraceId& trace, Part part);
-    /// Adds the parts of a whole segment that have come before it.
+    /// Adds the parts that were waiting for these IDs, and remembers the service for parts that arrive later.
     void join(const model::TraceId& trace, std::vector<model::SpanId> ids, uint32_t service, SpanBuilder& to);
     void add_all(Traces::iterator trace, SpanBuilder& to);
 
     const Clock& clock_;  // outlives this
     Traces traces_;
     size_t bytes_ = 0;
+    RecentSegments recent_;
 };
 
 }  // namespace belfry::ingest::xray

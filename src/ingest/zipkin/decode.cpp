@@ -65,9 +65,6 @@ void read_v2(const JsonView& span, SpanBuilder& to) {
     read_ids(span, out.span);
     out.span.name = to.keep(span.string_or("name", ""));
     out.span.kind = kind_of(span.string_or("kind", ""));
-    out.span.start_ns = time_ns(span.get("timestamp"));
-    if (__builtin_add_overflow(out.span.start_ns, time_ns(span.get("duration")), &out.span.end_ns))
-        out.span.end_ns = -1;
     add_local(read_endpoint(span.get("localEndpoint"), to), to, out);
     add_remote(read_endpoint(span.get("remoteEndpoint"), to), out);
     const JsonView tags = span.get("tags");
@@ -79,6 +76,7 @@ void read_v2(const JsonView& span, SpanBuilder& to) {
         out.events.push_back(
             {.time_ns = time_ns(one.get("timestamp")), .name = text_of(one.get("value"), to), .attributes = {}});
     }
+    set_times(time_ns(span.get("timestamp")), time_ns(span.get("duration")), out);
     if (span.bool_or("shared", false)) add_flag("zipkin.shared", out);
     if (span.bool_or("debug", false)) add_flag("zipkin.debug", out);
     to.add(out);

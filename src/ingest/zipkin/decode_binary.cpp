@@ -93,7 +93,7 @@ bool read_span(std::string_view message, SpanBuilder& to) {
         }
     }
     if (!ok || !reader.ok()) return false;
-    if (__builtin_add_overflow(out.span.start_ns, duration_ns, &out.span.end_ns)) out.span.end_ns = -1;
+    set_times(out.span.start_ns, duration_ns, out);
     add_local(local, to, out);
     add_remote(remote, out);
     if (shared) add_flag("zipkin.shared", out);

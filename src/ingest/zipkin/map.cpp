@@ -1,5 +1,7 @@
 #include "ingest/zipkin/map.h"
 
+#include "model/span_parts.h"
+
 #include <arpa/inet.h>
 
 namespace belfry::ingest::zipkin {
@@ -14,16 +16,47 @@ struct Side {
     std::string_view end;
     std::string_view other;  // the binary annotation with the other side's address
     SpanKind kind;
+    std::string_view required;  // without it, `ws` and `wr` are ordinary annotations of a call
 };
-constexpr Side SIDES[] = {{"cs", "cr", "sa", SpanKind::client},
-                          {"sr", "ss", "ca", SpanKind::server},
-                          {"ms", "ws", "ma", SpanKind::producer},
-                          {"wr", "mr", "ma", SpanKind::consumer}};
+constexpr Side SIDES[] = {{"cs", "cr", "sa", SpanKind::client, ""},
+                          {"sr", "ss", "ca", SpanKind::server, ""},
+                          {"ms", "ws", "ma", SpanKind::producer, "ms"},
+                          {"wr", "mr", "ma", SpanKind::consumer, "mr"}};
 
-const Side* side_of(std::string_view annotation) {
-    for (const Side& side : SIDES)
-        if (annotation == side.begin || annotation == side.end) return &side;
+/// A side that a span has, with the endpoint that reported it.
+struct Reported {
+    const Side* side = nullptr;
+    const Endpoint* local = nullptr;
+};
+
+std::vector<Reported> sides_of(const SpanV1& span) {
+    std::vector<Reported> out;
+    for (const Side& side : SIDES) {
+        const auto found =
+            std::find_if(span.annotations.begin(), span.annotations.end(), [&](const SpanV1::Annotation& one) {
+                return side.required.empty() ? one.value == side.begin || one.value == side.end
+                                             : one.value == side.required;
+            });
+        if (found != span.annotations.end()) out.push_back({&side, &found->endpoint});
+    }
+    return out;
+}
+
+/// The side whose start or end an annotation marks; null for ordinary annotations.
+const Side* marked_side(const std::vector<Reported>& sides, std::string_view annotation) {
+    for (const Reported& one : sides)
+        if (annotation == one.side->begin || annotation == one.side->end) return one.side;
     return nullptr;
+}
+
+/// The side with this endpoint, else with its service, else the first. Null when the span has no sides.
+const Side* owning_side(const std::vector<Reported>& sides, const Endpoint& endpoint) {
+    for (const bool exact : {true, false})
+        for (const Reported& one : sides)
+            if (one.local->service == endpoint.service &&
+                (!exact || (one.local->address == endpoint.address && one.local->port == endpoint.port)))
+                return one.side;
+    return sides.empty() ? nullptr : sides.front().side;
 }
 
 bool is_address(std::string_view tag) {
@@ -38,27 +71,28 @@ void add_port(std::string_view key, int64_t port, TaggedSpan& out) {
     if (port > 0) out.tags.push_back({.key = key, .value = {.kind = ValueKind::integer, .integer = port}});
 }
 
-/// `first`: the side that has the span's own times and what belongs to no side.
-void add_side(const SpanV1& from, const Side* side, bool first, SpanBuilder& to) {
+/// The first side has the span's own times. `reported` is empty for a span without sides.
+void add_side(const SpanV1& from, const std::vector<Reported>& sides, const Reported& reported, SpanBuilder& to) {
+    const Side* const side = reported.side;
+    const bool first = sides.empty() || side == sides.front().side;
     TaggedSpan out;
     out.span = from.span;
     out.span.kind = side != nullptr ? side->kind : SpanKind::internal;
-    const Endpoint* local = nullptr;
+    const Endpoint* local = reported.local;
     int64_t begin_ns = 0;
     int64_t end_ns = 0;
     for (const SpanV1::Annotation& one : from.annotations) {
-        const Side* of = side_of(one.value);
-        if (of == nullptr ? first : of == side) {
-            if (begin_ns == 0 || one.time_ns < begin_ns) begin_ns = one.time_ns;
-            end_ns = std::max(end_ns, one.time_ns);
-            if (local == nullptr || of != nullptr) local = &one.endpoint;
-        }
-        if (of == nullptr && first) out.events.push_back({.time_ns = one.time_ns, .name = one.value, .attributes = {}});
+        const Side* const marked = marked_side(sides, one.value);
+        if ((marked != nullptr ? marked : owning_side(sides, one.endpoint)) != side) continue;
+        if (begin_ns == 0 || one.time_ns < begin_ns) begin_ns = one.time_ns;
+        end_ns = std::max(end_ns, one.time_ns);
+        if (local == nullptr || local->service.empty()) local = &one.endpoint;
+        if (marked == nullptr) out.events.push_back({.time_ns = one.time_ns, .name = one.value, .attributes = {}});
     }
     for (const SpanV1::Tag& tag : from.tags) {
         if (is_address(tag.attribute.key)) {
             if (side != nullptr && tag.attribute.key == side->other) add_remote(tag.endpoint, out);
-        } else if (first) {
+        } else if (owning_side(sides, tag.endpoint) == side) {
             if (local == nullptr) local = &tag.endpoint;
             if (tag.attribute.key != "lc") out.tags.push_back(tag.attribute);  // the local component: a service's name
         }
@@ -68,6 +102,7 @@ void add_side(const SpanV1& from, const Side* side, bool first, SpanBuilder& to)
     const int64_t length_ns = first ? from.duration_ns : 0;
     if (length_ns <= 0 || __builtin_add_overflow(out.span.start_ns, length_ns, &out.span.end_ns))
         out.span.end_ns = std::max(end_ns, out.span.start_ns);
+    if (out.span.start_ns == 0 || (side == nullptr && from.start_ns == 0)) out.span.flags |= model::SPAN_UNTIMED;
     if (!first) add_flag("zipkin.shared", out);
     if (from.debug) add_flag("zipkin.debug", out);
     to.add(out);
@@ -98,13 +133,21 @@ void add_flag(std::string_view key, TaggedSpan& out) {
     out.tags.push_back({.key = key, .value = {.kind = ValueKind::boolean, .boolean = true}});
 }
 
+void set_times(int64_t start_ns, int64_t duration_ns, TaggedSpan& out) {
+    if (start_ns == 0) {
+        out.span.flags |= model::SPAN_UNTIMED;
+        for (const TaggedSpan::Event& event : out.events)
+            if (event.time_ns > 0 && (start_ns == 0 || event.time_ns < start_ns)) start_ns = event.time_ns;
+    }
+    out.span.start_ns = start_ns;
+    if (__builtin_add_overflow(start_ns, duration_ns, &out.span.end_ns)) out.span.end_ns = -1;
+}
+
 void add_v1(const SpanV1& span, SpanBuilder& to) {
-    bool first = true;
-    for (const Side& side : SIDES)
-        if (std::any_of(span.annotations.begin(), span.annotations.end(),
-                        [&](const SpanV1::Annotation& one) { return side_of(one.value) == &side; }))
-            add_side(span, &side, std::exchange(first, false), to);
-    if (first) add_side(span, nullptr, true, to);
+    const std::vector<Reported> sides = sides_of(span);
+    for (const Reported& one : sides)
+        add_side(span, sides, one, to);
+    if (sides.empty()) add_side(span, sides, {}, to);
 }
 
 }  // namespace belfry::ingest::zipkin

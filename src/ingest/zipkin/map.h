@@ -27,6 +27,9 @@ void add_remote(const Endpoint& endpoint, TaggedSpan& out);
 /// The attribute `key` is true.
 void add_flag(std::string_view key, TaggedSpan& out);
 
+/// A span without a start time is flagged `SPAN_UNTIMED`. It starts at its first annotation, or else when it is written.
+void set_times(int64_t start_ns, int64_t duration_ns, TaggedSpan& out);
+
 /// A span of Zipkin's version 1, in which annotations tell the kind: cs and cr (client), sr and ss (server), ms and ws
 /// (producer), wr and mr (consumer), and the binary annotations sa, ca and ma the other side. The texts are those of the
 /// builder or of the request.
@@ -48,7 +51,7 @@ struct SpanV1 {
     std::vector<Tag> tags;
 };
 
-/// Adds it as one span, or as one for each side that it has.
+/// Adds it as one span, or as one for each side that it has. Tags and annotations go to the side of their endpoint.
 void add_v1(const SpanV1& span, SpanBuilder& to);
 
 }  // namespace belfry::ingest::zipkin

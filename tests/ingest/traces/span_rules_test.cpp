@@ -125,3 +125,53 @@ TEST_CASE("spans without a match stay as they came, and bad rules are refused") 
     CHECK(!SpanRules::make({.secrets = {"cards"}}).ok());
     CHECK(!SpanRules::make({.secret_patterns = {"("}}).ok());
 }
+
+TEST_CASE("secrets are found in the forms in which instrumentation sends them") {
+    const SpanRules rules = SpanRules::make({.secrets = {"card", "mail", "token"}}).value();
+    const std::pair<std::string_view, std::string_view> cases[] = {
+        {"/reset?q=a%20b&email=ann.berg%40example.org&x=%41", "/reset?q=a%20b&email=[mail]&x=%41"},
+        {"to=ann+tag%40example.org", "to=[mail]"},
+        {"next=%2Flogin%3Fto%3Dann%2540example.org%26a%3D1", "next=%2Flogin%3Fto%3D[mail]%26a%3D1"},
+        {"next=%2Flogin%3Fpassword%3Dpear%26a%3D1", "next=%2Flogin%3Fpassword%3D[token]%26a%3D1"},
+        {"to=j%C3%BCrgen%40example.org", "to=[mail]"},
+        {R"({"to":"ann\u0040example.org"})", R"({"to":"[mail]"})"},
+        {"card=4111+1111+1111+1111", "card=[card]"},
+        {"card 4111111111111111110", "card [card]"},
+        {"jürgen@müller.example", "[mail]"},
+        {"logo@2x.png by ann@example.org.", "logo@2x.png by [mail]."},
+        {"/avatars/ann@example.org.png", "/avatars/[mail]"},
+        {"Server=db;Uid=shop;Pwd=plum77;", "Server=db;Uid=shop;Pwd=[token];"},
+        {"<password>pear88</password>", "<password>[token]</password>"},
+        {R"(<w:Password Type="http://a/b"><![CDATA[a<b]]></w:Password>)",
+         R"(<w:Password Type="http://a/b">[token]</w:Password>)"},
+        {R"(<add key="ApiKey" value="fig"/>)", R"(<add key="ApiKey" value="[token]"/>)"},
+        {R"(["shop","--password","lime99","-v"])", R"(["shop","--password","[token]","-v"])"},
+        {"['shop', '--token', 'lime99']", "['shop', '--token', '[token]']"},
+        {"/a?X-Amz-Signature=9f8e&sig=a%2Fb", "/a?X-Amz-Signature=[token]&sig=[token]"},
+        {"PRIVATE-TOKEN: kiwi", "PRIVATE-TOKEN: [token]"},
+    };
+    for (const auto& [text, clean] : cases)
+        CHECK(rules.scrub(text).value_or("unchanged") == clean);
+    for (const std::string_view text :
+         {"logo@2x.png", "getty@tty1.service", "id 4111111111111111110", "0.4111111111111111", "PWD=/home/ann",
+          "usage: login <password> <host>", "100% of a+b %zz %4", "password=[token]"})
+        CHECK(rules.scrub(text).value_or("unchanged") == "unchanged");
+    CHECK(rules.scrub("4111111111111111110", "payment.pan") == "[card]");
+    const Changed got({.secrets = {"token"}},
+                      span_with({{"auth.token", "a"}, {"http.request.header.private-token", "b"}}));
+    CHECK(got.attributes() == Texts{"auth.token=[token]", "http.request.header.private-token=[token]"});
+}
+
+TEST_CASE("a dropped attribute is removed everywhere, but the resource keeps its service name") {
+    using Kind = AttributeChange::Kind;
+    TaggedSpan span = span_with({{"owner", "a"}, {"rows", "7"}, {"owner", "b"}});
+    span.events.push_back({.time_ns = 1, .name = "retry", .attributes = {text_attribute("owner", "c")}});
+    span.links.push_back({.link = {}, .attributes = {text_attribute("owner", "d")}});
+    const Changed got({.changes = {{Kind::drop, "shop", "owner", ""}, {Kind::drop, "", "service.name", ""}}}, span);
+    CHECK(got.attributes() == Texts{"rows=7"});
+    CHECK(got.attributes(got.batch.resources[0].attributes) == Texts{"service.name=shop"});
+    CHECK(got.batch.events[0].attributes.count == 0);
+    CHECK(got.batch.links[0].attributes.count == 0);
+    const Changed other({.changes = {{Kind::drop, "bank", "owner", ""}}}, span);
+    CHECK(!other.changed);
+}

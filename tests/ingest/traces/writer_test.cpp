@@ -3,6 +3,8 @@
 #include "codec/otlp_spans.h"
 #include "codec/span_record.h"
 #include "journal/segment_log.h"
+#include "model/span_parts.h"
+#include "model/span_text.h"
 #include "support/faulty_file.h"
 
 #include <doctest/doctest.h>
@@ -184,4 +186,27 @@ TEST_CASE("a span beyond the size limits is truncated and kept, with its dropped
     CHECK(batch.spans[1].name == "long value");
     CHECK(batch.attributes_of(batch.spans[1].attributes)[1].value.text == long_text.substr(0, 494));
     CHECK(batch.spans[2].events.count + batch.spans[2].dropped_events == 100);
+}
+
+TEST_CASE("the sample of a rejected span is redacted") {
+    Bench b({}, SpanRules::make({.secrets = {"mail"}}).value());
+    b.add("GET /users/ann@example.org", 1);
+    std::string message;
+    codec::encode_otlp_spans(b.batch, message);
+    CHECK(b.writer->write("default", message).value().first_span.starts_with("\"GET /users/[mail]\""));
+}
+
+TEST_CASE("a part without a time or a service is stored") {
+    Bench b;
+    b.batch.resources[0].attributes = {};
+    model::Span& part = b.add("");
+    part.start_ns = part.end_ns = 0;
+    part.flags = model::SPAN_UNTIMED;
+    std::string message;
+    codec::encode_otlp_spans(b.batch, message);
+    REQUIRE(b.writer->write("default", message).value().accepted == 1);
+    codec::DecodedSpans stored;
+    REQUIRE(codec::decode_span_record(b.reader->poll(1'000, 1 << 20).value().at(0)->payload, stored).ok());
+    CHECK(stored.batch.spans.at(0).start_ns == NOW_NS);
+    CHECK(model::service_of(stored.batch, stored.batch.spans[0]) == "unknown_service");
 }

@@ -104,6 +104,23 @@ TEST_CASE("parts that come before their segment get its service") {
     CHECK(j.service(0).empty());
 }
 
+TEST_CASE("parts that come after their segment get its service at once") {
+    const auto part = [](char id, char parent) {
+        return document(
+            fmt::format(R"("id":"{:0>16}","parent_id":"{:0>16}","type":"subsegment","name":"x")", id, parent));
+    };
+    Joined j;
+    CHECK(j.take(document(R"("id":"000000000000000a","name":"shop")")) == 1);
+    CHECK(j.take(part('c', 'b')) == 0);
+    CHECK(j.take(part('b', 'a')) == 2);
+    CHECK(j.service(1) == "shop");
+    CHECK(j.take(part('d', 'c')) == 1);
+    CHECK(j.service(0) == "shop");
+    j.clock.advance_ms(ingest::xray::WaitingParts::WAIT_MS);
+    CHECK(j.late() == 0);
+    CHECK(j.take(part('e', 'a')) == 0);  // the segment is forgotten
+}
+
 TEST_CASE("a segment in progress is replaced by the whole one, or stored when none comes") {
     const std::string begun =
         "{\"format\":\"json\",\"version\":1}\n{\"trace_id\":\"1-581cf771-a006649127e371903a2de979\","

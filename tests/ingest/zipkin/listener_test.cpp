@@ -1,5 +1,6 @@
 #include "ingest/zipkin/listener.h"
 
+#include "model/span_parts.h"
 #include "support/recorded_spans.h"
 
 #include <doctest/doctest.h>
@@ -175,5 +176,32 @@ TEST_CASE("one bad value in Zipkin's JSON costs at most its span, and times may 
             CHECK(spans[i].start_ns == 1'795'348'800'000'000'000);
             CHECK(spans[i].end_ns - spans[i].start_ns == 5'000'000);
         }
+    }
+}
+
+TEST_CASE("in version 1 tags go to the side of their endpoint, and ws and wr alone are annotations") {
+    Fixture f;
+    CHECK(f.post("/api/v1/spans", R"([{"traceId":"1","id":"1","name":"get","annotations":[
+      {"timestamp":1,"value":"cs","endpoint":{"serviceName":"web"}},{"timestamp":2,"value":"ws","endpoint":{"serviceName":"web"}},
+      {"timestamp":3,"value":"sr","endpoint":{"serviceName":"api"}},{"timestamp":4,"value":"wr","endpoint":{"serviceName":"api"}},
+      {"timestamp":5,"value":"ss","endpoint":{"serviceName":"api"}},{"timestamp":6,"value":"cr","endpoint":{"serviceName":"web"}}],
+      "binaryAnnotations":[{"key":"error","value":"no stock","endpoint":{"serviceName":"api"}}]}])")
+              .status == 202);
+    const model::SpanBatch& batch = f.recorded.batch;
+    REQUIRE(batch.spans.size() == 2);
+    CHECK(batch.spans[0].status == model::SpanStatus::unset);
+    CHECK(batch.spans[1].status_message == "no stock");
+    REQUIRE(batch.events.size() == 2);
+    CHECK(batch.events_of(batch.spans[0])[0].name == "ws");
+    CHECK(batch.events_of(batch.spans[1])[0].name == "wr");
+}
+
+TEST_CASE("a part without a timestamp is flagged in both versions") {
+    for (const char* path : {"/api/v1/spans", "/api/v2/spans"}) {
+        Fixture f;
+        CHECK(f.post(path, R"([{"traceId":"1","id":"1"},{"traceId":"1","id":"2","timestamp":5}])").status == 202);
+        REQUIRE(f.recorded.batch.spans.size() == 2);
+        CHECK(f.recorded.batch.spans[0].flags == model::SPAN_UNTIMED);
+        CHECK(f.recorded.batch.spans[1].flags == 0);
     }
 }

@@ -1,0 +1,17 @@
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace belfry::ingest {
+
+/// Returns the redacted text if it contains a secret.
+using Redact = std::function<std::optional<std::string>(std::string_view text)>;
+
+/// Applies `redact` to the decoded form of each word or URL parameter that contains percent-encoding (up to three layers), a `+`
+/// for a space, or JSON's `\u00XX`. The text around a secret keeps its encoding.
+[[nodiscard]] std::optional<std::string> redact_encoded(std::string_view text, const Redact& redact);
+
+}  // namespace belfry::ingest
