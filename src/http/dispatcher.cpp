@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "http/authenticator.h"
 #include "http/content_encoding.h"
+#include "http/cors.h"
 #include "http/form.h"
 #include "http/grpc.h"
 #include "http/job.h"
@@ -64,6 +65,30 @@ Response needs_login(std::string_view message) {
     return out;
 }
 
+bool is_cross_site(const Job& job, const Request& request) {
+    const std::string_view origin = request.header("origin");
+    const std::string_view site = request.header("sec-fetch-site");
+    return (!origin.empty() && !origin_fits(origin, job.head.authority)) || site == "cross-site" || site == "same-site";
+}
+
+/// Routes by the decoded path. If that finds nothing, `%2F` is taken as part of a parameter, such as a service's name.
+RouteMatch find_route(const Router& router, const Job& job) {
+    const RequestHead& head = job.head;
+    RouteMatch match = router.find(head.method, job.entrance->path_prefix, head.path);
+    if (match.route != nullptr || match.other_method || !head.target.starts_with('/')) return match;
+    constexpr char SLASH = '\1';  // a placeholder: paths cannot contain control characters
+    std::string encoded = head.target.substr(0, head.target.find('?'));
+    for (size_t at = encoded.find('%'); at != std::string::npos; at = encoded.find('%', at + 1))
+        if (equals_ignoring_case(std::string_view(encoded).substr(at, 3), "%2f")) encoded.replace(at, 3, 1, SLASH);
+    const Result<std::string> path = percent_decode(encoded, false);
+    if (!path || *path == head.path) return match;
+    RouteMatch second = router.find(head.method, job.entrance->path_prefix, *path);
+    if (second.route != nullptr && second.route->options.long_body) return match;  // its body was not read as one
+    for (auto& [name, value] : second.path_params)
+        std::replace(value.begin(), value.end(), SLASH, '/');
+    return second;
+}
+
 }  // namespace
 
 bool is_tenant_name(std::string_view text) {
@@ -102,6 +127,7 @@ Response Dispatcher::finish(const Job& job,
         if (reword != nullptr) response = (*reword)(std::move(response));
     }
     add_security_headers(response);
+    if (is_browser_ingest(parts_.router, job.entrance->path_prefix, request)) allow_any_origin(response);
     if (response.status == 503 && !response.has_header("Retry-After"))
         response.set_header("Retry-After", std::to_string(RETRY_AFTER_S));
     compress_response(request, response);
@@ -111,11 +137,15 @@ Response Dispatcher::finish(const Job& job,
 
 Response Dispatcher::run(Job& job, Request& request, std::string* route_label) const {
     if (auto refused = check_origin(job, request)) return *std::move(refused);
+    if (auto preflight = preflight_response(parts_.router, job.entrance->path_prefix, request)) {
+        *route_label = "preflight";
+        return *std::move(preflight);
+    }
     if (auto bad = parse_form(job.head.query, QUERY_PAIRS_MAX, &request.query); !bad.ok())
         return refuse("bad_query", 400, "bad_data", std::move(bad).context("query string").error().message);
 
     // an alias of another system's port finds that system's paths first
-    RouteMatch match = parts_.router.find(request.method, job.entrance->path_prefix, request.path);
+    RouteMatch match = find_route(parts_.router, job);
     const Access access = match.route != nullptr ? match.route->access : Access::read;
 
     // /metrics is a page for a browser and an exposition for everybody else
@@ -132,7 +162,9 @@ Response Dispatcher::run(Job& job, Request& request, std::string* route_label) c
             }
         }
     }
-    request.identity.loopback = is_from_here(job, request);
+    const bool key_only = !is_safe(request.method) && is_cross_site(job, request);  // see cors.h
+    if (key_only) request.headers.erase("cookie");
+    request.identity.loopback = !key_only && is_from_here(job, request);
     if (job.encrypted)
         request.headers["x-forwarded-proto"] = "https";  // handlers learn it in one way, with a proxy or without
     if (access != Access::open) {
@@ -213,12 +245,10 @@ std::optional<Response> Dispatcher::check_origin(const Job& job, const Request& 
     }
     // a page may open sockets to any site and read what comes, so they are no harmless GET
     if (is_safe(request.method) && !asks_for_web_socket(request)) return std::nullopt;
-    const std::string_view origin = request.header("origin");
-    const std::string_view site = request.header("sec-fetch-site");
-    const bool foreign =
-        (!origin.empty() && !origin_fits(origin, job.head.authority)) || site == "cross-site" || site == "same-site";
-    if (foreign) return refuse("origin", 403, "forbidden", "cross-site requests are not allowed");
-    return std::nullopt;
+    if (!is_cross_site(job, request) || is_browser_ingest(parts_.router, job.entrance->path_prefix, request))
+        return std::nullopt;
+    return refuse("origin", 403, "forbidden",
+                  "cross-site requests are not allowed, except to send telemetry with Authorization: Bearer <key>");
 }
 
 std::optional<Response> Dispatcher::identify(Request& request) const {
