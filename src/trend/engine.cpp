@@ -1,24 +1,29 @@
 #include "trend/engine.h"
 
+#include "trend/late_spans.h"
 #include "trend/stats.h"
 
 namespace belfry::trend {
 namespace {
 
-constexpr int64_t JUMP_MS = 60'000;     // a clock that was set back by less stands still meanwhile
-constexpr int64_t FORGET_MS = 600'000;  // without a span; counters that come back begin at 0
+constexpr int64_t JUMP_MS = 60'000;          // a clock that was set back by less stands still meanwhile
+constexpr int64_t FORGET_MS = 600'000;       // without a span; counters that come back begin at 0
+constexpr uint64_t LATE_SLOTS_DUE = 10'000;  // so many are written without waiting for the next sample
 
 }  // namespace
 
 TrendEngine::TrendEngine(TrendConfig config, ingest::MetricSink sink)
     : config_(config),
-      budget_{.max = config.rows_max},
+      span_rows_{.max = config.rows_max, .service_max = config.service_rows_max},
+      edge_rows_(span_rows_),
       waiting_{.max = config.waiting_spans_max},
       writer_(std::move(sink), config.interval_ms) {}
 
 TrendEngine::Tenant& TrendEngine::tenant(std::string_view name) {
     const auto at = tenants_.find(name);
-    return at != tenants_.end() ? at->second : tenants_.try_emplace(std::string(name), budget_, waiting_).first->second;
+    return at != tenants_.end()
+               ? at->second
+               : tenants_.try_emplace(std::string(name), span_rows_, edge_rows_, waiting_).first->second;
 }
 
 void TrendEngine::apply(std::string_view tenant,
@@ -27,13 +32,38 @@ void TrendEngine::apply(std::string_view tenant,
                         std::span<const uint32_t> span_bytes) {
     advance(time_ms);
     Tenant& to = this->tenant(tenant);
-    to.spans.count(batch, span_bytes, time_ms_);
-    to.graph.add(batch, time_ms_, true);
+    trend_repeated_spans.add(dedup_.mark(tenant, batch, time_ms_, skipped_));
+    to.spans.count(batch, span_bytes, skipped_, time_ms_);
+    to.graph.add(batch, time_ms_, true, skipped_);
+    if (span_rows_.late + edge_rows_.late >= LATE_SLOTS_DUE && !late_write_failed_) write_late();
 }
 
 void TrendEngine::read_again(std::string_view tenant, const model::SpanBatch& batch, int64_t time_ms) {
     settle(begin_of(time_ms), false);
-    this->tenant(tenant).graph.add(batch, time_ms, false);
+    (void)replay_dedup_.mark(tenant, batch, time_ms, skipped_);
+    this->tenant(tenant).graph.add(batch, time_ms, false, skipped_);
+}
+
+void TrendEngine::caught_up() {
+    settle(written_ms_, false);
+    replay_dedup_ = {};
+}
+
+void TrendEngine::clear() {
+    tenants_.clear();
+    dedup_ = {};
+    time_ms_ = written_ms_ = 0;
+    late_sequence_ = 0;
+}
+
+void TrendEngine::write_late() {
+    if (span_rows_.late + edge_rows_.late == 0) return;
+    // The time keeps it from repeating when the checkpoint is lost.
+    late_sequence_ = std::max(late_sequence_ + 1, static_cast<uint64_t>(time_ms_ / LATE_SLOT_MS));
+    late_write_failed_ = false;
+    for (auto& [name, tenant] : tenants_)
+        for (RowTable* table : {&tenant.spans.table(), &tenant.graph.table()})
+            if (!writer_.write_late(name, *table, late_sequence_)) late_write_failed_ = true;
 }
 
 bool TrendEngine::waits() const {
@@ -66,6 +96,7 @@ void TrendEngine::advance(int64_t time_ms) {
 
 void TrendEngine::write(int64_t time_ms) {
     settle(time_ms, true);
+    write_late();
     for (auto at = tenants_.begin(); at != tenants_.end();) {
         Tenant& tenant = at->second;
         bool empty = !tenant.graph.waits();
@@ -75,7 +106,7 @@ void TrendEngine::write(int64_t time_ms) {
         }
         at = empty ? tenants_.erase(at) : std::next(at);
     }
-    trend_rows.set(static_cast<double>(budget_.used));
+    trend_rows.set(static_cast<double>(row_count()));
 }
 
 }  // namespace belfry::trend

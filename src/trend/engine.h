@@ -5,6 +5,7 @@
 #include "model/span.h"
 #include "trend/row_writer.h"
 #include "trend/service_graph.h"
+#include "trend/span_dedup.h"
 #include "trend/span_metrics.h"
 #include "trend/trend_config.h"
 
@@ -42,15 +43,18 @@ class TrendEngine {
     [[nodiscard]] Result<Position> load(std::string_view bytes);
     /// After `load`, for each record that is counted and has to be read again; then `caught_up`.
     void read_again(std::string_view tenant, const model::SpanBatch& batch, int64_t time_ms);
-    void caught_up() { settle(written_ms_, false); }
+    void caught_up();
+    /// Drops all counts.
+    void clear();
     /// Records that were logged so long before a state was saved have no part in it but their counts.
     [[nodiscard]] int64_t reach_ms() const { return 2 * (config_.pair_ms + config_.interval_ms); }
 
-    [[nodiscard]] uint64_t row_count() const { return budget_.used; }
+    [[nodiscard]] uint64_t row_count() const { return span_rows_.used + edge_rows_.used; }
 
   private:
     struct Tenant {
-        Tenant(RowBudget& rows, WindowBudget& waiting) : spans(rows), graph(rows, waiting) {}
+        Tenant(RowBudget& span_rows, RowBudget& edge_rows, WindowBudget& waiting)
+            : spans(span_rows), graph(edge_rows, waiting) {}
         SpanMetrics spans;
         ServiceGraph graph;
     };
@@ -59,15 +63,22 @@ class TrendEngine {
     [[nodiscard]] bool waits() const;
     void settle(int64_t time_ms, bool counting);
     void write(int64_t time_ms);
-    [[nodiscard]] bool read(std::string_view body, Position& position);
+    void write_late();
+    [[nodiscard]] bool read(std::string_view body, uint32_t version, Position& position);
 
     const TrendConfig config_;
-    RowBudget budget_;
+    RowBudget span_rows_;
+    RowBudget edge_rows_;
     WindowBudget waiting_;
     RowWriter writer_;
     std::map<std::string, Tenant, std::less<>> tenants_;
     int64_t time_ms_ = 0;     // of the newest record
     int64_t written_ms_ = 0;  // the last time for which samples were written; 0: none yet
+    SpanDedup dedup_;
+    SpanDedup replay_dedup_;        // of `read_again`, whose spans are all in `dedup_`
+    std::vector<uint8_t> skipped_;  // of one record; keeps its memory
+    uint64_t late_sequence_ = 0;    // of the last write of late spans
+    bool late_write_failed_ = false;
 };
 
 }  // namespace belfry::trend

@@ -9,6 +9,21 @@ namespace {
 constexpr size_t SUM_BYTES = 4;
 constexpr uint64_t WRITTEN = 1;
 
+void save_counts(const Counts& counts, std::string& out) {
+    put_varint(out, counts.cells.size());
+    for (const uint64_t cell : counts.cells)
+        put_varint(out, cell);
+    counts.sketch.save(out);
+}
+
+bool load_counts(ByteReader& in, uint32_t version, Counts& counts) {
+    uint64_t cells = 0;
+    if (!in.varint(&cells) || cells > counts.cells.size()) return false;
+    for (uint64_t i = 0; i < cells; ++i)  // an older program has fewer
+        if (!in.varint(&counts.cells[i])) return false;
+    return version < 2 || counts.sketch.load(in);
+}
+
 void save_table(const RowTable& table, int64_t time_ms, std::string& out) {
     put_varint(out, table.family().number);
     put_varint(out, table.rows().size());
@@ -16,28 +31,33 @@ void save_table(const RowTable& table, int64_t time_ms, std::string& out) {
         put_sized(out, key);
         put_zigzag(out, time_ms - row.changed_ms);
         put_varint(out, row.written ? WRITTEN : 0);
-        put_varint(out, row.cells.size());
-        for (const uint64_t cell : row.cells)
-            put_varint(out, cell);
+        save_counts(row, out);
+        put_varint(out, row.late.size());
+        for (const auto& [slot, counts] : row.late) {
+            put_varint(out, slot);
+            save_counts(counts, out);
+        }
     }
 }
 
-bool load_table(ByteReader& in, int64_t time_ms, RowTable& table) {
+bool load_table(ByteReader& in, uint32_t version, int64_t time_ms, RowTable& table) {
     uint64_t rows = 0;
     if (!in.varint(&rows)) return false;
     for (; rows > 0; --rows) {
         std::string_view key;
         int64_t age_ms = 0;
         uint64_t flags = 0;
-        uint64_t cells = 0;
-        if (!in.sized(&key) || !is_key(table.family(), key) || !in.zigzag64(&age_ms) || !in.varint(&flags) ||
-            !in.varint(&cells) || cells > table.family().cells)
+        if (!in.sized(&key) || !is_key(table.family(), key) || !in.zigzag64(&age_ms) || !in.varint(&flags))
             return false;
         Row& row = table.at(key);
         row.written = (flags & WRITTEN) != 0;
         if (__builtin_sub_overflow(time_ms, age_ms, &row.changed_ms)) return false;
-        for (uint64_t i = 0; i < cells; ++i)  // an older program has fewer
-            if (!in.varint(&row.cells[i])) return false;
+        uint64_t slots = 0;
+        if (!load_counts(in, version, row) || (version >= 2 && !in.varint(&slots))) return false;
+        for (uint64_t slot = 0; slots > 0; --slots)
+            if (!in.varint(&slot) || slot == 0 || slot > UINT32_MAX ||
+                !load_counts(in, version, table.counts_of(row, static_cast<uint32_t>(slot))))
+                return false;
     }
     return true;
 }
@@ -58,6 +78,8 @@ std::string TrendEngine::save(Position position) const {
         save_table(tenant.spans.table(), time_ms_, out);
         save_table(tenant.graph.table(), time_ms_, out);
     }
+    put_varint(out, late_sequence_);
+    dedup_.save(out);
     put_le(out, crc32c(out));
     return out;
 }
@@ -67,20 +89,19 @@ Result<TrendEngine::Position> TrendEngine::load(std::string_view bytes) {
     if (bytes.size() < HEAD_BYTES + SUM_BYTES || !bytes.starts_with(STATE_MAGIC))
         return make_error(Code::corrupt, "not a span metrics checkpoint");
     const auto version = get_le<uint32_t>(bytes.data() + STATE_MAGIC.size());
-    if (version != STATE_VERSION)
-        return make_error(Code::invalid, "the checkpoint has format version {}, but this release reads {}", version,
-                          STATE_VERSION);
+    if (version == 0 || version > STATE_VERSION)
+        return make_error(Code::invalid, "the checkpoint has format version {}, but this release reads 1 to {}",
+                          version, STATE_VERSION);
     const size_t sum_at = bytes.size() - SUM_BYTES;
     if (get_le<uint32_t>(bytes.data() + sum_at) != crc32c(bytes.substr(0, sum_at)))
         return make_error(Code::corrupt, "checksum mismatch");
     Position position;
-    if (read(bytes.substr(HEAD_BYTES, sum_at - HEAD_BYTES), position)) return position;
-    tenants_.clear();
-    time_ms_ = written_ms_ = 0;
+    if (read(bytes.substr(HEAD_BYTES, sum_at - HEAD_BYTES), version, position)) return position;
+    clear();
     return make_error(Code::corrupt, "malformed span metrics checkpoint");
 }
 
-bool TrendEngine::read(std::string_view body, Position& position) {
+bool TrendEngine::read(std::string_view body, uint32_t version, Position& position) {
     ByteReader in(body);
     uint64_t count = 0;
     if (!in.varint(&position.counted) || !in.varint(&position.read_from) || !in.zigzag64(&time_ms_) ||
@@ -95,9 +116,10 @@ bool TrendEngine::read(std::string_view body, Position& position) {
             if (!in.varint(&family) || family > edge_family().number) return false;
             Tenant& to = tenant(name);
             RowTable& table = family == edge_family().number ? to.graph.table() : to.spans.table();
-            if (!load_table(in, time_ms_, table)) return false;
+            if (!load_table(in, version, time_ms_, table)) return false;
         }
     }
+    if (version >= 2 && (!in.varint(&late_sequence_) || !dedup_.load(in))) return false;
     return in.done();
 }
 

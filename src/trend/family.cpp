@@ -26,6 +26,8 @@ constexpr Measure SPAN_MEASURES[] = {
      "Longest span duration since the previous sample."},
     {"traces_spanmetrics_latency_squares_total", model::MetricType::counter, SPAN_SPREAD + 2, "",
      "Sum of squared span durations in seconds, for computing the standard deviation."},
+    {"traces_spanmetrics_latency_distribution", model::MetricType::gauge_histogram, 0, "seconds",
+     "Durations of the spans since the previous sample, for accurate percentiles."},
 };
 
 constexpr std::string_view EDGE_LABELS[] = {"client", "server", "connection_type", "virtual_node", "metric_overflow"};
@@ -37,6 +39,8 @@ constexpr Measure EDGE_MEASURES[] = {
      "Call duration as measured by the server."},
     {"traces_service_graph_request_client_seconds", model::MetricType::histogram, EDGE_CLIENT, "seconds",
      "Call duration as measured by the client."},
+    {"traces_service_graph_request_server_seconds_distribution", model::MetricType::gauge_histogram, 0, "seconds",
+     "Server durations of the calls since the previous sample, for accurate percentiles."},
 };
 
 constexpr Family FAMILIES[] = {
@@ -49,6 +53,10 @@ std::vector<Column> make_columns(const Family& family) {
     std::vector<Column> out;
     for (const Measure& measure : family.measures) {
         const std::string name(measure.name);
+        if (measure.type == model::MetricType::gauge_histogram) {
+            out.push_back({Reads::sketch, 0, 0, name, {}});
+            continue;
+        }
         if (family.spread_cell > 0 && measure.cell >= family.spread_cell) {
             out.push_back({measure.type == model::MetricType::gauge ? Reads::extreme : Reads::squares,
                            measure.cell,
@@ -76,8 +84,12 @@ class Decoder final : public ingest::LabelDecoder {
         ByteReader in(wire);
         uint8_t number = 0;
         uint8_t place = 0;
-        if (!in.le(&number) || !in.le(&place) || number >= std::size(FAMILIES) ||
-            place >= columns_of(FAMILIES[number]).size())
+        const bool complete = in.le(&number) && in.le(&place);
+        if (number >= LATE_SERIES) {
+            number -= LATE_SERIES;
+            labels.push_back({"late", "true"});
+        }
+        if (!complete || number >= std::size(FAMILIES) || place >= columns_of(FAMILIES[number]).size())
             return make_error(Code::invalid, "invalid span metrics series");
         const Column& column = columns_of(FAMILIES[number])[place];
         labels.push_back({model::METRIC_NAME, column.metric});
@@ -126,6 +138,7 @@ std::span<const Column> columns_of(const Family& family) {
 }
 
 bool has_value(const Column& column, std::span<const uint64_t> cells) {
+    if (column.reads == Column::Reads::sketch) return false;
     return column.reads != Column::Reads::extreme || cells[column.cell] > 0;
 }
 
@@ -143,6 +156,7 @@ double value_of(const Column& column, std::span<const uint64_t> cells) {
         case Column::Reads::count: return up_to(BUCKET_COUNT);
         case Column::Reads::extreme: return static_cast<double>(cells[column.cell] - 1) / NS_PER_S;
         case Column::Reads::squares: return std::bit_cast<double>(cells[column.cell]);
+        case Column::Reads::sketch: break;
     }
     return 0;
 }

@@ -61,7 +61,7 @@ inline constexpr size_t EDGE_CLIENT = EDGE_SERVER + HISTOGRAM_CELLS;
 
 /// One series of a row.
 struct Column {
-    enum class Reads : uint8_t { counter, bucket, sum, count, extreme, squares };
+    enum class Reads : uint8_t { counter, bucket, sum, count, extreme, squares, sketch };
     Reads reads = Reads::counter;
     size_t cell = 0;         // of the counter or the histogram
     size_t bucket = 0;       // Reads::bucket
@@ -69,7 +69,7 @@ struct Column {
     std::string_view bound;  // its label `le`; "" has none
 };
 [[nodiscard]] std::span<const Column> columns_of(const Family& family);
-/// Whether it has a value now: extremes have none when nothing came since the last sample.
+/// Whether it has a float value now: extremes have none when nothing came since the last sample, and a sketch never has.
 [[nodiscard]] bool has_value(const Column& column, std::span<const uint64_t> cells);
 [[nodiscard]] double value_of(const Column& column, std::span<const uint64_t> cells);
 
@@ -79,6 +79,8 @@ struct Column {
 void put_label(std::string& key, std::string_view text);
 inline constexpr size_t LABEL_BYTES_MAX = 1'024;
 
+/// Added to the family's number in the bytes of a series that has the label late="true" (late_spans.h).
+inline constexpr uint8_t LATE_SERIES = 0x80;
 /// The bytes of a series: u8 number of the family | u8 its column | the row's key, the sized values of the family's labels.
 [[nodiscard]] const ingest::LabelDecoder& trend_label_decoder();
 

@@ -8,13 +8,28 @@ namespace {
 
 /// The earlier an attribute stands, the better it names the other end.
 constexpr std::string_view NAMING[] = {
-    "peer.service",          "server.address",   "net.peer.name", "network.peer.address",
-    "net.sock.peer.name",    "net.peer.ip",      "http.host",     "messaging.destination.name",
-    "messaging.destination", "messaging.system", "db.namespace",  "db.name",
-    "db.system.name",        "db.system",
+    "service.peer.name",
+    "peer.service",
+    "messaging.destination.name",
+    "messaging.destination",
+    "server.address",
+    "net.peer.name",
+    "network.peer.address",
+    "net.sock.peer.name",
+    "net.peer.ip",
+    "http.host",
+    "messaging.system",
+    "db.namespace",
+    "db.name",
+    "db.system.name",
+    "db.system",
 };
 
-constexpr size_t FIRST_DATABASE = 10;  // from there on they say that it is one
+constexpr size_t FIRST_QUEUE = 2;
+constexpr size_t FIRST_ADDRESS = 4;
+constexpr size_t MESSAGING_SYSTEM = 10;
+constexpr size_t FIRST_DATABASE = 11;  // from there on they say that it is one
+constexpr size_t FIRST_DATABASE_SYSTEM = 13;
 
 /// The names of each length, a bit each: spans have some twenty attributes, and hardly one of them names anybody.
 constexpr size_t LENGTH_MAX = 31;
@@ -35,29 +50,46 @@ size_t place_of(std::string_view key) {
     return std::size(NAMING);
 }
 
-}  // namespace
+/// The values of NAMING's attributes; "" for those that the span lacks.
+using Names = std::array<std::string_view, std::size(NAMING)>;
 
-Peer peer_of_call(const model::SpanBatch& batch, const model::Span& span) {
-    Peer out;
-    size_t best = std::size(NAMING);
-    bool database = false;
+Names names_of(const model::SpanBatch& batch, const model::Span& span) {
+    Names out;
     for (const model::Attribute& attribute : batch.attributes_of(span.attributes)) {
-        if (attribute.value.kind != model::ValueKind::text || attribute.value.text.empty()) continue;
-        const size_t place = place_of(attribute.key);
-        database |= place >= FIRST_DATABASE && place < std::size(NAMING);
-        if (place >= best) continue;
-        best = place;
-        out.name = attribute.value.text;
+        if (attribute.value.kind != model::ValueKind::text) continue;
+        if (const size_t place = place_of(attribute.key); place < out.size()) out[place] = attribute.value.text;
     }
-    if (!out.name.empty()) out.kind = database ? Peer::Kind::database : Peer::Kind::service;
     return out;
 }
 
-Peer peer_of_answer(const model::SpanBatch& batch, const model::Span& span) {
-    for (const model::Attribute& attribute : batch.attributes_of(span.attributes))
-        if (attribute.key == "peer.service" && !attribute.value.text.empty())
-            return {Peer::Kind::service, attribute.value.text};
+std::string_view first_of(const Names& names, size_t from, size_t to = std::size(NAMING)) {
+    for (; from < to; ++from)
+        if (!names[from].empty()) return names[from];
     return {};
+}
+
+bool is_loopback(std::string_view address) {
+    return address == "localhost" || address == "::1" || address == "[::1]" || address.starts_with("127.");
+}
+
+}  // namespace
+
+Peer peer_of_call(const model::SpanBatch& batch, const model::Span& span) {
+    const Names names = names_of(batch, span);
+    const std::string_view name = first_of(names, 0);
+    if (name.empty()) return {};
+    if (first_of(names, FIRST_DATABASE).empty()) return {Peer::Kind::service, name};
+    const std::string_view system = first_of(names, FIRST_DATABASE_SYSTEM);  // a host may run several
+    return {Peer::Kind::database, is_loopback(name) && !system.empty() ? system : name};
+}
+
+Peer peer_of_answer(const model::SpanBatch& batch, const model::Span& span) {
+    const Names names = names_of(batch, span);
+    const bool consumes = span.kind == model::SpanKind::consumer;
+    const bool names_queue =
+        consumes && (!first_of(names, FIRST_QUEUE, FIRST_ADDRESS).empty() || !names[MESSAGING_SYSTEM].empty());
+    const std::string_view name = first_of(names, 0, names_queue ? FIRST_DATABASE : FIRST_QUEUE);
+    return {name.empty() ? Peer::Kind::unknown : Peer::Kind::service, name};
 }
 
 }  // namespace belfry::trend

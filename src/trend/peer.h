@@ -13,9 +13,10 @@ struct Peer {
     std::string_view name;  // valid as long as the batch
 };
 
-/// Of a client or producer: peer.service, the address, or else the name of database or queue.
+/// Of a client or producer: the peer service, the queue, the address, or else the database.
 [[nodiscard]] Peer peer_of_call(const model::SpanBatch& batch, const model::Span& span);
-/// Of a server or consumer: peer.service, which Zipkin's spans have, is who called it.
+/// Of a server or consumer: peer.service, which Zipkin's spans have, is who called it. A consumer names its queue as its
+/// producers do.
 [[nodiscard]] Peer peer_of_answer(const model::SpanBatch& batch, const model::Span& span);
 
 }  // namespace belfry::trend

@@ -1,6 +1,7 @@
 #include "trend/row_table.h"
 
 #include "base/bytes.h"
+#include "trend/stats.h"
 
 namespace belfry::trend {
 namespace {
@@ -24,6 +25,51 @@ bool is_key_of(std::string_view key, std::span<const std::string_view> labels) {
 
 }  // namespace
 
+RowTable::~RowTable() {
+    budget_.used -= rows_.size();
+    for (const auto& [key, row] : rows_)
+        budget_.late -= row.late.size();
+}
+
+std::string_view RowTable::owner_of(std::string_view key) const {
+    std::array<std::string_view, 4> labels;  // of an edge: client, server, connection_type, virtual_node
+    ByteReader in(key);
+    for (std::string_view& label : labels)
+        if (!in.sized(&label)) break;
+    return labels[&family_ == &edge_family() && labels[3] == "client" ? 1 : 0];
+}
+
+bool RowTable::has_room(std::string_view key) const {
+    const auto owner = owned_.find(owner_of(key));
+    const uint64_t owned = owner == owned_.end() ? 0 : owner->second;
+    return owned < budget_.service_max && owned + rows_.size() < budget_.max &&
+           rows_.size() + budget_.used < RowBudget::TENANTS * budget_.max;
+}
+
+bool RowTable::has_room_for_overflow() const {
+    const uint64_t max = budget_.max + budget_.max / 10;
+    return rows_.size() < max && rows_.size() + budget_.used < RowBudget::TENANTS * max;
+}
+
+Counts& RowTable::counts_of(Row& row, uint32_t late_slot) {
+    if (late_slot == 0) return row;
+    if (const auto known = row.late.find(late_slot); known != row.late.end()) return known->second;
+    if (budget_.late >= RowBudget::LATE_MAX) {
+        trend_late_overflow.add();
+        return row;
+    }
+    ++budget_.late;
+    Counts& counts = row.late[late_slot];
+    counts.cells.resize(family_.cells);
+    return counts;
+}
+
+void RowTable::remove_late(Row& row, uint32_t first, uint32_t last) {
+    const size_t before = row.late.size();
+    row.late.erase(row.late.lower_bound(first), row.late.upper_bound(last));
+    budget_.late -= before - row.late.size();
+}
+
 Row* RowTable::find_known(std::span<const std::string_view> labels) {
     if (known_.empty()) return nullptr;
     Rows::value_type* const row = known_[place_of(labels)];
@@ -38,6 +84,7 @@ void RowTable::keep_known(std::span<const std::string_view> labels, std::string_
 Row& RowTable::at(std::string_view key) {
     if (Row* row = find(key)) return *row;
     ++budget_.used;
+    ++owned_[std::string(owner_of(key))];
     Row& row = rows_[std::string(key)];
     row.cells.resize(family_.cells);
     return row;
@@ -45,7 +92,12 @@ Row& RowTable::at(std::string_view key) {
 
 void RowTable::forget_before(int64_t time_ms) {
     known_.clear();
-    budget_.used -= std::erase_if(rows_, [&](const auto& row) { return row.second.changed_ms < time_ms; });
+    budget_.used -= std::erase_if(rows_, [&](const auto& row) {
+        if (row.second.changed_ms >= time_ms || !row.second.late.empty()) return false;
+        const auto owner = owned_.find(owner_of(row.first));
+        if (--owner->second == 0) owned_.erase(owner);
+        return true;
+    });
 }
 
 bool RowTable::takes_description(int64_t time_ms) {

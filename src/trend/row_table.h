@@ -3,8 +3,10 @@
 #include "base/hash.h"
 #include "model/span.h"
 #include "trend/family.h"
+#include "trend/latency_sketch.h"
 
 #include <cstdint>
+#include <map>
 #include <span>
 #include <string>
 #include <string_view>
@@ -21,18 +23,28 @@ struct Example {
     int64_t time_ms = 0;
 };
 
-struct Row {
-    std::vector<uint64_t> cells;
+struct Counts {
+    std::vector<uint64_t> cells;  // the first is the number of spans or calls
+    LatencySketch sketch;         // since the last sample
+};
+
+struct Row : Counts {
+    std::map<uint32_t, Counts> late;  // by slot (late_spans.h), until they are written
     int64_t changed_ms = 0;
     bool written = false;       // since it was made
     Example slowest;            // since the last one that was written
     int64_t example_at_ms = 0;  // when that was
 };
 
-/// How many rows all tables have together.
+/// The rows of one family. A service never takes more rows than its tenant has left, and a tenant never more than all tenants
+/// have left, so whoever comes later still gets some (the dynamic thresholds of Choudhury and Hahne, 1998).
 struct RowBudget {
-    uint64_t used = 0;
-    uint64_t max = 0;
+    static constexpr uint64_t TENANTS = 4;         // all tenants together have so many times `max`
+    static constexpr uint64_t LATE_MAX = 100'000;  // about 500 bytes each
+    uint64_t used = 0;                             // by all tenants
+    uint64_t max = 0;                              // for one tenant
+    uint64_t service_max = UINT64_MAX;
+    uint64_t late = 0;  // slots in all rows
 };
 
 /// The rows of one tenant and family by key: the sized values of the family's labels.
@@ -45,7 +57,7 @@ class RowTable {
     using Rows = std::unordered_map<std::string, Row, Hash, std::equal_to<>>;
 
     RowTable(const Family& family, RowBudget& budget) : family_(family), budget_(budget) {}
-    ~RowTable() { budget_.used -= rows_.size(); }
+    ~RowTable();
     RowTable(const RowTable&) = delete;
     RowTable& operator=(const RowTable&) = delete;
 
@@ -55,15 +67,20 @@ class RowTable {
         const auto at = rows_.find(key);
         return at == rows_.end() ? nullptr : &at->second;
     }
-    [[nodiscard]] bool has_room() const { return budget_.used < budget_.max; }
+    /// For a new row with that key.
+    [[nodiscard]] bool has_room(std::string_view key) const;
     /// For rows that others are counted in once there is no room: a tenth more.
-    [[nodiscard]] bool has_room_for_overflow() const { return budget_.used < budget_.max + budget_.max / 10; }
+    [[nodiscard]] bool has_room_for_overflow() const;
     /// The same by the labels themselves, which spares making the key: only rows that `keep_known` was called for lately.
     [[nodiscard]] Row* find_known(std::span<const std::string_view> labels);
     /// `key` is that of a row.
     void keep_known(std::span<const std::string_view> labels, std::string_view key);
     /// The row of the key, made when it is missing.
     Row& at(std::string_view key);
+    /// Where a span of that slot is counted: the row itself for slot 0, or when too many slots wait to be written.
+    [[nodiscard]] Counts& counts_of(Row& row, uint32_t late_slot);
+    /// The slots from `first` to `last`, both included, were written.
+    void remove_late(Row& row, uint32_t first, uint32_t last);
     /// Rows that did not change since; they begin again at 0 when they come back.
     void forget_before(int64_t time_ms);
     /// Whether type and help are to be told again: once an hour. True only once.
@@ -72,9 +89,13 @@ class RowTable {
     [[nodiscard]] const Rows& rows() const { return rows_; }
 
   private:
+    /// The service whose share a row takes: of an edge, the instrumented side.
+    [[nodiscard]] std::string_view owner_of(std::string_view key) const;
+
     const Family& family_;
     RowBudget& budget_;  // outlives this
     Rows rows_;
+    std::unordered_map<std::string, uint64_t, Hash, std::equal_to<>> owned_;  // rows of each service
     std::vector<Rows::value_type*> known_;  // by a hash of the labels; the latest of those that share a place
     int64_t described_ms_ = 0;
 };

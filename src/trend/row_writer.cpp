@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "model/span_text.h"
+#include "trend/late_spans.h"
 #include "trend/stats.h"
 
 namespace belfry::trend {
@@ -9,6 +10,8 @@ namespace {
 
 constexpr size_t WIRES_BYTES = 512 << 10;    // of one record: some 5,000 series
 constexpr int64_t EXAMPLE_STEP_MS = 60'000;  // the store keeps a hundred of a series, a hundred thousand in all
+constexpr size_t SAMPLES_MAX = 30'000;       // a record is sent once it has so many
+constexpr size_t LATE_SLOTS_AT_ONCE = 200;   // of one row: up to 130 samples each
 
 LogLimiter write_log;
 
@@ -17,17 +20,31 @@ LogLimiter write_log;
 RowWriter::RowWriter(ingest::MetricSink sink, int64_t interval_ms)
     : sink_(std::move(sink)), interval_ms_(interval_ms) {}
 
+void RowWriter::add_series(uint8_t family, size_t column, const std::string& key) {
+    const size_t begin = wires_.size();
+    wires_.push_back(static_cast<char>(family));
+    wires_.push_back(static_cast<char>(column));
+    wires_ += key;
+    batch_.add_series(std::string_view(wires_).substr(begin));
+}
+
+bool RowWriter::is_full(const Family& family, const std::string& key) const {
+    const size_t bytes = columns_of(family).size() * (2 + key.size());
+    INVARIANT(bytes <= WIRES_BYTES, "labels are cut when a key is made");
+    return wires_.size() + bytes > WIRES_BYTES || batch_.samples.size() >= SAMPLES_MAX;
+}
+
 void RowWriter::add(const Family& family, const std::string& key, Row& row, int64_t time_ms) {
     const std::span<const Column> columns = columns_of(family);
     const bool with_example = row.slowest.duration_ns >= 0 && std::abs(time_ms - row.example_at_ms) >= EXAMPLE_STEP_MS;
     const size_t example_bucket = with_example ? bucket_of(row.slowest.duration_ns) : BUCKET_COUNT;
     for (size_t i = 0; i < columns.size(); ++i) {
+        if (columns[i].reads == Column::Reads::sketch && !row.sketch.empty()) {
+            add_series(family.number, i, key);
+            batch_.add_histogram(time_ms, std::make_shared<model::Histogram>(row.sketch.histogram()));
+        }
         if (!has_value(columns[i], row.cells)) continue;
-        const size_t begin = wires_.size();
-        wires_.push_back(static_cast<char>(family.number));
-        wires_.push_back(static_cast<char>(i));
-        wires_ += key;
-        batch_.add_series(std::string_view(wires_).substr(begin));
+        add_series(family.number, i, key);
         if (!row.written && columns[i].reads != Column::Reads::extreme) batch_.add_sample(time_ms - interval_ms_, 0);
         batch_.add_sample(time_ms, value_of(columns[i], row.cells));
         if (columns[i].cell == family.example_cell && columns[i].reads == Column::Reads::bucket &&
@@ -40,34 +57,37 @@ void RowWriter::add(const Family& family, const std::string& key, Row& row, int6
     batch_rows_.emplace_back(&row, with_example);
 }
 
-bool RowWriter::flush(std::string_view tenant, const Family& family, int64_t time_ms) {
-    bool done = true;
-    if (!batch_rows_.empty()) {
-        batch_.decoder = &trend_label_decoder();
-        batch_.tenant = tenant;
-        const Result<ingest::WriteOutcome> outcome = sink_(batch_);
-        if (outcome.ok()) {
-            trend_samples_refused.add(outcome->rejected_samples);
-            for (const auto& [row, with_example] : batch_rows_) {
-                row->written = true;
-                if (family.spread_cell > 0)
-                    std::fill_n(row->cells.begin() + static_cast<ptrdiff_t>(family.spread_cell), 2, 0);
-                if (!with_example) continue;
-                row->slowest = {};
-                row->example_at_ms = time_ms;
-            }
-        } else {
-            done = false;
-            trend_writes_failed.add();
-            uint64_t more = 0;
-            if (write_log.allow(&more))
-                log_warn("trend", "could not write span metrics; the next samples will include their counts",
-                         {{"error", outcome.error().message}, {"more", more}});
-        }
-    }
+bool RowWriter::send(std::string_view tenant) {
+    batch_.decoder = &trend_label_decoder();
+    batch_.tenant = tenant;
+    const Result<ingest::WriteOutcome> outcome = sink_(batch_);
     batch_.clear();
-    batch_rows_.clear();
     wires_.clear();
+    if (outcome.ok()) {
+        trend_samples_refused.add(outcome->rejected_samples);
+        return true;
+    }
+    trend_writes_failed.add();
+    uint64_t more = 0;
+    if (write_log.allow(&more))
+        log_warn("trend", "could not write span metrics; the next samples will include their counts",
+                 {{"error", outcome.error().message}, {"more", more}});
+    return false;
+}
+
+bool RowWriter::flush(std::string_view tenant, const Family& family, int64_t time_ms) {
+    if (batch_rows_.empty() && batch_.metadata.empty()) return true;
+    const bool done = send(tenant);
+    if (!done) batch_rows_.clear();
+    for (const auto& [row, with_example] : batch_rows_) {
+        row->written = true;
+        row->sketch = {};
+        if (family.spread_cell > 0) std::fill_n(row->cells.begin() + static_cast<ptrdiff_t>(family.spread_cell), 2, 0);
+        if (!with_example) continue;
+        row->slowest = {};
+        row->example_at_ms = time_ms;
+    }
+    batch_rows_.clear();
     return done;
 }
 
@@ -82,12 +102,56 @@ bool RowWriter::write(std::string_view tenant, RowTable& table, int64_t time_ms)
                                        .help = std::string(measure.help)});
     bool done = true;
     for (auto& [key, row] : table.rows()) {
-        const size_t bytes = columns_of(family).size() * (2 + key.size());
-        INVARIANT(bytes <= WIRES_BYTES, "labels are cut when a key is made");
-        if (wires_.size() + bytes > WIRES_BYTES) done = flush(tenant, family, time_ms) && done;
+        if (row.cells[0] == 0) continue;  // it has only late spans
+        if (is_full(family, key)) done = flush(tenant, family, time_ms) && done;
         add(family, key, row, time_ms);
     }
     return flush(tenant, family, time_ms) && done;
+}
+
+void RowWriter::add_late(const Family& family, const std::string& key, const LateRange& range, uint64_t sequence) {
+    const std::span<const Column> columns = columns_of(family);
+    const auto end = range.row->late.upper_bound(range.last);
+    for (size_t i = 0; i < columns.size(); ++i) {
+        bool has_series = false;
+        for (auto at = range.row->late.lower_bound(range.first); at != end; ++at) {
+            const Counts& counts = at->second;
+            const bool is_sketch = columns[i].reads == Column::Reads::sketch;
+            if (is_sketch ? counts.sketch.empty() : !has_value(columns[i], counts.cells)) continue;
+            if (!std::exchange(has_series, true)) add_series(family.number | LATE_SERIES, i, key);
+            const int64_t time_ms = pulse_time_ms(at->first, sequence);
+            if (is_sketch) {
+                batch_.add_histogram(time_ms, std::make_shared<model::Histogram>(counts.sketch.histogram()));
+                continue;
+            }
+            const bool is_counter = columns[i].reads != Column::Reads::extreme;
+            if (is_counter) batch_.add_sample(time_ms - 1, 0);
+            batch_.add_sample(time_ms, value_of(columns[i], counts.cells));
+            if (is_counter) batch_.add_sample(time_ms + 1, 0);
+        }
+    }
+}
+
+bool RowWriter::write_late(std::string_view tenant, RowTable& table, uint64_t sequence) {
+    wires_.reserve(WIRES_BYTES);
+    std::vector<LateRange> ranges;
+    const auto send_ranges = [&] {
+        if (!ranges.empty() && !send(tenant)) return false;
+        for (const LateRange& range : ranges)
+            table.remove_late(*range.row, range.first, range.last);
+        ranges.clear();
+        return true;
+    };
+    for (auto& [key, row] : table.rows()) {
+        for (auto at = row.late.begin(); at != row.late.end();) {
+            if (is_full(table.family(), key) && !send_ranges()) return false;
+            LateRange range{&row, at->first, at->first};
+            for (size_t n = 0; n < LATE_SLOTS_AT_ONCE && at != row.late.end(); ++n)
+                range.last = (at++)->first;
+            add_late(table.family(), key, ranges.emplace_back(range), sequence);
+        }
+    }
+    return send_ranges();
 }
 
 }  // namespace belfry::trend

@@ -14,6 +14,7 @@ constexpr uint64_t POLL_BYTES_MAX = 4 << 20;
 constexpr int64_t POLL_MS = 1'000;       // longer than a record is on its way into the log
 constexpr int64_t BROKEN_MS = 1'000;     // between two tries to read a log that cannot be read
 constexpr int64_t SAVE_MS_MIN = 10'000;  // between two copies, however much the log would like to be rid of its records
+constexpr int64_t COPY_WAIT_MS = 30'000;  // for the engine to catch up with the log
 
 /// The demo makes trends of its spans itself (app/demo/shop_trends.h).
 bool is_demo(const model::SpanBatch& batch) {
@@ -47,7 +48,13 @@ Result<std::unique_ptr<TrendRunner>> TrendRunner::open(Parts parts) {
         const auto position =
             bytes.ok() ? out->engine_.load(*bytes) : Result<TrendEngine::Position>(std::move(bytes).error());
         found = position.ok();
-        if (found) {
+        if (found && p.replicated) {
+            out->saved_ = *position;
+        } else if (found && position->counted < p.queue.begin_offset(TOPIC)) {
+            // Restored with newer samples. Counters that went on from lower values would count their history again.
+            out->engine_.clear();
+            found = false;
+        } else if (found) {
             out->saved_ = {std::min(position->counted, end), std::min(position->read_from, end)};
         } else {
             // Samples of spans that are in the log were written already, with counts that are lost: no second time.
@@ -58,6 +65,7 @@ Result<std::unique_ptr<TrendRunner>> TrendRunner::open(Parts parts) {
     }
     if (!found) TRY(write_file_atomically(p.files, p.path, out->engine_.save(out->saved_)).context("write {}", p.path));
     out->position_ = out->saved_.read_from;
+    out->checkpointed_ = out->saved_.counted;
     out->saved_at_ms_ = p.clock.monotonic_ms();
     out->consumer_ = TRY(p.queue.add_consumer({.name = "trends",
                                                .topic = TOPIC,
@@ -67,7 +75,25 @@ Result<std::unique_ptr<TrendRunner>> TrendRunner::open(Parts parts) {
     return out;
 }
 
+Status TrendRunner::copy_to(const std::string& path) {
+    const uint64_t end = parts_.queue.end_offset(TOPIC);
+    if (running_) {
+        std::unique_lock lock(mutex_);
+        copy_wanted_ = std::max(copy_wanted_.load(), end);
+        lock.unlock();
+        consumer_->wake();
+        lock.lock();
+        const bool current = checkpoint_written_.wait_for(lock, std::chrono::milliseconds(COPY_WAIT_MS),
+                                                          [&] { return checkpointed_ >= end || stopping_; });
+        lock.unlock();
+        if (!current) log_warn("trend", "span metrics are lagging; copying an older checkpoint", {{"file", path}});
+    }
+    TRY(parts_.files.make_dirs(parent_dir(path)));
+    return write_file_atomically(parts_.files, path, TRY(read_file(parts_.files, parts_.path, FILE_BYTES_MAX)));
+}
+
 void TrendRunner::start() {
+    running_ = true;
     thread_ = std::thread([this] {
         ::pthread_setname_np(::pthread_self(), "trends");
         run();
@@ -78,6 +104,8 @@ void TrendRunner::stop() {
     stopping_ = true;
     if (consumer_) consumer_->wake();
     if (thread_.joinable()) thread_.join();
+    const std::lock_guard lock(mutex_);
+    checkpoint_written_.notify_all();
 }
 
 void TrendRunner::run() {
@@ -103,6 +131,8 @@ void TrendRunner::run() {
                 engine_.advance(time_ms_ = asked_ms);
         }
         consumer_->applied_up_to(position_);
+        const uint64_t wanted = copy_wanted_;
+        if (saved_.counted < wanted && position_ >= wanted) save_when_due(0);
         save_when_due(consumer_->flush_wanted() ? SAVE_MS_MIN : parts_.config.save_ms);
     }
     save_when_due(0);
@@ -139,6 +169,9 @@ void TrendRunner::save_when_due(int64_t pause_ms) {
     if (Status saved = write_file_atomically(parts_.files, parts_.path, engine_.save(position)); saved.ok()) {
         saved_ = position;
         consumer_->stored_up_to(position.read_from);
+        const std::lock_guard lock(mutex_);
+        checkpointed_ = position.counted;
+        checkpoint_written_.notify_all();
     } else {
         trend_save_errors.add();
         uint64_t more = 0;

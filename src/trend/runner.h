@@ -8,8 +8,10 @@
 #include "trend/log_marks.h"
 
 #include <atomic>
+#include <condition_variable>
 #include <cstdint>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <thread>
 
@@ -25,6 +27,8 @@ class TrendRunner {
         std::string path;  // of the counts; its directory is made
         TrendConfig config;
         ingest::MetricSink sink;
+        /// All nodes share the log's offsets, so a checkpoint copied from another node may be ahead of this node's log.
+        bool replicated = false;
     };
 
     /// Reads the counts and takes its place in the queue. Before `Queue::start_retention`.
@@ -35,6 +39,8 @@ class TrendRunner {
     void start();
     /// Saves the counts.
     void stop();
+    /// Writes a checkpoint that includes all spans accepted so far to `path`, for a backup or a new node. Any thread.
+    [[nodiscard]] Status copy_to(const std::string& path);
 
   private:
     explicit TrendRunner(Parts parts);
@@ -53,7 +59,12 @@ class TrendRunner {
     LogMarks marks_;
     int64_t saved_at_ms_ = 0;
     std::unique_ptr<queue::Consumer> consumer_;
+    std::atomic<bool> running_{false};
     std::atomic<bool> stopping_{false};
+    std::atomic<uint64_t> copy_wanted_{0};  // a checkpoint is due as soon as the records below are counted
+    std::mutex mutex_;                      // guards checkpointed_
+    uint64_t checkpointed_ = 0;             // `saved_.counted`, for other threads
+    std::condition_variable checkpoint_written_;
     std::thread thread_;
 };
 

@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "model/span_text.h"
+#include "trend/late_spans.h"
 #include "trend/stats.h"
 
 namespace belfry::trend {
@@ -64,27 +65,33 @@ void ServiceGraph::count(const Call& call) {
     Row* known = table_.find_known(labels);
     if (known == nullptr) {
         make_key(call, "");
-        if (table_.find(key_) == nullptr && !table_.has_room()) {
+        if (table_.find(key_) == nullptr && !table_.has_room(key_)) {
             trend_overflow_calls.add();
             make_key({}, "true");
         }
         known = &table_.at(key_);
         table_.keep_known(labels, key_);
     }
-    Row& row = *known;
-    ++row.cells[EDGE_CALLS];
-    row.cells[EDGE_FAILED] += call.failed;
-    if (call.server_ns) observe(&row.cells[EDGE_SERVER], *call.server_ns);
-    if (call.client_ns) observe(&row.cells[EDGE_CLIENT], *call.client_ns);
-    row.changed_ms = time_ms_;
+    Counts& counts = table_.counts_of(*known, call.late_slot);
+    ++counts.cells[EDGE_CALLS];
+    counts.cells[EDGE_FAILED] += call.failed;
+    if (call.server_ns) observe(&counts.cells[EDGE_SERVER], *call.server_ns);
+    if (call.server_ns) counts.sketch.add(*call.server_ns);
+    if (call.client_ns) observe(&counts.cells[EDGE_CLIENT], *call.client_ns);
+    known->changed_ms = time_ms_;
 }
 
 /// Whether `caller` is who `called` looks for.
 bool ServiceGraph::pair(WaitingSpan& caller, WaitingSpan& called) {
     const bool by_call = calls(caller.kind);
-    // The parent of what answers nobody is the server's span, which may share its id with that of the client.
-    if (by_call && !answers(called.kind)) return false;
+    // A gateway or a service without server spans: the caller's child is in another service, but does not answer.
+    const bool indirect = by_call && !answers(called.kind);
+    if (indirect && caller.service == called.service) return false;
     called.has_caller = true;
+    // Such children are one call, also together with their own server span if that shares the client's ID.
+    if (caller.kind == SpanKind::client && (indirect ? caller.answered : caller.indirect && called.caller == called.id))
+        return true;
+    caller.indirect = caller.indirect || indirect;
     if (by_call)
         caller.answered = true;
     else if (caller.service == called.service)
@@ -97,7 +104,8 @@ bool ServiceGraph::pair(WaitingSpan& caller, WaitingSpan& called) {
            .virtual_node = "",
            .failed = caller.failed || called.failed,
            .client_ns = by_call ? std::optional(caller.duration_ns) : std::nullopt,
-           .server_ns = called.duration_ns});
+           .server_ns = indirect && !message ? caller.duration_ns : called.duration_ns,
+           .late_slot = called.late_slot});
     return true;
 }
 
@@ -115,6 +123,7 @@ WaitingSpan ServiceGraph::read(const model::SpanBatch& batch, const model::Span&
     WaitingSpan out{.id = id_of(span.trace_id, span.span_id),
                     .time_ms = time_ms_,
                     .duration_ns = model::duration_ns_of(span),
+                    .late_slot = late_slot_of(span, time_ms_),
                     .kind = span.kind,
                     .failed = span.status == model::SpanStatus::error};
     out.caller = shares_id(batch, span) ? out.id : id_of(span.trace_id, span.parent_id);
@@ -122,17 +131,18 @@ WaitingSpan ServiceGraph::read(const model::SpanBatch& batch, const model::Span&
         const Peer peer = peer_of_call(batch, span);
         if (peer.kind == Peer::Kind::database) {
             out.database = out.answered = true;
-            count({service, peer.name, DATABASE, "", out.failed, out.duration_ns, out.duration_ns});
+            count({service, peer.name, DATABASE, "", out.failed, out.duration_ns, out.duration_ns, out.late_slot});
         } else if (peer.kind == Peer::Kind::service) {
             out.peer = use(peer.name);
         }
     } else if (answers(span.kind)) {
         const Peer peer = peer_of_answer(batch, span);
-        if (out.caller == 0) {
+        const bool consumes = span.kind == SpanKind::consumer;
+        if (out.caller == 0 && !(consumes && span.links.count > 0)) {
             out.has_caller = true;
-            if (span.kind == SpanKind::server)
-                count({peer.name.empty() ? USER : peer.name, service, VIRTUAL, "client", out.failed, std::nullopt,
-                       out.duration_ns});
+            if (!consumes || !peer.name.empty())
+                count({peer.name.empty() ? USER : peer.name, service, consumes ? MESSAGING : VIRTUAL, "client",
+                       out.failed, std::nullopt, out.duration_ns, out.late_slot});
         } else if (!peer.name.empty()) {
             out.peer = use(peer.name);
         }
@@ -140,12 +150,31 @@ WaitingSpan ServiceGraph::read(const model::SpanBatch& batch, const model::Span&
     return out;
 }
 
-void ServiceGraph::add(const model::SpanBatch& batch, int64_t time_ms, bool counting) {
+void ServiceGraph::read_links(const model::SpanBatch& batch, const model::Span& span, WaitingSpan& consumer) {
+    for (const model::SpanLink& link : batch.links_of(span)) {
+        WaitingSpan message = consumer;
+        message.caller = id_of(link.trace_id, link.span_id);
+        if (message.caller == 0 || message.caller == consumer.caller) continue;
+        message.id = (consumer.id + 2 * message.caller) | 1;  // nobody's parent
+        message.linked = false;
+        consumer.linked = true;
+        ++message.service->uses;
+        if (message.peer != nullptr) ++message.peer->uses;
+        read_.push_back(message);
+    }
+}
+
+void ServiceGraph::add(const model::SpanBatch& batch,
+                       int64_t time_ms,
+                       bool counting,
+                       std::span<const uint8_t> skipped) {
     time_ms_ = time_ms;
     counting_ = counting;
     uint32_t scope = UINT32_MAX;
     Node* service = nullptr;  // in use while the scope's spans are read
-    for (const model::Span& span : batch.spans) {
+    for (size_t i = 0; i < batch.spans.size(); ++i) {
+        if (!skipped.empty() && skipped[i] != 0) continue;
+        const model::Span& span = batch.spans[i];
         if (span.scope != scope) {
             scope = span.scope;
             release(std::exchange(service, use(model::service_of(batch, span))));
@@ -153,9 +182,10 @@ void ServiceGraph::add(const model::SpanBatch& batch, int64_t time_ms, bool coun
         WaitingSpan waiting = read(batch, span, service->name);
         waiting.service = service;
         ++service->uses;
+        if (span.kind == SpanKind::consumer) read_links(batch, span, waiting);
         window_.prefetch(waiting);
         read_.push_back(waiting);
-        if (read_.size() == READ_AHEAD) let_wait();
+        if (read_.size() >= READ_AHEAD) let_wait();
     }
     let_wait();
     release(service);
@@ -178,15 +208,15 @@ void ServiceGraph::let_wait() {
 void ServiceGraph::settle_oldest() {
     const WaitingSpan span = window_.oldest();
     const bool client = calls(span.kind);
-    if ((client && !span.answered) || (answers(span.kind) && !span.has_caller)) {
+    if ((client && !span.answered) || (answers(span.kind) && !span.has_caller && !span.linked)) {
         if (span.peer == nullptr) {
             if (counting_) (client ? trend_unpaired_clients : trend_unpaired_servers).add();
         } else if (client) {
             count({span.service->name, span.peer->name, span.kind == SpanKind::producer ? MESSAGING : VIRTUAL, "server",
-                   span.failed, span.duration_ns, span.duration_ns});
+                   span.failed, span.duration_ns, span.duration_ns, span.late_slot});
         } else {
             count({span.peer->name, span.service->name, span.kind == SpanKind::consumer ? MESSAGING : VIRTUAL, "client",
-                   span.failed, std::nullopt, span.duration_ns});
+                   span.failed, std::nullopt, span.duration_ns, span.late_slot});
         }
     }
     window_.pop();

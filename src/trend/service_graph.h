@@ -22,8 +22,9 @@ class ServiceGraph {
     ServiceGraph(const ServiceGraph&) = delete;
     ServiceGraph& operator=(const ServiceGraph&) = delete;
 
-    /// Without `counting` the spans only wait for others: they were counted before.
-    void add(const model::SpanBatch& batch, int64_t time_ms, bool counting);
+    /// Without `counting` the spans only wait for others: they were counted before. `skipped`: empty, or 1 for each span
+    /// to ignore.
+    void add(const model::SpanBatch& batch, int64_t time_ms, bool counting, std::span<const uint8_t> skipped = {});
     /// Nobody waits any more for spans that were logged before `before_ms`.
     void settle(int64_t before_ms, int64_t time_ms, bool counting);
 
@@ -40,9 +41,12 @@ class ServiceGraph {
         bool failed = false;
         std::optional<int64_t> client_ns;
         std::optional<int64_t> server_ns;
+        uint32_t late_slot = 0;
     };
     void count(const Call& call);
     [[nodiscard]] WaitingSpan read(const model::SpanBatch& batch, const model::Span& span, std::string_view service);
+    /// A consumer may name the producer of each message by a link instead of as its parent.
+    void read_links(const model::SpanBatch& batch, const model::Span& span, WaitingSpan& consumer);
     void find_others(WaitingSpan& span);
     bool pair(WaitingSpan& caller, WaitingSpan& called);
     /// Those that were read go into the window.

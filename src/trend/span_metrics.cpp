@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "codec/otlp_spans.h"
 #include "model/span_text.h"
+#include "trend/late_spans.h"
 #include "trend/stats.h"
 
 namespace belfry::trend {
@@ -30,7 +31,7 @@ Row& SpanMetrics::row_of(std::string_view service, const model::Span& span) {
         put_sized(key_, overflow);
     };
     make_key(service, span.name, "");
-    if (table_.find(key_) != nullptr || table_.has_room()) {
+    if (table_.find(key_) != nullptr || table_.has_room(key_)) {
         Row& row = table_.at(key_);
         table_.keep_known(labels, key_);
         return row;
@@ -43,26 +44,40 @@ Row& SpanMetrics::row_of(std::string_view service, const model::Span& span) {
     return table_.at(key_);
 }
 
-void SpanMetrics::count(const model::SpanBatch& batch, std::span<const uint32_t> span_bytes, int64_t time_ms) {
+void SpanMetrics::count(const model::SpanBatch& batch,
+                        std::span<const uint32_t> span_bytes,
+                        std::span<const uint8_t> skipped,
+                        int64_t time_ms) {
     INVARIANT(span_bytes.empty() || span_bytes.size() == batch.spans.size(), "sizes are those of the same spans");
-    const uint32_t* size = span_bytes.data();
+    uint64_t counted = 0;
+    uint64_t late = 0;
     uint32_t scope = UINT32_MAX;
     std::string_view service;
-    for (const model::Span& span : batch.spans) {
+    for (size_t i = 0; i < batch.spans.size(); ++i) {
+        if (skipped[i] != 0) continue;
+        const model::Span& span = batch.spans[i];
         if (span.scope != scope) {
             scope = span.scope;
             service = model::service_of(batch, span);
         }
         const int64_t duration_ns = model::duration_ns_of(span);
         Row& row = row_of(service, span);
-        ++row.cells[SPAN_CALLS];
-        row.cells[SPAN_BYTES] += span_bytes.empty() ? codec::otlp_span_bytes(batch, span) : *size++;
-        observe(&row.cells[SPAN_LATENCY], duration_ns);
-        observe_spread(&row.cells[SPAN_SPREAD], duration_ns);
+        const uint32_t late_slot = late_slot_of(span, time_ms);
+        Counts& counts = table_.counts_of(row, late_slot);
+        ++counts.cells[SPAN_CALLS];
+        counts.cells[SPAN_BYTES] += span_bytes.empty() ? codec::otlp_span_bytes(batch, span) : span_bytes[i];
+        observe(&counts.cells[SPAN_LATENCY], duration_ns);
+        observe_spread(&counts.cells[SPAN_SPREAD], duration_ns);
+        counts.sketch.add(duration_ns);
         row.changed_ms = time_ms;
-        if (duration_ns > row.slowest.duration_ns) row.slowest = {span.trace_id, span.span_id, duration_ns, time_ms};
+        ++counted;
+        if (late_slot != 0)
+            ++late;
+        else if (duration_ns > row.slowest.duration_ns)
+            row.slowest = {span.trace_id, span.span_id, duration_ns, time_ms};
     }
-    trend_spans.add(batch.spans.size());
+    trend_spans.add(counted);
+    trend_late_spans.add(late);
 }
 
 }  // namespace belfry::trend

@@ -13,8 +13,11 @@ class SpanMetrics {
   public:
     explicit SpanMetrics(RowBudget& budget) : table_(span_family(), budget) {}
 
-    /// `span_bytes`: the size of each, or none, and it is found out.
-    void count(const model::SpanBatch& batch, std::span<const uint32_t> span_bytes, int64_t time_ms);
+    /// `span_bytes`: the size of each, or none, and it is found out. `skipped`: 1 for each span that does not count.
+    void count(const model::SpanBatch& batch,
+               std::span<const uint32_t> span_bytes,
+               std::span<const uint8_t> skipped,
+               int64_t time_ms);
     [[nodiscard]] RowTable& table() { return table_; }
     [[nodiscard]] const RowTable& table() const { return table_; }
 

@@ -23,12 +23,15 @@ struct WaitingSpan {
     int64_t time_ms = 0;  // when it was logged
     int64_t duration_ns = 0;
     Node* service = nullptr;
-    Node* peer = nullptr;  // who is at the other end, as the span says; null: it does not say
+    Node* peer = nullptr;    // who is at the other end, as the span says; null: it does not say
+    uint32_t late_slot = 0;  // see late_spans.h
     model::SpanKind kind = model::SpanKind::unspecified;
-    bool failed = false;
-    bool database = false;    // a call that was counted when it came
-    bool has_caller = false;  // who called it is known
-    bool answered = false;    // a call whose other end is known
+    bool failed : 1 = false;
+    bool database : 1 = false;    // a call that was counted when it came
+    bool has_caller : 1 = false;  // who called it is known
+    bool answered : 1 = false;    // a call whose other end is known
+    bool indirect : 1 = false;    // that call was counted for a child that is no server
+    bool linked : 1 = false;      // a consumer whose links have entries of their own
 };
 
 /// How many spans all windows have together.

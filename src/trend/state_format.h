@@ -5,19 +5,24 @@
 
 namespace belfry::trend {
 
-// What trends have counted, DATA/trends/counts, version 1. Integers are LEB128 (z: zigzag) or little-endian.
+// What trends have counted, DATA/trends/counts, version 2. Integers are LEB128 (z: zigzag) or little-endian.
 //
 //   "BFTR" | version u32 | body | crc32c u32 of all before
-//   body     offset | read from | time z | written z | tenants | tenants x tenant
+//   body     offset | read from | time z | written z | tenants | tenants x tenant | late sequence* | dedup*
 //   tenant   name sized | tables | tables x table
 //   table    family | rows | rows x row
-//   row      key sized | changed z, before `time` | flags (1 written) | cells | cells x count
+//   row      key sized | changed z, before `time` | flags (1 written) | counts | slots* | slots x (slot | counts)
+//   counts   cells | cells x count | sketch*
+//   sketch   zeros | sum ns | buckets | buckets x (index z | count)
+//   dedup    since z | 2 x (fingerprints | fingerprints x u64), the current generation first
+//
+// Version 1 lacks the parts marked with *.
 //
 // `offset` is that of topic spans up to which all spans are counted; what has to be read again, without counting it, begins
 // at `read from`. `time` is that of the newest of these records, `written` the last for which samples were written; in ms
 // since 1970. Families, their labels and cells: trend/family.h; cells that a row lacks are 0.
 
 inline constexpr std::string_view STATE_MAGIC = "BFTR";
-inline constexpr uint32_t STATE_VERSION = 1;
+inline constexpr uint32_t STATE_VERSION = 2;
 
 }  // namespace belfry::trend

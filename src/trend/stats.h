@@ -5,6 +5,12 @@
 namespace belfry::trend {
 
 inline Counter trend_spans("belfry_trend_spans_total", "Spans processed into span metrics.");
+inline Counter trend_repeated_spans("belfry_trend_repeated_spans_total", "Retried spans that were not counted again.");
+inline Counter trend_late_spans("belfry_trend_late_spans_total",
+                                "Spans that arrived more than five minutes after they ended.");
+inline Counter trend_late_overflow(
+    "belfry_trend_late_overflow_total",
+    "Late spans and calls counted at their arrival time because too many were waiting to be written.");
 inline Counter trend_overflow_spans("belfry_trend_overflow_spans_total", "Spans counted under metric_overflow.");
 inline Counter trend_overflow_calls("belfry_trend_overflow_calls_total",
                                     "Calls between services counted under metric_overflow.");

@@ -41,16 +41,21 @@ struct CountedShop {
         trends.advance(BASE_MS + 130'000);
     }
 
-  private:
+    /// The sink of a trend engine.
     Result<ingest::WriteOutcome> keep(const ingest::WireBatch& batch) {
         size_t sample = 0;
+        size_t histogram = 0;
         for (const ingest::WireBatch::Series& series : batch.series) {
             std::vector<model::Label> labels;
             std::vector<std::string> arena;
             REQUIRE(batch.decoder->decode(series.wire, labels, arena).ok());
             const model::Labels all = model::Labels::from(std::move(labels));
-            for (; sample < series.samples_end; ++sample)
-                source.add(all, batch.samples[sample].time_ms, batch.samples[sample].value);
+            for (; sample < series.samples_end; ++sample) {
+                if (histogram < batch.histograms.size() && batch.histogram_rows[histogram] == sample)
+                    source.add(all, batch.samples[sample].time_ms, batch.histograms[histogram++]);
+                else
+                    source.add(all, batch.samples[sample].time_ms, batch.samples[sample].value);
+            }
         }
         return ingest::WriteOutcome();
     }

@@ -95,3 +95,23 @@ def test_a_call_is_paired_over_kill_9_and_shown_by_the_api():
         )
         names = [x["name"] for x in ask("/cart/operations")["operations"]]
         check(sorted(names) == ["GET /cart", "SELECT"], names)
+
+
+def test_late_and_retried_spans_count_once_at_their_own_time():
+    with Server(env=ENV) as s:
+        now = time.time()
+        late = [span("job", trace=i + 1, ms=520) for i in range(20)]
+        for one in late:
+            for end in ("startTimeUnixNano", "endTimeUnixNano"):
+                one[end] = str(int(one[end]) - 3600 * 10**9)
+        send(s, "till", late[:15])
+        s.kill()
+        s.start()
+        send(s, "till", late[10:])
+        send(s, "office", [span("GET /")])
+        wait_for(s, 'traces_spanmetrics_calls_total{service="office"}', 1)
+        check(not s.query('traces_spanmetrics_calls_total{service="till"}'), "nothing is counted now")
+        status, body, _ = s.request("GET", f"/api/v1/belfry/services/graph?start={now - 3700}&end={now - 3500}")
+        check(status == 200, body)
+        (edge,) = json.loads(body)["edges"]
+        check(edge["calls"] == 20 and abs(edge["p99_ms"] / 520 - 1) < 0.02, edge)

@@ -2,6 +2,7 @@
 
 #include "base/file.h"
 #include "codec/otlp_spans.h"
+#include "model/span_parts.h"
 #include "model/span_text.h"
 #include "support/shop_spans.h"
 #include "trend/sample_book.h"
@@ -31,7 +32,8 @@ struct Fixture {
     TrendEngine engine;
 
     explicit Fixture(TrendConfig config = {}) : engine(config, book.taken.sink()) {}
-    void put(int64_t at_ms, const SpanMaker::Wanted& wanted = {}, std::string_view tenant = "default") {
+    void put(int64_t at_ms, SpanMaker::Wanted wanted = {}, std::string_view tenant = "default") {
+        wanted.start_ms = BASE_MS + at_ms;
         spans.add(wanted);
         engine.apply(tenant, spans.take(), BASE_MS + at_ms);
     }
@@ -106,7 +108,7 @@ TEST_CASE("the sizes of spans are those of their protocol") {
 }
 
 TEST_CASE("past the limit new names of a service count together, then new services") {
-    Fixture f({.rows_max = 10});  // nine names, and the calls of users
+    Fixture f({.rows_max = 10});  // one service gets half of them
     for (int i = 0; i < 100; ++i)
         f.put(1'000, {.name = "GET /" + std::to_string(i)});
     for (int i = 0; i < 50; ++i)
@@ -115,11 +117,108 @@ TEST_CASE("past the limit new names of a service count together, then new servic
     const int64_t at = BASE_MS + STEP_MS;
     CHECK(f.book.at("default traces_spanmetrics_calls_total{metric_overflow=\"true\",service=\"shop\","
                     "span_kind=\"SPAN_KIND_SERVER\",status_code=\"STATUS_CODE_UNSET\"}",
-                    at) == 91);
+                    at) == 95);
     CHECK(f.book.at("default traces_spanmetrics_calls_total{metric_overflow=\"true\",span_kind=\"SPAN_KIND_SERVER\","
                     "status_code=\"STATUS_CODE_UNSET\"}",
-                    at) == 50);
-    CHECK(f.engine.row_count() == 13);
+                    at) == 45);
+    CHECK(f.engine.row_count() == 12 + 11);  // of spans, and of the calls of users
+}
+
+TEST_CASE("one service or tenant leaves rows for the others") {
+    Fixture f({.rows_max = 20, .service_rows_max = 4});
+    for (int i = 0; i < 50; ++i) {
+        f.put(1'000, {.service = "crawler", .name = "GET /" + std::to_string(i)});
+        f.put(
+            1'000,
+            {.service = "crawler", .kind = SpanKind::client, .id = 2, .attributes = {{"db.name", std::to_string(i)}}});
+        for (const char* tenant : {"a", "b", "c"})
+            f.put(1'000, {.service = "s" + std::to_string(i)}, tenant);
+    }
+    f.put(2'000);
+    f.put(2'000, {}, "acme");
+    f.engine.advance(BASE_MS + STEP_MS);
+    const int64_t at = BASE_MS + STEP_MS;
+    CHECK(f.book.at("default traces_spanmetrics_calls_total{metric_overflow=\"true\",service=\"crawler\","
+                    "span_kind=\"SPAN_KIND_SERVER\",status_code=\"STATUS_CODE_UNSET\"}",
+                    at) == 47);
+    for (const std::string tenant : {"default", "acme"}) {
+        CHECK(f.book.at(tenant + " traces_spanmetrics_calls_total{" + LABELS, at) == 1);
+        CHECK(f.book.at(tenant + R"( traces_service_graph_request_total{client="user",connection_type="virtual_node",)"
+                                 R"(server="shop",virtual_node="client"})",
+                        at) == 1);
+    }
+}
+
+TEST_CASE("a retried span counts once, in any batch and after a restart") {
+    Fixture before;
+    const auto send = [](Fixture& f, std::initializer_list<uint64_t> ids, int64_t at_ms, std::string_view tenant) {
+        for (const uint64_t id : ids)
+            f.spans.add({.id = id});
+        f.engine.apply(tenant, f.spans.take(), BASE_MS + at_ms);
+    };
+    send(before, {1, 2, 2}, 1'000, "default");
+    Fixture f;
+    REQUIRE(f.engine.load(before.engine.save({})).ok());
+    send(f, {2, 3, 1}, 200'000, "default");
+    send(f, {1}, 200'000, "acme");
+    f.put(200'000, {.duration_ns = 0, .flags = model::SPAN_UNTIMED});  // late tags
+    f.engine.advance(BASE_MS + 210'000);
+    CHECK(f.book.at(CALLS, BASE_MS + 210'000) == 3);
+    CHECK(f.book.at("acme traces_spanmetrics_calls_total{" + LABELS, BASE_MS + 210'000) == 1);
+    CHECK(f.book.at(R"(default traces_service_graph_request_total{client="user",connection_type="virtual_node",)"
+                    R"(server="shop",virtual_node="client"})",
+                    BASE_MS + 210'000) == 3);
+}
+
+TEST_CASE("fingerprints are kept for two generations") {
+    SpanDedup dedup;
+    SpanMaker maker;
+    std::vector<uint8_t> skipped;
+    const auto repeats = [&](uint64_t id, int64_t generation) {
+        maker.add({.id = id});
+        return dedup.mark("default", maker.take(), BASE_MS + generation * SpanDedup::GENERATION_MS, skipped) == 1;
+    };
+    for (uint64_t id = 1; id <= 300; ++id)
+        CHECK_FALSE(repeats(id, 0));
+    CHECK(repeats(1, 100));  // after an outage
+    CHECK(repeats(1, 101));
+    CHECK_FALSE(repeats(2, 101));
+}
+
+TEST_CASE("late spans survive a failed write, and a large backlog is written in bounded records") {
+    size_t largest = 0;
+    double calls = 0;
+    bool fails = true;
+    TrendEngine engine({}, [&](const ingest::WireBatch& batch) -> Result<ingest::WriteOutcome> {
+        if (fails) return make_error(Code::try_again, "the log is full");
+        largest = std::max(largest, batch.samples.size());
+        size_t sample = 0;
+        for (const ingest::WireBatch::Series& series : batch.series)
+            for (; sample < series.samples_end; ++sample)
+                if (series.wire.starts_with(std::string_view("\x80\0", 2))) calls += batch.samples[sample].value;
+        return ingest::WriteOutcome();
+    });
+    SpanMaker maker;
+    for (int64_t i = 0; i < 1'500; ++i)
+        maker.add({.kind = SpanKind::internal, .start_ms = BASE_MS - 3'600'000 - i * STEP_MS});
+    engine.apply("default", maker.take(), BASE_MS);
+    engine.advance(BASE_MS + STEP_MS);
+    fails = false;
+    engine.advance(BASE_MS + 2 * STEP_MS);
+    engine.advance(BASE_MS + 3 * STEP_MS);
+    CHECK(calls == 1'500);
+    CHECK(largest < 60'000);
+}
+
+TEST_CASE("a sketch with too many buckets is written with a lower resolution") {
+    LatencySketch sketch;
+    double count = 0;
+    for (int64_t ns = 1; ns < 1'000'000'000'000'000; ns += ns / 100 + 1, ++count)
+        sketch.add(ns);
+    const model::Histogram histogram = sketch.histogram();
+    CHECK(histogram.schema == LatencySketch::SCHEMA - 1);
+    CHECK(histogram.bucket_count() <= LatencySketch::BUCKETS_MAX);
+    CHECK(histogram.count == count);
 }
 
 TEST_CASE("what gets no spans for ten minutes is forgotten, and begins at zero when it comes back") {
@@ -175,7 +274,9 @@ TEST_CASE("after a crash at any record the same samples are written again") {
                                     .duration_ns = static_cast<int64_t>(random() % 50'000'000),
                                     .id = random() % 40 + 1,
                                     .parent = random() % 40,
-                                    .attributes = {{"server.address", "a" + std::to_string(random() % 2)}}});
+                                    .attributes = {{"server.address", "a" + std::to_string(random() % 2)}},
+                                    .start_ms = time_ms - (random() % 4 == 0 ? 3'600'000 : 0)});
+        if (i % 10 == 9) record.spans = log[i - 1].spans;  // a retry
         log.push_back(std::move(record));
     }
     const auto play = [&](TrendEngine& engine, size_t from, size_t to) {
@@ -246,9 +347,15 @@ TEST_CASE("extremes are those since the sample before, and squares give the stan
     CHECK(at("max", 3) == doctest::Approx(0.2));
 }
 
-TEST_CASE("counts that version 1 saved go on") {
-    const std::string path = "tests/golden/trend_counts/v1";
-    if (std::getenv("BELFRY_GOLDEN") != nullptr) {
+TEST_CASE("counts that each version saved go on") {
+    std::string path = "tests/golden/trend_counts/v";
+    SUBCASE("version 1") {
+        path += "1";
+    }
+    SUBCASE("version 2") {
+        path += "2";
+    }
+    if (std::getenv("BELFRY_GOLDEN") != nullptr && path.ends_with("v2")) {
         Fixture f;
         f.put(1'000, {.trace = 1, .id = 1});
         f.put(2'000, {.kind = SpanKind::client, .trace = 1, .id = 2, .parent = 1});

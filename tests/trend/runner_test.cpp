@@ -35,17 +35,20 @@ struct Fixture {
                                    config)
                     .value();
     }
-    void open() {
+    uint64_t sent = 0;
+    void open(bool replicated = false) {
         auto opened = TrendRunner::open({.queue = *queue,
                                          .files = files,
                                          .clock = system_clock(),
                                          .path = "/data/trends/counts",
                                          .config = {.interval_ms = 20},
-                                         .sink = [this](const ingest::WireBatch& batch) {
-                                             const std::lock_guard lock(mutex);
-                                             written.notify_all();
-                                             return book.taken.sink()(batch);
-                                         }});
+                                         .sink =
+                                             [this](const ingest::WireBatch& batch) {
+                                                 const std::lock_guard lock(mutex);
+                                                 written.notify_all();
+                                                 return book.taken.sink()(batch);
+                                             },
+                                         .replicated = replicated});
         REQUIRE(opened.ok());
         runner = std::move(opened).value();
         runner->start();
@@ -53,7 +56,7 @@ struct Fixture {
     void put(int spans) {
         SpanMaker maker;
         for (int i = 0; i < spans; ++i)
-            maker.add({});
+            maker.add({.id = ++sent, .start_ms = system_clock().now_ms()});
         std::string message;
         codec::encode_otlp_spans(maker.take(), message);
         CHECK(queue->append(queue::Topic::spans, codec::encode_span_record("default", message))->wait().ok());
@@ -88,6 +91,22 @@ TEST_CASE("spans of the log become samples, and a restart counts on") {
     f.put(2);  // while it is away
     f.open();
     CHECK(f.wait_for(5));
+}
+
+TEST_CASE("a node that starts from a copy continues the counters, even if its log is still behind") {
+    Fixture leader;
+    leader.open();
+    leader.put(3);
+    REQUIRE(leader.runner->copy_to("/copy/trends/counts").ok());
+    Fixture node;
+    REQUIRE(node.files.make_dirs("/data/trends").ok());
+    const std::string copy = read_file(leader.files, "/copy/trends/counts", 1 << 20).value();
+    REQUIRE(write_file_atomically(node.files, "/data/trends/counts", copy).ok());
+    node.open(true);
+    node.put(1);  // stands for the record that the copy includes
+    node.sent = 10;
+    node.put(2);
+    CHECK(node.wait_for(5));
 }
 
 TEST_CASE("counts that cannot be read begin again, and no span counts twice") {

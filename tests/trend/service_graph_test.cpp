@@ -92,6 +92,65 @@ TEST_CASE("client and server may share one id, as Zipkin's do") {
     }
 }
 
+TEST_CASE("a gateway that sends only client spans is in the graph, in any order") {
+    std::array<Wanted, 3> spans = {Wanted{.service = "app", .kind = SpanKind::client, .id = 1},
+                                   Wanted{.service = "gateway", .kind = SpanKind::client, .id = 2, .parent = 1},
+                                   Wanted{.service = "cart", .id = 3, .parent = 2}};
+    const auto by_id = [](const Wanted& a, const Wanted& b) { return a.id < b.id; };
+    do {
+        Fixture f;
+        for (const Wanted& span : spans)
+            f.put(span);
+        f.graph.settle(INT64_MAX, 0, true);
+        CHECK(f.edges() == "app>gateway 1/0; gateway>cart 1/0");
+    } while (std::next_permutation(spans.begin(), spans.end(), by_id));
+}
+
+TEST_CASE("a call with a shared ID counts once when the server's children arrive before it") {
+    Fixture f;
+    f.put(CLIENT);
+    f.put({.service = "cart", .kind = SpanKind::internal, .id = 7, .parent = CLIENT.id});
+    f.put({.service = "cart", .kind = SpanKind::client, .id = 8, .parent = CLIENT.id});
+    f.put({.service = "cart", .id = CLIENT.id, .parent = 1, .shared = true});
+    CHECK(f.edges() == "web>cart 1/0");
+}
+
+TEST_CASE("a consumer finds its producers by its links, and each message counts once") {
+    Fixture f;
+    f.put({.service = "orders", .kind = SpanKind::producer, .id = 2});
+    f.put({.service = "mail",
+           .kind = SpanKind::consumer,
+           .trace = 9,
+           .id = 5,
+           .attributes = {{"messaging.system", "kafka"}},
+           .links = {2, 3}});
+    f.put({.service = "orders", .kind = SpanKind::producer, .id = 3});
+    f.put({.service = "bill", .kind = SpanKind::consumer, .id = 6, .parent = 2, .links = {2}});
+    f.graph.settle(INT64_MAX, 0, true);
+    CHECK(f.edges() == "orders>bill messaging_system 1/0; orders>mail messaging_system 2/0");
+    CHECK(f.spans.used == 0);
+}
+
+TEST_CASE("a consumer that comes much later is connected to its producer through the queue") {
+    const std::vector<std::pair<std::string, std::string>> queue = {{"server.address", "broker-1"},
+                                                                    {"messaging.destination.name", "jobs"}};
+    Fixture f;
+    f.put({.service = "orders", .kind = SpanKind::producer, .id = 2, .attributes = queue});
+    f.graph.settle(10'000, 70'000, true);
+    f.put({.service = "mail", .kind = SpanKind::consumer, .id = 3, .parent = 2, .attributes = queue}, 80'000);
+    f.put({.service = "mail", .kind = SpanKind::consumer, .trace = 8, .attributes = queue, .links = {2}}, 80'000);
+    f.put({.service = "mail", .kind = SpanKind::consumer, .trace = 9, .attributes = queue}, 80'000);
+    f.graph.settle(INT64_MAX, 150'000, true);
+    CHECK(f.edges() == "jobs>mail messaging_system client 3/0; orders>jobs messaging_system server 1/0");
+}
+
+TEST_CASE("databases on localhost are named after their system") {
+    Fixture f;
+    for (const char* system : {"redis", "postgresql"})
+        f.put({.kind = SpanKind::client, .attributes = {{"server.address", "localhost"}, {"db.system", system}}});
+    CHECK(f.edges() == "shop>postgresql database 1/0; shop>redis database 1/0");
+}
+
 TEST_CASE("one message may have many consumers") {
     Fixture f;
     f.put({.service = "orders", .kind = SpanKind::producer, .id = 2});
@@ -128,7 +187,8 @@ TEST_CASE("users and databases send no spans, and are there at once") {
 }
 
 TEST_CASE("a call that nobody answers goes to whom it names, in old names and new ones") {
-    for (const char* name : {"peer.service", "server.address", "net.peer.name", "network.peer.address"}) {
+    for (const char* name :
+         {"service.peer.name", "peer.service", "server.address", "net.peer.name", "network.peer.address"}) {
         Fixture f;
         f.put({.service = "web", .kind = SpanKind::internal, .id = CLIENT.parent});
         Wanted call = CLIENT;

@@ -23,6 +23,9 @@ class SpanMaker {
         uint64_t parent = 0;
         std::vector<std::pair<std::string, std::string>> attributes = {};
         bool shared = false;  // the id, as Zipkin's servers do
+        int64_t start_ms = 1'700'000'000'000;
+        std::vector<uint64_t> links = {};  // IDs of spans of trace 1
+        uint32_t flags = 0;
     };
     void add(const Wanted& wanted) {
         batch_.resources.push_back({.attributes = attributes({{"service.name", wanted.service}})});
@@ -34,7 +37,8 @@ class SpanMaker {
         span.kind = wanted.kind;
         span.status = wanted.status;
         span.scope = static_cast<uint32_t>(batch_.scopes.size() - 1);
-        span.start_ns = 1'700'000'000'000'000'000;
+        span.flags = wanted.flags;
+        span.start_ns = wanted.start_ms * 1'000'000;
         span.end_ns = span.start_ns + wanted.duration_ns;
         span.name = keep(wanted.name);
         span.attributes = attributes(wanted.attributes);
@@ -42,6 +46,11 @@ class SpanMaker {
             batch_.attributes.push_back(
                 {.key = "zipkin.shared", .value = {.kind = model::ValueKind::boolean, .boolean = true}});
             ++span.attributes.count;
+        }
+        span.links = {static_cast<uint32_t>(batch_.links.size()), static_cast<uint32_t>(wanted.links.size())};
+        for (const uint64_t id : wanted.links) {
+            put(batch_.links.emplace_back().trace_id, 1);
+            put(batch_.links.back().span_id, id);
         }
         batch_.spans.push_back(span);
     }

@@ -56,6 +56,34 @@ double overflow_mean_s(const CallCount& count) {
     return 0;
 }
 
+void add_buckets(const model::Histogram& histogram, std::map<double, double>& to) {
+    if (histogram.zero_count > 0) to[0] += histogram.zero_count;
+    size_t bucket = 0;
+    int64_t index = 0;
+    for (const model::Histogram::Span& span : histogram.positive_spans) {
+        index += span.offset;
+        for (uint32_t i = 0; i < span.length; ++i, ++index, ++bucket) {
+            const double middle = std::exp2(std::ldexp(static_cast<double>(index) - 0.5, -histogram.schema));
+            if (histogram.positive_buckets[bucket] > 0) to[middle] += histogram.positive_buckets[bucket];
+        }
+    }
+}
+
+double total_of(const std::map<double, double>& buckets) {
+    double out = 0;
+    for (const auto& [middle, calls] : buckets)
+        out += calls;
+    return out;
+}
+
+/// By nearest rank. There are calls.
+double fine_quantile(const std::map<double, double>& buckets, double q) {
+    double left = q * total_of(buckets);
+    for (const auto& [middle, calls] : buckets)
+        if ((left -= calls) <= 1e-6) return middle;
+    return buckets.rbegin()->first;
+}
+
 }  // namespace
 
 CallCount& CallCount::operator+=(const CallCount& other) {
@@ -66,10 +94,17 @@ CallCount& CallCount::operator+=(const CallCount& other) {
     total_s += other.total_s;
     for (const auto& [bound, count] : other.up_to)
         up_to[bound] += count;
+    for (const auto& [middle, count] : other.fine)
+        fine[middle] += count;
     return *this;
 }
 
+bool CallCount::has_fine_buckets() const {
+    return !fine.empty() && (up_to.empty() || total_of(fine) >= 0.9 * up_to.rbegin()->second);
+}
+
 double CallCount::quantile(double q) const {
+    if (has_fine_buckets()) return std::fmin(std::fmax(fine_quantile(fine, q), shortest_s), longest_s);
     if (up_to.empty() || up_to.rbegin()->second <= 0) return std::nan("");
     const double rank = q * up_to.rbegin()->second;
     double lower = 0;
@@ -95,6 +130,7 @@ void CallCount::write(JsonWriter& json, model::TimeRange range) const {
     json.field("failed_ratio", calls > 0 ? failed / calls : std::nan(""));
     json.field("p50_ms", quantile(0.5) * 1e3);
     json.field("p95_ms", quantile(0.95) * 1e3).field("p99_ms", quantile(0.99) * 1e3);
+    if (!has_fine_buckets() && !std::isnan(quantile(0.5))) json.field("coarse_percentiles", true);
 }
 
 Status TrendReader::evaluate(const std::string& text, const Use& use) const {
@@ -128,6 +164,22 @@ Status TrendReader::durations(std::string_view metric,
                     });
 }
 
+Status TrendReader::fine_durations(std::string_view metric,
+                                   std::string_view matchers,
+                                   const std::vector<std::string_view>& by,
+                                   Counts& out) const {
+    const std::string text = fmt::format("sum by ({}) (sum_over_time({}{{{}}}[{}ms]))", label_list(by), metric,
+                                         matchers, range_.to_ms - range_.from_ms);
+    const auto found = engine_.run_instant(text, range_.to_ms, {.tenant = tenant_}, fine_budget_);
+    if (!found) return found.error().code == Code::exhausted ? Status() : Status(found.error());
+    for (const query::ResultSeries& series : found->series) {
+        const auto count = out.find(key_of(series.labels, by));
+        if (count == out.end() || series.samples.histograms.empty() || !series.samples.histograms[0]) continue;
+        add_buckets(*series.samples.histograms[0], count->second.fine);
+    }
+    return {};
+}
+
 Status TrendReader::extremes(std::string_view matchers, const std::vector<std::string_view>& by, Counts& out) const {
     const auto read = [&](std::string_view extreme, double CallCount::*member) {
         const std::string text =
@@ -153,6 +205,7 @@ Result<TrendReader::Counts> TrendReader::spans(const std::vector<std::string_vie
         if (labels.get("status_code") == "STATUS_CODE_ERROR") count.failed += value;
     }));
     TRY(durations("traces_spanmetrics_latency_bucket", matchers, by, out));
+    TRY(fine_durations("traces_spanmetrics_latency_distribution", matchers, by, out));
     TRY(extremes(matchers, by, out));
     return out;
 }
@@ -165,6 +218,7 @@ Result<TrendReader::Counts> TrendReader::edges() const {
     TRY(sum("traces_service_graph_request_failed_total", "", by,
             [&](const model::Labels& labels, double value) { out[key_of(labels, by)].failed += value; }));
     TRY(durations("traces_service_graph_request_server_seconds_bucket", "", by, out));
+    TRY(fine_durations("traces_service_graph_request_server_seconds_distribution", "", by, out));
     TRY(sum("traces_service_graph_request_server_seconds_sum", "", by,
             [&](const model::Labels& labels, double value) { out[key_of(labels, by)].total_s += value; }));
     return out;

@@ -23,20 +23,29 @@ struct CallCount {
     double shortest_s = NAN;         // of spans; NaN when unknown
     double longest_s = NAN;
     double total_s = 0;  // of edges, which have no extremes
+    /// The same calls in buckets about 1% wide: the middle of a bucket in seconds -> its calls. Older releases wrote none.
+    std::map<double, double> fine;
 
     CallCount& operator+=(const CallCount& other);
-    /// In seconds, interpolated within its bucket like PromQL's histogram_quantile, but between the shortest and the longest
-    /// call; NaN without calls.
+    /// False when the fine buckets lack more than a tenth of the calls.
+    [[nodiscard]] bool has_fine_buckets() const;
+    /// In seconds; NaN without calls. From the fine buckets, or else interpolated within a bucket of `up_to` like PromQL's
+    /// histogram_quantile. Always between the shortest and the longest call.
     [[nodiscard]] double quantile(double q) const;
-    /// Members calls, per_s, failed_ratio, p50_ms, p95_ms, p99_ms of an open object; null where there is nothing to say.
+    /// Members calls, per_s, failed_ratio, p50_ms, p95_ms, p99_ms and coarse_percentiles of an open object; null where there is nothing to say.
     void write(JsonWriter& json, model::TimeRange range) const;
 };
 
 /// What trends have counted (docs/services.md), read for one request.
 class TrendReader {
   public:
-    TrendReader(const promql::Engine& engine, std::string_view tenant, model::TimeRange range, query::Budget& budget)
-        : engine_(engine), tenant_(tenant), range_(range), budget_(budget) {}
+    /// `fine_budget` is for the fine buckets. When they exceed it, percentiles come from the coarse buckets.
+    TrendReader(const promql::Engine& engine,
+                std::string_view tenant,
+                model::TimeRange range,
+                query::Budget& budget,
+                query::Budget& fine_budget)
+        : engine_(engine), tenant_(tenant), range_(range), budget_(budget), fine_budget_(fine_budget) {}
 
     /// The values of labels, in the order in which they were asked for.
     using Key = std::vector<std::string>;
@@ -58,6 +67,10 @@ class TrendReader {
                                    std::string_view matchers,
                                    const std::vector<std::string_view>& by,
                                    Counts& out) const;
+    [[nodiscard]] Status fine_durations(std::string_view metric,
+                                        std::string_view matchers,
+                                        const std::vector<std::string_view>& by,
+                                        Counts& out) const;
     [[nodiscard]] Status extremes(std::string_view matchers,
                                   const std::vector<std::string_view>& by,
                                   Counts& out) const;
@@ -66,6 +79,7 @@ class TrendReader {
     const std::string_view tenant_;
     const model::TimeRange range_;
     query::Budget& budget_;
+    query::Budget& fine_budget_;
 };
 
 }  // namespace belfry::api

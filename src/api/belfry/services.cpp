@@ -47,7 +47,7 @@ Answer list(const http::Request&, const TrendReader& trends, model::TimeRange ra
     JsonWriter json = begin(range);
     json.key("services").begin_array();
     for (const auto& [name, asked] : TRY(services_of(trends))) {
-        json.begin_object().field("name", name);  // "": spans without service.name, or past the limit of trends
+        json.begin_object().field("name", name);  // "": services past the cardinality limit
         asked.count().write(json, range);
         json.end_object();
     }
@@ -102,7 +102,8 @@ Answer graph(const http::Request&, const TrendReader& trends, model::TimeRange r
         const std::string& client = key[0];
         const std::string& server = key[1];
         if (client.empty() || server.empty()) continue;  // past the limit of trends
-        if (!services.contains(client)) nodes[client].kind = client == "user" ? "user" : "outside";
+        if (!services.contains(client))
+            nodes[client].kind = client == "user" ? "user" : key[2] == "messaging_system" ? "queue" : "outside";
         if (!services.contains(server)) {
             nodes[server].kind = key[2] == "database" ? "database" : key[2] == "messaging_system" ? "queue" : "outside";
             nodes[server].count += count;
@@ -136,7 +137,9 @@ auto with_trends(Handle handle) {
         const model::TimeRange range = TRY(range_of(request, api.clock));
         query::Budget budget(api.limits, api.clock);
         budget.cancel_with(request.disconnected);
-        const TrendReader trends(api.engine, request.identity.tenant, range, budget);
+        query::Budget fine_budget(api.limits, api.clock);
+        fine_budget.cancel_with(request.disconnected);
+        const TrendReader trends(api.engine, request.identity.tenant, range, budget, fine_budget);
         return http::json_response(TRY(handle(request, trends, range)));
     };
 }

@@ -128,8 +128,10 @@ Answer latencies(const TraceApiParts& parts, const http::Request& request) {
     if (!quantile || !(*quantile >= 0 && *quantile <= 1))
         return make_error(Code::invalid, "unable to parse param 'quantile': {} is not between 0 and 1", text);
     const Asked asked = TRY(asked_of(parts, request));
-    const std::string query = fmt::format(
-        "1000 * histogram_quantile({}, sum by ({}, le) (rate(traces_spanmetrics_latency_bucket{{{}}}[{}])))",
+    const std::string query = fmt::format(  // older releases wrote only the coarse buckets
+        "1000 * (histogram_quantile({0}, sum by ({1}) "
+        "(sum_over_time(traces_spanmetrics_latency_distribution{{{2}}}[{3}])))"
+        " or histogram_quantile({0}, sum by ({1}, le) (rate(traces_spanmetrics_latency_bucket{{{2}}}[{3}]))))",
         format_double(*quantile), asked.by, asked.matchers, asked.window);
     return answer(parts, request, asked, query, "latencies", fmt::format("{:.2f}th quantile latency", *quantile));
 }

@@ -16,9 +16,14 @@ Status TrendComponent::open() {
                                                     return shared_.leadership.leads_now()
                                                                ? write(batch)
                                                                : Result<ingest::WriteOutcome>(ingest::WriteOutcome());
-                                                }})
+                                                },
+                                            .replicated = !shared_.leadership.alone()})
                       .context("open the trends"));
     return {};
+}
+
+Status TrendComponent::copy_to(const SnapshotRequest& request) {
+    return runner_->copy_to(request.directory + "/trends/counts").context("snapshot of the span metrics");
 }
 
 void TrendComponent::add_routes(http::Router& router) {

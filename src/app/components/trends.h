@@ -17,6 +17,7 @@ class TrendComponent final : public Component {
     [[nodiscard]] Status open() override;
     void add_routes(http::Router& router) override;
     void start() override { runner_->start(); }
+    [[nodiscard]] Status copy_to(const SnapshotRequest& request) override;
     void stop() override { runner_->stop(); }
 
   private:

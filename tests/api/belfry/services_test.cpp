@@ -62,10 +62,82 @@ TEST_CASE("percentiles are right when lower buckets are empty, and beyond the la
         for (const char* percentile : {"p50_ms", "p95_ms", "p99_ms"}) {
             CHECK(service.double_or(percentile, 0) == doctest::Approx(ms));
             CHECK(operation.double_or(percentile, 0) == doctest::Approx(ms));
-            CHECK(edge.double_or(percentile, 0) > ms * 0.7);  // edges have only the buckets
-            CHECK(edge.double_or(percentile, 0) < std::max(ms * 2, 0.5));
+            CHECK(std::abs(edge.double_or(percentile, 0) / ms - 1) < 0.02);
         }
     }
+}
+
+TEST_CASE("percentiles are within 2% from microseconds to hours") {
+    for (const double shortest_ns : {2e3, 3e6, 4e10, 1e12}) {
+        CAPTURE(shortest_ns);
+        Fixture f;
+        trend::TrendEngine trends({}, [&](const ingest::WireBatch& batch) { return f.keep(batch); });
+        tests::SpanMaker maker;
+        const auto duration_ns = [&](uint64_t rank) { return std::round(shortest_ns * std::pow(1.031, rank)); };
+        for (uint64_t rank = 1; rank <= 100; ++rank) {
+            maker.add({.service = "job", .duration_ns = static_cast<int64_t>(duration_ns(rank)), .id = rank});
+            trends.apply("default", maker.take(), BASE_MS + static_cast<int64_t>(rank) * 300);
+        }
+        trends.advance(BASE_MS + 40'000);
+        const JsonView service = named(JsonView::parse(f.get("").body).value().get("services"), "job");
+        const JsonView edge = named(JsonView::parse(f.get("/graph").body).value().get("edges"), "job", "server");
+        for (const JsonView& row : {service, edge}) {
+            CHECK_FALSE(row.has("coarse_percentiles"));
+            for (const uint64_t rank : {50, 95, 99})
+                CHECK(std::abs(row.double_or(fmt::format("p{}_ms", rank), 0) * 1e6 / duration_ns(rank) - 1) < 0.02);
+        }
+    }
+}
+
+TEST_CASE("late spans and their calls count at their own time, in whatever order they arrive") {
+    Fixture f;
+    trend::TrendEngine trends({}, [&](const ingest::WireBatch& batch) { return f.keep(batch); });
+    tests::SpanMaker maker;
+    uint64_t trace = 0;
+    for (const int64_t ago_s : {3'600, 7'200, 3'600, 3'590, 0, 3'600}) {
+        const int64_t start_ms = BASE_MS - ago_s * 1'000;
+        maker.add({.service = "app", .kind = model::SpanKind::client, .trace = ++trace, .start_ms = start_ms});
+        maker.add({.service = "till",
+                   .status = model::SpanStatus::error,
+                   .trace = trace,
+                   .id = 2,
+                   .parent = 1,
+                   .start_ms = start_ms});
+        trends.apply("default", maker.take(), BASE_MS + static_cast<int64_t>(trace) * 10'000);
+    }
+    trends.advance(BASE_MS + 100'000);
+    const auto expect = [&](const std::string& start, const std::string& end, int64_t calls) {
+        CAPTURE(start);
+        const JsonView service = named(JsonView::parse(f.get("", start, end).body).value().get("services"), "till");
+        const JsonView edge =
+            named(JsonView::parse(f.get("/graph", start, end).body).value().get("edges"), "till", "server");
+        for (const JsonView& row : {service, edge}) {
+            CHECK(row.int_or("calls", 0) == calls);
+            CHECK(row.double_or("failed_ratio", 0) == 1);
+            CHECK(std::abs(row.double_or("p99_ms", 0) - 1) < 0.02);
+        }
+    };
+    expect("-3600", "-3590", 3);
+    expect("-3700", "-3500", 4);
+    expect("-7300", "-7100", 1);
+    expect("-300", "600", 1);
+    expect("-8000", "600", 6);
+}
+
+TEST_CASE("percentiles of ranges without fine buckets come from the coarse ones, and say so") {
+    Fixture f;
+    trend::TrendEngine trends({}, [&](ingest::WireBatch batch) {
+        for (auto& histogram : batch.histograms)
+            histogram = std::make_shared<model::Histogram>();
+        return f.keep(batch);
+    });
+    tests::SpanMaker maker;
+    maker.add({.service = "old", .duration_ns = 520'000'000});
+    trends.apply("default", maker.take(), BASE_MS + 1);
+    trends.advance(BASE_MS + 10'000);
+    const JsonView service = named(JsonView::parse(f.get("").body).value().get("services"), "old");
+    CHECK(service.bool_or("coarse_percentiles", false));
+    CHECK(service.double_or("p99_ms", 0) == doctest::Approx(520));
 }
 
 TEST_CASE("the operations of a service are told apart by name and kind") {

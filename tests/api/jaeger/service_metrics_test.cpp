@@ -47,8 +47,7 @@ TEST_CASE("Jaeger's page Monitor gets rates, errors and durations of services") 
     CHECK(last_value(errors.get("metrics").at(0)) == 1);
     CHECK(last_value(errors.get("metrics").at(1)) == 0);
     const JsonView median = f.metric("latencies", {{"service", "web"}, {"quantile", "0.5"}});
-    CHECK(last_value(median.get("metrics").at(0)) > 16);
-    CHECK(last_value(median.get("metrics").at(0)) <= 32);
+    CHECK(std::abs(last_value(median.get("metrics").at(0)) / 30 - 1) < 0.02);
     CHECK(JsonView::parse(f.get("/api/metrics/minstep").body)->int_or("data", 0) == 10'000);
 }
 

@@ -1,0 +1,75 @@
+#include "trend/latency_sketch.h"
+
+#include <algorithm>
+#include <cmath>
+
+namespace belfry::trend {
+namespace {
+
+constexpr double NS_PER_S = 1e9;
+constexpr int64_t INDEX_MAX = 64 << LatencySketch::SCHEMA;  // beyond any duration
+
+}  // namespace
+
+void LatencySketch::add(int64_t duration_ns) {
+    if (duration_ns <= 0) {
+        ++zeros_;
+        return;
+    }
+    sum_ns_ += static_cast<uint64_t>(duration_ns);
+    const auto index =
+        static_cast<int32_t>(std::ceil(std::log2(static_cast<double>(duration_ns) / NS_PER_S) * (1 << SCHEMA)));
+    auto at = std::lower_bound(buckets_.begin(), buckets_.end(), index,
+                               [](const Bucket& bucket, int32_t wanted) { return bucket.index < wanted; });
+    if (at == buckets_.end() || at->index != index) at = buckets_.insert(at, {index, 0});
+    ++at->count;
+}
+
+model::Histogram LatencySketch::histogram() const {
+    for (int shift = 0;; ++shift) {
+        model::Histogram out;
+        out.schema = static_cast<int8_t>(SCHEMA - shift);
+        out.reset_hint = model::Histogram::ResetHint::gauge;
+        out.count = out.zero_count = static_cast<double>(zeros_);
+        out.sum = static_cast<double>(sum_ns_) / NS_PER_S;
+        int32_t end = 0;  // the index after the last bucket
+        for (const Bucket& bucket : buckets_) {
+            const int32_t index = ((bucket.index - 1) >> shift) + 1;
+            if (out.positive_spans.empty() || index > end) out.positive_spans.push_back({index - end, 0});
+            if (out.positive_spans.back().length == 0 || index == end) {
+                ++out.positive_spans.back().length;
+                out.positive_buckets.push_back(0);
+            }
+            out.positive_buckets.back() += bucket.count;
+            out.count += bucket.count;
+            end = index + 1;
+        }
+        if (out.positive_buckets.size() <= BUCKETS_MAX) return out;
+    }
+}
+
+void LatencySketch::save(std::string& out) const {
+    put_varint(out, zeros_);
+    put_varint(out, sum_ns_);
+    put_varint(out, buckets_.size());
+    for (const Bucket& bucket : buckets_) {
+        put_zigzag(out, bucket.index);
+        put_varint(out, bucket.count);
+    }
+}
+
+bool LatencySketch::load(ByteReader& in) {
+    uint64_t buckets = 0;
+    if (!in.varint(&zeros_) || !in.varint(&sum_ns_) || !in.varint(&buckets)) return false;
+    for (; buckets > 0; --buckets) {
+        int64_t index = 0;
+        uint64_t count = 0;
+        if (!in.zigzag64(&index) || !in.varint(&count) || index < -INDEX_MAX || index > INDEX_MAX ||
+            count > UINT32_MAX || (!buckets_.empty() && index <= buckets_.back().index))
+            return false;
+        buckets_.push_back({static_cast<int32_t>(index), static_cast<uint32_t>(count)});
+    }
+    return true;
+}
+
+}  // namespace belfry::trend

@@ -1,0 +1,37 @@
+#pragma once
+
+#include "base/bytes.h"
+#include "model/histogram.h"
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace belfry::trend {
+
+/// Durations in the buckets of a native histogram whose bounds are 1.1% apart. Only buckets in use take memory.
+class LatencySketch {
+  public:
+    static constexpr int8_t SCHEMA = 6;
+    /// The default of metric.histogram_buckets_max. Only durations that densely cover nine orders of magnitude exceed it.
+    static constexpr size_t BUCKETS_MAX = 2'000;
+
+    void add(int64_t duration_ns);
+    [[nodiscard]] bool empty() const { return buckets_.empty() && zeros_ == 0; }
+    /// A gauge histogram in seconds. Past BUCKETS_MAX it has a lower resolution.
+    [[nodiscard]] model::Histogram histogram() const;
+
+    void save(std::string& out) const;
+    [[nodiscard]] bool load(ByteReader& in);
+
+  private:
+    struct Bucket {
+        int32_t index = 0;
+        uint32_t count = 0;
+    };
+    std::vector<Bucket> buckets_;  // by index
+    uint64_t zeros_ = 0;
+    uint64_t sum_ns_ = 0;
+};
+
+}  // namespace belfry::trend
