@@ -13,7 +13,51 @@ std::string quoted(std::string_view text) {
     return out;
 }
 
+/// The attribute is that text, or the number or boolean that it spells.
+std::string equals(const std::string& attribute, std::string_view value) {
+    std::string typed;
+    if (value == "true" || value == "false")
+        typed = value;
+    else if (const auto integer = parse_int(value))
+        typed = std::to_string(*integer);
+    else if (const auto real = parse_double(value); real && std::isfinite(*real))
+        typed = format_double(*real);
+    if (typed.empty()) return fmt::format("{} = {}", attribute, quoted(value));
+    return fmt::format("({0} = {1} || {0} = {2})", attribute, quoted(value), typed);
+}
+
+std::string tag_condition(std::string_view key, std::string_view value) {
+    static constexpr std::string_view KINDS[] = {"internal", "server", "client", "producer", "consumer"};
+    static constexpr std::pair<std::string_view, std::string_view> INTRINSICS[] = {
+        {"error", "statusMessage"},
+        {"otel.status_description", "statusMessage"},
+        {"otel.scope.name", "instrumentation:name"},
+        {"otel.library.name", "instrumentation:name"},
+        {"otel.scope.version", "instrumentation:version"},
+        {"otel.library.version", "instrumentation:version"}};
+    if (key == "error" && value == "true") return "(status = error || .error = true || .error = \"true\")";
+    if (key == "error" && value == "false") return "status != error";
+    if (key == "span.kind" && std::find(std::begin(KINDS), std::end(KINDS), value) != std::end(KINDS))
+        return fmt::format("kind = {}", value);
+    std::string attribute = equals("." + quoted(key), value);
+    if (key == "otel.status_code" && (value == "OK" || value == "ERROR"))
+        return fmt::format("(status = {} || {})", value == "OK" ? "ok" : "error", attribute);
+    for (const auto& [tag, intrinsic] : INTRINSICS)
+        if (key == tag && !value.empty()) return fmt::format("({} = {} || {})", intrinsic, quoted(value), attribute);
+    return attribute;
+}
+
 }  // namespace
+
+IsEventKey event_keys_of(const query::TraceSource& source, std::string_view tenant) {
+    using Keys = Result<std::vector<query::TraceSource::Seen>>;
+    return [&source, tenant, keys = std::make_shared<std::optional<Keys>>()](std::string_view key) {
+        if (!*keys) keys->emplace(source.keys(tenant, query::AttributeScope::event, INT64_MIN, INT64_MAX));
+        const Keys& known = **keys;
+        return !known.ok() ||
+               std::any_of(known->begin(), known->end(), [&](const auto& one) { return one.name == key; });
+    };
+}
 
 SpanFilter& SpanFilter::add(std::string_view condition) {
     if (!conditions_.empty()) conditions_ += " && ";
@@ -30,25 +74,20 @@ SpanFilter& SpanFilter::name(std::string_view name) {
 }
 
 SpanFilter& SpanFilter::attribute(std::string_view key, std::string_view value) {
-    static constexpr std::string_view KINDS[] = {"internal", "server", "client", "producer", "consumer"};
-    if (key == "error" && value == "true") return add("(status = error || .error = true || .error = \"true\")");
-    if (key == "error" && value == "false") return add("status != error");
-    if (key == "span.kind" && std::find(std::begin(KINDS), std::end(KINDS), value) != std::end(KINDS))
-        return add(fmt::format("kind = {}", value));
-    const std::string name = "." + quoted(key);
-    std::string typed;
-    if (value == "true" || value == "false")
-        typed = value;
-    else if (const auto integer = parse_int(value))
-        typed = std::to_string(*integer);
-    else if (const auto real = parse_double(value); real && std::isfinite(*real))
-        typed = format_double(*real);
-    if (typed.empty()) return add(fmt::format("{} = {}", name, quoted(value)));
-    return add(fmt::format("({0} = {1} || {0} = {2})", name, quoted(value), typed));
+    return add(tag_condition(key, value));
+}
+
+SpanFilter& SpanFilter::tag_or_log_field(std::string_view key, std::string_view value, const IsEventKey& is_event_key) {
+    std::string any = tag_condition(key, value);
+    const size_t tag_bytes = any.size();
+    if (key == "event" || key == "message") any += " || event:name = " + quoted(value);  // see ingest::add_log
+    if (!is_event_key || is_event_key(key)) any += " || " + equals("event." + quoted(key), value);
+    return add(any.size() == tag_bytes ? any : "(" + any + ")");
 }
 
 SpanFilter& SpanFilter::attribute_or_event(std::string_view key) {
     if (key == "error") return add("(status = error || .error != nil)");
+    if (key == "otel.status_code") return add("(status != unset || .otel.status_code != nil)");
     return add(fmt::format("(.{0} != nil || event:name = {0})", quoted(key)));
 }
 

@@ -1,12 +1,19 @@
 #pragma once
 
 #include "base/result.h"
+#include "query/trace_source.h"
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 
 namespace belfry::api {
+
+/// Whether span events have an attribute with that key. Empty: they may.
+using IsEventKey = std::function<bool(std::string_view key)>;
+/// Reads the keys when it is first called. Both arguments outlive the result.
+[[nodiscard]] IsEventKey event_keys_of(const query::TraceSource& source, std::string_view tenant);
 
 /// Builds the TraceQL of searches that other systems write as parameters: one span must meet all conditions.
 class SpanFilter {
@@ -14,8 +21,10 @@ class SpanFilter {
     SpanFilter& service(std::string_view name);
     SpanFilter& name(std::string_view name);
     /// The text of a parameter has no type: `200` finds the number and the text. `error=true` is a status, `span.kind` a
-    /// kind, as other systems keep them.
+    /// kind, as other systems keep them. The `otel.*` tags and `error=<message>` find the fields that they are made from.
     SpanFilter& attribute(std::string_view key, std::string_view value);
+    /// The same, or a field of one of Jaeger's logs. Events are searched only if they have the key, because that is slower.
+    SpanFilter& tag_or_log_field(std::string_view key, std::string_view value, const IsEventKey& is_event_key);
     /// An attribute of that name, or an event.
     SpanFilter& attribute_or_event(std::string_view key);
     SpanFilter& duration(std::string_view comparison, int64_t ns);  // ">=", "<="

@@ -76,7 +76,8 @@ Result<RangeNs> range_of(const TraceApiParts& parts, const http::Request& reques
     return out;
 }
 
-Result<std::string> query_of(const http::Request& request) {
+Result<std::string> query_of(const TraceApiParts& parts, const http::Request& request) {
+    const IsEventKey is_event_key = event_keys_of(parts.source, request.identity.tenant);
     SpanFilter filter;
     const std::string service = request.param("service").value_or("");
     if (service.empty()) return make_error(Code::invalid, "parameter 'service' is required");
@@ -94,10 +95,10 @@ Result<std::string> query_of(const http::Request& request) {
         const size_t colon = tag.find(':');
         if (colon == std::string::npos)
             return make_error(Code::invalid, "malformed 'tag' parameter, expecting key:value, received: {}", tag);
-        filter.attribute(tag.substr(0, colon), tag.substr(colon + 1));
+        filter.tag_or_log_field(tag.substr(0, colon), tag.substr(colon + 1), is_event_key);
     }
     for (const std::string& tags : request.params("tags"))
-        TRY(jaeger::add_attributes(tags, "tags", filter));
+        TRY(jaeger::add_attributes(tags, "tags", is_event_key, filter));
     return validated_query(filter.query());
 }
 
@@ -124,7 +125,7 @@ Answer search(const TraceApiParts& parts, const http::Request& request) {
         if (!found && found.error().code != Code::not_found) return found.error();
     }
     if (ids.empty()) {
-        const std::string query = TRY(query_of(request));
+        const std::string query = TRY(query_of(parts, request));
         const RangeNs range = TRY(range_of(parts, request));
         const size_t limit = TRY(limit_up_to(request, LIMIT_DEFAULT, LIMIT_MAX));
         TRY(newest_traces(parts, request, {query, range, limit}, json.text(),

@@ -5,6 +5,7 @@
 #include "api/jaeger/search.h"
 #include "api/jaeger/summary.h"
 #include "api/jaeger/trace_proto.h"
+#include "api/unique_span_ids.h"
 #include "codec/otlp_spans.h"
 #include "codec/protobuf.h"
 #include "http/grpc.h"
@@ -27,7 +28,9 @@ constexpr http::GrpcLimits LIMITS{.message_bytes_max = 1 << 20, .ratio_max = 1'0
 using AppendTrace = void (*)(const model::SpanBatch& trace, std::string& stream);
 
 /// SpansResponseChunk: 1 spans*.
-void append_second_version(const model::SpanBatch& trace, std::string& stream) {
+void append_second_version(const model::SpanBatch& stored, std::string& stream) {
+    model::SpanBatch copy;
+    const model::SpanBatch& trace = api::with_unique_span_ids(stored, copy);
     std::string message;
     std::string one;
     for (const model::Span& span : trace.spans) {
@@ -42,7 +45,9 @@ void append_second_version(const model::SpanBatch& trace, std::string& stream) {
 }
 
 /// OpenTelemetry's TracesData.
-void append_third_version(const model::SpanBatch& trace, std::string& stream) {
+void append_third_version(const model::SpanBatch& stored, std::string& stream) {
+    model::SpanBatch copy;
+    const model::SpanBatch& trace = api::with_unique_span_ids(stored, copy);
     model::SpanBatch part = trace;
     for (size_t begin = 0; begin < trace.spans.size();) {
         part.spans.clear();
@@ -95,7 +100,8 @@ Answer get_trace(const TraceApiParts& parts, const http::Request& request, std::
 /// FindTracesRequest: 1 query.
 template <AppendTrace append>
 Answer find_traces(const TraceApiParts& parts, const http::Request& request, std::string_view message) {
-    const Search wanted = TRY(search_message(TRY(bytes_field(message, 1))));
+    const Search wanted =
+        TRY(search_message(TRY(bytes_field(message, 1)), api::event_keys_of(parts.source, request.identity.tenant)));
     std::string stream;
     TRY(newest_traces(
         parts, request, {wanted.query, wanted.range, wanted.depth}, stream,
@@ -105,7 +111,8 @@ Answer find_traces(const TraceApiParts& parts, const http::Request& request, std
 
 /// FindTraceSummariesRequest: 1 query. FindTraceSummariesResponse: 1 summaries*.
 Answer find_summaries(const TraceApiParts& parts, const http::Request& request, std::string_view message) {
-    const Search wanted = TRY(search_message(TRY(bytes_field(message, 1))));
+    const Search wanted =
+        TRY(search_message(TRY(bytes_field(message, 1)), api::event_keys_of(parts.source, request.identity.tenant)));
     std::string stream;
     std::string part;
     TRY(newest_traces(parts, request, {wanted.query, wanted.range, wanted.depth}, stream,

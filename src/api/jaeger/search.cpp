@@ -59,7 +59,7 @@ Status time_param(const http::Request& request, std::string_view name, int64_t& 
     return {};
 }
 
-Result<Search> search_params(const http::Request& request) {
+Result<Search> search_params(const http::Request& request, const api::IsEventKey& is_event_key) {
     Search out;
     for (const auto& [name, ns] : {std::pair<std::string_view, int64_t*>{"startTimeMin", &out.range.from_ns},
                                    {"startTimeMax", &out.range.to_ns}}) {
@@ -79,7 +79,7 @@ Result<Search> search_params(const http::Request& request) {
         filter.duration(comparison, *ns);
     }
     if (const std::string attributes = any_param(request, "attributes"); !attributes.empty())
-        TRY(add_attributes(attributes, "query.attributes", filter));
+        TRY(add_attributes(attributes, "query.attributes", is_event_key, filter));
     if (const std::string text = any_param(request, "filter"); !text.empty()) {
         const auto call = JsonView::parse(text);
         if (!call) return make_error(Code::invalid, "malformed parameter query.filter: {}", call.error().message);
@@ -96,7 +96,7 @@ Result<Search> search_params(const http::Request& request) {
     return out;
 }
 
-Result<Search> search_message(std::string_view message) {
+Result<Search> search_message(std::string_view message, const api::IsEventKey& is_event_key) {
     Search out{.query = {}, .range = {INT64_MIN, INT64_MAX}};
     api::SpanFilter filter;
     codec::ProtoReader fields(message);
@@ -116,7 +116,7 @@ Result<Search> search_message(std::string_view message) {
                 break;
             case 3: {
                 const auto [key, value] = entry_of(fields.bytes());
-                filter.attribute(key, value);
+                filter.tag_or_log_field(key, value, is_event_key);
                 break;
             }
             case 4: out.range.from_ns = *ns; break;
@@ -146,13 +146,16 @@ Result<Search> search_message(std::string_view message) {
     return out;
 }
 
-Status add_attributes(std::string_view text, std::string_view name, api::SpanFilter& filter) {
+Status add_attributes(std::string_view text,
+                      std::string_view name,
+                      const api::IsEventKey& is_event_key,
+                      api::SpanFilter& filter) {
     const auto json = JsonView::parse(text);
     if (!json || !json->is_object())
         return make_error(Code::invalid, "malformed '{}' parameter, expecting a JSON object of strings", name);
     for (const std::string& key : json->keys()) {
         const JsonView value = json->get(key);
-        filter.attribute(key, value.as_string() ? *value.as_string() : value.dump());
+        filter.tag_or_log_field(key, value.as_string() ? *value.as_string() : value.dump(), is_event_key);
     }
     return {};
 }

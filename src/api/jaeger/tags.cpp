@@ -24,4 +24,19 @@ void for_each_tag(const model::SpanBatch& trace, const model::Span& span, const 
     text("w3c.tracestate", span.trace_state);
 }
 
+void for_each_reference(const model::SpanBatch& trace, const model::Span& span, const UseReference& use) {
+    const auto type_of = [&](const model::SpanLink& link) {
+        for (const model::Attribute& attribute : trace.attributes_of(link.attributes))
+            if (attribute.key == "opentracing.ref_type") return attribute.value.text;
+        return std::string_view();
+    };
+    bool child_of_parent = span.parent_id != model::SpanId{};
+    for (const model::SpanLink& link : trace.links_of(span))
+        if (link.trace_id == span.trace_id && link.span_id == span.parent_id && type_of(link) == "follows_from")
+            child_of_parent = false;
+    if (child_of_parent) use(true, span.trace_id, span.parent_id);
+    for (const model::SpanLink& link : trace.links_of(span))
+        use(type_of(link) == "child_of", link.trace_id, link.span_id);
+}
+
 }  // namespace belfry::jaeger

@@ -11,4 +11,8 @@ namespace belfry::jaeger {
 using UseTag = std::function<void(std::string_view key, const model::AttributeValue& value)>;
 void for_each_tag(const model::SpanBatch& trace, const model::Span& span, const UseTag& use);
 
+/// The parent and the links of a span as Jaeger's references.
+using UseReference = std::function<void(bool child_of, const model::TraceId& trace, const model::SpanId& span)>;
+void for_each_reference(const model::SpanBatch& trace, const model::Span& span, const UseReference& use);
+
 }  // namespace belfry::jaeger

@@ -5,6 +5,7 @@
 #include "api/jaeger/search.h"
 #include "api/jaeger/summary.h"
 #include "api/otlp_json.h"
+#include "api/unique_span_ids.h"
 #include "http/route_table.h"
 
 namespace belfry::jaeger {
@@ -50,12 +51,17 @@ Answer operations(const TraceApiParts& parts, const http::Request& request) {
     return http::json_response(json.take());
 }
 
+void append_trace(JsonWriter& json, const model::SpanBatch& trace) {
+    model::SpanBatch copy;
+    append_resource_spans(json, api::with_unique_span_ids(trace, copy), api::OtlpJson::standard);
+}
+
 Answer trace_by_id(const TraceApiParts& parts, const http::Request& request) {
     JsonWriter json;
     json.begin_object().key("result").begin_object().key("resourceSpans").begin_array();
     TRY(with_trace(parts, request, request.path_params.at("id"),
                    [&](const model::SpanBatch& trace, query::Budget& budget) {
-                       append_resource_spans(json, trace, api::OtlpJson::standard);
+                       append_trace(json, trace);
                        return budget.charge_memory(json.text().size());
                    }));
     json.end_array().end_object().end_object();
@@ -63,14 +69,14 @@ Answer trace_by_id(const TraceApiParts& parts, const http::Request& request) {
 }
 
 Answer search(const TraceApiParts& parts, const http::Request& request) {
-    const Search wanted = TRY(search_params(request));
+    const Search wanted = TRY(search_params(request, api::event_keys_of(parts.source, request.identity.tenant)));
     bool found = false;
     JsonWriter json;
     json.begin_object().key("result").begin_object().key("resourceSpans").begin_array();
     TRY(newest_traces(parts, request, {wanted.query, wanted.range, wanted.depth}, json.text(),
                       [&](const traceql::Match& match, const traceql::Query&) {
                           found = true;
-                          append_resource_spans(json, match.trace.batch(), api::OtlpJson::standard);
+                          append_trace(json, match.trace.batch());
                       }));
     if (!found) return make_error(Code::not_found, "No traces found");
     json.end_array().end_object().end_object();
@@ -78,7 +84,7 @@ Answer search(const TraceApiParts& parts, const http::Request& request) {
 }
 
 Answer summaries(const TraceApiParts& parts, const http::Request& request) {
-    const Search wanted = TRY(search_params(request));
+    const Search wanted = TRY(search_params(request, api::event_keys_of(parts.source, request.identity.tenant)));
     JsonWriter json;
     json.begin_object().key("summaries").begin_array();
     TRY(newest_traces(

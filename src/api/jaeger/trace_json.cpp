@@ -2,6 +2,7 @@
 
 #include "api/jaeger/clock_skew.h"
 #include "api/jaeger/tags.h"
+#include "api/unique_span_ids.h"
 #include "codec/otlp_value.h"
 #include "model/span_text.h"
 
@@ -50,9 +51,9 @@ void write_span(JsonWriter& json, const model::SpanBatch& trace, const model::Sp
         .field("operationName", span.name)
         .key("references")
         .begin_array();
-    if (span.parent_id != model::SpanId{}) write_reference(json, "CHILD_OF", span.trace_id, span.parent_id);
-    for (const model::SpanLink& link : trace.links_of(span))
-        write_reference(json, "FOLLOWS_FROM", link.trace_id, link.span_id);
+    for_each_reference(trace, span, [&](bool child_of, const model::TraceId& trace_id, const model::SpanId& span_id) {
+        write_reference(json, child_of ? "CHILD_OF" : "FOLLOWS_FROM", trace_id, span_id);
+    });
     json.end_array()
         .field("startTime", (span.start_ns + moved_ns) / US_NS)
         .field("duration", duration_ns_of(span) / US_NS);
@@ -80,7 +81,9 @@ void write_span(JsonWriter& json, const model::SpanBatch& trace, const model::Sp
 
 }  // namespace
 
-void write_trace(JsonWriter& json, const model::SpanBatch& trace, bool raw) {
+void write_trace(JsonWriter& json, const model::SpanBatch& stored, bool raw) {
+    model::SpanBatch copy;
+    const model::SpanBatch& trace = raw ? stored : api::with_unique_span_ids(stored, copy);
     const std::vector<int64_t> moved_ns = raw ? std::vector<int64_t>() : clock_moves_ns(trace);
     json.begin_object().field("traceID", trace_id_of(trace.spans[0].trace_id)).key("spans").begin_array();
     for (size_t i = 0; i < trace.spans.size(); ++i)

@@ -98,9 +98,9 @@ void encode_span(const model::SpanBatch& trace, const model::Span& span, std::st
     writer.bytes(1, bytes_of(span.trace_id));
     writer.bytes(2, bytes_of(span.span_id));
     writer.bytes(3, span.name);
-    if (span.parent_id != model::SpanId{}) writer.bytes(4, reference_to(span.trace_id, span.parent_id, 0));
-    for (const model::SpanLink& link : trace.links_of(span))
-        writer.bytes(4, reference_to(link.trace_id, link.span_id, 1));
+    for_each_reference(trace, span, [&](bool child_of, const model::TraceId& trace_id, const model::SpanId& span_id) {
+        writer.bytes(4, reference_to(trace_id, span_id, child_of ? 0 : 1));
+    });
     writer.varint(5, SAMPLED);
     writer.bytes(6, time_of(span.start_ns));
     writer.bytes(7, time_of(duration_ns_of(span)));

@@ -26,6 +26,32 @@ Result<size_t> number_param(const http::Request& request, std::string_view name,
     return api::limit_up_to(request, fallback, LIMIT_MAX, name);
 }
 
+/// As Tempo matches `tags`: the field contains the text, in any case.
+std::string contains_text(std::string_view field, std::string_view text) {
+    std::string regex = "(?is).*";
+    for (const char c : text) {
+        if (std::string_view("\\.+*?()|[]{}^$").find(c) != std::string_view::npos) regex += '\\';
+        regex += c;
+    }
+    std::string out = fmt::format("{} =~ ", field);
+    query::append_quoted(out, regex + ".*");
+    return out;
+}
+
+void add_tag(std::string_view key, std::string_view value, SpanFilter& filter) {
+    if (key == "name" || key == "service.name") {
+        filter.add(contains_text(key == "name" ? "name" : "resource.service.name", value));
+    } else if (key == "error" || key == "span.kind") {
+        filter.attribute(key, value);
+    } else {
+        std::string field = ".";
+        query::append_quoted(field, key);
+        const std::string exact =
+            SpanFilter().attribute(key, value).query();  // numbers and booleans; within "{ " and " }"
+        filter.add(fmt::format("({} || {})", contains_text(field, value), exact.substr(2, exact.size() - 4)));
+    }
+}
+
 Result<std::string> query_param(const http::Request& request) {
     if (const std::string text = request.param("q").value_or(""); !text.empty()) return text;
     SpanFilter times;
@@ -38,7 +64,7 @@ Result<std::string> query_param(const http::Request& request) {
         times.trace_duration(comparison, *ns);
     }
     const std::string tags = TRY(query_of_tags(request.param("tags").value_or("")));
-    return times.query() + " && " + tags;
+    return api::validated_query(times.query() + " && " + tags);
 }
 
 void write_attributes(JsonWriter& json, const std::vector<std::pair<std::string, traceql::Value>>& attributes) {
@@ -68,7 +94,7 @@ void write_set(JsonWriter& json, const traceql::Match& match, const traceql::Set
             .field("durationNanos", std::to_string(model::duration_ns_of(span)));
         std::vector<std::pair<std::string, traceql::Value>> attributes;
         for (const traceql::Field* field : shown.fields) {
-            const traceql::Value value = match.trace.evaluate(*field, set.spans[i]);
+            const traceql::Value value = match.trace.single_value(*field, set.spans[i]);
             const bool named = field->kind == traceql::Field::Kind::attribute;
             if (value.type != traceql::Type::nil)
                 attributes.emplace_back(named ? field->text : traceql::print(*field), value);
@@ -157,12 +183,7 @@ Result<std::string> query_of_tags(std::string_view text) {
             value = text.substr(0, end);
             text.remove_prefix(end);
         }
-        if (key == "name")
-            filter.name(value);
-        else if (key == "service.name")
-            filter.service(value);
-        else
-            filter.attribute(key, value);
+        add_tag(key, value, filter);
     }
 }
 
@@ -171,7 +192,7 @@ Result<http::Response> search(const TraceApiParts& parts, const http::Request& r
     const RangeNs range = TRY(range_of(request));
     const size_t limit = TRY(number_param(request, "limit", LIMIT_DEFAULT));
     Shown shown;
-    shown.spans_max = TRY(number_param(request, "spss", SPANS_DEFAULT));
+    shown.spans_max = request.param("spss") == "0" ? SIZE_MAX : TRY(number_param(request, "spss", SPANS_DEFAULT));
     size_t traces = 0;
     JsonWriter json;
     json.begin_object().key("traces").begin_array();

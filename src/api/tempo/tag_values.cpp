@@ -95,9 +95,8 @@ Result<std::vector<TagValue>> values_of(const TraceApiParts& parts, const http::
     const traceql::FieldPtr field = parsed ? std::move(*parsed) : TRY(traceql::parse_field("." + tag));
     const std::string conditions = usable_conditions(request.param("q").value_or(""));
     const bool attribute = field->kind == traceql::Field::Kind::attribute;
-    const bool services =
-        attribute ? field->text == "service.name" && !field->of_parent : field->intrinsic == Intrinsic::root_service;
-    const bool names = !attribute && (field->intrinsic == Intrinsic::name || field->intrinsic == Intrinsic::root_name);
+    const bool services = attribute && field->text == "service.name" && !field->of_parent;
+    const bool names = !attribute && field->intrinsic == Intrinsic::name;
     const bool words = !attribute && (field->intrinsic == Intrinsic::status || field->intrinsic == Intrinsic::kind);
     Counts counts;
     if (!conditions.empty() || !(services || names || words))

@@ -82,6 +82,11 @@ Result<std::vector<Tags>> tags_of(const TraceApiParts& parts, const http::Reques
         for (auto& seen : TRY(parts.source.keys(request.identity.tenant, scope.scope, range.from_ns, range.to_ns)))
             tags.names.push_back(std::move(seen.name));
     }
+    if (request.param("limit") != "0") {  // for each scope; 0 is no limit
+        const size_t limit = TRY(api::limit_up_to(request, SIZE_MAX, SIZE_MAX));
+        for (Tags& tags : out)
+            tags.names.resize(std::min(tags.names.size(), limit));
+    }
     if (all || wanted == INTRINSIC) {
         Tags& tags = out.emplace_back(Tags{INTRINSIC, {}});
         for (const traceql::IntrinsicName& row : traceql::intrinsics())

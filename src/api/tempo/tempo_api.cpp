@@ -5,6 +5,7 @@
 #include "api/tempo/messages.h"
 #include "api/tempo/streaming.h"
 #include "api/tempo/trace_part.h"
+#include "api/unique_span_ids.h"
 #include "codec/otlp_spans.h"
 #include "codec/protobuf.h"
 #include "http/route_table.h"
@@ -30,7 +31,9 @@ Answer build_info(const TraceApiParts&, const http::Request&) {
 Answer first_trace(const TraceApiParts& parts, const http::Request& request) {
     http::Response out;
     TRY(with_trace(parts, request, request.path_params.at("id"),
-                   [&](const model::SpanBatch& trace, query::Budget& budget) {
+                   [&](const model::SpanBatch& stored, query::Budget& budget) {
+                       model::SpanBatch copy;
+                       const model::SpanBatch& trace = with_unique_span_ids(stored, copy);
                        if (accepts_protobuf(request)) {
                            codec::encode_otlp_spans(trace, out.body);
                            out.content_type = "application/protobuf";
@@ -50,7 +53,9 @@ Answer first_trace(const TraceApiParts& parts, const http::Request& request) {
 Answer second_trace(const TraceApiParts& parts, const http::Request& request) {
     http::Response out;
     TRY(with_trace(parts, request, request.path_params.at("id"),
-                   [&](const model::SpanBatch& whole, query::Budget& budget) -> Status {
+                   [&](const model::SpanBatch& stored, query::Budget& budget) -> Status {
+                       model::SpanBatch copy;
+                       const model::SpanBatch& whole = with_unique_span_ids(stored, copy);
                        const model::SpanBatch trace = TRY(tempo::wanted_part(request, whole, budget));
                        const bool is_part = trace.spans.size() < whole.spans.size();
                        if (accepts_protobuf(request)) {
@@ -85,6 +90,18 @@ auto either(const tempo::Answer& answer) {
     };
 }
 
+/// Grafana does not escape the slashes of a tag such as `resource.app.kubernetes.io/name`.
+auto with_slashes(const tempo::Answer& answer) {
+    return [&answer](const TraceApiParts& parts, const http::Request& request) -> Answer {
+        constexpr std::string_view SUFFIX = "/values";
+        const std::string& rest = request.path_params.at("rest");
+        if (!rest.ends_with(SUFFIX)) return make_error(Code::not_found, "unknown path: {}", request.path);
+        http::Request with_tag = request;
+        with_tag.path_params["tag"] = rest.substr(0, rest.size() - SUFFIX.size());
+        return either(answer)(parts, with_tag);
+    };
+}
+
 }  // namespace
 
 bool accepts_protobuf(const http::Request& request) {
@@ -108,6 +125,8 @@ void add_tempo_routes(http::Router& router, const TraceApiParts& parts) {
         {"GET", "/api/search/tag/:tag/values", Access::read, either(tempo::TAG_VALUES)},
         {"GET", "/api/v2/search/tags", Access::read, either(tempo::SCOPED_TAGS)},
         {"GET", "/api/v2/search/tag/:tag/values", Access::read, either(tempo::TYPED_TAG_VALUES)},
+        {"GET", "/api/search/tag/*rest", Access::read, with_slashes(tempo::TAG_VALUES)},
+        {"GET", "/api/v2/search/tag/*rest", Access::read, with_slashes(tempo::TYPED_TAG_VALUES)},
         {"POST", "/api/mcp", Access::read, tempo::mcp, {.plain_body = true}},
     };
     http::add_routes(router, parts, rows,

@@ -49,9 +49,24 @@ void write_tags(JsonWriter& json, const model::SpanBatch& trace, const model::Sp
     json.end_object();
 }
 
+/// With attributes it is `"name":{...}`, as OpenTelemetry's Zipkin exporters write it.
+std::string annotation_of(const model::SpanBatch& trace, const model::SpanEvent& event) {
+    if (event.attributes.count == 0) return std::string(event.name);
+    JsonWriter json;
+    json.begin_object().key(event.name).begin_object();
+    for (const model::Attribute& attribute : trace.attributes_of(event.attributes)) {
+        json.key(attribute.key);
+        codec::append_json(json, attribute.value);
+    }
+    json.end_object().end_object();
+    return json.text().substr(1, json.text().size() - 2);
+}
+
 void write_span(JsonWriter& json, const model::SpanBatch& trace, const model::Span& span) {
     static constexpr std::string_view KINDS[] = {"", "", "SERVER", "CLIENT", "PRODUCER", "CONSUMER"};
-    json.begin_object().field("traceId", model::hex_of(span.trace_id));
+    std::string trace_id = model::hex_of(span.trace_id);
+    if (trace_id.starts_with("0000000000000000")) trace_id.erase(0, 16);  // a 64-bit ID
+    json.begin_object().field("traceId", trace_id);
     if (span.parent_id != model::SpanId{}) json.field("parentId", model::hex_of(span.parent_id));
     json.field("id", model::hex_of(span.span_id));
     if (const auto kind = KINDS[static_cast<size_t>(span.kind)]; !kind.empty()) json.field("kind", kind);
@@ -69,7 +84,10 @@ void write_span(JsonWriter& json, const model::SpanBatch& trace, const model::Sp
     if (span.events.count != 0) {
         json.key("annotations").begin_array();
         for (const model::SpanEvent& event : trace.events_of(span))
-            json.begin_object().field("timestamp", event.time_ns / US_NS).field("value", event.name).end_object();
+            json.begin_object()
+                .field("timestamp", event.time_ns / US_NS)
+                .field("value", annotation_of(trace, event))
+                .end_object();
         json.end_array();
     }
     write_tags(json, trace, span);

@@ -3,8 +3,12 @@
 #include "api/dependencies.h"
 #include "api/span_filter.h"
 #include "api/zipkin/span_json.h"
+#include "base/ascii.h"
 #include "base/number.h"
 #include "http/route_table.h"
+#include "query/literal.h"
+
+#include <fmt/ranges.h>
 
 namespace belfry::api {
 namespace {
@@ -30,9 +34,29 @@ Answer services(const TraceApiParts& parts, const http::Request& request) {
     return names(TRY(parts.source.services(request.identity.tenant, INT64_MIN, INT64_MAX)));
 }
 
+/// Zipkin ignores the case of names: the known spellings of one, or else the name itself.
+std::vector<std::string> spellings(const std::vector<query::TraceSource::Seen>& known, const std::string& name) {
+    std::vector<std::string> out;
+    for (const auto& one : known)
+        if (equals_ignoring_case(one.name, name) && std::count(out.begin(), out.end(), one.name) == 0)
+            out.push_back(one.name);
+    if (out.empty()) out.push_back(name);
+    return out;
+}
+
+/// Of the service in any spelling; of all services for "".
+Result<std::vector<query::TraceSource::Seen>> operations_of(const TraceApiParts& parts,
+                                                            const std::string& tenant,
+                                                            const std::string& service) {
+    std::vector<query::TraceSource::Seen> out;
+    for (const std::string& one : spellings(TRY(parts.source.services(tenant, INT64_MIN, INT64_MAX)), service))
+        for (auto& operation : TRY(parts.source.operations(tenant, one, INT64_MIN, INT64_MAX)))
+            out.push_back(std::move(operation));
+    return out;
+}
+
 Answer span_names(const TraceApiParts& parts, const http::Request& request) {
-    const std::string service = request.param("serviceName").value_or("");
-    return names(TRY(parts.source.operations(request.identity.tenant, service, INT64_MIN, INT64_MAX)));
+    return names(TRY(operations_of(parts, request.identity.tenant, request.param("serviceName").value_or(""))));
 }
 
 /// Whom a service called lately.
@@ -41,7 +65,7 @@ Answer remote_services(const TraceApiParts& parts, const http::Request& request)
     const RangeNs range = TRY(lookback_params(parts, request));
     std::vector<query::TraceSource::Seen> called;
     for (const Dependency& one : TRY(dependencies(parts, request, range)))
-        if (one.parent == service) called.push_back({one.child, one.calls});
+        if (equals_ignoring_case(one.parent, service)) called.push_back({one.child, one.calls});
     return names(called);
 }
 
@@ -55,30 +79,57 @@ Answer values(const TraceApiParts& parts, const http::Request& request) {
         TRY(parts.source.values(request.identity.tenant, query::AttributeScope::span, key, INT64_MIN, INT64_MAX)));
 }
 
-/// `error and http.method=GET`
-void add_annotation_query(std::string_view text, SpanFilter& filter) {
+/// The field has one of the values.
+std::string is_one_of(std::string_view field, const std::vector<std::string>& values) {
+    std::string out;
+    for (const std::string& value : values) {
+        out += fmt::format("{}{} = ", out.empty() ? "" : " || ", field);
+        query::append_quoted(out, value);
+    }
+    return "(" + out + ")";
+}
+
+/// `error and http.method=GET`: a filter for each term.
+void add_annotation_query(std::string_view text, const SpanFilter& of_service, std::vector<std::string>& filters) {
     constexpr std::string_view AND = " and ";
     while (!text.empty()) {
         const size_t end = std::min(text.find(AND), text.size());
         const std::string_view part = text.substr(0, end);
-        const size_t equals = part.find('=');
-        if (equals != std::string_view::npos)
-            filter.attribute(part.substr(0, equals), part.substr(equals + 1));
-        else if (!part.empty())
-            filter.attribute_or_event(part);
         text.remove_prefix(std::min(end + AND.size(), text.size()));
+        if (part.empty()) continue;
+        SpanFilter filter = of_service;
+        const size_t equals = part.find('=');
+        if (const size_t name_end = part.find("\":{");
+            part[0] == '"' && name_end != std::string_view::npos && name_end > 0)
+            filter.attribute_or_event(part.substr(1, name_end - 1));  // an event as it is shown, with attributes
+        else if (equals != std::string_view::npos)
+            filter.attribute(part.substr(0, equals), part.substr(equals + 1));
+        else
+            filter.attribute_or_event(part);
+        filters.push_back(filter.query());
     }
 }
 
-Result<std::string> query_of(const http::Request& request) {
+/// As in Zipkin's QueryRequest.test, each criterion may be met by a different span of the service.
+Result<std::string> query_of(const TraceApiParts& parts, const http::Request& request) {
     const auto param = [&](std::string_view name) {
         std::string text = request.param(name).value_or("");
         return text == "all" ? std::string() : text;  // what older pages send for no choice
     };
-    SpanFilter filter;
-    if (const std::string service = param("serviceName"); !service.empty()) filter.service(service);
-    if (const std::string name = param("spanName"); !name.empty()) filter.name(name);
-    add_annotation_query(param("annotationQuery"), filter);
+    const std::string& tenant = request.identity.tenant;
+    const std::string service = param("serviceName");
+    const std::string remote = param("remoteServiceName");
+    std::vector<query::TraceSource::Seen> known;
+    if (!service.empty() || !remote.empty()) known = TRY(parts.source.services(tenant, INT64_MIN, INT64_MAX));
+    SpanFilter of_service;
+    if (!service.empty()) of_service.add(is_one_of("resource.service.name", spellings(known, service)));
+    std::vector<std::string> filters;
+    if (const std::string name = param("spanName"); !name.empty()) {
+        const auto wanted = spellings(TRY(operations_of(parts, tenant, service)), name);
+        filters.push_back(SpanFilter(of_service).add(is_one_of("name", wanted)).query());
+    }
+    add_annotation_query(param("annotationQuery"), of_service, filters);
+    SpanFilter timed = of_service;
     for (const auto& [name, comparison] :
          {std::pair<std::string_view, std::string_view>{"minDuration", ">="}, {"maxDuration", "<="}}) {
         const std::string text = param(name);
@@ -87,19 +138,18 @@ Result<std::string> query_of(const http::Request& request) {
         const auto us = parse_int(text);
         if (!us || *us < 0 || *us > INT64_MAX / US_NS)
             return make_error(Code::invalid, "{} must be in microseconds, not {}", name, text);
-        filter.duration(comparison, *us * US_NS);
+        timed.duration(comparison, *us * US_NS);
     }
-    const std::string remote = param("remoteServiceName");
-    if (remote.empty()) return filter.query();
-    // the other side is named by the caller, or has sent a span itself
-    SpanFilter named = filter;
-    SpanFilter called;
-    return fmt::format("{} || ({} > {})", named.attribute("peer.service", remote).query(), filter.query(),
-                       called.service(remote).query());
+    if (filters.empty() || timed.query() != of_service.query()) filters.push_back(timed.query());
+    if (!remote.empty())  // the other side is named by the caller, or has sent a span itself
+        filters.push_back(
+            fmt::format("({} || ({} > {{ {} }}))", SpanFilter(of_service).attribute("peer.service", remote).query(),
+                        of_service.query(), is_one_of("resource.service.name", spellings(known, remote))));
+    return validated_query(fmt::format("{}", fmt::join(filters, " && ")));
 }
 
 Answer search(const TraceApiParts& parts, const http::Request& request) {
-    const std::string query = TRY(query_of(request));
+    const std::string query = TRY(query_of(parts, request));
     const RangeNs range = TRY(lookback_params(parts, request));
     const size_t limit = TRY(limit_up_to(request, LIMIT_DEFAULT, LIMIT_MAX));
     JsonWriter json;

@@ -60,7 +60,7 @@ class Exec {
         std::map<std::string, size_t, std::less<>> places;  // of a value's text in `out`
         std::string text;
         for (const uint32_t span : set.spans) {
-            const Value value = trace_.evaluate(field, span);
+            const Value value = trace_.single_value(field, span);
             text.clear();
             append_literal(text, value);
             const auto [place, fresh] = places.try_emplace(text, out.size());

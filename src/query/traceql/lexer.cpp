@@ -52,11 +52,28 @@ Token Lexer::fail(std::string sentence) {
     return out;
 }
 
+bool Lexer::skip_space() {
+    while (at_ < text_.size()) {
+        if (is_space(text_[at_])) {
+            ++at_;
+        } else if (rest().starts_with("//")) {
+            at_ = std::min(text_.find('\n', at_), text_.size());
+        } else if (rest().starts_with("/*")) {
+            const size_t end = text_.find("*/", at_ + 2);
+            if (end == std::string_view::npos) return false;
+            at_ = end + 2;
+        } else {
+            break;
+        }
+    }
+    return true;
+}
+
 Token Lexer::next() {
-    while (at_ < text_.size() && is_space(text_[at_]))
-        ++at_;
-    if (!failed_) start_ = at_;
     if (failed_) return fail(error_);
+    const bool skipped = skip_space();
+    start_ = at_;
+    if (!skipped) return fail("unterminated comment");
     if (at_ == text_.size()) return make(TokenKind::end, 0);
     const char c = text_[at_];
     const char after = at_ + 1 < text_.size() ? text_[at_ + 1] : '\0';

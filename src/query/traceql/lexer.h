@@ -45,6 +45,8 @@ class Lexer {
   private:
     [[nodiscard]] Token make(TokenKind kind, size_t length);
     [[nodiscard]] Token fail(std::string sentence);
+    /// Skips white space and comments. False at a comment that does not end.
+    [[nodiscard]] bool skip_space();
     [[nodiscard]] Token word_or_attribute();
     [[nodiscard]] Token attribute(AttributeScope scope, bool of_parent);
     [[nodiscard]] Token quoted();

@@ -1,5 +1,6 @@
 #include "query/traceql/parser.h"
 
+#include "base/ascii.h"
 #include "query/traceql/check.h"
 #include "query/traceql/names.h"
 #include "query/traceql/parse_state.h"
@@ -17,6 +18,20 @@ std::string describe(const Token& token, std::string_view text) {
     constexpr size_t SHOWN = 40;
     const std::string_view raw = text.substr(token.at.from, token.at.to - token.at.from);
     return raw.size() <= SHOWN ? std::string(raw) : std::string(raw.substr(0, SHOWN)) + "...";
+}
+
+/// IDs are compared as lower-case hex digits of full length. Logs often have them without leading zeros.
+void normalize_id(const Field& named, Field& literal) {
+    if (named.kind != Field::Kind::intrinsic || literal.kind != Field::Kind::literal ||
+        literal.value.type != Type::text)
+        return;
+    const Intrinsic id = named.intrinsic;
+    const bool of_span = id == Intrinsic::span_id || id == Intrinsic::parent_id || id == Intrinsic::link_span_id;
+    const size_t digits = id == Intrinsic::trace_id || id == Intrinsic::link_trace_id ? 32 : of_span ? 16 : 0;
+    const std::string& text = literal.text;
+    if (text.empty() || text.size() > digits || text.find_first_not_of("0123456789abcdefABCDEF") != text.npos) return;
+    literal.text = std::string(digits - text.size(), '0') + lower(text);
+    literal.value = Value::of(literal.text);
 }
 
 }  // namespace
@@ -57,6 +72,10 @@ Result<FieldPtr> Parser::join_fields(Op op, FieldPtr left, FieldPtr right) const
     if (is_structural(op) && !is_comparison(op) && op != Op::not_matches)
         return fail(at, fmt::format("operator {} is only allowed between spansets, not inside braces", to_string(op)));
     TRY(placed(check_operands(op, *left, *right), at));
+    if (op == Op::equal || op == Op::not_equal) {
+        normalize_id(*left, *right);
+        normalize_id(*right, *left);
+    }
     auto out = std::make_unique<Field>();
     out->kind = Field::Kind::binary;
     out->at = at;

@@ -77,7 +77,7 @@ class MeasuredRows final : public SpanRows {
     void find_labels(TraceView& trace, uint32_t span, const Value& measured) {
         labels_.clear();
         for (const auto& [name, field] : dimensions_) {
-            const Value value = field ? trace.evaluate(*field, span) : Value::of_real(bucket_of(measured));
+            const Value value = field ? trace.single_value(*field, span) : Value::of_real(bucket_of(measured));
             if (value.type == Type::nil) continue;
             text_.clear();
             append_label(text_, value);

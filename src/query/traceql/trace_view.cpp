@@ -2,6 +2,7 @@
 
 #include "codec/otlp_value.h"
 #include "model/span_text.h"
+#include "query/traceql/print.h"
 
 namespace belfry::traceql {
 namespace {
@@ -11,6 +12,12 @@ int64_t length_of(int64_t start_ns, int64_t end_ns) {
     int64_t out = 0;
     if (__builtin_sub_overflow(end_ns, start_ns, &out)) return end_ns < start_ns ? 0 : INT64_MAX;
     return std::max<int64_t>(out, 0);
+}
+
+bool is_of_events_or_links(const Field& field) {
+    if (field.kind == Field::Kind::attribute)
+        return field.scope == AttributeScope::event || field.scope == AttributeScope::link;
+    return field.kind == Field::Kind::intrinsic;  // the others are never lists
 }
 
 }  // namespace
@@ -195,6 +202,20 @@ Value TraceView::evaluate(const Field& field, uint32_t span) {
     return binary(field, span);
 }
 
+Value TraceView::single_value(const Field& field, uint32_t span) {
+    const Value value = evaluate(field, span);
+    if (value.type != Type::list || !is_of_events_or_links(field)) return value;
+    const auto match = matches_.empty() ? matches_.end() : matches_.find({span, print(field)});
+    return match != matches_.end() ? match->second : value.elements->front();
+}
+
+template <typename Accepts>
+void TraceView::note_match(const Field& field, uint32_t span, const Value& values, const Accepts& accepts) {
+    if (values.type != Type::list || !is_of_events_or_links(field)) return;
+    const auto match = std::find_if(values.elements->begin(), values.elements->end(), accepts);
+    if (match != values.elements->end()) matches_.try_emplace({span, print(field)}, *match);
+}
+
 Value TraceView::binary(const Field& field, uint32_t span) {
     const Value left = evaluate(*field.left, span);
     if (field.op == Op::any && left.is_true()) return left;
@@ -205,6 +226,7 @@ Value TraceView::binary(const Field& field, uint32_t span) {
             return value.type == Type::text && field.pattern->matches(value.text) == wanted;
         };
         if (left.type != Type::list) return Value::of_boolean(met(left));
+        note_match(*field.left, span, left, met);
         const auto& all = *left.elements;
         return Value::of_boolean(wanted ? std::any_of(all.begin(), all.end(), met)
                                         : std::all_of(all.begin(), all.end(), met));
@@ -217,6 +239,7 @@ Value TraceView::binary(const Field& field, uint32_t span) {
     };
     if (is_nil(*field.left) || is_nil(*field.right))
         return Value::of_boolean((left.type == right.type) == (field.op == Op::equal));
+    note_match(*field.left, span, left, [&](const Value& one) { return compare(field.op, one, right); });
     return Value::of_boolean(compare(field.op, left, right));
 }
 

@@ -4,6 +4,7 @@
 #include "query/traceql/trace_tree.h"
 
 #include <list>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -29,6 +30,8 @@ class TraceView {
     [[nodiscard]] int64_t duration_ns();
 
     [[nodiscard]] Value evaluate(const Field& field, uint32_t span);
+    /// For results and groups. Of several events or links, the value that a condition matched, or else the first.
+    [[nodiscard]] Value single_value(const Field& field, uint32_t span);
     [[nodiscard]] Value converted(const model::AttributeValue& value);
 
   private:
@@ -38,6 +41,9 @@ class TraceView {
     };
     [[nodiscard]] const Times& times();
     [[nodiscard]] Value binary(const Field& field, uint32_t span);
+    /// Remembers the first of the values that `accepts`, for `single_value`.
+    template <typename Accepts>
+    void note_match(const Field& field, uint32_t span, const Value& values, const Accepts& accepts);
     [[nodiscard]] Value attribute(const Field& field, uint32_t index);
     [[nodiscard]] Value find(model::Rows rows, std::string_view key);
     [[nodiscard]] Value intrinsic(Intrinsic intrinsic, uint32_t index);
@@ -55,6 +61,7 @@ class TraceView {
     std::optional<Times> times_;
     std::list<std::vector<Value>> lists_;
     std::list<std::string> texts_;
+    std::map<std::pair<uint32_t, std::string>, Value> matches_;  // by span and printed field
 };
 
 }  // namespace belfry::traceql

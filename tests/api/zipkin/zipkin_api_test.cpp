@@ -13,10 +13,10 @@ TEST_CASE("a trace is a list of spans whose tags are texts") {
     const TraceFixture f;
     const std::string body = f.get("/api/v2/trace/ab").body;
     CHECK(body == f.get("/zipkin/api/v2/trace/ab").body);
-    CHECK(body.find(R"({"traceId":"000000000000000000000000000000ab","parentId":"0000000000000001",)"
+    CHECK(body.find(R"({"traceId":"00000000000000ab","parentId":"0000000000000001",)"
                     R"("id":"0000000000000002","name":"pay","timestamp":1010000,"duration":50000,)"
                     R"("localEndpoint":{"serviceName":"shop"},)"
-                    R"("annotations":[{"timestamp":1013000,"value":"exception"}],)"
+                    R"("annotations":[{"timestamp":1013000,"value":"\"exception\":{\"type\":\"Declined\"}"}],)"
                     R"("tags":{"error":"declined","http.status":"500","otel.status_code":"ERROR"}})") !=
           std::string::npos);
     CHECK(JsonView::parse(body)->at(0).string_or("kind", "") == "SERVER");
