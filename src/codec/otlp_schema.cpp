@@ -206,6 +206,7 @@ constexpr JsonField SPAN_FIELDS[] = {
 constexpr JsonMessage SPAN{SPAN_FIELDS, BadValue::omit};
 constexpr JsonField SCOPE_SPANS_FIELDS[] = {
     {"scope", 1, Type::message, &SCOPE},
+    {"instrumentationLibrary", 1, Type::message, &SCOPE},  // its name before OTLP 0.15
     {"spans", 2, Type::message, &SPAN, {}, true},
     {"schemaUrl", 3, Type::text},
 };
@@ -213,6 +214,7 @@ constexpr JsonMessage SCOPE_SPANS{SCOPE_SPANS_FIELDS};
 constexpr JsonField RESOURCE_SPANS_FIELDS[] = {
     {"resource", 1, Type::message, &RESOURCE},
     {"scopeSpans", 2, Type::message, &SCOPE_SPANS, {}, true},
+    {"instrumentationLibrarySpans", 2, Type::message, &SCOPE_SPANS, {}, true},  // its name before OTLP 0.15
     {"schemaUrl", 3, Type::text},
 };
 constexpr JsonMessage RESOURCE_SPANS{RESOURCE_SPANS_FIELDS};

@@ -75,13 +75,14 @@ bool RowFilter::may_meet(const SpanTable::Trace& trace) {
     const auto is_met = [&](const SpanTable::Span& span) {
         return [&](Condition& condition) { return span_meets(condition, span); };
     };
-    if (one_span_meets_all_)
-        return any([&](const SpanTable::Span& span) {
-            return std::all_of(conditions_.begin(), conditions_.end(), is_met(span));
-        });
-    return std::all_of(conditions_.begin(), conditions_.end(), [&](Condition& condition) {
+    const bool each_is_met = std::all_of(conditions_.begin(), conditions_.end(), [&](Condition& condition) {
         return any([&](const SpanTable::Span& span) { return span_meets(condition, span); });
     });
+    if (!each_is_met || !one_span_meets_all_ || conditions_.size() < 2) return each_is_met;
+    const auto meets_all = [&](const SpanTable::Span& span) {
+        return std::all_of(conditions_.begin(), conditions_.end(), is_met(span));
+    };
+    return any(meets_all) || has_repeated_span_ids(table_, trace);  // the parts of one span may meet them together
 }
 
 }  // namespace belfry::store

@@ -222,7 +222,7 @@ Status TraceFileWriter::add(const SpanTable& table,
             order_.keys.push_back(
                 {get_le<uint64_t>(reinterpret_cast<const char*>(s.span_id.data())), s.start_ns, at, s.kind});
         }
-        order_.settle();
+        const bool has_parts = order_.settle(table);
         pieces_.push_back({place, 0});
         for (const SpanOrder::Key& key : order_.keys) {
             if (pieces_.back().count == PIECE_SPANS_MAX || text_bytes_ >= BLOCK_TEXT_BYTES) {
@@ -234,7 +234,8 @@ Status TraceFileWriter::add(const SpanTable& table,
             if (has_large) text_bytes_ += large_text_bytes(table, table.spans[key.place]);
         }
         const bool is_cut = pieces_.back().count < order_.keys.size();
-        if (trace.joined || is_cut) joined_.push_back({trace.id, trace.begin_ns, trace.newest_ns, trace.end_ns});
+        if (trace.joined || is_cut || has_parts)
+            joined_.push_back({trace.id, trace.begin_ns, trace.newest_ns, trace.end_ns});
         if (spans_.size() >= BLOCK_SPANS) TRY(close_block(table, text_hashes));
     }
     return close_block(table, text_hashes);

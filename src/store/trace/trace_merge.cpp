@@ -110,6 +110,7 @@ Result<std::shared_ptr<TraceMerge::Block>> TraceMerge::loaded_block(uint32_t fil
     std::shared_ptr<Block> block = TRY(open_block(file, number, TRY(of.file->head(of.tenant, number))));
     model::SpanNeeds needs = needs_;
     needs.ids = true;  // spans that are in several blocks are told apart by them
+    if (needs.keys) needs.keys->emplace_back(SERVICE_NAME);
     TRY(block->reader.load(block->table, needs).context("{}", of.file->name()));
     if (known_.size() == KNOWN_BLOCKS_MAX) known_.erase(known_.begin());
     known_.push_back({file, number, block});

@@ -131,4 +131,26 @@ TEST_CASE("a client and its server, and the consumers of a message, may share an
           "3+0 unset; ");
 }
 
+TEST_CASE("parts that are flushed together are found by conditions on several of them") {
+    Parts parts;
+    for (const Report& report : {STARTED, FINISHED, LATE_TAG, FINISHED})
+        parts.add(report);
+    parts.add({.service = "mail", .kind = SpanKind::consumer, .start_ns = 2});
+    parts.add({.service = "bill", .kind = SpanKind::consumer, .start_ns = 3});
+    const model::TraceScan scan{
+        .from_ns = INT64_MIN,
+        .to_ns = INT64_MAX,
+        .conditions = {{.key = "state", .value = {.kind = model::ValueKind::text, .text = "done"}},
+                       {.key = "rows", .value = {.kind = model::ValueKind::text, .text = "812"}}},
+        .one_span_meets_all = true};
+    for (int stage = 0; stage < 3; ++stage) {
+        CAPTURE(stage);
+        if (stage > 0) REQUIRE((stage == 1 ? parts.store->seal() : parts.store->compact()).ok());
+        CHECK(parts.read() == WHOLE + "mail consumer 2+0 unset; bill consumer 3+0 unset; ");
+        size_t found = 0;
+        REQUIRE(parts.store->scan("default", scan, nullptr, [&](const model::SpanBatch&) { return ++found > 0; }).ok());
+        CHECK(found == 1);
+    }
+}
+
 }  // namespace belfry::store
