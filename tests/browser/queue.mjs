@@ -23,6 +23,8 @@ export const journeys = [
       if (!server.real) return;
       const w = await watched(browser, server.base);
       await write(server.base);
+      await w.page.goto(server.link ? server.link() : server.login);
+      await until('the login', async () => (await w.page.context().cookies()).length > 0);
       await w.page.goto(server.base + '/queue');
       await until('the topic', async () => /tills/.test(await text(w.page, 'main')));
       assert.deepEqual(await unspoken(w.page), [], 'for a screen reader');
