@@ -285,15 +285,20 @@ void FileTracker::Reconciler::enqueue_unread() {
         int64_t& ms = newest_ms[tracked.position.path];
         ms = std::max(ms, tracked.changed_ms);
     }
-    std::vector<std::tuple<int64_t, std::string_view, bool, int64_t, FileId>> order;
+    // of rotated files with equal modification times, the one with the higher number is older
+    std::sort(unread_.begin(), unread_.end(), [this](const FileId& a, const FileId& b) {
+        return tracker_.tracked_.at(a).location > tracker_.tracked_.at(b).location;
+    });
+    std::vector<std::tuple<int64_t, std::string_view, bool, int64_t, size_t, FileId>> order;
     for (const FileId& id : unread_) {
         const Tracked& tracked = tracker_.tracked_.at(id);
         const std::string& log = tracked.position.path;
-        order.emplace_back(-newest_ms.at(log), log, disk_.logs.at(log).current == id, tracked.changed_ms, id);
+        order.emplace_back(-newest_ms.at(log), log, disk_.logs.at(log).current == id, tracked.changed_ms, order.size(),
+                           id);
     }
     std::sort(order.begin(), order.end());
     std::string_view previous_log;
-    for (const auto& [log_order, log, is_current, changed_ms, id] : order) {
+    for (const auto& [log_order, log, is_current, changed_ms, name_order, id] : order) {
         Tracked& tracked = tracker_.tracked_.at(id);
         if (std::exchange(previous_log, log) == log) tracked.after = tracker_.waiting_.back();
         tracked.is_waiting = true;

@@ -31,7 +31,6 @@ constexpr KnownWord WORDS[] = {
     {"emergency", "fatal", true},
     {"eror", "error"},
     {"err", "error"},
-    {"erro", "error", true},
     {"error", "error"},
     {"fata", "fatal", true},
     {"fatal", "fatal"},
