@@ -288,7 +288,7 @@ Judgement judge_this_node(const StatusFacts& facts) {
     for (const StoreFacts& s : facts.stores) {
         if (s.damaged > 0)
             return {"error",
-                    fmt::format("{}: {} damaged files or blocks were quarantined; everything else is available.",
+                    fmt::format("{}: {} files or blocks are corrupt and cannot be read; everything else is available.",
                                 s.title, s.damaged)};
     }
     if (facts.disk.guard == DiskGuard::low)

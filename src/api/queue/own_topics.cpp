@@ -1,5 +1,6 @@
 #include "api/queue/own_topics.h"
 
+#include "api/loki/deleted_lines.h"
 #include "api/otlp_json.h"
 #include "api/prometheus/json_line.h"
 #include "base/json.h"
@@ -119,7 +120,7 @@ std::string time_text(int64_t time_ns) {
 }
 
 /// An object a line. What the line alone has does not replace a label of its stream.
-std::string log_lines(const queue::Record& record, std::string_view tenant) {
+std::string log_lines(loki::DeletedLines& deleted, const queue::Record& record, std::string_view tenant) {
     std::shared_ptr<const model::LogLines> lines;
     if (const auto* const live = static_cast<const codec::DecodedLogs*>(record.decoded.get())) {
         lines = live->lines;
@@ -129,9 +130,12 @@ std::string log_lines(const queue::Record& record, std::string_view tenant) {
         lines = std::move(decoded->lines);
     }
     if (!lines || lines->tenant != tenant) return {};
+    const auto deletions = deleted.after(tenant, record.offset);
+    if (!deletions.ok()) return {};
     std::string out;
     for (const model::LogLines::Stream& stream : lines->streams) {
         for (const model::LogLines::Line& line : lines->lines_of(stream)) {
+            if (loki::DeletedLines::covers(*deletions, model::LabelsView(stream.labels), line.time_ns)) continue;
             JsonWriter json;
             json.begin_object().field("_time", time_text(line.time_ns)).field("_msg", line.text);
             std::set<std::string_view> names = {"", "_time", "_msg"};  // "" is the tenant
@@ -162,7 +166,9 @@ void add_own_topics(kafka::Broker& broker, const OwnTopicParts& parts) {
     add("belfry.metrics", Topic::metrics,
         [parts](const queue::Record& record, std::string_view tenant) { return metric_lines(parts, record, tenant); });
     add("belfry.spans", Topic::spans, span_request);
-    add("belfry.logs", Topic::logs, log_lines);
+    add("belfry.logs", Topic::logs,
+        [deleted = std::make_shared<loki::DeletedLines>(parts.log)](
+            const queue::Record& record, std::string_view tenant) { return log_lines(*deleted, record, tenant); });
 }
 
 }  // namespace belfry::api

@@ -230,7 +230,7 @@ Outcome notify_test_command(const config::CommandLine& line, const Remote& remot
     if (line.json)
         out.out = tested.answer.dump() + "\n";
     else
-        out.out = fmt::format("{}: {} ({} ms){}{}\n", line.method, tested.ok ? "arrived" : "failed",
+        out.out = fmt::format("{}: {} ({} ms){}{}\n", line.method, tested.ok ? "delivered" : "failed",
                               tested.answer.int_or("took_ms", 0), tested.error.empty() ? "" : ": ", tested.error);
     return out;
 }

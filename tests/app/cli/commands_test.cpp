@@ -340,6 +340,6 @@ TEST_CASE("a test message tells whether it arrived") {
     server.body = R"({"ok":true,"took_ms":3,"detail":"","methods":[{"id":"m1","name":"mail"}]})";
     server.asked.clear();
     outcome = notify_test_command({.method = "mail"}, server.remote());
-    CHECK(outcome.out == "mail: arrived (3 ms)\n");
+    CHECK(outcome.out == "mail: delivered (3 ms)\n");
     CHECK(server.asked[1].path == "/api/v1/belfry/notification-methods/m1/test");
 }
