@@ -1,0 +1,87 @@
+"""Records that garbage collection moved into archive files reach joining and lagging nodes, and restored backups."""
+import glob
+import json
+import os
+import subprocess
+
+from cluster_restore_test import restore
+from cluster_test import QUIET, Cluster, wait
+from harness import BINARY, Server, check
+from kafka_cluster_test import ROOT, ask
+
+# Small segments, none of which is held back for lagging replicas.
+SMALL = {
+    "BELFRY_JOURNAL__SEGMENT_BYTES": "1MiB",
+    "BELFRY_QUEUE__TRIM_BYTES": "64KiB",
+    "BELFRY_QUEUE__RETENTION_BYTES": "0",
+}
+
+
+def archives(node):
+    return {os.path.basename(path) for path in glob.glob(f"{node.data}/topics/*.arc")}
+
+
+def write_and_archive(writer, nodes, kept):
+    """Appends to `kept`, and to the topic of that name, between records that expire. Returns when `nodes` archived."""
+    before = [archives(node) for node in nodes]
+    ask(writer, "POST", "topics", {"name": f"noise{len(kept)}", "settings": {"retention.bytes": "1"}})
+    noise = f"topics/noise{len(kept)}/records"
+    for _ in range(8):
+        kept.append(f"record {len(kept)}")
+        ask(writer, "POST", "topics/kept/records", {"value": kept[-1]})
+        ask(writer, "POST", noise, {"value": "x" * 500_000})
+    for node, old in zip(nodes, before):
+        wait(f"a new archive in {node.data}", lambda: archives(node) - old)
+
+
+def check_records(node, kept):
+    def read():
+        status, answer, _ = node.request("GET", ROOT + "topics/kept/records?from=oldest")
+        return status == 200 and json.loads(answer)
+
+    found = [(r["offset"], r["value"]) for r in wait("the topic is readable", read)["records"]]
+    check(found == list(enumerate(kept)), f"{node.data}: {found}")
+
+
+def check_each_node_as_leader(cluster, kept):
+    """Only the leader serves reads, so each node has to lead to show its own files."""
+    for number, node in enumerate(cluster.nodes, 1):
+        if cluster.leader() is not node:
+            cluster.command(cluster.leader(), "cluster", "move-leader", str(number))
+        wait(f"node {number} leads", lambda: cluster.leader() is node)
+        check_records(node, kept)
+
+
+def test_archives_of_a_single_node_are_restored_and_copied_to_joining_nodes():
+    kept = []
+    cluster = Cluster(3, env=SMALL)
+    with Server(env={**QUIET, **SMALL}) as alone:
+        write_and_archive(alone, [alone], kept)
+        saved = os.path.join(cluster.dir, "saved")
+        subprocess.run([BINARY, "backup", saved, "--data", alone.data], check=True, stdout=subprocess.DEVNULL)
+    restore(saved, cluster.nodes[0])
+    with cluster:
+        for node in cluster.nodes:
+            wait(f"the archives are in {node.data}", lambda: archives(node))
+        check_each_node_as_leader(cluster, kept)
+
+
+def test_archives_of_a_cluster_reach_a_lagging_node_and_a_restored_backup():
+    kept = []
+    with Cluster(3, env=SMALL) as cluster:
+        first, second, lagging = cluster.nodes
+        write_and_archive(first, cluster.nodes, kept)
+        lagging.kill()
+        write_and_archive(first, [first, second], kept)
+        lagging.start(wait_s=60)
+        wait("the lagging node has caught up", lambda: lagging.request("GET", ROOT + "topics")[0] == 200)
+        saved = os.path.join(cluster.dir, "saved")
+        cluster.command(first, "backup", saved)
+        check_each_node_as_leader(cluster, kept)
+        restored = Server(env={**QUIET, **SMALL}, data=os.path.join(cluster.dir, "restored"))
+        restore(saved, restored)
+        with restored:
+            check(archives(restored), "the backup has no archive")
+            check_records(restored, kept)
+            ask(restored, "POST", "topics/kept/records", {"value": "after"})
+            check_records(restored, kept + ["after"])
