@@ -126,7 +126,10 @@ Status Broker::release(const Topic& topic, int64_t keep_ms) {
 
 bool Broker::was_removed(uint32_t topic) const {
     const std::lock_guard lock(mutex_);
-    return topic < state_.next_topic_id && !state_.topics.contains(topic);
+    // A restarted follower cannot read its last segment until a leader confirms it. If the only checkpoint is there,
+    // `state_` has just the changes before it, and lacks live topics.
+    const bool is_complete = whole_bytes_ > 0 || changes_end_ == 0 || queue_.begin_offset(*changes_topic_) == 0;
+    return is_complete && !topics_moved_ && topic < state_.next_topic_id && !state_.topics.contains(topic);
 }
 
 std::shared_ptr<CompactedPlace> Broker::place_of(PartitionKey key) {

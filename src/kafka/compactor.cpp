@@ -66,6 +66,14 @@ Result<uint64_t> estimate_log_bytes(const Partition& partition) {
     return record_bytes.empty() ? 0 : offsets * record_bytes[record_bytes.size() / 2];
 }
 
+/// The queue applies the default retention to topics that the broker has not opened, so retention waits until the broker
+/// knows all topics. Only then does it report topic 0, which never exists, as removed.
+bool resume_retention(Broker& broker) {
+    const bool knows_all_topics = broker.was_removed(0);
+    if (knows_all_topics) broker.queue().start_retention();
+    return knows_all_topics;
+}
+
 }  // namespace
 
 Compactor::~Compactor() {
@@ -110,8 +118,10 @@ void Compactor::start() {
     thread_ = std::thread([this] {
         ::pthread_setname_np(::pthread_self(), "compactor");
         constexpr int64_t LOOK_AGAIN_MS = 200;  // whether it is to stop
+        bool has_retention = false;
         for (int64_t left_ms = PAUSE_MS; !stopping_; left_ms -= LOOK_AGAIN_MS) {
             std::this_thread::sleep_for(std::chrono::milliseconds(LOOK_AGAIN_MS));
+            has_retention = has_retention || resume_retention(broker_);
             if (left_ms > 0) continue;
             left_ms = PAUSE_MS;
             if (const Status done = run_once(false); !done.ok() && !stopping_)
@@ -225,7 +235,7 @@ void Compactor::drop_removed() {
         (void)files_.remove(path_of(one.first)).ok();  // else the next start does
         return true;
     });
-    broker_.queue().start_retention();  // it stops when somebody who kept records goes
+    resume_retention(broker_);  // it stops when somebody who kept records goes
 }
 
 Status Compactor::keep(const Topic& topic) {
@@ -271,7 +281,7 @@ Status Compactor::expire(const Topic& topic, uint32_t number) {
     const PartitionKey key{topic.info.id, number};
     if (const auto place = places_.find(key); place != places_.end() && place->second->keeper()) {
         place->second->set_keeper(nullptr);
-        broker_.queue().start_retention();
+        resume_retention(broker_);
     }
     const auto file = topic.partitions[number]->compacted().file();
     if (file) topic.partitions[number]->release_below(file->end());

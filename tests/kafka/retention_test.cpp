@@ -159,3 +159,27 @@ TEST_CASE("topic settings: values are checked, and timestamp rules apply") {
     CHECK(static_cast<int>(tests::send(b.partition("recent"), tests::batch_of(-1, -1, -1, 1, 5)).first) == 32);
     CHECK(tests::send(b.partition("recent"), tests::batch_of(-1, -1, -1, 1, b.clock.now_ms())) == tests::at(0));
 }
+
+TEST_CASE("a follower that has read changes but no checkpoint reports no topic as removed") {
+    tests::KafkaBroker b;
+    const uint32_t old = b.topic("old")->info.id;
+    b.stop(false);
+    REQUIRE(tests::MemoryLog(b.disk).end_part().ok());
+    b.start();
+    const uint32_t gone = b.topic("gone")->info.id;
+    REQUIRE(b.broker->remove_topic("default", "gone").ok());
+    bool has_checkpoint = false;
+    SUBCASE("the checkpoint is not confirmed yet") {}
+    SUBCASE("the checkpoint is readable") {
+        has_checkpoint = true;
+    }
+    b.stop(has_checkpoint);
+    auto log = std::make_unique<tests::MemoryLog>(b.disk);
+    REQUIRE(log->forget_below(log->parts().front().end_index).ok());
+    b.queue = queue::Queue::open(std::move(log), b.clock, b.settings).value();
+    const auto ask_leader = [](const std::string&) -> Result<std::string> { return std::string(); };
+    b.broker = Broker::open(*b.queue, b.clock, b.config, ask_leader).value();
+    CHECK_FALSE(b.broker->was_removed(old));
+    CHECK(b.broker->was_removed(gone) == has_checkpoint);
+    CHECK(b.broker->was_removed(0) == has_checkpoint);  // retention waits for this
+}

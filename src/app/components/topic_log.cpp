@@ -44,7 +44,8 @@ Status TopicLogComponent::open() {
 }
 
 Status TopicLogComponent::listen() {
-    queue_->start_retention();
+    // In a cluster the compactor starts retention, once the broker knows the settings of all topics.
+    if (shared_.cluster == nullptr) queue_->start_retention();
     return {};
 }
 
