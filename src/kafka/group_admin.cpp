@@ -9,6 +9,7 @@ namespace belfry::kafka {
 namespace {
 
 constexpr std::string_view INGESTION_GROUP = "belfry";
+constexpr std::string_view FORWARDING_PREFIX = "belfry-";
 constexpr uint64_t COUNTED_LAG_MAX = 100;  // up to this many offsets, the records are read and counted
 
 // Membership is not durable, so a group's activity is stored as its offset in topic 0, which never exists. The time is
@@ -25,6 +26,12 @@ std::optional<Groups::GroupInfo> from_offsets(const std::string& name, const Bro
                              .state = "Empty",
                              .protocol_type = activity == offsets.end() ? "" : activity->second.metadata,
                              .members = {}};
+}
+
+/// Belfry's own consumers: alarm transitions (no tenant), `kafka.ingest`, and the `kafka.send` of any Belfry that forwards
+/// to this one. They commit only when records arrive, and would duplicate records if they lost their offsets.
+bool never_expires(const GroupKey& key) {
+    return key.tenant.empty() || key.group == INGESTION_GROUP || key.group.starts_with(FORWARDING_PREFIX);
 }
 
 uint64_t count_lag(const Topic& topic, const Partition& partition, uint64_t committed, uint64_t end) {
@@ -107,25 +114,28 @@ Result<bool> OffsetExpiry::check(const GroupKey& key, const Groups::GroupInfo& g
         groups_.forget_if_empty(key);
         return false;
     }
+    if (never_expires(key)) return false;
     const int64_t now_ms = broker_.clock().now_ms();
     const auto activity = offsets.find(ACTIVITY);
-    const bool is_ingested = std::ranges::any_of(broker_.config().ingest, [&](const TopicIntake& intake) {
-        return is_ingestion_offset(broker_.config(), key, intake.topic);
-    });
-    if (is_ingested) return false;
+    int64_t used_ms = activity == offsets.end() ? 0 : activity->second.time_ms + ACTIVITY_STEP_MS;
+    for (const auto& [partition, committed] : offsets)
+        used_ms = std::max(used_ms, committed.time_ms);
     const bool is_active = !group.members.empty() || is_in_use_(key) || !transactions_.undecided(key).empty();
+    // An idle group without an activity record may predate offset expiry, so its retention starts when one is written.
     const bool is_recorded = activity == offsets.end()
-                                 ? !is_active && group.protocol_type.empty()
+                                 ? !is_active && group.protocol_type.empty() && now_ms - used_ms < ACTIVITY_STEP_MS
                                  : activity->second.metadata == group.protocol_type &&
                                        (!is_active || now_ms - activity->second.time_ms < ACTIVITY_STEP_MS);
     if (!is_recorded) {
-        TRY(broker_.save_offsets(key, {{ACTIVITY, {.offset = 0, .metadata = group.protocol_type, .time_ms = now_ms}}}));
-        return true;
+        const Status saved =
+            broker_.save_offsets(key, {{ACTIVITY, {.offset = 0, .metadata = group.protocol_type, .time_ms = now_ms}}});
+        if (saved.ok()) return true;
+        // At the state size limit there is no room for the record. A full retention period as the leader replaces it.
+        const int64_t led_ms = broker_.clock().monotonic_ms() - leading_since_ms_.value_or(0);
+        if (saved.error().code != Code::exhausted || led_ms <= broker_.config().offsets_retention_ms)
+            return saved.error();
     }
     if (is_active || !may_expire) return false;
-    int64_t used_ms = activity == offsets.end() ? 0 : activity->second.time_ms + ACTIVITY_STEP_MS;
-    for (const auto& [partition, saved] : offsets)
-        used_ms = std::max(used_ms, saved.time_ms);
     if (broker_.clock().settled_ms() - used_ms <= broker_.config().offsets_retention_ms) return false;
     const Status deleted = delete_group(broker_, groups_, key);
     if (!deleted.ok() && deleted.error().code == Code::conflict) return false;  // a member has just joined

@@ -47,6 +47,24 @@ TEST_CASE("offsets expire when their group has been inactive for the retention t
     CHECK(list_groups(*c.b.broker, c.groups, "default").empty());
 }
 
+TEST_CASE("groups from before offset expiry get a full retention period, and Belfry's own never expire") {
+    Coordinator c;
+    const std::vector<GroupKey> own = {{"default", "belfry"}, {"default", "belfry-1f-default-a-b"}};
+    for (const GroupKey& group : {c.group, own[0], own[1]})
+        CHECK(c.b.broker->save_offsets(group, c.offset(1)).ok());
+    OffsetExpiry expiry(*c.b.broker, c.groups, c.transactions, [](const GroupKey&) { return false; });
+    const auto survives_days = [&](int64_t days) {
+        c.b.clock.advance_ms(days * 86'400'000);
+        CHECK(expiry.run_once().ok());
+        return c.b.broker->offsets_of(c.group).contains(c.place);
+    };
+    CHECK(survives_days(30));  // the upgrade
+    CHECK(survives_days(6));
+    CHECK_FALSE(survives_days(2));
+    for (const GroupKey& group : own)
+        CHECK(c.b.broker->offsets_of(group).contains(c.place));
+}
+
 TEST_CASE("a transaction's offset does not overwrite a later plain commit") {
     Coordinator c;
     const Transactions::Producer producer = c.open_transaction();
