@@ -248,7 +248,8 @@ Sent Partition::append(std::string_view batch, const BatchHeader& header, int64_
         }
     }
     if (!has_valid_timestamps(batch, timestamp_rules_, now_ms))
-        return refuse(Fault::invalid_timestamp, "a timestamp is outside message.timestamp.before.max.ms or after.max.ms");
+        return refuse(Fault::invalid_timestamp,
+                      "a timestamp is outside message.timestamp.before.max.ms or after.max.ms");
     queue::Append record;
     record.topic = queue_topic_;
     record.partition = number_;

@@ -77,6 +77,14 @@ def test_tenants_have_a_partition_limit_and_ingestion_offsets_need_edit_permissi
         check(post("groups/belfry/positions", positions, "default") == 204, "an administrator may")
 
 
+def test_a_timestamp_outside_the_limits_of_a_topic_is_a_client_error():
+    with Server(env=QUIET) as server:
+        ask(server, "POST", "topics", {"name": "a", "settings": {"message.timestamp.before.max.ms": "3600000"}})
+        ask(server, "POST", "topics/a/records", {"value": "old", "time_ms": 1000}, 400)
+        ask(server, "POST", "topics/a/records", {"value": "new"})
+        check(values(server, "a") == ["new"], f"{values(server, 'a')}")
+
+
 def test_requests_that_wait_for_a_transaction_hold_no_worker_and_keep_their_order():
     with Server("--set", "http.workers=2", env=QUIET) as server, ThreadPoolExecutor(6) as programs:
         ask(server, "POST", "topics", {"name": "out"})

@@ -239,7 +239,8 @@ Result<http::Response> write_batches(const std::vector<RecordBatch>& batches,
     for (size_t i = 0; i < sent.size(); ++i) {
         sent[i].wait();
         if (sent[i].fault != kafka::Fault::none)
-            return make_error(Code::try_again, "partition {}: {}", batches[i].partition, sent[i].reason);
+            return make_error(sent[i].fault == kafka::Fault::invalid_timestamp ? Code::invalid : Code::try_again,
+                              "partition {}: {}", batches[i].partition, sent[i].reason);
         json.begin_object()
             .field("partition", batches[i].partition)
             .field("offset", sent[i].offset)
