@@ -10,6 +10,12 @@ constexpr int64_t JUMP_MS = 60'000;          // a clock that was set back by les
 constexpr int64_t FORGET_MS = 600'000;       // without a span; counters that come back begin at 0
 constexpr uint64_t LATE_SLOTS_DUE = 10'000;  // so many are written without waiting for the next sample
 
+/// Keeps sequence numbers from repeating when the checkpoint is lost. It takes the time of a sample, not that of the clock: a
+/// replay must write its pulses at the same milliseconds, or late spans would be counted twice.
+uint64_t sequence_floor(int64_t sample_ms) {
+    return static_cast<uint64_t>(sample_ms / LATE_SLOT_MS);
+}
+
 }  // namespace
 
 TrendEngine::TrendEngine(TrendConfig config, ingest::MetricSink sink)
@@ -35,7 +41,9 @@ void TrendEngine::apply(std::string_view tenant,
     trend_repeated_spans.add(dedup_.mark(tenant, batch, time_ms_, skipped_));
     to.spans.count(batch, span_bytes, skipped_, time_ms_);
     to.graph.add(batch, time_ms_, true, skipped_);
-    if (span_rows_.late + edge_rows_.late >= LATE_SLOTS_DUE && !late_write_failed_) write_late();
+    if (span_rows_.late + edge_rows_.late < LATE_SLOTS_DUE || late_write_failed_) return;
+    late_sequence_ = std::max(late_sequence_, sequence_floor(written_ms_));
+    write_late();
 }
 
 void TrendEngine::read_again(std::string_view tenant, const model::SpanBatch& batch, int64_t time_ms) {
@@ -58,8 +66,7 @@ void TrendEngine::clear() {
 
 void TrendEngine::write_late() {
     if (span_rows_.late + edge_rows_.late == 0) return;
-    // The time keeps it from repeating when the checkpoint is lost.
-    late_sequence_ = std::max(late_sequence_ + 1, static_cast<uint64_t>(time_ms_ / LATE_SLOT_MS));
+    ++late_sequence_;
     late_write_failed_ = false;
     for (auto& [name, tenant] : tenants_)
         for (RowTable* table : {&tenant.spans.table(), &tenant.graph.table()})
@@ -96,6 +103,7 @@ void TrendEngine::advance(int64_t time_ms) {
 
 void TrendEngine::write(int64_t time_ms) {
     settle(time_ms, true);
+    late_sequence_ = std::max(late_sequence_, sequence_floor(time_ms));
     write_late();
     for (auto at = tenants_.begin(); at != tenants_.end();) {
         Tenant& tenant = at->second;

@@ -64,7 +64,8 @@ Result<std::unique_ptr<TrendRunner>> TrendRunner::open(Parts parts) {
         }
     }
     if (!found) TRY(write_file_atomically(p.files, p.path, out->engine_.save(out->saved_)).context("write {}", p.path));
-    out->position_ = out->saved_.read_from;
+    // The log of a restored or new node may begin after `read_from`. Those records are counted, not skipped.
+    out->position_ = std::max(out->saved_.read_from, std::min(p.queue.begin_offset(TOPIC), out->saved_.counted));
     out->checkpointed_ = out->saved_.counted;
     out->saved_at_ms_ = p.clock.monotonic_ms();
     out->consumer_ = TRY(p.queue.add_consumer({.name = "trends",

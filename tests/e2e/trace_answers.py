@@ -103,6 +103,14 @@ def from_jaeger(server, trace_id):
     return with_names(spans, {span["spanID"]: span["operationName"] for span in trace["spans"]})
 
 
+def zipkin_event(value):
+    """An annotation is the name of an event, or `"name":{attributes}`."""
+    if not value.startswith('"'):
+        return value, {}
+    ((name, attributes),) = json.loads("{" + value + "}").items()
+    return name, {key: found for key, found in attributes.items() if key not in EVENT_NOISE}
+
+
 def from_zipkin(server, trace_id):
     found = get(server, f"/api/v2/trace/{trace_id}")
     spans = {}
@@ -119,7 +127,7 @@ def from_zipkin(server, trace_id):
             "status": tags.pop("otel.status_code", "unset").lower(),
             "message": "" if error == "true" else error,
             "attributes": tags,
-            "events": [(one["value"], {}) for one in span.get("annotations", [])],
+            "events": [zipkin_event(one["value"]) for one in span.get("annotations", [])],
             "links": [],
         }
     return with_names(spans, {span["id"]: span["name"] for span in found})
@@ -143,7 +151,7 @@ def by_jaeger(span):
 
 
 def by_zipkin(span):
-    """All is text there; events have a name only, and there are no links."""
+    """Tags are text there, and there are no links."""
 
     def text(value):
         if isinstance(value, bytes):
@@ -151,7 +159,7 @@ def by_zipkin(span):
         return value if isinstance(value, str) else json.dumps(value, separators=(",", ":"))
 
     attributes = {key: text(value) for key, value in span["attributes"].items()}
-    return span | {"attributes": attributes, "events": [(name, {}) for name, _ in span["events"]], "links": []}
+    return span | {"attributes": attributes, "links": []}
 
 
 APIS = {"Tempo": (from_tempo, dict), "Jaeger": (from_jaeger, by_jaeger), "Zipkin": (from_zipkin, by_zipkin)}

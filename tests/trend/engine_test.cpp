@@ -210,6 +210,19 @@ TEST_CASE("late spans survive a failed write, and a large backlog is written in 
     CHECK(largest < 60'000);
 }
 
+TEST_CASE("a replay after any downtime writes late spans at the same times") {
+    const auto pulses = [](int64_t next_advance_ms) {
+        Fixture f;
+        f.spans.add({.start_ms = BASE_MS - 3'600'000});
+        f.engine.apply("default", f.spans.take(), BASE_MS + 1'000);
+        f.engine.advance(BASE_MS + next_advance_ms);
+        return f.book.series().at("default traces_spanmetrics_calls_total{late=\"true\"," + LABELS);
+    };
+    CHECK(pulses(STEP_MS).size() == 3);
+    CHECK(pulses(STEP_MS) == pulses(2 * STEP_MS + 500));
+    CHECK(pulses(STEP_MS) == pulses(100 * STEP_MS));
+}
+
 TEST_CASE("a sketch with too many buckets is written with a lower resolution") {
     LatencySketch sketch;
     double count = 0;
