@@ -25,6 +25,7 @@ Result<std::vector<Item>> decode_bulk(std::string_view body,
                                       LineBuilder& to) {
     std::vector<Item> out;
     RecordReader reader(fields, to);
+    uint64_t ids_hash = 0;  // equal documents with different IDs are not a retry
     for (std::string_view line = next_line(body); !line.empty(); line = next_line(body)) {
         const Result<JsonView> action = JsonView::parse(line);
         const std::vector<std::string> names = action.ok() ? action->keys() : std::vector<std::string>();
@@ -44,6 +45,7 @@ Result<std::vector<Item>> decode_bulk(std::string_view body,
         } else if (!record.ok() || !record->is_object()) {
             item.reason = "the record is not a JSON object";
         } else {
+            ids_hash = hash64(action->get(name).string_or("_id", ""), ids_hash);
             reader.add(*record);
             to.add_label(INDEX_FIELD, to.keep(item.index));
             if (to.outcome().refused > refused_before) item.reason = to.outcome().first_message;
@@ -52,6 +54,7 @@ Result<std::vector<Item>> decode_bulk(std::string_view body,
         if (!item.reason.empty()) item.status = BAD_REQUEST;
         out.push_back(std::move(item));
     }
+    to.detect_retries(LineBuilder::Retries::by_timestamps, ids_hash);
     return out;
 }
 

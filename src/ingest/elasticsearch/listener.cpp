@@ -44,7 +44,6 @@ http::Response take_bulk(const Parts& parts, const http::Request& request) {
     if (!fields.ok()) return refuse_lines(fields.error(), parts.stats);
     const auto index = request.path_params.find("index");
     LineBuilder lines = parts.sink.begin(request.identity.tenant);
-    lines.detect_retries(LineBuilder::Retries::by_timestamps);
     const Result<std::vector<Item>> items =
         decode_bulk(request.body, index == request.path_params.end() ? "" : index->second, *fields, lines);
     if (!items.ok()) return refuse_lines(items.error(), parts.stats);
@@ -64,7 +63,8 @@ http::Response take_document(const Parts& parts, const http::Request& request) {
     if (!record.ok() || !record->is_object())
         return refuse_lines(make_error(Code::invalid, "the document is not a JSON object"), parts.stats);
     LineBuilder lines = parts.sink.begin(request.identity.tenant);
-    lines.detect_retries(LineBuilder::Retries::by_timestamps);
+    const auto id = request.path_params.find("id");
+    lines.detect_retries(LineBuilder::Retries::by_timestamps, id == request.path_params.end() ? 0 : hash64(id->second));
     RecordReader(*fields, lines).add(*record);
     lines.add_label(INDEX_FIELD, lines.keep(request.path_params.at("index")));
     http::Response stored = store_lines(parts.sink, std::move(lines), request, parts.stats);

@@ -127,9 +127,6 @@ void LineBuilder::add(int64_t time_ns, std::string_view text) {
     if (time_ns == 0) {
         time_ns = times_.now_ns;
         has_arrival_times_ = true;
-    } else if (!has_unique_times_) {
-        has_unique_times_ = time_ns % MS_NS != 0 || (own_time_ns_ != 0 && own_time_ns_ != time_ns);
-        own_time_ns_ = time_ns;
     }
     if (stream_is_bad_)
         return refuse(LineRefusal::bad_labels,
@@ -148,6 +145,8 @@ void LineBuilder::add(int64_t time_ns, std::string_view text) {
                       fmt::format("timestamp is {} minutes in the future (logs.future_max)",
                                   (time_ns - times_.now_ns) / MINUTE_NS),
                       text);
+    has_unique_times_ = has_unique_times_ || time_ns % MS_NS != 0 ||
+                        (!lines_->lines.empty() && lines_->lines.back().time_ns != time_ns);
     const size_t original_bytes = text.size();
     if (text.size() > config_.line_bytes_max) {
         text = truncated(text);
@@ -226,8 +225,8 @@ void LineBuilder::rename_duplicates(std::vector<model::Label>& labels, size_t be
 }
 
 std::optional<uint64_t> LineBuilder::retriable_part() const {
-    const bool is_retriable = (retries_ == Retries::identical && own_time_ns_ != 0) ||
-                              (retries_ == Retries::by_timestamps && has_unique_times_);
+    // a line without a timestamp is a new line each time it arrives
+    const bool is_retriable = retries_ == Retries::by_timestamps && has_unique_times_ && !has_arrival_times_;
     return is_retriable ? std::optional(part_) : std::nullopt;
 }
 

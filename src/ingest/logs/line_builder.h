@@ -70,9 +70,8 @@ class LineBuilder {
     enum class Retries : uint8_t {
         none,           // the source does not retry, so everything is stored
         by_timestamps,  // an identical request is a retry if its timestamps cannot be equal by chance
-        identical,      // any identical request with a timestamp is a retry, as in Loki
     };
-    /// `part` tells the blocks of one long request apart.
+    /// `part` distinguishes requests with equal lines: the blocks of one long request, or different document IDs.
     void detect_retries(Retries retries, uint64_t part = 0) {
         retries_ = retries;
         part_ = part;
@@ -124,8 +123,7 @@ class LineBuilder {
     RecentRequests* recent_;
     Retries retries_ = Retries::none;
     uint64_t part_ = 0;
-    int64_t own_time_ns_ = 0;        // the last timestamp that came with a line
-    bool has_unique_times_ = false;  // they differ, or are finer than milliseconds
+    bool has_unique_times_ = false;  // the timestamps of accepted lines differ, or are finer than milliseconds
     bool has_arrival_times_ = false;
     std::set<Hash128> message_keys_;
 };

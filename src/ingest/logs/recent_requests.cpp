@@ -8,7 +8,8 @@ namespace {
 
 constexpr auto TOPIC = static_cast<uint32_t>(queue::Topic::logs);
 constexpr uint64_t READ_BYTES = 1 << 20;
-constexpr uint64_t STEP_RECORDS = 64;
+constexpr uint64_t STEP_RECORDS_MIN = 64;
+constexpr uint64_t STEP_RECORDS_MAX = 4096;
 
 }  // namespace
 
@@ -55,14 +56,18 @@ void RecentRequests::catch_up() {
     const int64_t oldest_ms = clock_.now_ms() - WINDOW_MS;
     const uint64_t end = queue_.end_offset(TOPIC);
     if (next_offset_ < end) {
-        const uint64_t begin = std::max(std::exchange(next_offset_, end), queue_.begin_offset(TOPIC));
+        const uint64_t unread = std::exchange(next_offset_, end);
+        const uint64_t begin = std::max(unread, queue_.begin_offset(TOPIC));
         std::deque<Stored> found;
         uint64_t bytes = 0;
-        bool is_recent = true;
-        for (uint64_t to = end; to > begin && is_recent && bytes < CATCH_UP_BYTES_MAX && found.size() < KEYS_MAX;) {
-            const uint64_t from = to - std::min(to - begin, STEP_RECORDS);
+        uint64_t to = end;  // [to, end) was read
+        uint64_t step_records = STEP_RECORDS_MIN;
+        for (bool is_recent = true; to > begin && is_recent && bytes < CATCH_UP_BYTES_MAX && found.size() < KEYS_MAX;) {
+            const uint64_t from = to - std::min(to - begin, step_records);
+            const uint64_t bytes_before = bytes;
             std::deque<Stored> step;
-            for (uint64_t at = from; at < to;) {
+            uint64_t at = from;
+            while (at < to) {
                 const Result<std::vector<queue::RecordPtr>> records = queue_.read(TOPIC, 0, at, READ_BYTES);
                 if (!records.ok() || records->empty()) break;
                 for (const queue::RecordPtr& record : *records) {
@@ -73,8 +78,17 @@ void RecentRequests::catch_up() {
                 }
                 at = std::max(at + 1, records->back()->next_offset());
             }
+            if (at < to) break;
             found.insert(found.begin(), step.begin(), step.end());
             to = from;
+            // each step reads READ_BYTES at least, so small records need longer steps
+            step_records =
+                bytes - bytes_before < READ_BYTES ? std::min(2 * step_records, STEP_RECORDS_MAX) : STEP_RECORDS_MIN;
+        }
+        // Records that were not read may include a deletion, after which the requests before it must be stored again.
+        if (std::max(to, queue_.begin_offset(TOPIC)) > unread) {
+            offsets_.clear();
+            oldest_first_.clear();
         }
         for (const Stored& one : found) {
             offsets_[one.key] = one.offset;

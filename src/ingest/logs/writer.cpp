@@ -24,14 +24,14 @@ void spread_arrival_times(model::LogLines& lines, int64_t now_ns) {
         if (line.time_ns == now_ns) line.time_ns = next_ns++;
 }
 
-/// Identifies a request by its lines. Those that got the time of arrival count without it, because a retry arrives later.
-Hash128 key_of(const model::LogLines& lines, uint64_t part, int64_t now_ns) {
+/// Identifies a request by its lines.
+Hash128 key_of(const model::LogLines& lines, uint64_t part) {
     uint64_t texts = hash64(lines.tenant, part);
     uint64_t rest = lines.lines.size();
     for (const model::LogLines::Stream& stream : lines.streams) {
         texts = hash64(stream.labels, texts + stream.line_count);
         for (const model::LogLines::Line& line : lines.lines_of(stream)) {
-            texts = hash64(line.text, texts + (line.time_ns == now_ns ? 0 : static_cast<uint64_t>(line.time_ns)));
+            texts = hash64(line.text, texts + static_cast<uint64_t>(line.time_ns));
             for (const model::Label& label : lines.metadata_of(line))
                 rest = hash64(label.value, hash64(label.name, rest));
             ++rest;
@@ -56,7 +56,7 @@ Result<LineRecord> LogWriter::prepare(LineBuilder lines) const {
     const std::shared_ptr<model::LogLines> all = lines.finish();
     std::optional<Hash128> key;  // before redaction, which can make different requests equal
     if (const std::optional<uint64_t> part = lines.retriable_part(); part && !all->lines.empty())
-        key = key_of(*all, *part, lines.has_arrival_times() ? lines.now_ns() : 0);
+        key = key_of(*all, *part);
     lines_scrubbed.add(secrets_.apply(*all));
     lines_past_streams.add(streams_.apply(*all, clock_.now_ns()));
     LineRecord out{.record = {}, .lines = all, .outcome = std::move(lines.outcome()), .request_key = key};

@@ -1,5 +1,6 @@
 #include "ingest/logs/writer.h"
 
+#include "ingest/elasticsearch/decode.h"
 #include "ingest/fluent/decode.h"
 #include "support/memory_log.h"
 
@@ -41,9 +42,9 @@ struct WriterFixture {
 
 TEST_CASE("a retried log request is stored once, and lines that can be equal by chance twice") {
     const std::tuple<Retries, std::vector<int64_t>, bool> cases[] = {
-        {Retries::identical, {NOW_NS, NOW_NS}, true},
-        {Retries::identical, {0}, false},
-        {Retries::by_timestamps, {NOW_NS - 1, 0}, true},
+        {Retries::by_timestamps, {0}, false},
+        {Retries::by_timestamps, {NOW_NS - 1}, true},
+        {Retries::by_timestamps, {NOW_NS - 1, 0}, false},
         {Retries::by_timestamps, {NOW_NS - 1'000'000'000, NOW_NS}, true},
         {Retries::by_timestamps, {NOW_NS, NOW_NS}, false},
         {Retries::none, {NOW_NS - 1}, false},
@@ -62,6 +63,48 @@ TEST_CASE("a retried log request is stored once, and lines that can be equal by 
         REQUIRE(f.writer->erase("a", {}).ok());
         CHECK(f.send(retries, times) == times.size());
     }
+}
+
+TEST_CASE("the timestamp of a rejected line does not make a log request a retry") {
+    WriterFixture f;
+    for (int i = 0; i < 2; ++i) {
+        ingest::LineBuilder lines = f.writer->begin("a");
+        lines.detect_retries(Retries::by_timestamps);
+        lines.begin_stream({});
+        lines.add(1, "too old");
+        lines.add(NOW_NS, "paid");
+        const ingest::LineOutcome outcome = f.writer->write(std::move(lines)).value();
+        CHECK(outcome.accepted == 1);
+        CHECK(outcome.duplicates == 0);
+    }
+}
+
+TEST_CASE("equal Elasticsearch documents with different IDs are not a retry") {
+    WriterFixture f;
+    const auto duplicates = [&](const std::string& id) {
+        const std::string body = R"({"create":{"_id":")" + id + "\"}}\n" +
+                                 R"({"@timestamp":"2026-11-22T12:00:00.000001Z","message":"paid"})";
+        ingest::LineBuilder lines = f.writer->begin("a");
+        CHECK(ingest::elasticsearch::decode_bulk(body, "shop", ingest::RecordFields::usual(), lines).ok());
+        return f.writer->write(std::move(lines)).value().duplicates;
+    };
+    CHECK(duplicates("1") == 0);
+    CHECK(duplicates("2") == 0);
+    CHECK(duplicates("1") == 1);
+}
+
+TEST_CASE("a log request is stored again after a deletion that the search for retries did not reach") {
+    WriterFixture f;
+    CHECK(f.send(Retries::by_timestamps, {NOW_NS - 1}) == 1);
+    CHECK(f.send(Retries::by_timestamps, {NOW_NS - 1}) == 0);
+    REQUIRE(f.writer->erase("a", {}).ok());
+    // the search goes backward and stops at records that are older than its window
+    const int64_t shift_ms = 2 * ingest::RecentRequests::WINDOW_MS;
+    f.clock.jump_ms(-shift_ms);
+    for (int i = 0; i < 64; ++i)
+        CHECK(f.send(Retries::none, {0}) == 1);
+    f.clock.jump_ms(shift_ms);
+    CHECK(f.send(Retries::by_timestamps, {NOW_NS - 1}) == 1);
 }
 
 TEST_CASE("a Fluent chunk that is sent again is acknowledged again and stored once") {
