@@ -80,6 +80,8 @@ def test_queries_warn_about_corrupt_blocks_and_verify_and_backup_report_them():
             answer = json.loads(body)
             check(code == 200 and answer["data"]["result"] and "corrupt block" in answer["warnings"][0], body[-300:])
             check("corrupt block" in warning, warning)
+        printed = belfry("logs", '{job="j"}', "--limit", "1000", "--data", server.data)
+        check(printed.stdout and "corrupt block" in printed.stderr, printed.stderr)
         code, body, _ = get(server, "/api/traces", service="till")
         check(code == 200 and "corrupt block" in json.loads(body)["errors"][0]["msg"], body[-300:])
         code, body, _ = get(server, "/api/v1/belfry/traces", q="{}", **RANGE)

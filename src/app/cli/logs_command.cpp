@@ -65,8 +65,8 @@ struct Asked {
     uint64_t skip = 0;
 };
 
-/// The `data` of the answer.
-Result<JsonView> ask(const Remote& remote, const Asked& asked) {
+/// The `data` of the answer. Its warnings are appended to `warnings`, one per line.
+Result<JsonView> ask(const Remote& remote, const Asked& asked, std::string* warnings = nullptr) {
     std::string form =
         fmt::format("query={}&start={}&limit={}&direction={}", http::percent_encode(asked.query),
                     http::percent_encode(asked.start), asked.limit, asked.oldest_first ? "forward" : "backward");
@@ -77,7 +77,11 @@ Result<JsonView> ask(const Remote& remote, const Asked& asked) {
                                                            .content_type = "application/x-www-form-urlencoded",
                                                            .body = form}));
     if (response.status != 200) return answer_error(response);
-    return TRY(JsonView::parse(response.body)).get("data");
+    const JsonView answer = TRY(JsonView::parse(response.body));
+    const JsonView list = answer.get("warnings");
+    for (size_t i = 0; warnings != nullptr && i < list.size(); ++i)
+        *warnings += "belfry: " + list.at(i).as_string().value_or("") + "\n";
+    return answer.get("data");
 }
 
 /// Prints what is new, again and again; ends when nobody reads it any more, or with an error that stays. `known` has what was
@@ -116,14 +120,16 @@ Outcome logs_command(const config::CommandLine& line, const Remote& remote, std:
     auto end = time_flag("--end", line.end, now_ms);
     if (!end.ok()) return failed(end.error());
     const std::string query = line.expression.empty() ? "{}" : line.expression;
-    auto data = ask(remote, {.query = query, .start = *start, .end = *end, .limit = line.limit});
+    std::string warnings;
+    auto data = ask(remote, {.query = query, .start = *start, .end = *end, .limit = line.limit}, &warnings);
     if (!data.ok()) return failed(data.error());
-    if (data->string_or("resultType", "") != "streams") return {.out = result_table(*data)};
+    if (data->string_or("resultType", "") != "streams") return {.out = result_table(*data), .err = std::move(warnings)};
     const std::vector<Line> lines = lines_of(data->get("result"), true);
     std::string out;
     for (const Line& one : lines)
         out += row_of(one, line.json);
-    if (!line.follow) return {.out = std::move(out)};
+    if (!line.follow) return {.out = std::move(out), .err = std::move(warnings)};
+    std::fputs(warnings.c_str(), stderr);
     std::fwrite(out.data(), 1, out.size(), output);
     const int64_t last_ns = lines.empty() ? now_ms * 1'000'000 : lines.back().time_ns;
     const auto start_ns = loki::parse_time_ns(*start);

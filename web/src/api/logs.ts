@@ -14,6 +14,7 @@ export const within = (r: Range): { start: string; end: string } => ({
 });
 
 interface Streams {
+  warnings?: string[];
   data: {
     resultType: string;
     result: {
@@ -27,6 +28,8 @@ export interface Lines {
   rows: LogRow[];
   /** There may be others beyond them. */
   more: boolean;
+  /** Why lines may be missing, such as a corrupt block. */
+  warnings: string[];
   bytesRead: number;
   ms: number;
 }
@@ -66,6 +69,7 @@ export async function findLines(p: LinesAsked, signal?: AbortSignal): Promise<Li
   return {
     rows,
     more: rows.length >= limit,
+    warnings: body.warnings ?? [],
     bytesRead: totalBytesProcessed,
     ms: execTime * 1000,
   };

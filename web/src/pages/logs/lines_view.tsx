@@ -74,6 +74,11 @@ export function LinesView({
           />
         </label>
       </div>
+      {l.data?.warnings.map((warning) => (
+        <p class="stale-note" key={warning}>
+          {warning}
+        </p>
+      ))}
       <div class={'lg-box' + (l.loading && l.data && l.data.query !== query ? ' stale' : '')}>
         {held && (newer > 0 || tailing.value) && (
           <button type="button" class="ctl sm primary lg-new" onClick={reading.release}>

@@ -22,11 +22,17 @@ const json = (o: object): string =>
 export async function saveLines(kind: 'csv' | 'ndjson', query: string, r: Range): Promise<void> {
   try {
     const { start, end: last } = within(r),
+      warnings: string[] = [],
       { rows, more, overfull } = await readAllLines(
-        async (end, limit) => (await findLines({ query, start, end, limit })).rows,
+        async (end, limit) => {
+          const page = await findLines({ query, start, end, limit });
+          warnings.push(...page.warnings);
+          return page.rows;
+        },
         last,
         SIZES,
-      );
+      ),
+      incomplete = more || overfull > 0 || warnings.length > 0;
     saveFile(
       'logs.' + kind,
       kind === 'csv'
@@ -47,13 +53,13 @@ export async function saveLines(kind: 'csv' | 'ndjson', query: string, r: Range)
     );
     toast({
       // Errors stay on the screen until they are dismissed.
-      kind: more || overfull ? 'error' : 'info',
-      text: `${whole(rows.length)} lines saved${more || overfull ? '; the export is incomplete' : ''}`,
+      kind: incomplete ? 'error' : 'info',
+      text: `${whole(rows.length)} lines saved${incomplete ? '; the export is incomplete' : ''}`,
       detail: overfull
         ? `More than ${whole(SIZES.pageMost)} lines have the same timestamp. Add a filter to export them in parts.`
         : more
           ? 'These are the newest lines. Export an earlier time range to get the others.'
-          : undefined,
+          : warnings[0],
     });
   } catch (e) {
     toast({ kind: 'error', text: 'Export failed', detail: messageOf(e) });
