@@ -268,6 +268,12 @@ Result<std::vector<MemoryTraces::Seen>> MemoryTraces::keys(std::string_view tena
                                                            int64_t from_ns,
                                                            int64_t to_ns) const {
     return count(tenant, from_ns, to_ns, [&](const NewSpan& span, const See& see) {
+        if (scope == query::AttributeScope::event) {
+            for (const NewEvent& event : span.events)
+                for (const auto& [key, value] : event.attributes)
+                    see(key);
+            return;
+        }
         if (scope == query::AttributeScope::resource) see("service.name");
         for (const auto& [key, value] : attributes_of(span, scope))
             see(key);

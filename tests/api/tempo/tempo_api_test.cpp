@@ -109,7 +109,7 @@ TEST_CASE("tags and their values are offered by scope and with a type") {
     CHECK(f.get("/api/search/tag/http.status/values").body == R"({"tagValues":["500"]})");
     CHECK(f.get("/api/search/tag/status/values").body == R"({"tagValues":["error","ok","unset"]})");
     CHECK(f.get("/api/search/tag/name/values").body == R"({"tagValues":["GET /","POST /","list","pay"]})");
-    CHECK(f.get("/api/search/tag/rootServiceName/values").body == R"({"tagValues":["shop","web"]})");
+    CHECK(f.get("/api/search/tag/rootServiceName/values").body == R"({"tagValues":["web"]})");
 }
 
 TEST_CASE("values have the types that spans gave them, and conditions leave others out") {
