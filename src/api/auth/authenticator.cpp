@@ -76,7 +76,15 @@ Result<http::Identity> Authenticator::use_key(std::string_view key, http::Identi
 Result<http::Identity> Authenticator::authenticate(const http::Request& request) {
     http::Identity identity;
     identity.loopback = request.identity.loopback;
-    if (off()) return identity;
+    if (off()) {
+        // A page of another site never counts as a local client, so it needs its ingest key here, too (http/cors.h).
+        if (identity.loopback || request.header("origin").empty()) return identity;
+        const auto key = presented_key(request);
+        if (!key.ok() || !key->has_value()) return identity;
+        Result<http::Identity> keyed = use_key(**key, identity);
+        if (keyed.ok() && keyed->role == http::Role::ingest) return keyed;
+        return identity;
+    }
     if (const auto key = TRY(presented_key(request))) return use_key(*key, std::move(identity));
     if (const std::string_view token = request.header("x-auth-token"); !token.empty()) {
         if (token.starts_with("bf_")) return use_key(token, std::move(identity));

@@ -158,6 +158,19 @@ TEST_CASE("with auth off nobody is identified, whatever he presents") {
     CHECK(identity->loopback);
 }
 
+TEST_CASE("with auth off a page of another site is identified by an ingest key, and by no other") {
+    Fixture f(AuthConfig{.mode = "off"});
+    const auto role = [&](const std::string& key, const std::string& origin) {
+        return f.auth->authenticate(request({{"authorization", "Bearer " + key}, {"origin", origin}})).value().role;
+    };
+    const std::string ingest = f.key(catalog::Scope::ingest);
+    CHECK(role(ingest, "https://shop.example") == http::Role::ingest);
+    CHECK(role(ingest, "") == http::Role::none);
+    CHECK(role(f.key(catalog::Scope::admin), "https://shop.example") == http::Role::none);
+    CHECK(role(f.local.key(), "https://shop.example") == http::Role::none);
+    CHECK(role("whatever", "https://shop.example") == http::Role::none);
+}
+
 TEST_CASE("the local key's file is for its owner's eyes and goes with the server") {
     const tests::TempDir dir;
     {
