@@ -7,6 +7,9 @@ namespace {
 
 constexpr size_t RECORD_BYTES_MAX = 16 * 1024;
 
+// Handshakes run on libuv's thread pool, which is joined after the atexit handlers. OpenSSL has to outlive those threads.
+[[maybe_unused]] const int OPENSSL_STAYS = OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
+
 using Exchange = TlsSession::Exchange;
 
 int take_received(BIO* bio, char* out, int count) {
