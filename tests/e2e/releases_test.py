@@ -296,8 +296,21 @@ def cases(name):
             yield path, json.load(f)
 
 
+def with_lag_in_records(expected):
+    """Earlier releases also counted transaction markers and aborted records as consumer lag."""
+    expected = json.loads(json.dumps(expected))
+    for group in expected.get("positions of groups", {}).get("groups", []):
+        for position in group["positions"]:
+            position["lag"] = sum(
+                record["partition"] == position["partition"] and record["offset"] >= position["offset"]
+                for record in expected["records of a topic"]["records"]
+            )
+        group["lag"] = sum(position["lag"] for position in group["positions"])
+    return expected
+
+
 def compare(found, expected, when):
-    for what, answer in expected.items():
+    for what, answer in with_lag_in_records(expected).items():
         now = json.loads(json.dumps(found[what]))
         if (
             what == "series"
