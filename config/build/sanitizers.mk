@@ -1,6 +1,8 @@
 # Tests under AddressSanitizer, UndefinedBehaviorSanitizer and ThreadSanitizer, and the fuzzers.
 export TSAN_OPTIONS ?= exitcode=66:die_after_fork=0:suppressions=$(CURDIR)/tests/tidy/tsan.supp
 export UBSAN_OPTIONS ?= print_stacktrace=1
+# Unoptimized frames with ASan's red zones overflow an 8 MiB stack before a parser reaches its nesting limit.
+LARGE_STACK := ulimit -s 65536 &&
 
 ## check: structure and format checks, then all unit tests and the mixed load under ASan and UBSan
 ## stress: the mixed load under ThreadSanitizer, then the crash tests with 100 rounds of kill -9
@@ -14,8 +16,10 @@ stress: tsan-load
 ## asan-unit, tsan-unit: the unit tests under a sanitizer; M and T as for unit
 ## tsan-rooms: the unit tests of the folders whose objects are shared between threads, under ThreadSanitizer
 .PHONY: asan-unit tsan-unit tsan-rooms
-asan-unit tsan-unit:
-	@$(MAKE) unit BUILD=$(@:-unit=)
+asan-unit:
+	@$(LARGE_STACK) $(MAKE) unit BUILD=asan
+tsan-unit:
+	@$(MAKE) unit BUILD=tsan
 tsan-rooms:
 	@$(MAKE) tsan-unit M=cluster,consumer,http,journal,queue,store ROOMS="base cluster codec consumer http journal kafka model net queue schema store"
 
@@ -31,7 +35,7 @@ asan-load tsan-load: test-deps
 .PHONY: fuzz fuzz-binary
 fuzz: dev-deps
 	@+$(call build,asan,fuzz-binary)
-	@python3 tests/fuzz/run.py --seconds $(or $(S),60) build/asan/fuzzer $(or $(F),$(FUZZERS))
+	@$(LARGE_STACK) python3 tests/fuzz/run.py --seconds $(or $(S),60) build/asan/fuzzer $(or $(F),$(FUZZERS))
 fuzz-binary: $(OUT)/fuzzer
 $(OUT)/fuzzer: $(RDKAFKA) $(OBJECTS) $(FUZZ_OBJECTS) $(SUPPORT_OBJECTS) $(OUT)/tests/fuzz/dispatch.o $(OUT)/web.o
 	@$(call progress,link $@)
