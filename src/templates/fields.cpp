@@ -19,7 +19,7 @@ std::optional<int64_t> nanoseconds_of(const Value& value) {
 
 // Nothing when there is no such method.
 std::optional<Value> time_part(const Time& t, std::string_view name) {
-    const int64_t seconds = t.ns >= 0 ? t.ns / SECOND : -((-t.ns + SECOND - 1) / SECOND);
+    const int64_t seconds = t.ns / SECOND - (t.ns % SECOND < 0 ? 1 : 0);
     if (name == "Unix") return Value(t.ns == Time::ZERO ? -62'135'596'800 : seconds);
     if (name == "UnixMilli") return Value(t.ns / 1'000'000);
     if (name == "UnixNano") return Value(t.ns);
