@@ -43,7 +43,7 @@ FileUse use_of(const Segment& segment, std::span<const uint64_t> live_from) {
 
 Status remove_archive(FileSystem& files, const Segment& archive) {
     for (const std::string& path : {archive.path, archive.map_path()})
-        if (const Status removed = files.remove(path); !removed.ok() && removed.error().code != Code::not_found)
+        if (Status removed = files.remove(path); !removed.ok() && removed.error().code != Code::not_found)
             return removed;
     return {};
 }
@@ -215,7 +215,7 @@ Status SegmentLog::Impl::archive(const SegmentList& inputs, const Reclaim& plan)
             }
         lock.unlock();
         // Deleting an archive must work on a full disk. Without the manifest, garbage is visible again after a restart.
-        if (const Status written = write_manifest(live_from); !written.ok() && has_live) return written;
+        if (Status written = write_manifest(live_from); !written.ok() && has_live) return written;
         const std::unique_lock changing(mutex);
         starts = live_from;
     }
