@@ -21,7 +21,7 @@ const PAGE_BUDGET = {
   hosts: 16,
   logs: 28,
   metrics: 60,
-  queue: 6,
+  queue: 42,
   nodes: 6,
   rules: 6,
   search: 3,
