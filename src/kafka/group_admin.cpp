@@ -28,12 +28,6 @@ std::optional<Groups::GroupInfo> from_offsets(const std::string& name, const Bro
                              .members = {}};
 }
 
-/// Belfry's own consumers: alarm transitions (no tenant), `kafka.ingest`, and the `kafka.send` of any Belfry that forwards
-/// to this one. They commit only when records arrive, and would duplicate records if they lost their offsets.
-bool never_expires(const GroupKey& key) {
-    return key.tenant.empty() || key.group == INGESTION_GROUP || key.group.starts_with(FORWARDING_PREFIX);
-}
-
 uint64_t count_lag(const Topic& topic, const Partition& partition, uint64_t committed, uint64_t end) {
     const uint64_t from = std::min(end, std::max(committed, partition.begin()));
     // reading a built-in topic renders its records
@@ -85,6 +79,10 @@ std::set<std::string> tenants_of(const Broker& broker, const Groups& groups) {
     return out;
 }
 
+bool is_own_group(const GroupKey& key) {
+    return key.tenant.empty() || key.group == INGESTION_GROUP || key.group.starts_with(FORWARDING_PREFIX);
+}
+
 bool is_ingestion_offset(const KafkaConfig& config, const GroupKey& group, std::string_view topic) {
     return group.group == INGESTION_GROUP && std::ranges::any_of(config.ingest, [&](const TopicIntake& intake) {
                return intake.outside.brokers.empty() && intake.tenant == group.tenant && intake.topic == topic;
@@ -114,7 +112,7 @@ Result<bool> OffsetExpiry::check(const GroupKey& key, const Groups::GroupInfo& g
         groups_.forget_if_empty(key);
         return false;
     }
-    if (never_expires(key)) return false;
+    if (is_own_group(key)) return false;
     const int64_t now_ms = broker_.clock().now_ms();
     const auto activity = offsets.find(ACTIVITY);
     int64_t used_ms = activity == offsets.end() ? 0 : activity->second.time_ms + ACTIVITY_STEP_MS;

@@ -30,6 +30,10 @@ namespace belfry::kafka {
 /// The default tenant, and those with topics or with groups in memory.
 [[nodiscard]] std::set<std::string> tenants_of(const Broker& broker, const Groups& groups);
 
+/// Belfry's own consumers: alarm transitions (no tenant), `kafka.ingest`, and the `kafka.send` of any Belfry that forwards
+/// to this one. They commit only when records arrive, and would duplicate records if they lost their offsets.
+[[nodiscard]] bool is_own_group(const GroupKey& key);
+
 /// Is that Belfry's own position in a topic that it ingests (`kafka.ingest`)? Changing it needs edit permission.
 [[nodiscard]] bool is_ingestion_offset(const KafkaConfig& config, const GroupKey& group, std::string_view topic);
 

@@ -367,8 +367,10 @@ void answer_list_groups(Service& service, Call& call) {
 
 namespace {
 
-Fault may_delete(const Service& service, const Call& call) {
-    if (!call.client.rights.edits) return Fault::group_authorization_failed;
+Fault may_delete(const Service& service, const Call& call, const GroupKey& key) {
+    const auto& rights = call.client.rights;
+    if (!rights.edits && (!rights.reads || !rights.writes || is_own_group(key)))
+        return Fault::group_authorization_failed;
     return service.groups.leads() ? Fault::none : Fault::not_coordinator;
 }
 
@@ -396,9 +398,9 @@ void answer_delete_groups(Service& service, Call& call) {
     ResponseWriter& out = call.out;
     out.i32(0).begin_list(names.size());
     for (const std::string& name : names) {
-        Fault fault = may_delete(service, call);
-        if (fault == Fault::none)
-            fault = fault_of_deletion(delete_group(service.broker, service.groups, {call.client.rights.tenant, name}));
+        const GroupKey key{call.client.rights.tenant, name};
+        Fault fault = may_delete(service, call, key);
+        if (fault == Fault::none) fault = fault_of_deletion(delete_group(service.broker, service.groups, key));
         out.text(name) << fault;
         out.end_struct();
     }
@@ -410,7 +412,7 @@ void answer_offset_delete(Service& service, Call& call) {
     std::vector<PartitionFaults> topics = read_topic_partitions(call.in).value_or(std::vector<PartitionFaults>());
     if (!call.in.ok()) return;
     const std::optional<Groups::GroupInfo> group = describe_group(service.broker, service.groups, key);
-    Fault fault = may_delete(service, call);
+    Fault fault = may_delete(service, call, key);
     if (fault == Fault::none && !group) fault = Fault::group_not_found;
     if (fault == Fault::none && group) {
         if (!group->members.empty() && group->protocol_type != "consumer") fault = Fault::non_empty_group;
