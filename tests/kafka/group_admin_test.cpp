@@ -21,7 +21,7 @@ struct Coordinator {
     }
     Transactions::Producer open_transaction() {
         const Transactions::Begun begun = transactions.begin({{"default", "till"}}, 1'000);
-        const Transactions::Producer out{{"default", "till"}, begun.id, begun.epoch};
+        Transactions::Producer out{{"default", "till"}, begun.id, begun.epoch};
         CHECK(transactions.add_partitions(out, {place}) == Fault::none);
         return out;
     }
