@@ -107,9 +107,10 @@ TEST_CASE("rules of Loki's ruler make series and alerts of lines, and later rule
 )");
     w.open();
     REQUIRE(w.loaded.ok());
+    // The group's slot depends on its file's path, and can be as early as one millisecond from now.
     for (const char* level : {"error", "info", "error"})
         w.logs.add({.stream = {{"app", "a"}, {"host", "h"}},
-                    .time_ns = (w.clock.now_ms() + 1'000) * 1'000'000,
+                    .time_ns = (w.clock.now_ms() + 1) * 1'000'000,
                     .text = "x",
                     .metadata = {{"level", level}}});
     w.minute();

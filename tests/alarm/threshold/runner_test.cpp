@@ -249,6 +249,10 @@ TEST_CASE("a definition that comes later counts from then on, what others do is 
     Stage stage;
     stage.open();
     stage.put(20);
+    const uint64_t end = stage.queue->end_offset(queue::Topic::metrics);
+    for (int i = 0; i < 10'000 && stage.runner->decided_to() < end; ++i)
+        std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    REQUIRE(stage.runner->decided_to() >= end);
     stage.define("last(m) > 10");
     stage.put(30);
     CHECK(stage.book.wait("A") == "A");
