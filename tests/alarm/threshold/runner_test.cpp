@@ -250,8 +250,9 @@ TEST_CASE("a definition that comes later counts from then on, what others do is 
     stage.open();
     stage.put(20);
     const uint64_t end = stage.queue->end_offset(queue::Topic::metrics);
-    for (int i = 0; i < 10'000 && stage.runner->decided_to() < end; ++i)
-        std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    const int64_t deadline_ms = system_clock().monotonic_ms() + 10'000;
+    while (stage.runner->decided_to() < end && system_clock().monotonic_ms() < deadline_ms)
+        std::this_thread::yield();
     REQUIRE(stage.runner->decided_to() >= end);
     stage.define("last(m) > 10");
     stage.put(30);
