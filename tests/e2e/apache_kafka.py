@@ -3,9 +3,14 @@ import socket
 import subprocess
 import time
 
+SCRAM_MECHANISMS = ("SCRAM-SHA-256", "SCRAM-SHA-512")
 
-def start_kafka(jars, data, port, **more):
-    """One node with its data in `data`; `more` are further settings, with _ for a dot."""
+
+def start_kafka(jars, data, port, scram=None, **more):
+    """One node with its data in `data`; `more` are further settings, with _ for a dot.
+
+    `scram` is (port, user, password), and adds a listener that requires SCRAM-SHA-256 or SCRAM-SHA-512.
+    """
     settings = {
         "process.roles": "broker,controller",
         "node.id": 1,
@@ -18,12 +23,21 @@ def start_kafka(jars, data, port, **more):
         "transaction.state.log.min.isr": 1,
         **{name.replace("_", "."): value for name, value in more.items()},
     }
+    users = []
+    if scram:
+        scram_port, user, password = scram
+        settings["listeners"] += f",SASL_PLAINTEXT://127.0.0.1:{scram_port}"
+        settings["sasl.enabled.mechanisms"] = ",".join(SCRAM_MECHANISMS)
+        for mechanism in SCRAM_MECHANISMS:
+            login = "org.apache.kafka.common.security.scram.ScramLoginModule required;"
+            settings[f"listener.name.sasl_plaintext.{mechanism.lower()}.sasl.jaas.config"] = login
+            users += ["--add-scram", f"{mechanism}=[name={user},password={password}]"]
     file = data + "/server.properties"
     with open(file, "w") as f:
         f.writelines(f"{name}={value}\n" for name, value in settings.items())
     java = ["java", "-Xmx1g", "-cp", jars + "/*"]
     quiet = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
-    format_it = ["kafka.tools.StorageTool", "format", "-t", "MkU3OEVBNTcwNTJENDM2Qk", "-c", file]
+    format_it = ["kafka.tools.StorageTool", "format", "-t", "MkU3OEVBNTcwNTJENDM2Qk", "-c", file, *users]
     subprocess.run([*java, *format_it], check=True, **quiet)
     return subprocess.Popen([*java, "kafka.Kafka", file], **quiet)
 

@@ -11,7 +11,7 @@ import tempfile
 import time
 import traceback
 
-from apache_kafka import start_kafka, wait_for
+from apache_kafka import SCRAM_MECHANISMS, start_kafka, wait_for
 from cluster_test import wait
 from harness import BINARY, Server, check
 from kafka_cluster_test import KafkaCluster, told_first
@@ -136,6 +136,32 @@ def test_an_outside_kafka_gives_records_and_gets_alarms_once(_):
                 while time.monotonic() < end and not server.query('air_temperature{room="attic"}'):
                     time.sleep(0.2)
                 check(server.query('air_temperature{room="attic"}'), "the metric")
+        finally:
+            broker.terminate()
+            broker.wait()
+
+
+def test_bridges_authenticate_to_an_outside_kafka_with_scram(_):
+    port, scram_port = free_port(), free_port()
+    with tempfile.TemporaryDirectory() as data:
+        broker = start_kafka(f"{SDKS}/kafka", data, port, scram=(scram_port, "bridge", "s3cret"))
+        try:
+            wait_for(port, broker)
+            kcat = ["kcat", "-b", f"127.0.0.1:{port}"]
+            run(*kcat, "-P", "-t", "air", text="air,room=attic temperature=21")
+            bridge = []
+            for mechanism in SCRAM_MECHANISMS:
+                with open(f"{data}/{mechanism}", "w") as f:
+                    f.write(f"security.protocol=SASL_PLAINTEXT\nsasl.mechanism={mechanism}\n")
+                    f.write("sasl.username=bridge\nsasl.password=s3cret\n")
+                bridge.append(f'brokers = "127.0.0.1:{scram_port}", properties = "{data}/{mechanism}"')
+            ingest = 'kafka.ingest=[{topic = "air", as = "influx", %s}]' % bridge[0]
+            send = 'kafka.send=[{from = "belfry.transitions", topic = "alarms", %s}]' % bridge[1]
+            with Server("--set", ingest, "--set", send) as server:
+                wait("the metric", lambda: server.query('air_temperature{room="attic"}'), 60)
+                server.request("POST", "/api/v2/alerts", json.dumps([{"labels": {"alertname": "Fire"}}]))
+                read = [*kcat, "-C", "-e", "-q", "-t", "alarms"]
+                wait("the alarm", lambda: b"Fire" in subprocess.run(read, capture_output=True, timeout=60).stdout, 60)
         finally:
             broker.terminate()
             broker.wait()
