@@ -6,14 +6,20 @@ GO_PEERS := $(SDKS)/peers
 GO_PEER_prometheus := -tags remove_all_sd github.com/prometheus/prometheus/cmd/prometheus@v0.316.0
 GO_PEER_victoria-metrics := github.com/VictoriaMetrics/VictoriaMetrics/app/victoria-metrics@v1.151.0
 GO_PEER_victoria-logs := github.com/VictoriaMetrics/VictoriaLogs/app/victoria-logs@v1.52.2
+GO_PEER_alertmanager := github.com/prometheus/alertmanager/cmd/alertmanager@v0.35.1
 $(GO_PEERS)/%:
 	@GOBIN=$(CURDIR)/$(@D) go install $(GO_PEER_$*)
+# Jaeger 2.12. `go install` rejects its module because of a replace directive.
+JAEGER := github.com/jaegertracing/jaeger/cmd/jaeger
+$(GO_PEERS)/jaeger:
+	@rm -rf $@-module && mkdir -p $@-module && cd $@-module && go mod init peer && go get -tool $(JAEGER)@v1.75.0 && go build -o ../jaeger $(JAEGER)
 BENCH_INPUTS_metrics := $(GO_PEERS)/prometheus $(GO_PEERS)/victoria-metrics
+BENCH_INPUTS_traces := $(GO_PEERS)/jaeger
 BENCH_INPUTS_logs := $(GO_PEERS)/victoria-logs
 BENCH_INPUTS_cluster := build/peers/usr/sbin/nats-server build/bench/kafka-load
 
 ## bench-peers: Belfry beside Prometheus and VictoriaMetrics on the same loads; needs Go (ARGS="--loads steady --scale 0.2")
-##   B=traces: traces beside VictoriaTraces and Jaeger, when victoria-traces and jaeger are on PATH (ARGS="--spans 1000000")
+##   B=traces: traces beside Jaeger, and VictoriaTraces if victoria-traces is on PATH; needs Go (ARGS="--spans 1000000")
 ##   B=logs: logs beside VictoriaLogs; needs Go (ARGS="--mb 512")
 ##   B=cluster: topics on three nodes beside NATS JetStream (ARGS="--mb 1024")
 .PHONY: bench-peers
@@ -40,12 +46,11 @@ build/bench/nats-load: tests/bench/nats_load.cpp
 bench-kafka: release build/bench/kafka-load build/bench/nats-load $(SDKS)/kafka/.installed $(SDKS)/go/nats-server
 	@python3 tests/bench/peers/kafka.py $(ARGS)
 
-## bench-alarms: a storm of 100,000 alarms to a webhook, the same with kill -9, sample to webhook (ARGS="--alarms 20000")
+## bench-alarms: a storm of 100,000 alarms to a webhook, the same with kill -9, sample to webhook; needs Go (ARGS="--alarms 20000")
 .PHONY: bench-alarms
-bench-alarms: release $(PEERS)
-	@[ -e /usr/share/prometheus/alertmanager ] || { $(SUDO) mkdir -p /usr/share/prometheus && $(SUDO) cp -rT build/peers/usr/share/prometheus/alertmanager /usr/share/prometheus/alertmanager; }  # Alertmanager wants its templates there
+bench-alarms: release $(GO_PEERS)/prometheus $(GO_PEERS)/alertmanager
 	@mkdir -p build/bench && g++ -O2 -std=c++20 tests/bench/alarms/sink.cpp -o build/bench/alarm-sink
-	@PATH="$$PWD/build/peers/usr/bin:$$PATH" BELFRY=build/release/belfry python3 tests/bench/alarms/storm.py $(ARGS)
+	@PATH="$$PWD/$(GO_PEERS):$$PATH" BELFRY=build/release/belfry python3 tests/bench/alarms/storm.py $(ARGS)
 
 ## bench: every speed and size that docs/internals/performance.md quotes; B=name for one of them
 .PHONY: bench

@@ -222,8 +222,8 @@ def latency(args):
 
 def peer_latency(args):
     """The same with Prometheus and Alertmanager, set as fast as they go: rules each second, groups sent at once."""
-    if not (shutil.which("prometheus") and shutil.which("prometheus-alertmanager")):
-        print("prometheus and prometheus-alertmanager are not to be found: left out", flush=True)
+    if not (shutil.which("prometheus") and shutil.which("alertmanager")):
+        print("prometheus and alertmanager are not to be found: left out", flush=True)
         return
     receiver, times = Receiver(), []
     with tempfile.TemporaryDirectory(prefix="belfry-peer-") as directory:
@@ -247,7 +247,7 @@ alerting: {{alertmanagers: [{{static_configs: [{{targets: ['127.0.0.1:{ports[1]}
         peers = [
             subprocess.Popen(
                 [
-                    "prometheus-alertmanager",
+                    "alertmanager",
                     "--config.file=alertmanager.yml",
                     "--storage.path=am",
                     "--cluster.listen-address=",
