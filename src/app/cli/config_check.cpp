@@ -5,6 +5,7 @@
 #include "app/agent_checks.h"
 #include "app/keep_rules.h"
 #include "app/transform_specs.h"
+#include "base/duration.h"
 #include "forward/destination_config.h"
 #include "http/static_files.h"
 #include "http/tls_server.h"
@@ -91,6 +92,20 @@ Status check_scraping(const ingest::scrape::ScraperConfig& config, std::vector<s
     return {};
 }
 
+/// Files expire at `server.retention`, so a rule with a longer `keep` does not preserve its data.
+template <typename Rule>
+void check_retention_rules(std::string_view key,
+                           const std::vector<Rule>& rules,
+                           int64_t retention_ms,
+                           std::vector<std::string>& warnings) {
+    for (size_t i = 0; i < rules.size(); ++i) {
+        if (rules[i].keep_ms > retention_ms)
+            warnings.push_back(
+                fmt::format("{}, rule {}: keep exceeds server.retention, so its data is deleted after {}", key, i + 1,
+                            format_duration_ms(retention_ms)));
+    }
+}
+
 }  // namespace
 
 Status check_startable(const config::Config& config, std::vector<std::string>& warnings) {
@@ -98,6 +113,10 @@ Status check_startable(const config::Config& config, std::vector<std::string>& w
     TRY(check_tls(config.server));
     TRY(check_scraping(config.scrape, warnings));
     TRY(with_keep_rules(config.metric_store));
+    check_retention_rules("metric.retention", config.metric_store.retention_rules, config.server.retention_ms,
+                          warnings);
+    check_retention_rules("trace.retention", config.trace_store.retention_rules, config.server.retention_ms, warnings);
+    check_retention_rules("logs.retention", config.log_store.retention_rules, config.server.retention_ms, warnings);
     TRY(ingest::SpanRules::make(config.span_rules));
     TRY(notify::Networks::make(config.notify.allow_networks, config.notify.deny_networks));
     TRY(api::parse_external_labels(config.bulk.external_labels));

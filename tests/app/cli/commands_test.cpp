@@ -242,6 +242,22 @@ TEST_CASE("check-config shows what differs, and fails on a bad file") {
     CHECK(scraping("scrape.config_file", "/no/such/file.yml").status == 1);
 }
 
+TEST_CASE("check-config warns about a retention rule that is longer than server.retention") {
+    const auto warnings = [](const std::string& key, const std::string& rule) {
+        const Outcome outcome =
+            check_config_command({.overrides = {{"server.retention", "30d"}, {key, "[{" + rule + "}]"}}});
+        CHECK(outcome.status == 0);
+        return outcome.err;
+    };
+    CHECK(warnings("logs.retention", R"(app = "a", keep = "30d")").empty());
+    CHECK(warnings("logs.retention", R"(app = "a", keep = "31d")")
+              .starts_with("belfry: logs.retention, rule 1: keep exceeds"));
+    CHECK(warnings("trace.retention", R"(service = "a", keep = "31d")")
+              .starts_with("belfry: trace.retention, rule 1: keep exceeds"));
+    CHECK(warnings("metric.retention", R"(match = "up", keep = "31d")")
+              .starts_with("belfry: metric.retention, rule 1: keep exceeds"));
+}
+
 TEST_CASE("check-rules refuses what the server would: its limits hold, for all files together") {
     const tests::TempDir dir;
     std::vector<std::string> files;
