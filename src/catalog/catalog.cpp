@@ -172,7 +172,7 @@ Status Catalog::load() {
                          }
                      });
     if (!done.ok()) return done;
-    if (damaged != 0) return make_error(Code::corrupt, "{} damaged rows in api_keys", damaged);
+    if (damaged != 0) return make_error(Code::corrupt, "{} corrupt rows in api_keys", damaged);
     done = db_.query("SELECT name, json FROM settings", {},
                      [&](const Row& r) { apply_to(*state, Setting{.name = r.text(0), .json = r.text(1)}); });
     if (!done.ok()) return done;

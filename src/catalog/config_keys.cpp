@@ -41,7 +41,7 @@ Keys<AlarmStoreConfig> alarm_store_keys() {
                   "Maximum number of alarms across all tenants; further alarms are counted but not created."),
         duration_key("alarms.history", {HOUR, 100 * YEAR}, &AlarmStoreConfig::history_ms,
                      "Retention period of the alarm history."),
-        count_key("alarms.history_max", "lines", {100, 1'000'000'000}, &AlarmStoreConfig::history_entries_max,
+        count_key("alarms.history_max", "entries", {100, 1'000'000'000}, &AlarmStoreConfig::history_entries_max,
                   "Maximum number of history entries across all alarms; the oldest are deleted."),
     };
 }

@@ -161,7 +161,7 @@ void FlagTree::add_notify() {
     CLI::App* notify = app.add_subcommand("notify", "Test notification receivers");
     notify->require_subcommand(1);
     CLI::App* test = command(*notify, "test", Command::notify_test, "Send a test notification");
-    test->add_option("METHOD", line.method, "Receiver name or ID")->required();
+    test->add_option("RECEIVER", line.method, "Receiver name or ID")->required();
     add_client_flags(test);
 }
 
@@ -192,7 +192,8 @@ void FlagTree::add_queue() {
         });
     };
     add_limit(consume, "Maximum number of initial records per partition; default: 100, or all with --from oldest");
-    CLI::App* search = of_topic("search", Command::queue_consume, "Print the records that contain a text");
+    CLI::App* search =
+        of_topic("search", Command::queue_consume, "Search the keys, values and headers of a topic's records");
     search->add_option("TEXT", line.expression, "Text to find in keys, values and headers; case-sensitive")->required();
     add_limit(search, "Maximum number of records per partition; default: all");
     CLI::App* reset = command(*queue, "reset", Command::queue_reset, "Reset a consumer group's offsets in a topic");

@@ -46,7 +46,7 @@ Keys<HttpConfig> http_keys() {
                   "Maximum PING, SETTINGS, PRIORITY and empty DATA frames per minute on an HTTP/2 connection; "
                   "exceeding it closes the connection."),
         list_key("http.hosts", "host names", &HttpConfig::hosts,
-                 "Host names that browsers may use for this server, in addition to localhost and IP addresses; others "
+                 "Host names that clients may use for this server, in addition to localhost and IP addresses; others "
                  "are rejected to prevent DNS rebinding."),
     };
 }

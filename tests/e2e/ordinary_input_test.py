@@ -50,7 +50,7 @@ def test_a_spreadsheet_is_looked_at_and_imported():
             f.write("\r\n".join(rows).encode("utf-16"))
         status, out, err = run(s, "import", "--dry-run", path)
         check(status == 0 and "--format 1:time:auto,2:label:room,3:metric:temperature" in out, out + err)
-        check("1 samples would be imported" in out and 'temperature{room="attic"}' in out, out)
+        check("1 sample would be imported" in out and 'temperature{room="attic"}' in out, out)
         check(not s.query("temperature"), "a dry run stores nothing")
         status, out, err = run(s, "import", path)
         check(status == 2 and "--dry-run" in err, out + err)

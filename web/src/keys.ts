@@ -46,6 +46,6 @@ export const KEYS: readonly KeyRow[] = [
   { id: 'trace-in', keys: ['w'], does: 'Zoom in', group: 'Trace view' },
   { id: 'trace-out', keys: ['s'], does: 'Zoom out', group: 'Trace view' },
   { id: 'find', keys: ['Ctrl+B'], does: 'Find in trace', group: 'Trace view' },
-  { id: 'unfold', keys: [']'], does: 'Unfold; [ folds', group: 'Trace view' },
+  { id: 'unfold', keys: [']'], does: 'Expand; [ collapses', group: 'Trace view' },
 ];
 export const keysOf = (id: string): readonly string[] => KEYS.find((k) => k.id === id)?.keys ?? [];

@@ -13,7 +13,7 @@ Keys<DeskConfig> desk_keys() {
                    "alarm is not recreated."),
         bytes_key("alarms.definition_bytes_max", {KIB, MIB}, &DeskConfig::definition_bytes_max,
                   "Maximum total size of the strings in an alarm definition; larger definitions are rejected."),
-        count_key("alarms.actions_max", "methods", {1, 10'000}, &DeskConfig::actions_max,
+        count_key("alarms.actions_max", "receivers", {1, 10'000}, &DeskConfig::actions_max,
                   "Maximum receivers in each action list of an alarm definition; longer lists are rejected."),
     };
 }

@@ -123,7 +123,7 @@ constexpr ReadyMade TABLE[] = {
      .for_ms = MINUTE,
      .no_data = catalog::NoData::alarm,
      .summary = "{{ $labels.instance }} has stopped sending metrics",
-     .what_to_do = "Check the host, its network and its agent or exporter. If the host was retired or renamed, delete "
+     .what_to_do = "Check the host, its network and its agent or exporter. If the host was retired or renamed, dismiss "
                    "this alarm."},
     {.key = "cluster_node_down",
      .watches = Watches::belfry,
@@ -132,8 +132,8 @@ constexpr ReadyMade TABLE[] = {
      .severity = Severity::critical,
      .for_ms = MINUTE,
      .summary = "Unreachable Belfry cluster nodes: {{ $value }}",
-     .what_to_do = "`belfry cluster status` names the node. Restart it, or remove it from the cluster if it is gone "
-                   "for good."},
+     .what_to_do = "`belfry cluster status` names the node. Restart it, or remove it from the cluster if it is "
+                   "permanently lost."},
     {.key = "cluster_no_leader",
      .watches = Watches::belfry,
      .name = "Cluster has no leader",

@@ -2,6 +2,7 @@
 
 #include "base/json.h"
 #include "base/log.h"
+#include "base/plural.h"
 
 namespace belfry::api {
 namespace {
@@ -287,9 +288,8 @@ Judgement judge_this_node(const StatusFacts& facts) {
         return {"error", "The disk is full: new data is rejected until space is freed."};
     for (const StoreFacts& s : facts.stores) {
         if (s.damaged > 0)
-            return {"error",
-                    fmt::format("{}: {} files or blocks are corrupt and cannot be read; everything else is available.",
-                                s.title, s.damaged)};
+            return {"error", fmt::format("{}: {} {} corrupt and cannot be read; everything else is available.", s.title,
+                                         s.damaged, s.damaged == 1 ? "file or block is" : "files or blocks are")};
     }
     if (facts.disk.guard == DiskGuard::low)
         return {"warn", "The disk is nearly full: the write-ahead log retains only records that are not yet stored."};
@@ -299,8 +299,8 @@ Judgement judge_this_node(const StatusFacts& facts) {
                     fmt::format("All accepted data is safe; the {} is lagging by {} s.", c.title, c.lag_ms / 1000)};
     }
     if (const uint64_t refused = refused_last_hour(facts); refused > 0)
-        return {"warn",
-                fmt::format("All accepted data is stored; {} records were rejected in the last hour.", refused)};
+        return {"warn", fmt::format("All accepted data is stored; {} {} rejected in the last hour.",
+                                    plural(refused, "record"), refused == 1 ? "was" : "were")};
     return {"ok", "All accepted data is stored."};
 }
 

@@ -85,7 +85,7 @@ Outcome told(const std::string& sentence, bool json, uint64_t bytes, size_t file
 Outcome with_corruption(Outcome outcome, const ArchiveTarget& backup, int status) {
     if (backup.corrupt_files().empty()) return outcome;
     outcome.status = status;
-    outcome.err = "belfry: these files were corrupt when the backup was made; all other data is intact:\n" +
+    outcome.err = "belfry: these files were corrupt when the backup was taken; all other data is intact:\n" +
                   backup.corrupt_files();
     return outcome;
 }

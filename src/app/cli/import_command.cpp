@@ -2,6 +2,7 @@
 #include "app/cli/commands.h"
 #include "app/cli/table.h"
 #include "base/ascii.h"
+#include "base/plural.h"
 #include "base/text.h"
 #include "http/url.h"
 
@@ -144,7 +145,7 @@ class PartSender {
 };
 
 std::string PartSender::report() const {
-    std::string out = fmt::format("Dry run: nothing was stored. {} samples would be imported", samples_);
+    std::string out = fmt::format("Dry run: nothing was stored. {} would be imported", plural(samples_, "sample"));
     out +=
         samples_ == 0 ? ".\n" : fmt::format(", from {} to {}.\n", format_time_ms(first_ms_), format_time_ms(last_ms_));
     std::vector<std::vector<std::string>> rows;
@@ -158,8 +159,8 @@ std::string PartSender::report() const {
             rows.push_back({"header row", first_.get("titles").at(i).as_string().value_or("")});
     }
     if (lines_refused_ + samples_refused_ > 0)
-        rows.push_back({"rejected", fmt::format("{} lines and {} samples, first error: {}", lines_refused_,
-                                                samples_refused_, first_refusal_)});
+        rows.push_back({"rejected", fmt::format("{} and {}, first error: {}", plural(lines_refused_, "line"),
+                                                plural(samples_refused_, "sample"), first_refusal_)});
     out += format_table(rows);
     rows.clear();
     const JsonView shown = first_.get("shown");

@@ -4,6 +4,7 @@
 #include "app/cli/table.h"
 #include "base/base64.h"
 #include "base/number.h"
+#include "base/plural.h"
 #include "base/rfc3339.h"
 #include "http/url.h"
 
@@ -97,7 +98,8 @@ Status write_reset_target(JsonWriter& json, const std::string& to) {
     } else if (const auto offset = parse_int(to)) {
         json.field("offset", *offset);
     } else {
-        const std::string time = TRY(time_flag("--to", to, system_clock().now_ms()));
+        const std::string time =
+            TRY(time_flag("--to (oldest, newest, an offset or a time)", to, system_clock().now_ms()));
         const auto seconds = parse_double(time);
         const auto time_ms = seconds && std::abs(*seconds) < 1e12
                                  ? std::optional<int64_t>(std::llround(*seconds * 1000))
@@ -175,7 +177,7 @@ Outcome queue_produce_command(const config::CommandLine& line, const Remote& rem
             if (const Status sent = send(); !sent.ok()) return failed(sent.error());
         if (c == EOF) break;
     }
-    return {.out = line.json ? fmt::format("{{\"records\":{}}}\n", count) : fmt::format("{} records written\n", count)};
+    return {.out = line.json ? fmt::format("{{\"records\":{}}}\n", count) : plural(count, "record") + " written\n"};
 }
 
 Outcome queue_consume_command(const config::CommandLine& line, const Remote& remote, std::FILE* output) {

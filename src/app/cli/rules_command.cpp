@@ -1,15 +1,12 @@
 // `belfry check-rules`: rule files without a server, by the limits of the server's configuration.
 #include "alarm/rules/rule_file.h"
 #include "app/cli/commands.h"
+#include "base/plural.h"
 #include "base/text.h"
 #include "config/load.h"
 
 namespace belfry::app {
 namespace {
-
-std::string count(size_t n, std::string_view noun) {
-    return fmt::format("{} {}{}", n, noun, n == 1 ? "" : "s");
-}
 
 void write_texts(JsonWriter& json, std::string_view key, const std::vector<std::string>& texts) {
     json.key(key).begin_array();
@@ -55,8 +52,8 @@ Outcome check_rules_command(const config::CommandLine& line, std::FILE* input) {
         for (const std::string& warning : file.warnings)
             out.err += warning + " (allowed)\n";
         if (file.errors.empty())
-            out.out += fmt::format("{}: {} in {}, valid\n", path, count(file.rule_count(), "rule"),
-                                   count(file.groups.size(), "group"));
+            out.out += fmt::format("{}: {} in {}, valid\n", path, plural(file.rule_count(), "rule"),
+                                   plural(file.groups.size(), "group"));
     }
     json.end_array();
     if (line.json) out.out = json.take() + "\n";

@@ -2,6 +2,7 @@
 #include "app/cli/commands.h"
 #include "app/cli/moment.h"
 #include "app/cli/table.h"
+#include "base/plural.h"
 #include "http/url.h"
 
 namespace belfry::app {
@@ -9,6 +10,11 @@ namespace {
 
 std::string percent(double ratio) {
     return fmt::format("{:.0f} %", ratio * 100);
+}
+
+std::string consumer_state(const std::string& state) {
+    if (state == "in_step") return "up to date";
+    return state == "behind" ? "lagging" : state;
 }
 
 std::string render_status(const JsonView& s) {
@@ -24,19 +30,19 @@ std::string render_status(const JsonView& s) {
                                        log.double_or("sync_p99_ms", 0))});
     for (size_t i = 0; i < s.get("consumers").size(); ++i) {
         const JsonView c = s.get("consumers").at(i);
-        rows.push_back({c.string_or("title", ""),
-                        fmt::format("{}, lag {} records", c.string_or("state", ""), c.int_or("behind", 0))});
+        rows.push_back({c.string_or("title", ""), fmt::format("{}, lag {}", consumer_state(c.string_or("state", "")),
+                                                              plural(c.int_or("behind", 0), "record"))});
     }
     for (size_t i = 0; i < s.get("stores").size(); ++i) {
         const JsonView store = s.get("stores").at(i);
         rows.push_back({store.string_or("title", ""),
-                        fmt::format("{}, {} files, retention {}", format_size(store.double_or("bytes", 0)),
-                                    store.int_or("files", 0), store.string_or("kept", "?"))});
+                        fmt::format("{}, {}, retention {}", format_size(store.double_or("bytes", 0)),
+                                    plural(store.int_or("files", 0), "file"), store.string_or("kept", "?"))});
     }
     const double total = disk.double_or("total_bytes", 0);
     const double free = disk.double_or("free_bytes", 0);
     rows.push_back({"disk", fmt::format("{} free of {}{}", format_size(free), format_size(total),
-                                        total > 0 ? " (" + percent(free / total) + ")" : "")});
+                                        total > 0 ? " (" + percent(free / total) + " free)" : "")});
     rows.push_back({"memory", format_size(memory.double_or("rss_bytes", 0))});
     return s.get("judgement").string_or("sentence", "") + "\n" + format_table(rows);
 }

@@ -3,6 +3,7 @@
 #include "app/backup/verification.h"
 #include "app/cli/commands.h"
 #include "app/cli/table.h"
+#include "base/plural.h"
 
 namespace belfry::app {
 namespace {
@@ -57,8 +58,8 @@ Outcome verify_command(const config::CommandLine& line, std::FILE* input) {
     }
     for (const std::string& problem : problems)
         out.out += problem + "\n";
-    out.out += fmt::format("Verified {} in {} files: {}.\n", format_size(static_cast<double>(found->bytes)),
-                           found->files, problems.empty() ? "no corruption found" : "corruption found");
+    out.out += fmt::format("Verified {} in {}: {}.\n", format_size(static_cast<double>(found->bytes)),
+                           plural(found->files, "file"), problems.empty() ? "no corruption found" : "corruption found");
     return out;
 }
 

@@ -3,6 +3,7 @@
 #include "api/loki/tails.h"
 #include "app/components/kept.h"
 #include "base/number.h"
+#include "base/plural.h"
 #include "consumer/decode_or_wait.h"
 
 namespace belfry::app {
@@ -63,10 +64,10 @@ void LinesComponent::add_status(api::StatusFacts& out) const {
     const store::LogStoreConfig& config = shared_.config.log_store;
     const store::LogStoreStatus s = store_->status();
     std::string kept = describe_retention(config.retention_ms, config.retention_bytes);
-    std::string detail = fmt::format("{} lines in memory", s.head_lines);
-    if (!config.retention_rules.empty())
-        detail += fmt::format(", {} logs.retention rules", config.retention_rules.size());
-    if (s.files_past_retention > 0) detail += fmt::format(", {} expired files deleted", s.files_past_retention);
+    std::string detail = plural(s.head_lines, "line") + " in memory";
+    if (!config.retention_rules.empty()) detail += ", " + plural(config.retention_rules.size(), "logs.retention rule");
+    if (s.files_past_retention > 0)
+        detail += fmt::format(", {} deleted", plural(s.files_past_retention, "expired file"));
     if (s.bytes_past_size > 0) detail += fmt::format(", {} bytes deleted by logs.retention_bytes", s.bytes_past_size);
     out.stores.push_back({.id = "logs",
                           .title = "Logs",
@@ -91,7 +92,7 @@ void LinesComponent::add_status(api::StatusFacts& out) const {
     };
     if (config.retention_bytes > 0) add_limit("logs.retention_bytes", config.retention_bytes, s.disk_bytes);
     add_limit("logs.head_bytes_max", config.head_bytes_max, s.head_bytes);
-    add_limit("logs.streams_max", shared_.config.logs.streams_max, writer_->streams(), "sources");
+    add_limit("logs.streams_max", shared_.config.logs.streams_max, writer_->streams(), "streams");
 }
 
 Status LinesComponent::copy_to(const SnapshotRequest& request) {

@@ -2,6 +2,7 @@
 #include "app/components/kept.h"
 #include "app/components/metrics.h"
 #include "base/number.h"
+#include "base/plural.h"
 
 namespace belfry::app {
 namespace {
@@ -18,16 +19,16 @@ std::string kept_text(const store::MetricStoreConfig& config, const store::Metri
 
 /// What else decides over keeping.
 std::string keeping_text(const store::MetricStoreConfig& config, const store::MetricStoreStatus& m) {
-    std::string out = fmt::format("{} samples in memory", m.head_samples);
+    std::string out = plural(m.head_samples, "sample") + " in memory";
     uint64_t records = 0;
     for (const store::FileEntry& file : m.files) {
         if (file.resolution_ms != 0) records += file.items;
     }
-    if (!config.retention_rules.empty())
-        out += fmt::format(", {} metric.retention rules", config.retention_rules.size());
+    if (!config.retention_rules.empty()) out += ", " + plural(config.retention_rules.size(), "metric.retention rule");
     if (!config.downsample_rules.empty())
-        out += fmt::format(", {} metric.downsample rules, {} records", config.downsample_rules.size(), records);
-    if (m.files_past_retention > 0) out += fmt::format(", {} expired files deleted", m.files_past_retention);
+        out += fmt::format(", {}, {}", plural(config.downsample_rules.size(), "metric.downsample rule"),
+                           plural(records, "aggregate"));
+    if (m.files_past_retention > 0) out += fmt::format(", {} deleted", plural(m.files_past_retention, "expired file"));
     if (m.bytes_past_size > 0) out += fmt::format(", {} bytes deleted by metric.retention_bytes", m.bytes_past_size);
     if (m.tombstones > 0) out += fmt::format(", {} tombstones", m.tombstones);
     return out;

@@ -1,6 +1,7 @@
 #include "app/components/store_runner.h"
 
 #include "base/log.h"
+#include "base/plural.h"
 
 namespace belfry::app {
 namespace {
@@ -50,16 +51,16 @@ void StoreRunner::stop() {
 std::string describe_troubles(const store::StoreStatus& status) {
     std::string out;
     for (const store::StoreTrouble& t : status.troubles)
-        out += fmt::format("{}{} failed {} times, retrying: {}", out.empty() ? "" : "; ", t.work, t.attempts, t.error);
+        out += fmt::format("{}{} failed {}, retrying: {}", out.empty() ? "" : "; ", t.work, plural(t.attempts, "time"),
+                           t.error);
     return out;
 }
 
 std::string describe_corruption(const store::StoreStatus& status) {
     if (status.corrupt_files.empty()) return "";
     const size_t others = status.corrupt_files.size() - 1;
-    return fmt::format(", {} corrupt {} in {}{}", status.corrupt_blocks,
-                       status.corrupt_blocks == 1 ? "block" : "blocks", status.corrupt_files.front(),
-                       others == 0 ? "" : fmt::format(" and {} more files", others));
+    return fmt::format(", {} in {}{}", plural(status.corrupt_blocks, "corrupt block"), status.corrupt_files.front(),
+                       others == 0 ? "" : " and " + plural(others, "more file"));
 }
 
 }  // namespace belfry::app

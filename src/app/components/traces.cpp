@@ -2,6 +2,7 @@
 
 #include "app/components/kept.h"
 #include "base/number.h"
+#include "base/plural.h"
 #include "consumer/decode_or_wait.h"
 
 namespace belfry::app {
@@ -50,10 +51,10 @@ void TraceComponent::add_status(api::StatusFacts& out) const {
     const store::TraceStoreConfig& config = shared_.config.trace_store;
     const store::TraceStoreStatus t = store_->status();
     std::string kept = describe_retention(config.retention_ms, config.retention_bytes);
-    std::string detail = fmt::format("{} spans in memory", t.head_spans);
-    if (!config.retention_rules.empty())
-        detail += fmt::format(", {} trace.retention rules", config.retention_rules.size());
-    if (t.files_past_retention > 0) detail += fmt::format(", {} expired files deleted", t.files_past_retention);
+    std::string detail = plural(t.head_spans, "span") + " in memory";
+    if (!config.retention_rules.empty()) detail += ", " + plural(config.retention_rules.size(), "trace.retention rule");
+    if (t.files_past_retention > 0)
+        detail += fmt::format(", {} deleted", plural(t.files_past_retention, "expired file"));
     if (t.bytes_past_size > 0) detail += fmt::format(", {} bytes deleted by trace.retention_bytes", t.bytes_past_size);
     out.stores.push_back({.id = "trace",
                           .title = "Traces",

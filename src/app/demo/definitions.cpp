@@ -38,19 +38,19 @@ catalog::AlarmDefinition query_alarm(int number, std::string name, std::string d
 
 std::vector<catalog::Document> alarm_definitions() {
     std::vector<catalog::Document> out;
-    auto down = query_alarm(10, "Demo: host does not answer", "One demo host is down from the start.",
+    auto down = query_alarm(10, "Demo: host is down", "One demo host is down from the start.",
                             "up{demo=\"true\", job=\"node\"} < 1");
     down.severity = model::Severity::high;
     down.annotations = {{"summary", "{{ $labels.instance }} is down"}};
     out.push_back(to_document(down));
-    auto errors = query_alarm(11, "Demo: requests fail", "A service's error rate is above 5%.",
+    auto errors = query_alarm(11, "Demo: high error rate", "A service's error rate is above 5%.",
                               "100 * sum by (service) (rate(http_server_request_duration_seconds_count{demo=\"true\", "
                               "http_response_status_code=~\"5..\"}[5m])) / sum by (service) "
                               "(rate(http_server_request_duration_seconds_count{demo=\"true\"}[5m])) > 5");
     errors.severity = model::Severity::critical;
     errors.annotations = {{"summary", "{{ $value | humanize }} % of the requests to {{ $labels.service }} fail"}};
     out.push_back(to_document(errors));
-    auto slow = query_alarm(12, "Demo: slow answers", "A service's p95 latency is above one second.",
+    auto slow = query_alarm(12, "Demo: high latency", "A service's p95 latency is above one second.",
                             "histogram_quantile(0.95, sum by (le, service) "
                             "(rate(http_server_request_duration_seconds_bucket{demo=\"true\"}[5m]))) > 1");
     slow.for_ms = 2 * MINUTE;

@@ -16,7 +16,7 @@ Keys<LogConfig> log_keys() {
                   "to line should not be stream labels."),
         bytes_key("logs.label_bytes_max", {16, 64 * 1'024}, &LogConfig::label_bytes_max,
                   "Maximum length of a stream label value."),
-        count_key("logs.streams_max", "sources", {1, 10'000'000}, &LogConfig::streams_max,
+        count_key("logs.streams_max", "streams", {1, 10'000'000}, &LogConfig::streams_max,
                   "Maximum number of log streams per day. Lines of further streams are stored under their service, "
                   "with the other labels as fields, and counted in belfry_ingest_lines_past_streams_total."),
         duration_key("logs.future_max", {0, DAY}, &LogConfig::future_ms_max,

@@ -146,7 +146,7 @@ Keys<SpanRulesConfig> span_rule_keys() {
                    "Span attributes to add, rename or drop before storage. A rule with a service applies to that "
                    "service only."),
         list_key("span.secrets", "card, mail, token", &SpanRulesConfig::secrets,
-                 "Kinds of secrets to redact before spans are stored: card numbers, email addresses, and tokens, "
+                 "Kinds of secrets to redact in spans and log lines: card numbers, email addresses, and tokens, "
                  "including the values of attributes such as password or authorization."),
         list_key("span.secret_patterns", "regular expression", &SpanRulesConfig::secret_patterns,
                  "Additional patterns to redact, in RE2 syntax."),

@@ -67,7 +67,7 @@ class Store {
     [[nodiscard]] virtual Status snapshot(const std::string& directory, bool with_head) = 0;
     /// Verifies every file and leaves the corrupt ones to `maintain`. `throttle` is called before each read and may sleep.
     [[nodiscard]] virtual Status scrub(const std::function<void(uint64_t bytes)>& throttle) = 0;
-    /// Cancels compaction and scrubbing for good, and `maintain` begins nothing. `seal` and `snapshot` still work.
+    /// Permanently cancels compaction, scrubbing and further `maintain` work. `seal` and `snapshot` still work.
     virtual void stop() = 0;
 
     [[nodiscard]] virtual StoreStatus store_status() const = 0;

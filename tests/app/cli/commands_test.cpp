@@ -107,7 +107,7 @@ TEST_CASE("status ends with 1 when the server is not well or does not answer") {
     const Outcome outcome = status_command({}, server.remote());
     CHECK(outcome.status == 0);
     CHECK(outcome.out.starts_with("Look.\n"));
-    CHECK(outcome.out.find("in_step, lag 3 records") != std::string::npos);
+    CHECK(outcome.out.find("up to date, lag 3 records") != std::string::npos);
     server.body = R"({"judgement":{"state":"error"}})";
     CHECK(status_command({.quiet = true}, server.remote()).status == 1);
     CHECK(status_command({.quiet = true}, server.remote()).out.empty());

@@ -196,7 +196,7 @@ export function CallGraph({
         </span>
         <span>
           <span class="sw round c-alarm" />
-          error rate (share of the ring)
+          failed
         </span>
         <span class="hide-s">thicker lines mean {thicker}</span>
         {nodes.length < g.nodes.length && (

@@ -1,4 +1,4 @@
-// Alarms about a service that rang in the range: the way back from its traces and trends.
+// Alarms about a service that fired in the time range, linked from its traces and charts.
 import { getStrips, listAlarms, type Alarm } from '../api/alarms.ts';
 import { useAsk } from '../state/live.ts';
 import { range } from '../state/time.ts';
@@ -14,7 +14,7 @@ const isAbout = (a: Alarm, service: string): boolean =>
 
 export function ServiceAlarms({ service }: { service: string }) {
   const r = range.value,
-    rang =
+    fired =
       useAsk(
         async (s) => {
           const { alarms } = await listAlarms({ q: service, limit: LOOKED_AT }, s),
@@ -32,7 +32,7 @@ export function ServiceAlarms({ service }: { service: string }) {
       ).value.data ?? [];
   return (
     <>
-      {rang.slice(0, SHOWN).map((a) => (
+      {fired.slice(0, SHOWN).map((a) => (
         <a
           key={a.id}
           class="chip ring"
@@ -42,9 +42,9 @@ export function ServiceAlarms({ service }: { service: string }) {
           <Glyph s="alarm" /> {a.name}
         </a>
       ))}
-      {rang.length > SHOWN && (
+      {fired.length > SHOWN && (
         <a class="link small" href={href('/alarms', { q: service })}>
-          {rang.length - SHOWN} more
+          {fired.length - SHOWN} more
         </a>
       )}
     </>

@@ -34,7 +34,7 @@ export function Announce() {
         );
         notice(fresh);
       },
-      () => setWords(`${firing} alarms are in ALARM.`),
+      () => setWords(`Alarms in ALARM: ${firing}.`),
     );
     return () => stop.abort();
   }, [firing, newest]);

@@ -45,6 +45,5 @@ export function notice(fresh: readonly Alarm[]): void {
       a.id,
       `/alarms/${encodeURIComponent(a.id)}`,
     );
-  if (fresh.length > most)
-    show(`${fresh.length - most} more alarms are in ALARM`, '', 'more', '/alarms');
+  if (fresh.length > most) show(`${fresh.length - most} more in ALARM`, '', 'more', '/alarms');
 }

@@ -56,7 +56,7 @@ function HealthOf({ m }: { m: Method }) {
       {ago(h.last_ok_ms, t)}
     </span>
   ) : (
-    <span class="faint">nothing sent yet</span>
+    <span class="faint">none since startup</span>
   );
 }
 

@@ -12,7 +12,7 @@ import { unitFromQuery } from '../../lib/query_unit.ts';
 import { queryRange } from '../../api/prom.ts';
 import { lineCurves } from '../../api/logs.ts';
 import { traceCurves } from '../../api/traceql.ts';
-import { unitFromWord, type Unit } from '../../lib/units.ts';
+import { plural, unitFromWord, type Unit } from '../../lib/units.ts';
 import { Empty, Fault } from '../../parts/empty.tsx';
 import { LegendList, type LegendEntry } from '../../parts/legend.tsx';
 import { Strip, useWidth } from '../../parts/strip.tsx';
@@ -100,7 +100,7 @@ export function ValueChart({ d, segs }: { d: AlarmDetail; segs: readonly Stretch
           )}
           fromMs={r.fromMs}
           toMs={r.toMs}
-          label={`States from ${new Date(r.fromMs).toLocaleString()}: ${segs.filter((s) => s.state === 'alarm').length} times in ALARM`}
+          label={`States from ${new Date(r.fromMs).toLocaleString()}: ${plural(segs.filter((s) => s.state === 'alarm').length, 'time')} in ALARM`}
           h={14}
         />
       </div>

@@ -202,7 +202,7 @@ const Table = ({
                   </span>
                   {!h.up && (
                     <span class="c-undet small" title={h.lastMs ? fullTime(h.lastMs) : undefined}>
-                      not reporting, last sample {h.lastMs ? ago(h.lastMs, serverNow()) : 'today'}
+                      last seen {h.lastMs ? ago(h.lastMs, serverNow()) : 'today'}
                     </span>
                   )}
                 </a>

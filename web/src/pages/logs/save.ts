@@ -5,7 +5,7 @@ import { plainText, toCsv } from '../../lib/csv.ts';
 import { fieldsObject, inert, levelOf, lineObject, serviceOf } from '../../lib/logs/line.ts';
 import { readAllLines } from '../../lib/logs/paging.ts';
 import type { Range } from '../../lib/timespec.ts';
-import { whole } from '../../lib/units.ts';
+import { plural, whole } from '../../lib/units.ts';
 import { saveFile } from '../../state/save_file.ts';
 import { toast } from '../../state/toast.ts';
 
@@ -54,7 +54,7 @@ export async function saveLines(kind: 'csv' | 'ndjson', query: string, r: Range)
     toast({
       // Errors stay on the screen until they are dismissed.
       kind: incomplete ? 'error' : 'info',
-      text: `${whole(rows.length)} lines saved${incomplete ? '; the export is incomplete' : ''}`,
+      text: `${plural(rows.length, 'line')} saved${incomplete ? '; the export is incomplete' : ''}`,
       detail: overfull
         ? `More than ${whole(SIZES.pageMost)} lines have the same timestamp. Add a filter to export them in parts.`
         : more

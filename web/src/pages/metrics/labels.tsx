@@ -107,7 +107,7 @@ export function LabelPanel({
                 {sorted.length > LABELS_FIRST && (
                   <div class="more-row">
                     <button type="button" class="ctl sm ghost" onClick={() => setOpen(!open)}>
-                      {open ? 'Show fewer' : `${sorted.length - LABELS_FIRST} more labels`}
+                      {open ? 'Show fewer' : plural(sorted.length - LABELS_FIRST, 'more label')}
                     </button>
                   </div>
                 )}

@@ -70,7 +70,7 @@ export function TopicPage({
         <header>
           <h2 id="rx">{search ? 'Matching records' : 'Latest records'}</h2>
           <span class="sub">
-            {search ? `the first ${MATCHES} at most` : `up to ${RECORDS} per partition`}
+            {search ? `up to ${MATCHES} matches` : `up to ${RECORDS} per partition`}
           </span>
           <span class="r">
             <input

@@ -215,7 +215,7 @@ export const Consumers = ({ s }: { s: Status }) => (
               </span>
             </div>
             <div class="small dim">
-              {c.topic}, offset {whole(c.position)}, lag {whole(c.behind)} records,{' '}
+              {c.topic}, offset {whole(c.position)}, lag {plural(c.behind, 'record')},{' '}
               {fmt(c.lag_ms / 1000, 'seconds')}
             </div>
           </div>

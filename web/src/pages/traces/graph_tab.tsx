@@ -29,7 +29,7 @@ function graphOf(callers: readonly Caller[], calls: readonly Call[]): Calls {
       width: 1 + (WIDEST_PX - 1) * Math.sqrt(c.total / most),
       failed: share(c.errors, c.calls),
       label: `${whole(c.calls)} × ${ms(c.total / c.calls)}`,
-      says: `${c.from} called ${c.to} ${whole(c.calls)} times: ${ms(c.total)}, ${plural(c.errors, 'error')}`,
+      says: `${c.from} called ${c.to} ${plural(c.calls, 'time')}: ${ms(c.total)}, ${plural(c.errors, 'error')}`,
     })),
   };
 }
