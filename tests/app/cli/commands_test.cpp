@@ -107,7 +107,7 @@ TEST_CASE("status ends with 1 when the server is not well or does not answer") {
     const Outcome outcome = status_command({}, server.remote());
     CHECK(outcome.status == 0);
     CHECK(outcome.out.starts_with("Look.\n"));
-    CHECK(outcome.out.find("in_step, lag 3 records") != std::string::npos);
+    CHECK(outcome.out.find("up to date, lag 3 records") != std::string::npos);
     server.body = R"({"judgement":{"state":"error"}})";
     CHECK(status_command({.quiet = true}, server.remote()).status == 1);
     CHECK(status_command({.quiet = true}, server.remote()).out.empty());
@@ -240,6 +240,22 @@ TEST_CASE("check-config shows what differs, and fails on a bad file") {
     CHECK(scraping("scrape.targets", "127.0.0.1:9100").status == 0);
     CHECK(scraping("scrape.targets", "u:p@h").err.find("scrape.targets") != std::string::npos);
     CHECK(scraping("scrape.config_file", "/no/such/file.yml").status == 1);
+}
+
+TEST_CASE("check-config warns about a retention rule that is longer than server.retention") {
+    const auto warnings = [](const std::string& key, const std::string& rule) {
+        const Outcome outcome =
+            check_config_command({.overrides = {{"server.retention", "30d"}, {key, "[{" + rule + "}]"}}});
+        CHECK(outcome.status == 0);
+        return outcome.err;
+    };
+    CHECK(warnings("logs.retention", R"(app = "a", keep = "30d")").empty());
+    CHECK(warnings("logs.retention", R"(app = "a", keep = "31d")")
+              .starts_with("belfry: logs.retention, rule 1: keep exceeds"));
+    CHECK(warnings("trace.retention", R"(service = "a", keep = "31d")")
+              .starts_with("belfry: trace.retention, rule 1: keep exceeds"));
+    CHECK(warnings("metric.retention", R"(match = "up", keep = "31d")")
+              .starts_with("belfry: metric.retention, rule 1: keep exceeds"));
 }
 
 TEST_CASE("check-rules refuses what the server would: its limits hold, for all files together") {
