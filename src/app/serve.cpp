@@ -1,4 +1,5 @@
 #include "app/app.h"
+#include "app/cli/config_check.h"
 #include "app/cluster/cluster_start.h"
 #include "base/hide_passwords.h"
 #include "base/log.h"
@@ -54,6 +55,8 @@ int serve(const config::Loaded& loaded) {
     set_log_level(level_of(loaded.config.server.log_level));
     set_log_json(loaded.config.server.log_format == "json");
     http::set_ca_file(loaded.config.server.ca_file);
+    for (const std::string& warning : retention_warnings(loaded.config))
+        log_warn("app", "a retention rule has no effect", {{"reason", warning}});
     // Blocked before any thread exists, so that only sigwait below gets them.
     const sigset_t signals = stop_signals(!loaded.config.cluster.secret_file.empty());
     ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);

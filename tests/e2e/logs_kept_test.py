@@ -93,6 +93,12 @@ def test_lines_are_there_once_after_kill_9_while_others_are_deleted_and_expire()
         check(len(load.taken["stays"]) > 20 and load.deleted, "nothing has happened")
 
 
+def test_a_rule_that_is_longer_than_the_retention_is_logged_at_startup():
+    with Server("--retention", "30d", "--set", 'logs.retention=[{app="audit", keep="90d"}]', env=QUIET) as server:
+        warning = "logs.retention, rule 1: keep exceeds server.retention"
+        check(any(warning in line for line in server.output), server.output)
+
+
 def test_a_deletion_holds_at_once_in_every_answer():
     with Server(env=QUIET) as server:
         now_ns = time.time_ns()

@@ -108,15 +108,21 @@ void check_retention_rules(std::string_view key,
 
 }  // namespace
 
+std::vector<std::string> retention_warnings(const config::Config& config) {
+    std::vector<std::string> warnings;
+    check_retention_rules("metric.retention", config.metric_store.retention_rules, config.server.retention_ms,
+                          warnings);
+    check_retention_rules("trace.retention", config.trace_store.retention_rules, config.server.retention_ms, warnings);
+    check_retention_rules("logs.retention", config.log_store.retention_rules, config.server.retention_ms, warnings);
+    return warnings;
+}
+
 Status check_startable(const config::Config& config, std::vector<std::string>& warnings) {
     TRY(check_listeners(config, warnings));
     TRY(check_tls(config.server));
     TRY(check_scraping(config.scrape, warnings));
     TRY(with_keep_rules(config.metric_store));
-    check_retention_rules("metric.retention", config.metric_store.retention_rules, config.server.retention_ms,
-                          warnings);
-    check_retention_rules("trace.retention", config.trace_store.retention_rules, config.server.retention_ms, warnings);
-    check_retention_rules("logs.retention", config.log_store.retention_rules, config.server.retention_ms, warnings);
+    add(warnings, "", retention_warnings(config));
     TRY(ingest::SpanRules::make(config.span_rules));
     TRY(notify::Networks::make(config.notify.allow_networks, config.notify.deny_networks));
     TRY(api::parse_external_labels(config.bulk.external_labels));
