@@ -42,14 +42,14 @@ $(SDKS)/java/opentelemetry-javaagent.jar:
 $(SDKS)/java/Shop.class: $(SDK_PROGRAMS)/Shop.java | $(SDKS)/java/opentelemetry-javaagent.jar
 	@javac -d $(@D) $<
 $(SDKS)/go/shop: $(wildcard $(SDK_PROGRAMS)/go/*)
-	@cd $(SDK_PROGRAMS)/go && go build -o $(CURDIR)/$@ .
+	@cd $(SDK_PROGRAMS)/go && go build -o "$(CURDIR)/$@" .
 KAFKA_PROGRAMS := tests/clients/kafka
 $(SDKS)/kafka/.installed: $(KAFKA_PROGRAMS)/newer/pom.xml
-	@mvn -q -f $< dependency:copy-dependencies -DoutputDirectory=$(CURDIR)/$(@D) && touch $@
+	@mvn -q -f $< dependency:copy-dependencies -DoutputDirectory="$(CURDIR)/$(@D)" && touch $@
 $(SDKS)/kafka-python/.installed:
 	@python3 -m venv $(@D) && $(@D)/bin/pip -q install --disable-pip-version-check 'kafka-python>=3' && touch $@
 $(SDKS)/go/kafka: $(wildcard $(KAFKA_PROGRAMS)/go/*)
-	@cd $(KAFKA_PROGRAMS)/go && go build -o $(CURDIR)/$@ .
+	@cd $(KAFKA_PROGRAMS)/go && go build -o "$(CURDIR)/$@" .
 KAFKA_CLIENTS := $(SDKS)/kafka/.installed $(SDKS)/kafka-python/.installed $(SDKS)/go/kafka
 # jaeger-query has Jaeger's pages inside
 TRACE_PAGES := build/trace-pages

@@ -13,7 +13,7 @@ HAS_APT := $(shell command -v apt-get >/dev/null && command -v dpkg-query)
 
 ## deps: install the libraries and tools of the build with apt; without apt, list the missing ones
 .PHONY: deps dev-deps test-deps
-deps: build/deps.stamp $(TP)/httplib.h $(TP)/librdkafka/configure
+deps: build/deps.stamp $(TP)/httplib.h
 dev-deps: deps build/dev-deps.stamp
 test-deps: dev-deps build/test-deps.stamp
 
@@ -24,6 +24,8 @@ define install_packages
 @missing=$$(for p in $(1); do dpkg-query -W -f='$${Status}' $$p 2>/dev/null | grep -q 'install ok installed' || echo $$p; done; \
   command -v node >/dev/null && command -v npm >/dev/null || echo nodejs npm); \
 if [ -n "$$missing" ]; then echo "installing:" $$missing; \
+  command -v $(or $(SUDO),true) >/dev/null || { echo "sudo is not available. Run this as root, then run make again:" \
+    "apt-get update && apt-get install --no-install-recommends" $$missing >&2; exit 1; }; \
   $(SUDO) apt-get update -q && $(SUDO) env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends $$missing; fi
 @echo '$(strip $(1))' >$(2)
 endef
@@ -51,18 +53,19 @@ build/test-deps.stamp: | build/dev-deps.stamp
 build/lint-deps.stamp: | build/deps.stamp
 	$(call install_packages,$(LINT_PACKAGES),$@)
 
+# NODE_ENV=production would omit the build tools, which are development dependencies.
 %/node_modules/.package-lock.json: %/package-lock.json | build/deps.stamp
-	@cd $* && npm ci $(NPM_FLAGS) --no-audit --no-fund --loglevel=error && touch node_modules/.package-lock.json
+	@cd $* && npm ci --include=dev $(NPM_FLAGS) --no-audit --no-fund --loglevel=error && touch node_modules/.package-lock.json
 
 # Debian's package of cpp-httplib holds declarations and a shared library; its source package holds the whole header.
 $(if $(HAS_APT),$(if $(wildcard $(TP)/httplib.LICENSE),,$(shell rm -f $(TP)/httplib.h)))
 $(TP)/httplib.h: | build/deps.stamp
 ifdef HAS_APT
-	@mkdir -p $(TP)/apt/parts $(TP)/apt/lists/partial
+	@rm -rf $(TP)/apt && mkdir -p $(TP)/apt/parts $(TP)/apt/lists/partial
 	@for f in /etc/apt/sources.list.d/*.sources; do [ -e "$$f" ] && sed 's/^Types:.*/Types: deb-src/' "$$f" > $(TP)/apt/parts/$$(basename $$f); done; \
 	[ ! -s /etc/apt/sources.list ] || sed -n 's/^deb /deb-src /p' /etc/apt/sources.list > $(TP)/apt/parts/main.list; \
-	cd $(TP)/apt && o="-o Dir::Etc::sourcelist=/dev/null -o Dir::Etc::sourceparts=$$PWD/parts -o Dir::State::lists=$$PWD/lists -o APT::Sandbox::User=$$(id -un)"; \
-	apt-get -q $$o update >apt.log 2>&1 && apt-get -q $$o source cpp-httplib >>apt.log 2>&1 || { cat apt.log; exit 1; }
+	cd $(TP)/apt && o=(-o Dir::Etc::sourcelist=/dev/null -o "Dir::Etc::sourceparts=$$PWD/parts" -o "Dir::State::lists=$$PWD/lists" -o "APT::Sandbox::User=$$(id -un)"); \
+	apt-get -q "$${o[@]}" update >apt.log 2>&1 && apt-get -q "$${o[@]}" source cpp-httplib >>apt.log 2>&1 || { cat apt.log; exit 1; }
 	@cp $(TP)/apt/cpp-httplib-*/LICENSE $(TP)/httplib.LICENSE && cp $(TP)/apt/cpp-httplib-*/httplib.h $@ && rm -rf $(TP)/apt
 else
 	@echo "Copy the single-header httplib.h of cpp-httplib 0.11.4 to $@ and run make again." >&2; exit 1
@@ -72,15 +75,21 @@ endif
 RDKAFKA_PACKAGE := @confluentinc/kafka-javascript@1.11.1
 RDKAFKA_SHA256 := 9cd471605c9704625581c3b71d56d0d2af20793ef0d51a9a79549b654332716b
 RDKAFKA := $(TP)/librdkafka/src/librdkafka.a
-$(TP)/librdkafka/configure: | build/deps.stamp
+# Named after the checksum, so that a new pin replaces the source in an existing build tree.
+RDKAFKA_SOURCE := $(TP)/librdkafka/$(RDKAFKA_SHA256).stamp
+deps: $(RDKAFKA_SOURCE)
+# Its configure script uses $PWD unquoted. Below a path with a space it fails, and deletes the file named by the path's first word.
+$(RDKAFKA_SOURCE): | build/deps.stamp
 	@rm -rf $(@D) $(TP)/npm && mkdir -p $(TP)/npm
 	@cd $(TP)/npm && archive=$$(npm pack --loglevel=error $(RDKAFKA_PACKAGE)) && \
 	  echo "$(RDKAFKA_SHA256)  $$archive" | sha256sum --check --quiet && tar xzf $$archive package/deps/librdkafka
 	@cp $(TP)/npm/package/deps/librdkafka/src/rdkafka{,_mock}.h $(TP)/npm/package/deps/librdkafka/
-	@mv $(TP)/npm/package/deps/librdkafka $(@D) && rm -rf $(TP)/npm
+	@sed -i 's|="$$PWD/|="./|' $(TP)/npm/package/deps/librdkafka/mklove/modules/configure.base
+	@mv $(TP)/npm/package/deps/librdkafka $(@D) && rm -rf $(TP)/npm && touch $@
 # Without Cyrus SASL (Kerberos) and libcurl (OIDC), which cannot be linked statically. POSIX threads, for ThreadSanitizer.
-$(RDKAFKA): $(TP)/librdkafka/configure
+$(RDKAFKA): $(RDKAFKA_SOURCE)
 	@$(call progress,librdkafka)
+	@find $(<D) \( -name '*.[oa]' -o -name config.cache \) -delete # an interrupted build can leave truncated files
 	@cd $(<D) && CC='$(CCACHE) $(CC)' CXX='$(CCACHE) $(CXX)' bash configure --no-download --disable-gssapi --disable-curl --disable-c11threads \
 	  --enable-ssl --enable-zlib --enable-zstd --enable-lz4-ext --disable-debug-symbols --disable-optimization \
 	  --CFLAGS='-Og -w -ffunction-sections -fdata-sections' >build.log 2>&1 && \
