@@ -79,6 +79,11 @@ release dev asan tsan:
 	@+$(call build,$@,binary)
 binary: $(BIN)
 
+## clean: delete the build output; keeps downloads, fuzzer findings and ./belfry-data
+.PHONY: clean
+clean:
+	@rm -rf $(addprefix build/,dev release asan tsan package lint test) web/dist
+
 # ------------------------------------------------------------------ objects
 # ROOMS="base queue": compile only these folders of src, for tests that need no more
 SOURCES := $(sort $(shell find $(if $(ROOMS),$(ROOMS:%=src/%),src) -name '*.cpp'))
@@ -102,23 +107,24 @@ $(HOT_OBJECTS): $(call pch,$(HOT))
 # fmt's own source is not ours to warn about
 $(OUT)/%format_library.o: private WARNINGS := -w
 
+# $(call record,FILE,TEXT): returns FILE and rewrites it when TEXT has changed, so that a target can depend on TEXT
+same = $(and $(findstring $(1),$(2)),$(findstring $(2),$(1)))
+record = $(1)$(if $(COMPILING),$(if $(call same,$(strip $(2)),$(strip $(file <$(1)))),,$(file >$(1),$(strip $(2)))))
 # Everything is rebuilt when the compiler or its flags change.
-SETTINGS := $(strip $(COMPILER) $(COMPILE_FLAGS))
-ifdef COMPILING
-ifneq ($(SETTINGS),$(strip $(file <$(OUT)/settings)))
-$(file >$(OUT)/settings,$(SETTINGS))
-endif
-endif
+SETTINGS := $(call record,$(OUT)/settings,$(COMPILER) $(COMPILE_FLAGS))
+# A compiler that is killed together with make leaves an empty object file.
+.PHONY: FORCE
+$(if $(COMPILING),$(shell find $(OUT) -name '*.o' -empty)): FORCE
 
 PCH_FLAGS_clang := -fpch-instantiate-templates -Xclang -fno-pch-timestamp
 USE_PCH_gcc = -fpch-preprocess -include $(basename $(call pch,$(LEVEL)))
 USE_PCH_clang = -include-pch $(call pch,$(LEVEL))
 .PRECIOUS: $(call pch,%)
 $(call pch,%): private LEVEL = $*
-$(call pch,%): src/base/std.h $(OUT)/settings
+$(call pch,%): src/base/std.h $(SETTINGS)
 	@mkdir -p $(@D) && cp $< $(@D)/std.h
-	@$(COMPILER) $(COMPILE_FLAGS) $(PCH_FLAGS_$(FAMILY)) -w -x c++-header $(@D)/std.h -o $@
-	@(cat $<; echo '$(COMPILE_FLAGS)'; $(COMPILER) --version) | sha256sum >$@.sum
+	@$(COMPILER) $(COMPILE_FLAGS) $(PCH_FLAGS_$(FAMILY)) -w -x c++-header $(@D)/std.h -o $@.tmp
+	@(cat $<; echo '$(COMPILE_FLAGS)'; $(COMPILER) --version) | sha256sum >$@.sum && mv $@.tmp $@
 
 # Warnings are errors only with WERROR=1, which .ci/run and make check set: a newer compiler must not fail a user's build.
 define compile
@@ -131,9 +137,9 @@ $(OUT)/%.o: $(OUT)/%.cpp $(call pch,$(COLD))
 $(OUT)/%.o: %.cpp $(call pch,$(COLD))
 	$(compile)
 
-$(BIN): $(RDKAFKA) $(OUT)/web.o $(OBJECTS) $(OUT)/main.o
+$(BIN): $(RDKAFKA) $(OUT)/web.o $(OBJECTS) $(OUT)/main.o $(call record,$(BIN).inputs,$(LINK) $(OBJECTS) $(LDLIBS))
 	@$(call progress,link $@)
-	@$(LINK) $(if $(filter release,$(BUILD)),-s) -o $@ $(filter %.o,$^) $(LDLIBS)
+	@$(LINK) $(if $(filter release,$(BUILD)),-s) -o $@.tmp $(filter %.o,$^) $(LDLIBS) && mv $@.tmp $@
 
 ## compile_commands.json: the compilation database for editors, one entry per source file; every build refreshes it
 .PHONY: compile_commands.json
@@ -142,7 +148,8 @@ compile_commands.json: | build/deps.stamp
 	@python3 -B config/build/compile_commands.py $@ c++ -std=c++20 $(WARNINGS) $(WARNINGS_clang) $(INCLUDES) -include src/base/std.h
 
 # ------------------------------------------------------------------ web
-WEB_SRCS := $(shell find web \( -name node_modules -o -name dist \) -prune -o -type f -print)
+# Directories are included, because deleting a file changes only its directory.
+WEB_SRCS := $(shell find web -mindepth 1 \( -name node_modules -o -name dist \) -prune -o -print)
 WEB_STAMP := web/dist/manifest.txt
 .PHONY: web
 web: $(WEB_STAMP)

@@ -22,12 +22,13 @@ endif
 .PHONY: unit-binary test-objects
 unit-binary: $(OUT)/$(TEST_NAME)
 test-objects: $(TEST_OBJECTS) $(SUPPORT_OBJECTS)
-$(OUT)/$(TEST_NAME): $(RDKAFKA) $(OBJECTS) $(TEST_OBJECTS) $(SUPPORT_OBJECTS) $(OUT)/web.o
+$(OUT)/$(TEST_NAME): $(RDKAFKA) $(OBJECTS) $(TEST_OBJECTS) $(SUPPORT_OBJECTS) $(OUT)/web.o \
+  $(if $(TEST_OBJECTS),$(call record,$(OUT)/$(TEST_NAME).inputs,$(LINK) $(OBJECTS) $(TEST_OBJECTS) $(SUPPORT_OBJECTS) $(LDLIBS)))
 	@$(call progress,link $@)
 	@$(COMPILER) -pthread $(if $(filter release,$(BUILD)),,$(LINK_$(BUILD))) $(MOLD) -Wl,--gc-sections $(LDFLAGS) -o $@ $(filter %.o,$^) $(LDLIBS)
 
 # a table of every fuzzer's entry point, for the fuzz binary and for the unit test that replays the corpora
-$(OUT)/fuzz_targets.cpp: $(FUZZERS:%=tests/fuzz/%_fuzz.cpp)
+$(OUT)/fuzz_targets.cpp: $(call record,$(OUT)/fuzzers,$(FUZZERS))
 	@mkdir -p $(@D)
 	@{ echo '#include "fuzz/targets.h"'; for f in $(FUZZERS); do echo "extern \"C\" int fuzz_$$f(const uint8_t*, size_t);"; done; \
 	  echo 'namespace belfry::tests { const FuzzTarget FUZZ_TARGETS[] = {'; for f in $(FUZZERS); do echo "{\"$$f\", fuzz_$$f},"; done; echo '{nullptr, nullptr}}; }'; } > $@
@@ -55,6 +56,14 @@ test-inputs: $(PROXIES) $(CLIENT_INPUTS)
 # The end-to-end tests mostly wait, so these run beside them.
 other-tests:
 	@MAKEFLAGS= $(MAKE) --no-print-directory -k -o release -o test-deps client-test browser-test package-test
+
+# Targets of earlier releases
+.PHONY: unit-all running-tests slow-checks
+unit-all: tidy format-check
+	@$(MAKE) unit BUILD=release
+running-tests:
+	@$(MAKE) -j1 web-test e2e client-test browser-test package-test
+slow-checks: lint-new tsan-rooms
 
 # $(call report,NAME): also writes a command's output to the file that totals.py adds up
 report = 2>&1 | { mkdir -p build/test; tee build/test/$(1).txt; }
