@@ -1,7 +1,9 @@
 # Structure checks, formatters, linters and type checkers.
-CXX_FILES = $(shell git ls-files -co --exclude-standard 'main.cpp' 'src/*.h' 'src/*.cpp' 'tests/*.h' 'tests/*.cpp')
-PYTHON_FILES = $(shell git ls-files -co --exclude-standard '*.py')
-SCRIPT_FILES = $(shell git ls-files -co --exclude-standard 'tests/*.mjs' 'tests/*.ts')
+# Given no files, a formatter waits for standard input and a linter passes.
+git_files = $(or $(wildcard $(shell git ls-files -co --exclude-standard $(1))),$(error make $@ needs a Git checkout of Belfry))
+CXX_FILES = $(call git_files,'main.cpp' 'src/*.h' 'src/*.cpp' 'tests/*.h' 'tests/*.cpp')
+PYTHON_FILES = $(call git_files,'*.py')
+SCRIPT_FILES = $(call git_files,'tests/*.mjs' 'tests/*.ts')
 PRETTIER := web/node_modules/.bin/prettier --config web/.prettierrc.json --ignore-path web/.prettierignore --log-level warn
 LINT_TOOLS := build/lint-deps.stamp web/node_modules/.package-lock.json
 CLANG_TIDY = python3 -B tests/tidy/lint.py --jobs $(JOBS) $(1) -- -std=c++20 $(INCLUDES) -include src/base/std.h -w
@@ -9,6 +11,7 @@ CLANG_TIDY = python3 -B tests/tidy/lint.py --jobs $(JOBS) $(1) -- -std=c++20 $(I
 ## tidy: include layering, third-party headers, banned names and calls, file lengths, links in the manual
 .PHONY: tidy
 tidy:
+	@: $(call git_files,Makefile)
 	@python3 tests/tidy/check.py --self-test && python3 tests/tidy/check.py && python3 tests/tidy/docs.py
 
 ## format, format-check: apply or verify clang-format, Black and Prettier
@@ -31,8 +34,9 @@ type-check: $(LINT_TOOLS)
 ## lint-new: Pyflakes, and clang-tidy and Biome on the files that were added after the linters; lint: clang-tidy on all of src
 .PHONY: lint-new lint
 LINT_SINCE := 9f487ee
-new_files = $(shell git diff --name-only --diff-filter=A $(LINT_SINCE) -- $(1) 2>/dev/null)
+new_files = $(shell git diff --name-only --diff-filter=A $(LINT_SINCE) -- $(1) 2>/dev/null; git ls-files -o --exclude-standard $(1))
 lint-new: deps $(LINT_TOOLS)
+	@git cat-file -e $(LINT_SINCE) 2>/dev/null || { echo "lint-new needs commit $(LINT_SINCE). In a shallow clone, run: git fetch --unshallow" >&2; exit 1; }
 	@pyflakes3 $(PYTHON_FILES)
 	@$(call CLANG_TIDY,$(call new_files,'src/*.cpp' 'tests/*_test.cpp'))
 	@files="$(call new_files,'web/src/*.ts' 'web/src/*.tsx' 'web/test/*.ts')"; [ -z "$$files" ] || (cd web && npx biome lint --diagnostic-level=error $${files//web\//})
