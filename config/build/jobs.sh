@@ -3,12 +3,13 @@
 JOB_KB=1300000 # peak of the largest unit
 
 available_kb=$(awk '/^MemAvailable:/ { print $2 }' /proc/meminfo)
-# a limit on this cgroup or on one of its ancestors counts too; the second path is that of cgroup v1 in a container
-group=/sys/fs/cgroup$(sed -n 's/^0:://p' /proc/self/cgroup)
-limits=(/sys/fs/cgroup/memory/memory.limit_in_bytes)
-while [[ $group == /sys/fs/cgroup* ]]; do
-  limits+=("$group/memory.max")
-  group=${group%/*}
+# a limit on this cgroup (v2 or v1) or on one of its ancestors counts too
+limits=()
+for group in "/sys/fs/cgroup$(sed -n 's/^0:://p' /proc/self/cgroup)" "/sys/fs/cgroup/memory$(sed -n 's/^[0-9]*:memory://p' /proc/self/cgroup)"; do
+  while [[ $group == /sys/fs/cgroup* ]]; do
+    limits+=("$group/memory.max" "$group/memory.limit_in_bytes")
+    group=${group%/*}
+  done
 done
 for file in "${limits[@]}"; do
   limit=$(cat "$file" 2>/dev/null)
