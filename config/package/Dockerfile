@@ -3,7 +3,8 @@
 FROM debian:12 AS build
 RUN apt-get update -q && apt-get install -q -y --no-install-recommends make git ca-certificates
 COPY . /src
-RUN make -C /src install DESTDIR=/out PREFIX=/usr
+# The host's build tree would claim that the dependencies are installed.
+RUN rm -rf /src/build /src/web/node_modules /src/web/dist && make -C /src install DESTDIR=/out PREFIX=/usr
 
 FROM debian:12-slim
 RUN apt-get update -q && apt-get install -q -y --no-install-recommends ca-certificates && rm -rf /var/lib/apt/lists/* \

@@ -8,7 +8,7 @@ ARCH := amd64
 ## install: the program, its manual page, completions, license notices and a configuration below PREFIX (/usr/local); DESTDIR for packages
 .PHONY: install install-files package
 install: release
-	@$(MAKE) install-files PROGRAM=build/release/belfry
+	@umask 022 && $(MAKE) install-files PROGRAM=build/release/belfry
 install-files:
 	@install -D -m 755 $(PROGRAM) $(DESTDIR)$(PREFIX)/bin/belfry
 	@install -d $(DESTDIR)$(PREFIX)/share/man/man1 $(DESTDIR)$(PREFIX)/share/bash-completion/completions \
@@ -48,10 +48,12 @@ package: release
 	  "Installed-Size: $$(du -sk $(PKG)/root | cut -f1)" 'Description: self-hosted monitoring server for metrics, logs and traces' \
 	  ' Belfry stores metrics, logs and traces, and provides alerting, dashboards' ' and a Kafka-compatible queue in one binary.' \
 	  > $(PKG)/root/DEBIAN/control
+	@chmod -R u=rwX,go=rX,a-s $(PKG)/root $(PKG)/belfry # independent of the umask and of a setgid source directory
 	@dpkg-deb --root-owner-group -Zxz --build $(PKG)/root $(PKG)/belfry_$(VERSION)_$(ARCH).deb
 	@tar -C $(PKG) --owner=0 --group=0 -cf - belfry -C root/usr/share/doc/belfry THIRD-PARTY-NOTICES | zstd -q -19 -f -o $(PKG)/belfry-$(VERSION)-linux-$(ARCH).tar.zst
 	@ls -l $(PKG)/*.deb $(PKG)/*.tar.zst | awk '{ print $$5, $$9 }'
 
 .PHONY: package-test
 package-test: package
-	@python3 tests/e2e/package_test.py --clone $(call report,6-package)
+	@[ -e .git ] || echo "skipped: the test that installs from a clone needs a Git checkout"
+	@umask 022 && python3 tests/e2e/package_test.py $(if $(wildcard .git),--clone) $(call report,6-package)
