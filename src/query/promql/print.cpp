@@ -114,6 +114,12 @@ std::string print_subquery_tail(const Subquery& node) {
                        print_modifiers(node.at_time, node.offset, RangeEdges::plain, false));
 }
 
+// A sign binds less tightly than ^, so "+Inf ^ x" would parse as a unary plus of the power.
+bool is_power_of_infinity(const Binary& node) {
+    return node.op == query::BinaryOp::pow && node.lhs->kind == ExprKind::number &&
+           as<NumberLiteral>(*node.lhs).value == std::numeric_limits<double>::infinity();
+}
+
 // Writes the one-line form. One buffer, so that deep trees cost linear time.
 void append(std::string& out, const Expr& expr) {
     switch (expr.kind) {
@@ -170,7 +176,10 @@ void append(std::string& out, const Expr& expr) {
         }
         case ExprKind::binary: {
             const auto& node = as<Binary>(expr);
-            append(out, *node.lhs);
+            if (is_power_of_infinity(node))
+                out += "Inf";
+            else
+                append(out, *node.lhs);
             out += ' ';
             out += to_string(node.op);
             out += print_matching(node);
@@ -214,8 +223,10 @@ std::string pretty(const Expr& expr, size_t level) {
         case ExprKind::paren: return margin + "(\n" + pretty(*as<Paren>(expr).expr, level + 1) + "\n" + margin + ")";
         case ExprKind::binary: {
             const auto& node = as<Binary>(expr);
-            return pretty(*node.lhs, level + 1) + "\n" + margin + std::string(to_string(node.op)) +
-                   print_matching(node) + "\n" + pretty(*node.rhs, level + 1);
+            const std::string lhs =
+                is_power_of_infinity(node) ? indent(level + 1) + "Inf" : pretty(*node.lhs, level + 1);
+            return lhs + "\n" + margin + std::string(to_string(node.op)) + print_matching(node) + "\n" +
+                   pretty(*node.rhs, level + 1);
         }
         case ExprKind::aggregate: {
             const auto& node = as<Aggregate>(expr);
