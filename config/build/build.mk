@@ -55,7 +55,7 @@ COMPILE_FLAGS = -std=c++20 -pthread -pipe $(FLAGS_$(BUILD)) $(LEVEL) $(WARNINGS)
 # Sorting by name puts each namespace's functions together, so an idle server maps fewer pages of code.
 LINK_release := -static-libstdc++ -static-libgcc -Wl,--gc-sections,--sort-section=name,-z,pack-relative-relocs
 LINK_asan := $(SANITIZERS)
-LINK_tsan := -fsanitize=thread
+LINK_tsan := -fsanitize=thread -Wl,--wrap=syscall -x c config/build/tsan_close.c -x none
 # mold 1.10 writes packed relocations without the version that the loader asks for, so GNU ld links the released program
 MOLD := $(shell command -v mold >/dev/null && echo -fuse-ld=mold)
 LINK = $(COMPILER) -pthread $(LINK_$(BUILD)) $(if $(filter release,$(BUILD)),,$(MOLD)) $(LDFLAGS)

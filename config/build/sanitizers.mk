@@ -1,5 +1,5 @@
 # Tests under AddressSanitizer, UndefinedBehaviorSanitizer and ThreadSanitizer, and the fuzzers.
-export TSAN_OPTIONS ?= exitcode=66:die_after_fork=0:suppressions="$(CURDIR)/tests/tidy/tsan.supp"
+export TSAN_OPTIONS ?= exitcode=66:die_after_fork=0
 export UBSAN_OPTIONS ?= print_stacktrace=1
 # Unoptimized frames with ASan's red zones overflow an 8 MiB stack before a parser reaches its nesting limit.
 LARGE_STACK := ulimit -s 65536 &&
