@@ -6,9 +6,10 @@ GO_PEERS := $(SDKS)/peers
 GO_PEER_prometheus := -tags remove_all_sd github.com/prometheus/prometheus/cmd/prometheus@v0.316.0
 GO_PEER_victoria-metrics := github.com/VictoriaMetrics/VictoriaMetrics/app/victoria-metrics@v1.151.0
 GO_PEER_victoria-logs := github.com/VictoriaMetrics/VictoriaLogs/app/victoria-logs@v1.52.2
-GO_PEER_alertmanager := github.com/prometheus/alertmanager/cmd/alertmanager@v0.35.1
+# the newest release whose module includes its web UI
+GO_PEER_alertmanager := github.com/prometheus/alertmanager/cmd/alertmanager@v0.31.1
 $(GO_PEERS)/%:
-	@GOBIN=$(CURDIR)/$(@D) go install $(GO_PEER_$*)
+	@GOBIN="$(CURDIR)/$(@D)" go install $(GO_PEER_$*)
 # Jaeger 2.12. `go install` rejects its module because of a replace directive.
 JAEGER := github.com/jaegertracing/jaeger/cmd/jaeger
 $(GO_PEERS)/jaeger:
@@ -40,7 +41,7 @@ bench-nodes: release build/bench/kafka-load
 .PHONY: bench-kafka
 NATS_VERSION := v2.15.3
 $(SDKS)/go/nats-server:
-	@GOBIN=$(CURDIR)/$(@D) go install github.com/nats-io/nats-server/v2@$(NATS_VERSION)
+	@GOBIN="$(CURDIR)/$(@D)" go install github.com/nats-io/nats-server/v2@$(NATS_VERSION)
 build/bench/nats-load: tests/bench/nats_load.cpp
 	@mkdir -p $(@D) && g++ -O2 -std=c++20 $< -o $@
 bench-kafka: release build/bench/kafka-load build/bench/nats-load $(SDKS)/kafka/.installed $(SDKS)/go/nats-server

@@ -18,13 +18,7 @@ export CCACHE_DEPEND := 1
 # a rebuilt precompiled header never hashes alike, so ccache reads the .sum file beside it
 export CCACHE_PCH_EXTSUM := 1
 
-# Code that runs at start-up or on a person's request. It is optimized less than the data path.
-COLD_SOURCES := %/config_keys.cpp $(addprefix src/,$(addsuffix /%,app catalog config schema templates notify/senders \
-  alarm/desk alarm/backtest alarm/rules ingest/agent api/alertmanager api/auth api/belfry api/haystack api/identity api/monasca api/zipkin)) \
-  $(patsubst %,src/%.cpp,$(addprefix notify/,mail method% networks receiver_kinds receiver_settings routing_file silence_check smtp time_interval) \
-  $(addprefix api/prometheus/,admin parse_tree rules status targets) $(addprefix api/queue/,groups own_topics topics) \
-  $(addprefix ingest/scrape/,access_config config discovery target_%) $(addprefix kafka/,settings_api sign_in_api topic_settings) \
-  $(addprefix http/,health self_signed static_files) forward/destination_config)
+COLD_SOURCES := $(addprefix src/,$(shell grep '^[a-z%]' config/build/cold_sources.txt))
 
 FLAGS_release := -DNDEBUG -ffunction-sections -fdata-sections
 HOT_release := -O2

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Prints how many compilers can run at once: one per core, as far as the available memory allows.
-JOB_KB=1300000 # peak of the largest unit
+JOB_KB=1500000 # peak of the largest unit
 
 available_kb=$(awk '/^MemAvailable:/ { print $2 }' /proc/meminfo)
 # a limit on this cgroup (v2 or v1) or on one of its ancestors counts too
