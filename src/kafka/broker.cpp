@@ -50,10 +50,7 @@ Broker::~Broker() {
 }
 
 Result<TopicPtr> Broker::open_topic(const TopicInfo& info, const Topic* before) {
-    const uint32_t number = TRY(queue_.open_topic(queue_name(info), info.partitions));
-    queue_.keep_topic(number, keep_ms(info, config_),
-                      is_protected(info) ? queue::Eviction::forbidden : queue::Eviction::allowed);
-    queue_.expires_by_release(number);
+    const std::vector<LogSlot> slots = TRY(open_slots(info));
     auto out = std::make_shared<Topic>();
     out->info = info;
     if (before != nullptr) out->partitions = before->partitions;
@@ -61,15 +58,19 @@ Result<TopicPtr> Broker::open_topic(const TopicInfo& info, const Topic* before) 
     for (auto i = static_cast<uint32_t>(out->partitions.size()); i < info.partitions; ++i) {
         const auto saved = state_.partitions.find({info.id, i});
         out->partitions.push_back(std::make_shared<Partition>(
-            queue_, number, i, saved == state_.partitions.end() ? PartitionState() : saved->second, written_bytes_,
+            queue_, slots[i], saved == state_.partitions.end() ? PartitionState() : saved->second, written_bytes_,
             place_of({info.id, i})));
         if (leads_)
             out->partitions.back()->lead(epoch_);
         else
             out->partitions.back()->follow();
     }
-    for (const auto& partition : out->partitions)
-        partition->set_timestamp_rules(timestamp_rules(info));
+    const int64_t kept_ms = keep_ms(info, config_);
+    const TimestampRules rules = timestamp_rules(info);
+    for (const auto& partition : out->partitions) {
+        partition->keep(kept_ms, queue::Expiry::by_release);
+        partition->set_timestamp_rules(rules);
+    }
     return TopicPtr(std::move(out));
 }
 
@@ -167,6 +168,7 @@ Status Broker::save_all() {
 
 void Broker::tick() {
     if (!leads_) return;
+    report_producer_limit();
     if (const Status applied = apply_retention(); !applied.ok())
         log_warn("kafka", "could not apply topic retention; retrying", {{"error", applied.error().message}});
     {
@@ -247,7 +249,7 @@ Result<TopicPtr> Broker::make_topic(TopicInfo wanted) {
         wanted.id = state_.next_topic_id;
     }
     if (wanted.partitions == 0) return make_error(Code::exhausted, "a topic must have at least one partition");
-    TRY(queue_.open_topic(queue_name(wanted), wanted.partitions));  // first, so that a rejected topic is not saved
+    TRY(assign_slots(wanted, nullptr));  // first, so that a rejected topic is not saved
     Change change;
     change.topic = wanted;
     TRY(write(change));
@@ -280,7 +282,7 @@ Status Broker::change_topic(TopicInfo wanted) {
         const std::lock_guard lock(mutex_);
         TRY(check_partitions(wanted.partitions - before->info.partitions));
     }
-    TRY(queue_.open_topic(queue_name(wanted), wanted.partitions));
+    TRY(assign_slots(wanted, before.get()));
     Change change;
     change.topic = wanted;
     TRY(write(change));
@@ -298,7 +300,8 @@ Status Broker::remove_topic(std::string_view tenant, std::string_view name) {
     Change change;
     change.topic_gone = topic->info.id;
     TRY(write(change));
-    TRY(release(*topic));
+    for (const auto& partition : topic->partitions)
+        partition->retire();
     const std::lock_guard lock(mutex_);
     topics_.erase(key_of(topic->info));
     return {};

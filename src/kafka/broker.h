@@ -12,6 +12,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -66,9 +67,6 @@ class Broker {
     [[nodiscard]] std::vector<TopicPtr> topics(std::string_view tenant) const;
     /// Of all tenants, but for Belfry's own.
     [[nodiscard]] std::vector<TopicPtr> all_topics() const;
-    /// Its records stay only so long, and as long as a consumer of the queue needs them; then they go with the parts of the log
-    /// that nobody needs.
-    [[nodiscard]] Status release(const Topic& topic, int64_t keep_ms = 0);
     /// It was there, and never comes back. False also of one that this node has not heard of yet.
     [[nodiscard]] bool was_removed(uint32_t topic) const;
     [[nodiscard]] std::shared_ptr<CompactedPlace> compacted_place(PartitionKey key);
@@ -115,10 +113,11 @@ class Broker {
 
     Broker(queue::Queue& queue, Clock& clock, KafkaConfig config, AskLeader ask_leader)
         : queue_(queue), clock_(clock), config_(std::move(config)), ask_leader_(std::move(ask_leader)) {}
-    // These three with topics_mutex_.
+    // These four with topics_mutex_.
     [[nodiscard]] Result<bool> read_changes();
     [[nodiscard]] Status open_topics(bool all);
-    [[nodiscard]] Status catch_up() const;
+    [[nodiscard]] Status take_changes();
+    [[nodiscard]] Status catch_up();
     void forget_older() const;
     [[nodiscard]] Result<TopicPtr> open_topic(const TopicInfo& info, const Topic* before);
     /// `compacted_place` under the lock.
@@ -131,11 +130,31 @@ class Broker {
     /// Into the topic of changes. Under the lock.
     [[nodiscard]] Result<queue::Ticket> append(std::string record);
     [[nodiscard]] Status save_all();
-    [[nodiscard]] Status apply_retention();
     /// What the partitions know, in records of their own: of many producers it is much.
     [[nodiscard]] Status save_partitions();
     /// All topics together, if this one has `more` partitions. Under the lock.
     [[nodiscard]] Status check_partitions(uint64_t more) const;
+
+    // broker_retention.cpp, on the thread of `tick`
+    struct NewBegin {
+        TopicPtr topic;
+        uint32_t partition = 0;
+        uint64_t offset = 0;
+    };
+    [[nodiscard]] Status apply_retention();
+    [[nodiscard]] Status evict();
+    [[nodiscard]] Status move_begins(const std::vector<NewBegin>& moved);
+    void report_producer_limit();
+
+    // broker_slots.cpp, with topics_mutex_
+    /// Finds room in the log for the partitions of `wanted` that `before` does not have, and sets `wanted.reused`.
+    [[nodiscard]] Status assign_slots(TopicInfo& wanted, const Topic* before);
+    /// By partition number. It declares those that the log does not have yet.
+    [[nodiscard]] Result<std::vector<LogSlot>> open_slots(const TopicInfo& info);
+    /// The partitions of the log that belonged to deleted topics and have not been reused.
+    [[nodiscard]] std::vector<LogSlot> free_slots() const;
+    /// Frees the space of topics that were deleted before this broker opened them.
+    void release_free_slots();
 
     queue::Queue& queue_;
     Clock& clock_;  // outlives this
@@ -143,10 +162,13 @@ class Broker {
     std::atomic<uint64_t> written_bytes_{0};  // of batches, since the state that the start found
     const AskLeader ask_leader_;              // null: this node is alone
     std::atomic<bool> leads_{false};
-    std::mutex topics_mutex_;                 // one change of topics at a time; guards the next two
-    std::optional<uint32_t> changes_topic_;   // once the log has it
-    std::unique_ptr<queue::Consumer> place_;  // keeps what was written since `state_` was written whole
-    mutable std::mutex mutex_;                // guards what follows, and the order of changes in the log
+    queue::ProducerLimit reported_limit_ = queue::ProducerLimit::none;  // this and the next: of `tick`
+    std::set<uint32_t> evicted_topics_;                                 // each is logged once
+    std::mutex topics_mutex_;                  // one change of topics at a time; guards the next three
+    std::pair<uint32_t, size_t> released_at_;  // the next topic ID and the topic count at `release_free_slots`
+    std::optional<uint32_t> changes_topic_;    // once the log has it
+    std::unique_ptr<queue::Consumer> place_;   // keeps what was written since `state_` was written whole
+    mutable std::mutex mutex_;                 // guards what follows, and the order of changes in the log
     State state_;
     Topics topics_;
     std::map<PartitionKey, std::shared_ptr<CompactedPlace>> compacted_;

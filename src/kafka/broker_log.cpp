@@ -48,7 +48,6 @@ Result<bool> Broker::read_changes() {
                                           .position = whole_at.value_or(queue_.begin_offset(*changes_topic_)),
                                           .saves_cheaply = true}));
     place_->applied_up_to(end);
-    if (whole_at) place_->stored_up_to(*whole_at);
     return whole_at.has_value();
 }
 
@@ -57,14 +56,20 @@ Status Broker::open_topics(bool all) {
     std::map<uint32_t, TopicInfo> wanted;
     std::map<PartitionKey, uint64_t> begins;
     Topics before;
+    uint64_t whole_at = 0;
     {
         const std::lock_guard lock(mutex_);
         if (!topics_moved_ && !topics_doubtful_) return {};
         wanted = state_.topics;
+        whole_at = whole_at_;
         for (const auto& [key, partition] : state_.partitions)
             if (partition.begin > 0) begins[key] = partition.begin;
         if (!topics_doubtful_) before = topics_;
     }
+    for (const TopicPtr& topic : all_topics())  // first: a new topic may have taken their slots
+        if (!wanted.contains(topic->info.id))
+            for (const auto& partition : topic->partitions)
+                partition->retire();
     Topics now;
     bool missing = false;
     for (const auto& [id, info] : wanted) {
@@ -84,22 +89,26 @@ Status Broker::open_topics(bool all) {
             if (!number.ok()) continue;
             TopicInfo smaller = info;
             smaller.partitions = queue_.partition_count(*number);
+            smaller.reused.clear();
             topic = open_topic(smaller, old);
         }
         if (!topic.ok() && all) return std::move(topic).error();
         missing = missing || !topic.ok();  // the leader has just made it: its partitions come next
         if (topic.ok()) now[key_of(info)] = *std::move(topic);
     }
-    for (const auto& [key, topic] : before)
-        if (!wanted.contains(topic->info.id)) TRY(release(*topic));
     for (const auto& [key, topic] : now)
         for (uint32_t i = 0; i < topic->partitions.size(); ++i)
             if (const auto at = begins.find({topic->info.id, i}); at != begins.end())
                 topic->partitions[i]->set_begin(at->second);
-    const std::lock_guard lock(mutex_);
-    topics_ = std::move(now);
-    topics_moved_ = missing;
-    topics_doubtful_ = false;
+    {
+        const std::lock_guard lock(mutex_);
+        topics_ = std::move(now);
+        topics_moved_ = missing;
+        topics_doubtful_ = false;
+    }
+    // Until now, the record that created a topic has kept the topic's segments, whatever retention its slots had before.
+    place_->stored_up_to(whole_at);
+    release_free_slots();
     return {};
 }
 
@@ -116,12 +125,6 @@ void Broker::forget_older() const {
     for (const TopicPtr& topic : all_topics())
         for (const auto& partition : topic->partitions)
             partition->forget_older(oldest_ms);
-}
-
-/// Its records go with the parts of the log that nobody else needs.
-Status Broker::release(const Topic& topic, int64_t keep_ms) {
-    queue_.keep_topic(TRY(queue_.open_topic(queue_name(topic.info))), keep_ms);
-    return {};
 }
 
 bool Broker::was_removed(uint32_t topic) const {
@@ -148,10 +151,25 @@ void Broker::forget_compacted(PartitionKey key) {
     compacted_.erase(key);
 }
 
-Status Broker::catch_up() const {
-    for (const TopicPtr& topic : all_topics())
+Status Broker::take_changes() {
+    const bool saved = TRY(read_changes());
+    TRY(open_topics(false));
+    if (saved) forget_older();  // as often as the leader does
+    return {};
+}
+
+Status Broker::catch_up() {
+    const std::vector<TopicPtr> topics = all_topics();
+    std::vector<uint64_t> ends;
+    for (const TopicPtr& topic : topics)
         for (const auto& partition : topic->partitions)
-            TRY(partition->catch_up().context("read topic {}", topic->info.name));
+            ends.push_back(partition->end());
+    // If one of these ends covers records of a slot's next topic, this finds the deletion that precedes them in the log.
+    TRY(take_changes());
+    auto end = ends.begin();
+    for (const TopicPtr& topic : topics)
+        for (const auto& partition : topic->partitions)
+            TRY(partition->catch_up(*end++).context("read topic {}", topic->info.name));
     return {};
 }
 
@@ -197,9 +215,7 @@ Status Broker::follow() {
 Status Broker::take_news() {
     const std::lock_guard one_at_a_time(topics_mutex_);
     if (leads_) return {};
-    const bool saved = TRY(read_changes());
-    TRY(open_topics(false));
-    if (saved) forget_older();  // as often as the leader does
+    TRY(take_changes());
     return catch_up();
 }
 

@@ -21,7 +21,7 @@ namespace belfry::kafka {
 //   index   (u64 offset | u64 place)*, about one each 64 KiB | u32 CRC-32C
 //
 // Integers are little-endian; a batch has a checksum of its own. Offsets in [begin, end) that no batch has are gone.
-// The relocated records of a topic that is not compacted use the same format, with each batch's append time.
+// Earlier versions also relocated the records of uncompacted topics to such files, with each batch's append time.
 
 inline constexpr std::string_view COMPACTED_PREFIX = "compacted-";  // then the topic's number, '-', and the partition's
 /// Second names of these files in another directory, for a snapshot. Until the log is copied, too, nothing may leave it.

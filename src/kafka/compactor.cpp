@@ -17,7 +17,6 @@ namespace {
 constexpr int64_t PAUSE_MS = 15'000;  // between two looks
 constexpr uint64_t READ_BYTES = 4ULL << 20;
 constexpr size_t BATCH_BYTES_MAX = 256UL << 20;  // out of its compression
-constexpr uint64_t RELOCATED_DIVISOR = 4;        // relocated records may take a quarter of kafka.retention_bytes
 
 struct HashOfHash {
     size_t operator()(const Hash128& hash) const { return hash.low; }
@@ -45,25 +44,6 @@ Status each_batch(const Partition& partition,
         }
     }
     return {};
-}
-
-/// The first offset that only the log has.
-uint64_t log_begin(const Partition& partition) {
-    const auto file = partition.compacted().file();
-    return std::max(partition.begin(), file ? file->end() : 0);
-}
-
-/// The size of a partition's records in the log, from the median record size of three batches.
-Result<uint64_t> estimate_log_bytes(const Partition& partition) {
-    const uint64_t from = log_begin(partition);
-    const uint64_t offsets = std::max(partition.stable_end(), from) - from;
-    std::vector<uint64_t> record_bytes;
-    for (const uint64_t quarter : {1U, 2U, 3U}) {
-        const std::vector<queue::RecordPtr> batches = TRY(partition.read(from + offsets * quarter / 4, 1));
-        if (!batches.empty()) record_bytes.push_back(batches[0]->payload.size() / batches[0]->record_count + 1);
-    }
-    std::ranges::sort(record_bytes);
-    return record_bytes.empty() ? 0 : offsets * record_bytes[record_bytes.size() / 2];
 }
 
 /// The queue applies the default retention to topics that the broker has not opened, so retention waits until the broker
@@ -146,84 +126,7 @@ Status Compactor::run_once(bool all) {
             if (!done.ok()) out = Error(done.error()).context("topic {}, partition {}", topic->info.name, i);
         }
     }
-    TRY(relocate_blockers());
     return out;
-}
-
-Status Compactor::relocate_blockers() {
-    struct Blocker {
-        uint64_t bytes = 0;
-        TopicPtr topic;
-        std::vector<uint32_t> partitions;
-    };
-    std::vector<Blocker> blockers;
-    uint64_t relocated_bytes = 0;
-    for (const TopicPtr& topic : broker_.all_topics()) {
-        if (topic->info.is_compacted()) continue;
-        Blocker blocker{.topic = topic, .partitions = {}};
-        for (uint32_t i = 0; i < topic->partitions.size() && !stopping_; ++i) {
-            const Partition& partition = *topic->partitions[i];
-            if (const auto file = partition.compacted().file()) relocated_bytes += file->bytes();
-            if (!partition.blocks_eviction()) continue;
-            blocker.bytes += TRY(estimate_log_bytes(partition).context("topic {}", topic->info.name));
-            blocker.partitions.push_back(i);
-        }
-        if (!blocker.partitions.empty()) blockers.push_back(std::move(blocker));
-    }
-    std::ranges::sort(blockers, {}, &Blocker::bytes);
-    for (const Blocker& blocker : blockers) {
-        relocated_bytes += blocker.bytes;
-        if (relocated_bytes > broker_.config().retention_bytes / RELOCATED_DIVISOR) break;
-        for (const uint32_t number : blocker.partitions) {
-            const Status done = relocate(*blocker.topic, number);
-            if (done.ok()) continue;
-            (void)files_.remove(path_of({blocker.topic->info.id, number}) + ".tmp").ok();  // the disk may be full
-            return Error(done.error()).context("relocate topic {}, partition {}", blocker.topic->info.name, number);
-        }
-    }
-    return {};
-}
-
-Status Compactor::relocate(const Topic& topic, uint32_t number) {
-    const PartitionKey key{topic.info.id, number};
-    Partition& partition = *topic.partitions[number];
-    const std::shared_ptr<const CompactedFile> before = partition.compacted().file();
-    const uint64_t from = log_begin(partition);
-    const uint64_t to = partition.stable_end();
-    if (to <= from) return {};
-    const int64_t oldest_ms = broker_.clock().settled_ms() - keep_ms(topic.info, broker_.config());
-    const auto writer = TRY(CompactedWriter::open(files_, path_of(key)));
-    uint64_t begin = partition.begin();
-    bool has_batches = false;
-    const auto add = [&](const CompactedBatch& batch) -> Status {
-        if (stopping_) return make_error(Code::unavailable, "the server is shutting down");
-        const uint64_t next = batch.offset + batch.offsets;
-        if (!has_batches && batch.compacted_ms < oldest_ms) begin = std::max(begin, next);
-        if (next <= begin) return {};
-        has_batches = true;
-        return writer->add(batch, read_batch_header(batch.bytes).record_count);
-    };
-    if (before) TRY(before->each(add));
-    TRY(each_batch(partition, from, to, [&](const queue::Record& batch) -> Result<bool> {
-        CompactedBatch moved{.offset = batch.offset,
-                             .offsets = batch.record_count,
-                             .compacted_ms = batch.time_ms,
-                             .bytes = batch.payload};
-        FilteredBatch plain;  // the file has no transaction markers, so its batches belong to no transaction
-        if (read_batch_header(batch.payload).is_transactional()) {
-            auto filtered = filter_batch(batch.payload, 0, BATCH_BYTES_MAX, [](const BatchRecord&) { return true; });
-            if (filtered.ok()) plain = *std::move(filtered);
-        }
-        if (plain.records > 0) moved.bytes = plain.bytes;
-        TRY(add(moved));
-        return true;
-    }));
-    TRY(writer->finish(begin, to));
-    deduplicated_.erase(key);
-    places_[key] = broker_.compacted_place(key);
-    TRY(load(key, partition.compacted()));
-    partition.release_below(to);
-    return {};
 }
 
 void Compactor::drop_removed() {
@@ -249,10 +152,12 @@ Status Compactor::keep(const Topic& topic) {
                                                       fmt::format("compactor_{}_{}", topic.info.name, i))));
             places_[{topic.info.id, i}] = place;
         }
-        place->keeper()->applied_up_to(partition.end());
+        place->keeper()->applied_up_to(partition.log_offset(partition.end()));
     }
     // its age holds nothing else, also when its settings were changed meanwhile
-    return broker_.release(topic, log_kept_ms_);
+    for (const auto& partition : topic.partitions)
+        partition->keep(log_kept_ms_, queue::Expiry::by_time);
+    return {};
 }
 
 Status Compactor::look_at(const Topic& topic, uint32_t number, bool all) {
@@ -273,7 +178,7 @@ Status Compactor::look_at(const Topic& topic, uint32_t number, bool all) {
     const double kept = before ? static_cast<double>(before->records()) : 0;
     if (!all && !keeper->flush_wanted() && fresh < (fresh + kept) * dirty_ratio(topic.info)) return {};
     TRY(compact(topic, key, partition, to));
-    keeper->stored_up_to(partition.compacted().file()->end());
+    keeper->stored_up_to(partition.log_offset(partition.compacted().file()->end()));
     return {};
 }
 
@@ -297,7 +202,7 @@ Status Compactor::compact(const Topic& topic, PartitionKey key, Partition& parti
     const uint64_t from = std::max(begin, before ? before->end() : 0);
 
     NewestOffsets newest;
-    // A relocated file still has the values that its tombstones delete. They must not outlive the tombstones.
+    // A file of relocated records (see compacted_file.h) still has the values that its tombstones delete. They must not outlive the tombstones.
     if (before && !deduplicated_.contains(key))
         TRY(before->each([&](const CompactedBatch& batch) {
             return each_record(batch.bytes, static_cast<int64_t>(batch.offset), BATCH_BYTES_MAX,

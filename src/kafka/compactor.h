@@ -54,9 +54,6 @@ class Compactor {
     [[nodiscard]] Status compact(const Topic& topic, PartitionKey key, Partition& partition, uint64_t to);
     /// Of a topic that is not compacted any more: what was goes when all of it is too old.
     [[nodiscard]] Status expire(const Topic& topic, uint32_t number);
-    /// Moves small protected topics out of the segments that only they keep from eviction, so that producers are not rejected.
-    [[nodiscard]] Status relocate_blockers();
-    [[nodiscard]] Status relocate(const Topic& topic, uint32_t number);
     void drop_removed();
 
     Broker& broker_;

@@ -107,9 +107,12 @@ Keys<KafkaConfig> kafka_keys() {
                   "Fetch quota: record bytes per second per user; 0 is unlimited."),
         duration_key("kafka.retention", {MINUTE, 1000 * YEAR}, &KafkaConfig::retention_ms,
                      "Default topic retention; a topic's retention.ms overrides it."),
-        bytes_key("kafka.retention_bytes", {16 * MIB, 1ULL << 50}, &KafkaConfig::retention_bytes,
-                  "Maximum total size of all topics. Above it, the oldest records are deleted, except in topics with "
-                  "their own retention.ms; if those fill it, producers are rejected."),
+        bytes_key("kafka.bytes_max", {16 * MIB, 1ULL << 50}, &KafkaConfig::bytes_max,
+                  "Maximum total size of all topics. Above it, producers are rejected and no record is deleted early. "
+                  "Ignored if kafka.retention_bytes is set."),
+        bytes_key("kafka.retention_bytes", {0, 1ULL << 50}, &KafkaConfig::retention_bytes,
+                  "Size-based retention for all topics together. Above it, the oldest records of the largest topics "
+                  "are deleted, except in topics with their own retention.ms; 0 disables it."),
         bytes_key("kafka.record_bytes_max", {KIB, 32 * MIB}, &KafkaConfig::record_bytes_max,
                   "Maximum size of a record batch as sent; larger batches are rejected."),
         bytes_key("kafka.request_bytes_max", {MIB, GIB}, &KafkaConfig::request_bytes_max,

@@ -45,7 +45,8 @@ struct KafkaConfig {
     uint64_t write_rate = 0;                  // bytes of records a second that one user may write; 0: no limit
     uint64_t read_rate = 0;                   // and read
     int64_t retention_ms = 7LL * 86'400'000;  // of a topic that says nothing else
-    uint64_t retention_bytes = 16ULL << 30;   // of all topics together
+    uint64_t bytes_max = 16ULL << 30;         // of all topics together; past it producers are rejected
+    uint64_t retention_bytes = 0;             // when not 0, it replaces `bytes_max`: past it records are evicted
 };
 
 }  // namespace belfry::kafka

@@ -1,5 +1,7 @@
 #include "kafka/partition.h"
 
+#include <cmath>
+
 namespace belfry::kafka {
 namespace {
 
@@ -58,7 +60,7 @@ void Sent::wait() {
     if (fault != Fault::none || ticket.empty()) return;
     const Result<uint64_t> at = ticket.wait();
     if (at.ok()) {
-        offset = *at;
+        offset = *at - base;
         return;
     }
     fault = fault_of(at.error());
@@ -68,14 +70,15 @@ void Sent::wait() {
 }
 
 Partition::Partition(queue::Queue& queue,
-                     uint32_t queue_topic,
-                     uint32_t number,
+                     const LogSlot& slot,
                      PartitionState state,
                      std::atomic<uint64_t>& written_bytes,
                      std::shared_ptr<CompactedPlace> compacted)
     : queue_(queue),
-      queue_topic_(queue_topic),
-      number_(number),
+      queue_topic_(slot.topic),
+      number_(slot.partition),
+      slot_id_(slot.id),
+      base_(slot.base),
       written_bytes_(&written_bytes),
       compacted_(std::move(compacted)),
       begin_(state.begin),
@@ -89,6 +92,7 @@ Partition::Partition(queue::Queue& queue,
         for (const ProducerBatch& b : saved.batches)
             producer.batches.push_back({b.first, b.last, b.offset, {}});
     }
+    queue_.release_below(queue_topic_, number_, base_);
 }
 
 Partition::Partition(queue::Queue& queue, uint32_t queue_topic, Show show)
@@ -107,10 +111,34 @@ Result<std::vector<queue::RecordPtr>> Partition::read(uint64_t offset, uint64_t 
             if (!out.empty()) return out;
             offset = file->end();
         }
-        std::vector<queue::RecordPtr> out = TRY(queue_.read(queue_topic_, number_, offset, bytes));
+        std::vector<queue::RecordPtr> out = TRY(read_log(offset, bytes));
         // what was compacted meanwhile may have left the log
         if (compacted_->file() == file) return out;
     }
+}
+
+Result<std::vector<queue::RecordPtr>> Partition::read_log(uint64_t offset, uint64_t bytes, uint32_t head_bytes) const {
+    std::vector<queue::RecordPtr> out = TRY(queue_.read(queue_topic_, number_, log_offset(offset), bytes, head_bytes));
+    if (retired_) out.clear();  // checked last: they may be another topic's
+    if (base_ == 0) return out;
+    for (queue::RecordPtr& record : out) {
+        auto own = std::make_shared<queue::Record>();
+        own->record_count = record->record_count;
+        own->offset = own_offset(record->offset);
+        own->time_ms = record->time_ms;
+        own->payload = record->payload;
+        own->buffer = {record, &record->payload_storage};  // keeps the original, whichever of its members has the bytes
+        record = std::move(own);
+    }
+    return out;
+}
+
+Result<journal::TrimPoint> Partition::trim_point(journal::Trim trim) const {
+    trim.from = log_offset(trim.from);
+    trim.to = log_offset(trim.to);
+    journal::TrimPoint out = TRY(queue_.trim_point(queue_topic_, number_, trim));
+    out.offset = own_offset(out.offset);
+    return out;
 }
 
 Result<std::vector<queue::RecordPtr>> Partition::read_shown(uint64_t offset, uint64_t bytes) const {
@@ -142,17 +170,16 @@ Result<std::vector<queue::RecordPtr>> Partition::read_shown(uint64_t offset, uin
     }
 }
 
-Status Partition::catch_up() {
+Status Partition::catch_up(uint64_t end) {
     const std::lock_guard lock(mutex_);
-    const uint64_t end = queue_.end_offset(queue_topic_, number_);
-    uint64_t at = std::max(read_to_, queue_.begin_offset(queue_topic_, number_));
+    if (retired_) return {};
+    uint64_t at = std::max(read_to_, log_begin());
     while (at < end) {
-        const std::vector<queue::RecordPtr> records =
-            TRY(queue_.read(queue_topic_, number_, at, READ_BYTES, HEAD_BYTES));
+        const std::vector<queue::RecordPtr> records = TRY(read_log(at, READ_BYTES, HEAD_BYTES));
         if (records.empty()) break;
         for (const queue::RecordPtr& record : records) {
             const BatchHeader header = read_batch_header(record->payload);
-            if (record->offset < read_to_) continue;
+            if (record->offset < read_to_ || record->offset >= end) continue;
             *written_bytes_ += header.size;
             note_timestamp(header, record->time_ms);
             if (header.is_control())
@@ -161,12 +188,17 @@ Status Partition::catch_up() {
                 open_.try_emplace(header.producer_id, record->offset);
             if (header.producer_id >= 0 && header.base_sequence >= 0)
                 remember(producers_[header.producer_id], header,
-                         {header.base_sequence, last_sequence(header), record->offset, {}}, record->time_ms);
+                         {header.base_sequence,
+                          last_sequence(header),
+                          record->offset,
+                          {},
+                          header.has_append_time() ? header.newest_timestamp_ms : -1},
+                         record->time_ms);
         }
         at = records.back()->next_offset();
     }
     read_to_ = end;
-    if (const auto keeper = compacted_->keeper()) keeper->applied_up_to(end);  // it is not late: nobody waits for it
+    if (const auto keeper = compacted_->keeper()) keeper->applied_up_to(log_offset(end));  // nobody waits for it
     return {};
 }
 
@@ -179,6 +211,21 @@ void Partition::lead(uint64_t epoch) {
 void Partition::follow() {
     const std::lock_guard lock(mutex_);
     follows_ = true;
+}
+
+void Partition::retire() {
+    const std::lock_guard lock(mutex_);
+    if (!retired_.exchange(true)) queue_.keep_partition(queue_topic_, number_, 0, queue::Expiry::by_time);
+}
+
+void Partition::keep(int64_t keep_ms, queue::Expiry expiry) {
+    const std::lock_guard lock(mutex_);
+    if (!retired_) queue_.keep_partition(queue_topic_, number_, keep_ms, expiry);
+}
+
+void Partition::release_below(uint64_t offset) {
+    const std::lock_guard lock(mutex_);
+    if (!retired_) queue_.release_below(queue_topic_, number_, log_offset(offset));
 }
 
 void Partition::remember(Producer& producer, const BatchHeader& header, Batch batch, int64_t time_ms) {
@@ -197,7 +244,7 @@ void Partition::expect(const BatchHeader& refused, int64_t time_ms) {
 }
 
 /// What was not written takes with it what came after it: its producer sends all of that again.
-void Partition::settle(Producer& producer) {
+void Partition::settle(Producer& producer) const {
     for (size_t i = 0; i < producer.batches.size(); ++i) {
         Batch& batch = producer.batches[i];
         if (batch.ticket.empty() || !batch.ticket.done()) continue;
@@ -207,12 +254,12 @@ void Partition::settle(Producer& producer) {
             producer.batches.resize(i);
             return;
         }
-        batch.offset = *at;
+        batch.offset = own_offset(*at);
         batch.ticket = {};
     }
 }
 
-Sent Partition::judge(const Producer& producer, const BatchHeader& header, bool& is_new) {
+Sent Partition::judge(const Producer& producer, const BatchHeader& header, bool& is_new) const {
     is_new = false;
     if (header.producer_epoch < producer.epoch)
         return refuse(Fault::invalid_producer_epoch, "the producer was fenced by a newer producer with the same ID");
@@ -223,7 +270,12 @@ Sent Partition::judge(const Producer& producer, const BatchHeader& header, bool&
     }
     for (const Batch& batch : producer.batches)
         if (batch.first == header.base_sequence && batch.last == last_sequence(header))
-            return {.fault = Fault::none, .reason = "", .ticket = batch.ticket, .offset = batch.offset};
+            return {.fault = Fault::none,
+                    .reason = "",
+                    .ticket = batch.ticket,
+                    .offset = batch.offset,
+                    .base = base_,
+                    .append_ms = batch.append_ms};
     const int32_t expected = producer.batches.empty() ? producer.expected.value_or(header.base_sequence)
                                                       : plus(producer.batches.back().last, 1);
     is_new = header.base_sequence == expected;
@@ -238,6 +290,7 @@ Sent Partition::append(std::string_view batch, const BatchHeader& header, int64_
     const bool is_numbered = header.producer_id >= 0 && header.base_sequence >= 0;
     const std::lock_guard lock(mutex_);
     if (follows_) return refuse(Fault::not_leader, "another node is the leader");
+    if (retired_) return refuse(Fault::unknown_topic_or_partition, "the topic was deleted");
     if (is_numbered) {
         const auto known = producers_.find(header.producer_id);
         if (known != producers_.end()) {  // one that is not known, or was forgotten, may begin with any number
@@ -257,9 +310,10 @@ Sent Partition::append(std::string_view batch, const BatchHeader& header, int64_
     record.admission = queue::Admission::producer;
     record.payload = batch;
     if (timestamp_rules_.uses_append_time) set_append_time(record.payload, now_ms);
+    const int64_t append_ms = timestamp_rules_.uses_append_time ? now_ms : -1;
     record.record_count = header.record_count;
-    const uint64_t end = queue_.end_offset(queue_topic_, number_);
-    if (header.is_transactional()) open_.try_emplace(header.producer_id, end);  // before anybody can read it
+    const uint64_t before = end();
+    if (header.is_transactional()) open_.try_emplace(header.producer_id, before);  // before anybody can read it
     Result<queue::Ticket> ticket = queue_.append(std::move(record));
     if (!ticket.ok()) {
         if (is_numbered) expect(header, now_ms);
@@ -267,11 +321,11 @@ Sent Partition::append(std::string_view batch, const BatchHeader& header, int64_
     }
     *written_bytes_ += batch.size();
     note_timestamp(header, now_ms);
-    if (const auto keeper = compacted_->keeper()) keeper->applied_up_to(end);
+    if (const auto keeper = compacted_->keeper()) keeper->applied_up_to(log_offset(before));
     if (is_numbered)
-        remember(producers_[header.producer_id], header, {header.base_sequence, last_sequence(header), 0, *ticket},
-                 now_ms);
-    return {.fault = Fault::none, .reason = "", .ticket = *std::move(ticket)};
+        remember(producers_[header.producer_id], header,
+                 {header.base_sequence, last_sequence(header), 0, *ticket, append_ms}, now_ms);
+    return {.fault = Fault::none, .reason = "", .ticket = *std::move(ticket), .base = base_, .append_ms = append_ms};
 }
 
 void Partition::close(int64_t producer_id, bool committed, uint64_t offset) {
@@ -286,7 +340,7 @@ Status Partition::end_transaction(int64_t producer_id, int16_t epoch, bool commi
     {
         const std::lock_guard lock(mutex_);
         if (follows_) return make_error(Code::unavailable, "another node is the leader");
-        if (!open_.contains(producer_id)) return {};
+        if (retired_ || !open_.contains(producer_id)) return {};
         queue::Append record;
         record.topic = queue_topic_;
         record.partition = number_;
@@ -295,7 +349,7 @@ Status Partition::end_transaction(int64_t producer_id, int16_t epoch, bool commi
         record.payload = make_marker(producer_id, epoch, committed, time_ms);
         ticket = TRY(queue_.append(std::move(record)));
     }
-    const uint64_t offset = TRY(ticket.wait());
+    const uint64_t offset = own_offset(TRY(ticket.wait()));
     const std::lock_guard lock(mutex_);
     close(producer_id, committed, offset);
     queue_.wake_watches(queue_topic_, number_);
@@ -304,7 +358,7 @@ Status Partition::end_transaction(int64_t producer_id, int16_t epoch, bool commi
 
 uint64_t Partition::stable_end() const {
     const std::lock_guard lock(mutex_);
-    uint64_t out = follows_ ? read_to_ : queue_.end_offset(queue_topic_, number_);
+    uint64_t out = follows_ ? read_to_ : end();
     for (const auto& [producer, first] : open_)
         out = std::min(out, first);
     return out;
@@ -323,7 +377,7 @@ std::vector<AbortedRange> Partition::aborted(uint64_t from, uint64_t to) const {
 uint64_t Partition::begin() const {
     const std::lock_guard lock(mutex_);
     const auto file = compacted_->file();
-    return std::max(begin_, file ? file->begin() : queue_.begin_offset(queue_topic_, number_));
+    return std::max(begin_, file ? file->begin() : log_begin());
 }
 
 Result<uint64_t> Partition::retained_from(int64_t oldest_ms, uint64_t keep_bytes) {
@@ -331,8 +385,7 @@ Result<uint64_t> Partition::retained_from(int64_t oldest_ms, uint64_t keep_bytes
     if ((keep_bytes == UINT64_MAX && oldest_ms <= first_ms_) || from >= end()) return from;
     const auto file = compacted_->file();
     const bool in_file = file && from < file->end();
-    const journal::TrimPoint point = TRY(queue_.trim_point(
-        queue_topic_, number_,
+    const journal::TrimPoint point = TRY(trim_point(
         {.from = in_file ? file->end() : from, .to = stable_end(), .oldest_ms = oldest_ms, .keep_bytes = keep_bytes}));
     // A compacted file expires as a whole.
     if (in_file && file->newest_ms() >= oldest_ms && point.kept_bytes < keep_bytes) return from;
@@ -340,8 +393,21 @@ Result<uint64_t> Partition::retained_from(int64_t oldest_ms, uint64_t keep_bytes
     return point.offset;
 }
 
+Result<Partition::Evicted> Partition::eviction_point(uint64_t live_bytes, uint64_t keep_bytes) const {
+    const auto file = compacted_->file();
+    const uint64_t from = std::max(begin(), file ? file->end() : 0);
+    // Trimming counts the batches alone, without the log's overhead.
+    const uint64_t batch_bytes = TRY(trim_point({.from = from})).kept_bytes;
+    if (batch_bytes == 0 || live_bytes <= keep_bytes) return Evicted();
+    const double overhead = static_cast<double>(live_bytes) / static_cast<double>(batch_bytes);
+    const auto drop_bytes = static_cast<uint64_t>(static_cast<double>(live_bytes - keep_bytes) / overhead);
+    const journal::TrimPoint point = TRY(trim_point({.from = from, .to = stable_end(), .drop_bytes = drop_bytes}));
+    return Evicted{.begin = point.offset,
+                   .bytes = static_cast<uint64_t>(std::ceil(static_cast<double>(point.dropped_bytes) * overhead))};
+}
+
 Result<uint64_t> Partition::appended_before(uint64_t from, int64_t time_ms) const {
-    return TRY(queue_.trim_point(queue_topic_, number_, {.from = from, .oldest_ms = time_ms})).offset;
+    return TRY(trim_point({.from = from, .oldest_ms = time_ms})).offset;
 }
 
 void Partition::set_timestamp_rules(const TimestampRules& rules) {
@@ -352,17 +418,17 @@ void Partition::set_timestamp_rules(const TimestampRules& rules) {
 void Partition::set_begin(uint64_t offset) {
     const std::lock_guard lock(mutex_);
     begin_ = std::max(begin_, offset);
-    release_below(begin_);
+    if (!retired_) queue_.release_below(queue_topic_, number_, log_offset(begin_));
 }
 
 Result<std::shared_ptr<queue::Consumer>> Partition::keep_from(uint64_t offset, std::string name) {
     std::shared_ptr<queue::Consumer> keeper = TRY(queue_.add_consumer({.name = std::move(name),
                                                                        .topic = queue_topic_,
                                                                        .policy = queue::ConsumerPolicy::must,
-                                                                       .position = offset,
+                                                                       .position = log_offset(offset),
                                                                        .partition = number_,
                                                                        .saves_cheaply = true}));
-    keeper->applied_up_to(end());
+    keeper->applied_up_to(log_offset(end()));
     return keeper;
 }
 
@@ -372,7 +438,7 @@ Result<std::unique_ptr<queue::Consumer>> Partition::add_reader(std::string name,
     return queue_.add_consumer({.name = std::move(name),
                                 .topic = queue_topic_,
                                 .policy = queue::ConsumerPolicy::may_lag,
-                                .position = offset,
+                                .position = log_offset(offset),
                                 .keep_bytes = KEEP_BYTES,
                                 .keep_ms = KEEP_MS,
                                 .partition = number_});
@@ -409,7 +475,7 @@ Result<uint64_t> Partition::seek_start(int64_t time_ms) const {
 
 void Partition::forget_older(int64_t oldest_ms) {
     const std::lock_guard lock(mutex_);
-    const uint64_t begin = std::max(begin_, queue_.begin_offset(queue_topic_, number_));
+    const uint64_t begin = std::max(begin_, log_begin());
     std::erase_if(aborted_, [&](const AbortedRange& range) { return range.last < begin; });
     if (producers_.size() > PRODUCERS_MAX) {  // those that were silent for longest go first
         std::vector<int64_t> times;
@@ -424,11 +490,7 @@ void Partition::forget_older(int64_t oldest_ms) {
 
 PartitionState Partition::state() {
     const std::lock_guard lock(mutex_);
-    PartitionState out{.begin = begin_,
-                       .read_to = queue_.end_offset(queue_topic_, number_),
-                       .producers = {},
-                       .open = open_,
-                       .aborted = aborted_};
+    PartitionState out{.begin = begin_, .read_to = end(), .producers = {}, .open = open_, .aborted = aborted_};
     for (auto& [id, producer] : producers_) {
         settle(producer);
         ProducerState& saved = out.producers[id];

@@ -24,9 +24,19 @@ struct Sent {
     std::string reason;
     queue::Ticket ticket;  // empty: it is there already, at `offset`
     uint64_t offset = 0;
+    uint64_t base = 0;       // of the partition's slot; the ticket's offset includes it
+    int64_t append_ms = -1;  // the timestamp of its records, if the broker has set it (LogAppendTime)
 
     /// Until it is durable.
     void wait();
+};
+
+/// The partition of the queue that holds a partition's records.
+struct LogSlot {
+    uint32_t topic = 0;
+    uint32_t partition = 0;
+    journal::PartitionId id = 0;
+    uint64_t base = 0;  // the queue's offset of offset 0; records below it belong to deleted topics
 };
 
 /// The records of one partition of a topic, and who numbers his batches in it. Any thread.
@@ -34,8 +44,7 @@ class Partition {
   public:
     /// `written_bytes` counts what is not in a saved state yet, of all partitions; it outlives this.
     Partition(queue::Queue& queue,
-              uint32_t queue_topic,
-              uint32_t number,
+              const LogSlot& slot,
               PartitionState state,
               std::atomic<uint64_t>& written_bytes,
               std::shared_ptr<CompactedPlace> compacted);
@@ -44,19 +53,24 @@ class Partition {
     /// Of a topic that is written by others, in a form of their own. Nothing can be appended.
     Partition(queue::Queue& queue, uint32_t queue_topic, Show show);
 
-    /// Takes in what was written after the state was saved, or since the last call.
-    [[nodiscard]] Status catch_up();
+    /// Takes in what was written after the state was saved, or since the last call, up to `end`.
+    [[nodiscard]] Status catch_up(uint64_t end);
 
     /// In a cluster: batches are taken from now on, in this epoch of the queue only (0: in any).
     void lead(uint64_t epoch);
     /// None are taken any more, and what `catch_up` has not seen is not read.
     void follow();
+    /// Its topic was deleted. It frees its records and no longer touches its slot, which another topic may reuse.
+    void retire();
 
     /// One batch that was checked. A batch that comes twice is stored once.
     [[nodiscard]] Sent append(std::string_view batch, const BatchHeader& header, int64_t now_ms);
 
     [[nodiscard]] uint64_t begin() const;
-    [[nodiscard]] uint64_t end() const { return queue_.end_offset(queue_topic_, number_); }
+    [[nodiscard]] uint64_t end() const { return own_offset(queue_.end_offset(queue_topic_, number_)); }
+    /// What the queue and its consumers call this offset.
+    [[nodiscard]] uint64_t log_offset(uint64_t offset) const { return std::min(offset, UINT64_MAX - base_) + base_; }
+    [[nodiscard]] journal::PartitionId slot_id() const { return slot_id_; }
     /// Batches from the one that has `offset` on.
     [[nodiscard]] Result<std::vector<queue::RecordPtr>> read(uint64_t offset, uint64_t bytes) const;
     /// Where its records are, for those who wait for more.
@@ -65,6 +79,12 @@ class Partition {
     void add_to(queue::Watch& watch) const { watch.add(queue_, queue_topic_, number_); }
     /// The start offset if batches appended before `oldest_ms` are removed, and those that `keep_bytes` does not need.
     [[nodiscard]] Result<uint64_t> retained_from(int64_t oldest_ms, uint64_t keep_bytes);
+    struct Evicted {
+        uint64_t begin = 0;
+        uint64_t bytes = 0;
+    };
+    /// The start offset at which its `live_bytes` in the log shrink to `keep_bytes`. The newest batch stays.
+    [[nodiscard]] Result<Evicted> eviction_point(uint64_t live_bytes, uint64_t keep_bytes) const;
     /// The end of the batches from `from` on that were appended before `time_ms`.
     [[nodiscard]] Result<uint64_t> appended_before(uint64_t from, int64_t time_ms) const;
     /// An offset below which all timestamps are earlier than `time_ms`.
@@ -80,9 +100,9 @@ class Partition {
     void set_timestamp_rules(const TimestampRules& rules);
     void set_begin(uint64_t offset);
     /// The log need not retain the records below `offset`.
-    void release_below(uint64_t offset) { queue_.release_below(queue_topic_, number_, offset); }
-    /// Its protected records keep the log above `kafka.retention_bytes`.
-    [[nodiscard]] bool blocks_eviction() const { return queue_.blocks_eviction(queue_topic_, number_); }
+    void release_below(uint64_t offset);
+    /// The log retains its records so long; 0: no longer than a consumer of the queue needs them.
+    void keep(int64_t keep_ms, queue::Expiry expiry);
     /// Forgets producers that were silent since `oldest_ms`, and what is told of records that are gone.
     void forget_older(int64_t oldest_ms);
     /// To be saved.
@@ -99,7 +119,8 @@ class Partition {
         int32_t first = 0;
         int32_t last = 0;
         uint64_t offset = 0;
-        queue::Ticket ticket;  // empty: it is durable
+        queue::Ticket ticket;    // empty: it is durable
+        int64_t append_ms = -1;  // as in `Sent`; not in a saved state
     };
     struct Producer {
         int16_t epoch = 0;
@@ -109,16 +130,25 @@ class Partition {
         std::optional<int32_t> expected;
     };
     [[nodiscard]] Result<std::vector<queue::RecordPtr>> read_shown(uint64_t offset, uint64_t bytes) const;
+    [[nodiscard]] uint64_t own_offset(uint64_t in_log) const { return in_log - std::min(in_log, base_); }
+    [[nodiscard]] uint64_t log_begin() const { return own_offset(queue_.begin_offset(queue_topic_, number_)); }
+    // These two translate offsets.
+    [[nodiscard]] Result<std::vector<queue::RecordPtr>> read_log(uint64_t offset,
+                                                                 uint64_t bytes,
+                                                                 uint32_t head_bytes = UINT32_MAX) const;
+    [[nodiscard]] Result<journal::TrimPoint> trim_point(journal::Trim trim) const;
     void close(int64_t producer_id, bool committed, uint64_t offset);
     void note_timestamp(const BatchHeader& header, int64_t append_ms);
-    static void settle(Producer& producer);
-    [[nodiscard]] static Sent judge(const Producer& producer, const BatchHeader& header, bool& is_new);
+    void settle(Producer& producer) const;
+    [[nodiscard]] Sent judge(const Producer& producer, const BatchHeader& header, bool& is_new) const;
     void expect(const BatchHeader& refused, int64_t time_ms);
     static void remember(Producer& producer, const BatchHeader& header, Batch batch, int64_t time_ms);
 
     queue::Queue& queue_;  // outlives this
     const uint32_t queue_topic_;
-    const uint32_t number_;
+    const uint32_t number_;  // in the queue's topic
+    const journal::PartitionId slot_id_ = 0;
+    const uint64_t base_ = 0;
     std::atomic<uint64_t>* const written_bytes_ = nullptr;
     const Show show_;  // empty: the records are batches
     const std::shared_ptr<CompactedPlace> compacted_;
@@ -128,6 +158,7 @@ class Partition {
     uint64_t read_to_ = 0;
     std::atomic<int64_t> first_ms_{INT64_MIN};  // the oldest batch is not older
     uint64_t epoch_ = 0;
+    std::atomic<bool> retired_{false};   // reads check it without the lock
     bool follows_ = false;               // another node leads
     int64_t noted_from_ms_ = INT64_MAX;  // `ahead_ms_` covers the batches appended from then on
     int64_t ahead_ms_ = 0;               // the most that a timestamp was ahead of its append time

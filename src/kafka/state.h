@@ -13,12 +13,20 @@
 
 namespace belfry::kafka {
 
+/// A partition of the log that a deleted topic has left, now holding a partition of another topic.
+struct ReusedSlot {
+    uint32_t id = 0;    // in the log
+    uint64_t base = 0;  // the log's offset that is offset 0 of the new partition
+    friend bool operator==(const ReusedSlot&, const ReusedSlot&) = default;
+};
+
 struct TopicInfo {
     uint32_t id = 0;  // never used again
     std::string tenant;
     std::string name;
     uint32_t partitions = 1;
     std::map<std::string, std::string, std::less<>> settings;  // those that differ from the defaults, by Kafka's names
+    std::vector<ReusedSlot> reused;                            // of its last partitions; the broker assigns them
     friend bool operator==(const TopicInfo&, const TopicInfo&) = default;
 
     /// Of each key only the newest record is kept.

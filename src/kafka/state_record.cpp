@@ -12,6 +12,7 @@ using codec::ProtoWriter;
 //          7 1: this is all of the state   8 next topic id   9 transaction*   10 transaction that is gone {1 tenant   2 id}
 //          11 partition*, all that is known of it   12 of all of the state: the offset from which on there are such records
 // Topic    1 id   2 tenant   3 name   4 partitions   5 setting* {1 name   2 value}
+//          6 reused slot* {1 partition ID in the log   2 base offset}, one for each of the last partitions
 // Offset   1 tenant   2 group   3 topic   4 partition   5 offset, zigzag   6 leader epoch, zigzag   7 metadata   8 time
 // Group    1 tenant   2 group
 // Partition  1 topic   2 number   3 begin   4 read to   5 producer* {1 id   2 epoch   3 time   4 batch* {1 first   2 last   3 offset}}
@@ -54,6 +55,11 @@ void put(ProtoWriter& out, const TopicInfo& topic) {
             message(to, 5, [&, &name = name, &value = value](ProtoWriter& setting) {
                 setting.bytes(1, name);
                 setting.bytes(2, value);
+            });
+        for (const ReusedSlot& slot : topic.reused)
+            message(to, 6, [&](ProtoWriter& one) {
+                one.varint(1, slot.id);
+                one.varint(2, slot.base);
             });
     });
 }
@@ -155,13 +161,21 @@ Status read_topic(std::string_view bytes, TopicInfo& out) {
         if (field == 2) out.tenant = in.bytes();
         if (field == 3) out.name = in.bytes();
         if (field == 4) out.partitions = in.uint32();
-        if (field != 5) return;
+        if (field == 6 && inner.ok()) {
+            ReusedSlot& slot = out.reused.emplace_back();
+            inner = each_field(in.bytes(), [&](uint32_t part, ProtoReader& one) {
+                if (part == 1) slot.id = one.uint32();
+                if (part == 2) slot.base = one.uint64();
+            });
+        }
+        if (field != 5 || !inner.ok()) return;
         std::string name;
         std::string value;
         inner = each_field(in.bytes(),
                            [&](uint32_t part, ProtoReader& setting) { (part == 1 ? name : value) = setting.bytes(); });
         out.settings.insert_or_assign(std::move(name), std::move(value));
     }));
+    if (out.reused.size() > out.partitions) return make_error(Code::invalid, "malformed broker state record");
     return inner;
 }
 

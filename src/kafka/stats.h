@@ -15,6 +15,8 @@ inline Counter refused_partitions{"belfry_kafka_tenant_partitions_refused_total"
                                   "Requests for new partitions rejected by kafka.tenant_partitions_max."};
 inline Counter expired_groups{"belfry_kafka_expired_groups_total",
                               "Inactive consumer groups whose committed offsets expired."};
+inline Counter evicted_bytes{"belfry_kafka_evicted_bytes_total",
+                             "Bytes of topic records deleted before their retention time by kafka.retention_bytes."};
 inline Counter compactions{"belfry_kafka_compactions_total", "Topic partition compactions."};
 inline Gauge connections_now{"belfry_kafka_connections", "Open Kafka protocol connections."};
 

@@ -32,7 +32,7 @@ void Queue::Impl::take_block(const journal::LogBlock& block, const std::shared_p
     if (block.partition == 0) {
         if ((block.flags & journal::LogEntry::DECLARES) == 0) return;
         const auto declared = journal::decode_declaration(block.body);
-        const Status added = declared.ok() ? add_known(declared->name) : Status(declared.error());
+        const Status added = declared.ok() ? add_known(declared->name, declared->id) : Status(declared.error());
         if (!added.ok()) log_error("queue", "cannot read a new topic", {{"error", added.error().message}});
         return;
     }

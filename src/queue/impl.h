@@ -9,6 +9,7 @@
 #include <condition_variable>
 #include <deque>
 #include <functional>
+#include <map>
 #include <mutex>
 #include <thread>
 
@@ -70,7 +71,8 @@ struct PartitionState {
     uint64_t end = 0;         // durable
     uint64_t live_bytes = 0;  // appended since start
     uint64_t released_below = 0;
-    bool blocks_eviction = false;  // as of the last housekeeping
+    std::optional<int64_t> keep_ms;  // other than the topic's
+    Expiry expiry = Expiry::by_time;
     std::vector<std::shared_ptr<ConsumerState>> consumers;
     std::vector<Watch*> watches;
 
@@ -89,11 +91,9 @@ inline constexpr std::string_view CLUSTER_TOPICS[] = {"notified"};
 struct TopicState {
     std::string name;
     std::optional<int64_t> keep_ms;  // other than the queue's
-    Eviction eviction = Eviction::allowed;
-    bool expires_by_time = true;
-    bool own = false;              // Belfry's, not a user's
-    std::vector<uint32_t> places;  // of its partitions
-    uint32_t next = 0;             // partition of the next record without a key
+    bool own = false;                // Belfry's, not a user's
+    std::vector<uint32_t> places;    // of its partitions
+    uint32_t next = 0;               // partition of the next record without a key
 };
 
 struct Queue::Impl {
@@ -113,6 +113,7 @@ struct Queue::Impl {
     std::deque<TopicState> topics;          // these three grow on the writer's thread only
     std::deque<PartitionState> partitions;  // of all topics, and the one of the groups' positions
     std::unordered_map<journal::PartitionId, uint32_t> places;
+    std::map<std::string, uint32_t, std::less<>> topic_numbers;  // by name
     static constexpr uint32_t NO_PLACE = UINT32_MAX;
     uint32_t groups_place = NO_PLACE;  // until a group saves its position
     GroupPositions groups;
@@ -139,9 +140,10 @@ struct Queue::Impl {
     DiskGuard disk_guard = DiskGuard::ok;
     DiskSpace disk;
     uint64_t log_used_bytes = 0;
+    uint64_t log_held_bytes = 0;  // of these: retired, but a shared log keeps them for a node that copies it
     uint64_t log_allocated_bytes = 0;
     uint64_t log_segments = 0;
-    bool rejects_producers = false;            // past `topic_bytes_max`
+    ProducerLimit producer_limit = ProducerLimit::none;
     static constexpr size_t SYNC_TIMES = 512;  // commit cycles behind p50 and p99
     std::array<int64_t, SYNC_TIMES> sync_times_ns{};
     uint64_t sync_count = 0;
@@ -162,7 +164,9 @@ struct Queue::Impl {
     }
 
     Status load_topics();
-    Status add_known(std::string_view partition);
+    Status add_known(std::string_view partition, journal::PartitionId id);
+    /// Under the lock.
+    uint32_t find_or_add_topic(std::string_view name);
     void take_news();
     void take_block(const journal::LogBlock& block, const std::shared_ptr<const std::string>& buffer);
     Status load_groups();
@@ -174,6 +178,10 @@ struct Queue::Impl {
     /// Of a topic of Belfry's own.
     [[nodiscard]] bool is_own(const PartitionState& partition) const {
         return partition.topic < topics.size() && topics[partition.topic].own;
+    }
+    /// Of a partition of a user's topic.
+    [[nodiscard]] int64_t keep_ms_of(const PartitionState& partition) const {
+        return partition.keep_ms.value_or(topics[partition.topic].keep_ms.value_or(config.topic_retention_ms));
     }
     [[nodiscard]] Result<uint32_t> route(const Append& record);
     /// Appends what is allowed; under the lock.
@@ -199,6 +207,8 @@ struct Queue::Impl {
     // reclaim.cpp
     /// By the log's partition ID: the first offset that a consumer or a retention needs.
     [[nodiscard]] Result<std::vector<uint64_t>> live_offsets(const journal::Log& from) const;
+    /// Space is short, so even small amounts of garbage are worth a copy. Under the lock.
+    [[nodiscard]] bool needs_space() const;
     /// The index below which parts may be archived.
     [[nodiscard]] uint64_t archivable_below(const std::vector<journal::LogPart>& parts, bool asks_to_save);
 
@@ -206,16 +216,11 @@ struct Queue::Impl {
     void housekeep();
     void check_disk();
     void measure_log();
+    [[nodiscard]] ProducerLimit find_producer_limit() const;  // under the lock
     enum class Cheap { count, are_asked };
     /// Does anybody need this part of the log, or a retention keep it? `newer_bytes`: it has so many, with those behind it.
     /// Consumers that save cheaply need none when they are asked to. Under the lock.
     [[nodiscard]] bool is_kept(const journal::LogPart& part, uint64_t newer_bytes, Cheap cheap) const;
-    /// Is one of the partition's records in `part`, which end at `end`, within its retention time? Under the lock.
-    [[nodiscard]] bool is_retained(const PartitionState& partition,
-                                   const journal::LogPart& part,
-                                   uint64_t end,
-                                   int64_t now_ms) const;
-    void mark_blockers(const std::vector<journal::LogPart>& parts);
     void mark_flushes(const std::vector<journal::LogPart>& parts);
     void retire(const std::vector<journal::LogPart>& parts);
 };

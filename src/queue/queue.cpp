@@ -102,7 +102,7 @@ Status Queue::Impl::load_topics() {
         topics[TRY(add_topic(name, 1))].own = true;
     const std::vector<journal::PartitionState> known = log->partitions();
     for (const journal::PartitionState& p : known)
-        if (p.id != 0) TRY(add_known(p.name));
+        if (p.id != 0) TRY(add_known(p.name, p.id));
     for (const journal::PartitionState& p : known) {
         const auto at = places.find(p.id);
         if (at == places.end()) continue;
@@ -113,11 +113,26 @@ Status Queue::Impl::load_topics() {
 }
 
 /// A partition that the log has.
-Status Queue::Impl::add_known(std::string_view partition) {
+Status Queue::Impl::add_known(std::string_view partition, journal::PartitionId id) {
     if (partition == GROUPS_PARTITION) return add_groups();
-    const auto [topic, number] = topic_and_number(partition);
-    TRY(add_topic(topic, number + 1));
+    const auto [name, number] = topic_and_number(partition);
+    {
+        // The usual case does not ask the log, for which a lookup by name may cost as much as its whole table.
+        const std::lock_guard lock(mutex);
+        const auto known = topic_numbers.find(name);
+        if (number == (known == topic_numbers.end() ? 0 : topics[known->second].places.size())) {
+            add_partition({.topic = find_or_add_topic(name), .number = number, .id = id});
+            return {};
+        }
+    }
+    TRY(add_topic(name, number + 1));
     return {};
+}
+
+uint32_t Queue::Impl::find_or_add_topic(std::string_view name) {
+    const auto [at, is_new] = topic_numbers.try_emplace(std::string(name), static_cast<uint32_t>(topics.size()));
+    if (is_new) topics.push_back({.name = at->first});
+    return at->second;
 }
 
 Status Queue::Impl::load_groups() {
@@ -155,17 +170,15 @@ Status Queue::Impl::add_groups() {
 }
 
 Result<uint32_t> Queue::Impl::add_topic(std::string_view name, uint32_t partition_count) {
-    uint32_t topic = 0;
-    while (topic < topics.size() && topics[topic].name != name)
-        ++topic;
-    const auto have = static_cast<uint32_t>(topic < topics.size() ? topics[topic].places.size() : 0);
-    if (have >= partition_count) return topic;
+    const auto known = topic_numbers.find(name);
+    const auto have = static_cast<uint32_t>(known == topic_numbers.end() ? 0 : topics[known->second].places.size());
+    if (have >= partition_count) return known->second;
     std::vector<std::string> names;
     for (uint32_t number = have; number < partition_count; ++number)
         names.push_back(number == 0 ? std::string(name) : fmt::format("{}{}{}", name, PARTITION_MARK, number));
     const auto ids = TRY(log->open_partitions(names).context("topic {}", name));
     const std::lock_guard lock(mutex);
-    if (topic == topics.size()) topics.push_back({.name = std::string(name)});
+    const uint32_t topic = find_or_add_topic(name);
     for (const journal::PartitionId id : ids)
         add_partition({.topic = topic, .number = static_cast<uint32_t>(topics[topic].places.size()), .id = id});
     return topic;
@@ -180,10 +193,10 @@ Result<uint32_t> Queue::open_topic(std::string_view name, uint32_t partitions) {
             partitions, PARTITION_MARK);
     {
         const std::lock_guard lock(m.mutex);
-        for (uint32_t i = 0; i < m.topics.size(); ++i) {
-            if (m.topics[i].name != name) continue;
-            if (m.topics[i].places.size() >= partitions) return i;
-            if (m.topics[i].own) return make_error(Code::invalid, "topic {} has one partition", name);
+        if (const auto known = m.topic_numbers.find(name); known != m.topic_numbers.end()) {
+            const TopicState& topic = m.topics[known->second];
+            if (topic.places.size() >= partitions) return known->second;
+            if (topic.own) return make_error(Code::invalid, "topic {} has one partition", name);
         }
     }
     Result<uint32_t> out = make_error(Code::unavailable, "the queue is closing");
@@ -330,12 +343,19 @@ Status Queue::Impl::check_global(uint64_t more_bytes, Admission admission) const
                           "the WAL holds {} bytes that stores have not flushed yet (queue.log_bytes_max {})",
                           log_used_bytes, config.log_bytes_max);
     }
-    if (admission == Admission::producer && rejects_producers) {
+    if (admission == Admission::producer && producer_limit == ProducerLimit::size) {
         refused_topic_size.add();
         return make_error(Code::try_again,
-                          "topics hold {} bytes and their oldest records are still within retention.ms: raise "
-                          "kafka.retention_bytes ({}), shorten retention.ms or delete records",
-                          log_used_bytes, config.topic_retention_bytes);
+                          "topics use {} bytes, above their limit of {}: shorten retention, delete records, or raise "
+                          "kafka.bytes_max (kafka.retention_bytes if that is set)",
+                          log_used_bytes, config.topic_bytes_max);
+    }
+    if (admission == Admission::producer && producer_limit == ProducerLimit::disk_share) {
+        refused_disk.add();
+        return make_error(Code::try_again,
+                          "the disk is almost full ({} bytes free) and topics use {} bytes: free space, shorten "
+                          "retention or delete records",
+                          disk.free_bytes, log_used_bytes);
     }
     if (pending_bytes + more_bytes > config.pending_bytes_max) {
         refused_pending.add();
@@ -413,6 +433,32 @@ uint64_t Queue::epoch() const {
 uint32_t Queue::partition_count(uint32_t topic) const {
     const std::lock_guard lock(impl_->mutex);
     return topic < impl_->topics.size() ? static_cast<uint32_t>(impl_->topics[topic].places.size()) : 0;
+}
+
+std::vector<std::string> Queue::topic_names() const {
+    std::vector<std::string> out;
+    const std::lock_guard lock(impl_->mutex);
+    out.reserve(impl_->topics.size());
+    for (const TopicState& topic : impl_->topics)
+        out.push_back(topic.name);
+    return out;
+}
+
+std::vector<journal::PartitionId> Queue::partition_ids(uint32_t topic) const {
+    std::vector<journal::PartitionId> out;
+    const std::lock_guard lock(impl_->mutex);
+    if (topic >= impl_->topics.size()) return out;
+    for (const uint32_t place : impl_->topics[topic].places)
+        out.push_back(impl_->partitions[place].id);
+    return out;
+}
+
+std::optional<PartitionAddress> Queue::find_partition(journal::PartitionId id) const {
+    const std::lock_guard lock(impl_->mutex);
+    const auto at = impl_->places.find(id);
+    if (at == impl_->places.end() || at->second == impl_->groups_place) return std::nullopt;
+    const PartitionState& partition = impl_->partitions[at->second];
+    return PartitionAddress{.topic = partition.topic, .partition = partition.number};
 }
 
 uint64_t Queue::end_offset(uint32_t topic, uint32_t partition) const {

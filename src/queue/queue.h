@@ -11,6 +11,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -30,7 +31,6 @@ struct QueueConfig {
     uint64_t retention_bytes = 1ULL << 30;          // at most this much is kept by retention_ms
     bool own_topics = true;                         // false: all topics are users'
     int64_t topic_retention_ms = 7 * 86'400'000LL;  // users' topics
-    uint64_t topic_retention_bytes = UINT64_MAX;    // the same, all together; protected topics outlast it
     uint64_t topic_bytes_max = UINT64_MAX;          // past it producers are rejected
     double disk_low_ratio = 0.85;                   // used; from here built-in topics keep only what consumers need
     double disk_full_ratio = 0.95;                  // used; from here appends are refused
@@ -60,7 +60,7 @@ using RecordPtr = std::shared_ptr<const Record>;
 /// Which limits can reject an append.
 enum class Admission {
     normal,
-    producer,  // also rejected past `topic_bytes_max`
+    producer,  // also rejected at a `ProducerLimit`
     metadata,  // still accepted on a full disk, which deleting a topic or shortening its retention has to free
 };
 
@@ -206,8 +206,28 @@ struct TopicStatus {
 
 enum class DiskGuard { ok, low, full };
 
-/// Whether `topic_retention_bytes` may delete a topic's records before their retention time has passed.
-enum class Eviction { allowed, forbidden };
+/// What rejects appends with `Admission::producer`.
+enum class ProducerLimit {
+    none,
+    size,        // the log is larger than `topic_bytes_max`
+    disk_share,  // the disk is almost full, and the log is larger than the space that is left for everything else
+    disk_full,
+};
+struct LogUse {
+    uint64_t used_bytes = 0;
+    ProducerLimit limit = ProducerLimit::none;
+};
+
+/// Who removes a partition's expired records from segments that have to stay.
+enum class Expiry {
+    by_time,     // `reclaim`
+    by_release,  // the owner, through `release_below`
+};
+
+struct PartitionAddress {
+    uint32_t topic = 0;
+    uint32_t partition = 0;
+};
 
 struct QueueStatus {
     int64_t oldest_waiting_ms = 0;  // age of the oldest record not yet on disk
@@ -261,11 +281,20 @@ class Queue {
     [[nodiscard]] uint32_t partition_count(uint32_t topic) const;                     // 0: there is no such topic
     [[nodiscard]] uint64_t end_offset(uint32_t topic, uint32_t partition = 0) const;  // durable
     [[nodiscard]] uint64_t begin_offset(uint32_t topic, uint32_t partition = 0) const;
+    /// By topic number.
+    [[nodiscard]] std::vector<std::string> topic_names() const;
+    /// By partition number. Unlike topic numbers, these IDs are stable across restarts and nodes.
+    [[nodiscard]] std::vector<journal::PartitionId> partition_ids(uint32_t topic) const;
+    [[nodiscard]] std::optional<PartitionAddress> find_partition(journal::PartitionId id) const;
 
     /// Records of a user's topic are kept so long from now on; 0: no longer than a consumer needs them.
-    void keep_topic(uint32_t topic, int64_t keep_ms, Eviction eviction = Eviction::allowed);
-    /// The owner applies that time through `release_below`, so `reclaim` need not. Until the next `keep_topic`.
-    void expires_by_release(uint32_t topic);
+    void keep_topic(uint32_t topic, int64_t keep_ms);
+    /// The same for one partition. It overrides `keep_topic`.
+    void keep_partition(uint32_t topic, uint32_t partition, int64_t keep_ms, Expiry expiry);
+    /// As of the last housekeeping.
+    [[nodiscard]] LogUse log_use() const;
+    /// By partition ID: an estimate of the space that unexpired and unreleased records take.
+    [[nodiscard]] Result<std::vector<uint64_t>> live_bytes() const;
     /// Where the partition starts after retention. `trim.partition` is ignored.
     [[nodiscard]] Result<journal::TrimPoint> trim_point(uint32_t topic, uint32_t partition, journal::Trim trim) const;
     /// One step of garbage collection, on the caller's thread. True: there may be more to do.
@@ -276,8 +305,6 @@ class Queue {
     void wake_watches(uint32_t topic, uint32_t partition) const;
     /// Retention no longer covers the records below `offset`: they were deleted, or are stored elsewhere.
     void release_below(uint32_t topic, uint32_t partition, uint64_t offset);
-    /// The partition has protected records in segments that `topic_retention_bytes` would otherwise delete.
-    [[nodiscard]] bool blocks_eviction(uint32_t topic, uint32_t partition) const;
     /// Records from an offset on, at most about `limit_bytes`, for readers whose place is not kept here. What is gone is left
     /// out; none: there is nothing yet.
     [[nodiscard]] Result<std::vector<RecordPtr>> read(uint32_t topic,

@@ -58,17 +58,18 @@ uint64_t Queue::wait_for_commit(uint64_t seen, int64_t timeout_ms) const {
     return state();
 }
 
-void Queue::keep_topic(uint32_t topic, int64_t keep_ms, Eviction eviction) {
+void Queue::keep_topic(uint32_t topic, int64_t keep_ms) {
     const std::lock_guard lock(impl_->mutex);
-    if (topic >= impl_->topics.size()) return;
-    impl_->topics[topic].keep_ms = keep_ms;
-    impl_->topics[topic].eviction = eviction;
-    impl_->topics[topic].expires_by_time = true;
+    if (topic < impl_->topics.size()) impl_->topics[topic].keep_ms = keep_ms;
 }
 
-void Queue::expires_by_release(uint32_t topic) {
-    const std::lock_guard lock(impl_->mutex);
-    if (topic < impl_->topics.size()) impl_->topics[topic].expires_by_time = false;
+void Queue::keep_partition(uint32_t topic, uint32_t partition, int64_t keep_ms, Expiry expiry) {
+    Impl& m = *impl_;
+    const std::lock_guard lock(m.mutex);
+    if (m.find(topic, partition) == nullptr) return;
+    PartitionState& state = m.partitions[m.topics[topic].places[partition]];
+    state.keep_ms = keep_ms;
+    state.expiry = expiry;
 }
 
 void Queue::wake_watches(uint32_t topic, uint32_t partition) const {
@@ -108,12 +109,6 @@ void Queue::release_below(uint32_t topic, uint32_t partition, uint64_t offset) {
     if (m.find(topic, partition) == nullptr) return;
     uint64_t& released = m.partitions[m.topics[topic].places[partition]].released_below;
     released = std::max(released, offset);
-}
-
-bool Queue::blocks_eviction(uint32_t topic, uint32_t partition) const {
-    const std::lock_guard lock(impl_->mutex);
-    const PartitionState* const found = impl_->find(topic, partition);
-    return found != nullptr && found->blocks_eviction;
 }
 
 }  // namespace belfry::queue

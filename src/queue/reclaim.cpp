@@ -5,7 +5,8 @@ namespace belfry::queue {
 
 namespace {
 constexpr uint64_t SLACK_FACTOR = 8;  // x trim_bytes
-}
+constexpr double URGENT_RATIO = 0.9;  // of topic_bytes_max
+}  // namespace
 
 Result<journal::TrimPoint> Queue::trim_point(uint32_t topic, uint32_t partition, journal::Trim trim) const {
     std::unique_lock lock(impl_->mutex);
@@ -32,10 +33,10 @@ Result<std::vector<uint64_t>> Queue::Impl::live_offsets(const journal::Log& from
         uint64_t needed = partition.end;
         for (const auto& consumer : partition.consumers)
             needed = std::min(needed, consumer->stored);
-        const int64_t keep_ms = topics[partition.topic].keep_ms.value_or(config.topic_retention_ms);
+        const int64_t keep_ms = keep_ms_of(partition);
         out[partition.id] = keep_ms == 0 ? needed : std::min(needed, partition.released_below);
         // The broker expires its topics by `release_below`. Others expire here.
-        if (keep_ms != INT64_MAX && out[partition.id] < needed && topics[partition.topic].expires_by_time)
+        if (keep_ms != INT64_MAX && out[partition.id] < needed && partition.expiry == Expiry::by_time)
             timed.push_back(
                 {{.partition = partition.id, .from = out[partition.id], .oldest_ms = now_ms - keep_ms}, needed});
     }
@@ -45,24 +46,39 @@ Result<std::vector<uint64_t>> Queue::Impl::live_offsets(const journal::Log& from
     return out;
 }
 
+Result<std::vector<uint64_t>> Queue::live_bytes() const {
+    const Impl& m = *impl_;
+    std::unique_lock lock(m.mutex);
+    const std::shared_ptr<const journal::Log> log = m.log;
+    lock.unlock();
+    if (!log) return make_error(Code::unavailable, "the queue is closed");
+    std::vector<uint64_t> from = TRY(m.live_offsets(*log));
+    lock.lock();
+    for (const PartitionState& partition : m.partitions)  // a consumer may still hold released records
+        if (partition.id < from.size()) from[partition.id] = std::max(from[partition.id], partition.released_below);
+    lock.unlock();
+    return log->live_bytes(from);
+}
+
+bool Queue::Impl::needs_space() const {
+    return disk_guard != DiskGuard::ok ||
+           static_cast<double>(log_used_bytes) > URGENT_RATIO * static_cast<double>(config.topic_bytes_max);
+}
+
 uint64_t Queue::Impl::archivable_below(const std::vector<journal::LogPart>& parts, bool asks_to_save) {
     const int64_t now_ms = clock.settled_ms();
     const std::lock_guard lock(mutex);
-    // The size limit evicts only from segments, so what it may soon need stays there.
-    const bool nears_limit = log_used_bytes > config.topic_retention_bytes / 2;
     uint64_t newer_bytes = 0;
     for (const journal::LogPart& part : parts)
         newer_bytes += part.used_bytes;
     uint64_t below = 0;
     for (const journal::LogPart& part : parts) {
-        bool stays = !part.archived && disk_guard == DiskGuard::ok && config.catch_up_ms > 0 &&
+        bool stays = !part.archived && !needs_space() && config.catch_up_ms > 0 &&
                      newer_bytes <= config.retention_bytes && part.newest_ms > now_ms - config.catch_up_ms;
         for (const auto& [id, end] : part.end_offsets) {
             const auto at = places.find(id);
             if (part.archived || at == places.end() || at->second == groups_place) continue;
             const PartitionState& partition = partitions[at->second];
-            stays = stays || (nears_limit && topics[partition.topic].eviction == Eviction::allowed &&
-                              is_retained(partition, part, end, now_ms));
             for (const auto& consumer : partition.consumers) {
                 if (consumer->options.policy != ConsumerPolicy::must || consumer->stored >= end) continue;
                 stays = true;
@@ -83,14 +99,16 @@ Result<bool> Queue::reclaim() {
     std::unique_lock lock(m.mutex);
     const std::shared_ptr<journal::Log> log = m.log;
     if (!log || !m.retention_on) return false;
-    journal::Reclaim plan{
-        .live_from = {}, .slack_bytes = SLACK_FACTOR * m.config.trim_bytes, .urgent = m.disk_guard != DiskGuard::ok};
+    journal::Reclaim plan{.live_from = {}, .urgent = m.needs_space()};
+    plan.slack_bytes = (plan.urgent ? 1 : SLACK_FACTOR) * m.config.trim_bytes;
     lock.unlock();
+    // In this order: an owner extends a partition's retention before its consumer lets the affected segments go.
+    plan.below_index = m.archivable_below(log->parts(), false);
     plan.live_from = TRY(m.live_offsets(*log));
     uint64_t live_bytes = 0;
     for (const uint64_t bytes : log->live_bytes(plan.live_from))
         live_bytes += bytes;
-    plan.below_index = m.archivable_below(log->parts(), log->size().used_bytes > live_bytes + plan.slack_bytes);
+    if (log->size().used_bytes > live_bytes + plan.slack_bytes) (void)m.archivable_below(log->parts(), true);
     const journal::Reclaimed done = TRY(log->reclaim(plan));
     if (done == journal::Reclaimed::nothing) return false;
     Status ended;

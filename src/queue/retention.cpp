@@ -38,7 +38,7 @@ void Queue::Impl::check_disk() {
     else if (guard == DiskGuard::low)
         log_warn("queue",
                  config.own_topics ? "disk is almost full; the WAL retains only what stores need"
-                                   : "disk is almost full; producers will be rejected when it is full",
+                                   : "disk is almost full; producers will be rejected before they fill it",
                  {{"free_bytes", space->free_bytes}});
     else
         log_info("queue", "disk space recovered", {{"free_bytes", space->free_bytes}});
@@ -52,8 +52,23 @@ void Queue::Impl::measure_log() {
     log_used_bytes = size.used_bytes;
     log_allocated_bytes = size.allocated_bytes;
     log_segments = size.parts;
+    producer_limit = find_producer_limit();
     for (const journal::PartitionState& p : known)
         if (const auto at = places.find(p.id); at != places.end()) partitions[at->second].begin = p.begin_offset;
+}
+
+ProducerLimit Queue::Impl::find_producer_limit() const {
+    if (disk_guard == DiskGuard::full) return ProducerLimit::disk_full;
+    if (log_used_bytes - std::min(log_used_bytes, log_held_bytes) > config.topic_bytes_max) return ProducerLimit::size;
+    // Metrics, logs and traces share the disk, and stop when it is full. Producers must not be what fills it.
+    const auto kept_free = static_cast<uint64_t>(static_cast<double>(disk.total_bytes) * (1 - config.disk_full_ratio));
+    const bool crowds = log_used_bytes + std::max(kept_free, config.disk_reserve_bytes) > disk.free_bytes;
+    return disk_guard == DiskGuard::low && crowds ? ProducerLimit::disk_share : ProducerLimit::none;
+}
+
+LogUse Queue::log_use() const {
+    const std::lock_guard lock(impl_->mutex);
+    return {.used_bytes = impl_->log_used_bytes, .limit = impl_->producer_limit};
 }
 
 bool Queue::Impl::is_kept(const LogPart& part, uint64_t newer_bytes, Cheap cheap) const {
@@ -76,56 +91,11 @@ bool Queue::Impl::is_kept(const LogPart& part, uint64_t newer_bytes, Cheap cheap
         }
         const bool built_in = is_own(partition);
         // Stores have a copy of a built-in topic's records. For a user topic, the log is the only copy.
-        if (low && built_in) continue;
-        if (!is_retained(partition, part, end, now_ms)) continue;
-        if (topics[partition.topic].eviction == Eviction::forbidden ||
-            newer_bytes <= (built_in ? config.retention_bytes : config.topic_retention_bytes))
-            return true;
+        if (built_in && (low || newer_bytes > config.retention_bytes)) continue;
+        const int64_t keep_ms = built_in ? config.retention_ms : keep_ms_of(partition);
+        if (keep_ms > 0 && part.newest_ms > now_ms - keep_ms && end > partition.released_below) return true;
     }
     return false;
-}
-
-bool Queue::Impl::is_retained(const PartitionState& partition,
-                              const LogPart& part,
-                              uint64_t end,
-                              int64_t now_ms) const {
-    const int64_t keep_ms =
-        is_own(partition) ? config.retention_ms : topics[partition.topic].keep_ms.value_or(config.topic_retention_ms);
-    return keep_ms > 0 && part.newest_ms > now_ms - keep_ms && end > partition.released_below;
-}
-
-/// Finds the protected partitions that keep the log above `topic_retention_bytes`, and stops or resumes producers.
-void Queue::Impl::mark_blockers(const std::vector<LogPart>& parts) {
-    const int64_t now_ms = clock.settled_ms();
-    const uint64_t used_bytes = bytes_of(parts);
-    const bool rejects = used_bytes > config.topic_bytes_max;
-    std::string oldest_blocker;
-    {
-        const std::lock_guard lock(mutex);
-        for (PartitionState& partition : partitions)
-            partition.blocks_eviction = false;
-        uint64_t newer_bytes = used_bytes;
-        for (const LogPart& part : parts) {
-            if (newer_bytes <= config.topic_retention_bytes) break;
-            newer_bytes -= part.used_bytes;
-            for (const auto& [id, end] : part.end_offsets) {
-                const auto at = places.find(id);
-                if (at == places.end() || at->second == groups_place) continue;
-                PartitionState& partition = partitions[at->second];
-                const TopicState& topic = topics[partition.topic];
-                if (topic.eviction == Eviction::allowed || !is_retained(partition, part, end, now_ms)) continue;
-                partition.blocks_eviction = true;
-                if (oldest_blocker.empty()) oldest_blocker = topic.name;
-            }
-        }
-        if (std::exchange(rejects_producers, rejects) == rejects) return;
-    }
-    if (rejects)
-        log_error("queue",
-                  "topics exceed kafka.retention_bytes and the oldest segment is still needed; rejecting producers",
-                  {{"bytes", used_bytes}, {"retained_topic", oldest_blocker}});
-    else
-        log_info("queue", "topics are within their size limit again; accepting producers", {{"bytes", used_bytes}});
 }
 
 /// Asks consumers to flush whose stores keep too much of the log alive.
@@ -192,6 +162,11 @@ void Queue::Impl::retire(const std::vector<LogPart>& parts) {
     if (done.ok() && renew) done = renew_groups();
     if (done.ok()) done = log->forget_below(below);
     if (!done.ok()) log_warn("queue", "retention failed; retrying later", {{"error", done.error().message}});
+    if (shared == nullptr) return;
+    std::vector<LogPart> held = below > 0 ? log->parts() : std::vector<LogPart>();
+    std::erase_if(held, [&](const LogPart& part) { return part.end_index > below; });
+    const std::lock_guard lock(mutex);
+    log_held_bytes = bytes_of(held);
 }
 
 void Queue::Impl::housekeep() {
@@ -205,7 +180,6 @@ void Queue::Impl::housekeep() {
     const std::vector<LogPart> parts = log->parts();
     mark_flushes(parts);
     retire(parts);
-    if (config.topic_retention_bytes != UINT64_MAX) mark_blockers(log->parts());
     measure_log();
 }
 

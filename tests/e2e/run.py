@@ -24,6 +24,7 @@ ONE_SERVER = {
     "cluster_restore_test": "starts clusters itself",
     "kafka_cluster_test": "starts clusters itself",
     "topic_archives_test": "starts clusters itself",
+    "topic_size_limit_test": "starts clusters itself",
     "torture_test": "starts clusters itself",
     "any_node_test": "runs this",
     "kafka_faults_test": "Kafka's clients ask the node that leads by themselves",

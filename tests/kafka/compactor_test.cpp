@@ -210,97 +210,35 @@ TEST_CASE("a topic that stops being compacted while others are keeps its records
 
 namespace {
 
-/// Topic "a" has its own retention.ms, and all topics together may have 1 MiB.
-struct SizeLimited : Compacted {
-    explicit SizeLimited(const char* retention_ms = "-1")
-        : Compacted(Settings{{"cleanup.policy", "delete"}, {"retention.ms", retention_ms}}) {
-        b.config.retention_bytes = b.settings.topic_retention_bytes = 1 << 20;
-        b.settings.topic_bytes_max = 3 << 19;
-        b.settings.trim_bytes = 8 << 10;
+/// Topic "a" is not compacted. An earlier version has relocated its first batch to a file.
+struct Relocated : Compacted {
+    Relocated() : Compacted(Settings{{"cleanup.policy", "delete"}, {"retention.ms", "60000"}}) {
+        put({{"x", "1"}, {"x", std::nullopt}});
+        const std::string path = dir.file(fmt::format("compacted-{}-0", b.topic("a")->info.id));
+        const auto writer = CompactedWriter::open(real_file_system(), path).value();
+        const queue::RecordPtr batch = partition().read(0, 1).value().at(0);
+        CHECK(writer->add({.offsets = 2, .compacted_ms = batch->time_ms, .bytes = batch->payload}, 2).ok());
+        CHECK(writer->finish(0, 2).ok());
         restart(true);
-    }
-    void housekeep() const {
-        b.queue->start_retention();
-        b.queue->housekeep_now();
-        b.broker->tick();
-        b.queue->housekeep_now();
-    }
-    void relocate() const {
-        housekeep();
-        CHECK(compactor->run_once(false).ok());
-        housekeep();
-    }
-    Fault produce_to(const std::string& topic) {
-        return tests::send(*b.topic(topic)->partitions[0], tests::batch_of(-1, -1, -1, 1)).first;
     }
 };
 
 }  // namespace
 
-TEST_CASE("size limit: a busy topic neither evicts a small protected topic nor is blocked by it") {
-    SizeLimited c;
-    c.put({{"x", "1"}, {"x", "2"}});
-    c.put({{"x", "aborted"}}, {7, 0});
-    CHECK(c.partition().end_transaction(7, 0, false, 1).ok());
-    c.put({{"x", "3"}}, {7, 0});
-    CHECK(c.partition().end_transaction(7, 0, true, 1).ok());
-    Lines expected{"0 x=1", "1 x=2", "4 x=3"};
-    for (const bool in_order : {false, true}) {
-        c.b.fill("busy", 2 << 20);
-        c.housekeep();
-        CHECK(c.read() == expected);
-        CHECK(c.produce_to("busy") == Fault::not_enough_replicas);
-        c.relocate();
-        CHECK(c.b.queue->snapshot().log_used_bytes <= 1 << 20);
-        CHECK(c.b.topic("busy")->partitions[0]->begin() > 0);
-        CHECK(c.produce_to("busy") == Fault::none);
-        c.restart(in_order);
-        CHECK(c.read() == expected);
-        expected.push_back(fmt::format("{} y=1", c.partition().end()));
-        c.put({{"y", "1"}});
-    }
-    const std::string path = c.dir.file(fmt::format("compacted-{}-0", c.b.topic("a")->info.id));
-    CHECK(real_file_system().exists(path));
-    CHECK(c.b.broker->remove_topic("default", "a").ok());
-    c.relocate();
-    CHECK_FALSE(real_file_system().exists(path));
-}
-
-TEST_CASE("size limit: protected records that fill it reject producers until they expire or are deleted") {
-    SizeLimited c("60000");
-    c.b.fill("a", 2 << 20);
-    c.relocate();
-    CHECK(c.partition().begin() == 0);
-    CHECK(c.partition().compacted().file() == nullptr);
-    CHECK(c.produce_to("a") == Fault::not_enough_replicas);
-    SUBCASE("expired") {
-        c.b.clock.advance_ms(60'001);
-    }
-    SUBCASE("deleted") {
-        CHECK(c.b.broker->delete_records(*c.b.topic("a"), 0, 48).ok());
-    }
-    c.housekeep();
-    CHECK(c.produce_to("a") == Fault::none);
-}
-
-TEST_CASE("size limit: relocated records expire by their append time") {
-    SizeLimited c("60000");
-    CHECK(c.produce_to("a") == Fault::none);  // its timestamp is 0
-    c.b.fill("busy", 2 << 20);
-    c.relocate();
-    c.relocate();
+TEST_CASE("relocated records expire by their append time") {
+    Relocated c;
+    CHECK(c.compactor->run_once(false).ok());
     REQUIRE(c.partition().compacted().file() != nullptr);
-    CHECK(c.partition().begin() == 0);
+    CHECK(c.read() == Lines{"0 x=1", "1 x=-"});
     c.b.clock.advance_ms(60'001);
-    c.relocate();
-    CHECK(c.partition().begin() == 1);
+    c.b.broker->tick();
+    CHECK(c.compactor->run_once(false).ok());
+    CHECK(c.partition().begin() == 2);
+    CHECK(c.partition().compacted().file() == nullptr);
 }
 
-TEST_CASE("size limit: a relocated value does not outlive its tombstone when the topic becomes compacted") {
-    SizeLimited c;
-    c.put({{"x", "1"}, {"x", std::nullopt}});
-    c.b.fill("busy", 2 << 20);
-    c.relocate();
+TEST_CASE("a relocated value does not outlive its tombstone when the topic becomes compacted") {
+    Relocated c;
     TopicInfo info = c.b.topic("a")->info;
     info.settings = {{"cleanup.policy", "compact"}, {"delete.retention.ms", "1000"}};
     CHECK(c.b.broker->change_topic(info).ok());
@@ -308,6 +246,26 @@ TEST_CASE("size limit: a relocated value does not outlive its tombstone when the
     c.put({{"y", "1"}});
     CHECK(c.compactor->run_once(true).ok());
     CHECK(c.read() == Lines{"2 y=1"});
+}
+
+TEST_CASE("a compacted topic in a reused slot keeps its records in the log until they are compacted") {
+    Compacted c;
+    c.b.disk->partitions_max = c.b.disk->table.size();
+    const TopicPtr old = c.b.topic("a");
+    c.put({{"old", "1"}, {"old", "2"}, {"old", "3"}});
+    CHECK(c.b.broker->remove_topic("default", "a").ok());
+    REQUIRE(c.b.broker->make_topic(old->info).value()->info.reused.size() == 1);
+    c.put({{"x", "1"}, {"x", "2"}});
+    CHECK(c.compactor->run_once(true).ok());
+    c.put({{"y", "1"}});
+    for (const bool restarts : {false, true}) {
+        if (restarts) c.restart(false);
+        CHECK(c.read() == Lines{"1 x=2", "2 y=1"});
+        const std::vector<queue::ConsumerStatus> all = c.b.queue->snapshot().consumers;
+        const auto keeper = std::ranges::find(all, "compactor_a_0", &queue::ConsumerStatus::name);
+        REQUIRE(keeper != all.end());
+        CHECK(keeper->stored == 5);
+    }
 }
 
 TEST_CASE("damaged compacted records are told, and not read") {

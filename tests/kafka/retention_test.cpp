@@ -2,6 +2,7 @@
 #include "journal/segment_log.h"
 #include "journal/stats.h"
 #include "kafka/record_reader.h"
+#include "support/disk_broker.h"
 #include "support/faulty_file.h"
 #include "support/kafka_broker.h"
 
@@ -12,63 +13,7 @@
 using namespace belfry;
 using namespace belfry::kafka;
 
-namespace {
-
-constexpr uint64_t SEGMENT_BYTES = 64 << 10;
-
-struct DiskBroker {
-    tests::FaultyFileSystem files;
-    ManualClock clock{1'700'000'000'000};
-    std::unique_ptr<queue::Queue> queue;
-    std::unique_ptr<Broker> broker;
-
-    explicit DiskBroker(uint64_t seed) : files(seed) { start(); }
-    void start() {
-        const journal::JournalConfig config{
-            .directory = "/log", .segment_bytes = SEGMENT_BYTES, .spare_segments_max = 0};
-        queue = queue::Queue::open(journal::SegmentLog::open(files, clock, config, [](const Error&) {}).value(), clock,
-                                   {.own_topics = false, .disk_reserve_bytes = 0, .trim_bytes = 1 << 10})
-                    .value();
-        broker = Broker::open(*queue, clock, {}).value();
-        queue->start_retention();
-    }
-    void cut_power() {
-        queue->close();
-        broker.reset();
-        queue.reset();
-        files.power_cut();
-        start();
-    }
-    void make(const std::string& name, const char* setting, const char* value) const {
-        REQUIRE(broker->make_topic({.tenant = "default", .name = name, .settings = {{setting, value}}}).ok());
-    }
-    [[nodiscard]] Partition& partition(const std::string& name) const {
-        return *broker->find("default", name)->partitions[0];
-    }
-    void put(const std::string& name, const std::string& value) const {
-        const std::string batch = make_batch({{.key = std::nullopt, .value = value, .headers = {}}});
-        Sent sent = partition(name).append(batch, read_batch_header(batch), clock.now_ms());
-        sent.wait();
-        REQUIRE(sent.fault == Fault::none);
-    }
-    [[nodiscard]] std::vector<std::string> read(const std::string& name) const {
-        std::vector<std::string> out;
-        CHECK(read_records(partition(name), {}, [&](const BatchRecord& record) {
-                  out.emplace_back(*record.value);
-                  return true;
-              }).ok());
-        return out;
-    }
-    void maintain() const {
-        for (int round = 0; round < 2; ++round) {  // the first asks for a checkpoint
-            broker->tick();
-            for (Result<bool> more = true; more.ok() && *more;)
-                more = queue->reclaim();
-        }
-    }
-};
-
-}  // namespace
+using belfry::tests::DiskBroker;
 
 TEST_CASE("retention: a busy topic's space is reclaimed around a permanent one, through power cuts") {
     set_log_level(LogLevel::error);
@@ -94,7 +39,7 @@ TEST_CASE("retention: a busy topic's space is reclaimed around a permanent one, 
             REQUIRE(b.read("kept") == kept);
             REQUIRE(b.read("busy").size() == 5);
             const uint64_t live_bytes = 5 * 5200 + kept.size() * 1200;
-            CHECK(b.queue->snapshot().log_used_bytes < live_bytes * 3 / 2 + 2 * SEGMENT_BYTES);
+            CHECK(b.queue->snapshot().log_used_bytes < live_bytes * 3 / 2 + 2 * DiskBroker::SEGMENT_BYTES);
         }
         CHECK(b.queue->snapshot().quarantined.empty());
     }

@@ -18,11 +18,12 @@ struct KafkaCluster {
         std::unique_ptr<kafka::Transactions> transactions;
         std::unique_ptr<kafka::Compactor> compactor;
     };
+    const kafka::KafkaConfig config;
     RaftNodes nodes;
     std::map<cluster::NodeId, Node> all;
     cluster::NodeId leader = 0;
 
-    KafkaCluster() {
+    explicit KafkaCluster(kafka::KafkaConfig wanted = {}) : config(std::move(wanted)) {
         nodes.begin();
         for (cluster::NodeId id = 1; id <= 3; ++id)
             start(id, std::move(nodes.logs[id]));
@@ -41,7 +42,7 @@ struct KafkaCluster {
         node.queue = queue::Queue::open(std::move(log), system_clock(),
                                         {.own_topics = false, .disk_reserve_bytes = 0, .trim_bytes = 1 << 10})
                          .value();
-        node.broker = kafka::Broker::open(*node.queue, system_clock(), {}, [this](const std::string& change) {
+        node.broker = kafka::Broker::open(*node.queue, system_clock(), config, [this](const std::string& change) {
                           return all[leader].broker->change_for_other(change);
                       }).value();
         node.transactions = std::make_unique<kafka::Transactions>(*node.broker);

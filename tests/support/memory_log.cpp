@@ -146,6 +146,12 @@ uint64_t MemoryLog::high_watermark() const {
 
 Result<std::vector<PartitionId>> MemoryLog::open_partitions(std::span<const std::string> names) {
     std::vector<PartitionId> out;
+    const auto before = partitions();
+    const auto is_new = [&](const std::string& name) {
+        return std::ranges::find(before, name, &PartitionState::name) == before.end();
+    };
+    if (before.size() + static_cast<size_t>(std::ranges::count_if(names, is_new)) > disk_->partitions_max)
+        return make_error(Code::exhausted, "the partition table is full");
     for (const std::string& name : names) {
         const auto known = partitions();
         const auto at =

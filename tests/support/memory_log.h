@@ -23,6 +23,7 @@ class MemoryLog final : public journal::Log {
             std::shared_ptr<const std::string> body;
         };
         uint64_t part_bytes = 64 << 10;  // a part is ended when it holds more
+        size_t partitions_max = SIZE_MAX;
 
         std::mutex mutex;  // guards what follows
         std::deque<Block> blocks;

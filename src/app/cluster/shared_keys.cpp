@@ -41,11 +41,14 @@ const std::vector<std::string_view>& shared_keys() {
 }
 
 std::string hash_of_shared_keys(const config::Config& config) {
+    // Earlier releases default to 16 GiB. Nodes with default settings must be able to join across versions.
+    config::Config hashed = config;
+    if (hashed.kafka.retention_bytes == 0) hashed.kafka.retention_bytes = 16ULL << 30;
     std::string all;
     for (const std::string_view name : shared_keys()) {
         const config::Key* key = config::find_key(name);
         INVARIANT(key != nullptr, "a shared key is a key of the configuration");
-        all += fmt::format("{}={}\n", name, key->print(config));
+        all += fmt::format("{}={}\n", name, key->print(hashed));
     }
     return fmt::format("{:016x}", hash64(all));
 }

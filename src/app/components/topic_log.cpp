@@ -7,6 +7,7 @@
 #include "journal/link_log.h"
 #include "journal/segment_log.h"
 #include "kafka/compacted_file.h"
+#include "kafka/size_limit.h"
 
 namespace belfry::app {
 namespace {
@@ -14,9 +15,12 @@ namespace {
 constexpr int64_t MEMBERS_MS = 500;
 constexpr int64_t RECLAIM_MS = 2'000;
 constexpr int64_t CATCH_UP_MS = 3'600'000;  // a node that was away for longer may need a snapshot
+constexpr uint64_t CATCH_UP_DIVISOR =
+    4;  // segments that are held for lagging nodes take at most a quarter of the limit
 
-/// Where producers are rejected. The headroom gives eviction and relocation time to work.
+/// Where producers are rejected. With size-based retention, the headroom is for evicted records that are not reclaimed yet.
 uint64_t topic_bytes_max(const config::Config& config) {
+    if (config.kafka.retention_bytes == 0) return config.kafka.bytes_max;
     return config.kafka.retention_bytes + config.kafka.retention_bytes / 4 + 2 * config.journal.segment_bytes;
 }
 
@@ -28,8 +32,8 @@ Status TopicLogComponent::open() {
     queue::QueueConfig queue = config.queue;
     queue.own_topics = false;
     queue.topic_retention_ms = config.kafka.retention_ms;
-    queue.topic_retention_bytes = config.kafka.retention_bytes;
     queue.topic_bytes_max = topic_bytes_max(config);
+    queue.retention_bytes = std::min(queue.retention_bytes, queue.topic_bytes_max / CATCH_UP_DIVISOR);
     queue.log_bytes_max = UINT64_MAX;  // metadata and alarm transitions are accepted when producers are not
     if (shared_.cluster != nullptr) queue.catch_up_ms = CATCH_UP_MS;
     std::unique_ptr<journal::Log> log;
@@ -80,12 +84,12 @@ Status TopicLogComponent::copy_to(const SnapshotRequest& request) {
 void TopicLogComponent::add_status(api::StatusFacts& out) const {
     const queue::QueueStatus q = queue_->snapshot();
     std::string detail = fmt::format("{} of {} bytes written", q.log_used_bytes, q.log_bytes);
-    if (q.disk_guard == queue::DiskGuard::full)
-        detail += "; rejecting producers: the disk is full";
-    else if (q.log_used_bytes > topic_bytes_max(shared_.config))
-        detail += "; rejecting producers: kafka.retention_bytes is exceeded by records within their retention.ms";
-    out.limits.push_back({.key = "kafka.retention_bytes",
-                          .value = static_cast<double>(shared_.config.kafka.retention_bytes),
+    const kafka::KafkaConfig& config = shared_.config.kafka;
+    if (const queue::ProducerLimit limit = queue_->log_use().limit; limit != queue::ProducerLimit::none)
+        detail += fmt::format("; rejecting producers: {}", kafka::describe(limit, config));
+    const bool evicts = config.retention_bytes > 0;
+    out.limits.push_back({.key = evicts ? "kafka.retention_bytes" : "kafka.bytes_max",
+                          .value = static_cast<double>(evicts ? config.retention_bytes : config.bytes_max),
                           .used = static_cast<double>(q.log_used_bytes),
                           .unit = "bytes"});
     out.stores.push_back({.id = "topics",
