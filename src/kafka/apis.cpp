@@ -5,30 +5,10 @@ namespace {
 
 constexpr int16_t NEVER = INT16_MAX;
 
-/// Kafka Streams deletes the records that it has processed from its repartition topics, which have no retention limit.
-/// A client that may produce and consume may do that; deleting other records needs edit permission.
-void answer_delete_records_or_purge(Service& service, Call& call) {
-    bool is_purge = true;
-    RequestReader in = call.in;
-    in.each([&] {
-        is_purge &= in.text().ends_with("-repartition");
-        in.each([&] {
-            (void)in.i32();
-            (void)in.i64();
-            in.end_struct();
-        });
-        in.end_struct();
-    });
-    Rights& rights = call.client.rights;
-    const bool edits = std::exchange(rights.edits, rights.edits || (is_purge && rights.reads && rights.writes));
-    answer_delete_records(service, call);
-    rights.edits = edits;
-}
-
 // key, newest version, first flexible version, handler, oldest version
 constexpr Api APIS[] = {
     {1, 12, 12, answer_fetch, 4},  // older versions cannot carry record batches
-    {2, 5, 6, answer_list_offsets},
+    {2, 7, 6, answer_list_offsets},
     {3, 12, 9, answer_metadata},
     {8, 8, 8, answer_offset_commit},
     {9, 8, 6, answer_offset_fetch},
@@ -43,7 +23,7 @@ constexpr Api APIS[] = {
     {API_VERSIONS, 4, 3, answer_api_versions},
     {19, 7, 5, answer_create_topics},
     {20, 6, 4, answer_delete_topics},
-    {21, 2, 2, answer_delete_records_or_purge},
+    {21, 2, 2, answer_delete_records},
     {22, 5, 2, answer_init_producer_id},
     {23, 4, 4, answer_offset_for_leader_epoch},
     {24, 3, 3, answer_add_partitions},

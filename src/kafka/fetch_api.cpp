@@ -7,10 +7,18 @@ namespace {
 
 constexpr int64_t LATEST = -1;
 constexpr int64_t EARLIEST = -2;
+constexpr int64_t MAX_TIMESTAMP = -3;
+constexpr int16_t MAX_TIMESTAMP_VERSION = 7;
 constexpr int64_t NO_TIMESTAMP = -1;
 constexpr int64_t WAIT_MS_MAX = 60'000;
 constexpr int64_t LOOK_AGAIN_MS = 500;              // whether the server stops
 constexpr uint64_t ANSWER_BYTES_MAX = 16ULL << 20;  // whatever a client asks for: each connection may have one
+
+/// Kafka Streams deletes the records that it has processed from its repartition topics, which have no retention limit.
+/// A client that may produce and consume may do that; deleting other records needs edit permission.
+bool may_delete_records(const Rights& rights, std::string_view topic) {
+    return rights.edits || (rights.reads && rights.writes && topic.ends_with("-repartition"));
+}
 
 struct Wanted {
     std::string_view topic;
@@ -232,7 +240,11 @@ void answer_list_offsets(Service& service, Call& call) {
                 found.offset = static_cast<int64_t>(only_committed ? partition->stable_end() : partition->end());
             } else if (time_ms == EARLIEST) {
                 found.offset = static_cast<int64_t>(partition->begin());
-            } else if (const auto match = find_time(*partition, time_ms, only_committed); !match.ok()) {
+            } else if (time_ms == MAX_TIMESTAMP && call.version < MAX_TIMESTAMP_VERSION) {
+                found.fault = Fault::unsupported_version;
+            } else if (const auto match = time_ms == MAX_TIMESTAMP ? find_max_time(*partition, only_committed)
+                                                                   : find_time(*partition, time_ms, only_committed);
+                       !match.ok()) {
                 found.fault = Fault::storage_error;
             } else if (const std::optional<int64_t> match_ms = match->time_ms) {
                 found.offset = static_cast<int64_t>(match->offset);
@@ -318,7 +330,7 @@ void answer_delete_records(Service& service, Call& call) {
             const int64_t offset = in.i64();
             in.end_struct();
             const auto [of, partition] = find(service, call, topic, one.number);
-            if (!call.client.rights.edits) {
+            if (!may_delete_records(call.client.rights, topic)) {
                 one.fault = Fault::topic_authorization_failed;
             } else if (partition == nullptr) {
                 one.fault = fault_of_absent(service);

@@ -142,7 +142,7 @@ bool answer_produce(Produced& produced, int16_t version, ResponseWriter& out) {
             all = all && ok;
             out.i32(number) << sent.fault;
             out.i64(ok ? static_cast<int64_t>(sent.offset) : -1);
-            if (version >= 2) out.i64(-1);  // records keep the times of their producer
+            if (version >= 2) out.i64(ok ? sent.append_ms : -1);
             if (version >= 5) out.i64(partition != nullptr ? static_cast<int64_t>(partition->begin()) : -1);
             if (version >= 8) {
                 out.begin_list(0);

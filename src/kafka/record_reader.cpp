@@ -74,4 +74,27 @@ Result<FoundTime> find_time(const Partition& partition, int64_t time_ms, bool on
     return out;
 }
 
+Result<FoundTime> find_max_time(const Partition& partition, bool only_committed) {
+    const uint64_t end = only_committed ? partition.stable_end() : partition.end();
+    FoundTime out{.offset = end, .time_ms = std::nullopt};
+    const auto note = [&](const BatchRecord& record) {
+        const auto offset = static_cast<uint64_t>(record.offset);
+        if (record.timestamp_ms > out.time_ms || (record.timestamp_ms == out.time_ms && offset < out.offset))
+            out = {offset, record.timestamp_ms};
+        return true;
+    };
+    // The last records give a lower bound, which usually rules out most of the partition.
+    uint64_t to = end;
+    for (uint64_t count = 1; to > partition.begin() && !out.time_ms; count *= 2) {
+        const uint64_t from = to - std::min(to, count);
+        TRY(read_records(partition, {.from = from, .to = to, .only_committed = only_committed, .from_ms = 0}, note));
+        to = from;
+    }
+    if (!out.time_ms) return out;
+    const int64_t bound_ms = *out.time_ms;
+    const uint64_t from = TRY(partition.seek_start(bound_ms));
+    TRY(read_records(partition, {.from = from, .to = to, .only_committed = only_committed, .from_ms = bound_ms}, note));
+    return out;
+}
+
 }  // namespace belfry::kafka

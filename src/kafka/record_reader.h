@@ -25,5 +25,7 @@ struct FoundTime {
 };
 /// The first readable record whose timestamp is `time_ms` or later.
 [[nodiscard]] Result<FoundTime> find_time(const Partition& partition, int64_t time_ms, bool only_committed);
+/// The first readable record with the largest timestamp.
+[[nodiscard]] Result<FoundTime> find_max_time(const Partition& partition, bool only_committed);
 
 }  // namespace belfry::kafka

@@ -15,9 +15,11 @@ using namespace belfry::kafka;
 namespace {
 
 constexpr int16_t FETCH = 1;
+constexpr int16_t LIST_OFFSETS = 2;
 constexpr int16_t OFFSET_FETCH = 9;
 constexpr int16_t LEAVE_GROUP = 13;
 constexpr int16_t DESCRIBE_GROUPS = 15;
+constexpr int16_t DELETE_RECORDS = 21;
 constexpr int16_t INIT_PRODUCER_ID = 22;
 constexpr int16_t END_TRANSACTION = 26;
 constexpr int16_t OFFSETS = 28;
@@ -28,6 +30,7 @@ struct Requests {
     Transactions transactions{*b.broker};
     Service service{*b.broker, groups, transactions, [](auto, auto, const auto&) { return Rights(); }, "cluster"};
     Rights rights{.reads = true, .writes = true};
+    int64_t append_ms = 0;  // in the last produce response
 
     /// What comes behind the head of the answer.
     std::string ask(int16_t key, int16_t version, const std::function<void(ResponseWriter&)>& write) {
@@ -90,7 +93,9 @@ struct Requests {
             in.each([&] {
                 (void)in.i32();
                 out = static_cast<Fault>(in.i16());
-                (void)in.i64(), (void)in.i64(), (void)in.i64();  // offset, time, first offset
+                (void)in.i64();  // offset
+                append_ms = in.i64();
+                (void)in.i64();  // start offset
                 in.each([] {});
                 (void)in.text_or_null();
                 in.end_struct();
@@ -343,4 +348,97 @@ TEST_CASE("a seek by time does not depend on the newest timestamp that a produce
     CHECK(r.produce(batch, PRODUCE_ADDS) == Fault::none);
     CHECK(find_time(p, 5, true).value().offset == 1);
     CHECK(check_batch(p.read(0, 1).value().front()->payload).fault == Fault::none);
+}
+
+TEST_CASE("ListOffsets finds the first record with the largest timestamp, from version 7 on") {
+    Requests r;
+    Partition& partition = *r.b.topic("a")->partitions[0];
+    using Found = std::tuple<Fault, int64_t, int64_t>;  // with timestamp and offset
+    const auto find = [&](int16_t version, bool only_committed = true) {
+        const std::string answer = r.ask(LIST_OFFSETS, version, [&](ResponseWriter& to) {
+            to.i32(-1).boolean(only_committed).begin_list(1).text("a").begin_list(1).i32(0).i32(-1).i64(-3);
+            to.end_struct();
+            to.end_struct();
+        });
+        RequestReader in(answer, true);
+        Found out;
+        (void)in.i32();
+        in.each([&] {
+            (void)in.text();
+            in.each([&] {
+                (void)in.i32();
+                out = Found{static_cast<Fault>(in.i16()), in.i64(), in.i64()};
+                (void)in.i32();
+                in.end_struct();
+            });
+            in.end_struct();
+        });
+        in.end_struct();
+        CHECK(in.ok());
+        CHECK(in.rest().empty());
+        return out;
+    };
+    const auto put = [&](std::initializer_list<int64_t> times, const BatchProducer& producer = {}) {
+        std::vector<BatchRecord> records;
+        for (const int64_t ms : times)
+            records.push_back({.timestamp_ms = ms, .key = std::nullopt, .value = "x", .headers = {}});
+        const std::string batch = make_batch(records, producer);
+        CHECK(tests::send(partition, {batch, read_batch_header(batch)}).first == Fault::none);
+    };
+    CHECK(find(7) == Found{Fault::none, -1, -1});
+    put({10, 50, 20});
+    put({50, 30});
+    put({40});
+    CHECK(find(7) == Found{Fault::none, 50, 1});
+    CHECK(find(6) == Found{Fault::unsupported_version, -1, -1});
+    put({60}, {7, 0});
+    CHECK(find(7) == Found{Fault::none, 50, 1});
+    CHECK(find(7, false) == Found{Fault::none, 60, 6});
+    CHECK(partition.end_transaction(7, 0, false, 70).ok());
+    CHECK(r.b.broker->delete_records(*r.b.topic("a"), 0, 2).ok());
+    CHECK(find(7) == Found{Fault::none, 50, 3});
+}
+
+TEST_CASE("a produce response has the append time if the topic uses LogAppendTime, also for a retry") {
+    Requests r;
+    TopicInfo info = r.b.topic("a")->info;
+    const std::string plain = make_batch({{.key = std::nullopt, .value = "x", .headers = {}}});
+    CHECK(r.produce(plain, 12) == Fault::none);
+    CHECK(r.append_ms == -1);
+    info.settings = {{"message.timestamp.type", "LogAppendTime"}};
+    CHECK(r.b.broker->change_topic(info).ok());
+    const int64_t first_ms = r.b.clock.now_ms();
+    tests::NumberedBatch batch = tests::batch_of(7, 0, 0, 1);
+    set_newest_timestamp(batch.bytes, 0);  // renews the checksum
+    for (int attempt = 0; attempt < 2; ++attempt) {
+        CHECK(r.produce(batch.bytes, 12) == Fault::none);
+        CHECK(r.append_ms == first_ms);
+        r.b.clock.advance_ms(1'000);
+    }
+    CHECK(r.b.topic("a")->partitions[0]->end() == 2);
+}
+
+TEST_CASE("DeleteRecords without edit permission is allowed for repartition topics only, topic by topic") {
+    Requests r;
+    const std::vector<std::string> names{"app-repartition", "orders"};
+    for (const std::string& name : names)
+        r.b.fill(name, 1);
+    const auto begins = [&] {
+        (void)r.ask(DELETE_RECORDS, 2, [&](ResponseWriter& to) {
+            to.begin_list(names.size());
+            for (const std::string& name : names) {
+                to.text(name).begin_list(1).i32(0).i64(1);
+                to.end_struct();
+                to.end_struct();
+            }
+            to.i32(1'000);
+        });
+        return std::vector{r.b.topic(names[0])->partitions[0]->begin(), r.b.topic(names[1])->partitions[0]->begin()};
+    };
+    r.rights.writes = false;
+    CHECK(begins() == std::vector<uint64_t>{0, 0});
+    r.rights.writes = true;
+    CHECK(begins() == std::vector<uint64_t>{1, 0});
+    r.rights.edits = true;
+    CHECK(begins() == std::vector<uint64_t>{1, 1});
 }
