@@ -4,6 +4,7 @@ import os
 import subprocess
 import time
 
+from cluster_test import wait
 from harness import BINARY, Server, check
 
 
@@ -123,10 +124,14 @@ def test_the_demo_fills_an_hour_survives_kill_9_and_goes_without_trace():
         check(count(s, 'count({demo="true"})') > 2000, "about two thousand series")
         check("checkout" in json.loads(s.request("GET", "/api/v2/services")[1]), "traces of the shop")
         check(count(s, 'count_over_time(node_load1{instance="shop-1:9100"}[61m])') >= 360, "an hour of them")
+        wait("a consumer group of the demo topic", lambda: "belfry.demo.orders" in run(s, "queue", "lag"))
+        check('"total_cents"' in run(s, "queue", "consume", "belfry.demo.orders"), "orders in the topic")
         s.kill()
         s.start()
         check(json.loads(s.request("GET", "/api/v1/belfry/demo")[1])["running"], "it goes on after kill -9")
         run(s, "demo", "--remove")
+        wait("the topic is deleted", lambda: "belfry.demo" not in run(s, "queue", "topics"))
+        check("belfry.demo" not in run(s, "queue", "groups"), "and its consumer group")
         for _ in range(2):
             check(not s.query('{demo="true"}') and not s.query('count_over_time({demo="true"}[2h])'), "nothing is left")
             check(json.loads(s.request("GET", "/api/v2/services")[1]) == [], "no trace, either")

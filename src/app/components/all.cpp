@@ -9,6 +9,7 @@
 #include "app/components/cluster.h"
 #include "app/components/config_files.h"
 #include "app/components/demo.h"
+#include "app/components/demo_topic.h"
 #include "app/components/forwarding.h"
 #include "app/components/kafka.h"
 #include "app/components/known_time.h"
@@ -94,6 +95,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     TRY(all.open<LinePortComponent>(shared, metrics, traces));
     auto& kafka = *TRY(all.open<KafkaComponent>(shared, KafkaComponent::Uses{log, topics, metrics, catalog, identity}));
     TRY(all.open_at_leader<AlarmTopicComponent>(shared, log, kafka));
+    TRY(all.open_at_leader<DemoTopicComponent>(shared, metrics, catalog, kafka));
     TRY(all.open<LogPortComponent>(shared, lines));
 
     // the status page and housekeeping of all
