@@ -74,14 +74,23 @@ void put_in_tempo(std::string_view message, http::Response& response) {
     }
 }
 
-}  // namespace
-
-void put_warnings(std::string_view pattern, const Texts& warnings, http::Response& response) {
-    if (warnings.empty()) return;
+std::string joined(const Texts& warnings) {
     std::string message;
     for (const std::string& warning : warnings)
         message += (message.empty() ? "" : "; ") + warning;
-    response.headers.emplace_back("Warning", "199 belfry " + json_string(message));
+    return message;
+}
+
+}  // namespace
+
+void put_warning_header(const Texts& warnings, http::Response& response) {
+    response.headers.emplace_back("Warning", "199 belfry " + json_string(joined(warnings)));
+}
+
+void put_warnings(std::string_view pattern, const Texts& warnings, http::Response& response) {
+    if (warnings.empty()) return;
+    put_warning_header(warnings, response);
+    const std::string message = joined(warnings);
     if (response.status != 200 || response.more) return;
     if (is_tempo_with_status(pattern)) return put_in_tempo(message, response);
     std::string& body = response.body;

@@ -13,5 +13,7 @@ void add_query_warnings(http::Router& router);
 
 /// Puts warnings into a `Warning` header, and into the body where the API of the route with this pattern has a field for them.
 void put_warnings(std::string_view pattern, const std::vector<std::string>& warnings, http::Response& response);
+/// Only the header.
+void put_warning_header(const std::vector<std::string>& warnings, http::Response& response);
 
 }  // namespace belfry::api

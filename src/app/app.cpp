@@ -2,6 +2,8 @@
 
 #include "api/query_warnings.h"
 #include "app/cluster/cluster_start.h"
+#include "app/cluster/shared_keys.h"
+#include "app/cluster/shared_log.h"
 #include "app/components/all.h"
 #include "app/components/known_time.h"
 #include "app/greeting.h"
@@ -106,7 +108,8 @@ Result<std::unique_ptr<App>> App::start(const config::Loaded& loaded, Clock& clo
     const auto hold = [&] { return DataDir::hold(real_file_system(), loaded.config.server.data_dir); };
     std::optional<DataDir> data = TRY(hold());
     const cluster::ClusterConfig& wanted = loaded.config.cluster;
-    const bool founds = !wanted.secret_file.empty() && wanted.join.empty();
+    const bool is_member = real_file_system().exists(node_file_path(data->path()));
+    const bool founds = !wanted.secret_file.empty() && (wanted.join.empty() || !is_member);
     if (founds && real_file_system().exists(data->catalog()) && !real_file_system().exists(data->log())) {
         data.reset();
         TRY(Running::begin_log(loaded, clock, TRY(hold()))
@@ -119,10 +122,15 @@ Result<std::unique_ptr<App>> App::start(const config::Loaded& loaded, Clock& clo
                                                            .data = *data,
                                                            .stopped = stop_is_pending})
                                                  .prepare());
+    config::Loaded in_effect = loaded;
+    if (cluster) TRY(use_agreed_settings(in_effect, cluster->file.settings));
     std::unique_ptr<App> app(new App);
-    app->running_ = std::make_unique<Running>(fit_to_memory(loaded, memory_limit_bytes()), clock, *std::move(data),
+    app->running_ = std::make_unique<Running>(fit_to_memory(in_effect, memory_limit_bytes()), clock, *std::move(data),
                                               std::move(cluster));
-    TRY(app->running_->open());
+    const Status opened = app->running_->open();
+    if (!opened.ok() && opened.error().code == Code::damaged && app->running_->cluster)
+        TRY(note_copy(app->running_->shared, false));
+    TRY(Status(opened));
     return app;
 }
 
@@ -212,6 +220,7 @@ bool App::Running::catch_up(uint64_t elected) {
 
 void App::Running::stop() {
     stopping = true;
+    if (cluster) cluster->parts->stopping = true;
     leadership.wake();
     if (replaying.joinable()) replaying.join();
     components.stop();

@@ -10,7 +10,7 @@ namespace belfry::app {
 
 /// The directory that holds everything: DATA/lock, log/, metrics/, traces/, blobs/, logs/, catalog.sqlite, alarms.sqlite,
 /// notify.sqlite, clock, log_sources.json, server.json, logs.created, blobs.created; of a node of a cluster also cluster.json,
-/// and incoming/ while it gets a copy. Held by one process at a time; released when destroyed or when the process ends,
+/// and incoming/ or repair/ while it gets a copy. Held by one process at a time; released when destroyed or when the process ends,
 /// however it ends.
 class DataDir {
   public:

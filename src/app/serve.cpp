@@ -33,9 +33,12 @@ sigset_t stop_signals(bool in_cluster) {
 
 Result<std::unique_ptr<App>> start(const config::Loaded& loaded) {
     auto app = App::start(loaded, system_clock());
-    // a damaged log of a node of a cluster: the others have all that was in it
-    if (!app.ok() && app.error().code == Code::corrupt && !loaded.config.cluster.secret_file.empty())
+    // A cluster node resyncs at its next start. Damage in the topics can show only after the WAL has been replaced.
+    for (int resyncs = 0; resyncs < 2 && !app.ok() && !loaded.config.cluster.secret_file.empty(); ++resyncs) {
+        if (app.error().code != Code::corrupt && app.error().code != Code::damaged) break;
+        log_warn("cluster", "found corrupt data at startup", {{"error", app.error().message}});
         app = App::start(loaded, system_clock());
+    }
     if (!app.ok()) fmt::print(stderr, "belfry: {}\n", hide_url_passwords(app.error().message));
     return app;
 }
@@ -82,6 +85,7 @@ int serve(const config::Loaded& loaded) {
     // A second signal ends the process at once: everything acknowledged is in the log.
     std::signal(SIGINT, SIG_DFL);
     std::signal(SIGTERM, SIG_DFL);
+    if (sigismember(&signals, START_AGAIN) == 1) std::signal(START_AGAIN, SIG_IGN);  // too late for a restart
     ::pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
     (*app)->stop();
     return 0;

@@ -81,11 +81,21 @@ std::pair<uint32_t, std::shared_ptr<WaitingCalls::One>> WaitingCalls::begin(Node
     return {id, one};
 }
 
-Result<std::string> WaitingCalls::wait(uint32_t id, const std::shared_ptr<One>& one, int64_t timeout_ms) {
+Result<std::string> WaitingCalls::wait(uint32_t id,
+                                       const std::shared_ptr<One>& one,
+                                       int64_t timeout_ms,
+                                       const std::atomic<bool>* cancelled) {
+    constexpr int64_t CANCEL_CHECK_MS = 100;
+    const auto is_cancelled = [&] { return cancelled != nullptr && *cancelled; };
     std::unique_lock lock(mutex_);
-    const bool done = changed_.wait_for(lock, std::chrono::milliseconds(timeout_ms), [&] { return one->done; });
+    for (int64_t left_ms = timeout_ms; left_ms > 0 && !one->done && !is_cancelled();) {
+        const int64_t step_ms = cancelled == nullptr ? left_ms : std::min(left_ms, CANCEL_CHECK_MS);
+        changed_.wait_for(lock, std::chrono::milliseconds(step_ms), [&] { return one->done; });
+        left_ms -= step_ms;
+    }
     waiting_.erase(id);
-    if (!done) return make_error(Code::timeout, "node {} did not respond within {} ms", one->to, timeout_ms);
+    if (!one->done && is_cancelled()) return make_error(Code::unavailable, "this node is shutting down");
+    if (!one->done) return make_error(Code::timeout, "node {} did not respond within {} ms", one->to, timeout_ms);
     return std::move(one->answer);
 }
 

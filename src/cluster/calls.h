@@ -5,6 +5,7 @@
 #include "cluster/transport.h"
 
 #include <array>
+#include <atomic>
 #include <condition_variable>
 #include <functional>
 #include <map>
@@ -22,17 +23,18 @@ enum class Call : uint8_t {
     copy_begin,  // a copy of the stores is made; the answer lists its files
     copy_read,   // a range of one of them
     copy_end,
-    request,  // a request of a user that the leader has to answer
-    samples,  // that a node made itself, for the leader to write
-    leader,   // its number, as text; 0: none is known
-    status,   // what the page of nodes shows
-    ends,     // of all topics, as far as they are committed
-    topics,   // a change of users' topics, for the leader to make
-    record,   // of lines or spans that a node took itself, for the leader to write
+    request,       // a request of a user that the leader has to answer
+    samples,       // that a node made itself, for the leader to write
+    leader,        // its number, as text; 0: none is known
+    status,        // what the page of nodes shows
+    ends,          // of all topics, as far as they are committed
+    topics,        // a change of users' topics, for the leader to make
+    record,        // of lines or spans that a node took itself, for the leader to write
+    repair_begin,  // like `copy_begin`, for a node that needs only some stores; any node may serve it
 };
-inline constexpr std::array<std::string_view, 11> CALL_NAMES = {"join",    "copy_begin", "copy_read", "copy_end",
+inline constexpr std::array<std::string_view, 12> CALL_NAMES = {"join",    "copy_begin", "copy_read", "copy_end",
                                                                 "request", "samples",    "leader",    "status",
-                                                                "ends",    "topics",     "record"};
+                                                                "ends",    "topics",     "record",    "repair_begin"};
 
 /// Answers calls of other nodes on threads of its own: a handler may wait for a disk or for the log. Any thread.
 class CallDesk {
@@ -83,7 +85,11 @@ class WaitingCalls {
         Result<std::string> answer = std::string();
     };
     [[nodiscard]] std::pair<uint32_t, std::shared_ptr<One>> begin(NodeId to);
-    [[nodiscard]] Result<std::string> wait(uint32_t id, const std::shared_ptr<One>& one, int64_t timeout_ms);
+    /// `cancelled` may be null.
+    [[nodiscard]] Result<std::string> wait(uint32_t id,
+                                           const std::shared_ptr<One>& one,
+                                           int64_t timeout_ms,
+                                           const std::atomic<bool>* cancelled);
     void answered(uint32_t id, Result<std::string> answer);
     /// All that wait for this node end with this error.
     void broken(NodeId to, const Error& why);

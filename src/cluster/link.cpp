@@ -43,6 +43,7 @@ void Link::write_on() {
 
 void Link::on_bytes(std::string_view bytes) {
     heard_ms_ = connection_.loop().now_ms();
+    probing_ = false;
     link_received_bytes_total.add(bytes.size());
     while (!connection_.closing()) {
         if (head_.size() < PIECE_HEADER_BYTES) {
@@ -132,10 +133,22 @@ void Link::on_deadline() {
     if (!greeted_) return close(why_.empty() ? "handshake timed out" : why_);
     const int64_t now_ms = connection_.loop().now_ms();
     if (now_ms - heard_ms_ > SILENCE_MS) return close(fmt::format("no data received for {} ms", now_ms - heard_ms_));
-    std::string time;
-    put_le(time, now_ms);
-    send(PieceKind::ping, 0, std::move(time));
+    if (probing_) return close("no response to a probe");
+    ping();
     connection_.set_deadline_ms(PING_MS);
+}
+
+void Link::probe() {
+    if (!greeted_ || probing_ || connection_.closing()) return;
+    probing_ = true;
+    ping();
+    connection_.set_deadline_ms(PROBE_MS);
+}
+
+void Link::ping() {
+    std::string time;
+    put_le(time, connection_.loop().now_ms());
+    send(PieceKind::ping, 0, std::move(time));
 }
 
 }  // namespace belfry::cluster

@@ -36,6 +36,8 @@ class Link final : public net::StreamHandler {
     /// Only once the other side has greeted.
     void send(PieceKind kind, uint32_t id, std::string message);
     void close(std::string why);
+    /// Closes the link unless the other side responds within PROBE_MS.
+    void probe();
 
     [[nodiscard]] bool greeted() const { return greeted_; }
     [[nodiscard]] const Greeting& peer() const { return peer_; }
@@ -54,6 +56,7 @@ class Link final : public net::StreamHandler {
 
     static constexpr int64_t GREETING_MS = 5'000;  // from the connection to the other side's greeting
     static constexpr int64_t PING_MS = 500;
+    static constexpr int64_t PROBE_MS = 500;
     static constexpr int64_t SILENCE_MS = 4'000;                // then the link is closed
     static constexpr size_t WRITTEN_BYTES_MAX = 512 * 1024;     // given to the loop; the rest waits here, in turns
     static constexpr size_t INCOMPLETE_BYTES_MAX = 512U << 20;  // of messages that have begun to arrive
@@ -66,6 +69,7 @@ class Link final : public net::StreamHandler {
     [[nodiscard]] Status take_greeting(std::string_view content);
     void hand_on(std::string message);
     void write_on();
+    void ping();
 
     net::Connection& connection_;  // owns this
     LinkOwner& owner_;             // outlives this
@@ -79,6 +83,7 @@ class Link final : public net::StreamHandler {
     size_t incomplete_bytes_ = 0;
     Greeting peer_;
     bool greeted_ = false;
+    bool probing_ = false;  // nothing has arrived since `probe`
     std::string why_;
     int64_t heard_ms_ = 0;
     int64_t round_trip_ms_ = -1;

@@ -54,6 +54,12 @@ std::string encode_greeting(const Greeting& greeting) {
     out.field("shared_keys", greeting.shared_keys);
     out.field("kafka", greeting.kafka);
     out.field("transactions", greeting.transactions);
+    out.field("to", greeting.to).field("replaces", greeting.replaces).field("has_data", greeting.has_data);
+    out.field("instance", greeting.instance).field("join_list", greeting.join_list);
+    out.key("removed").begin_array();
+    for (const NodeId node : greeting.removed)
+        out.unsigned_integer(node);
+    out.end_array();
     out.key("formats").begin_array();
     out.unsigned_integer(greeting.formats.oldest).unsigned_integer(greeting.formats.newest);
     out.end_array().end_object();
@@ -71,13 +77,21 @@ Result<Greeting> decode_greeting(std::string_view text) {
     Greeting out{.node = static_cast<NodeId>(node),
                  .clock_ms = json.int_or("clock_ms", 0),
                  .formats = {static_cast<uint32_t>(oldest), static_cast<uint32_t>(newest)},
-                 .transactions = static_cast<uint32_t>(json.int_or("transactions", 1))};
+                 .transactions = static_cast<uint32_t>(json.int_or("transactions", 1)),
+                 .to = static_cast<NodeId>(json.int_or("to", 0)),
+                 .has_data = json.bool_or("has_data", false),
+                 .replaces = static_cast<NodeId>(json.int_or("replaces", 0))};
+    const JsonView removed = json.get("removed");
+    for (size_t i = 0; i < removed.size(); ++i)
+        out.removed.push_back(static_cast<NodeId>(removed.at(i).as_int().value_or(0)));
     for (const auto& [name, field] : {std::pair{"cluster", &Greeting::cluster},
                                       {"name", &Greeting::name},
                                       {"address", &Greeting::address},
                                       {"version", &Greeting::version},
                                       {"shared_keys", &Greeting::shared_keys},
-                                      {"kafka", &Greeting::kafka}}) {
+                                      {"kafka", &Greeting::kafka},
+                                      {"instance", &Greeting::instance},
+                                      {"join_list", &Greeting::join_list}}) {
         out.*field = json.string_or(name, "");
         if ((out.*field).size() > TEXT_BYTES_MAX)
             return make_error(Code::corrupt, "handshake field {} is too long", name);

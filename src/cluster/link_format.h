@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 namespace belfry::cluster {
 
@@ -65,6 +66,14 @@ struct Greeting {
     Formats formats;
     std::string kafka;          // where clients of Kafka's protocol reach it, "host:port"; "": nowhere
     uint32_t transactions = 1;  // the newest version of Kafka's transactions that it knows
+    // Optional fields. Releases that do not know them ignore them.
+    NodeId to = 0;                // the node that the connecting side expects; 0: any
+    std::vector<NodeId> removed;  // former members of the cluster
+    // Only from a node without a cluster.
+    std::string instance;   // random for each process, so that a node recognizes itself in `cluster.join`
+    std::string join_list;  // a hash of `cluster.join`
+    bool has_data = false;  // its data directory is not empty
+    NodeId replaces = 0;    // its former ID, if it lost its vote
     friend bool operator==(const Greeting&, const Greeting&) = default;
 };
 

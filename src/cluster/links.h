@@ -37,6 +37,12 @@ class Links final : public Transport {
         /// Of a node that greets, beyond what links look at themselves; null: every one.
         std::function<Status(const Greeting&)> admits = {};
         size_t call_threads = 16;  // calls of others that may wait for the log at the same time
+        /// More addresses at which members may be found. They are tried while no majority is connected.
+        std::vector<net::Address> seeds = {};
+        /// A member reports that this node was removed. Runs on the links' thread, possibly more than once.
+        std::function<void()> on_removed = {};
+        /// Resolves a DNS name, before each connection attempt; null: the system's resolver.
+        std::function<Result<std::vector<net::Address>>(const net::Address&)> resolve = {};
     };
     [[nodiscard]] static Result<std::unique_ptr<Links>> start(Parts parts);
     ~Links() override;
@@ -45,13 +51,19 @@ class Links final : public Transport {
 
     struct Peer {
         NodeId node = 0;
-        net::Address address;
+        net::Address address;  // its host may be a DNS name
         friend bool operator==(const Peer&, const Peer&) = default;
     };
-    /// All others; links to nodes that are not among them any more are closed.
+    /// All others; links to nodes that are not among them any more are closed. The address in a node's handshake takes
+    /// precedence, and a member that is not listed yet is a peer while it is connected.
     void set_peers(std::vector<Peer> peers);
-    /// A member whose number is not known yet, by the address that a person named; this number stands for it.
+    /// Former members. Their connections are closed, and the next handshake tells them why.
+    void set_removed(std::vector<NodeId> removed);
+    /// ASKED, ASKED - 1, ... are placeholder IDs for nodes that are known only by an address in `cluster.join`.
     static constexpr NodeId ASKED = UINT32_MAX;
+    static constexpr NodeId ASKED_COUNT = 1 << 16;
+    /// The node may have failed: if it does not respond at once, calls that wait for it fail. Does not block.
+    void probe(NodeId node);
 
     /// A connection to the main port that began with the preface of a link, and what came behind that.
     void take(int socket, std::string received);
@@ -60,8 +72,10 @@ class Links final : public Transport {
     /// Null takes the receiver away, and returns when it runs no more. Not within a receiver.
     void on_message(Channel channel, Receive receive) override;
 
-    /// Asks another node and waits. `unavailable` when there is no link; then it was not asked.
-    [[nodiscard]] Result<std::string> call(NodeId to, Call call, std::string_view body, int64_t timeout_ms);
+    /// Asks another node and waits. `unavailable` when there is no link; then it was not asked. The wait ends early when
+    /// `cancelled` becomes true.
+    [[nodiscard]] Result<std::string> call(
+        NodeId to, Call call, std::string_view body, int64_t timeout_ms, const std::atomic<bool>* cancelled = nullptr);
     [[nodiscard]] CallDesk& desk();
     [[nodiscard]] NodeId self() const;
 

@@ -67,9 +67,9 @@ Status RaftFiles::remove(FileSystem& files, const std::string& directory) {
 Status RaftFiles::create(
     FileSystem& files, const std::string& directory, uint32_t term, NodeId vote, const RaftStart& start) {
     TRY(files.make_dirs(directory));
-    std::string slots = encode_slot(1, term, vote);
-    slots.resize(2 * SLOT_STEP, '\0');
-    TRY(write_file_atomically(files, vote_path(directory), slots));
+    std::string slot = encode_slot(1, term, vote);
+    slot.resize(SLOT_STEP, '\0');
+    TRY(write_file_atomically(files, vote_path(directory), slot + slot));
     return write_file_atomically(files, start_path(directory), encode_start(start));
 }
 
@@ -88,27 +88,38 @@ Result<RaftFiles> RaftFiles::open(FileSystem& files, std::string directory) {
                   .members = members,
                   .members_index = get_le<uint64_t>(&start[24])};
 
+    out.vote_ = TRY(read_vote(files, out.directory_));
     out.votes_ = TRY(files.open(vote_path(out.directory_), OpenMode::write));
-    for (uint64_t slot = 0; slot < 2; ++slot) {
-        std::string bytes(SLOT_BYTES, '\0');
-        TRY(read_exactly(*out.votes_, bytes.data(), bytes.size(), slot * SLOT_STEP));
-        if (!is_good(bytes, VOTE_MAGIC) || get_le<uint64_t>(&bytes[8]) <= out.sequence_) continue;
-        out.sequence_ = get_le<uint64_t>(&bytes[8]);
-        out.term_ = get_le<uint32_t>(&bytes[16]);
-        out.vote_ = get_le<uint32_t>(&bytes[20]);
+    return out;
+}
+
+Result<RaftFiles::Vote> RaftFiles::read_vote(FileSystem& files, const std::string& directory) {
+    const std::string path = vote_path(directory);
+    std::string slots;
+    if (files.exists(path)) slots = TRY(read_file(files, path, 64 << 10));
+    Vote out;
+    for (uint64_t slot = 0; slot < 2 && slot * SLOT_STEP + SLOT_BYTES <= slots.size(); ++slot) {
+        const std::string_view bytes = std::string_view(slots).substr(slot * SLOT_STEP, SLOT_BYTES);
+        if (!is_good(bytes, VOTE_MAGIC) || get_le<uint64_t>(&bytes[8]) <= out.sequence) continue;
+        out = {.sequence = get_le<uint64_t>(&bytes[8]),
+               .term = get_le<uint32_t>(&bytes[16]),
+               .node = get_le<uint32_t>(&bytes[20]),
+               .slot = slot};
     }
-    if (out.sequence_ == 0)
-        return make_error(Code::corrupt, "{} is corrupt: this node may have voted, so it must rejoin as a new node",
-                          vote_path(out.directory_));
+    if (out.sequence == 0)
+        return make_error(Code::corrupt,
+                          "{} is missing or corrupt: this node may have voted, so it must rejoin as a new node", path);
     return out;
 }
 
 Status RaftFiles::save_vote(uint32_t term, NodeId vote) {
-    TRY(write_all(*votes_, encode_slot(sequence_ + 1, term, vote), (sequence_ % 2) * SLOT_STEP));
-    TRY(votes_->sync_data());
-    ++sequence_;
-    term_ = term;
-    vote_ = vote;
+    const Vote next{.sequence = vote_.sequence + 1, .term = term, .node = vote, .slot = vote_.slot};
+    // The slot that is known to be valid is overwritten last.
+    for (const uint64_t slot : {1 - vote_.slot, vote_.slot}) {
+        TRY(write_all(*votes_, encode_slot(next.sequence, term, vote), slot * SLOT_STEP));
+        TRY(votes_->sync_data());
+    }
+    vote_ = next;
     return {};
 }
 

@@ -6,7 +6,8 @@
 namespace belfry::cluster {
 
 // Two files beside the segments (integers little-endian):
-//   raft-vote   two slots, at byte 0 and 4096, written in turn: the good one with the higher sequence counts
+//   raft-vote   two slots, at byte 0 and 4096, written one after the other with the same content, so that either
+//               survives a torn write or corruption of the other. The valid one with the higher sequence counts.
 //       u32 magic "BFRV" | u32 crc32c of the rest | u64 sequence | u32 term | u32 vote
 //   raft-start  replaced as a whole
 //       u32 magic "BFRS" | u32 crc32c of the rest | u32 version 1 | u32 term | u64 index | u64 members_index | members
@@ -19,13 +20,21 @@ class RaftFiles {
     [[nodiscard]] static Status create(
         FileSystem& files, const std::string& directory, uint32_t term, NodeId vote, const RaftStart& start);
     [[nodiscard]] static Result<RaftFiles> open(FileSystem& files, std::string directory);
+    struct Vote {
+        uint64_t sequence = 0;
+        uint32_t term = 0;
+        NodeId node = 0;
+        uint64_t slot = 0;  // where it was read
+    };
+    /// Needs no `raft-start`. `corrupt`: the vote is missing or unreadable, so this node ID must not vote again.
+    [[nodiscard]] static Result<Vote> read_vote(FileSystem& files, const std::string& directory);
     /// The log belongs to one node alone then.
     [[nodiscard]] static Status remove(FileSystem& files, const std::string& directory);
 
-    [[nodiscard]] uint32_t term() const { return term_; }
-    [[nodiscard]] NodeId vote() const { return vote_; }
+    [[nodiscard]] uint32_t term() const { return vote_.term; }
+    [[nodiscard]] NodeId vote() const { return vote_.node; }
     [[nodiscard]] const RaftStart& start() const { return start_; }
-    /// One write and one sync.
+    /// One write and one sync for each slot.
     [[nodiscard]] Status save_vote(uint32_t term, NodeId vote);
     /// Another thread than that of `save_vote` may call it.
     [[nodiscard]] Status save_start(const RaftStart& start);
@@ -35,9 +44,7 @@ class RaftFiles {
     FileSystem* files_;
     std::string directory_;
     std::unique_ptr<File> votes_;
-    uint64_t sequence_ = 0;
-    uint32_t term_ = 0;
-    NodeId vote_ = 0;
+    Vote vote_;
     RaftStart start_;
 };
 

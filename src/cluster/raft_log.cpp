@@ -87,11 +87,11 @@ Status create_files(FileSystem& files,
                     const std::string& previous_directory) {
     uint32_t term = start.term;
     NodeId vote = 0;
-    if (!previous_directory.empty() && RaftFiles::exist(files, previous_directory)) {
-        const RaftFiles before = TRY(RaftFiles::open(files, previous_directory));
-        if (before.term() >= term) {
-            term = before.term();
-            vote = before.vote();
+    if (!previous_directory.empty()) {
+        const RaftFiles::Vote before = TRY(RaftFiles::read_vote(files, previous_directory));
+        if (before.term >= term) {
+            term = before.term;
+            vote = before.node;
         }
     }
     return RaftFiles::create(
@@ -340,6 +340,11 @@ std::shared_ptr<const void> RaftLog::keep_from(uint64_t index) {
                 const std::lock_guard unlock(m->mutex);
                 m->kept.erase(at);
             }};
+}
+
+void RaftLog::keep_all() {
+    const std::lock_guard lock(impl_->mutex);
+    impl_->kept.insert(0);
 }
 
 void RaftLog::on_needs_copy(std::function<void(NodeId leader)> needed) {

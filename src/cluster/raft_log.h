@@ -106,6 +106,8 @@ class RaftLog final : public journal::SharedLog {
     [[nodiscard]] Status copy_to(const std::string& directory);
     /// As long as the result lives nothing from `index` on is forgotten. It must not outlive the log.
     [[nodiscard]] std::shared_ptr<const void> keep_from(uint64_t index);
+    /// Nothing is forgotten until the log is closed.
+    void keep_all();
     /// Called when the leader does not have any more what this node lacks: it needs a copy of the stores. Close the log
     /// then, copy, `begin_copy` in a new directory, swap the directories and open again. May be called more than once.
     void on_needs_copy(std::function<void(NodeId leader)> needed);

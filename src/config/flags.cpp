@@ -96,7 +96,8 @@ void FlagTree::add_serve() {
     add_config_flags(sub);
     key_flag(sub, "--cluster-secret-file", "cluster.secret_file", "FILE",
              "Run as a cluster node, using the shared secret in this file");
-    key_flag(sub, "--join", "cluster.join", "HOST:PORT", "Join a cluster through the node at this address");
+    key_flag(sub, "--join", "cluster.join", "HOST:PORT",
+             "Cluster nodes to join, comma-separated; may include this node");
 }
 
 void FlagTree::add_check_config() {

@@ -123,6 +123,17 @@ Result<Loaded> load(const LoadOptions& options) {
     return loaded;
 }
 
+Status override_keys(Loaded& loaded, const Overrides& values, const std::string& source) {
+    for (const auto& [name, value] : values) {
+        const Key* key = find_key(name);
+        if (key == nullptr) return make_error(Code::invalid, "{}: unknown key {}", source, name);
+        for (const TomlEntry& entry : TRY(parse_toml(fmt::format("{} = {}\n", name, value), source)))
+            TRY(apply(loaded, *key, entry.value, source).context("{}: {}", source, name));
+    }
+    settle(loaded.config);
+    return {};
+}
+
 Overrides process_environment() {
     Overrides out;
     for (char** at = environ; at != nullptr && *at != nullptr; ++at) {

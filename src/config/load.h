@@ -29,6 +29,9 @@ struct LoadOptions {
 /// a name, the nearest known one.
 [[nodiscard]] Result<Loaded> load(const LoadOptions& options);
 
+/// Sets keys of a loaded configuration. The values are TOML, as `Key::print` writes them.
+[[nodiscard]] Status override_keys(Loaded& loaded, const Overrides& values, const std::string& source);
+
 /// The process's environment.
 [[nodiscard]] Overrides process_environment();
 

@@ -1,5 +1,6 @@
 #include "cluster/links.h"
 
+#include "cluster/node_address.h"
 #include "net/sniff.h"
 #include "support/cluster_links.h"
 
@@ -111,6 +112,35 @@ TEST_CASE("a link comes back when the other node does") {
     LinkedNode again(greeting_of(2));
     one.links().set_peers({{2, again.address()}});
     CHECK(eventually([&] { return one.is_linked_to(2); }));
+}
+
+TEST_CASE("a node's DNS name is resolved again when it has moved") {
+    auto two = std::make_unique<LinkedNode>(greeting_of(2));
+    std::atomic<uint16_t> port = two->address().port;
+    const auto resolve = [&](const net::Address&) -> Result<std::vector<net::Address>> {
+        return std::vector<net::Address>{{"127.0.0.1", port}};
+    };
+    const auto one = Links::start({.clock = system_clock(),
+                                   .secret = std::string(LinkedNode::SECRET),
+                                   .self = greeting_of(1),
+                                   .call_threads = 1,
+                                   .resolve = resolve})
+                         .value();
+    one->set_peers({{2, parse_node_address("two.example:2353").value()}});
+    REQUIRE(eventually([&] { return one->states().front().open; }));
+    Greeting moved = greeting_of(2);
+    moved.name = "moved";
+    const LinkedNode elsewhere(moved);
+    port = elsewhere.address().port;
+    two.reset();
+    CHECK(eventually([&] { return one->states().front().open && one->states().front().greeting.name == "moved"; }));
+}
+
+TEST_CASE("a node address is an IP address or a DNS name, with a port") {
+    CHECK(parse_node_address("belfry-0.svc:2353").value() == net::Address{"belfry-0.svc", 2353});
+    CHECK(parse_node_address("[::1]:2353").value() == net::Address{"::1", 2353});
+    for (const char* bad : {"", "name", "name:", "name:70000", "a b:1", "http://a:1"})
+        CHECK_MESSAGE(!parse_node_address(bad).ok(), bad);
 }
 
 TEST_CASE("a node that wants to join may ask for that only") {

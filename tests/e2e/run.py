@@ -21,6 +21,8 @@ BUILDS = ("package_test",)  # needs what `make package-test` builds
 # What `--any-node` leaves out: modules and tests that are not about what a server answers.
 ONE_SERVER = {
     "cluster_test": "starts clusters itself",
+    "cluster_operations_test": "starts clusters itself",
+    "cluster_repair_test": "starts clusters itself",
     "cluster_restore_test": "starts clusters itself",
     "kafka_cluster_test": "starts clusters itself",
     "topic_archives_test": "starts clusters itself",

@@ -1,5 +1,6 @@
 """The ways in with ports of their own (Graphite, statsd), and the imports and exports in lines, as their clients use them."""
 import json
+import os
 import pickle
 import shutil
 import socket
@@ -23,8 +24,10 @@ def values(server, expr, count=1):
     end = time.monotonic() + 15
     while len(result := server.query(expr)) < count and time.monotonic() < end:
         time.sleep(0.02)
+    # Under --any-node, a statsd series also names the node that aggregated it.
+    hidden = ("__name__", "belfry_node") if "BELFRY_PROGRAM" in os.environ else ("__name__",)
     return sorted(
-        (tuple(sorted((k, v) for k, v in r["metric"].items() if k != "__name__")), r.get("value", [0, None])[1])
+        (tuple(sorted((k, v) for k, v in r["metric"].items() if k not in hidden)), r.get("value", [0, None])[1])
         for r in result
     )
 

@@ -134,6 +134,15 @@ constexpr ReadyMade TABLE[] = {
      .summary = "Unreachable Belfry cluster nodes: {{ $value }}",
      .what_to_do = "`belfry cluster status` names the node. Restart it, or remove it from the cluster if it is "
                    "permanently lost."},
+    {.key = "cluster_node_degraded",
+     .watches = Watches::belfry,
+     .name = "Cluster node is degraded",
+     .expression = "max(belfry_cluster_damaged_nodes + belfry_cluster_lagging_nodes) > 0",
+     .severity = Severity::high,
+     .for_ms = 5 * MINUTE,
+     .summary = "A Belfry cluster node has corrupt data or lags behind the leader",
+     .what_to_do = "`belfry cluster status` names the node and its problem. The node's log shows why it has not "
+                   "recovered yet."},
     {.key = "cluster_no_leader",
      .watches = Watches::belfry,
      .name = "Cluster has no leader",

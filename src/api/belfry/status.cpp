@@ -314,8 +314,10 @@ Judgement judge(const StatusFacts& facts) {
         return {"error", "This node cannot reach a cluster leader: writes are rejected until a quorum elects one." +
                              unreachable_nodes(*facts.cluster) + cause};
     }
-    if (facts.cluster->unreachable.empty()) return out;
-    const std::string degraded = "The cluster is degraded." + unreachable_nodes(*facts.cluster);
+    if (facts.cluster->unreachable.empty() && facts.cluster->problems.empty()) return out;
+    std::string degraded = "The cluster is degraded." + unreachable_nodes(*facts.cluster);
+    for (const std::string& problem : facts.cluster->problems)
+        degraded += " " + problem;
     if (out.state == "ok") return {"warn", degraded};
     return {out.state, out.sentence + " " + degraded};
 }

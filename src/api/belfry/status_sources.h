@@ -107,6 +107,7 @@ struct LimitFacts {
 struct ClusterHealth {
     bool has_leader = false;               // this node leads, or is connected to the leader
     std::vector<std::string> unreachable;  // other members: "node 3 (name)"
+    std::vector<std::string> problems;     // of any member, as sentences
 };
 
 struct StatusFacts {

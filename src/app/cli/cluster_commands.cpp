@@ -10,8 +10,12 @@ std::string render_nodes(const JsonView& answer) {
     std::vector<std::vector<std::string>> rows = {
         {"NODE", "NAME", "ADDRESS", "ROLE", "LAG", "DISK FREE", "VERSION", "IF NODE FAILS"}};
     const JsonView nodes = answer.get("nodes");
+    std::string problems;
     for (size_t i = 0; i < nodes.size(); ++i) {
         const JsonView node = nodes.at(i);
+        for (size_t k = 0; k < node.get("problems").size(); ++k)
+            problems += fmt::format("Node {} {}.\n", node.int_or("node", 0),
+                                    node.get("problems").at(k).as_string().value_or(""));
         const bool answers = node.bool_or("answers", false);
         const JsonView link = node.get("link");
         const std::string error = link.is_null() ? "" : link.string_or("error", "");
@@ -21,7 +25,7 @@ std::string render_nodes(const JsonView& answer) {
              answers ? format_size(node.double_or("disk_free_bytes", 0)) : "-",
              answers ? node.string_or("version", "") : "-", error.empty() ? node.string_or("if_lost", "") : error});
     }
-    return format_table(rows);
+    return format_table(rows) + problems;
 }
 
 /// Why the cluster rejects writes; empty when it accepts them.
@@ -65,10 +69,13 @@ Outcome cluster_move_leader_command(const config::CommandLine& line, const Remot
 }
 
 Outcome cluster_dissolve_command(const config::CommandLine& line) {
-    const Status done = dissolve(real_file_system(), line.data_dir);
-    if (!done.ok()) return failed(done.error());
+    const Result<bool> was_leader = dissolve(real_file_system(), line.data_dir);
+    if (!was_leader.ok()) return failed(was_leader.error());
     return {.out = fmt::format("{} is no longer part of a cluster. Start it with: belfry --data {}\n", line.data_dir,
-                               line.data_dir)};
+                               line.data_dir),
+            .err = *was_leader ? ""
+                               : "belfry: warning: this node was not the last leader and may lack recent writes; keep "
+                                 "the other nodes' data until you have checked\n"};
 }
 
 }  // namespace belfry::app

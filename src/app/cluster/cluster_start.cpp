@@ -1,6 +1,9 @@
 #include "app/cluster/cluster_start.h"
 
+#include "app/cluster/bootstrap.h"
+#include "app/cluster/damage.h"
 #include "app/cluster/existing_cluster.h"
+#include "app/cluster/own_address.h"
 #include "app/cluster/shared_keys.h"
 #include "app/cluster/store_copy.h"
 #include "app/cluster/swap_stores.h"
@@ -8,14 +11,16 @@
 #include "base/log.h"
 #include "base/version.h"
 #include "catalog/secret.h"
-#include "http/resolve.h"
+#include "cluster/node_address.h"
+#include "cluster/raft_files.h"
 #include "http/secret_tls.h"
 #include "kafka/service.h"
 #include "net/wildcard.h"
 
-#include <netinet/in.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
+#include <mutex>
 #include <thread>
 
 namespace belfry::app {
@@ -23,7 +28,7 @@ namespace {
 
 constexpr uint64_t SECRET_BYTES_MAX = 4096;
 constexpr size_t ID_LETTERS = 16;
-constexpr int64_t RESOLVE_MS = 5'000;
+constexpr int64_t POLL_MS = 100;
 constexpr int64_t PROGRESS_MS = 10'000;  // between two lines of the log about a copy
 constexpr int PAUSES_MAX = 30;           // after copies that failed: each takes the leader a snapshot
 constexpr cluster::Formats FORMATS;
@@ -34,23 +39,38 @@ constexpr int64_t DETECT_CLUSTER_MS = 5'000;
 std::string kafka_address(const kafka::KafkaConfig& config, const std::string& node_address) {
     if (config.listen.empty() || !config.advertised.empty()) return config.listen.empty() ? "" : config.advertised;
     const auto listen = net::Address::parse(config.listen);
-    const auto node = net::Address::parse(node_address);
+    const auto node = cluster::parse_node_address(node_address);
     if (!listen.ok() || !node.ok()) return config.listen;
     if (listen->is_loopback() && !node->is_loopback()) return "";
     return net::Address{net::is_wildcard(*listen) ? node->host : listen->host, listen->port}.to_string();
 }
 
-/// "HOST:PORT", where the host may be a name.
-Result<net::Address> resolve(Clock& clock, const std::string& text) {
-    if (auto literal = net::Address::parse(text); literal.ok()) return literal;
-    const size_t colon = text.rfind(':');
-    const net::Address port = TRY(net::Address::parse(colon == std::string::npos ? text : text.substr(colon)));
-    const auto found = TRY(http::resolve(clock, text.substr(0, colon), port.port, clock.monotonic_ms() + RESOLVE_MS));
-    if (found.empty()) return make_error(Code::unavailable, "{} has no address", text);
-    return net::Address::of(reinterpret_cast<const sockaddr*>(&found.front().address));
-}
+/// Logs why the start is waiting, each time the reason changes.
+class WaitLog {
+  public:
+    explicit WaitLog(std::string_view message) : message_(message) {}
+    void tell(const std::string& reason) {
+        if (std::exchange(reason_, reason) != reason && !reason.empty())
+            log_warn("cluster", message_, {{"error", reason}});
+    }
+
+  private:
+    const std::string_view message_;  // a literal
+    std::string reason_;
+};
 
 }  // namespace
+
+void ClusterParts::restart() {
+    if (!restarting.exchange(true)) ::kill(::getpid(), START_AGAIN);
+}
+
+Result<std::vector<net::Address>> seeds_of(const config::Config& config) {
+    std::vector<net::Address> out;
+    for (const std::string& entry : config.cluster.join)
+        out.push_back(TRY(cluster::parse_node_address(entry).context("cluster.join")));
+    return out;
+}
 
 cluster::Greeting greeting_of(const ClusterNode& node, const config::Config& config) {
     return {.cluster = node.file.cluster,
@@ -58,7 +78,7 @@ cluster::Greeting greeting_of(const ClusterNode& node, const config::Config& con
             .name = node.file.name,
             .address = node.address,
             .version = std::string(VERSION),
-            .shared_keys = hash_of_shared_keys(config),
+            .shared_keys = node.configured_settings_hash,
             .formats = FORMATS,
             .kafka = kafka_address(config.kafka, node.address),
             .transactions = kafka::TRANSACTION_VERSION};
@@ -74,7 +94,7 @@ journal::JournalConfig journal_of_topics(const config::Config& config, const Dat
 std::vector<cluster::Links::Peer> peers_of(const std::vector<Member>& members, cluster::NodeId self) {
     std::vector<cluster::Links::Peer> out;
     for (const Member& member : members)
-        if (const auto address = net::Address::parse(member.address); address.ok() && member.node != self)
+        if (const auto address = cluster::parse_node_address(member.address); address.ok() && member.node != self)
             out.push_back({member.node, *address});
     return out;
 }
@@ -98,24 +118,34 @@ Result<std::string> ClusterStart::secret(bool may_make) const {
     return out;
 }
 
-Result<std::string> ClusterStart::own_address() const {
-    const std::string& set = parts_.config.cluster.address;
-    const net::Address address =
-        TRY(net::Address::parse(set.empty() ? parts_.config.server.listen : set).context("cluster.address"));
-    if (address.port == 0 || net::is_wildcard(address))
-        return make_error(
-            Code::invalid,
-            "other nodes cannot reach this node at {}: set cluster.address to an address and port of this machine",
-            address.to_string());
-    return address.to_string();
+Result<std::string> ClusterStart::own_address(const std::optional<NodeFile>& known) const {
+    std::string previous;
+    if (known)
+        for (const Member& member : known->members)
+            if (member.node == known->node) previous = member.address;
+    WaitLog log("waiting for DNS");
+    while (true) {
+        Result<std::string> address = find_own_address(parts_.config, parts_.clock, previous);
+        if (address.ok() || !may_pass(address.error().code)) return address;
+        log.tell(address.error().message);
+        TRY(pause());
+    }
 }
 
-Status ClusterStart::pause() const {
-    for (int64_t waited_ms = 0; waited_ms < PAUSE_MS; waited_ms += PAUSE_MS / 10) {
+Status ClusterStart::pause(int64_t pause_ms) const {
+    for (int64_t waited_ms = 0; waited_ms < pause_ms; waited_ms += POLL_MS) {
         if (parts_.stopped()) return make_error(Code::unavailable, "stopped before this node joined the cluster");
-        std::this_thread::sleep_for(std::chrono::milliseconds(PAUSE_MS / 10));
+        std::this_thread::sleep_for(std::chrono::milliseconds(POLL_MS));
     }
     return {};
+}
+
+Status ClusterStart::check_not_removed() const {
+    if (!parts_.files.exists(removed_marker(parts_.data.path()))) return {};
+    return make_error(Code::conflict,
+                      "this node was removed from its cluster. To join again, start with an empty data directory. To "
+                      "use the data in {} on a single node, run `belfry cluster dissolve`",
+                      parts_.data.path());
 }
 
 Result<std::optional<ClusterNode>> ClusterStart::prepare() {
@@ -134,36 +164,76 @@ Result<std::optional<ClusterNode>> ClusterStart::prepare() {
         return make_error(
             Code::invalid,
             "journal.sync must be \"batch\" in a cluster, so that a node cannot lose acknowledged writes");
+    if (known) TRY(check_not_removed());
+    TRY(install_repair(parts_.files, parts_.data.path()));
     TRY(swap_stores(parts_.files, parts_.data.path()));
     ClusterNode node;
     const bool founds = !known && config.join.empty();
     const bool had_secret = parts_.files.exists(config.secret_file);  // no cluster can have a new secret
     node.secret = TRY(secret(founds));
-    node.address = TRY(own_address());
+    node.address = TRY(own_address(known));
+    node.configured_settings = shared_settings(parts_.config);
+    node.configured_settings_hash = hash_of_shared_keys(parts_.config);
+    node.log.journal = parts_.config.journal;
+    node.log.journal.directory = parts_.data.log();
+    node.topics.channel = cluster::Channel::user_topics;
+    node.topics.journal = journal_of_topics(parts_.config, parts_.data);
     if (founds && had_secret) TRY(check_no_cluster_exists(node));
     if (known)
-        node.file = *std::move(known);
+        node.file = *known;
     else if (founds)
         TRY(found(node));
     else
-        TRY(join(node));
-    node.log.self = node.file.node;
-    node.log.journal = parts_.config.journal;
-    node.log.journal.directory = parts_.data.log();
-    node.topics.self = node.file.node;
-    node.topics.channel = cluster::Channel::user_topics;
-    node.topics.journal = journal_of_topics(parts_.config, parts_.data);
+        TRY(join(node, TRY(seeds_of(parts_.config)), 0));
+    TRY(recover(node, !known));
+    TRY(save_settings(node));
+    return std::optional(std::move(node));
+}
+
+/// A node of an earlier release has no agreed values, and a single member has nobody to agree with.
+Status ClusterStart::save_settings(ClusterNode& node) const {
+    const NodeFile before = node.file;
+    if (node.file.members.size() == 1) node.file.settings.clear();
+    node.file.settings.insert(node.configured_settings.begin(), node.configured_settings.end());
+    return node.file == before ? Status()
+                               : write_node_file(parts_.files, node_file_path(parts_.data.path()), node.file);
+}
+
+Status ClusterStart::recover(ClusterNode& node, bool has_just_joined) const {
+    node.log.self = node.topics.self = node.file.node;
     const bool has_logs = cluster::RaftLog::is_in_cluster(parts_.files, parts_.data.log()) &&
                           cluster::RaftLog::is_in_cluster(parts_.files, parts_.data.topics());
-    if (!has_logs && node.file.members.size() == 1) {
+    if (node.file.members.size() == 1) {
         TRY(cluster::RaftLog::found(parts_.files, parts_.clock, node.log)
                 .context("convert the write-ahead log for replication"));
-        TRY(cluster::RaftLog::found(parts_.files, parts_.clock, node.topics)
-                .context("convert the topics for replication"));
-    } else if (!has_logs || parts_.files.exists(copy_wanted(parts_.data.path()))) {
-        TRY(copy(node));
+        return cluster::RaftLog::found(parts_.files, parts_.clock, node.topics)
+            .context("convert the topics for replication");
     }
-    return std::optional(std::move(node));
+    if (has_logs && !parts_.files.exists(copy_wanted(parts_.data.path()))) {
+        const Status checked = check_essential_files(parts_.files, parts_.data);
+        if (checked.ok()) return {};
+        log_warn("cluster", "found missing or corrupt data; resyncing from the leader",
+                 {{"error", checked.error().message}});
+        TRY(write_file_atomically(parts_.files, copy_wanted(parts_.data.path()), ""));
+    }
+    if (!has_just_joined) TRY(rejoin_if_vote_is_lost(node));
+    return copy(node);
+}
+
+/// Under its old ID, the node could vote twice in a term. The leader returns the same ID if it was never a Raft member.
+Status ClusterStart::rejoin_if_vote_is_lost(ClusterNode& node) const {
+    auto vote = cluster::RaftFiles::read_vote(parts_.files, parts_.data.log());
+    if (vote.ok()) vote = cluster::RaftFiles::read_vote(parts_.files, parts_.data.topics());
+    if (vote.ok()) return {};
+    if (vote.error().code != Code::corrupt) return vote.error();
+    log_warn("cluster", "rejoining the cluster", {{"reason", vote.error().message}});
+    TRY(write_file_atomically(parts_.files, topics_wanted(parts_.data.path()), ""));
+    std::vector<net::Address> seeds = TRY(seeds_of(parts_.config));
+    for (const cluster::Links::Peer& peer : peers_of(node.file.members, node.file.node))
+        seeds.push_back(peer.address);
+    TRY(join(node, seeds, node.file.node));
+    node.log.self = node.topics.self = node.file.node;
+    return {};
 }
 
 // The first node has no --join. After it lost its disk, it would accept writes that its cluster never sees.
@@ -183,69 +253,115 @@ Status ClusterStart::check_no_cluster_exists(const ClusterNode& node) const {
     return make_error(Code::conflict,
                       "refusing to create a second cluster: node {} at {} expects a member of cluster {} at this "
                       "address, but {} does not belong to that cluster. To replace the member, start with an empty "
-                      "data directory, another address or port and --join {}, then run `belfry cluster remove` for "
-                      "the old node. To create a new cluster, stop the old nodes or use a new secret",
+                      "data directory and --join {}. To create a new cluster, stop the old nodes or use a new secret",
                       member->node, member->address, member->cluster, parts_.data.path(), member->address);
 }
 
 Status ClusterStart::found(ClusterNode& node) const {
     node.file = {.cluster = catalog::random_text(ID_LETTERS), .node = 1, .name = node_name()};
     node.file.members = {{1, node.file.name, node.address}};
+    node.file.settings = node.configured_settings;
     TRY(write_node_file(parts_.files, node_file_path(parts_.data.path()), node.file));
     log_info("cluster", "this is the first node of a new cluster",
              {{"cluster", node.file.cluster}, {"address", node.address}});
     return {};
 }
 
-Status ClusterStart::join(ClusterNode& node) const {
-    if (holds_data(parts_.files, parts_.data.path()))
-        return make_error(Code::conflict,
-                          "{} already contains data, which joining a cluster would replace: choose another --data, "
-                          "move the directory, or start without --join to create a new cluster from this data",
-                          parts_.data.path());
-    node.file.name = node_name();
+Status ClusterStart::join(ClusterNode& node, const std::vector<net::Address>& seeds, cluster::NodeId replaces) const {
+    const std::string own_cluster = node.file.cluster;  // empty unless it rejoins
+    const auto is_member = [&](const cluster::Greeting& other) {
+        return !other.cluster.empty() && (own_cluster.empty() || other.cluster == own_cluster);
+    };
+    node.file = {.name = node_name()};
+    cluster::Greeting self = greeting_of(node, parts_.config);
+    self.instance = catalog::random_text(ID_LETTERS);
+    self.join_list = hash_of_join_list(parts_.config.cluster.join);
+    self.has_data = replaces == 0 && holds_data(parts_.files, parts_.data.path());
+    self.replaces = replaces;
+    std::mutex mutex;                    // guards member
+    std::optional<net::Address> member;  // of an existing cluster; it may connect without being listed
+    const auto note_member = [&](const cluster::Greeting& other) -> Status {
+        const Result<net::Address> address = cluster::parse_node_address(other.address);
+        const std::lock_guard lock(mutex);
+        if (is_member(other) && address.ok()) member = *address;
+        return {};
+    };
     const auto links = TRY(cluster::Links::start(
-        {.clock = parts_.clock, .secret = node.secret, .self = greeting_of(node, parts_.config), .call_threads = 1}));
-    for (size_t i = 0;; ++i) {
-        const std::string& asked = parts_.config.cluster.join[i % parts_.config.cluster.join.size()];
-        const auto address = resolve(parts_.clock, asked);
-        if (!address.ok()) {
-            log_warn("cluster", "cannot join yet", {{"asked", asked}, {"error", address.error().message}});
-            TRY(pause());
+        {.clock = parts_.clock, .secret = node.secret, .self = self, .admits = note_member, .call_threads = 1}));
+    // Only a node that may take part in creating the cluster has to be reachable.
+    std::optional<LinkListener> listener;
+    if (replaces == 0)
+        listener = TRY(
+            LinkListener::open(*links, TRY(net::Address::parse(parts_.config.server.listen).context("server.listen"))));
+    std::vector<cluster::Links::Peer> peers;
+    const auto add_peer = [&](const net::Address& address) {
+        if (std::ranges::count(peers, address, &cluster::Links::Peer::address) > 0) return;
+        peers.push_back({cluster::Links::ASKED - static_cast<cluster::NodeId>(peers.size()), address});
+        links->set_peers(peers);
+    };
+    for (const net::Address& seed : seeds)
+        add_peer(seed);
+    const int64_t start_ms = parts_.clock.monotonic_ms();
+    WaitLog log("cannot join yet");
+    for (size_t turn = 0;; ++turn) {
+        TRY(pause(turn == 0 ? 3 * POLL_MS : PAUSE_MS));
+        std::vector<cluster::LinkState> states = links->states();
+        const std::optional<net::Address> seen = [&] {
+            const std::lock_guard lock(mutex);
+            return member;
+        }();
+        if (!seen) {
+            const std::string reason = replaces == 0 ? reason_not_to_bootstrap(self, states) : "no member is reachable";
+            if (reason.empty() && parts_.clock.monotonic_ms() - start_ms >= DETECT_CLUSTER_MS) return found(node);
+            log.tell(reason);
             continue;
         }
-        links->set_peers({{cluster::Links::ASKED, *address}});
-        TRY(pause());  // while the link is made
-        cluster::Greeting self = greeting_of(node, parts_.config);
-        self.clock_ms = parts_.clock.now_ms();
-        const auto answer =
-            links->call(cluster::Links::ASKED, cluster::Call::join, cluster::encode_greeting(self), CALL_MS);
-        if (answer.ok()) {
-            node.file = TRY(decode_node_file(*answer));
-            TRY(write_node_file(parts_.files, node_file_path(parts_.data.path()), node.file));
-            log_info("cluster", "joined", {{"cluster", node.file.cluster}, {"node", node.file.node}});
-            return {};
+        if (self.has_data)
+            return make_error(Code::conflict,
+                              "{} already contains data, which joining a cluster would replace: choose another --data, "
+                              "move the directory, or start without --join to create a new cluster from this data",
+                              parts_.data.path());
+        std::erase_if(states, [&](const cluster::LinkState& link) { return !link.open || !is_member(link.greeting); });
+        if (states.empty()) {
+            add_peer(*seen);
+            continue;
         }
-        if (!may_pass(answer.error().code)) return Error(answer.error()).context("join {}", asked);
-        log_warn("cluster", "cannot join yet", {{"asked", asked}, {"error", answer.error().message}});
+        const cluster::LinkState& asked = states[turn % states.size()];
+        Status joined = ask_to_join(*links, asked.node, self, node).context("join {}", asked.address.to_string());
+        if (joined.ok() || !may_pass(joined.error().code)) return joined;
+        log.tell(joined.error().message);
     }
 }
 
-Result<std::unique_ptr<cluster::Links>> ClusterStart::link_to_members(const ClusterNode& node) const {
-    auto links = TRY(cluster::Links::start(
-        {.clock = parts_.clock, .secret = node.secret, .self = greeting_of(node, parts_.config), .call_threads = 1}));
-    links->set_peers(peers_of(node.file.members, node.file.node));
-    return links;
+Status ClusterStart::ask_to_join(cluster::Links& links,
+                                 cluster::NodeId member,
+                                 cluster::Greeting self,
+                                 ClusterNode& node) const {
+    self.clock_ms = parts_.clock.now_ms();
+    node.file =
+        TRY(decode_node_file(TRY(links.call(member, cluster::Call::join, cluster::encode_greeting(self), CALL_MS))));
+    TRY(write_node_file(parts_.files, node_file_path(parts_.data.path()), node.file));
+    log_info("cluster", "joined", {{"cluster", node.file.cluster}, {"node", node.file.node}});
+    return {};
 }
 
-/// From whoever leads, for as long as it takes; the data that is here stays until the copy is whole.
-Status ClusterStart::copy(const ClusterNode& node) const {
+/// From whoever leads, for as long as it takes. The local data stays until the copy is complete, if the disk has space.
+Status ClusterStart::copy(ClusterNode& node) const {
     TRY(parts_.files.make_dirs(incoming_copy(parts_.data.path())));
-    const auto links = TRY(link_to_members(node));
-    std::string told;
+    std::atomic<bool> removed = false;
+    const std::vector<net::Address> seeds = TRY(seeds_of(parts_.config));
+    const auto links = TRY(cluster::Links::start({.clock = parts_.clock,
+                                                  .secret = node.secret,
+                                                  .self = greeting_of(node, parts_.config),
+                                                  .call_threads = 1,
+                                                  .seeds = seeds,
+                                                  .on_removed = [&] { removed = true; }}));
+    links->set_peers(peers_of(node.file.members, node.file.node));
+    WaitLog log("cannot copy the stores yet");
     for (int pauses = 1;;) {
-        for (int i = 0; i < pauses; ++i)
-            TRY(pause());
+        TRY(pause(pauses * PAUSE_MS));
+        if (removed) TRY(write_file_atomically(parts_.files, removed_marker(parts_.data.path()), ""));
+        TRY(check_not_removed());
         std::string why = "no other node is reachable";
         for (const Member& member : node.file.members) {
             if (member.node == node.file.node) continue;
@@ -259,6 +375,11 @@ Status ClusterStart::copy(const ClusterNode& node) const {
                 why = "the cluster has no leader";
                 continue;
             }
+            if (std::ranges::count(node.file.members, number, &Member::node) == 0) {
+                const Status refreshed = refresh_members(*links, member.node, node);
+                why = refreshed.ok() ? "" : refreshed.error().message;
+                break;  // the members have changed
+            }
             const Status copied = copy_from(*links, number, node);
             if (copied.ok()) return swap_stores(parts_.files, parts_.data.path());
             why = copied.error().message;
@@ -267,9 +388,15 @@ Status ClusterStart::copy(const ClusterNode& node) const {
         }
         if (parts_.stopped())
             return make_error(Code::unavailable, "stopped before the copy of the stores was complete");
-        if (why != told) log_warn("cluster", "cannot copy the stores yet", {{"error", why}});
-        told = why;
+        log.tell(why);
     }
+}
+
+Status ClusterStart::refresh_members(cluster::Links& links, cluster::NodeId member, ClusterNode& node) const {
+    const std::string self = cluster::encode_greeting(greeting_of(node, parts_.config));
+    node.file.members = TRY(decode_node_file(TRY(links.call(member, cluster::Call::join, self, CALL_MS)))).members;
+    links.set_peers(peers_of(node.file.members, node.file.node));
+    return write_node_file(parts_.files, node_file_path(parts_.data.path()), node.file);
 }
 
 Status ClusterStart::copy_from(cluster::Links& links, cluster::NodeId leader, const ClusterNode& node) const {
@@ -283,22 +410,37 @@ Status ClusterStart::copy_from(cluster::Links& links, cluster::NodeId leader, co
     });
     // Topics are kept for days: most nodes that lack a part of the log have all of them.
     const std::string& data = parts_.data.path();
-    const bool had_topics = cluster::RaftLog::is_in_cluster(parts_.files, parts_.data.topics());
-    const bool with_topics = !had_topics || parts_.files.exists(topics_wanted(data));
+    const bool with_topics = !cluster::RaftLog::is_in_cluster(parts_.files, parts_.data.topics()) ||
+                             parts_.files.exists(topics_wanted(data));
+    // Without a vote, this node has a new ID.
+    const auto with_vote = [&](const std::string& directory) -> Result<std::string> {
+        const auto vote = cluster::RaftFiles::read_vote(parts_.files, directory);
+        if (!vote.ok() && vote.error().code != Code::corrupt) return vote.error();
+        return vote.ok() ? directory : std::string();
+    };
+    const auto make_space = [&](uint64_t bytes) {
+        return make_space_for_copy(
+            parts_.files, data,
+            {.bytes = bytes,
+             .reserve_bytes = parts_.config.queue.disk_reserve_bytes + parts_.config.journal.segment_bytes,
+             .with_topics = with_topics});
+    };
+    const auto includes = [&](std::string_view file) { return with_topics || !file.starts_with("topics/"); };
     const auto read = [&](const CopyRange& range) -> Result<std::string> {
         if (parts_.stopped()) return make_error(Code::unavailable, "stopped");
         return links.call(leader, cluster::Call::copy_read, encode_range(range), CALL_MS);
     };
-    TRY(target.fetch(offer.name, read, with_topics ? "" : "topics/"));
+    for (const std::string_view store : STORE_DIRECTORIES)
+        TRY(check_copy_loses_nothing(parts_.files, data, store, offer.name, read));
+    TRY(target.fetch(offer.name, read, {.includes = includes, .make_space = make_space}));
     if (with_topics)
         TRY(cluster::RaftLog::adopt_copy(parts_.files, incoming_copy(data) + "/topics",
-                                         had_topics ? parts_.data.topics() : "")
+                                         TRY(with_vote(parts_.data.topics())))
                 .context("install the copy of the topics"));
     cluster::RaftLogConfig log = node.log;
     log.journal.directory = incoming_copy(parts_.data.path()) + "/log";
-    const bool had_log = cluster::RaftLog::is_in_cluster(parts_.files, parts_.data.log());
     const cluster::LogStart start = TRY(cluster::LogStart::decode(offer.log_start));
-    TRY(cluster::RaftLog::begin_copy(parts_.files, parts_.clock, log, start, had_log ? parts_.data.log() : ""));
+    TRY(cluster::RaftLog::begin_copy(parts_.files, parts_.clock, log, start, TRY(with_vote(parts_.data.log()))));
     const std::string key = incoming_copy(parts_.data.path()) + "/identity.key";
     TRY(write_file_atomically(parts_.files, key, offer.token_key));
     ::chmod(key.c_str(), 0600);

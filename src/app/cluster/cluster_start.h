@@ -9,6 +9,7 @@
 #include "cluster/raft_log.h"
 #include "config/config.h"
 
+#include <atomic>
 #include <csignal>
 #include <functional>
 #include <memory>
@@ -22,13 +23,20 @@ struct ClusterParts {
     cluster::Links* links = nullptr;
     cluster::RaftLog* raft = nullptr;
     cluster::RaftLog* topics = nullptr;  // users' topics: a group of their own
+    std::atomic<bool> stopping{false};   // long waits end
+    std::atomic<bool> restarting{false};
+
+    /// Stops the server and starts it again in the same process. Any thread.
+    void restart();
 };
 
 /// A node of a cluster whose data directory is ready to be opened.
 struct ClusterNode {
     NodeFile file;
     std::string secret;
-    std::string address;  // where others reach it
+    std::string address;                                     // where others reach it
+    std::map<std::string, std::string> configured_settings;  // `file.settings` are in effect
+    std::string configured_settings_hash;
     cluster::RaftLogConfig log;
     cluster::RaftLogConfig topics;
     std::shared_ptr<ClusterParts> parts = std::make_shared<ClusterParts>();
@@ -43,6 +51,9 @@ inline constexpr int START_AGAIN = SIGUSR2;
 [[nodiscard]] cluster::Greeting greeting_of(const ClusterNode& node, const config::Config& config);
 /// The links to all members that the node's file names.
 [[nodiscard]] std::vector<cluster::Links::Peer> peers_of(const std::vector<Member>& members, cluster::NodeId self);
+
+/// The addresses in `cluster.join`.
+[[nodiscard]] Result<std::vector<net::Address>> seeds_of(const config::Config& config);
 
 /// What stands before a node's components: makes the data directory that of the first node of a cluster, or joins one,
 /// or fetches the copy of the stores that this node lacks. It may take as long as that copy.
@@ -66,15 +77,29 @@ class ClusterStart {
 
   private:
     [[nodiscard]] Result<std::string> secret(bool may_make) const;
-    [[nodiscard]] Result<std::string> own_address() const;
+    [[nodiscard]] Result<std::string> own_address(const std::optional<NodeFile>& known) const;
     /// An error when nodes of a running cluster expect a member at this node's address.
     [[nodiscard]] Status check_no_cluster_exists(const ClusterNode& node) const;
     [[nodiscard]] Status found(ClusterNode& node) const;
-    [[nodiscard]] Status join(ClusterNode& node) const;
-    [[nodiscard]] Status copy(const ClusterNode& node) const;
+    /// Joins through one of these addresses. If they include this node and no cluster exists, one of them creates it.
+    /// `replaces`: the ID that this node had before it lost its vote, or 0.
+    [[nodiscard]] Status join(ClusterNode& node,
+                              const std::vector<net::Address>& seeds,
+                              cluster::NodeId replaces) const;
+    [[nodiscard]] Status ask_to_join(cluster::Links& links,
+                                     cluster::NodeId member,
+                                     cluster::Greeting self,
+                                     ClusterNode& node) const;
+    [[nodiscard]] Status save_settings(ClusterNode& node) const;
+    /// Gives a member usable logs and stores, by a resync if necessary.
+    [[nodiscard]] Status recover(ClusterNode& node, bool has_just_joined) const;
+    [[nodiscard]] Status rejoin_if_vote_is_lost(ClusterNode& node) const;
+    [[nodiscard]] Status check_not_removed() const;
+    [[nodiscard]] Status copy(ClusterNode& node) const;
+    /// Asks a member for the current members, because the leader may have joined while this node was down.
+    [[nodiscard]] Status refresh_members(cluster::Links& links, cluster::NodeId member, ClusterNode& node) const;
     [[nodiscard]] Status copy_from(cluster::Links& links, cluster::NodeId leader, const ClusterNode& node) const;
-    [[nodiscard]] Result<std::unique_ptr<cluster::Links>> link_to_members(const ClusterNode& node) const;
-    [[nodiscard]] Status pause() const;
+    [[nodiscard]] Status pause(int64_t pause_ms = PAUSE_MS) const;
 
     const Parts parts_;
 };

@@ -1,8 +1,6 @@
 #include "app/cluster/existing_cluster.h"
 
 #include "net/connection.h"
-#include "net/listener.h"
-#include "net/loop.h"
 #include "net/sniff.h"
 
 #include <mutex>
@@ -36,6 +34,17 @@ class LinkAcceptor final : public net::StreamHandler {
 
 }  // namespace
 
+Result<LinkListener> LinkListener::open(cluster::Links& links, const net::Address& listen) {
+    const auto accept = [&links](const std::shared_ptr<net::Connection>& connection) {
+        connection->set_handler(std::make_unique<LinkAcceptor>(*connection, links));
+        connection->start_reading();
+    };
+    LinkListener out;
+    out.loop = TRY(net::Loop::start("cluster-detect"));
+    out.listener = TRY(net::TcpListener::open(*out.loop, listen, accept));
+    return out;
+}
+
 Result<std::optional<cluster::Greeting>> detect_existing_cluster(cluster::Links::Parts node,
                                                                  const net::Address& listen,
                                                                  const std::function<Result<bool>()>& keep_waiting) {
@@ -47,12 +56,7 @@ Result<std::optional<cluster::Greeting>> detect_existing_cluster(cluster::Links:
         return make_error(Code::unavailable, "this node is not a member of a cluster yet");
     };
     const auto links = TRY(cluster::Links::start(std::move(node)));
-    const auto loop = TRY(net::Loop::start("cluster-detect"));
-    const auto accept = [&links](const std::shared_ptr<net::Connection>& connection) {
-        connection->set_handler(std::make_unique<LinkAcceptor>(*connection, *links));
-        connection->start_reading();
-    };
-    const auto listener = TRY(net::TcpListener::open(*loop, listen, accept));
+    const LinkListener listener = TRY(LinkListener::open(*links, listen));
     while (true) {
         const bool waits = TRY(keep_waiting());
         const std::lock_guard lock(mutex);

@@ -3,11 +3,23 @@
 #include "base/result.h"
 #include "cluster/links.h"
 #include "net/address.h"
+#include "net/listener.h"
+#include "net/loop.h"
 
 #include <functional>
+#include <memory>
 #include <optional>
 
 namespace belfry::app {
+
+/// Accepts connections from other nodes before the server has opened its port, and closes all others.
+struct LinkListener {
+    /// `links` outlives the result.
+    [[nodiscard]] static Result<LinkListener> open(cluster::Links& links, const net::Address& listen);
+
+    std::unique_ptr<net::Loop> loop;
+    std::unique_ptr<net::TcpListener> listener;
+};
 
 /// Finds out whether a cluster with this secret still has a member at `listen`: its other nodes keep reconnecting there.
 /// Listens until one of them completes a handshake, which is returned, or until `keep_waiting` returns false; that

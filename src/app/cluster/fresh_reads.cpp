@@ -4,7 +4,7 @@
 
 namespace belfry::app {
 
-void FreshReads::before_read() {
+bool FreshReads::before_read() {
     std::unique_lock lock(mutex_);
     const uint64_t wanted = asked_ + 1;  // one under way may have been answered before that write
     while (answered_ < wanted) {
@@ -24,7 +24,7 @@ void FreshReads::before_read() {
     }
     const std::vector<uint64_t> ends = ends_;
     lock.unlock();
-    parts_.wait_for(ends);
+    return parts_.wait_for(ends) && !ends.empty();
 }
 
 std::string encode_ends(const std::vector<uint64_t>& ends) {

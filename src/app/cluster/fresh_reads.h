@@ -20,11 +20,13 @@ class FreshReads {
     struct Parts {
         /// The end of each topic at the leader. An error: the read is answered with what is here.
         std::function<Result<std::vector<uint64_t>>()> ask;
-        std::function<void(const std::vector<uint64_t>&)> wait_for;
+        /// False: the stores have not reached these offsets in time.
+        std::function<bool(const std::vector<uint64_t>&)> wait_for;
     };
     explicit FreshReads(Parts parts) : parts_(std::move(parts)) {}
 
-    void before_read();
+    /// False: the read may miss acknowledged writes.
+    bool before_read();
 
   private:
     const Parts parts_;

@@ -13,13 +13,14 @@ std::string id_of(std::string_view cluster, cluster::NodeId node) {
 }
 
 /// Of every document, also of nodes that have left.
-std::vector<Member> all_in(const catalog::Catalog& catalog, std::string_view cluster) {
+std::vector<Member> all_in(const catalog::Catalog& catalog, std::string_view cluster, bool only_leaving = false) {
     std::vector<Member> out;
     const auto documents = catalog.snapshot()->documents(CLUSTER_MEMBER);
     for (const auto& [id, document] : *documents) {
         const auto json = JsonView::parse(document->json);
         const int64_t node = json.ok() ? json->int_or("node", 0) : 0;
         if (node <= 0 || node >= UINT32_MAX || json->string_or("cluster", "") != cluster) continue;
+        if (only_leaving && !json->bool_or("leaving", false)) continue;
         out.push_back(
             {static_cast<cluster::NodeId>(node), json->string_or("name", ""), json->string_or("address", "")});
     }
@@ -35,9 +36,32 @@ std::vector<Member> members_in(const catalog::Catalog& catalog, std::string_view
     return out;
 }
 
+std::vector<cluster::NodeId> leaving_in(const catalog::Catalog& catalog, std::string_view cluster) {
+    std::vector<cluster::NodeId> out;
+    for (const Member& member : all_in(catalog, cluster, true))
+        out.push_back(member.node);
+    return out;
+}
+
+std::vector<cluster::NodeId> removed_in(const catalog::Catalog& catalog, std::string_view cluster) {
+    std::vector<cluster::NodeId> out;
+    for (const Member& member : all_in(catalog, cluster))
+        if (member.address.empty()) out.push_back(member.node);
+    return out;
+}
+
 Status MemberChanges::save(const Member& member, std::string_view by) {
+    return write(member, std::ranges::count(leaving_in(catalog_, cluster_), member.node) > 0, by);
+}
+
+Status MemberChanges::mark_leaving(const Member& member, std::string_view by) {
+    return write(member, true, by);
+}
+
+Status MemberChanges::write(const Member& member, bool leaving, std::string_view by) {
     JsonWriter json;
     json.begin_object().field("cluster", cluster_).field("node", member.node);
+    if (leaving) json.field("leaving", true);
     json.field("name", member.name).field("address", member.address).end_object();
     TRY(changes_.save_document({.kind = std::string(CLUSTER_MEMBER),
                                 .id = id_of(cluster_, member.node),
@@ -68,7 +92,7 @@ Result<Member> MemberChanges::add(std::string_view name, const std::string& addr
 }
 
 Status MemberChanges::remove(cluster::NodeId node, std::string_view by) {
-    return save({.node = node}, by);
+    return write({.node = node}, false, by);
 }
 
 }  // namespace belfry::app

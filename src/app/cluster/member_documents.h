@@ -18,6 +18,10 @@ inline constexpr std::string_view CLUSTER_MEMBER = "cluster_member";
 /// Those that have not left, by number. `cluster` is its id: what a dissolved cluster has left in the catalog does not count.
 [[nodiscard]] std::vector<Member> members_in(const catalog::Catalog& catalog, std::string_view cluster);
 
+/// The members whose removal has begun. Any leader completes it.
+[[nodiscard]] std::vector<cluster::NodeId> leaving_in(const catalog::Catalog& catalog, std::string_view cluster);
+[[nodiscard]] std::vector<cluster::NodeId> removed_in(const catalog::Catalog& catalog, std::string_view cluster);
+
 /// What the leader changes; `by` is who wanted it. One at a time.
 class MemberChanges {
   public:
@@ -28,9 +32,12 @@ class MemberChanges {
     [[nodiscard]] Result<Member> add(std::string_view name, const std::string& address, std::string_view by);
     /// Makes or replaces the document of a member that is there by other means: the first one, or one that has moved.
     [[nodiscard]] Status save(const Member& member, std::string_view by);
+    [[nodiscard]] Status mark_leaving(const Member& member, std::string_view by);
     [[nodiscard]] Status remove(cluster::NodeId node, std::string_view by);
 
   private:
+    [[nodiscard]] Status write(const Member& member, bool leaving, std::string_view by);
+
     const std::string cluster_;
     catalog::Catalog& catalog_;  // outlives this
     catalog::Changes& changes_;  // outlives this

@@ -4,6 +4,7 @@
 #include "base/result.h"
 #include "cluster/transport.h"
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -25,11 +26,21 @@ struct NodeFile {
     cluster::NodeId node = 0;
     std::string name;
     std::vector<Member> members;
+    /// The shared settings that all members last agreed on, as TOML values. Empty in the file of an earlier release.
+    std::map<std::string, std::string> settings;
     friend bool operator==(const NodeFile&, const NodeFile&) = default;
 };
 
 [[nodiscard]] inline std::string node_file_path(const std::string& data) {
     return data + "/cluster.json";
+}
+/// A second copy, which is read if the first is corrupt.
+[[nodiscard]] inline std::string spare_of(const std::string& node_file) {
+    return node_file + ".spare";
+}
+/// Exists after the cluster has removed this node.
+[[nodiscard]] inline std::string removed_marker(const std::string& data) {
+    return data + "/cluster.removed";
 }
 [[nodiscard]] std::string encode_node_file(const NodeFile& file);
 [[nodiscard]] Result<NodeFile> decode_node_file(std::string_view text);

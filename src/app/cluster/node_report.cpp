@@ -1,5 +1,6 @@
 #include "app/cluster/node_report.h"
 
+#include "app/cluster/node_health.h"
 #include "base/json.h"
 
 namespace belfry::app {
@@ -38,12 +39,39 @@ void write_facts(JsonWriter& out, const NodeFacts& facts) {
     out.field("disk_full", facts.disk_full);
 }
 
+void write_health(JsonWriter& out, const NodeHealth& health) {
+    out.begin_object().field("clock_ms", health.clock_ms).field("caught_up", health.caught_up);
+    out.field("behind_ms", health.behind_ms).field("settings", health.settings).key("damaged").begin_array();
+    for (const std::string& part : health.damaged)
+        out.string(part);
+    out.end_array().key("copying").begin_array();
+    for (const cluster::NodeId node : health.copying)
+        out.unsigned_integer(node);
+    out.end_array().end_object();
+}
+
+std::optional<NodeHealth> read_health(const JsonView& json) {
+    if (!json.is_object()) return std::nullopt;
+    NodeHealth out{.clock_ms = json.int_or("clock_ms", 0),
+                   .caught_up = json.bool_or("caught_up", false),
+                   .behind_ms = json.int_or("behind_ms", 0),
+                   .settings = json.string_or("settings", "")};
+    const JsonView damaged = json.get("damaged");
+    for (size_t i = 0; i < damaged.size(); ++i)
+        out.damaged.push_back(damaged.at(i).as_string().value_or(""));
+    const JsonView copying = json.get("copying");
+    for (size_t i = 0; i < copying.size(); ++i)
+        out.copying.push_back(static_cast<cluster::NodeId>(copying.at(i).as_int().value_or(0)));
+    return out;
+}
+
 }  // namespace
 
 std::string encode_facts(const NodeFacts& facts) {
     JsonWriter out;
     out.begin_object();
     write_facts(out, facts);
+    if (facts.health) write_health(out.key("health"), *facts.health);
     out.end_object();
     return out.take();
 }
@@ -58,7 +86,8 @@ Result<NodeFacts> decode_facts(std::string_view json) {
                      .disk_free_bytes = count("disk_free_bytes"),
                      .disk_total_bytes = count("disk_total_bytes"),
                      .disk_full = facts.bool_or("disk_full", false),
-                     .start_ms = facts.int_or("start_ms", 0)};
+                     .start_ms = facts.int_or("start_ms", 0),
+                     .health = read_health(facts.get("health"))};
 }
 
 cluster::NodeId node_with_room(const ClusterFacts& cluster) {
@@ -124,6 +153,10 @@ std::string report_nodes(const std::optional<ClusterFacts>& cluster) {
             out.field("behind", end - facts->second.log_end);
         }
         if (member.node != all.self) write_link(out, find_node(all.links, member.node));
+        out.key("problems").begin_array();
+        for (const NodeProblem& problem : problems_of(all, member.node))
+            out.string(problem.text);
+        out.end_array();
         out.field("if_lost", loss_of(in_log, voters, voters_there, is_there)).end_object();
     }
     out.end_array().end_object();

@@ -13,6 +13,17 @@
 
 namespace belfry::app {
 
+/// A node's assessment of itself.
+struct NodeHealth {
+    int64_t clock_ms = 0;
+    bool caught_up = false;                // it is ready, and has recently had all writes that the leader had committed
+    int64_t behind_ms = 0;                 // since it last had them
+    std::vector<std::string> damaged;      // see `damaged_parts`
+    std::string settings;                  // hash of the shared settings in effect
+    std::vector<cluster::NodeId> copying;  // the nodes that are downloading a snapshot from it
+    friend bool operator==(const NodeHealth&, const NodeHealth&) = default;
+};
+
 /// What a node tells the others about itself, once one of them is asked for the page of nodes.
 struct NodeFacts {
     std::string version;
@@ -21,6 +32,7 @@ struct NodeFacts {
     uint64_t disk_total_bytes = 0;
     bool disk_full = false;  // it would refuse all writes if it led
     int64_t start_ms = 0;
+    std::optional<NodeHealth> health;  // earlier releases do not report it
     friend bool operator==(const NodeFacts&, const NodeFacts&) = default;
 };
 [[nodiscard]] std::string encode_facts(const NodeFacts& facts);
@@ -34,7 +46,9 @@ struct ClusterFacts {
     std::vector<Member> members;
     cluster::RaftMembers in_log;  // in both: Belfry's own, and the topics'
     std::vector<cluster::LinkState> links;
-    std::map<cluster::NodeId, NodeFacts> facts;  // of those that have answered
+    std::map<cluster::NodeId, NodeFacts> facts;         // of those that have answered
+    std::map<cluster::NodeId, int64_t> clock_ahead_ms;  // of the same nodes, relative to this one
+    std::string configured_settings;                    // hash of this node's
 };
 
 /// Of the others that vote the one with most room on its disk; 0: no disk takes writes.

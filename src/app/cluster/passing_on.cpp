@@ -1,5 +1,6 @@
 #include "app/cluster/passing_on.h"
 
+#include "api/query_warnings.h"
 #include "base/log.h"
 #include "http/refusal.h"
 
@@ -28,6 +29,16 @@ http::Response later(std::string_view why) {
     http::Response out = http::error_response(503, "unavailable", why);
     out.set_header("Retry-After", std::to_string(http::RETRY_AFTER_S));
     return out;
+}
+
+void mark_as_stale(std::string_view pattern, http::Response& response) {
+    const std::vector<std::string> warnings = {
+        "the result may be stale: this node cannot confirm that it has all acknowledged writes"};
+    // Belfry's other routes return documents and stored bodies, which must stay unchanged.
+    if (pattern.starts_with("/api/v1/belfry/") && !pattern.starts_with("/api/v1/belfry/traces"))
+        api::put_warning_header(warnings, response);
+    else
+        api::put_warnings(pattern, warnings, response);
 }
 
 /// In the memory of a long body whose blocks go to another node: its number there.
@@ -83,9 +94,10 @@ http::Handler PassingOn::wrap(const http::Route& route) {
     const bool changes = route.access != Access::ingest;
     return [=, this, pattern = route.pattern, inner = route.handler](const http::Request& request) {
         if (!always) {
-            if (waits && !parts_.leader().here) parts_.before_read();
+            const bool is_fresh = !waits || parts_.before_read();
             // what only the leader's engines know, this node's routes say so themselves
             http::Response here = inner(request);
+            if (!is_fresh) mark_as_stale(pattern, here);
             if (here.status != 503 || !here.has_header(NOT_HERE)) return here;
         }
         const Leader leader = parts_.leader();

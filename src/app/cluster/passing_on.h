@@ -36,8 +36,8 @@ class PassingOn {
         /// The end of each of Belfry's topics, and waiting (not for long) until this node's stores have come that far.
         std::function<std::vector<uint64_t>()> ends;
         std::function<void(const std::vector<uint64_t>&)> wait_for;
-        /// Called where another node leads, before this one answers a read; null: nothing.
-        std::function<void()> before_read = {};
+        /// Called before this node answers a read. False: the response may be stale. May be null.
+        std::function<bool()> before_read = {};
     };
     explicit PassingOn(Parts parts) : parts_(std::move(parts)) {}
     /// Answers no more requests of other nodes.

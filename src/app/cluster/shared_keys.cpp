@@ -1,6 +1,7 @@
 #include "app/cluster/shared_keys.h"
 
 #include "base/hash.h"
+#include "base/log.h"
 #include "config/keys.h"
 
 namespace belfry::app {
@@ -40,14 +41,34 @@ const std::vector<std::string_view>& shared_keys() {
     return NAMES;
 }
 
-std::string hash_of_shared_keys(const config::Config& config) {
-    std::string all;
+SharedSettings shared_settings(const config::Config& config) {
+    SharedSettings out;
     for (const std::string_view name : shared_keys()) {
         const config::Key* key = config::find_key(name);
         INVARIANT(key != nullptr, "a shared key is a key of the configuration");
-        all += fmt::format("{}={}\n", name, key->print(config));
+        out.emplace(name, key->print(config));
     }
+    return out;
+}
+
+std::string hash_of_shared_keys(const config::Config& config) {
+    const SharedSettings settings = shared_settings(config);
+    std::string all;
+    for (const std::string_view name : shared_keys())
+        all += fmt::format("{}={}\n", name, settings.at(std::string(name)));
     return fmt::format("{:016x}", hash64(all));
+}
+
+Status use_agreed_settings(config::Loaded& loaded, const SharedSettings& agreed) {
+    config::Overrides differences;
+    for (const auto& [key, configured] : shared_settings(loaded.config)) {
+        const auto value = agreed.find(key);
+        if (value == agreed.end() || value->second == configured) continue;
+        log_warn("cluster", "a shared setting takes effect only when all nodes are configured with the same value",
+                 {{"key", key}, {"configured", configured}, {"in_effect", value->second}});
+        differences.emplace_back(key, value->second);
+    }
+    return config::override_keys(loaded, differences, "cluster");
 }
 
 }  // namespace belfry::app

@@ -5,10 +5,6 @@
 #include "app/leadership.h"
 #include "base/log.h"
 
-#include <unistd.h>
-
-#include <csignal>
-
 namespace belfry::app {
 namespace {
 
@@ -21,6 +17,9 @@ class Elections {
 
     void tell(const cluster::Leadership& now) {
         const int64_t now_ms = shared_.clock.monotonic_ms();
+        // Requests that were forwarded to a dead leader must not wait until its connection times out.
+        const cluster::NodeId previous = std::exchange(leader_, now.leader);
+        if (previous != 0 && previous != now.leader) shared_.cluster->parts->links->probe(previous);
         // between two leaders nobody is named, or this node for some milliseconds before it is open
         if (now.leader == 0 || now.leader == self_) {
             if (std::exchange(led_, false)) led_until_ms_ = now_ms;
@@ -34,21 +33,10 @@ class Elections {
   private:
     Shared& shared_;
     const cluster::NodeId self_;
+    cluster::NodeId leader_ = 0;
     bool led_ = false;          // by any node, as far as this one knows
     int64_t led_until_ms_ = 0;  // 0: never
 };
-
-/// The server stops then, gets a copy of the stores, and starts again in the same process.
-void want_copy(Shared& shared, cluster::NodeId leader, bool with_topics) {
-    const std::string wanted = (with_topics ? topics_wanted : copy_wanted)(shared.data.path());
-    if (shared.files.exists(wanted)) return;
-    log_warn("cluster",
-             "this node needs WAL records that the other nodes have deleted; resyncing from a copy of the stores",
-             {{"from", leader}, {"log", with_topics ? "topics" : "own"}});
-    const Status noted = note_copy(shared, with_topics);
-    if (!noted.ok()) return log_error("cluster", "cannot start the resync", {{"error", noted.error().message}});
-    ::kill(::getpid(), START_AGAIN);
-}
 
 Result<std::unique_ptr<cluster::RaftLog>> open_log(Shared& shared,
                                                    const cluster::RaftLogConfig& config,
@@ -57,14 +45,26 @@ Result<std::unique_ptr<cluster::RaftLog>> open_log(Shared& shared,
     // the others have all that was in it
     if (!log.ok() && log.error().code == Code::corrupt) TRY(note_copy(shared, with_topics));
     if (log.ok())
-        (*log)->on_needs_copy(
-            [&shared, with_topics](cluster::NodeId leader) { want_copy(shared, leader, with_topics); });
+        (*log)->on_needs_copy([&shared, with_topics](cluster::NodeId) {
+            start_resync(shared, with_topics, "this node needs WAL records that the other nodes have deleted");
+        });
     return log;
 }
 
 }  // namespace
 
+void start_resync(Shared& shared, bool with_topics, std::string_view reason) {
+    if (shared.files.exists((with_topics ? topics_wanted : copy_wanted)(shared.data.path()))) return;
+    log_warn("cluster", "resyncing from a copy of the stores",
+             {{"reason", std::string(reason)}, {"log", with_topics ? "topics" : "own"}});
+    const Status noted = note_copy(shared, with_topics);
+    if (!noted.ok()) return log_error("cluster", "cannot start the resync", {{"error", noted.error().message}});
+    shared.cluster->parts->restart();
+}
+
 Status note_copy(Shared& shared, bool with_topics) {
+    const std::optional<NodeFile> file = TRY(read_node_file(shared.files, node_file_path(shared.data.path())));
+    if (file && file->members.size() == 1) return {};
     if (with_topics) TRY(write_file_atomically(shared.files, topics_wanted(shared.data.path()), ""));
     return write_file_atomically(shared.files, copy_wanted(shared.data.path()), "");
 }

@@ -12,8 +12,10 @@ namespace belfry::app {
 [[nodiscard]] Result<std::unique_ptr<journal::Log>> open_shared_log(Shared& shared);
 /// The same for users' topics, whose leader is found apart from it.
 [[nodiscard]] Result<std::unique_ptr<journal::Log>> open_shared_topics(Shared& shared);
-/// The next start gets a copy of another node's stores.
+/// The next start gets a copy of another node's stores, if there is another node.
 [[nodiscard]] Status note_copy(Shared& shared, bool with_topics);
+/// Restarts the server, which then gets such a copy.
+void start_resync(Shared& shared, bool with_topics, std::string_view reason);
 /// Before it is closed: leadership is of no interest any more.
 void leave_shared_log(Shared& shared);
 

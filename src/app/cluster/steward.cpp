@@ -9,7 +9,7 @@ namespace belfry::app {
 namespace {
 
 constexpr std::string_view BY = "cluster";
-constexpr int64_t ASK_MS = 10'000;
+constexpr int64_t ASK_MS = 2'000;
 constexpr int64_t CHANGE_MS = 10'000;
 constexpr auto LOOK_AGAIN = std::chrono::milliseconds(20);
 
@@ -21,13 +21,17 @@ bool is_in(const cluster::RaftMembers& log, cluster::NodeId node) {
     return std::any_of(log.begin(), log.end(), [&](const auto& member) { return member.node == node; });
 }
 
+bool is_voter(const cluster::RaftMembers& log, cluster::NodeId node) {
+    return std::any_of(log.begin(), log.end(), [&](const auto& member) { return member.node == node && member.votes; });
+}
+
 /// A change of members is refused for a moment, until the one before has reached all.
 template <typename Change>
-Status insist(Clock& clock, const Change& change) {
-    const int64_t until_ms = clock.monotonic_ms() + CHANGE_MS;
+Status insist(Clock& clock, int64_t patience_ms, const Change& change) {
+    const int64_t until_ms = clock.monotonic_ms() + patience_ms;
     while (true) {
         Status done = change();
-        if (done.ok() || done.error().code != Code::try_again || clock.monotonic_ms() > until_ms) return done;
+        if (done.ok() || done.error().code != Code::try_again || clock.monotonic_ms() >= until_ms) return done;
         std::this_thread::sleep_for(LOOK_AGAIN);
     }
 }
@@ -41,23 +45,28 @@ bool Steward::is_linked(cluster::NodeId node) const {
 
 void Steward::tick() {
     const std::vector<Member> members = members_in(parts_.catalog, parts_.cluster);
+    if (auto removed = removed_in(parts_.catalog, parts_.cluster); removed != known_removed_) {
+        known_removed_ = std::move(removed);
+        parts_.links.set_removed(known_removed_);
+    }
     if (!members.empty() && members != known_) {
         known_ = members;
         parts_.links.set_peers(peers_of(members, parts_.self.node));
         parts_.on_members(members);
     }
     if (leads()) return lead();
-    const auto self = std::find(members.begin(), members.end(), parts_.self);
-    const cluster::NodeId leader = parts_.raft.leadership().leader;
-    if (self != members.end() || members.empty() || leader == 0 || leader == parts_.self.node) return;
-    // this node has moved: the leader has to say so to all
-    (void)parts_.links.call(leader, cluster::Call::join,
-                            cluster::encode_greeting({.node = parts_.self.node,
-                                                      .name = parts_.self.name,
-                                                      .address = parts_.self.address,
-                                                      .clock_ms = parts_.clock.now_ms(),
-                                                      .shared_keys = parts_.shared_keys}),
-                            ASK_MS);
+    if (!members.empty() && std::find(members.begin(), members.end(), parts_.self) == members.end()) announce_address();
+}
+
+/// Through any node, because the leader may not know where to reach this one.
+void Steward::announce_address() {
+    const std::string greeting = cluster::encode_greeting({.node = parts_.self.node,
+                                                           .name = parts_.self.name,
+                                                           .address = parts_.self.address,
+                                                           .clock_ms = parts_.clock.now_ms(),
+                                                           .shared_keys = parts_.shared_keys});
+    for (const cluster::LinkState& link : parts_.links.states())
+        if (link.open && parts_.links.call(link.node, cluster::Call::join, greeting, ASK_MS).ok()) return;
 }
 
 void Steward::lead() {
@@ -67,7 +76,9 @@ void Steward::lead() {
         if (std::find(members.begin(), members.end(), parts_.self) == members.end())
             TRY(parts_.changes.save(parts_.self, BY));
         const cluster::RaftMembers in_log = parts_.raft.members();
+        const std::vector<cluster::NodeId> leaving = leaving_in(parts_.catalog, parts_.cluster);
         for (const Member& member : members) {
+            if (std::ranges::count(leaving, member.node) > 0) continue;
             // it may have been named, and the second step put off
             const bool there = std::any_of(in_log.begin(), in_log.end(),
                                            [&](const auto& m) { return m.node == member.node && m.follows; });
@@ -77,7 +88,7 @@ void Steward::lead() {
             log_info("cluster", "added a node as a non-voting member", {{"node", member.node}, {"name", member.name}});
         }
         let_vote(parts_.raft.members());
-        return {};
+        return continue_removals();
     };
     const Status done = work();
     const std::string trouble = done.ok() || may_pass(done.error().code) ? "" : done.error().message;
@@ -89,13 +100,10 @@ void Steward::lead() {
 /// An even number of voters bears the loss of no more nodes than one less: so followers begin to vote in pairs, or when
 /// one makes the number odd. One that replaces a lost voter votes at once: then that one can be removed.
 void Steward::let_vote(const cluster::RaftMembers& members) {
-    std::vector<cluster::NodeId> waiting;
-    bool has_lost = false;
-    for (const cluster::RaftMember& member : members) {
-        const bool there = member.node == parts_.self.node || is_linked(member.node);
-        if (!member.votes && there) waiting.push_back(member.node);
-        has_lost = has_lost || (member.votes && !there);
-    }
+    const std::vector<cluster::NodeId> waiting = candidates(members);
+    const bool has_lost = std::ranges::any_of(members, [&](const cluster::RaftMember& member) {
+        return member.votes && member.node != parts_.self.node && !is_linked(member.node);
+    });
     const bool odd = count_voters(members) % 2 == 1;
     if (waiting.empty() || (odd && waiting.size() < 2 && !has_lost)) return;
     for (const cluster::NodeId node : waiting) {
@@ -106,23 +114,34 @@ void Steward::let_vote(const cluster::RaftMembers& members) {
     }
 }
 
+std::vector<cluster::NodeId> Steward::candidates(const cluster::RaftMembers& members) const {
+    const std::vector<cluster::NodeId> leaving = leaving_in(parts_.catalog, parts_.cluster);
+    std::vector<cluster::NodeId> out;
+    for (const cluster::RaftMember& member : members)
+        if (!member.votes && member.follows && is_linked(member.node) && std::ranges::count(leaving, member.node) == 0)
+            out.push_back(member.node);
+    return out;
+}
+
+Result<Member> Steward::move(const cluster::Greeting& greeting) {
+    const std::vector<Member> members = members_in(parts_.catalog, parts_.cluster);
+    const auto known = std::ranges::find(members, greeting.node, &Member::node);
+    if (known == members.end()) return make_error(Code::conflict, "node {} has been removed", greeting.node);
+    const Member moved{greeting.node, known->name, greeting.address};
+    if (moved == *known) return moved;
+    TRY(parts_.changes.save(moved, BY));
+    log_info("cluster", "a node changed its address", {{"node", moved.node}, {"address", moved.address}});
+    return moved;
+}
+
 Result<Member> Steward::admit(cluster::NodeId from, const cluster::Greeting& greeting) {
     const std::lock_guard lock(mutex_);
-    if (from != 0 && greeting.node != 0) {
-        const std::vector<Member> members = members_in(parts_.catalog, parts_.cluster);
-        const auto known =
-            std::find_if(members.begin(), members.end(), [&](const Member& m) { return m.node == greeting.node; });
-        if (known == members.end()) return make_error(Code::conflict, "node {} has been removed", greeting.node);
-        const Member moved{greeting.node, known->name, greeting.address};
-        TRY(parts_.changes.save(moved, BY));
-        log_info("cluster", "a node changed its address", {{"node", moved.node}, {"address", moved.address}});
-        return moved;
-    }
+    if (from != 0 && greeting.node != 0) return move(greeting);
     const int64_t ahead_ms = greeting.clock_ms - parts_.clock.now_ms();
     if (std::abs(ahead_ms) > cluster::Links::CLOCK_DIFFERENCE_MS)
         return make_error(Code::conflict, "the node's clock differs from the leader's by {} ms: synchronize it first",
                           ahead_ms);
-    if (greeting.shared_keys != parts_.shared_keys)
+    if (greeting.shared_keys != parts_.shared_keys && greeting.shared_keys != parts_.shared_keys_in_effect)
         return make_error(Code::conflict,
                           "the node's configuration differs in keys that must match on all nodes (retention, storage "
                           "limits): see docs/cluster.md");
@@ -130,10 +149,22 @@ Result<Member> Steward::admit(cluster::NodeId from, const cluster::Greeting& gre
     const std::vector<Member> members = members_in(parts_.catalog, parts_.cluster);
     if (std::find(members.begin(), members.end(), parts_.self) == members.end())
         TRY(parts_.changes.save(parts_.self, BY));
-    // Its first answer was lost, or it was stopped before it had a copy: nobody else has that number.
-    const auto known =
-        std::find_if(members.begin(), members.end(), [&](const Member& m) { return m.address == greeting.address; });
-    if (known != members.end() && !is_in(parts_.raft.members(), known->node)) return *known;
+    auto known = std::ranges::find(members, greeting.address, &Member::address);
+    if (known == members.end() && greeting.replaces != 0) {
+        known = std::ranges::find(members, greeting.replaces, &Member::node);
+        if (known == members.end()) return make_error(Code::conflict, "node {} has been removed", greeting.replaces);
+    }
+    if (known != members.end()) {
+        // Its first answer was lost, or it was stopped before it had a copy: that ID has never voted.
+        const bool is_leaving = std::ranges::count(leaving_in(parts_.catalog, parts_.cluster), known->node) > 0;
+        if (!is_in(parts_.raft.members(), known->node) && !is_leaving) return *known;
+        if (known->node == parts_.self.node || is_linked(known->node))
+            return make_error(Code::try_again, "node {} is still running at {}", known->node, known->address);
+        // The old node has lost its vote, so its ID is retired at once. It leaves the log once the new node votes.
+        TRY(parts_.changes.remove(known->node, BY));
+        log_warn("cluster", "replacing a node that lost its data",
+                 {{"node", known->node}, {"address", known->address}});
+    }
     Member added = TRY(parts_.changes.add(greeting.name, greeting.address, BY));
     log_info("cluster", "a node is joining",
              {{"node", added.node}, {"name", added.name}, {"address", added.address}, {"version", greeting.version}});
@@ -146,21 +177,42 @@ Status Steward::remove(cluster::NodeId node, std::string_view by) {
         return make_error(Code::conflict,
                           "node {} is the leader: transfer leadership first (belfry cluster move-leader)", node);
     const std::vector<Member> members = members_in(parts_.catalog, parts_.cluster);
-    if (std::none_of(members.begin(), members.end(), [&](const Member& m) { return m.node == node; }))
-        return make_error(Code::not_found, "no node {}", node);
+    const auto member = std::ranges::find(members, node, &Member::node);
+    if (member == members.end()) return make_error(Code::not_found, "no node {}", node);
     const cluster::RaftMembers in_log = parts_.raft.members();
-    const auto old = std::find_if(in_log.begin(), in_log.end(), [&](const auto& m) { return m.node == node; });
-    if (old != in_log.end()) {
-        const auto next = std::find_if(in_log.begin(), in_log.end(),
-                                       [&](const auto& m) { return !m.votes && m.follows && is_linked(m.node); });
-        if (old->votes && next != in_log.end()) {
-            TRY(insist(parts_.clock, [&] {
-                    return parts_.raft.make_voter(next->node);
-                }).context("promote node {} to replace it as a voter", next->node));
-            log_info("cluster", "promoted a node to voter", {{"node", next->node}});
+    if (is_voter(in_log, node) && count_voters(in_log) == 3 && candidates(in_log).empty())
+        return make_error(
+            Code::conflict,
+            "a cluster of two voters cannot tolerate a failure: add another node before removing this one");
+    TRY(parts_.changes.mark_leaving(*member, by));
+    return complete_removal(node, by, CHANGE_MS).context("the removal of node {} continues in the background", node);
+}
+
+Status Steward::continue_removals() {
+    std::vector<cluster::NodeId> nodes = leaving_in(parts_.catalog, parts_.cluster);
+    if (std::ranges::count(nodes, parts_.self.node) > 0) return parts_.raft.move_leadership();
+    const cluster::RaftMembers in_log = parts_.raft.members();
+    for (const cluster::NodeId node : removed_in(parts_.catalog, parts_.cluster))
+        if (is_in(in_log, node)) nodes.push_back(node);
+    Status out;
+    for (const cluster::NodeId node : nodes)
+        if (Status done = complete_removal(node, BY, 0); !done.ok()) out = std::move(done);
+    return out;
+}
+
+Status Steward::complete_removal(cluster::NodeId node, std::string_view by, int64_t patience_ms) {
+    const cluster::RaftMembers in_log = parts_.raft.members();
+    if (is_voter(in_log, node) && count_voters(in_log) % 2 == 1) {
+        if (const std::vector<cluster::NodeId> next = candidates(in_log); !next.empty()) {
+            TRY(insist(parts_.clock, patience_ms, [&] {
+                    return parts_.raft.make_voter(next.front());
+                }).context("promote node {} to replace it as a voter", next.front()));
+            log_info("cluster", "promoted a node to voter", {{"node", next.front()}});
+        } else if (count_voters(in_log) == 3) {
+            return make_error(Code::try_again, "waiting for a node that can replace it as a voter");
         }
-        TRY(insist(parts_.clock, [&] { return parts_.raft.remove_member(node); }));
     }
+    if (is_in(in_log, node)) TRY(insist(parts_.clock, patience_ms, [&] { return parts_.raft.remove_member(node); }));
     parts_.on_leaving(node);
     TRY(parts_.changes.remove(node, by));
     log_info("cluster", "a node was removed", {{"node", node}, {"by", std::string(by)}});

@@ -24,8 +24,9 @@ class Steward {
         std::string cluster;  // its id
         catalog::Catalog& catalog;
         MemberChanges& changes;
-        Member self;  // as its configuration and file have it now
-        std::string shared_keys;
+        Member self;                             // as its configuration and file have it now
+        std::string shared_keys;                 // hash of the configured shared settings
+        std::string shared_keys_in_effect = {};  // differs while a change is not agreed
         Clock& clock;
         std::function<void(cluster::NodeId)>
             on_leaving;  // it is no member of the log any more; its link ends afterwards
@@ -35,21 +36,31 @@ class Steward {
     explicit Steward(Parts parts) : parts_(std::move(parts)) {}
 
     void tick();
-    /// Answers a node that wants to join, or a member that has moved. On the leader only.
+    /// Answers a node that wants to join, or a member that has moved. On the leader only. A new node replaces the
+    /// member that had its address.
     [[nodiscard]] Result<Member> admit(cluster::NodeId from, const cluster::Greeting& greeting);
-    /// On the leader only. A node that follows votes in its place. `conflict`: what is left could not go on.
+    /// On the leader only. A node that follows votes in its place. `conflict`: what is left could not go on. Once
+    /// it has begun, the removal is completed by whichever node leads.
     [[nodiscard]] Status remove(cluster::NodeId node, std::string_view by);
     /// And has all that earlier leaders wrote, the numbers of nodes among it.
     [[nodiscard]] bool leads() const { return parts_.leadership.leads_now(); }
 
   private:
     void lead();
+    void announce_address();
+    [[nodiscard]] Result<Member> move(const cluster::Greeting& greeting);
+    [[nodiscard]] Status continue_removals();
+    /// Each membership change is retried for `patience_ms`.
+    [[nodiscard]] Status complete_removal(cluster::NodeId node, std::string_view by, int64_t patience_ms);
+    /// The connected non-voting members that are not leaving.
+    [[nodiscard]] std::vector<cluster::NodeId> candidates(const cluster::RaftMembers& members) const;
     void let_vote(const cluster::RaftMembers& members);
     [[nodiscard]] bool is_linked(cluster::NodeId node) const;
 
     const Parts parts_;
     std::mutex mutex_;  // one change of members at a time
     std::vector<Member> known_;
+    std::vector<cluster::NodeId> known_removed_;
     std::string told_;  // the last trouble in the log
 };
 

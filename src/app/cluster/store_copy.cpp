@@ -68,15 +68,24 @@ CopySource::~CopySource() {
         parts_.remove(copy.name);
 }
 
-Result<std::string> CopySource::begin(cluster::NodeId to) {
+Result<std::string> CopySource::begin(cluster::NodeId to, const decltype(Parts::make)& make) {
     end(to);
     Copy copy;
-    CopyOffer offer = TRY(parts_.make(copy.hold));
+    CopyOffer offer = TRY(make(copy.hold));
     copy.name = offer.name;
     copy.read_ms = parts_.clock.monotonic_ms();
     const std::lock_guard lock(mutex_);
     copies_[to] = std::move(copy);
     return encode_offer(offer);
+}
+
+std::vector<cluster::NodeId> CopySource::readers() {
+    const int64_t now_ms = parts_.clock.monotonic_ms();
+    const std::lock_guard lock(mutex_);
+    std::vector<cluster::NodeId> out;
+    for (const auto& [node, copy] : copies_)
+        if (now_ms - copy.read_ms < ACTIVE_MS) out.push_back(node);
+    return out;
 }
 
 Result<std::string> CopySource::read(std::string_view bytes) {
@@ -135,6 +144,20 @@ bool CopySource::release_log() {
 
 // ---------------------------------------------------------------- fetch one
 
+Result<std::string> read_copy_file(const CopyTarget::Read& read,
+                                   const std::string& copy,
+                                   const std::string& file,
+                                   uint64_t bytes_max) {
+    std::string out;
+    while (true) {
+        const std::string part =
+            TRY(read({.copy = copy, .file = file, .offset = out.size(), .bytes = CopySource::RANGE_BYTES_MAX}));
+        out += part;
+        if (part.size() < CopySource::RANGE_BYTES_MAX) return out;
+        if (out.size() > bytes_max) return make_error(Code::too_large, "{} of the store copy is too large", file);
+    }
+}
+
 Result<std::vector<CopyTarget::Wanted>> CopyTarget::read_checksums(std::string_view text) {
     if (!text.starts_with(FIRST_LINE)) return make_error(Code::corrupt, "the store copy has no checksum list");
     text.remove_prefix(FIRST_LINE.size());
@@ -159,24 +182,23 @@ Result<std::vector<CopyTarget::Wanted>> CopyTarget::read_checksums(std::string_v
 }
 
 Status CopyTarget::fetch(const std::string& copy, const Read& read, const std::string& without) {
-    std::string checksums;
-    while (true) {
-        const std::string part = TRY(read({.copy = copy,
-                                           .file = std::string(CHECKSUMS),
-                                           .offset = checksums.size(),
-                                           .bytes = CopySource::RANGE_BYTES_MAX}));
-        checksums += part;
-        if (part.size() < CopySource::RANGE_BYTES_MAX) break;
-        if (checksums.size() > CHECKSUMS_BYTES_MAX)
-            return make_error(Code::too_large, "too many files in the store copy");
-    }
+    const auto includes = [&](std::string_view file) { return without.empty() || !file.starts_with(without); };
+    return fetch(copy, read, Options{.includes = includes});
+}
+
+Status CopyTarget::fetch(const std::string& copy, const Read& read, const Options& options) {
+    const std::string checksums = TRY(read_copy_file(read, copy, std::string(CHECKSUMS), CHECKSUMS_BYTES_MAX));
     std::vector<Wanted> wanted = TRY(read_checksums(checksums));
-    std::erase_if(wanted, [&](const Wanted& file) { return !without.empty() && file.name.starts_with(without); });
+    std::erase_if(wanted, [&](const Wanted& file) { return !options.includes(file.name); });
     TRY(files_.make_dirs(directory_));
     TRY(remove_others(wanted));
     progress_ = {};
     for (const Wanted& file : wanted)
         progress_.total_bytes += file.bytes;
+    if (options.make_space) {
+        const uint64_t present_bytes = std::min(TRY(files_.disk_usage(directory_)), progress_.total_bytes);
+        TRY(options.make_space(progress_.total_bytes - present_bytes));
+    }
     std::set<std::string> directories = {directory_};
     for (const Wanted& file : wanted) {
         const std::string directory = parent_dir(directory_ + "/" + file.name);

@@ -53,7 +53,11 @@ class CopySource {
     explicit CopySource(Parts parts) : parts_(std::move(parts)) {}
     ~CopySource();
 
-    [[nodiscard]] Result<std::string> begin(cluster::NodeId to);
+    [[nodiscard]] Result<std::string> begin(cluster::NodeId to) { return begin(to, parts_.make); }
+    /// With another function in place of `Parts::make`.
+    [[nodiscard]] Result<std::string> begin(cluster::NodeId to, const decltype(Parts::make)& make);
+    /// The nodes that have read a copy in the last ACTIVE_MS.
+    [[nodiscard]] std::vector<cluster::NodeId> readers();
     [[nodiscard]] Result<std::string> read(std::string_view bytes);
     void end(cluster::NodeId to);
     /// Removes copies that nobody reads any more. Call it now and then.
@@ -62,6 +66,7 @@ class CopySource {
     bool release_log();
 
     static constexpr uint64_t RANGE_BYTES_MAX = 4UL << 20;
+    static constexpr int64_t ACTIVE_MS = 10'000;
     static constexpr int64_t UNREAD_MS = 600'000;
 
   private:
@@ -91,6 +96,12 @@ class CopyTarget {
     /// All files are there, with the right checksums, and synced; what does not belong to the copy is gone. `without`: files
     /// whose names begin so are left out.
     [[nodiscard]] Status fetch(const std::string& copy, const Read& read, const std::string& without = "");
+    struct Options {
+        std::function<bool(std::string_view file)> includes;
+        /// Called before the download with the bytes that are still missing; an error ends it. May be null.
+        std::function<Status(uint64_t bytes)> make_space;
+    };
+    [[nodiscard]] Status fetch(const std::string& copy, const Read& read, const Options& options);
 
   private:
     struct Wanted {
@@ -107,5 +118,11 @@ class CopyTarget {
     const std::function<void(const Progress&)> on_progress_;
     Progress progress_;
 };
+
+/// One whole file of an offered copy.
+[[nodiscard]] Result<std::string> read_copy_file(const CopyTarget::Read& read,
+                                                 const std::string& copy,
+                                                 const std::string& file,
+                                                 uint64_t bytes_max);
 
 }  // namespace belfry::app

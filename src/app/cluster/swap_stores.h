@@ -30,4 +30,23 @@ namespace belfry::app {
 /// however this one ended.
 [[nodiscard]] Status swap_stores(FileSystem& files, const std::string& data);
 
+/// What a copy needs on the disk.
+struct SpaceNeeded {
+    uint64_t bytes = 0;
+    uint64_t reserve_bytes = 0;  // to be left free in addition, if possible
+    bool with_topics = false;    // the copy replaces the topics, too
+};
+/// Deletes data that the copy will replace, one directory at a time, until the copy fits. Call it only when a healthy leader
+/// has offered the copy. Votes are kept. `exhausted`: it would not fit anyway, and nothing was deleted.
+[[nodiscard]] Status make_space_for_copy(FileSystem& files, const std::string& data, const SpaceNeeded& needed);
+
+/// Where a running node downloads the replacement for one damaged store.
+[[nodiscard]] inline std::string repair_copy(const std::string& data) {
+    return data + "/repair";
+}
+/// Marks that download as complete.
+[[nodiscard]] Status finish_repair(FileSystem& files, const std::string& data, const std::string& store);
+/// Replaces the store with a complete download, or removes an incomplete one. Repeated after a crash, it resumes.
+[[nodiscard]] Status install_repair(FileSystem& files, const std::string& data);
+
 }  // namespace belfry::app

@@ -87,7 +87,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     auto& backups = *TRY(all.open<BackupComponent>(shared, all, metrics));
     auto& identity = *TRY(all.open<IdentityComponent>(shared, catalog));
     auto& nodes = *TRY(all.open<NodesComponent>(
-        shared, all, NodesComponent::Uses{log, catalog, backups, metrics, traces, lines, threshold, sources}));
+        shared, all, NodesComponent::Uses{log, catalog, backups, metrics, traces, lines, blobs, threshold, sources}));
 
     // ports
     auto& front_door = *TRY(all.open<FrontDoorComponent>(shared, router, catalog, identity, nodes));

@@ -20,6 +20,7 @@ class BlobComponent final : public Component {
     BlobComponent(Shared& shared, LogComponent& log, TraceComponent& traces)
         : shared_(shared), log_(log), traces_(traces), config_(shared.config.blob_store) {}
 
+    [[nodiscard]] store::StoreStatus store_status() const { return store_->store_status(); }
     [[nodiscard]] const ingest::haystack::BlobWriter& writer() const { return *writer_; }
 
     [[nodiscard]] Status open() override;

@@ -18,6 +18,8 @@ class ClusterComponent final : public Component {
     [[nodiscard]] Status open() override;
 
   private:
+    void stop_serving();
+
     Shared& shared_;
     std::unique_ptr<cluster::Links> links_;  // until the log, which stands on it, is gone
 };

@@ -1,5 +1,7 @@
 #include "app/components/line_ports.h"
 
+#include "app/cluster/cluster_start.h"
+#include "app/cluster/node_label.h"
 #include "app/exposure.h"
 #include "ingest/statsd/stats.h"
 
@@ -15,7 +17,11 @@ Status LinePortComponent::listen() {
     graphite_ =
         TRY(ingest::graphite::GraphiteReceiver::open(shared_.clock, shared_.config.graphite, metrics_.sink("graphite"),
                                                      shared_.receivers.add("graphite", "Graphite", "")));
-    statsd_ = TRY(ingest::statsd::StatsdReceiver::open(shared_.clock, shared_.config.statsd, metrics_.sink("statsd"),
+    ingest::MetricSink statsd_sink = metrics_.sink("statsd");
+    // The first node keeps the series that it wrote before it was part of a cluster.
+    if (shared_.cluster != nullptr && shared_.cluster->file.node != 1)
+        statsd_sink = with_node_label(std::move(statsd_sink), shared_.server.node);
+    statsd_ = TRY(ingest::statsd::StatsdReceiver::open(shared_.clock, shared_.config.statsd, std::move(statsd_sink),
                                                        shared_.receivers.add("statsd", "statsd", "")));
     jaeger_ = TRY(ingest::jaeger::open_agent(shared_.config.jaeger, traces_.sink(),
                                              shared_.receivers.add("jaeger_agent", "Jaeger agent", "")));

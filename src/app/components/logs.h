@@ -25,6 +25,7 @@ class LinesComponent final : public Component {
     LinesComponent(Shared& shared, LogComponent& log, MetricComponent& metrics);
     ~LinesComponent() override;
 
+    [[nodiscard]] store::StoreStatus store_status() const { return store_->store_status(); }
     [[nodiscard]] const query::LogSource& source() const { return *source_; }
     /// Writes lines to the log.
     [[nodiscard]] ingest::LogWriter& writer() { return *writer_; }

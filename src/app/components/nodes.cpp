@@ -2,8 +2,10 @@
 
 #include "app/backup/archive.h"
 #include "app/cluster/cluster_start.h"
+#include "app/cluster/damage.h"
 #include "app/cluster/passed_samples.h"
 #include "app/cluster/shared_keys.h"
+#include "app/cluster/shared_log.h"
 #include "app/cluster/topic_members.h"
 #include "app/leader_place.h"
 #include "app/leadership.h"
@@ -21,6 +23,8 @@ using cluster::NodeId;
 
 constexpr int64_t WORK_MS = 500;
 constexpr int64_t SEEN_MS = 1'000;  // how long an answer waits until this node's stores show what it tells of
+constexpr int64_t MONITOR_MS = 1'000;
+constexpr int64_t FIRST_SAMPLES_MS = 30'000;  // after the start, this node's own samples wait for a leader
 constexpr int64_t FACTS_MS = 1'000;
 constexpr int64_t FIND_LEADER_MS = 10'000;
 constexpr auto LOOK_AGAIN = std::chrono::milliseconds(20);
@@ -28,6 +32,7 @@ constexpr int64_t ENDS_MS = 500;  // a leader that does not answer for so long i
 constexpr int64_t JOIN_MS = 20'000;
 constexpr int64_t TOPICS_MS = 15'000;
 constexpr uint64_t KEY_BYTES_MAX = 4096;
+constexpr uint64_t CORRUPT_FILES_BYTES_MAX = 64ULL << 20;
 const std::string AFTER_WRITES = "after writes";  // how Call::ends is asked for the ends behind what is being written
 
 static_assert(PassingOn::NOT_HERE == LeaderPlace::NOT_HERE);
@@ -42,6 +47,15 @@ Status save_positions_again(queue::Queue& queue) {
     return {};
 }
 
+http::Response probe_response(const std::string& failure) {
+    http::Response out;
+    out.status = failure.empty() ? 200 : 503;
+    out.content_type = "text/plain; charset=utf-8";
+    out.body = failure.empty() ? "Belfry is writable.\n" : fmt::format("Belfry is not writable.\n{}\n", failure);
+    out.set_header("Cache-Control", "no-store");
+    return out;
+}
+
 }  // namespace
 
 Status NodesComponent::open() {
@@ -49,6 +63,7 @@ Status NodesComponent::open() {
     if (node == nullptr) return {};
     cluster::Links& links = *shared_.cluster->parts->links;
     cluster::RaftLog& raft = *shared_.cluster->parts->raft;
+    file_ = node->file;
     changes_.emplace(node->file.cluster, uses_.catalog.catalog(), uses_.catalog.changes());
     steward_ = std::make_unique<Steward>(Steward::Parts{
         .links = links,
@@ -58,13 +73,13 @@ Status NodesComponent::open() {
         .catalog = uses_.catalog.catalog(),
         .changes = *changes_,
         .self = {node->file.node, node->file.name, node->address},
-        .shared_keys = hash_of_shared_keys(shared_.config),
+        .shared_keys = node->configured_settings_hash,
+        .shared_keys_in_effect = hash_of_shared_keys(shared_.config),
         .clock = shared_.clock,
         .on_leaving = [this](NodeId old) { wait_for_topics_without(old); },
         .on_members =
-            [this, file = node->file](const std::vector<Member>& members) mutable {
-                file.members = members;
-                const Status done = write_node_file(shared_.files, node_file_path(shared_.data.path()), file);
+            [this](const std::vector<Member>& members) {
+                const Status done = update_node_file([&](NodeFile& file) { file.members = members; });
                 if (!done.ok())
                     log_warn("cluster", "cannot save the cluster membership", {{"error", done.error().message}});
             }});
@@ -79,6 +94,7 @@ Status NodesComponent::open() {
                 if (!done.ok())
                     log_warn("cluster", "cannot remove a store copy from disk", {{"error", done.error().message}});
             }});
+    open_monitor();
     pass_requests_on();
     pass_samples_on();
     pass_records_on();
@@ -86,19 +102,110 @@ Status NodesComponent::open() {
     return {};
 }
 
+Status NodesComponent::update_node_file(const std::function<void(NodeFile&)>& change) {
+    const std::lock_guard lock(file_mutex_);
+    change(file_);
+    return write_node_file(shared_.files, node_file_path(shared_.data.path()), file_);
+}
+
+void NodesComponent::open_monitor() {
+    ClusterParts& parts = *shared_.cluster->parts;
+    const auto restart = [&parts] { parts.restart(); };
+    const auto save_settings = [this] {
+        return update_node_file([this](NodeFile& file) { file.settings = shared_.cluster->configured_settings; });
+    };
+    monitor_ = std::make_unique<ClusterMonitor>(
+        ClusterMonitor::Parts{.clock = shared_.clock,
+                              .raft = *parts.raft,
+                              .settings = hash_of_shared_keys(shared_.config),
+                              .find_damage = [this] { return find_damage(); },
+                              .check_caught_up = [this] { return shared_.readiness.reasons().empty() && catch_up(); },
+                              .poll = [this] { return *all_facts(); },
+                              .save_configured_settings = save_settings,
+                              .restart = restart});
+    repair_ = std::make_unique<StoreRepair>(
+        StoreRepair::Parts{.files = shared_.files,
+                           .clock = shared_.clock,
+                           .links = *parts.links,
+                           .raft = *parts.raft,
+                           .stopping = parts.stopping,
+                           .data = shared_.data.path(),
+                           .reserve_bytes = shared_.config.queue.disk_reserve_bytes,
+                           .log_bytes_max = shared_.config.queue.log_bytes_max / 2,
+                           .ends = [this] { return ends(); },
+                           .restart = restart,
+                           .resync = [this] { start_resync(shared_, false, "this node has corrupt data"); }});
+}
+
+Status NodesComponent::listen() {
+    if (shared_.cluster == nullptr) return {};
+    monitoring_.emplace("cluster-monitor", MONITOR_MS, [this] { monitor_->tick(); });
+    repairing_.emplace("cluster-repair", WORK_MS, [this] { repair_->tick(monitor_->cluster()); });
+    return {};
+}
+
 void NodesComponent::start() {
     if (shared_.cluster == nullptr) return;
-    const int64_t until_ms = shared_.clock.monotonic_ms() + FIND_LEADER_MS;
-    while (shared_.clock.monotonic_ms() < until_ms) {
-        const cluster::Leadership now = shared_.cluster->parts->raft->leadership();
-        if (now.open && now.leader == shared_.cluster->file.node) return;
-        if (const auto ends = ends_at_leader(); ends.ok()) return wait_for(*ends);
+    const ClusterParts& parts = *shared_.cluster->parts;
+    // The target is fixed, because the leader's offsets keep moving under load.
+    std::optional<std::vector<uint64_t>> target;
+    int64_t until_ms = shared_.clock.monotonic_ms() + FIND_LEADER_MS;
+    while (shared_.clock.monotonic_ms() < until_ms && !parts.stopping) {
+        if (parts.raft->leads()) return;
+        if (const auto ends = ends_at_leader(); ends.ok()) {
+            if (!target) target = *ends;
+            until_ms = shared_.clock.monotonic_ms() + FIND_LEADER_MS;
+        }
+        if (target && wait_for(*target)) return;
         std::this_thread::sleep_for(LOOK_AGAIN);
     }
 }
 
+std::vector<std::string> NodesComponent::find_damage() const {
+    DamageEvidence evidence{.stores = {{"blobs", uses_.blobs.store_status()},
+                                       {"logs", uses_.lines.store_status()},
+                                       {"metrics", uses_.metrics.store().store_status()},
+                                       {"traces", uses_.traces.store_status()}}};
+    all_.for_each([&](Component& component) {
+        for (const TopicReader& reader : component.readers())
+            for (const consumer::StageStatus& stage : reader.consumer.status())
+                evidence.consumer_errors.push_back(stage.error);
+    });
+    const std::lock_guard lock(snapshot_mutex_);
+    evidence.corrupt_files = corrupt_files_;
+    return damaged_parts(evidence);
+}
+
+bool NodesComponent::catch_up() {
+    const cluster::RaftLog& raft = *shared_.cluster->parts->raft;
+    // On a busy leader, the lease can lapse between two heartbeats.
+    const int64_t until_ms = shared_.clock.monotonic_ms() + SEEN_MS;
+    while (raft.leads()) {
+        const int64_t now_ms = shared_.clock.monotonic_ms();
+        // The stores of a newly elected leader may not have applied its predecessor's writes yet.
+        if (now_ms < raft.lease_until_ms()) return shared_.leadership.leads_now() || wait_for(ends());
+        if (now_ms >= until_ms) return false;
+        std::this_thread::sleep_for(LOOK_AGAIN);
+    }
+    return fresh_->before_read();
+}
+
+// It waits for nothing, because anyone may call the probe.
+std::string NodesComponent::why_not_writable() const {
+    if (const std::vector<std::string> reasons = shared_.readiness.reasons(); !reasons.empty()) return reasons.front();
+    const cluster::Leadership now =
+        shared_.cluster == nullptr ? cluster::Leadership() : shared_.cluster->parts->raft->leadership();
+    if ((shared_.cluster == nullptr || now.open) && is_disk_full()) return "the disk is full";
+    if (shared_.cluster == nullptr) return "";
+    if (now.leader == 0) return "the cluster has no leader";
+    if (!monitor_->own_health().caught_up) return "this node has not caught up with the leader";
+    const ClusterFacts polled = monitor_->cluster();
+    const auto leader = polled.facts.find(now.leader);
+    return leader != polled.facts.end() && leader->second.disk_full ? "the leader's disk is full" : "";
+}
+
 void NodesComponent::pass_requests_on() {
-    const auto wait = [this](const std::vector<uint64_t>& ends) { wait_for(ends); };
+    const auto wait = [this](const std::vector<uint64_t>& ends) { return wait_for(ends); };
     fresh_ =
         std::make_unique<FreshReads>(FreshReads::Parts{.ask = [this] { return ends_at_leader(); }, .wait_for = wait});
     passing_ = std::make_unique<PassingOn>(
@@ -112,24 +219,39 @@ void NodesComponent::pass_requests_on() {
                              },
                          .ends = [this] { return ends(); },
                          .wait_for = wait,
-                         .before_read = [this] { fresh_->before_read(); }});
+                         .before_read = [this] { return catch_up(); }});
+}
+
+Result<ingest::WriteOutcome> NodesComponent::forward_samples(const ingest::WireBatch& batch,
+                                                             std::string_view receiver) const {
+    if (shared_.leadership.leads()) return uses_.metrics.writer().write(batch, receiver);
+    const auto pass = [&](SampleParts parts) -> Result<ingest::WriteOutcome> {
+        const NodeId leader = TRY(other_leader());
+        const std::string samples = TRY(encode_samples(batch, receiver, parts));
+        return decode_outcome(
+            TRY(shared_.cluster->parts->links->call(leader, Call::samples, samples, PassingOn::ANSWER_MS)));
+    };
+    Result<ingest::WriteOutcome> outcome = pass(SampleParts::all);
+    // during an upgrade the leader may be of the version before
+    if (!outcome.ok() && outcome.error().code == Code::corrupt && batch.histograms.empty())
+        outcome = pass(SampleParts::values);
+    return outcome;
 }
 
 /// What this node measures of itself, and what came by protocols without answers.
 void NodesComponent::pass_samples_on() {
-    uses_.metrics.pass_on_by(
-        [this](const ingest::WireBatch& batch, std::string_view receiver) -> Result<ingest::WriteOutcome> {
-            const auto pass = [&](SampleParts parts) -> Result<ingest::WriteOutcome> {
-                const std::string samples = TRY(encode_samples(batch, receiver, parts));
-                return decode_outcome(TRY(shared_.cluster->parts->links->call(TRY(other_leader()), Call::samples,
-                                                                              samples, PassingOn::ANSWER_MS)));
-            };
-            Result<ingest::WriteOutcome> outcome = pass(SampleParts::all);
-            // during an upgrade the leader may be of the version before
-            if (!outcome.ok() && outcome.error().code == Code::corrupt && batch.histograms.empty())
-                outcome = pass(SampleParts::values);
-            return outcome;
-        });
+    const int64_t until_ms = shared_.clock.monotonic_ms() + FIRST_SAMPLES_MS;
+    uses_.metrics.pass_on_by([this, until_ms](const ingest::WireBatch& batch, std::string_view receiver) {
+        while (true) {
+            // Collectors start before the node knows the leader. Their first samples wait instead of being rejected.
+            const bool may_wait =
+                !has_forwarded_ && !shared_.cluster->parts->stopping && shared_.clock.monotonic_ms() < until_ms;
+            Result<ingest::WriteOutcome> outcome = forward_samples(batch, receiver);
+            if (outcome.ok()) has_forwarded_ = true;
+            if (outcome.ok() || !may_wait || !may_pass(outcome.error().code)) return outcome;
+            std::this_thread::sleep_for(5 * LOOK_AGAIN);
+        }
+    });
     shared_.cluster->parts->links->desk().set_handler(
         Call::samples, [this](NodeId, const std::string& bytes) -> Result<std::string> {
             if (!shared_.leadership.leads()) return make_error(Code::unavailable, "this node is not the leader");
@@ -191,15 +313,19 @@ void NodesComponent::answer_calls() {
     });
     desk.set_handler(Call::join, [this](NodeId from, const std::string& greeting) { return join(from, greeting); });
     desk.set_handler(Call::copy_begin, [this](NodeId from, const std::string&) { return copies_->begin(from); });
+    desk.set_handler(Call::repair_begin, [this](NodeId from, const std::string& bytes) -> Result<std::string> {
+        const RepairRequest request = TRY(decode_repair_request(bytes));
+        return copies_->begin(from, [&](std::shared_ptr<const void>&) { return make_repair_copy(request); });
+    });
     desk.set_handler(Call::copy_read, [this](NodeId, const std::string& range) { return copies_->read(range); });
     desk.set_handler(Call::copy_end, [this](NodeId from, const std::string&) -> Result<std::string> {
         copies_->end(from);
         return std::string();
     });
     work_.emplace("cluster-nodes", WORK_MS, [this] {
+        steward_->tick();
         if (!shared_.readiness.reasons().empty()) return;
         let_sources_read();
-        steward_->tick();
         copies_->clean();
         limit_kept_log();
         leave_full_disk();
@@ -219,7 +345,43 @@ Result<std::string> NodesComponent::join(NodeId from, const std::string& greetin
     return encode_node_file({.cluster = shared_.cluster->file.cluster,
                              .node = member.node,
                              .name = member.name,
-                             .members = members_in(uses_.catalog.catalog(), shared_.cluster->file.cluster)});
+                             .members = members_in(uses_.catalog.catalog(), shared_.cluster->file.cluster),
+                             .settings = shared_settings(shared_.config)});
+}
+
+Result<std::string> NodesComponent::make_intact_snapshot(const std::string& store) {
+    const auto check = [&]() -> Status {
+        for (const std::string& part : find_damage())
+            if (store.empty() || part == store)
+                return make_error(Code::try_again, "node {} serves no snapshot while it has corrupt data ({})",
+                                  shared_.cluster->file.node, part);
+        return {};
+    };
+    TRY(check());
+    std::string name = TRY(uses_.backups.snapshots().make(true));
+    const auto check_snapshot = [&]() -> Status {
+        // Creating it has verified every file.
+        const std::string list = fmt::format("{}/{}/{}", shared_.data.snapshots(), name, CORRUPT_FILES);
+        std::string found;
+        if (shared_.files.exists(list)) found = TRY(read_file(shared_.files, list, CORRUPT_FILES_BYTES_MAX));
+        {
+            const std::lock_guard lock(snapshot_mutex_);
+            corrupt_files_ = std::move(found);
+        }
+        return check();
+    };
+    if (const Status intact = check_snapshot(); !intact.ok()) {
+        TRY(uses_.backups.snapshots().remove(name));
+        return intact.error();
+    }
+    return name;
+}
+
+Result<CopyOffer> NodesComponent::make_repair_copy(const RepairRequest& request) {
+    if (!shared_.readiness.reasons().empty() || !wait_for(request.ends))
+        return make_error(Code::try_again, "node {} has not caught up yet", shared_.cluster->file.node);
+    std::string name = TRY(make_intact_snapshot(request.store));
+    return CopyOffer{.name = std::move(name)};
 }
 
 Result<CopyOffer> NodesComponent::make_copy(std::shared_ptr<const void>& hold) {
@@ -233,7 +395,7 @@ Result<CopyOffer> NodesComponent::make_copy(std::shared_ptr<const void>& hold) {
         raft.keep_from(start.index), topics.keep_from(topics.copy_start().index));
     TRY(save_positions_again(uses_.log.queue()));
     const std::string key = TRY(read_file(shared_.files, shared_.data.token_key(), KEY_BYTES_MAX));
-    const std::string name = TRY(uses_.backups.snapshots().make(true));
+    const std::string name = TRY(make_intact_snapshot(""));
     if (Status added = add_windows(name); !added.ok())
         log_warn("cluster", "the store copy omits the alarm evaluation windows; new samples will refill them",
                  {{"error", added.error().message}});
@@ -263,26 +425,33 @@ Result<std::vector<uint64_t>> NodesComponent::ends_at_leader(const std::string& 
     return decode_ends(TRY(shared_.cluster->parts->links->call(TRY(other_leader()), Call::ends, ask, ENDS_MS)));
 }
 
-void NodesComponent::wait_for(const std::vector<uint64_t>& ends) {
+bool NodesComponent::wait_for(const std::vector<uint64_t>& ends) {
+    bool reached = true;
     const int64_t until_ms = shared_.clock.monotonic_ms() + SEEN_MS;
     all_.for_each([&](Component& component) {
         for (const TopicReader& reader : component.readers()) {
             const uint32_t topic = reader.consumer.topic();
             const int64_t left_ms = until_ms - shared_.clock.monotonic_ms();
-            if (reader.answers_wait && topic < ends.size() && left_ms > 0)
-                reader.consumer.settle_at(ends[topic], left_ms);
+            if (!reader.answers_wait || topic >= ends.size()) continue;
+            if (left_ms > 0) reader.consumer.settle_at(ends[topic], left_ms);
+            reached = reached && reader.consumer.wait_applied(ends[topic], 0);
         }
     });
+    return reached;
 }
 
 NodeFacts NodesComponent::facts() const {
     const Result<DiskSpace> disk = shared_.files.space(shared_.data.path());
+    NodeHealth health = monitor_->own_health();
+    health.copying = copies_->readers();
+    health.clock_ms = shared_.clock.now_ms();
     return {.version = std::string(VERSION),
             .log_end = shared_.cluster->parts->raft->high_watermark(),
             .disk_free_bytes = disk.ok() ? disk->free_bytes : 0,
             .disk_total_bytes = disk.ok() ? disk->total_bytes : 0,
             .disk_full = is_disk_full(),
-            .start_ms = shared_.server.start_ms};
+            .start_ms = shared_.server.start_ms,
+            .health = std::move(health)};
 }
 
 bool NodesComponent::is_disk_full() const {
@@ -317,13 +486,24 @@ std::optional<ClusterFacts> NodesComponent::all_facts() const {
         .leadership = shared_.cluster->parts->raft->leadership(),
         .members = members_in(uses_.catalog.catalog(), node->file.cluster),
         .in_log = members_of_both(shared_.cluster->parts->raft->members(), shared_.cluster->parts->topics->members()),
-        .links = links.states()};
+        .links = links.states(),
+        .configured_settings = node->configured_settings_hash};
     out.facts[out.self] = facts();
+    out.clock_ahead_ms[out.self] = 0;
     for (const cluster::LinkState& link : out.links) {
         if (!link.open) continue;
-        const auto answer = links.call(link.node, Call::status, "", FACTS_MS);
+        const int64_t asked_ms = shared_.clock.now_ms();
+        const auto answer = links.call(link.node, Call::status, "", FACTS_MS, &node->parts->stopping);
         if (!answer.ok()) continue;
-        if (const auto known = decode_facts(*answer); known.ok()) out.facts[link.node] = *known;
+        const auto known = decode_facts(*answer);
+        if (!known.ok()) continue;
+        out.facts[link.node] = *known;
+        out.clock_ahead_ms[link.node] = link.clock_ahead_ms;
+        if (!known->health) continue;
+        // A timestamp within the round trip is no evidence of skew.
+        const int64_t clock_ms = known->health->clock_ms;
+        out.clock_ahead_ms[link.node] =
+            clock_ms - std::clamp(clock_ms, asked_ms, std::max(asked_ms, shared_.clock.now_ms()));
     }
     return out;
 }
@@ -335,6 +515,10 @@ void NodesComponent::add_status(api::StatusFacts& out) const {
                              .leadership = node->parts->raft->leadership(),
                              .members = members_in(uses_.catalog.catalog(), node->file.cluster),
                              .links = node->parts->links->states()});
+    const ClusterFacts polled = monitor_->cluster();
+    for (const Member& member : polled.members)
+        for (const NodeProblem& problem : problems_of(polled, member.node))
+            out.cluster->problems.push_back(fmt::format("Node {} ({}) {}.", member.node, member.name, problem.text));
 }
 
 http::Response NodesComponent::move_leadership(const http::Request& request) {
@@ -364,7 +548,7 @@ void NodesComponent::wait_for_topics_without(NodeId node) const {
         const cluster::RaftMembers members = shared_.cluster->parts->topics->members();
         return std::any_of(members.begin(), members.end(), [&](const auto& one) { return one.node == node; });
     };
-    while (is_member() && shared_.clock.monotonic_ms() < until_ms)
+    while (is_member() && !shared_.cluster->parts->stopping && shared_.clock.monotonic_ms() < until_ms)
         std::this_thread::sleep_for(LOOK_AGAIN);
 }
 
@@ -375,6 +559,8 @@ void NodesComponent::add_routes(http::Router& router) {
          [](NodesComponent* self, const http::Request&) {
              return http::json_response(report_nodes(self->all_facts()));
          }},
+        {"GET", "/-/writable", Access::open,
+         [](NodesComponent* self, const http::Request&) { return probe_response(self->why_not_writable()); }},
         {"POST", "/api/v1/belfry/nodes/:node/lead", Access::change,
          [](NodesComponent* self, const http::Request& request) { return self->move_leadership(request); }},
         {"DELETE", "/api/v1/belfry/nodes/:node", Access::change,
@@ -401,9 +587,12 @@ void NodesComponent::answer_others(const http::Router& router) {
 
 void NodesComponent::stop() {
     if (shared_.cluster == nullptr) return;
+    shared_.cluster->parts->stopping = true;
+    repairing_.reset();
+    monitoring_.reset();
     work_.reset();
     for (const Call call : {Call::leader, Call::status, Call::join, Call::copy_begin, Call::copy_read, Call::copy_end,
-                            Call::samples, Call::request, Call::ends, Call::record})
+                            Call::samples, Call::request, Call::ends, Call::record, Call::repair_begin})
         shared_.cluster->parts->links->desk().set_handler(call, nullptr);
     copies_.reset();
 }

@@ -20,6 +20,7 @@ class TraceComponent final : public Component {
     TraceComponent(Shared& shared, LogComponent& log) : shared_(shared), log_(log) {}
 
     [[nodiscard]] const query::TraceSource& source() const { return *source_; }
+    [[nodiscard]] store::StoreStatus store_status() const { return store_->store_status(); }
 
     /// Writes spans to the log.
     [[nodiscard]] ingest::SpanWriter& writer() { return *writer_; }

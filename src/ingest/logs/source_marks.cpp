@@ -91,6 +91,7 @@ void SourceMarks::run() {
     ::pthread_setname_np(::pthread_self(), "log-marks");
     int64_t saved_ms = 0;  // by the time of records, too
     int64_t newest_ms = 0;
+    int64_t idle_ms = 0;
     const auto save_own = [&] {
         uint64_t offset = 0;
         if (const Status saved = save(path_, &offset); !saved.ok()) {
@@ -119,8 +120,12 @@ void SourceMarks::run() {
             offset_ = std::max(offset_, position);
         }
         consumer_->applied_up_to(position);
-        if (newest_ms - saved_ms < SAVE_MS) continue;
+        // Records without marks are not needed after a restart, so they must not hold back WAL truncation.
+        if (!changed_) consumer_->stored_up_to(position);
+        idle_ms = records->empty() ? idle_ms + POLL_MS : 0;
+        if (newest_ms - saved_ms < SAVE_MS && idle_ms < SAVE_MS) continue;
         saved_ms = newest_ms;
+        idle_ms = 0;
         forget(newest_ms);
         if (changed_) save_own();
     }

@@ -35,7 +35,7 @@ void CorruptFiles::set_verified(const std::string& file, uint64_t blocks) {
     if (blocks == 0)
         files_.erase(file);
     else
-        files_[file] = {blocks, true};
+        files_[file] = {.corrupt_blocks = blocks, .is_verified = true, .is_unrepairable = true};
     stats_.corrupt_blocks.set(static_cast<double>(corrupt_blocks()));
 }
 
@@ -51,8 +51,10 @@ void CorruptFiles::add_to(StoreStatus& out) const {
     const std::lock_guard lock(mutex_);
     out.corrupt_reads = corrupt_reads_;
     out.corrupt_blocks = corrupt_blocks();
-    for (const auto& [name, state] : files_)
+    for (const auto& [name, state] : files_) {
         out.corrupt_files.push_back(name);
+        if (state.is_unrepairable) ++out.unrepairable_files;
+    }
 }
 
 uint64_t CorruptFiles::corrupt_blocks() const {

@@ -34,6 +34,7 @@ class CorruptFiles {
     struct State {
         uint64_t corrupt_blocks = 1;
         bool is_verified = false;
+        bool is_unrepairable = false;  // by the last verification
     };
     /// Under `mutex_`.
     [[nodiscard]] uint64_t corrupt_blocks() const;

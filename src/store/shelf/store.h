@@ -32,6 +32,7 @@ struct StoreStatus {
     uint64_t corrupt_reads = 0;              // since start
     uint64_t corrupt_blocks = 0;             // known, in `corrupt_files`
     std::vector<std::string> corrupt_files;  // still in use
+    uint64_t unrepairable_files = 0;         // of those, the ones that parity has failed to repair
     std::string work;                        // "" or what housekeeping is doing: "fold 2026-11-22"
     double work_done_ratio = 0;
     std::vector<StoreTrouble> troubles;

@@ -136,6 +136,15 @@ TEST_CASE("the cluster alarms fire on any node's view, and never on a single nod
     CHECK(rings(source, "cluster_no_leader", "instance") == ";");
 }
 
+TEST_CASE("a damaged or a lagging node fires the alarm for a degraded node") {
+    for (const auto& [damaged, lagging] : {std::pair{0, 0}, {1, 0}, {0, 1}}) {
+        test::MemorySource source;
+        source.add({{"__name__", "belfry_cluster_damaged_nodes"}, {"instance", "one"}}, NOW_MS, damaged);
+        source.add({{"__name__", "belfry_cluster_lagging_nodes"}, {"instance", "one"}}, NOW_MS, lagging);
+        CHECK(rings(source, "cluster_node_degraded", "instance") == (damaged + lagging > 0 ? ";" : ""));
+    }
+}
+
 TEST_CASE("an installation of an earlier release gets the new built-in alarms and no others") {
     DeskFixture f;
     JsonWriter json;
@@ -144,9 +153,10 @@ TEST_CASE("an installation of an earlier release gets the new built-in alarms an
         if (entry.key != "host_down" && !entry.key.starts_with("cluster_")) json.string(entry.key);
     json.end_array().end_object();
     REQUIRE(f.changes.make(catalog::Setting{.name = "alarms.ready_made", .json = json.take()}, "belfry").ok());
-    CHECK(alarm::make_ready_made(f.definitions, *f.catalog, f.changes, all).value() == 3);
+    CHECK(alarm::make_ready_made(f.definitions, *f.catalog, f.changes, all).value() == 4);
     std::set<std::string> names;
     for (const auto& d : f.definitions.list("default"))
         names.insert(d->name);
-    CHECK(names == std::set<std::string>{"Cluster has no leader", "Cluster node is down", "Host is down"});
+    CHECK(names == std::set<std::string>{"Cluster has no leader", "Cluster node is degraded", "Cluster node is down",
+                                         "Host is down"});
 }

@@ -12,7 +12,11 @@ TEST_CASE("a read waits for what was committed when it came") {
     uint64_t committed = 7;
     std::vector<std::vector<uint64_t>> waited;
     FreshReads reads({.ask = [&]() -> Result<std::vector<uint64_t>> { return std::vector<uint64_t>{committed}; },
-                      .wait_for = [&](const std::vector<uint64_t>& ends) { waited.push_back(ends); }});
+                      .wait_for =
+                          [&](const std::vector<uint64_t>& ends) {
+                              waited.push_back(ends);
+                              return true;
+                          }});
     reads.before_read();
     committed = 9;
     reads.before_read();
@@ -34,6 +38,7 @@ TEST_CASE("reads that come while a question is under way share the next one, and
                       .wait_for =
                           [&](const std::vector<uint64_t>& ends) {
                               if (ends[0] > 1) lowest = std::min<uint64_t>(lowest, ends[0]);
+                              return true;
                           }});
     std::thread first([&] { reads.before_read(); });
     while (asked == 0)
@@ -59,8 +64,12 @@ TEST_CASE("reads that come while a question is under way share the next one, and
 TEST_CASE("without a leader a read is answered with what is here") {
     std::vector<uint64_t> waited = {1};
     FreshReads reads({.ask = []() -> Result<std::vector<uint64_t>> { return make_error(Code::unavailable, "none"); },
-                      .wait_for = [&](const std::vector<uint64_t>& ends) { waited = ends; }});
-    reads.before_read();
+                      .wait_for =
+                          [&](const std::vector<uint64_t>& ends) {
+                              waited = ends;
+                              return true;
+                          }});
+    CHECK_FALSE(reads.before_read());
     CHECK(waited.empty());
 }
 

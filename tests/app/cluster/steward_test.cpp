@@ -60,9 +60,22 @@ TEST_CASE("a node that had no answer when it joined asks again, and gets the sam
     REQUIRE_MESSAGE(again.ok(), (again.ok() ? "" : again.error().message));
     CHECK(*again == member);
     CHECK(first.steward->admit(0, greeting_of("10.0.0.3:2353")).value() == Member{3, "b-2", "10.0.0.3:2353"});
-    // one that has been there with its data is not replaced in silence
+    // A Raft member that lost its data may have voted, so it gets a new ID.
     REQUIRE(first.nodes.leader().add_member(2).ok());
-    CHECK(first.steward->admit(0, greeting_of("10.0.0.2:2353")).error().code == Code::conflict);
+    CHECK(first.steward->admit(0, greeting_of("10.0.0.2:2353")).value() == Member{4, "b", "10.0.0.2:2353"});
+    CHECK(removed_in(*first.catalog, "c") == std::vector<cluster::NodeId>{2});
+}
+
+TEST_CASE("a leader completes a removal that an earlier leader began") {
+    FirstNode first;
+    tests::LinkedNode second({.cluster = "c", .node = 2});
+    const Member member = first.steward->admit(0, greeting_of(second.address().to_string())).value();
+    REQUIRE(first.nodes.leader().add_member(2).ok());
+    REQUIRE(first.members.mark_leaving(member, "").ok());
+    CHECK(tests::eventually([&] {
+        first.steward->tick();
+        return !first.has_in_log(2) && removed_in(*first.catalog, "c") == std::vector<cluster::NodeId>{2};
+    }));
 }
 
 TEST_CASE("a node that is removed while somebody looks at the members does not come back") {
@@ -73,11 +86,12 @@ TEST_CASE("a node that is removed while somebody looks at the members does not c
         first.steward->tick();
         return first.has_in_log(2);
     }));
+    tests::LinkedNode third({.cluster = "c", .node = 3});
     std::atomic<bool> has_looked = false;
     std::thread looks;
     first.on_members = [&] { has_looked = true; };
     first.on_leaving = [&] {
-        REQUIRE(first.members.save({3, "c", "10.0.0.3:2353"}, "").ok());  // there is news to look at
+        REQUIRE(first.members.save({3, "c", third.address().to_string()}, "").ok());  // there is news to look at
         looks = std::thread([&] { first.steward->tick(); });
         REQUIRE(tests::eventually([&] { return has_looked.load(); }));
     };

@@ -67,6 +67,65 @@ TEST_CASE("a copy that is not whole changes nothing") {
     CHECK(contents(dir.path()) == before);
 }
 
+TEST_CASE("a repair replaces one store, wherever the first attempt ended") {
+    uint64_t steps = 0;
+    for (bool finished = false; !finished; ++steps) {
+        CAPTURE(steps);
+        const tests::TempDir dir;
+        for (const char* file : {"metrics/manifest", "metrics/a", "metrics/quarantine/b", "logs/manifest", "log/1"})
+            write(dir.file(file), "old");
+        write(dir.file("repair/metrics/manifest"), "new");
+        REQUIRE(finish_repair(real_file_system(), dir.path(), "metrics").ok());
+        tests::DyingFileSystem dying(steps);
+        finished = install_repair(dying, dir.path()).ok();
+        REQUIRE(install_repair(real_file_system(), dir.path()).ok());
+        CHECK(real_file_system().list(dir.file("metrics")).value() == std::vector<std::string>{"manifest"});
+        CHECK(read(dir.file("metrics/manifest")) == "new");
+        CHECK(read(dir.file("logs/manifest")) + read(dir.file("log/1")) == "oldold");
+        CHECK(!real_file_system().exists(dir.file("repair")));
+    }
+    CHECK(steps > 5);
+}
+
+TEST_CASE("an incomplete repair is discarded") {
+    const tests::TempDir dir;
+    write(dir.file("metrics/manifest"), "old");
+    write(dir.file("repair/metrics/manifest"), "new");
+    REQUIRE(install_repair(real_file_system(), dir.path()).ok());
+    CHECK(read(dir.file("metrics/manifest")) == "old");
+    CHECK(!real_file_system().exists(dir.file("repair")));
+}
+
+TEST_CASE("local data makes room for a copy only if that helps, and the vote stays") {
+    constexpr uint64_t HUGE_BYTES = 1ULL << 60;
+    const tests::TempDir dir;
+    for (const char* file : {"log/raft-vote", "log/1", "metrics/a", "topics/1"})
+        write(dir.file(file), "x");
+    const auto left = [&] {
+        return read(dir.file("log/raft-vote")) + read(dir.file("log/1")) + read(dir.file("metrics/a")) +
+               read(dir.file("topics/1"));
+    };
+    CHECK(make_space_for_copy(real_file_system(), dir.path(), {.bytes = 1}).ok());
+    CHECK(make_space_for_copy(real_file_system(), dir.path(), {.bytes = HUGE_BYTES}).error().code == Code::exhausted);
+    CHECK(left() == "xxxx");
+    CHECK(!real_file_system().exists(copy_wanted(dir.path())));
+    CHECK(make_space_for_copy(real_file_system(), dir.path(), {.bytes = 1, .reserve_bytes = HUGE_BYTES}).ok());
+    CHECK(left() == "x--x");
+    CHECK(real_file_system().exists(copy_wanted(dir.path())));
+}
+
+TEST_CASE("a corrupt node file is restored from its spare copy") {
+    const tests::TempDir dir;
+    const std::string path = node_file_path(dir.path());
+    const NodeFile file{.cluster = "c", .node = 3, .name = "red", .settings = {{"server.retention", "\"2d\""}}};
+    REQUIRE(write_node_file(real_file_system(), path, file).ok());
+    std::string text = read(path);
+    text[text.find('3')] = '2';
+    write(path, text);
+    CHECK(read_node_file(real_file_system(), path).value() == file);
+    CHECK(read(path) == read(spare_of(path)));
+}
+
 TEST_CASE("the file of a node is read as it was written") {
     const tests::TempDir dir;
     const NodeFile file{

@@ -1,0 +1,161 @@
+"""Cluster nodes repair corrupt data from each other, and never replace good data with a damaged copy."""
+import glob
+import json
+import os
+import shutil
+
+from cluster_operations_test import START_S, has, start_together, starting, wait_logged, wait_members, write
+from cluster_test import Cluster, status_of, wait
+from corruption_test import corrupt, fill, get
+from harness import check
+
+COMPLETE = {"metrics": 9000, "logs": 800}  # what `fill` writes
+
+
+def flip(path, *offsets):
+    with open(path, "r+b") as f:
+        for offset in offsets:
+            f.seek(offset)
+            byte = f.read(1)[0]
+            f.seek(offset)
+            f.write(bytes([byte ^ 0x10]))
+
+
+def largest_file(node, store):
+    return max(glob.glob(f"{node.data}/{store}/*.mdb"), key=os.path.getsize)
+
+
+def count(node, store):
+    """The samples or lines of `fill`; None if the result is unavailable or has a warning."""
+    if store == "metrics":
+        status, body, warning = get(node, "/api/v1/query", query="sum(count_over_time(m[2h]))")
+    else:
+        status, body, warning = get(node, "/loki/api/v1/query", query='sum(count_over_time({job="j"} |~ "." [2h]))')
+    if status != 200 or warning:
+        return None
+    return sum(int(r["value"][1]) for r in json.loads(body)["data"]["result"])
+
+
+def wait_complete(nodes):
+    for node in nodes:
+        for store, total in COMPLETE.items():
+            wait(f"{node.data} has all {store}", lambda: count(node, store) == total, START_S)
+
+
+def fill_and_stop(cluster):
+    """Leaves the data in store files on every node."""
+    fill(cluster.leader())
+    wait_complete(cluster.nodes)
+    for node in cluster.nodes:
+        check(node.stop() == 0, "\n".join(node.output[-20:]))
+
+
+def test_nodes_with_different_damage_repair_each_other():
+    with Cluster(3) as cluster:
+        first, second, third = cluster.nodes
+        fill_and_stop(cluster)
+        # No node is intact. The corrupt blocks stay unnoticed until something reads them.
+        os.truncate(largest_file(first, "metrics"), 100)
+        corrupt(largest_file(second, "metrics"), with_parity=True)
+        corrupt(largest_file(third, "logs"), with_parity=True)
+        start_together(cluster.nodes)
+        write(first, "during")
+        wait_complete(cluster.nodes)
+        for node in cluster.nodes:
+            wait_logged(node, "replaced a corrupt store")
+            wait("it has the new sample", lambda: has(node, "during"))
+            wait("it is healthy", lambda: status_of(node)[1].startswith("All accepted data is stored"))
+
+
+def test_no_store_is_replaced_while_every_copy_is_damaged():
+    with Cluster(3) as cluster:
+        first, second, third = cluster.nodes
+        for name, owner in (("first", first), ("second", second), ("third", third)):
+            # Each sample gets a file of its own, which one node loses.
+            before = set(glob.glob(f"{owner.data}/metrics/seal-*"))
+            write(first, name)
+            for node in cluster.nodes:
+                wait("it is replicated", lambda: has(node, name))
+                status = node.request("POST", "/api/v1/admin/tsdb/snapshot", headers=admin(node))[0]
+                check(status == 200, f"snapshot: HTTP {status}")
+            (owner.lost_file,) = set(glob.glob(f"{owner.data}/metrics/seal-*")) - before
+        for node in cluster.nodes:
+            node.kill()
+            os.truncate(node.lost_file, 100)
+        start_together(cluster.nodes)
+        wait("it is reported", lambda: status_of(first, "cluster")[1].count("no reachable node has an intact") == 3)
+        wait("it is counted", lambda: first.counter("belfry_cluster_damaged_nodes") == 3)
+
+        # Accepting the loss on one node must not spread it to the others.
+        first.stop()
+        shutil.rmtree(f"{first.data}/metrics/quarantine")
+        first.start(START_S)
+        for node in (second, third):
+            wait_logged(node, "that this node may still have")
+            wait("it keeps what the first node lost", lambda: has(node, "first"))
+        wait("the node without damage leads", lambda: cluster.report(second)["leader"] == 1)
+
+        # Nor does a full resync, until the operator gives up the store.
+        third.stop()
+        flip(f"{third.data}/log/raft-start", 20)
+        with starting(third):
+            wait_logged(third, "that this node may still have")
+            check(glob.glob(f"{third.data}/metrics/*.mdb"), "its files are gone")
+            shutil.rmtree(f"{third.data}/metrics")
+        wait("it has the leader's data", lambda: has(third, "third"))
+
+
+def admin(node):
+    with open(f"{node.data}/server.json") as f:
+        return {"Authorization": "Bearer " + json.load(f)["key"]}
+
+
+def test_a_leader_with_unnoticed_corruption_does_not_pass_it_to_a_new_node():
+    cluster = Cluster(4)
+    fourth = cluster.nodes.pop()
+    with cluster:
+        first = cluster.nodes[0]
+        fill_and_stop(cluster)
+        corrupt(largest_file(first, "logs"), with_parity=True)
+        start_together(cluster.nodes)
+
+        def first_leads():
+            first.request("POST", "/api/v1/belfry/nodes/1/lead", headers=admin(first))
+            return cluster.report(first)["leader"] == 1 or any("corrupt" in line for line in first.output)
+
+        wait("the damaged node leads", first_leads)
+        cluster.nodes.append(fourth)
+        fourth.start(START_S)
+        wait_complete([fourth, first])
+        check(not any("corrupt block" in line for line in fourth.output), "the new node got the corrupt file")
+
+
+def test_a_node_that_cannot_open_its_files_resyncs():
+    def forget_the_leader(path):
+        """As if the leader had joined while this node was down."""
+        leader = wait("another leader", lambda: {1: 1, 2: 2}.get(cluster.report()["leader"]))
+        with open(path) as f:
+            known = json.load(f)
+        known["members"] = [member for member in known["members"] if member["node"] != leader]
+        del known["crc32c"]
+        with open(path, "w") as f:
+            json.dump(known, f)
+        flip(f"{third.data}/log/raft-start", 20)
+
+    with Cluster(3) as cluster:
+        first, _, third = cluster.nodes
+        write(first, "before")
+        for name, damage, logged in (
+            ("metrics/manifest", lambda path: flip(path, 20), "replaced the stores"),
+            ("traces", shutil.rmtree, "replaced the stores"),
+            ("catalog.sqlite", lambda path: flip(path, 0), "replaced the stores"),
+            ("cluster.json", forget_the_leader, "replaced the stores"),
+            ("cluster.json", lambda path: flip(path, 15), "from its spare copy"),
+            ("log/raft-vote", lambda path: flip(path, 10, 4106), "rejoining the cluster"),
+        ):
+            check(third.stop() == 0, "\n".join(third.output[-20:]))
+            damage(f"{third.data}/{name}")
+            third.start(START_S)
+            wait_logged(third, logged)
+            wait(f"{name}: the sample is back", lambda: has(third, "before"))
+        wait_members(cluster, [1, 2, 4])
