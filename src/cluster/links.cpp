@@ -333,6 +333,7 @@ void Links::Impl::on_message(Link& link, Channel channel, std::string message) {
 
 void Links::Impl::on_call(Link& link, uint32_t id, std::string call) {
     if (link.connected_by_us()) return link.close("received a call on the wrong connection");
+    if (closing) return link.close("this node is shutting down");  // `loop` may already be null
     desk.take(link.peer().node, std::move(call), [this, id, weak = link.weak()](const Result<std::string>& answer) {
         auto message = std::make_shared<std::string>(encode_answer(answer));
         loop->post([id, weak, message] {
