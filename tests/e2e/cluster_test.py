@@ -59,8 +59,10 @@ class Cluster:
             raise
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, failure=None, *_):
         for node in self.nodes:
+            if failure and node.process:
+                print(f"{node.data}, exit status {node.process.poll()}:", *node.output[-40:], sep="\n")
             if node.process and node.process.poll() is None:
                 node.kill()
         shutil.rmtree(self.dir, ignore_errors=True)
