@@ -19,6 +19,11 @@ export CCACHE_DEPEND := 1
 export CCACHE_PCH_EXTSUM := 1
 
 COLD_SOURCES := $(addprefix src/,$(shell grep '^[a-z%]' config/build/cold_sources.txt))
+# The innermost loops. In a large unit, g++ reaches its inlining limit first, which slows them by up to a quarter.
+INNER_SOURCES_release_gcc := $(addprefix src/,codec/chunk.cpp codec/%_column.cpp codec/exposition.cpp ingest/exposition/% \
+  ingest/prometheus/decode% ingest/prometheus/map% ingest/logs/level.cpp ingest/loki/decode.cpp store/log/text_values.cpp \
+  store/log/text_writer.cpp store/log/words.cpp)
+INNER_SOURCES := $(INNER_SOURCES_$(BUILD)_$(FAMILY))
 
 FLAGS_release := -DNDEBUG -ffunction-sections -fdata-sections
 HOT_release := -O2
@@ -86,7 +91,8 @@ COMPILING := $(filter binary %-binary %-objects build/%,$(MAKECMDGOALS))
 # $(call units,KIND,FILES,OPTIONS): writes the units and returns their objects
 units = $(if $(COMPILING),$(shell python3 -B config/build/units.py --out $(OUT) --lines $(UNIT_LINES) $(3) $(1) $(2))$(if \
   $(filter 0,$(.SHELLSTATUS)),,$(error config/build/units.py failed)))
-HOT_OBJECTS := $(call units,hot$(if $(ROOMS),-rooms),$(filter-out $(COLD_SOURCES),$(SOURCES)))
+INNER_OBJECTS := $(if $(INNER_SOURCES),$(call units,inner,$(filter $(INNER_SOURCES),$(SOURCES))))
+HOT_OBJECTS := $(INNER_OBJECTS) $(call units,hot$(if $(ROOMS),-rooms),$(filter-out $(COLD_SOURCES) $(INNER_SOURCES),$(SOURCES)))
 COLD_OBJECTS := $(call units,cold$(if $(ROOMS),-rooms),$(filter $(COLD_SOURCES),$(SOURCES)))
 # The linker keeps the first copy of an inline function, and that has to be the optimized one.
 OBJECTS := $(HOT_OBJECTS) $(COLD_OBJECTS)
@@ -97,6 +103,7 @@ COLD := $(or $(COLD_$(BUILD)),-O0)
 pch = $(OUT)/pch$(1)/std.h.gch
 $(OUT)/%.o: private LEVEL = $(COLD)
 $(HOT_OBJECTS): private LEVEL = $(HOT)
+$(INNER_OBJECTS): private INLINING := --param inline-unit-growth=300
 $(HOT_OBJECTS): $(call pch,$(HOT))
 # fmt's own source is not ours to warn about
 $(OUT)/%format_library.o: private WARNINGS := -w
@@ -124,7 +131,7 @@ $(call pch,%): src/base/std.h $(SETTINGS)
 define compile
 @mkdir -p $(@D)
 @$(call progress,$(patsubst $(OUT)/%.o,%,$@))
-@GLIBC_TUNABLES=glibc.malloc.hugetlb=1 $(CCACHE) $(COMPILER) $(COMPILE_FLAGS) $(if $(WERROR),-Werror) $(USE_PCH_$(FAMILY)) -MMD -MP -c $< -o $@
+@GLIBC_TUNABLES=glibc.malloc.hugetlb=1 $(CCACHE) $(COMPILER) $(COMPILE_FLAGS) $(INLINING) $(if $(WERROR),-Werror) $(USE_PCH_$(FAMILY)) -MMD -MP -c $< -o $@
 endef
 $(OUT)/%.o: $(OUT)/%.cpp $(call pch,$(COLD))
 	$(compile)
