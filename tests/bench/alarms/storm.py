@@ -273,7 +273,9 @@ alerting: {{alertmanagers: [{{static_configs: [{{targets: ['127.0.0.1:{ports[1]}
 
             def discovered():
                 connection.request("GET", "/api/v1/alertmanagers")
-                return json.loads(connection.getresponse().read())["data"]["activeAlertmanagers"]
+                response = connection.getresponse()
+                body = response.read()
+                return response.status == 200 and json.loads(body)["data"]["activeAlertmanagers"]
 
             wait("Prometheus to find Alertmanager", discovered, 30)
             for i in range(args.peer_rounds):
