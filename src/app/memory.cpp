@@ -5,14 +5,11 @@
 #include "base/number.h"
 
 #include <fcntl.h>
+#include <link.h>
 #include <malloc.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <unistd.h>
-
-// The linker's names for where the program and its code begin and end.
-extern "C" const char __executable_start;  // NOLINT(bugprone-reserved-identifier,readability-identifier-naming)
-extern "C" const char etext;               // NOLINT(readability-identifier-naming)
 
 namespace belfry::app {
 namespace {
@@ -90,11 +87,19 @@ uint64_t memory_limit_bytes(const std::string& root) {
 }
 
 void release_start_code() {
-    const auto page_bytes = static_cast<uintptr_t>(::sysconf(_SC_PAGESIZE));
-    const char* const begin = &__executable_start - reinterpret_cast<uintptr_t>(&__executable_start) % page_bytes;
-    const char* const end = &etext - reinterpret_cast<uintptr_t>(&etext) % page_bytes;
-    // nothing is lost when it is refused
-    (void)::madvise(const_cast<char*>(begin), static_cast<size_t>(end - begin), MADV_DONTNEED);
+    const auto release = [](dl_phdr_info* program, size_t, void*) {
+        const auto page_bytes = static_cast<uintptr_t>(::sysconf(_SC_PAGESIZE));
+        for (const auto& segment : std::span(program->dlpi_phdr, program->dlpi_phnum)) {
+            if (segment.p_type != PT_LOAD || (segment.p_flags & PF_W) != 0) continue;
+            const uintptr_t start = program->dlpi_addr + segment.p_vaddr;
+            const uintptr_t begin = (start + page_bytes - 1) / page_bytes * page_bytes;
+            const uintptr_t end = (start + segment.p_filesz) / page_bytes * page_bytes;
+            // nothing is lost when it is refused
+            if (begin < end) (void)::madvise(std::bit_cast<void*>(begin), end - begin, MADV_DONTNEED);
+        }
+        return 1;  // the first object is the program; the others are shared libraries
+    };
+    (void)::dl_iterate_phdr(release, nullptr);
 }
 
 void FreedMemory::release() {

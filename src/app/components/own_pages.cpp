@@ -55,6 +55,7 @@ void OwnPagesComponent::keep_house(int64_t turn) {
     history_.sample(now, shared_.clock.now_ms());
     gauges_.show(now, shared_.clock.monotonic_ms());
     if (turn % MINUTE_TURNS == STARTUP_TURNS) freed_memory_.release();
+    if (turn == STARTUP_TURNS) release_start_code();  // again, after the first collections and evaluations
     if (!shared_.readiness.reasons().empty()) return;
     all_.for_each([&](Component& component) {
         component.every_second();
