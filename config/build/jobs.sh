@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Prints how many compilers can run at once: one per core, as far as the available memory allows.
+# With --spare, prints "yes" if every core can have twice the memory that a compiler needs.
 JOB_KB=1500000 # peak of the largest unit
 
 available_kb=$(awk '/^MemAvailable:/ { print $2 }' /proc/meminfo)
@@ -18,4 +19,8 @@ done
 
 jobs=$((available_kb / JOB_KB))
 cores=$(nproc)
-echo $((jobs < 1 ? 1 : jobs > cores ? cores : jobs))
+if [[ $1 != --spare ]]; then
+  echo $((jobs < 1 ? 1 : jobs > cores ? cores : jobs))
+elif ((jobs >= 2 * cores)); then
+  echo yes
+fi
