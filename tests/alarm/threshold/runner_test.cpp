@@ -249,7 +249,7 @@ TEST_CASE("a definition that comes later counts from then on, what others do is 
     Stage stage;
     stage.open();
     stage.put(20);
-    const uint64_t end = stage.queue->end_offset(queue::Topic::metrics);
+    const uint64_t end = stage.queue->end_offset(static_cast<uint32_t>(queue::Topic::metrics));
     const int64_t deadline_ms = system_clock().monotonic_ms() + 10'000;
     while (stage.runner->decided_to() < end && system_clock().monotonic_ms() < deadline_ms)
         std::this_thread::yield();
