@@ -27,6 +27,8 @@ def start_kafka(jars, data, port, scram=None, **more):
     if scram:
         scram_port, user, password = scram
         settings["listeners"] += f",SASL_PLAINTEXT://127.0.0.1:{scram_port}"
+        protocols = "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT"
+        settings["listener.security.protocol.map"] = protocols
         settings["sasl.enabled.mechanisms"] = ",".join(SCRAM_MECHANISMS)
         for mechanism in SCRAM_MECHANISMS:
             login = "org.apache.kafka.common.security.scram.ScramLoginModule required;"
