@@ -15,7 +15,8 @@ namespace belfry::app {
 /// name "memory of this machine" as the source of these values.
 [[nodiscard]] config::Loaded fit_to_memory(config::Loaded loaded, uint64_t memory_bytes);
 
-/// Unmaps the program's code and constants, much of which only startup needs. What runs again comes back from the file's cache, page by page.
+/// Unmaps the program's code and constants, much of which only startup needs. What runs again comes back
+/// from the file's cache, page by page.
 void release_start_code();
 
 /// Gives freed memory back to the kernel. The C library keeps it for each thread, hundreds of megabytes after some queries. One

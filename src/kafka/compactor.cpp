@@ -202,7 +202,8 @@ Status Compactor::compact(const Topic& topic, PartitionKey key, Partition& parti
     const uint64_t from = std::max(begin, before ? before->end() : 0);
 
     NewestOffsets newest;
-    // A file of relocated records (see compacted_file.h) still has the values that its tombstones delete. They must not outlive the tombstones.
+    // A file of relocated records (see compacted_file.h) still has the values that its tombstones delete.
+    // They must not outlive the tombstones.
     if (before && !deduplicated_.contains(key))
         TRY(before->each([&](const CompactedBatch& batch) {
             return each_record(batch.bytes, static_cast<int64_t>(batch.offset), BATCH_BYTES_MAX,
