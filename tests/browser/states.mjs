@@ -370,6 +370,24 @@ export const journeys = [
   ),
 
   journey(
+    'a 401 for a request from before the sign-in does not bring the login back',
+    { locked: true },
+    async (w, m) => {
+      const held = [];
+      await w.page.route('**/belfry/frame', (route) => held.push(route));
+      await w.page.goto(m.base + '/status');
+      await until('a request without a session', () => held.length);
+      await w.page.getByLabel('Login link or token').fill(m.login);
+      await w.page.getByRole('button', { name: 'Use link' }).click();
+      await until('signed in', async () => !(await w.page.locator('.login').count()));
+      await held[0].fulfill({ status: 401, json: { status: 'error', error: 'Sign in first.' } });
+      await until('the next request', () => held.length > 1);
+      assert.equal(await w.page.locator('.login').count(), 0);
+    },
+    [/401/],
+  ),
+
+  journey(
     'a lost server is said and found again',
     {},
     async (w, m) => {

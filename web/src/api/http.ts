@@ -75,6 +75,7 @@ async function once<T>(path: string, a: Asked): Promise<Answer<T>> {
     headers['Content-Type'] = 'application/json';
   }
   const timeout = AbortSignal.timeout(a.timeoutMs ?? TIMEOUT_MS);
+  const sessionAtStart = csrf.peek();
   let r: Response;
   try {
     r = await fetch(BASE + path, {
@@ -99,7 +100,9 @@ async function once<T>(path: string, a: Asked): Promise<Answer<T>> {
   }
   if (!r.ok || json?.status === 'error') {
     // A wrong password is the form's matter; everything else wants somebody to sign in first.
-    if (r.status === 401 && !path.endsWith('/belfry/login')) needLogin.value = true;
+    // A request that was sent before the sign-in says nothing about the new session.
+    if (r.status === 401 && !path.endsWith('/belfry/login') && csrf.peek() === sessionAtStart)
+      needLogin.value = true;
     // Loki's API tells errors as plain text.
     const told = /^text\/plain\b/.test(r.headers.get('Content-Type') ?? '') ? text.trim() : '';
     throw new ApiError(
