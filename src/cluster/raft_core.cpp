@@ -41,6 +41,12 @@ void RaftCore::Impl::begin(RaftMemory memory) {
     next_index = memory.first_index + memory.entries.size();
     INVARIANT(memory.first_index <= memory.start.index + 1 && next_index > memory.start.index,
               "the log reaches from the place to begin with to its end");
+    if (memory.first_index > memory.start.index) {
+        // To send the first entry, a leader needs the term of the one before it. Without a placeholder, libraft forgets that
+        // term at the next checkpoint, and a follower that lacks only this entry has to resync.
+        --memory.first_index;
+        memory.entries.insert(memory.entries.begin(), {.term = memory.start.term, .flags = journal::BARRIER_BLOCK});
+    }
     term = memory.term;
     vote = memory.vote;
     start = memory.start;

@@ -26,7 +26,7 @@ void run_all(RaftSchedule schedule, uint64_t count) {
 }
 
 /// Of a node whose disk never ends a write.
-struct StuckHost final : cluster::RaftCore::Host {
+struct StuckHost : cluster::RaftCore::Host {
     int64_t now_ms() override { return 10'000; }
     void save_vote(uint32_t, cluster::NodeId) override {}
     void save_start(const cluster::RaftStart&) override {}
@@ -42,7 +42,48 @@ struct StuckHost final : cluster::RaftCore::Host {
     int stored = 0;
 };
 
+struct RecordingHost final : StuckHost {
+    int64_t now_ms() override { return time_ms; }
+    void save_start(const cluster::RaftStart& start) override { checkpoint = start.index; }
+    size_t piece(cluster::NodeId, uint64_t, size_t count) override { return count; }
+    void send(cluster::NodeId to, const cluster::RaftMessage& message, size_t) override { last[to] = message; }
+    int64_t time_ms = 10'000;
+    uint64_t checkpoint = 0;
+    std::map<cluster::NodeId, cluster::RaftMessage> last;
+};
+
 }  // namespace
+
+TEST_CASE("a leader that started with an empty log still serves a follower that lacks only its first entry") {
+    using Kind = cluster::RaftMessage::Kind;
+    const cluster::RaftMembers members = {{.node = 1}, {.node = 2}, {.node = 3}};
+    RecordingHost host;
+    cluster::RaftCore core(
+        1, host, {}, 1,
+        {.term = 1, .start = {.index = 9, .term = 1, .members = members, .members_index = 9}, .first_index = 10});
+    host.time_ms += 600'000;
+    core.tick();
+    for (const bool pre_vote : {true, false}) {
+        cluster::RaftMessage granted{.kind = Kind::voted, .term = host.last[2].term};
+        granted.granted = true;
+        granted.pre_vote = pre_vote;
+        core.received(2, granted);
+    }
+    REQUIRE(core.role().leads);
+    core.stored(10);
+    core.received(2, {.kind = Kind::appended, .term = 2, .index = 10});
+    core.tick();
+    REQUIRE(host.checkpoint == 10);
+    core.start_saved();
+
+    host.last.clear();
+    core.received(3, {.kind = Kind::rejected, .term = 2, .index_term = 1, .index = 9, .commit = 10});
+    host.time_ms += cluster::RaftTimes().heartbeat_ms;
+    core.tick();
+    REQUIRE(host.last.contains(3));
+    CHECK(host.last[3].kind == Kind::append);
+    CHECK(host.last[3].index == 9);
+}
 
 TEST_CASE("a node whose disk is full does not keep all that the next leader sends meanwhile") {
     const cluster::RaftMembers members = {{.node = 1}, {.node = 2}, {.node = 3}};
