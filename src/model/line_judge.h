@@ -50,6 +50,7 @@ class LineJudge {
         enum Kind : uint8_t { unwanted, wanted, unknown };
         Kind kind = unwanted;
         uint32_t group = 0;  // of a wanted line, in `ByParts::groups`
+        double value = 0;    // its sample
         friend bool operator==(const Verdict&, const Verdict&) = default;
     };
 
@@ -72,10 +73,15 @@ class LineJudge {
         /// Labels that wanted lines of the block have, in the bytes of LabelsView, where empty values stay. The first: none.
         [[nodiscard]] virtual std::span<const std::string> groups() const = 0;
     };
+    /// Null: every line has to be seen whole.
     [[nodiscard]] virtual std::unique_ptr<ByParts> by_parts() const = 0;
 
-    /// Replaces `group`, if the line is wanted.
-    [[nodiscard]] virtual Result<bool> wants(const LogLine& line, std::string& group) const = 0;
+    struct Reading {
+        std::string group;  // labels, as in `ByParts::groups`
+        LogSample sample;
+    };
+    /// Replaces `out`, if the line is wanted.
+    [[nodiscard]] virtual Result<bool> wants(const LogLine& line, Reading& out) const = 0;
 };
 
 }  // namespace belfry::model

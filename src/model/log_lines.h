@@ -83,6 +83,7 @@ struct LogScan {
     /// What who counts lines looks at in `LogColumns`; of the other lists nothing may be filled in.
     bool with_text_bytes = true;
     bool with_levels = true;
+    bool with_samples = false;  // needs a judge
     /// Leaves out lines, if not null. Others may still come, but not where lines are counted. Outlives this.
     const LineJudge* judge = nullptr;
     /// Calls `part` with each number below `parts`, on several threads at once. Null: one thread reads. Outlives this.
@@ -98,13 +99,19 @@ struct LogExtent {
     uint64_t lines = 0;
     uint64_t text_bytes = 0;
 };
-/// The same line by line, by time.
+/// The number that a judge reads from a line, and a hash that identifies the line's series.
+struct LogSample {
+    double value = 0;
+    uint64_t series = 0;
+};
+/// An extent line by line, by time.
 struct LogColumns {
     std::vector<int64_t> times_ns;
     std::vector<int64_t> text_bytes;
     std::vector<std::string_view> levels;  // detected_level; "": none
     std::vector<uint32_t> groups;          // in `group_labels`; empty: no judge told lines apart
     std::vector<std::string> group_labels;
+    std::vector<LogSample> samples;
 };
 
 /// With an order lines of all streams come by their time.

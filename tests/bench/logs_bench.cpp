@@ -84,6 +84,7 @@ void run_queries(const store::LogStore& store) {
         {R"(sum by (app) (rate({env="bench"}[1m])))", 0, 60'000},
         {R"(sum by (app) (rate({env="bench"} |= "error" [1m])))", 0, 60'000},
         {R"(avg by (host) (avg_over_time({app="checkout"} | json | unwrap duration_ms [5m])))", 0, 300'000},
+        {R"(avg_over_time({app="checkout"} | json | unwrap duration_ms [5m]) by (host))", 0, 300'000},
     };
     for (const Wanted& wanted : QUERIES) {
         const auto parsed = logql::parse(wanted.query);

@@ -51,24 +51,25 @@ Status MemoryLogs::measure(std::string_view tenant,
                            const query::LogScan& scan,
                            query::Budget& /*budget*/,
                            const VisitExtent& visit) const {
-    std::map<std::string, std::vector<std::pair<const NewLine*, std::string>>> streams;  // with their groups
+    std::map<std::string, std::vector<std::pair<const NewLine*, model::LineJudge::Reading>>> streams;
     for (const NewLine* line : select(tenant, scan, true)) {
         std::vector<model::Label> metadata;
         for (const auto& [name, value] : line->metadata)
             metadata.push_back({name, value});
-        std::string group;
-        const bool is_wanted =
-            scan.judge == nullptr || TRY(scan.judge->wants({line->stream, line->time_ns, line->text, metadata}, group));
-        if (is_wanted) streams[line->stream.bytes()].emplace_back(line, group);
+        model::LineJudge::Reading reading;
+        const bool is_wanted = scan.judge == nullptr ||
+                               TRY(scan.judge->wants({line->stream, line->time_ns, line->text, metadata}, reading));
+        if (is_wanted) streams[line->stream.bytes()].emplace_back(line, reading);
     }
     for (auto& [labels, lines] : streams) {
-        std::sort(lines.begin(), lines.end(),
-                  [](const auto& a, const auto& b) { return a.first->time_ns < b.first->time_ns; });
+        std::stable_sort(lines.begin(), lines.end(),
+                         [](const auto& a, const auto& b) { return a.first->time_ns < b.first->time_ns; });
         model::LogColumns columns;
         uint64_t bytes = 0;
-        for (const auto& [line, group] : lines) {
+        for (const auto& [line, reading] : lines) {
             columns.groups.push_back(static_cast<uint32_t>(columns.groups.size()));
-            columns.group_labels.push_back(group);
+            columns.group_labels.push_back(reading.group);
+            columns.samples.push_back(reading.sample);
             columns.times_ns.push_back(line->time_ns);
             columns.text_bytes.push_back(static_cast<int64_t>(line->text.size()));
             bytes += line->text.size();

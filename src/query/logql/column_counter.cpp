@@ -13,7 +13,7 @@ ColumnCounter::ColumnCounter(const query::Windows& windows, Wanted wanted, LineC
 Status ColumnCounter::add(const model::LogExtent& extent, const query::LogSource::ReadColumns& read) {
     if (stream_ != extent.stream.bytes()) {
         stream_ = extent.stream.bytes();
-        stream_labels_ = labels_of(extent.stream, {}, {});
+        stream_labels_ = series_labels(wanted_.labels, extent.stream, {}, {});
     }
     const int64_t first_ms = time_ms_of(extent.begin_ns);
     const int64_t last_ms = time_ms_of(extent.end_ns);
@@ -56,7 +56,8 @@ Status ColumnCounter::add_rows(model::LabelsView stream, size_t begin, size_t en
         if (is_wanted(level)) {
             if (!slot.labels) {
                 const bool has_group = !columns_.group_labels.empty();
-                slot.labels = labels_of(stream, level, has_group ? columns_.group_labels[number % groups] : "");
+                slot.labels = series_labels(wanted_.labels, stream, level,
+                                            has_group ? columns_.group_labels[number % groups] : "");
             }
             TRY(counts_.add(*slot.labels, time_ms, slot.lines, slot.bytes));
         }
@@ -95,9 +96,12 @@ int64_t ColumnCounter::next_edge_ms(int64_t time_ms) const {
 }
 
 // What is known of the line itself comes first.
-std::string ColumnCounter::labels_of(model::LabelsView stream, std::string_view level, std::string_view group) const {
+std::string series_labels(std::span<const std::string> names,
+                          model::LabelsView stream,
+                          std::string_view level,
+                          std::string_view group) {
     std::string out;
-    for (const std::string& name : wanted_.labels) {
+    for (const std::string& name : names) {
         std::string_view value = stream.get(name);
         if (value.empty() && name == model::LEVEL_LABEL) value = level;
         bool has_label = !value.empty();

@@ -10,6 +10,12 @@
 
 namespace belfry::logql {
 
+/// The labels `names` (sorted) of a line, from its stream, its level and the group that a judge gave it.
+[[nodiscard]] std::string series_labels(std::span<const std::string> names,
+                                        model::LabelsView stream,
+                                        std::string_view level,
+                                        std::string_view group);
+
 /// Counts lines that a source gives in numbers, without looking at them: by labels of their stream, by their level, and by what
 /// a judge tells them apart.
 class ColumnCounter {
@@ -38,7 +44,6 @@ class ColumnCounter {
     [[nodiscard]] bool is_wanted(std::string_view level) const;
     [[nodiscard]] uint64_t bytes_of(size_t begin, size_t end) const;
     [[nodiscard]] int64_t next_edge_ms(int64_t time_ms) const;
-    [[nodiscard]] std::string labels_of(model::LabelsView stream, std::string_view level, std::string_view group) const;
 
     const query::Windows& windows_;
     const Wanted wanted_;

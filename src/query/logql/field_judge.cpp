@@ -4,6 +4,7 @@
 #include "query/logql/field_reader.h"
 #include "query/logql/names.h"
 #include "query/logql/steps.h"
+#include "query/logql/unwrapped_rows.h"
 
 namespace belfry::logql {
 namespace {
@@ -52,6 +53,25 @@ class Condition final : public Meaning {
     Entry entry_;
 };
 
+/// The sample of an unwrapped field.
+class Sample final : public Meaning {
+  public:
+    explicit Sample(Unwrap::Conversion conversion) : conversion_(conversion) {}
+
+    [[nodiscard]] Verdict of(std::optional<std::string_view> value) override {
+        if (!value || value->empty()) return {Verdict::unwanted};
+        const auto sample = sample_of(*value, conversion_);
+        return sample ? Verdict{Verdict::wanted, 0, *sample} : Verdict{Verdict::unknown};
+    }
+    [[nodiscard]] std::optional<Verdict> of_number(uint64_t value) override {
+        if (conversion_ != Unwrap::Conversion::number) return std::nullopt;
+        return Verdict{Verdict::wanted, 0, static_cast<double>(value)};
+    }
+
+  private:
+    const Unwrap::Conversion conversion_;
+};
+
 /// Numbers of the values that wanted lines have.
 class Groups final : public Meaning {
   public:
@@ -89,8 +109,13 @@ class FieldJudge::LinesByParts final : public model::LineJudge::ByParts {
             meets_.emplace(*of.condition_, *of.step_);
             condition_.emplace(of.scanner_of(label_of(*of.condition_)), *meets_);
         }
+        if (of.unwrap_ != nullptr) {
+            sample_of_.emplace(of.unwrap_->conversion);
+            sample_.emplace(of.scanner_of(of.unwrap_->label), *sample_of_);
+        }
         // an object may be broken, so that one reader has to see its end
-        const bool has_to_end = of.parser_ != nullptr && of.parser_->format == FieldParser::Format::json && !condition_;
+        const bool has_to_end =
+            of.parser_ != nullptr && of.parser_->format == FieldParser::Format::json && !condition_ && !sample_;
         if (has_to_end || (of.parser_ != nullptr && !of.group_label_.empty()))
             group_.emplace(of.scanner_of(of.group_label_), groups_);
     }
@@ -101,27 +126,27 @@ class FieldJudge::LinesByParts final : public model::LineJudge::ByParts {
         const auto is_of_lines = [&](std::string_view label) {
             return std::find(names.begin(), names.end(), label) != names.end();
         };
-        if (condition_) {
-            const std::string_view label = label_of(*of_.condition_);
-            if (!stream.get(label).empty() || is_of_lines(label)) return false;
-        }
+        const auto is_taken = [&](std::string_view label) { return !stream.get(label).empty() || is_of_lines(label); };
+        if (condition_ && is_taken(label_of(*of_.condition_))) return false;
+        if (sample_ && is_taken(of_.unwrap_->label)) return false;
         if (is_of_lines(of_.group_label_)) return false;
         has_groups_ = !of_.group_label_.empty() && stream.get(of_.group_label_).empty();
         if (of_.by_level_ && of_.parser_ != nullptr && may_have_level(texts)) return false;
         if (condition_) condition_->begin(texts);
+        if (sample_) sample_->begin(texts);
         if (group_) group_->begin(texts);
         return true;
     }
     [[nodiscard]] std::optional<Verdict> of_all() const override {
-        return condition_ || group_ ? std::nullopt : std::optional(Verdict{Verdict::wanted});
+        return condition_ || sample_ || group_ ? std::nullopt : std::optional(Verdict{Verdict::wanted});
     }
     [[nodiscard]] Verdict judge(model::LineParts& line) override {
         Verdict out{Verdict::wanted};
         if (condition_) out = condition_->judge(line);
+        if (out.kind == Verdict::wanted && sample_) out = sample_->judge(line);
         if (out.kind != Verdict::wanted || !group_) return out;
-        out = group_->judge(line);
-        if (!has_groups_) out.group = 0;
-        return out;
+        const Verdict group = group_->judge(line);
+        return {group.kind, has_groups_ ? group.group : 0, out.value};
     }
     [[nodiscard]] std::span<const std::string> groups() const override { return groups_.labels(); }
 
@@ -137,6 +162,8 @@ class FieldJudge::LinesByParts final : public model::LineJudge::ByParts {
     const FieldJudge& of_;
     std::optional<Condition> meets_;
     std::optional<FieldReader> condition_;
+    std::optional<Sample> sample_of_;
+    std::optional<FieldReader> sample_;
     Groups groups_;
     std::optional<FieldReader> group_;
     bool has_groups_ = false;  // false: the stream has the label, and the field gets another name
@@ -179,6 +206,12 @@ bool FieldJudge::group_by(std::string label, bool by_level) {
     return true;
 }
 
+bool FieldJudge::unwrap(const Unwrap& unwrap) {
+    const bool keeps_all = std::all_of(unwrap.filters.begin(), unwrap.filters.end(), is_about_errors);
+    if (parser_ != nullptr && is_of_field(unwrap.label) && keeps_all) unwrap_ = &unwrap;
+    return unwraps();
+}
+
 std::unique_ptr<const FieldScanner> FieldJudge::scanner_of(std::string_view label) const {
     return parser_->format == FieldParser::Format::json ? json_scanner(std::string(label))
                                                         : logfmt_scanner(std::string(label), parser_->keep_empty);
@@ -188,16 +221,16 @@ std::unique_ptr<model::LineJudge::ByParts> FieldJudge::by_parts() const {
     return std::make_unique<LinesByParts>(*this);
 }
 
-Result<bool> FieldJudge::wants(const model::LogLine& line, std::string& group) const {
+Result<bool> FieldJudge::wants(const model::LogLine& line, Reading& out) const {
     thread_local Entry entry;
     entry.begin(line);
     if (!pipeline_.run(entry)) return false;
     TRY(check(entry));
-    group.clear();
+    out.group.clear();
     const auto put = [&](std::string_view label) {
         if (const auto value = entry.find(label)) {
-            put_sized(group, label);
-            put_sized(group, *value);
+            put_sized(out.group, label);
+            put_sized(out.group, *value);
         }
     };
     if (!group_label_.empty()) put(group_label_);

@@ -20,11 +20,15 @@ class FieldJudge final : public model::LineJudge {
     /// Before it is used, of one that decides: the label by which wanted lines are told apart ("": none), and whether
     /// detected_level is another one. False: that cannot be said.
     [[nodiscard]] bool group_by(std::string label, bool by_level);
+    /// Before it is used, of one that decides: wanted lines also get the sample of `unwrap`, which outlives this. False: that
+    /// needs the whole line.
+    [[nodiscard]] bool unwrap(const Unwrap& unwrap);
+    [[nodiscard]] bool unwraps() const { return unwrap_ != nullptr; }
     /// Whether there is anything to ask it: not when lines pass, and are alike, whatever they say.
     [[nodiscard]] bool is_needed() const { return parser_ != nullptr || !group_label_.empty(); }
 
     [[nodiscard]] std::unique_ptr<ByParts> by_parts() const override;
-    [[nodiscard]] Result<bool> wants(const model::LogLine& line, std::string& group) const override;
+    [[nodiscard]] Result<bool> wants(const model::LogLine& line, Reading& out) const override;
 
   private:
     class LinesByParts;
@@ -39,6 +43,7 @@ class FieldJudge final : public model::LineJudge {
     StepPtr step_;  // of the condition
     std::string group_label_;
     bool by_level_ = false;
+    const Unwrap* unwrap_ = nullptr;
 };
 
 }  // namespace belfry::logql

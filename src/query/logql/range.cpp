@@ -1,9 +1,7 @@
 #include "query/logql/range.h"
 
-#include "base/bytes.h"
 #include "query/logql/column_counter.h"
-#include "query/logql/field_judge.h"
-#include "query/logql/pipeline.h"
+#include "query/logql/sample_judge.h"
 #include "query/logql/unwrapped_rows.h"
 #include "query/vector/over_time.h"
 
@@ -20,6 +18,7 @@ class RangeRun {
              const OuterAggregation* outer,
              query::Workspace& space)
         : range_(range),
+          outer_(outer),
           space_(space),
           windows_{.grid = grid, .reference = {.offset_ms = range.offset_ms}, .range_ms = range.range_ms},
           hashes_series_(!range.by && outer && !outer->by.without && measures() && !can_merge(range, *outer)),
@@ -37,8 +36,13 @@ class RangeRun {
             by_names_ = std::move(names);
         } else if (by_ || range.unwrap) {
             if (range.unwrap) names.push_back(range.unwrap->label);
-            filter_ = query::LabelFilter::all_but(std::move(names), false);
+            grouping_.filter = query::LabelFilter::all_but(std::move(names), false);
         }
+        grouping_.hashes_series = hashes_series_;
+        if (is_absent())
+            grouping_.only.emplace();
+        else if (by_ && !by_->without)
+            grouping_.only = by_names_;
     }
 
     Result<RowsPtr> run(const query::LogSource& source, std::string_view tenant) {
@@ -53,12 +57,11 @@ class RangeRun {
         };
         scan.run_parts = &run_parts;
         const auto judge = TRY(FieldJudge::make(range_.lines.stages, pipeline));
-        if (judge && judge->decides() && TRY(can_count(source, tenant, scan, pipeline, *judge))) {
+        if (judge && judge->decides() && TRY(has_columns(source, tenant, scan, pipeline, *judge)) && !range_.unwrap) {
             if (judge->is_needed()) scan.judge = judge.get();
             return count_columns(source, tenant, scan, pipeline);
         }
-        if (judge && judge->leaves_out()) scan.judge = judge.get();
-        return read_lines(source, tenant, scan, pipeline);
+        return read_samples(source, tenant, scan, pipeline, judge.get());
     }
 
   private:
@@ -86,18 +89,22 @@ class RangeRun {
                (range.function <= RangeFunction::bytes_rate || range.function == RangeFunction::sum_over_time);
     }
 
-    /// Can lines be counted without looking at them? The labels of series are those of their streams, the level, and one that the
-    /// judge tells.
-    Result<bool> can_count(const query::LogSource& source,
-                           std::string_view tenant,
-                           const query::LogScan& scan,
-                           const Pipeline& pipeline,
-                           FieldJudge& judge) const {
-        if (range_.unwrap) return false;
+    /// Can lines be counted or unwrapped without putting them together? Then the judge is set up for it. The labels of series are
+    /// those of their streams, one that the judge tells, and, for counts, the level.
+    Result<bool> has_columns(const query::LogSource& source,
+                             std::string_view tenant,
+                             const query::LogScan& scan,
+                             const Pipeline& pipeline,
+                             FieldJudge& judge) const {
+        if (range_.unwrap && (is_absent() || hashes_series_ || !pipeline.levels().empty())) return false;
         if (is_absent()) return pipeline.levels().empty();
         if (by_ == nullptr || by_->without) return false;
         const bool by_level = std::binary_search(by_names_.begin(), by_names_.end(), model::LEVEL_LABEL);
-        if (by_names_.size() == (by_level ? 1 : 0) && pipeline.levels().empty()) return judge.group_by("", by_level);
+        if (range_.unwrap && by_level) return false;
+        const auto group_by = [&](const std::string& label) {
+            return judge.group_by(label, by_level) && (!range_.unwrap || judge.unwrap(*range_.unwrap));
+        };
+        if (by_names_.size() == (by_level ? 1 : 0) && pipeline.levels().empty()) return group_by("");
         const std::vector<model::Labels> streams = TRY(source.streams(tenant, scan, space_.budget()));
         const auto have_all = [&](const std::string& name) {
             return std::all_of(streams.begin(), streams.end(),
@@ -108,7 +115,7 @@ class RangeRun {
         std::vector<std::string> others;
         for (const std::string& name : by_names_)
             if (name != model::LEVEL_LABEL && !have_all(name)) others.push_back(name);
-        return others.size() <= 1 && judge.group_by(others.empty() ? "" : others.front(), by_level);
+        return others.size() <= 1 && group_by(others.empty() ? "" : others.front());
     }
 
     Result<RowsPtr> count_columns(const query::LogSource& source,
@@ -130,71 +137,39 @@ class RangeRun {
         return counted(counts);
     }
 
-    Result<RowsPtr> read_lines(const query::LogSource& source,
-                               std::string_view tenant,
-                               const query::LogScan& scan,
-                               const Pipeline& pipeline) {
+    Result<RowsPtr> read_samples(const query::LogSource& source,
+                                 std::string_view tenant,
+                                 query::LogScan& scan,
+                                 const Pipeline& pipeline,
+                                 const FieldJudge* fields) {
         const std::vector<Stage> none;
-        const Pipeline behind = TRY(Pipeline::make(range_.unwrap ? range_.unwrap->filters : none));
+        const Pipeline after_unwrap = TRY(Pipeline::make(range_.unwrap ? range_.unwrap->filters : none));
+        const SampleJudge judge(range_, pipeline, after_unwrap, grouping_, fields);
+        scan.judge = &judge;
+        scan.with_samples = true;
+        scan.with_levels = scan.with_text_bytes = false;
         LineCounts counts(windows_, space_);
         auto unwrapped = std::make_unique<UnwrappedRows>(windows_, space_);
-        Entry entry;
-        Status status;
-        TRY(source.scan(tenant, scan, query::LogOrder::any, space_.budget(), [&](const query::LogLine& line) {
-            entry.begin(line);
-            if (!pipeline.run(entry)) return true;
-            status = measures() ? measure(entry, behind, *unwrapped) : count(entry, behind, counts);
-            return status.ok();
-        }));
-        TRY(std::move(status));
+        model::LogColumns columns;
+        TRY(source.measure(
+            tenant, scan, space_.budget(), [&](const model::LogExtent& extent, const auto& read) -> Status {
+                TRY(space_.budget().check());
+                TRY(read(columns));
+                if (fields != nullptr && fields->unwraps())
+                    for (std::string& group : columns.group_labels)
+                        group = series_labels(by_names_, extent.stream, {}, group);
+                if (measures()) return unwrapped->add(columns);
+                for (size_t i = 0; i < columns.samples.size(); ++i)
+                    TRY(counts.add(columns.group_labels[columns.groups[i]], time_ms_of(columns.times_ns[i]), 1,
+                                   counts_bytes() ? static_cast<uint64_t>(columns.samples[i].value) : 0));
+                return {};
+            }));
         return measures() ? measured(std::move(unwrapped)) : counted(counts);
     }
 
-    /// Valid until the next call.
-    std::string_view labels_of(const Entry& entry) {
-        if (is_absent()) return {};
-        kept_.clear();
-        if (by_ && !by_->without) {
-            for (const std::string& name : by_names_)
-                if (const auto value = entry.find(name)) {
-                    put_sized(kept_, name);
-                    put_sized(kept_, *value);
-                }
-            return kept_;
-        }
-        all_.clear();
-        entry.append_labels(all_);
-        if (!filter_) return all_;
-        filter_->apply(model::LabelsView(all_), kept_);
-        return kept_;
-    }
-
-    Status count(Entry& entry, const Pipeline& behind, LineCounts& counts) {
-        if (range_.unwrap && !unwrap(entry, behind)) return {};
-        TRY(check(entry));
-        return counts.add(labels_of(entry), time_ms_of(entry.time_ns()), 1, entry.text().size());
-    }
-
-    Status measure(Entry& entry, const Pipeline& behind, UnwrappedRows& rows) {
-        const auto value = unwrap(entry, behind);
-        if (!value) return {};
-        TRY(check(entry));
-        const uint64_t series = hashes_series_ ? entry.hash_labels(range_.unwrap->label) : 0;
-        return rows.add(labels_of(entry), series, entry.time_ns(), *value);
-    }
-
-    /// The sample of a line; nothing when it has none, or is left out.
-    std::optional<double> unwrap(Entry& entry, const Pipeline& behind) const {
-        const std::string_view text = entry.get(range_.unwrap->label);
-        if (text.empty()) return std::nullopt;
-        const auto value = sample_of(text, range_.unwrap->conversion);
-        if (!value)
-            entry.fail("SampleExtractionErr",
-                       fmt::format("{}={:?} is not a number", range_.unwrap->label, text.substr(0, 100)));
-        return behind.run(entry) ? std::optional(value.value_or(0)) : std::nullopt;
-    }
-
     Result<RowsPtr> measured(std::unique_ptr<UnwrappedRows> rows) {
+        if (hashes_series_ && UnwrappedRows::can_aggregate(outer_->function, range_.function))
+            return rows->aggregate(outer_->function, range_.function);
         TRY(rows->finish());
         std::vector<std::vector<double>> params;
         if (range_.parameter) params.emplace_back(windows_.grid.count, *range_.parameter);
@@ -233,14 +208,13 @@ class RangeRun {
     [[nodiscard]] double seconds() const { return static_cast<double>(range_.range_ms) / 1e3; }
 
     const RangeAggregation& range_;
+    const OuterAggregation* const outer_;
     query::Workspace& space_;
     const Windows windows_;
     const bool hashes_series_;  // series have the labels of their group, and are told apart by a hash of all labels
-    const query::GroupBy* const by_;            // the labels that series have; null: all
-    std::vector<std::string> by_names_;         // sorted; without `without`
-    std::optional<query::LabelFilter> filter_;  // else
-    std::string all_;
-    std::string kept_;
+    const query::GroupBy* const by_;     // the labels that series have; null: all
+    std::vector<std::string> by_names_;  // sorted; without `without`
+    SampleJudge::Grouping grouping_;
 };
 
 }  // namespace

@@ -176,6 +176,7 @@ void keep_rows(std::span<const uint8_t> kept, model::LogColumns& out) {
     keep(out.text_bytes);
     keep(out.levels);
     keep(out.groups);
+    keep(out.samples);
 }
 
 bool contains_all(std::string_view text, std::span<const std::string> wanted) {

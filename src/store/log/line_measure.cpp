@@ -5,23 +5,25 @@
 namespace belfry::store {
 namespace {
 
-constexpr uint64_t ROW_BYTES = 36;  // of a line in model::LogColumns
+constexpr uint64_t ROW_BYTES = 52;  // of a line in model::LogColumns
 
 /// Numbers of the groups of lines that are seen whole, among those that are known.
 class GroupNumbers {
   public:
     explicit GroupNumbers(std::vector<std::string>& labels) : labels_(labels) {}
     [[nodiscard]] uint32_t of(const std::string& group) {
+        if (last_ < labels_.size() && labels_[last_] == group) return last_;
         for (size_t i = numbers_.size(); i < labels_.size(); ++i)
             numbers_.emplace(labels_[i], static_cast<uint32_t>(i));
         const auto [found, is_new] = numbers_.try_emplace(group, static_cast<uint32_t>(labels_.size()));
         if (is_new) labels_.push_back(group);
-        return found->second;
+        return last_ = found->second;
     }
 
   private:
     std::vector<std::string>& labels_;
     std::unordered_map<std::string, uint32_t> numbers_;
+    uint32_t last_ = 0;
 };
 
 }  // namespace
@@ -54,9 +56,10 @@ Status LineScan::read_judged(const Part& part, std::string_view bytes, size_t tu
     const std::vector<Verdict> verdicts = TRY(judge(part, bytes, turn));
     out = {};
     if (std::all_of(verdicts.begin(), verdicts.end(), is_unwanted)) return {};
-    const std::span<const std::string> groups = by_parts_[turn]->groups();
+    const std::span<const std::string> groups = by_parts_[turn] ? by_parts_[turn]->groups() : std::span<std::string>();
     const Verdict first = verdicts.front();
-    if (first.kind == Verdict::wanted && std::count(verdicts.begin(), verdicts.end(), first) == std::ssize(verdicts)) {
+    if (first.kind == Verdict::wanted && !scan_.with_samples &&
+        std::count(verdicts.begin(), verdicts.end(), first) == std::ssize(verdicts)) {
         TRY(read_line_columns(bytes, scan_, out).context("{}", name_of(part)));
         out.groups.assign(out.times_ns.size(), 0);
         out.group_labels = {groups[first.group]};
@@ -76,24 +79,29 @@ Status LineScan::read_judged(const Part& part, std::string_view bytes, size_t tu
     GroupNumbers numbers(group_labels);
     std::vector<uint32_t> kept_groups;
     std::vector<uint8_t> kept;
-    std::string group;
+    std::vector<model::LogSample> samples;
+    model::LineJudge::Reading reading;
     for (size_t i = 0; i < verdicts.size(); ++i) {
         Verdict verdict = verdicts[i];
+        reading.sample = {verdict.value};
         if (!is_unwanted(verdict) && needs_texts) {
             const model::LogLines::Line& line = lines.lines[i];
             if (!is_wanted(part, line, from_ns))
                 verdict = {};
             else if (verdict.kind == Verdict::unknown)
                 verdict =
-                    TRY(scan_.judge->wants({part.stream, line.time_ns, line.text, lines.metadata_of(line)}, group))
-                        ? Verdict{Verdict::wanted, numbers.of(group)}
+                    TRY(scan_.judge->wants({part.stream, line.time_ns, line.text, lines.metadata_of(line)}, reading))
+                        ? Verdict{Verdict::wanted, numbers.of(reading.group)}
                         : Verdict();
         }
         kept.push_back(is_unwanted(verdict) ? 0 : 1);
-        if (!is_unwanted(verdict)) kept_groups.push_back(verdict.group);
+        if (is_unwanted(verdict)) continue;
+        kept_groups.push_back(verdict.group);
+        if (scan_.with_samples) samples.push_back(reading.sample);
     }
     keep_rows(kept, out);
     out.groups = std::move(kept_groups);
+    out.samples = std::move(samples);
     out.group_labels = std::move(group_labels);
     return {};
 }
@@ -104,34 +112,37 @@ Status LineScan::read_columns(const Part& part, std::span<const LogEpoch::Piece>
         int64_t text_bytes;
         std::string_view level;
         uint32_t group;
+        model::LogSample sample;
     };
     const int64_t from_ns = std::max(scan_.from_ns, kept_from_(part.stream));
     std::vector<Row> rows;
     std::vector<std::string> group_labels;
     GroupNumbers numbers(group_labels);
-    std::string group;
+    model::LineJudge::Reading reading;
     for (const LogEpoch::Piece& piece : pieces)
         for (const model::LogLines::Line& line : piece.lines()) {
             if (!is_wanted(part, line, from_ns)) continue;
             const bool is_judged =
                 scan_.judge == nullptr ||
                 TRY(scan_.judge->wants({part.stream, line.time_ns, line.text, piece.request->metadata_of(line)},
-                                       group));
+                                       reading));
             if (!is_judged) continue;
-            const uint32_t number = scan_.judge == nullptr ? 0 : numbers.of(group);
-            Row& row = rows.emplace_back(Row{line.time_ns, static_cast<int64_t>(line.text.size()), {}, number});
+            const uint32_t number = scan_.judge == nullptr ? 0 : numbers.of(reading.group);
+            Row& row = rows.emplace_back(
+                Row{line.time_ns, static_cast<int64_t>(line.text.size()), {}, number, reading.sample});
             if (!scan_.with_levels) continue;
             for (const model::Label& label : piece.request->metadata_of(line))
                 if (label.name == model::LEVEL_LABEL) row.level = label.value;
         }
     const auto is_earlier = [](const Row& a, const Row& b) { return a.time_ns < b.time_ns; };
-    if (!std::is_sorted(rows.begin(), rows.end(), is_earlier)) std::sort(rows.begin(), rows.end(), is_earlier);
+    if (!std::is_sorted(rows.begin(), rows.end(), is_earlier)) std::stable_sort(rows.begin(), rows.end(), is_earlier);
     out = {};
     for (const Row& row : rows) {
         out.times_ns.push_back(row.time_ns);
         out.text_bytes.push_back(row.text_bytes);
         out.levels.push_back(row.level);
         if (scan_.judge != nullptr) out.groups.push_back(row.group);
+        if (scan_.with_samples) out.samples.push_back(row.sample);
     }
     out.group_labels = std::move(group_labels);
     return {};
@@ -183,8 +194,11 @@ Status LineScan::measure(const LogStore::VisitExtent& visit) {
     std::vector<model::LogColumns> read(PARTS_A_ROUND);
     for (size_t begin = 0, end = 0; begin < parts_.size(); begin = end) {
         uint64_t bytes = 0;
-        for (; end < parts_.size() && end - begin < PARTS_A_ROUND && bytes <= context_.buffer_bytes_max(); ++end)
-            bytes += is_known(parts_[end]) ? 0 : parts_[end].lines * ROW_BYTES;
+        for (; end < parts_.size() && end - begin < PARTS_A_ROUND && bytes <= context_.buffer_bytes_max(); ++end) {
+            const Part& part = parts_[end];
+            // the labels of a sample can repeat its whole line
+            if (!is_known(part)) bytes += part.lines * ROW_BYTES + (scan_.with_samples ? part.text_bytes : 0);
+        }
         TRY(memory_.grow_to(parts_.size() * sizeof(Part) + bytes));
         const auto round = std::span<const Part>(parts_).subspan(begin, end - begin);
         TRY(read_round(round, read));
@@ -211,12 +225,13 @@ Status LineScan::measure_read(const Part& part, model::LogColumns& columns, cons
     const auto first = begin - columns.times_ns.begin();
     const auto last = end - columns.times_ns.begin();
     const auto keep = [&](auto& column) {
-        if (!column.empty()) column = {column.begin() + first, column.begin() + last};
+        if (std::ssize(column) > last - first) column = {column.begin() + first, column.begin() + last};
     };
     keep(columns.text_bytes);
     keep(columns.levels);
     keep(columns.groups);
-    columns.times_ns = std::vector<int64_t>(begin, end);
+    keep(columns.samples);
+    keep(columns.times_ns);
     model::LogExtent extent{part.stream, columns.times_ns.front(), columns.times_ns.back(), columns.times_ns.size(), 0};
     for (const int64_t bytes : columns.text_bytes)
         extent.text_bytes += static_cast<uint64_t>(bytes);

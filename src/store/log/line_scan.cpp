@@ -169,7 +169,8 @@ Result<std::string_view> LineScan::bytes_of(const Part& part) {
 }
 
 Result<std::vector<LineScan::Verdict>> LineScan::judge(const Part& part, std::string_view bytes, size_t turn) const {
-    std::vector<Verdict> out = TRY(judge_lines(bytes, part.stream, *by_parts_[turn]).context("{}", name_of(part)));
+    std::vector<Verdict> out;
+    if (by_parts_[turn]) out = TRY(judge_lines(bytes, part.stream, *by_parts_[turn]).context("{}", name_of(part)));
     if (out.empty()) out.assign(part.lines, {Verdict::unknown});
     return out;
 }

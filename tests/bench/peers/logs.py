@@ -91,6 +91,11 @@ QUERIES = {
         300,
         '{app="checkout"} | unpack_json | stats by (host, _time:5m) avg(duration_ms) n',
     ),
+    "The same with the grouping inside `avg_over_time`": (
+        'avg_over_time({app="checkout"} | json | unwrap duration_ms [5m]) by (host)',
+        300,
+        '{app="checkout"} | unpack_json | stats by (host, _time:5m) avg(duration_ms) n',
+    ),
 }
 
 

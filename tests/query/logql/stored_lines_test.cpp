@@ -148,6 +148,7 @@ TEST_CASE("a store answers conditions on fields as if it looked at each line") {
     auto store = store::LogStore::open(real_file_system(), clock, {dir.path(), {}, {}});
     REQUIRE(store.ok());
     test::MemoryLogs all;
+    std::vector<test::NewLine> plain;
     tests::MixedLines lines(7);
     for (int64_t minute = 0; minute < 10; ++minute) {
         const int64_t begin_ns = BEGIN_MS * 1'000'000 + minute * MINUTE_NS;
@@ -159,6 +160,7 @@ TEST_CASE("a store answers conditions on fields as if it looked at each line") {
                                     std::string(line.text)};
                 for (const model::Label& label : request->metadata_of(line))
                     added.metadata.emplace_back(label.name, label.value);
+                plain.push_back(added);
                 all.add(std::move(added));
             }
         REQUIRE((*store)->apply(request, static_cast<uint64_t>(minute)).ok());
@@ -178,6 +180,29 @@ TEST_CASE("a store answers conditions on fields as if it looked at each line") {
         const std::string expected = answer(all, text);
         CHECK_MESSAGE(answer(source, text) == expected, text);
         CHECK_MESSAGE(!expected.empty(), text);
+    }
+    const test::LogqlTimes times{.grid = {BEGIN_MS + 90'000, 90'000, 5}};
+    for (
+        const char* text : {
+            R"(avg_over_time({app="checkout"} | json | unwrap duration_ms [2m]) by (host))",
+            R"(max_over_time({app="checkout"} | json | status > 200 | unwrap duration_ms [2m]) by (host, msg))",
+            R"(last_over_time({app="gateway"} |= "cache" | logfmt | unwrap duration(took) [3m]) by (level))",
+            R"(sum by (status) (sum_over_time({app="checkout"} | json | unwrap status [1m])))",
+            R"(max(max_over_time({app="checkout"} | json | unwrap span_id | __error__="" [1m])))",
+            R"(avg by (host) (avg_over_time({app="checkout"} | json | unwrap duration_ms [2m])))",
+            // some series have one sample, and some have several
+            R"(avg by (host) (avg_over_time({app="checkout"} | json | keep host, duration_ms, user_id | unwrap duration_ms [4m])))",
+            R"(sum by (level) (last_over_time({app="checkout"} | json | keep level, duration_ms, http_path | unwrap duration_ms [2m])))",
+            R"(min(max_over_time({app="checkout"} | json | keep duration_ms, http_path | unwrap duration_ms [2m])))",
+            R"(max(avg_over_time({app="checkout"} | json | keep duration_ms, http_path | unwrap duration_ms [2m])))",
+            R"(sum by (host) (bytes_over_time({app="checkout"} | json | line_format "{{.msg}}" [2m])))",
+        }) {
+        const auto query = logql::parse(text);
+        REQUIRE_MESSAGE(query.ok(), text);
+        const test::LogqlAnswer expected = test::answer_plainly(plain, text, times);
+        const std::string difference = answer(source, *query, times).difference(expected);
+        CHECK_MESSAGE(difference.empty(), fmt::format("{}\n  {}", text, difference));
+        CHECK_MESSAGE(!expected.is_empty(), text);
     }
 }
 

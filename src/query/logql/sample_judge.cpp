@@ -1,0 +1,78 @@
+#include "query/logql/sample_judge.h"
+
+#include "base/bytes.h"
+#include "query/logql/unwrapped_rows.h"
+
+namespace belfry::logql {
+namespace {
+
+/// Drops the lines that fail a condition. All others have to be parsed.
+class ConditionOnly final : public model::LineJudge::ByParts {
+  public:
+    using Verdict = model::LineJudge::Verdict;
+    explicit ConditionOnly(std::unique_ptr<ByParts> condition) : condition_(std::move(condition)) {}
+
+    [[nodiscard]] bool begin(model::LabelsView stream,
+                             std::span<const std::string_view> names,
+                             std::span<const model::FixedText> texts) override {
+        return condition_->begin(stream, names, texts);
+    }
+    [[nodiscard]] std::optional<Verdict> of_all() const override { return std::nullopt; }
+    [[nodiscard]] Verdict judge(model::LineParts& line) override {
+        return {condition_->judge(line).kind == Verdict::unwanted ? Verdict::unwanted : Verdict::unknown};
+    }
+    [[nodiscard]] std::span<const std::string> groups() const override { return {}; }
+
+  private:
+    const std::unique_ptr<ByParts> condition_;
+};
+
+}  // namespace
+
+std::unique_ptr<model::LineJudge::ByParts> SampleJudge::by_parts() const {
+    if (fields_ == nullptr) return nullptr;
+    if (fields_->unwraps()) return fields_->by_parts();
+    return fields_->leaves_out() ? std::make_unique<ConditionOnly>(fields_->by_parts()) : nullptr;
+}
+
+Result<bool> SampleJudge::wants(const model::LogLine& line, Reading& out) const {
+    thread_local Entry entry;
+    entry.begin(line);
+    if (!pipeline_.run(entry)) return false;
+    const auto value = range_.unwrap ? unwrap(entry) : static_cast<double>(entry.text().size());
+    if (!value) return false;
+    TRY(check(entry));
+    out.sample = {*value, grouping_.hashes_series ? entry.hash_labels(range_.unwrap->label) : 0};
+    write_labels(entry, out.group);
+    return true;
+}
+
+std::optional<double> SampleJudge::unwrap(Entry& entry) const {
+    const std::string_view text = entry.get(range_.unwrap->label);
+    if (text.empty()) return std::nullopt;
+    const auto value = sample_of(text, range_.unwrap->conversion);
+    if (!value)
+        entry.fail("SampleExtractionErr",
+                   fmt::format("{}={:?} is not a number", range_.unwrap->label, text.substr(0, 100)));
+    return after_unwrap_.run(entry) ? std::optional(value.value_or(0)) : std::nullopt;
+}
+
+void SampleJudge::write_labels(const Entry& entry, std::string& out) const {
+    out.clear();
+    if (grouping_.only) {
+        for (const std::string& name : *grouping_.only)
+            if (const auto value = entry.find(name)) {
+                put_sized(out, name);
+                put_sized(out, *value);
+            }
+    } else if (grouping_.filter) {
+        thread_local std::string all;
+        all.clear();
+        entry.append_labels(all);
+        grouping_.filter->apply(model::LabelsView(all), out);
+    } else {
+        entry.append_labels(out);
+    }
+}
+
+}  // namespace belfry::logql
