@@ -26,6 +26,8 @@ INNER_SOURCES_release_gcc := $(addprefix src/,codec/chunk.cpp codec/%_column.cpp
 INNER_SOURCES := $(INNER_SOURCES_$(BUILD)_$(FAMILY))
 
 FLAGS_release := -DNDEBUG -ffunction-sections -fdata-sections
+# These passes take a tenth of g++'s time and make no difference in the benchmarks.
+FLAGS_release_gcc := $(addprefix -fno-,schedule-insns2 ipa-icf crossjumping tree-tail-merge gcse devirtualize-speculatively ipa-bit-cp ipa-vrp)
 HOT_release := -O2
 COLD_release := -Og
 FLAGS_dev := -g1
@@ -49,7 +51,7 @@ WARNINGS_gcc := -Wno-stringop-overflow -Wno-restrict -Wno-stringop-overread -Wno
 WARNINGS_clang := -Wno-sign-conversion -Wno-implicit-int-float-conversion -Wno-gnu-statement-expression-from-macro-expansion \
   -Wno-shadow -Wno-bitwise-instead-of-logical -Wno-deprecated-declarations -Wno-unused-result
 INCLUDES := -iquote . -Isrc -Itests -isystem $(TP)
-COMPILE_FLAGS = -std=c++20 -pthread -pipe $(FLAGS_$(BUILD)) $(LEVEL) $(WARNINGS) $(WARNINGS_$(FAMILY)) $(INCLUDES) $(CXXFLAGS)
+COMPILE_FLAGS = -std=c++20 -pthread -pipe $(FLAGS_$(BUILD)) $(FLAGS_$(BUILD)_$(FAMILY)) $(LEVEL) $(WARNINGS) $(WARNINGS_$(FAMILY)) $(INCLUDES) $(CXXFLAGS)
 
 # Sorting by name puts each namespace's functions together, so an idle server maps fewer pages of code.
 LINK_release := -static-libstdc++ -static-libgcc -Wl,--gc-sections,--sort-section=name,-z,pack-relative-relocs

@@ -4,6 +4,22 @@
 
 namespace belfry {
 
+Error::Error(Code kind, std::string text) : code(kind), message(std::move(text)) {}
+Error::Error(const Error& other) = default;
+Error::Error(Error&& other) noexcept = default;
+Error& Error::operator=(const Error& other) = default;
+Error& Error::operator=(Error&& other) noexcept = default;
+Error::~Error() = default;
+
+Error Error::with_context(fmt::string_view format, fmt::format_args args) && {
+    message = fmt::vformat(format, args) + ": " + message;
+    return std::move(*this);
+}
+
+Error format_error(Code code, fmt::string_view format, fmt::format_args args) {
+    return {code, fmt::vformat(format, args)};
+}
+
 std::string_view to_string(Code code) {
     switch (code) {
         case Code::invalid: return "invalid";

@@ -37,17 +37,29 @@ struct Error {
     Code code = Code::internal;
     std::string message;
 
+    // Not inline: every TRY would otherwise expand to several string moves, which take long to optimize.
+    Error() = default;
+    Error(Code kind, std::string text);
+    Error(const Error& other);
+    Error(Error&& other) noexcept;
+    Error& operator=(const Error& other);
+    Error& operator=(Error&& other) noexcept;
+    ~Error();
+
     /// Puts a sentence in front: `open segment {}: <message>`.
     template <typename... Args>
     [[nodiscard]] Error context(fmt::format_string<Args...> format, Args&&... args) && {
-        message = fmt::format(format, std::forward<Args>(args)...) + ": " + message;
-        return std::move(*this);
+        return std::move(*this).with_context(format, fmt::make_format_args(args...));
     }
+
+  private:
+    [[nodiscard, gnu::cold]] Error with_context(fmt::string_view format, fmt::format_args args) &&;
 };
 
+[[nodiscard, gnu::cold]] Error format_error(Code code, fmt::string_view format, fmt::format_args args);
 template <typename... Args>
 [[nodiscard]] Error make_error(Code code, fmt::format_string<Args...> format, Args&&... args) {
-    return Error{code, fmt::format(format, std::forward<Args>(args)...)};
+    return format_error(code, format, fmt::make_format_args(args...));
 }
 
 /// `make_error` from errno: the message ends with its text; what passes (no space, no memory, no descriptors) is
@@ -62,8 +74,9 @@ template <typename... Args>
 template <typename T>
 class [[nodiscard]] Result {
   public:
-    Result(T value) : value_(std::move(value)), ok_(true) {}       // NOLINT(google-explicit-constructor)
-    Result(Error error) : error_(std::move(error)), ok_(false) {}  // NOLINT(google-explicit-constructor)
+    Result(T value) : value_(std::move(value)), ok_(true) {}         // NOLINT(google-explicit-constructor)
+    Result(Error&& error) : error_(std::move(error)), ok_(false) {}  // NOLINT(google-explicit-constructor)
+    Result(const Error& error) : error_(error), ok_(false) {}        // NOLINT(google-explicit-constructor)
     Result(const Result& other) : ok_(other.ok_) {
         if (ok_)
             new (&value_) T(other.value_);
@@ -102,6 +115,9 @@ class [[nodiscard]] Result {
 
     [[nodiscard]] const Error& error() const& { return *const_cast<Result*>(this)->checked_error(); }
     [[nodiscard]] Error error() && { return std::move(*checked_error()); }
+    /// For TRY, which has checked `ok`.
+    [[nodiscard]] Error&& take_error() { return std::move(error_); }
+    [[nodiscard]] T take_value() { return std::move(value_); }
 
     template <typename... Args>
     [[nodiscard]] Result context(fmt::format_string<Args...> format, Args&&... args) && {
@@ -132,7 +148,8 @@ template <>
 class [[nodiscard]] Result<void> {
   public:
     Result() = default;
-    Result(Error error) : error_(std::move(error)) {}  // NOLINT(google-explicit-constructor)
+    Result(Error&& error) : error_(std::move(error)) {}  // NOLINT(google-explicit-constructor)
+    Result(const Error& error) : error_(error) {}        // NOLINT(google-explicit-constructor)
 
     [[nodiscard]] bool ok() const { return !error_; }
     explicit operator bool() const { return ok(); }
@@ -141,6 +158,9 @@ class [[nodiscard]] Result<void> {
     }
     [[nodiscard]] const Error& error() const& { return *error_; }
     [[nodiscard]] Error error() && { return *std::move(error_); }
+    /// For TRY, which has checked `ok`.
+    [[nodiscard]] Error&& take_error() { return *std::move(error_); }
+    void take_value() const {}
 
     template <typename... Args>
     [[nodiscard]] Result context(fmt::format_string<Args...> format, Args&&... args) && {
@@ -158,11 +178,11 @@ using Status = Result<void>;
 
 #define BELFRY_CONCAT_(a, b) a##b
 #define BELFRY_CONCAT(a, b) BELFRY_CONCAT_(a, b)
-#define BELFRY_TRY_(name, expr)                         \
-    __extension__({                                     \
-        auto name = (expr);                             \
-        if (!name.ok()) return std::move(name).error(); \
-        std::move(name).value();                        \
+#define BELFRY_TRY_(name, expr)                   \
+    __extension__({                               \
+        auto name = (expr);                       \
+        if (!name.ok()) return name.take_error(); \
+        name.take_value();                        \
     })
 /// `auto page = TRY(read_page(id));` — passes an Error up.
 #define TRY(expr) BELFRY_TRY_(BELFRY_CONCAT(try_, __COUNTER__), expr)
