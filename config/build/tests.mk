@@ -51,11 +51,11 @@ test: test-deps
 	@$(MAKE) release
 	@$(MAKE) -j2 test-inputs
 	@$(MAKE) unit BUILD=release 2>&1 | tee build/test/1-unit.txt
-	@$(MAKE) -k -j2 -o release -o test-deps e2e other-tests; failed=$$?; python3 tests/e2e/totals.py build/test && exit $$failed
+	@$(MAKE) -k -j2 -o release -o test-deps browser-test other-tests; failed=$$?; python3 tests/e2e/totals.py build/test && exit $$failed
 test-inputs: $(PROXIES) $(CLIENT_INPUTS)
-# The end-to-end tests mostly wait, so these run beside them.
+# The browser tests take as long as these together, and run beside them.
 other-tests:
-	@MAKEFLAGS= $(MAKE) --no-print-directory -k -o release -o test-deps client-test browser-test package-test
+	@MAKEFLAGS= $(MAKE) --no-print-directory -k -o release -o test-deps e2e client-test package-test
 
 # Targets of earlier releases
 .PHONY: unit-all running-tests slow-checks

@@ -30,6 +30,7 @@ stop() {
 }
 must() { "$@" || { echo "not so: $*"; exit 1; }; }
 
+rm -f /var/lib/man-db/auto-update # indexing the manual pages of the whole machine takes a minute
 dpkg -i /old.deb
 start
 curl -fsS --data-binary 'kept 7

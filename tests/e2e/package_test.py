@@ -63,7 +63,7 @@ def test_install_upgrade_and_removal(folder):
         control = f.read()
     with open(folder + "/next/DEBIAN/control", "w", encoding="utf-8") as f:
         f.write(re.sub("(?m)^Version: .*", "Version: 99", control))
-    run("dpkg-deb", "-b", folder + "/next", folder + "/next.deb")
+    run("dpkg-deb", "-Znone", "-b", folder + "/next", folder + "/next.deb")
     run(HERE + "/package_life.sh", deb, folder + "/next.deb", timeout=120)
 
 
