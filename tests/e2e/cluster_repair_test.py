@@ -76,7 +76,7 @@ def test_no_store_is_replaced_while_every_copy_is_damaged():
             write(first, name)
             for node in cluster.nodes:
                 wait("it is replicated", lambda: has(node, name))
-                status = node.request("POST", "/api/v1/admin/tsdb/snapshot", headers=admin(node))[0]
+                status = node.request("POST", "/api/v1/admin/tsdb/snapshot", headers=node.admin())[0]
                 check(status == 200, f"snapshot: HTTP {status}")
             (owner.lost_file,) = set(glob.glob(f"{owner.data}/metrics/seal-*")) - before
         for node in cluster.nodes:
@@ -105,11 +105,6 @@ def test_no_store_is_replaced_while_every_copy_is_damaged():
         wait("it has the leader's data", lambda: has(third, "third"))
 
 
-def admin(node):
-    with open(f"{node.data}/server.json") as f:
-        return {"Authorization": "Bearer " + json.load(f)["key"]}
-
-
 def test_a_leader_with_unnoticed_corruption_does_not_pass_it_to_a_new_node():
     cluster = Cluster(4)
     fourth = cluster.nodes.pop()
@@ -120,7 +115,7 @@ def test_a_leader_with_unnoticed_corruption_does_not_pass_it_to_a_new_node():
         start_together(cluster.nodes)
 
         def first_leads():
-            first.request("POST", "/api/v1/belfry/nodes/1/lead", headers=admin(first))
+            first.request("POST", "/api/v1/belfry/nodes/1/lead", headers=first.admin())
             return cluster.report(first)["leader"] == 1 or any("corrupt" in line for line in first.output)
 
         wait("the damaged node leads", first_leads)

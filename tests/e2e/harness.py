@@ -134,6 +134,11 @@ class Server:
             if not connection:
                 c.close()
 
+    def admin(self):
+        """The header that authenticates the owner of the data directory."""
+        with open(os.path.join(self.data, "server.json")) as f:
+            return {"Authorization": "Bearer " + json.load(f)["key"]}
+
     def api(self, path, **params):
         """GET of the Prometheus API; the `data` of a success."""
         flat = [(k, v) for k, values in params.items() for v in (values if isinstance(values, list) else [values])]

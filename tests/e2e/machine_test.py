@@ -15,8 +15,7 @@ QUIET = [x for s in ("host.enabled=false", "self.enabled=false") for x in ("--se
 
 
 def admin(server):
-    with open(os.path.join(server.data, "server.json")) as f:
-        return {"Authorization": "Bearer " + json.load(f)["key"], "Content-Type": "application/json"}
+    return {**server.admin(), "Content-Type": "application/json"}
 
 
 def write(server, text):

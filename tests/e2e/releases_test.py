@@ -44,9 +44,7 @@ CLUSTER_SECRET = "the cluster secret of the release fixtures"
 
 def call(server, method, path, body=None, want=200, **headers):
     """Sends a request as the owner of the data directory, and retries it during a leader election."""
-    with open(os.path.join(server.data, "server.json")) as f:
-        key = json.load(f)["key"]
-    headers = {"Authorization": "Bearer " + key, "Content-Type": "application/json", **headers}
+    headers = {**server.admin(), "Content-Type": "application/json", **headers}
     deadline = time.monotonic() + WAIT_S
     while True:
         status, answer, _ = server.request(method, path, None if body is None else json.dumps(body), headers)

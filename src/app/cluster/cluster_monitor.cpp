@@ -42,11 +42,11 @@ void ClusterMonitor::check_self() {
 }
 
 void ClusterMonitor::show(const ClusterFacts& cluster) {
-    const auto count = [&](NodeProblem::Kind kind) {
-        return static_cast<double>(std::ranges::count_if(cluster.members, [&](const Member& member) {
-            return std::ranges::count(problems_of(cluster, member.node), kind, &NodeProblem::kind) > 0;
-        }));
-    };
+    std::map<NodeProblem::Kind, std::set<cluster::NodeId>> nodes;
+    for (const Member& member : cluster.members)
+        for (const NodeProblem& problem : problems_of(cluster, member.node))
+            nodes[problem.kind].insert(member.node);
+    const auto count = [&](NodeProblem::Kind kind) { return static_cast<double>(nodes[kind].size()); };
     damaged_.set(count(NodeProblem::Kind::damaged));
     lagging_.set(count(NodeProblem::Kind::lagging));
     skewed_.set(count(NodeProblem::Kind::clock_skew));
