@@ -160,6 +160,16 @@ constexpr ReadyMade TABLE[] = {
      .for_ms = 3 * MINUTE,
      .summary = "{{ $labels.job }} at {{ $labels.instance }} cannot be scraped",
      .what_to_do = "The Targets page shows the scrape error."},
+    {.key = "kafka_consumer_lag",
+     .watches = Watches::belfry,
+     .name = "Kafka consumer lag is growing",
+     // A console consumer leaves its group behind when it exits.
+     .expression = "(kafka_consumergroup_lag_sum{consumergroup!~\"console-consumer-.*\"}"
+                   " and delta(kafka_consumergroup_lag_sum[15m]) > 0) > 1000",
+     .for_ms = 15 * MINUTE,
+     .summary = "{{ $labels.consumergroup }} is {{ $value | humanize }} records behind in {{ $labels.topic }}",
+     .what_to_do = "The Queue page shows the group's members and its lag per partition. Restart or add consumers, or "
+                   "delete the group if it is no longer used."},
     {.key = "belfry_behind",
      .watches = Watches::belfry,
      .name = "Belfry: a consumer is behind",
