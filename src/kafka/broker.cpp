@@ -4,6 +4,7 @@
 #include "base/number.h"
 #include "kafka/stats.h"
 #include "kafka/topic_settings.h"
+#include "queue/tenant_share.h"
 
 namespace belfry::kafka {
 namespace {
@@ -20,6 +21,24 @@ constexpr uint32_t OWN_TOPIC_ID = 0xffff'0000;     // the first of Belfry's own 
 Status check_editable(const Topic& topic) {
     if (!topic.is_own) return {};
     return make_error(Code::conflict, "{} is an internal topic and is read-only", topic.info.name);
+}
+
+/// Estimates the tenant's part of the checkpoint, and only when little room is left.
+bool exceeds_tenant_share(const State& state, const Change& change, uint64_t total_bytes) {
+    constexpr uint64_t ENTRY_BYTES = 24;
+    queue::SharedUse use{.total = total_bytes, .limit = STATE_BYTES_MAX};
+    if (!use.is_in_reserve() || !state.grows_by(change)) return false;
+    const std::string& tenant = change.transaction ? change.transaction->first.tenant : change.offsets[0].first.tenant;
+    if (tenant == model::DEFAULT_TENANT) return false;
+    const auto goes_on = [&](auto at, auto end) {
+        return at != end && at->first.tenant == tenant && !use.rejects(tenant);
+    };
+    for (auto at = state.offsets.lower_bound({tenant, ""}); goes_on(at, state.offsets.end()); ++at)
+        for (const auto& [partition, saved] : at->second)
+            use.own += ENTRY_BYTES + tenant.size() + at->first.group.size() + saved.metadata.size();
+    for (auto at = state.transactions.lower_bound({tenant, ""}); goes_on(at, state.transactions.end()); ++at)
+        use.own += ENTRY_BYTES + tenant.size() + at->first.id.size();
+    return use.rejects(tenant);
 }
 
 }  // namespace
@@ -97,6 +116,13 @@ Status Broker::write(const Change& change) {
             return make_error(Code::exhausted,
                               "consumer groups and transactions have reached the limit of {} bytes: delete old groups",
                               STATE_BYTES_MAX);
+        }
+        if (exceeds_tenant_share(state_, change, whole_bytes_ + unsaved_bytes_)) {
+            refused_positions.add();
+            return make_error(
+                Code::exhausted,
+                "this tenant's consumer groups and transactions exceed its share of {} bytes: delete old groups",
+                STATE_BYTES_MAX);
         }
         ticket = TRY(append(std::move(record)));
         state_.apply(change);

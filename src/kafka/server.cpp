@@ -2,6 +2,7 @@
 
 #include "kafka/stats.h"
 #include "net/connection.h"
+#include "queue/tenant_share.h"
 
 #include <fcntl.h>
 #include <netinet/in.h>
@@ -67,12 +68,28 @@ void Server::accept(net::Connection& connection) {
     }
 }
 
+bool Server::admit(Connection& connection, const std::string& tenant) {
+    const std::lock_guard lock(mutex_);
+    connection.tenant = tenant;
+    queue::SharedUse use{.own = 1, .limit = service_.broker.config().connections_max};
+    for (const Connection& other : connections_) {
+        if (other.ended || &other == &connection) continue;
+        ++use.total;
+        use.own += other.tenant == tenant ? 1 : 0;
+    }
+    if (!use.rejects(tenant)) return true;
+    refused.at({"tenant_share"}).add();
+    return false;
+}
+
 void Server::serve(Connection& connection, Client client) {
     ::pthread_setname_np(::pthread_self(), "kafka-client");
     connections_now.add(1);
     // The rights of an anonymous client. Proxy detection reads /proc, so this cannot run on the loop.
     if (Result<Rights> rights = service_.sign_in("", "", client); rights.ok()) client.rights = *std::move(rights);
-    const auto session = std::make_shared<Session>(service_, memory_, connection.socket, std::move(client));
+    const auto session =
+        std::make_shared<Session>(service_, memory_, connection.socket, std::move(client),
+                                  [&](const std::string& tenant) { return admit(connection, tenant); });
     {
         const std::lock_guard lock(mutex_);
         connection.session = session;

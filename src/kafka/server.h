@@ -33,10 +33,13 @@ class Server {
     struct Connection {
         std::thread thread;
         std::shared_ptr<Session> session;  // while it runs
+        std::string tenant;
         int socket = -1;
         bool ended = false;
     };
     void serve(Connection& connection, Client client);
+    /// False if the connection exceeds its tenant's share of `kafka.connections_max`.
+    [[nodiscard]] bool admit(Connection& connection, const std::string& tenant);
 
     Service& service_;
     RequestMemory memory_;

@@ -35,6 +35,7 @@ void report_unauthenticated(const Client& client) {
 }  // namespace
 
 void Session::publish_rights() {
+    if (admit_ && !admit_(client_.rights.tenant)) revoked_ = true;
     const auto& check = client_.rights.is_current;
     const std::lock_guard lock(mutex_);
     is_current_ = check ? std::make_shared<const std::function<bool()>>(check) : nullptr;

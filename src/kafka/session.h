@@ -12,12 +12,15 @@ namespace belfry::kafka {
 /// One connection. Requests are answered in their order; while a batch is on its way to the disk the next one is read.
 class Session {
   public:
+    /// Is told the client's tenant whenever that may have changed. False ends the connection.
+    using Admit = std::function<bool(const std::string& tenant)>;
     /// The socket is connected and blocks; it stays the caller's.
-    Session(Service& service, RequestMemory& memory, int socket, Client client)
+    Session(Service& service, RequestMemory& memory, int socket, Client client, Admit admit = nullptr)
         : service_(service),
           memory_(memory),
           channel_(socket, service.encrypt, service.stopping),
-          client_(std::move(client)) {}
+          client_(std::move(client)),
+          admit_(std::move(admit)) {}
 
     /// Until either side ends it.
     void run();
@@ -48,6 +51,7 @@ class Session {
     RequestMemory& memory_;
     Channel channel_;
     Client client_;
+    const Admit admit_;
     std::string request_;
     std::string response_;
     std::deque<Pending> pending_;

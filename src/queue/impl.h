@@ -144,7 +144,8 @@ struct Queue::Impl {
     uint64_t log_allocated_bytes = 0;
     uint64_t log_segments = 0;
     ProducerLimit producer_limit = ProducerLimit::none;
-    static constexpr size_t SYNC_TIMES = 512;  // commit cycles behind p50 and p99
+    std::set<journal::PartitionId> over_share;  // see `reject_producers`
+    static constexpr size_t SYNC_TIMES = 512;   // commit cycles behind p50 and p99
     std::array<int64_t, SYNC_TIMES> sync_times_ns{};
     uint64_t sync_count = 0;
 

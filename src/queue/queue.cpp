@@ -404,6 +404,13 @@ Result<Ticket> Queue::append(Append record) {
         taken.place = TRY(m.route(taken.record));
         auto allowed = m.check_global(bytes, taken.record.admission);
         if (allowed.ok()) allowed = m.check_lag(m.partitions[taken.place]);
+        if (allowed.ok() && taken.record.admission == Admission::producer &&
+            m.over_share.contains(m.partitions[taken.place].id)) {
+            refused_tenant_size.add();
+            allowed = make_error(Code::try_again,
+                                 "this tenant's topics exceed their share of kafka.bytes_max: shorten retention or "
+                                 "delete records");
+        }
         if (!allowed.ok()) {
             ++m.refused;
             return std::move(allowed).error();

@@ -12,6 +12,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -165,6 +166,8 @@ class Consumer {
 class Watch {
   public:
     Watch() = default;
+    /// Calls `on_wake` instead of ending a `wait`. It runs under the queue's lock, so it must not call the queue.
+    explicit Watch(std::function<void()> on_wake) : on_wake_(std::move(on_wake)) {}
     ~Watch();
     Watch(const Watch&) = delete;
     Watch& operator=(const Watch&) = delete;
@@ -176,6 +179,7 @@ class Watch {
     void wake();
 
   private:
+    const std::function<void()> on_wake_;
     std::vector<std::pair<Queue*, uint32_t>> places_;
     std::mutex mutex_;  // guards woken_
     std::condition_variable changed_;
@@ -291,6 +295,8 @@ class Queue {
     void keep_topic(uint32_t topic, int64_t keep_ms);
     /// The same for one partition. It overrides `keep_topic`.
     void keep_partition(uint32_t topic, uint32_t partition, int64_t keep_ms, Expiry expiry);
+    /// Replaces the set of partitions whose tenant exceeds its share of the size limit.
+    void reject_producers(std::set<journal::PartitionId> partitions);
     /// As of the last housekeeping.
     [[nodiscard]] LogUse log_use() const;
     /// By partition ID: an estimate of the space that unexpired and unreleased records take.

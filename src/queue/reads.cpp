@@ -99,6 +99,7 @@ bool Watch::wait(int64_t timeout_ms) {
 }
 
 void Watch::wake() {
+    if (on_wake_) return on_wake_();
     const std::lock_guard lock(mutex_);
     if (!std::exchange(woken_, true)) changed_.notify_one();
 }

@@ -66,6 +66,11 @@ ProducerLimit Queue::Impl::find_producer_limit() const {
     return disk_guard == DiskGuard::low && crowds ? ProducerLimit::disk_share : ProducerLimit::none;
 }
 
+void Queue::reject_producers(std::set<journal::PartitionId> partitions) {
+    const std::lock_guard lock(impl_->mutex);
+    impl_->over_share = std::move(partitions);
+}
+
 LogUse Queue::log_use() const {
     const std::lock_guard lock(impl_->mutex);
     return {.used_bytes = impl_->log_used_bytes, .limit = impl_->producer_limit};

@@ -14,6 +14,8 @@ inline Counter refused_lag{"belfry_queue_refused_total", "Records rejected, by r
 inline Counter refused_log_size{"belfry_queue_refused_total", "Records rejected, by reason.", {{"reason", "log_size"}}};
 inline Counter refused_topic_size{
     "belfry_queue_refused_total", "Records rejected, by reason.", {{"reason", "topic_size"}}};
+inline Counter refused_tenant_size{
+    "belfry_queue_refused_total", "Records rejected, by reason.", {{"reason", "tenant_size"}}};
 inline Counter refused_disk{"belfry_queue_refused_total", "Records rejected, by reason.", {{"reason", "disk"}}};
 inline Counter read_from_ring{
     "belfry_queue_read_records_total", "Records delivered to consumers.", {{"from", "memory"}}};

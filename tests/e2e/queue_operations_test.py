@@ -1,9 +1,13 @@
 """Operating the queue: access rules, waiting requests, transaction subscribers, lag metrics, offset resets and search."""
+import contextlib
+import glob
 import json
 import os
+import resource
 import socket
 import struct
 import subprocess
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 from harness import BINARY, Server, check
@@ -75,6 +79,84 @@ def test_tenants_have_a_partition_limit_and_ingestion_offsets_need_edit_permissi
         with WebSocket(server.port, ROOT + "topics/air/subscribe?group=belfry") as client:
             check(client.status == 403, f"HTTP {client.status}")
         check(post("groups/belfry/positions", positions, "default") == 204, "an administrator may")
+
+
+def test_one_tenant_cannot_take_all_kafka_connections():
+    port = free_port()
+    env = {**QUIET, "BELFRY_KAFKA__LISTEN": f"127.0.0.1:{port}", "BELFRY_KAFKA__CONNECTIONS_MAX": "8"}
+    with Server(env=env) as server, contextlib.ExitStack() as sockets:
+
+        def connect(tenant):
+            body = json.dumps({"name": os.urandom(8).hex(), "scope": "read"})
+            key = json.loads(server.request("POST", "/api/v1/belfry/keys", body, admin(server, tenant))[1])["key"]
+            secret = b"\0any\0" + key.encode()
+            kafka = sockets.enter_context(socket.create_connection(("127.0.0.1", port), 15))
+            kafka_request(kafka, 17, 1, b"\0\5PLAIN")
+            return kafka_request(kafka, 36, 0, struct.pack(">i", len(secret)) + secret)[:2]
+
+        check({connect("shop") for _ in range(6)} == {b"\0\0"}, "a tenant may use three quarters")
+        check(connect("shop") == b"", "the next connection is closed")
+        check(connect("bank") == connect("default") == b"\0\0", "the last quarter is for the other tenants")
+
+
+def test_one_tenant_cannot_take_all_subscribers():
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    with Server(env=QUIET) as server, contextlib.ExitStack() as sockets:
+
+        def subscribe(tenant):
+            headers = [f"{name}: {value}" for name, value in admin(server, tenant).items()]
+            return sockets.enter_context(WebSocket(server.port, ROOT + "topics/a/subscribe", headers=headers)).status
+
+        for tenant in "shop", "bank", "default":
+            server.request("POST", ROOT + "topics", '{"name": "a"}', admin(server, tenant))
+        check({subscribe("shop") for _ in range(750)} == {101}, "a tenant may use three quarters")
+        check(subscribe("shop") == 422, "the last quarter is reserved")
+        check(subscribe("bank") == subscribe("default") == 101, "for the other tenants")
+
+
+def test_a_write_does_not_wake_the_subscribers_and_ingestion_of_other_topics():
+    def wakeups(name):
+        for task in glob.glob(f"/proc/{server.process.pid}/task/*/status"):
+            with contextlib.suppress(OSError), open(task) as file:
+                fields = {line.split(":")[0]: line.split()[-1] for line in file}
+                if fields["Name"] == name:
+                    return int(fields["voluntary_ctxt_switches"])
+        return None
+
+    with Server("--set", 'kafka.ingest=[{topic = "quiet", as = "influx"}]', env=QUIET) as server:
+        ask(server, "POST", "topics", {"name": "quiet"})
+        with WebSocket(server.port, ROOT + "topics/quiet/subscribe") as client:
+            threads = "subscribers", "topic-feeds"
+            eventually("the threads run", lambda: all(wakeups(name) is not None for name in threads))
+            began = time.monotonic()
+            before = {name: wakeups(name) for name in threads}
+            for _ in range(300):
+                ask(server, "POST", "topics/busy/records", {"value": "x"})
+            for name in threads:
+                count = wakeups(name) - before[name]
+                # Each also has a timer, which fires at most five times per second.
+                check(count < 100 + 20 * (time.monotonic() - began), f"300 writes woke {name} {count} times")
+            ask(server, "POST", "topics/quiet/records", {"value": "air temperature=21"})
+            check(json.loads(client.read())["records"][0]["offset"] == 0, "the subscriber gets its own topic")
+            eventually("the record is ingested", lambda: server.query("air_temperature"))
+
+
+def test_the_built_in_lag_alarm_selects_large_and_growing_lag():
+    with Server(env={"BELFRY_HOST__ENABLED": "false", "BELFRY_ALARMS__READY_MADE": "true"}) as server:
+
+        def expressions():
+            found = json.loads(server.request("GET", "/api/v1/belfry/alarm-definitions")[1])["definitions"]
+            return [d["expression"] for d in found if d["name"] == "Kafka consumer lag is growing"]
+
+        eventually("the alarm is defined", expressions)
+        now_ms = int(time.time() * 1000)
+        lags = {"stuck": (900, 5000), "recovering": (9000, 5000), "small": (1, 50), "console-consumer-7": (900, 5000)}
+        for group, (before, now) in lags.items():
+            labels = {"__name__": "kafka_consumergroup_lag_sum", "consumergroup": group, "topic": "orders"}
+            server.write([(labels, [(now_ms - 600_000, before), (now_ms, now)])])
+        firing = lambda: [r["metric"]["consumergroup"] for r in server.query(expressions()[0], now_ms / 1000 + 1)]
+        eventually("all groups are stored", lambda: len(server.query("kafka_consumergroup_lag_sum")) == len(lags))
+        check(firing() == ["stuck"], f"{firing()}")
 
 
 def test_a_timestamp_outside_the_limits_of_a_topic_is_a_client_error():

@@ -294,6 +294,25 @@ def test_forwarding_starts_over_when_its_topic_is_recreated():
                 server.start()
 
 
+def test_bridges_count_the_records_that_expired_before_they_were_read():
+    broker, address = external_broker()
+    with broker, Server(env=QUIET) as server:
+        ask(broker, "POST", "topics", {"name": "copy"})
+        ask(server, "POST", "topics", {"name": "air", "settings": {"retention.bytes": "1"}})
+        for value in 1, 2, 3:
+            ask(server, "POST", "topics/air/records", {"value": f"air temperature={value}"})
+        eventually("two records expire", lambda: len(values(server, "air")) == 1)
+        server.stop()
+        server.flags += ["--set", 'kafka.send=[{from = "air", topic = "copy", brokers = "%s"}]' % address]
+        server.flags += ["--set", 'kafka.ingest=[{topic = "air", as = "influx"}]']
+        server.start()
+        for bridge in "send", "ingest":
+            counted = lambda: server.counter("belfry_kafka_bridge_expired_offsets_total", bridge=bridge, topic="air")
+            eventually(f"{bridge} counts them", lambda: counted() == 2)
+        eventually("they are logged", lambda: any("before a bridge read them" in line for line in server.output))
+        eventually("the rest is forwarded", lambda: values(broker, "copy") == ["air temperature=3"])
+
+
 def test_shutdown_does_not_wait_for_an_unreachable_external_broker():
     broker, address = external_broker()
     bridges = ("--set", 'kafka.ingest=[{topic = "air", as = "influx", brokers = "%s"}]' % address)

@@ -51,6 +51,26 @@ def test_at_bytes_max_producers_are_rejected_and_nothing_else_is():
         check([r["value"] for r in first_records(s, "quiet")] == ["paid"], "the quiet topic lost its record")
 
 
+def test_one_tenant_cannot_fill_bytes_max():
+    with Server(env={**QUIET, **SEGMENTS, "BELFRY_KAFKA__BYTES_MAX": "16MiB"}) as s:
+        with open(os.path.join(s.data, "server.json")) as file:
+            key = json.load(file)["key"]
+
+        def call(tenant, method="POST", path="topics/a/records", body=RECORD):
+            return s.request(method, ROOT + path, body, {"Authorization": "Bearer " + key, "X-Scope-OrgID": tenant})
+
+        for _ in range(14):  # the last one exceeds three quarters
+            check(call("shop")[0] == 200, "rejected within its share")
+        small = b'{"value": "x"}'
+        wait("the tenant is rejected", lambda: call("shop", body=small)[0] == 503)
+        check(b"their share of kafka.bytes_max" in call("shop")[1], "the error does not name the limit")
+        check(s.counter("belfry_queue_refused_total", reason="tenant_size") >= 2, "rejections are not counted")
+        wait("the log names the tenant", lambda: any("tenant=shop" in line for line in s.output))
+        check(call("bank")[0] == call("default")[0] == 200, "other tenants are rejected")
+        check(call("shop", "DELETE", "topics/a", None)[0] == 204, "the topic is not deleted")
+        wait("the tenant is accepted again", lambda: call("shop")[0] == 200)
+
+
 def test_retention_bytes_evicts_only_the_busy_topic_on_every_node():
     with Cluster(3, env={**SEGMENTS, "BELFRY_KAFKA__RETENTION_BYTES": "3MiB"}) as cluster:
         first = cluster.nodes[0]  # it still holds its segments for the nodes that have just joined

@@ -2,13 +2,14 @@
 
 #include "base/counter.h"
 #include "base/json.h"
+#include "queue/tenant_share.h"
 
 #include <pthread.h>
 
 namespace belfry::api {
 namespace {
 
-constexpr int64_t WAIT_MS = 200;            // for records; acknowledgements are saved as often
+constexpr int64_t SWEEP_MS = 200;
 constexpr size_t TURN_BYTES = 256UL << 10;  // of one partition, before the others have their turn
 
 Counter oversized_records{"belfry_kafka_subscriber_oversized_records_total",
@@ -31,8 +32,10 @@ std::optional<std::pair<uint32_t, uint64_t>> read_acknowledgement(std::string_vi
 Subscribers::~Subscribers() {
     stopping_ = true;
     if (thread_.joinable()) thread_.join();
-    for (const auto& one : all_)
+    for (const auto& [id, one] : all_) {
+        one->watch.reset();
         one->socket->close(http::SocketEnd::going_away, "the server is shutting down");
+    }
 }
 
 Result<http::Response> Subscribers::add(const http::Request& request, Wanted wanted, const Start& start) {
@@ -65,7 +68,16 @@ Result<http::Response> Subscribers::add(const http::Request& request, Wanted wan
     const std::lock_guard lock(mutex_);
     if (all_.size() >= COUNT_MAX)
         return make_error(Code::exhausted, "the limit of {} subscribers is reached", COUNT_MAX);
-    all_.push_back(one);
+    queue::SharedUse use{.own = 1, .total = all_.size(), .limit = COUNT_MAX};
+    for (const auto& [id, other] : all_)
+        use.own += other->wanted.group.tenant == one->wanted.group.tenant ? 1 : 0;
+    if (use.rejects(one->wanted.group.tenant))
+        return make_error(Code::exhausted, "this tenant has reached its share of the limit of {} subscribers",
+                          COUNT_MAX);
+    one->id = ++next_id_;
+    all_[one->id] = one;
+    ready_.insert(one->id);
+    has_ready_.notify_one();
     if (!thread_.joinable())
         thread_ = std::thread([this] {
             ::pthread_setname_np(::pthread_self(), "subscribers");
@@ -76,8 +88,8 @@ Result<http::Response> Subscribers::add(const http::Request& request, Wanted wan
 
 bool Subscribers::has_group(const kafka::GroupKey& group) {
     const std::lock_guard lock(mutex_);
-    return std::ranges::any_of(all_,
-                               [&](const auto& one) { return one->wanted.group == group && one->socket->open(); });
+    return std::ranges::any_of(
+        all_, [&](const auto& one) { return one.second->wanted.group == group && one.second->socket->open(); });
 }
 
 bool Subscribers::flush(Subscriber& to) {
@@ -116,13 +128,14 @@ bool Subscribers::push_partition(Subscriber& to, const kafka::Topic& topic, uint
 }
 
 /// False when there was nothing to send, or no room for it.
-bool Subscribers::push(Subscriber& to) const {
+bool Subscribers::push(Subscriber& to) {
     const kafka::TopicInfo& wanted = to.wanted.topic->info;
     const kafka::TopicPtr topic = broker_.find(wanted.tenant, wanted.name);
     if (!topic || topic->info.id != wanted.id) {
         to.socket->close(http::SocketEnd::going_away, "the topic was deleted");
         return false;
     }
+    if (topic != to.watched) watch(to, topic);
     bool progressed = false;
     for (size_t i = 0; i < topic->partitions.size() && flush(to); ++i) {
         // in rotation, so that a slow client does not get only the first partitions
@@ -160,29 +173,47 @@ void Subscribers::save_acknowledged(Subscriber& of) {
     }
 }
 
-void Subscribers::run() {
-    uint64_t seen = 0;
-    while (!stopping_) {
-        std::vector<std::shared_ptr<Subscriber>> now;
-        {
-            const std::lock_guard lock(mutex_);
-            now = all_;
-        }
-        bool sent = false;
-        std::set<std::shared_ptr<Subscriber>> gone;  // what they have acknowledged is saved once more
-        for (const auto& one : now) {
-            if (one->socket->open())
-                sent |= push(*one);
-            else
-                gone.insert(one);
-            save_acknowledged(*one);
-        }
-        {
-            const std::lock_guard lock(mutex_);
-            std::erase_if(all_, [&](const auto& one) { return gone.contains(one); });
-        }
-        if (!sent) seen = broker_.queue().wait_for_commit(seen, WAIT_MS);
+void Subscribers::mark_ready(uint64_t id) {
+    const std::lock_guard lock(mutex_);
+    if (ready_.insert(id).second) has_ready_.notify_one();
+}
+
+void Subscribers::watch(Subscriber& one, const kafka::TopicPtr& topic) {
+    one.watched = topic;
+    one.watch = std::make_unique<queue::Watch>([this, id = one.id] { mark_ready(id); });
+    for (uint32_t i = 0; i < topic->partitions.size(); ++i)
+        if (one.wanted.partitions.empty() || one.wanted.partitions.contains(i))
+            topic->partitions[i]->add_to(*one.watch);
+}
+
+std::vector<std::shared_ptr<Subscribers::Subscriber>> Subscribers::wait_for_ready() {
+    std::unique_lock lock(mutex_);
+    const auto left = std::chrono::milliseconds(next_sweep_ms_ - broker_.clock().monotonic_ms());
+    has_ready_.wait_for(lock, left, [&] { return !ready_.empty(); });
+    std::vector<std::shared_ptr<Subscriber>> out;
+    if (const int64_t now_ms = broker_.clock().monotonic_ms(); now_ms >= next_sweep_ms_) {
+        next_sweep_ms_ = now_ms + SWEEP_MS;
+        for (const auto& [id, one] : all_)
+            out.push_back(one);
+    } else {
+        for (const uint64_t id : ready_)
+            if (const auto at = all_.find(id); at != all_.end()) out.push_back(at->second);
     }
+    ready_.clear();
+    return out;
+}
+
+void Subscribers::run() {
+    while (!stopping_)
+        for (const auto& one : wait_for_ready()) {
+            const bool is_open = one->socket->open();
+            if (is_open && push(*one)) mark_ready(one->id);
+            save_acknowledged(*one);
+            if (is_open) continue;
+            one->watch.reset();  // here, because the socket's thread may hold the last reference
+            const std::lock_guard lock(mutex_);
+            all_.erase(one->id);
+        }
 }
 
 }  // namespace belfry::api

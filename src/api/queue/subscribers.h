@@ -6,6 +6,7 @@
 #include "kafka/transactions.h"
 
 #include <atomic>
+#include <condition_variable>
 #include <functional>
 #include <map>
 #include <memory>
@@ -42,16 +43,23 @@ class Subscribers {
 
   private:
     struct Subscriber {
+        uint64_t id = 0;
         Wanted wanted;
         std::shared_ptr<http::WebSocket> socket;
         std::map<uint32_t, SubscriberFeed> feeds;  // by partition
         uint32_t turn = UINT32_MAX;                // the partition that was served last
         SubscriberFeed::Message unsent;            // the socket had no room for it
-        std::mutex mutex;                          // guards acknowledged
+        kafka::TopicPtr watched;                   // replaced when the topic grows, and after a failover
+        std::unique_ptr<queue::Watch> watch;
+        std::mutex mutex;  // guards acknowledged
         std::map<uint32_t, uint64_t> acknowledged;
     };
     void run();
-    [[nodiscard]] bool push(Subscriber& to) const;
+    /// Waits for subscribers that have new records. Periodically it returns all, for acknowledgements and full sockets.
+    [[nodiscard]] std::vector<std::shared_ptr<Subscriber>> wait_for_ready();
+    void mark_ready(uint64_t id);
+    void watch(Subscriber& one, const kafka::TopicPtr& topic);
+    [[nodiscard]] bool push(Subscriber& to);
     [[nodiscard]] bool push_partition(Subscriber& to, const kafka::Topic& topic, uint32_t partition) const;
     /// False when the socket has no room for the unsent message.
     [[nodiscard]] static bool flush(Subscriber& to);
@@ -61,10 +69,14 @@ class Subscribers {
 
     kafka::Broker& broker_;
     kafka::Transactions& transactions_;
-    std::mutex mutex_;  // guards what follows
-    std::vector<std::shared_ptr<Subscriber>> all_;
+    std::mutex mutex_;  // guards what follows; commits take it under the queue's lock
+    std::map<uint64_t, std::shared_ptr<Subscriber>> all_;  // by ID
+    uint64_t next_id_ = 0;
+    std::set<uint64_t> ready_;
+    std::condition_variable has_ready_;
     std::thread thread_;  // from the first one on
-    LogLimiter unsaved_;  // its own
+    LogLimiter unsaved_;  // its own, like the next
+    int64_t next_sweep_ms_ = 0;
     std::atomic<bool> stopping_{false};
 };
 

@@ -38,6 +38,7 @@ Status KafkaComponent::open() {
     broker_ =
         TRY(kafka::Broker::open(uses_.topics.queue(), shared_.clock, config.kafka, ask_leader).context("open topics"));
     add_own_topics();
+    tenant_size_.emplace(*broker_, uses_.topics.queue());
     groups_ = std::make_unique<kafka::Groups>(shared_.clock);
     transactions_ = std::make_unique<kafka::Transactions>(*broker_);
     subscribers_ = std::make_unique<api::Subscribers>(*broker_, *transactions_);
@@ -249,6 +250,7 @@ std::vector<std::string> KafkaComponent::not_open() const {
 
 void KafkaComponent::every_second() {
     broker_->tick();
+    if (tenant_size_) tenant_size_->tick();
     groups_->tick();
     quotas_->tick();
     transactions_->tick();
@@ -273,6 +275,7 @@ void KafkaComponent::stop() {
     service_.reset();
     transactions_.reset();
     compactor_.reset();
+    tenant_size_.reset();
     broker_.reset();
 }
 

@@ -7,6 +7,7 @@
 #include "app/components/catalog.h"
 #include "app/components/identity.h"
 #include "app/components/kafka_auth.h"
+#include "app/components/kafka_tenant_size.h"
 #include "app/components/metrics.h"
 #include "app/components/topic_log.h"
 #include "app/periodic.h"
@@ -84,6 +85,7 @@ class KafkaComponent final : public Component {
     std::unique_ptr<api::Subscribers> subscribers_;
     api::TransactionWaiters waiters_{shared_.clock};
     std::unique_ptr<kafka::OffsetExpiry> expiry_;
+    std::optional<KafkaTenantSize> tenant_size_;
     std::optional<Periodic> metrics_;
     // The HTTP server stops after this component, so `stop` waits for running requests and rejects later ones.
     std::shared_mutex routes_mutex_;

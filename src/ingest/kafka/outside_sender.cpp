@@ -5,6 +5,7 @@
 #include "base/json.h"
 #include "base/log.h"
 #include "base/number.h"
+#include "ingest/kafka/expired_records.h"
 #include "kafka/record_reader.h"
 
 #include <pthread.h>
@@ -366,7 +367,11 @@ Result<bool> OutsideSender::send_some(rd_kafka_t* producer, const belfry::kafka:
     size_t bytes = 0;
     Status sent;
     outgoing_.clear();
+    std::vector<ExpiredRecords> expired;
     for (size_t i = 0; i < next.size() && sent.ok(); ++i) {
+        // A built-in topic holds no records for a sender that has not started yet.
+        if (const uint64_t begin = topic.partitions[i]->begin(); begin > next[i] && (next[i] > 0 || !topic.is_own))
+            expired.push_back({.bridge = "send", .topic = outlet_.from, .partition = i, .from = next[i], .to = begin});
         next[i] =
             TRY(belfry::kafka::read_records(*topic.partitions[i], {.from = next[i]}, [&](const BatchRecord& record) {
                 if (records == 0) sent = status_of(rd_kafka_begin_transaction(producer), "begin a transaction");
@@ -379,6 +384,8 @@ Result<bool> OutsideSender::send_some(rd_kafka_t* producer, const belfry::kafka:
     if (records > 0) TRY(flush(producer));
     if (sent.ok() && records > 0) sent = commit(producer, next);
     TRY(std::move(sent));
+    for (const ExpiredRecords& one : expired)
+        report_expired(one);
     const size_t oversized = oversized_.size();
     report_skipped();
     const size_t delivered = outgoing_.size() - (oversized - oversized_.size());
@@ -394,16 +401,18 @@ Status OutsideSender::send_all() {
     TRY(await(stopping_, WAIT_MS, "begin",
               [&](int timeout_ms) { return rd_kafka_init_transactions(producer.get(), timeout_ms); }));
     Positions positions = TRY(read_positions());
-    uint64_t seen = 0;
     while (!stopping_) {
         const TopicPtr topic = broker_.find(outlet_.tenant, outlet_.from);
         bool came = false;
+        queue::Watch watch;
         if (topic && adopt(*topic, positions)) {
+            for (const auto& partition : topic->partitions)
+                partition->add_to(watch);
             positions.resize(topic->partitions.size(), 0);
             keep_log(*topic, positions);
             came = TRY(send_some(producer.get(), *topic, positions));
         }
-        if (!came) seen = (topic ? topic->partitions[0]->queue() : broker_.queue()).wait_for_commit(seen, WAIT_MS);
+        if (!came) (void)watch.wait(WAIT_MS);
     }
     return {};
 }

@@ -1,6 +1,7 @@
 #include "ingest/kafka/topic_feed.h"
 
 #include "base/log.h"
+#include "ingest/kafka/expired_records.h"
 #include "kafka/record_reader.h"
 
 #include <pthread.h>
@@ -15,7 +16,7 @@ using belfry::kafka::TopicIntake;
 using belfry::kafka::TopicPtr;
 
 constexpr std::string_view GROUP = "belfry";
-constexpr int64_t WAIT_MS = 1'000;  // for records, and when what takes them is busy
+constexpr int64_t WAIT_MS = 1'000;  // for a new topic, and when ingestion is busy
 
 }  // namespace
 
@@ -30,9 +31,16 @@ TopicFeeds::~TopicFeeds() {
 void TopicFeeds::start() {
     thread_ = std::thread([this] {
         ::pthread_setname_np(::pthread_self(), "topic-feeds");
-        uint64_t seen = 0;
-        while (!stopping_)
-            if (!take_once()) seen = broker_.queue().wait_for_commit(seen, WAIT_MS);
+        while (!stopping_) {
+            queue::Watch watch;
+            for (const TopicIntake& intake : topics_) {
+                const TopicPtr topic = broker_.find(intake.tenant, intake.topic);
+                if (!topic || !intake.outside.brokers.empty()) continue;
+                for (const auto& partition : topic->partitions)
+                    partition->add_to(watch);
+            }
+            if (!take_once()) (void)watch.wait(WAIT_MS);
+        }
     });
 }
 
@@ -42,6 +50,7 @@ bool TopicFeeds::take(const TopicIntake& intake, const belfry::kafka::Topic& top
     const auto saved = broker_.offsets_of(group);
     const auto known = saved.find(key);
     const uint64_t from = known == saved.end() ? 0 : static_cast<uint64_t>(known->second.offset);
+    const uint64_t begin = topic.partitions[partition]->begin();
     RecordIntake records(intake, send_);
     const Result<uint64_t> read =
         belfry::kafka::read_records(*topic.partitions[partition], {.from = from},
@@ -54,6 +63,8 @@ bool TopicFeeds::take(const TopicIntake& intake, const belfry::kafka::Topic& top
     if (!read.ok() || *read == from || !records.send()) return false;
     const Status done = broker_.save_offsets(
         group, {{key, {.offset = static_cast<int64_t>(*read), .metadata = "", .time_ms = broker_.clock().now_ms()}}});
+    if (done.ok())
+        report_expired({.bridge = "ingest", .topic = intake.topic, .partition = partition, .from = from, .to = begin});
     return done.ok();
 }
 
