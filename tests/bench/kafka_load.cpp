@@ -1,5 +1,6 @@
 // Writes to a topic at full speed or at a rate, by librdkafka, and tells how long records wait for their answer.
-//   kafka_load HOST:PORT TOPIC --records 1000000 --bytes 1024 --linger 5 --rate 0
+//   kafka_load HOST:PORT TOPIC --records 1000000 --bytes 1024 --linger 5 --rate 0 --partitions 1
+// With more than one partition, the topic must exist, and the records go to its partitions in turn.
 #include <librdkafka/rdkafka.h>
 
 #include <algorithm>
@@ -32,11 +33,12 @@ void on_answer(rd_kafka_t*, const rd_kafka_message_t* message, void*) {
 int main(int argc, char** argv) {
     if (argc < 3) return 2;
     std::map<std::string, std::string> options{
-        {"--records", "1000000"}, {"--bytes", "1024"}, {"--linger", "5"}, {"--rate", "0"}};
+        {"--records", "1000000"}, {"--bytes", "1024"}, {"--linger", "5"}, {"--rate", "0"}, {"--partitions", "1"}};
     for (int i = 3; i + 1 < argc; i += 2)
         options[argv[i]] = argv[i + 1];
     const size_t records = std::stoul(options["--records"]);
     const double rate = std::stod(options["--rate"]);
+    const size_t partitions = std::stoul(options["--partitions"]);
     char why[512];
     rd_kafka_conf_t* conf = rd_kafka_conf_new();
     for (const auto& [name, value] : std::map<std::string, std::string>{{"bootstrap.servers", argv[1]},
@@ -60,8 +62,10 @@ int main(int argc, char** argv) {
                 rd_kafka_poll(producer, 1);
         }
         void* const now = reinterpret_cast<void*>(static_cast<intptr_t>(Clock::now().time_since_epoch().count()));
-        while (rd_kafka_producev(producer, RD_KAFKA_V_TOPIC(argv[2]), RD_KAFKA_V_VALUE(value.data(), value.size()),
-                                 RD_KAFKA_V_OPAQUE(now), RD_KAFKA_V_MSGFLAGS(RD_KAFKA_MSG_F_COPY),
+        const int32_t partition = partitions > 1 ? static_cast<int32_t>(i % partitions) : RD_KAFKA_PARTITION_UA;
+        while (rd_kafka_producev(producer, RD_KAFKA_V_TOPIC(argv[2]), RD_KAFKA_V_PARTITION(partition),
+                                 RD_KAFKA_V_VALUE(value.data(), value.size()), RD_KAFKA_V_OPAQUE(now),
+                                 RD_KAFKA_V_MSGFLAGS(RD_KAFKA_MSG_F_COPY),
                                  RD_KAFKA_V_END) != RD_KAFKA_RESP_ERR_NO_ERROR)
             rd_kafka_poll(producer, 1);
         if (i % 64 == 0) rd_kafka_poll(producer, 0);

@@ -90,6 +90,8 @@ def create_and_write(t):
     t.run("console-producer --topic a --property parse.key=true", text="".join(f"k{i}\tv{i}\n" for i in range(10)))
     t.run("console-consumer --topic a --from-beginning --max-messages 6 --group g", r"\Av0\nv1\nv2\nv3\nv4\nv5$")
     t.run("topics --alter --topic a --partitions 2")
+    for size in range(1000, 1005):  # each goes to a random node
+        t.run(f"configs --alter --topic a --add-config max.message.bytes={size}", "Completed")
     t.run("configs --alter --topic a --add-config max.message.bytes=99999 --delete-config retention.ms", "Completed")
     records = t.file({"version": 1, "partitions": [{"topic": "a", "partition": 0, "offset": 2}]})
     t.run(f"delete-records --offset-json-file {records}", r"a-0\s+low_watermark: 2")
