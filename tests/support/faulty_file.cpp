@@ -18,6 +18,7 @@ class FaultyFile final : public File {
         if (offset >= inode_->bytes.size()) return size_t{0};
         const size_t n = std::min<size_t>(count, inode_->bytes.size() - offset);
         std::memcpy(out, inode_->bytes.data() + offset, n);
+        disk_.read_bytes_ += n;
         return n;
     }
 
@@ -121,6 +122,10 @@ bool FaultyFileSystem::dead() const {
 uint64_t FaultyFileSystem::sync_count() const {
     const std::lock_guard lock(mutex_);
     return sync_count_;
+}
+uint64_t FaultyFileSystem::read_bytes() const {
+    const std::lock_guard lock(mutex_);
+    return read_bytes_;
 }
 
 bool FaultyFileSystem::chance(uint32_t one_in) {

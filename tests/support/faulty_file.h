@@ -43,6 +43,7 @@ class FaultyFileSystem final : public FileSystem {
     [[nodiscard]] std::string content(const std::string& path) const;
     void set_content(const std::string& path, std::string bytes);
     [[nodiscard]] uint64_t sync_count() const;
+    [[nodiscard]] uint64_t read_bytes() const;
 
     Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode) override;
     Status rename(const std::string& from, const std::string& to) override;
@@ -77,6 +78,7 @@ class FaultyFileSystem final : public FileSystem {
     uint64_t operations_left_ = UINT64_MAX;
     uint64_t generation_ = 0;  // handles of older generations are useless
     uint64_t sync_count_ = 0;
+    uint64_t read_bytes_ = 0;
     std::map<std::string, InodePtr> names_;
     std::map<std::string, InodePtr> synced_names_;  // as a restart after a power cut may find them
 };
