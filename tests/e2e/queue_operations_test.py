@@ -21,8 +21,7 @@ def cli(server, *words):
 
 
 def admin(server, tenant="default"):
-    with open(os.path.join(server.data, "server.json")) as file:
-        return {"Authorization": "Bearer " + json.load(file)["key"], "X-Scope-OrgID": tenant}
+    return {**server.admin(), "X-Scope-OrgID": tenant}
 
 
 def kafka_request(connection, key, version, body):

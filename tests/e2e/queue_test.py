@@ -282,13 +282,15 @@ def test_forwarding_starts_over_when_its_topic_is_recreated():
     broker, address = external_broker()
     with broker, forwarding(address, ("orders", "copy")) as server:
         ask(broker, "POST", "topics", {"name": "copy"})
-        admin = lambda: {"Authorization": "Bearer " + json.load(open(os.path.join(server.data, "server.json")))["key"]}
         sent = []
         for generation, count in ("old", 2), ("new", 3), ("newest", 4):
             sent += [generation] * count
             ask(server, "POST", "topics/orders/records", [{"value": generation}] * count)
             eventually(f"the {generation} records arrive once", lambda: values(broker, "copy") == sent)
-            check(server.request("DELETE", ROOT + "topics/orders", headers=admin())[0] == 204, "the topic is deleted")
+            check(
+                server.request("DELETE", ROOT + "topics/orders", headers=server.admin())[0] == 204,
+                "the topic is deleted",
+            )
             if generation == "new":  # the topic's ID is read back from the external broker
                 server.kill()
                 server.start()

@@ -44,20 +44,16 @@ def test_at_bytes_max_producers_are_rejected_and_nothing_else_is():
             status, answer, _ = s.request("POST", path, body.encode(), {"Content-Type": "application/json"})
             check(status < 300, f"{path}: {status} {answer}")
 
-        with open(os.path.join(s.data, "server.json")) as file:
-            admin = {"Authorization": "Bearer " + json.load(file)["key"]}
-        check(s.request("DELETE", ROOT + "topics/busy", headers=admin)[0] == 204, "the topic is not deleted")
+        check(s.request("DELETE", ROOT + "topics/busy", headers=s.admin())[0] == 204, "the topic is not deleted")
         wait("producers are accepted again", lambda: produce(s)[0] == 200)
         check([r["value"] for r in first_records(s, "quiet")] == ["paid"], "the quiet topic lost its record")
 
 
 def test_one_tenant_cannot_fill_bytes_max():
     with Server(env={**QUIET, **SEGMENTS, "BELFRY_KAFKA__BYTES_MAX": "16MiB"}) as s:
-        with open(os.path.join(s.data, "server.json")) as file:
-            key = json.load(file)["key"]
 
         def call(tenant, method="POST", path="topics/a/records", body=RECORD):
-            return s.request(method, ROOT + path, body, {"Authorization": "Bearer " + key, "X-Scope-OrgID": tenant})
+            return s.request(method, ROOT + path, body, {**s.admin(), "X-Scope-OrgID": tenant})
 
         for _ in range(14):  # the last one exceeds three quarters
             check(call("shop")[0] == 200, "rejected within its share")
