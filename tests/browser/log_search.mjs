@@ -18,7 +18,9 @@ async function pageCode() {
   const web = new URL('../../web/', import.meta.url),
     { outputFiles } = await createRequire(new URL('package.json', web))('esbuild').build({
       stdin: {
-        contents: ['line', 'logql', 'words'].map((f) => `export * from './${f}.ts';`).join(''),
+        contents: ['line', 'logql', '../filter_syntax']
+          .map((f) => `export * from './${f}.ts';`)
+          .join(''),
         resolveDir: fileURLToPath(new URL('src/lib/logs', web)),
       },
       bundle: true,

@@ -16,6 +16,7 @@ import { journeys as paging } from './paging.mjs';
 import { journeys as logs } from './logs.mjs';
 import { journeys as queue } from './queue.mjs';
 import { journeys as nodes } from './nodes.mjs';
+import { journeys as sdkApp } from './sdk_app.mjs';
 import { journeys as services } from './services.mjs';
 import { journeys as states } from './states.mjs';
 import { journeys as targets } from './targets.mjs';
@@ -40,6 +41,7 @@ const all = [
   ...traceTools,
   ...logSearch,
   ...paging,
+  ...sdkApp,
 ].filter((j) => !only.length || only.some((part) => j.name.includes(part)));
 const browser = await launch();
 let server,

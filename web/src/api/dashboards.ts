@@ -18,8 +18,16 @@ export interface Stored extends DashboardHead {
 const PATH = '/api/v1/belfry/dashboards';
 const one = (id: string): string => `${PATH}/${encodeURIComponent(id)}`;
 
-export const listDashboards = async (signal?: AbortSignal): Promise<DashboardHead[]> =>
+/** A shared log view is stored as a dashboard without panels that has this tag. */
+export const LOG_VIEW_TAG = 'belfry:log-view';
+export const isLogView = (d: DashboardHead): boolean => d.tags.includes(LOG_VIEW_TAG);
+/** Dashboards and log views. */
+export const listStored = async (signal?: AbortSignal): Promise<DashboardHead[]> =>
   (await get<{ dashboards: DashboardHead[] }>(PATH, signal)).dashboards;
+export const listDashboards = async (signal?: AbortSignal): Promise<DashboardHead[]> =>
+  (await listStored(signal)).filter((d) => !isLogView(d));
+export const listLogViews = async (signal?: AbortSignal): Promise<DashboardHead[]> =>
+  (await listStored(signal)).filter(isLogView);
 export const getDashboard = (id: string, signal?: AbortSignal): Promise<Stored> =>
   get<Stored>(one(id), signal);
 export const createDashboard = async (body: unknown, id?: string): Promise<DashboardHead> =>

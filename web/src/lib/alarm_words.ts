@@ -2,7 +2,7 @@
 import type { Alarm, AlarmState, Counts, Names, Part, Seg, Severity } from './alarm_types.ts';
 import type { Stretch } from './samples.ts';
 import { tellingLabels } from './series.ts';
-import { unitFromName, unitFromWord, type Unit } from './units.ts';
+import { plural, unitFromName, unitFromWord, type Unit } from './units.ts';
 
 export type Short = 'ok' | 'alarm' | 'undet';
 export const STATES: readonly AlarmState[] = ['ALARM', 'UNDETERMINED', 'OK'];
@@ -221,3 +221,7 @@ const until = (n: number, one: string): string => `${n} ${one}${n === 1 ? '' : '
 /** `3 periods of 60 s`, `1 min`. */
 export const timesText = (p: Part): string =>
   p.times > 1 ? `${until(p.times, 'period')} of ${p.period_s} s` : `${p.period_s} s`;
+
+/** How often a state timeline was in ALARM, for its label. */
+export const timesInAlarm = (segs: readonly Stretch[]): string =>
+  `${plural(segs.filter((s) => s.state === 'alarm').length, 'time')} in ALARM`;

@@ -1,4 +1,5 @@
 // What can follow at the cursor in a LogQL or TraceQL query. Pure; the caller fetches names and values.
+import type { Language } from './highlight.ts';
 
 export interface Completion {
   /** The offset of the partial word that a choice replaces. */
@@ -9,6 +10,13 @@ export interface Completion {
   names?: 'labels' | 'fields';
   /** The cursor is inside the quoted value of this name. */
   valuesOf?: string;
+}
+
+export interface Completer {
+  language: Language;
+  at: (before: string) => Completion | null;
+  /** The names or values that a completion asks for. */
+  load: (c: Completion, signal: AbortSignal) => Promise<readonly string[]>;
 }
 
 const list = (text: string): string[] => text.split(',').map((w) => w.trimStart()),

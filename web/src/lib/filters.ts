@@ -1,68 +1,93 @@
 // The filters of the search bar, applied: to queries as matchers, to things with labels as a yes or no. Pure.
 import { serviceOfJob } from './alarm_subject.ts';
 import type { Alarm, AlarmState, Counts } from './alarm_types.ts';
-import { addMatchers, escapeRegex, quote } from './parse/promql.ts';
+import { chipHead, wordsOfChips } from './bar_filters.ts';
+import { isLiteral, valuesRegex, type Word } from './filter_syntax.ts';
+import { hostOf } from './hosts.ts';
+import { addMatchers, quote } from './parse/promql.ts';
 import type { Chip } from './query_string.ts';
 import { label, type Labels } from './series.ts';
 
-/** Several values of one label are alternatives; different labels must all hold, as must every "not". */
-function groups(filters: readonly Chip[]): { name: string; values: string[]; not: boolean }[] {
-  const out: { name: string; values: string[]; not: boolean }[] = [];
-  for (const f of filters) {
-    const held = f.not ? undefined : out.find((g) => !g.not && g.name === f.name);
-    if (held) held.values.push(f.value);
-    else out.push({ name: f.name, values: [f.value], not: f.not });
-  }
-  return out;
-}
+/** Label matchers cannot compare numbers, so comparisons apply only to logs and traces. */
+export const appliesToLabels = (f: Chip): boolean => !f.op || f.op === '=~';
+const groups = (filters: readonly Chip[]): Word[] => wordsOfChips(filters.filter(appliesToLabels));
+const regexOf = (w: Word): string => (w.op ? w.any[0]! : valuesRegex(w.any));
 
-/** OTLP ingestion stores service.name as `job`, after an optional namespace and a slash. */
-const jobPattern = (services: readonly string[]): string =>
-  `(.*/)?(${services.map(escapeRegex).join('|')})`;
+/**
+ * The labels that stand in for `service` and `host`. OTLP ingestion stores service.name as `job`, after an optional
+ * namespace and a slash. Exporters have the host in `instance`, before an optional port.
+ */
+const FALLBACKS = new Map([
+  ['service', { name: 'job', regex: (values: string) => `(.*/)?(${values})` }],
+  ['host', { name: 'instance', regex: (values: string) => `(${values})(:[0-9]+)?` }],
+]);
+export const FALLBACK_FILTERS = [...FALLBACKS.keys()];
+/** Whether a metric is filtered by the fallback label of a filter. */
+export type UsesFallback = (filter: string, metric: string) => boolean;
 
-/** The query with the filters in every selector. For the metrics in `byJob`, `service` is matched against `job`. */
+/** The query with the filters in every selector. */
 export const withFilters = (
   query: string,
   filters: readonly Chip[],
-  byJob: ReadonlySet<string> = new Set(),
+  usesFallback?: UsesFallback,
 ): string =>
   !filters.length
     ? query
     : addMatchers(query, (metric) =>
-        groups(filters).map((g) =>
-          g.name === 'service' && byJob.has(metric)
-            ? { name: 'job', op: g.not ? '!~' : '=~', value: jobPattern(g.values) }
-            : {
-                name: g.name,
-                op: g.not ? '!=' : g.values.length > 1 ? '=~' : '=',
-                value: g.values.length > 1 ? g.values.map(escapeRegex).join('|') : g.values[0]!,
-              },
-        ),
+        groups(filters).map((w) => {
+          const other = usesFallback?.(w.field, metric) && FALLBACKS.get(w.field),
+            op = w.not ? '!~' : '=~';
+          if (other) return { name: other.name, op, value: other.regex(regexOf(w)) };
+          return isLiteral(w)
+            ? { name: w.field, op: w.not ? '!=' : '=', value: w.any[0]! }
+            : { name: w.field, op, value: regexOf(w) };
+        }),
       );
 
-/** Selects the series that name a filtered service only in `job`; '' without a service filter. */
-export function jobSelector(filters: readonly Chip[]): string {
-  const services = filters.filter((f) => f.name === 'service' && f.value).map((f) => f.value);
-  return services.length ? `{job=~${quote(jobPattern(services))}, service=""}` : '';
+/** Selects the series that have a filtered value only in the fallback label; '' without a filter of that name. */
+export function fallbackSelector(filters: readonly Chip[], name: string): string {
+  const other = FALLBACKS.get(name),
+    values = groups(filters.filter((f) => f.name === name && f.value)).map(regexOf);
+  return other && values.length
+    ? `{${other.name}=~${quote(other.regex(values.join('|')))}, ${name}=""}`
+    : '';
 }
 
-const filteredValue = (labels: Labels, name: string): string =>
-  label(labels, name) ||
-  (name === 'service' ? label(labels, 'service_name') || serviceOfJob(label(labels, 'job')) : '');
+function filteredValue(labels: Labels, name: string): string {
+  const first = (...names: string[]): string =>
+    names.map((n) => label(labels, n)).find(Boolean) ?? '';
+  if (name === 'service') return first(name, 'service_name') || serviceOfJob(first('job'));
+  if (name === 'host') return first(name, 'hostname', 'host_name') || hostOf(first('instance'));
+  return first(name);
+}
 
 /** `service="checkout", env!="dev"`; empty without filters. */
-export const matchersOf = (filters: readonly Chip[]): string =>
-  filters.length ? withFilters('x', filters).slice(2, -1) : '';
+export const matchersOf = (filters: readonly Chip[], usesFallback?: UsesFallback): string =>
+  withFilters('x', filters, usesFallback).slice(2, -1);
+
+/** Matches the whole value, as PromQL does. JavaScript has no inline flags, and rejects some of RE2's syntax. */
+function matchesRegex(regex: string, value: string): boolean {
+  const [, flags = '', rest] = /^(?:\(\?(\w+)\))?(.*)$/s.exec(regex)!;
+  try {
+    return new RegExp(`^(?:${rest})$`, flags.includes('i') ? 'isu' : 'su').test(value);
+  } catch {
+    return false;
+  }
+}
 
 /** Whether something with these labels is among what the filters let through. */
-export const passes = (labels: Labels, filters: readonly Chip[]): boolean =>
-  groups(filters).every((g) => g.values.includes(filteredValue(labels, g.name)) !== g.not);
+export function passes(labels: Labels, filters: readonly Chip[]): boolean {
+  return groups(filters).every((w) => {
+    const value = filteredValue(labels, w.field);
+    return (isLiteral(w) ? value === w.any[0] : matchesRegex(regexOf(w), value)) !== w.not;
+  });
+}
 
 /** Words that find at least every alarm that passes: the server's search narrows the list, `passes` decides. */
 export const searchWords = (filters: readonly Chip[]): string =>
   groups(filters)
-    .filter((g) => !g.not && g.values.length === 1 && g.values[0])
-    .map((g) => (g.name === 'service' ? g.values[0] : `${g.name}=${g.values[0]}`))
+    .filter((w) => !w.not && isLiteral(w) && w.any[0])
+    .map((w) => (FALLBACKS.has(w.field) ? w.any[0] : `${w.field}=${w.any[0]}`))
     .join(' ');
 
 /** A list of alarms of every state as the filters leave it, counted anew. No states means all of them. */
@@ -80,4 +105,7 @@ export function keptAlarms(
 }
 
 export const filterWords = (filters: readonly Chip[]): string =>
-  filters.map((f) => `${f.name}${f.not ? '≠' : '='}${f.value}`).join(', ');
+  filters
+    .filter(appliesToLabels)
+    .map((f) => chipHead(f) + f.value)
+    .join(', ');

@@ -53,18 +53,25 @@ export interface Chip {
   name: string;
   value: string;
   not: boolean;
+  /** Absent for equality. */
+  op?: '<' | '<=' | '>' | '>=' | '=~';
 }
-/** Filter chips: `service:cart,-env:dev`; commas, colons and backslashes inside are escaped by a backslash. */
+/** Filter chips: `service:cart,-env:dev,took:>:1s`; commas, colons and backslashes inside are escaped by a backslash. */
 export const formatChips = (chips: readonly Chip[]): string =>
-  chips.map((c) => (c.not ? '-' : '') + esc(c.name) + ':' + esc(c.value)).join(',');
+  chips
+    .map((c) => (c.not ? '-' : '') + esc(c.name) + ':' + (c.op ? c.op + ':' : '') + esc(c.value))
+    .join(',');
 const esc = (s: string): string => s.replace(/[\\,:]/g, '\\$&').replace(/^-/, '\\-');
 export function parseChips(text: string): Chip[] {
   const out: Chip[] = [];
   let parts: string[] = [''],
     not = false,
+    op: Chip['op'],
     atStart = true;
   const push = (): void => {
-    if (parts.length === 2 && parts[0]) out.push({ name: parts[0], value: parts[1]!, not });
+    if (parts.length === 2 && parts[0])
+      out.push({ name: parts[0], value: parts[1]!, not, ...(op && { op }) });
+    op = undefined;
     parts = [''];
     not = false;
     atStart = true;
@@ -88,6 +95,8 @@ export function parseChips(text: string): Chip[] {
     atStart = false;
     if (c === ':' && parts.length === 1) {
       parts.push('');
+      op = /^([<>]=?|=~):/.exec(text.slice(i + 1))?.[1] as Chip['op'];
+      if (op) i += op.length + 1;
       continue;
     }
     parts[parts.length - 1] += c;

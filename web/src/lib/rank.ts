@@ -56,26 +56,3 @@ export function best<T>(
   scored.sort((a, b) => b.s - a.s || a.i - b.i);
   return scored.slice(0, most).map((x) => x.t);
 }
-
-export interface TypedChip {
-  name: string;
-  value: string;
-  not: boolean;
-  open: boolean;
-}
-/** `service=cart`, `service!=cart`, `service="two words"`; `open` while the value is still being typed. */
-export function chipOf(text: string): TypedChip | null {
-  const m =
-    /^\s*([a-zA-Z_][\w.]*)\s*(!=|=)\s*(.*)$/s.exec(text) ??
-    // Other names before a colon are recording rules or host names.
-    /^\s*(service|host)(:)([^:]+)$/s.exec(text);
-  if (!m) return null;
-  const value = m[3]!.trim(),
-    quoted = /^"([^"]*)"$/.exec(value);
-  return {
-    name: m[1]!,
-    not: m[2] === '!=',
-    value: quoted ? quoted[1]! : value.replace(/^"/, ''),
-    open: !value,
-  };
-}

@@ -1,16 +1,20 @@
 // The search bar opened: chips, suggestions, pages, actions, metrics. The palette and the Search page are both this.
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { listAlarms } from '../api/alarms.ts';
-import { listDashboards } from '../api/dashboards.ts';
+import { isLogView, listStored } from '../api/dashboards.ts';
 import { getLabels } from '../api/metrics.ts';
 import { labelNames, labelValues } from '../api/prom.ts';
 import { canSignIn, session } from '../api/session.ts';
 import { servicesSeen } from '../api/traces.ts';
 import { forText, WORD } from '../lib/alarm_words.ts';
+import { chipHead, chipOf, mayBeName, readChips } from '../lib/bar_filters.ts';
+import { looksLikeLogql } from '../lib/filter_syntax.ts';
 import { hostOf } from '../lib/hosts.ts';
 import { wordsOf } from '../lib/known_metrics.ts';
-import { best, chipOf } from '../lib/rank.ts';
+import type { Chip as Filter } from '../lib/query_string.ts';
+import { best } from '../lib/rank.ts';
 import { isTraceId, traceqlOf } from '../lib/trace/chips.ts';
+import { traceqlOfGroups } from '../lib/trace/filters.ts';
 import { plural } from '../lib/units.ts';
 import { KEYS } from '../keys.ts';
 import { PAGES, type PageId } from '../routes.ts';
@@ -22,6 +26,7 @@ import { asTables } from '../state/keyboard.ts';
 import { flipTheme, recentQueries, savedPlace, savedQueries } from '../state/theme.ts';
 import { frozenUrl, paused, range } from '../state/time.ts';
 import { copy } from '../state/toast.ts';
+import { typedFilters } from '../state/trace_filters.ts';
 import { labelValueIndex, wantValues } from '../state/values.ts';
 import { chips, go, page, setChips } from '../state/url.ts';
 import { Ico } from './icon.tsx';
@@ -202,12 +207,13 @@ export function Finder({ onDone, autofocus }: { onDone: () => void; autofocus?: 
     if (autofocus) box.current?.focus();
   }, []);
   const held = chips.value,
-    typed = chipOf(text);
+    typed = chipOf(text),
+    filters = readChips(text);
   const names = useAsk((s) => labelNames(s), []).value.data ?? [];
   const values =
     useAsk(typed ? (s) => labelValues(typed.name, [], 1000, s) : null, [typed?.name]).value.data ??
     [];
-  const boards = useAsk((s) => listDashboards(s), []).value.data ?? [];
+  const boards = useAsk((s) => listStored(s), []).value.data ?? [];
   const alarms =
     useAsk(
       text.trim().length > 1 && !typed
@@ -223,39 +229,63 @@ export function Finder({ onDone, autofocus }: { onDone: () => void; autofocus?: 
   const services =
     useAsk(searching && !typed ? (s) => servicesSeen(range.peek(), s) : null, [searching && !typed])
       .value.data ?? [];
-  const match = held.length ? `{${filterMatchers()}}` : '';
+  const matchers = filterMatchers(),
+    match = matchers && `{${matchers}}`;
   const counted = useAsk(
     match ? (s) => getLabels([match], range.value.fromMs, range.value.toMs, 1, s) : null,
     [match],
   ).value.data;
 
-  const addChip = (name: string, value: string, not: boolean): void => {
-    setChips([...held.filter((c) => c.name !== name || c.value !== value), { name, value, not }]);
+  const addChips = (more: readonly Filter[]): void => {
+    const replaced = (c: Filter): boolean =>
+      more.some((m) => m.name === c.name && m.value === c.value && m.op === c.op);
+    setChips([...held.filter((c) => !replaced(c)), ...more]);
     setText('');
     setAt(0);
   };
   const rows = useMemo((): Row[] => {
-    const out: Row[] = [];
-    if (typed) {
-      if (typed.value)
-        out.push({
-          group: 'Add a filter',
-          icon: 'filter',
-          text: `${typed.name}${typed.not ? '≠' : '='}${typed.value}`,
-          stay: true,
-          run: () => addChip(typed.name, typed.value, typed.not),
-        });
-      for (const v of best(values, typed.value, (x) => x, MOST_VALUES))
-        if (v !== typed.value)
-          out.push({
-            group: `Values of ${typed.name}`,
-            icon: 'filter',
-            text: v,
-            stay: true,
-            mono: true,
-            run: () => addChip(typed.name, v, typed.not),
-          });
-      return out;
+    const out: Row[] = [],
+      t = text.trim(),
+      addFilters: Row[] =
+        filters && !typed?.open
+          ? [
+              {
+                group: 'Add a filter',
+                icon: 'filter',
+                text: filters.map((c) => chipHead(c) + c.value).join(' '),
+                stay: true,
+                run: () => addChips(filters),
+              },
+            ]
+          : [],
+      searches: Row[] = [
+        {
+          group: 'Search',
+          icon: 'logs',
+          text: `Search logs for ${t}`,
+          run: () => go('/logs', { w: t }),
+        },
+        {
+          group: 'Search',
+          icon: 'traces',
+          text: `Search traces for ${t}`,
+          run: () => void typedFilters(t).then((g) => go('/traces', { q: traceqlOfGroups(g) })),
+        },
+      ].slice(0, looksLikeLogql(t) || isTraceId(t) ? 1 : 2);
+    if (typed || (filters && !mayBeName(t))) {
+      const suggested = typed
+        ? best(values, typed.value, (x) => x, MOST_VALUES)
+            .filter((v) => v !== typed.value)
+            .map((value): Row => ({
+              group: `Values of ${typed.name}`,
+              icon: 'filter',
+              text: value,
+              stay: true,
+              mono: true,
+              run: () => addChips([{ name: typed.name, value, not: typed.not }]),
+            }))
+        : [];
+      return [...addFilters, ...suggested, ...(typed?.open ? [] : searches)];
     }
     if (held.length)
       out.push(
@@ -272,12 +302,7 @@ export function Finder({ onDone, autofocus }: { onDone: () => void; autofocus?: 
           icon: 'traces',
           text: 'Traces',
           keys: 'g t',
-          run: () =>
-            go('/traces', {
-              q: traceqlOf(
-                held.map((c) => ({ key: c.name, op: c.not ? '!=' : '=', value: c.value })),
-              ),
-            }),
+          run: () => go('/traces'),
         },
         {
           group: 'Open with these filters',
@@ -287,7 +312,6 @@ export function Finder({ onDone, autofocus }: { onDone: () => void; autofocus?: 
           run: () => go('/logs'),
         },
       );
-    const t = text.trim();
     if (t) {
       if (isTraceId(t))
         out.push({
@@ -340,10 +364,10 @@ export function Finder({ onDone, autofocus }: { onDone: () => void; autofocus?: 
           sub: v.series === null ? undefined : plural(v.series, 'series', 'series'),
           stay: true,
           mono: true,
-          run: () => addChip(v.label, v.value, false),
+          run: () => addChips([{ name: v.label, value: v.value, not: false }]),
         });
       for (const d of best(
-        boards,
+        boards.filter((d) => !isLogView(d)),
         t,
         (x) => `${x.title} ${x.folder} ${x.tags.join(' ')}`,
         MOST_BOARDS,
@@ -408,6 +432,13 @@ export function Finder({ onDone, autofocus }: { onDone: () => void; autofocus?: 
         )
       : actions)
       out.push({ group: 'Actions', icon: a.icon, text: a.text, keys: keysFor(a.id), run: a.run });
+    for (const v of best(boards.filter(isLogView), t, (x) => x.title, 5))
+      out.push({
+        group: 'Shared log views',
+        icon: 'logs',
+        text: v.title,
+        run: () => go('/logs', { saved: v.id }),
+      });
     for (const s of best(savedQueries.value, t, (x) => x.name + ' ' + x.query, 5))
       out.push({
         group: 'Saved queries',
@@ -424,14 +455,11 @@ export function Finder({ onDone, autofocus }: { onDone: () => void; autofocus?: 
         mono: true,
         run: () => go('/metrics', { q }),
       });
-    if (t)
-      out.push({
-        group: 'Logs',
-        icon: 'logs',
-        text: `Search logs for ${t}`,
-        run: () => go('/logs', { w: t }),
-      });
-    return out;
+    if (t) out.push(...searches);
+    // `key:value` is a filter first, unless it is also a part of a known name.
+    return out.some((r) => r.mono && r.text.includes(t))
+      ? [...out, ...addFilters]
+      : [...addFilters, ...out];
   }, [
     text,
     values,
@@ -470,7 +498,11 @@ export function Finder({ onDone, autofocus }: { onDone: () => void; autofocus?: 
     } else if (e.key === 'Enter') {
       e.preventDefault();
       pick(rows[here]);
-    } else if (e.key === 'Tab' && !e.shiftKey && typed?.value) {
+    } else if (
+      e.key === 'Tab' &&
+      !e.shiftKey &&
+      (typed?.value || (filters && !typed && !mayBeName(text)))
+    ) {
       e.preventDefault();
       pick(rows[here]);
     } else if (e.key === 'Backspace' && !text && held.length) setChips(held.slice(0, -1));
@@ -483,7 +515,7 @@ export function Finder({ onDone, autofocus }: { onDone: () => void; autofocus?: 
         {held.map((c, i) => (
           <Chip
             key={i}
-            k={c.name + (c.not ? '≠' : '=')}
+            k={chipHead(c)}
             v={c.value}
             on
             onRemove={() => setChips(held.filter((_, j) => j !== i))}

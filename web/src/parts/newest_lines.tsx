@@ -1,7 +1,7 @@
 // What a host or a service logged last, on its own page.
 import { newestOf, streamLabels, type FoundLine } from '../api/logs.ts';
 import { labelsOf } from '../lib/logs/logql.ts';
-import { writeWords, type Word } from '../lib/logs/words.ts';
+import { writeWords, type Word } from '../lib/filter_syntax.ts';
 import { useAsk } from '../state/live.ts';
 import { range } from '../state/time.ts';
 import { href, param } from '../state/url.ts';

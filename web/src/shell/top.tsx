@@ -15,6 +15,8 @@ import {
   spec,
 } from '../state/time.ts';
 import { chips, go, href, page, setChips, setParams } from '../state/url.ts';
+import { chipHead } from '../lib/bar_filters.ts';
+import { appliesToLabels } from '../lib/filters.ts';
 import { filterActs } from '../state/filter.ts';
 import { frame } from '../state/live.ts';
 import { dark, flipTheme } from '../state/theme.ts';
@@ -39,15 +41,17 @@ function Omni() {
       {list.map((c, i) => (
         <Chip
           key={i}
-          k={c.name + (c.not ? '≠' : '=')}
+          k={chipHead(c)}
           v={c.value}
-          on={filterActs(c.name)}
+          on={filterActs(c)}
           title={
-            filterActs(c.name)
+            filterActs(c)
               ? 'Click to edit, Alt-click to negate.'
-              : by
-                ? `This page can only filter by ${by.join(', ')}. The filter is kept for other pages.`
-                : 'Filters do not apply to this page. The filter is kept for other pages.'
+              : !appliesToLabels(c)
+                ? 'Comparisons apply only to Logs and Traces.'
+                : by
+                  ? `This page can only filter by ${by.join(', ')}. The filter is kept for other pages.`
+                  : 'Filters do not apply to this page. The filter is kept for other pages.'
           }
           onClick={(e) => {
             if (e.altKey) setChips(list.map((x, j) => (j === i ? { ...x, not: !x.not } : x)));

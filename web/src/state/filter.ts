@@ -4,53 +4,60 @@ import { computed, effect, signal } from '@preact/signals';
 import { listAlarms, type AlarmList, type AlarmState } from '../api/alarms.ts';
 import { labelValues } from '../api/prom.ts';
 import {
+  appliesToLabels,
+  FALLBACK_FILTERS,
+  fallbackSelector,
   filterWords,
-  jobSelector,
   keptAlarms,
   matchersOf,
   passes,
   searchWords,
   withFilters,
 } from '../lib/filters.ts';
+import type { Chip } from '../lib/query_string.ts';
 import type { Labels } from '../lib/series.ts';
 import { chips, page, place, setChips } from './url.ts';
 
-/** Whether a filter by this label acts on the page that is open. */
-export const filterActs = (name: string): boolean =>
+/** Whether a filter applies to the page that is open. */
+export const filterActs = (c: Chip): boolean =>
   (page.value?.filters?.test(place.value.path) ?? false) &&
-  (page.value?.filterBy?.includes(name) ?? true);
+  (page.value?.filterBy?.includes(c.name) ?? true) &&
+  (!!page.value?.listsRecords || appliesToLabels(c));
 /** For lists whose things have few labels (`filterBy`): whether one stays. */
 export const keepsHere = (labels: Labels): boolean =>
-  passes(
-    labels,
-    chips.value.filter((c) => filterActs(c.name)),
-  );
+  passes(labels, chips.value.filter(filterActs));
 
-const METRICS_MOST = 10_000,
-  byJobSelector = computed(() => jobSelector(chips.value));
-/** The metrics that have the filtered service in `job` instead of `service`, as OpenTelemetry's do. */
-export const metricsByJob = signal<ReadonlySet<string>>(new Set());
-effect(() => {
-  const match = byJobSelector.value,
-    stop = new AbortController();
-  if (metricsByJob.peek().size) metricsByJob.value = new Set();
-  if (match)
-    labelValues('__name__', [match], METRICS_MOST, stop.signal).then(
-      (names) => {
-        if (names.length) metricsByJob.value = new Set(names);
-      },
-      () => undefined, // the filter then matches `service` alone
-    );
-  return () => stop.abort();
-});
+const METRICS_MOST = 10_000;
+/** For `service` and `host`: the metrics that have the filtered value in `job` or `instance` instead. */
+export const fallbackMetrics = signal<ReadonlyMap<string, ReadonlySet<string>>>(new Map());
+for (const name of FALLBACK_FILTERS) {
+  const selector = computed(() => fallbackSelector(chips.value, name)),
+    set = (metrics: readonly string[]): void => {
+      if (metrics.length || fallbackMetrics.peek().get(name)?.size)
+        fallbackMetrics.value = new Map(fallbackMetrics.peek()).set(name, new Set(metrics));
+    };
+  effect(() => {
+    const match = selector.value,
+      stop = new AbortController();
+    set([]);
+    // If the request fails, the filter matches its own label alone.
+    if (match)
+      labelValues('__name__', [match], METRICS_MOST, stop.signal).then(set, () => undefined);
+    return () => stop.abort();
+  });
+}
 
 /** The query as it is asked while the filters hold. */
-export const filtered = (query: string): string =>
-  withFilters(query, chips.value, metricsByJob.value);
+export function filtered(query: string): string {
+  const metrics = fallbackMetrics.value;
+  return withFilters(query, chips.value, (name, metric) => !!metrics.get(name)?.has(metric));
+}
 /** For lists: whether a thing with these labels stays. */
 export const keeps = (labels: Labels): boolean => passes(labels, chips.value);
 /** `service="checkout", env!="dev"`, for queries that are put together; empty without filters. */
 export const filterMatchers = (): string => matchersOf(chips.value);
+/** The same for node_exporter's metrics, which have the host in `instance`. */
+export const hostMatchers = (): string => matchersOf(chips.value, (name) => name === 'host');
 /** `service=checkout, env≠dev`; empty without filters. */
 export const filtersSaid = (): string => filterWords(chips.value);
 export const dropFilters = (): void => setChips([]);

@@ -5,7 +5,7 @@ import { subjectOf } from '../../src/lib/alarm_subject.ts';
 import type { Alarm } from '../../src/lib/alarm_types.ts';
 import { listRows } from '../../src/lib/alarm_words.ts';
 import { defaultReceivers, defaultRouteYaml } from '../../src/lib/default_route.ts';
-import { deploysOf } from '../../src/lib/deploys.ts';
+import { deploysOf, serviceOfQueries } from '../../src/lib/deploys.ts';
 import { passes, withFilters } from '../../src/lib/filters.ts';
 import { HOST_CHARTS, storedQuery } from '../../src/lib/host_shape.ts';
 import { splitCondition } from '../../src/lib/parse/condition.ts';
@@ -150,7 +150,7 @@ test('an alarm links to its service and host with the labels of node_exporter an
 test('the filter service= also finds what OpenTelemetry stores as job', () => {
   const filters = [{ name: 'service', value: 'front', not: false }];
   assert.equal(
-    withFilters('sdk_total / spans_total', filters, new Set(['sdk_total'])),
+    withFilters('sdk_total / spans_total', filters, (_, metric) => metric === 'sdk_total'),
     'sdk_total{job=~"(.*/)?(front)"} / spans_total{service="front"}',
   );
   assert.ok(passes({ job: 'shop/front' }, filters));
@@ -173,4 +173,17 @@ test('a version that appears after another one is a deployment', () => {
     { atMs: 180_000, version: '2.0' },
   ]);
   assert.deepEqual(deploysOf([counts('1.0', [0, 0, 5])], 60_000), []);
+});
+
+test('a chart shows deployments if its queries select exactly one service', () => {
+  for (const [queries, service] of [
+    [['rate(a{service="cart"}[5m]) / b{x="1", service="cart"}'], 'cart'],
+    [['a{job="shop/cart"}', 'b{job=~"(.*/)?(cart)"}'], 'cart'],
+    [['a{job="app", service=~"cart"}'], 'cart'],
+    [['{ kind = server && resource.service.name = "cart" } | rate()'], 'cart'],
+    [['a{service="cart"}', 'a{service="web"}'], ''],
+    [['a{service=~"cart|web"}'], ''],
+    [['a{service!="cart", other_service="web"}'], ''],
+  ] as const)
+    assert.equal(serviceOfQueries(queries), service, queries.join());
 });

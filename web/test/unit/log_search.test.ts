@@ -11,7 +11,7 @@ import {
   type Place,
 } from '../../src/lib/logs/logql.ts';
 import { readAllLines } from '../../src/lib/logs/paging.ts';
-import { looksLikeLogql, readWords, writeWords } from '../../src/lib/logs/words.ts';
+import { looksLikeLogql, readWords, writeWords } from '../../src/lib/filter_syntax.ts';
 import { property } from './prop.ts';
 
 const places = new Map<string, Place>([

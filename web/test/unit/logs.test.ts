@@ -19,7 +19,7 @@ import {
   type LogRow,
 } from '../../src/lib/logs/line.ts';
 import { countOver, hidden, logqlOf, markedTexts, type Place } from '../../src/lib/logs/logql.ts';
-import { readWords, writeWords } from '../../src/lib/logs/words.ts';
+import { readWords, writeWords } from '../../src/lib/filter_syntax.ts';
 
 const places = new Map<string, Place>([
   ['service_name', 'stream'],

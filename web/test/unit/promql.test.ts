@@ -9,7 +9,8 @@ import {
   tokenize,
   unquote,
 } from '../../src/lib/parse/promql.ts';
-import { chipOf, best, score } from '../../src/lib/rank.ts';
+import { chipOf } from '../../src/lib/bar_filters.ts';
+import { best, score } from '../../src/lib/rank.ts';
 import { property } from './prop.ts';
 
 test('tokens put together are the text', () =>

@@ -1,7 +1,8 @@
 import { test } from 'node:test';
 import assert from 'node:assert/strict';
 import { withBar } from '../../src/lib/trace/bar.ts';
-import { conditionsOf, traceqlOf, typedCondition } from '../../src/lib/trace/chips.ts';
+import { conditionsOf, traceqlOf } from '../../src/lib/trace/chips.ts';
+import { readFilters } from '../../src/lib/trace/filters.ts';
 
 const chip = (name: string, value: string, not = false) => ({ name, value, not });
 
@@ -29,8 +30,8 @@ test('filters of the search bar join the conditions of a search', () => {
 });
 
 test('traces can be chosen by how many spans they have', () => {
-  const c = typedCondition('spans>20')!;
+  const c = readFilters('spans>20')[0]![0]!;
   assert.equal(traceqlOf([c]), '{ trace:spanCount > 20 }');
   assert.deepEqual(conditionsOf('{ trace:spanCount > 20 }'), [c]);
-  assert.equal(traceqlOf([typedCondition('spans=3')!]), '{ trace:spanCount = 3 }');
+  assert.equal(traceqlOf(readFilters('spans=3').flat()), '{ trace:spanCount = 3 }');
 });

@@ -5,14 +5,15 @@ import {
   isTraceId,
   traceqlOf,
   turned,
-  typedCondition,
   type Condition,
 } from '../../src/lib/trace/chips.ts';
+import { readFilters } from '../../src/lib/trace/filters.ts';
 import { arrange } from '../../src/lib/trace/arrange.ts';
 import { criticalPath } from '../../src/lib/trace/critical.ts';
 import { tracesOf } from '../../src/lib/trace/otlp.ts';
 import { property, type Rng } from './prop.ts';
 
+const typedCondition = (text: string): Condition | null => readFilters(text)[0]?.[0] ?? null;
 const typed = (...list: string[]): string => traceqlOf(list.map((t) => typedCondition(t)!));
 
 test('what people type becomes TraceQL', () => {

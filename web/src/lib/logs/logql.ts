@@ -1,6 +1,13 @@
 // Words of the plain search become LogQL. Pure.
+import {
+  alternativesOf,
+  hasWildcard,
+  operatorOf,
+  signOf,
+  valuesRegex,
+  type Word,
+} from '../filter_syntax.ts';
 import { escapeRegex } from '../parse/promql.ts';
-import { signOf, type Word } from './words.ts';
 
 /** Where the value of a field comes from: labels of the stream, what was sent with a line, or its text, by the parsers for it. */
 export type Place = 'stream' | 'sent' | 'json' | 'logfmt' | 'json | logfmt';
@@ -52,21 +59,15 @@ const LEVELS: Record<string, string> = {
 const levelWord = (v: string): string =>
   Object.hasOwn(LEVELS, v.toLowerCase()) ? LEVELS[v.toLowerCase()]! : v.toLowerCase();
 
-/** `*` stands for anything, as people expect. */
-const isPattern = (v: string): boolean => v.includes('*');
-const patternOf = (v: string): string => v.split('*').map(escapeRegex).join('.*');
-
-const OPPOSITE = { '<': '>=', '<=': '>', '>': '<=', '>=': '<', '=~': '!~' } as const;
-
 function compared(name: string, w: Word): string {
   if (w.op) {
-    const op = w.not ? OPPOSITE[w.op] : w.op;
+    const op = operatorOf(w);
     return w.op === '=~' ? name + op + quote(w.any[0]!) : `${name} ${op} ${w.any[0]}`;
   }
   const any = name === 'detected_level' ? w.any.map(levelWord) : w.any;
-  if (any.length === 1 && !isPattern(any[0]!))
+  if (any.length === 1 && !hasWildcard(any[0]!))
     return `${name}${w.not ? '!=' : '='}${quote(any[0]!)}`;
-  return `${name}${w.not ? '!~' : '=~'}${quote(any.map(patternOf).join('|'))}`;
+  return `${name}${w.not ? '!~' : '=~'}${quote(valuesRegex(any))}`;
 }
 
 /** In free text, `*` stands for any part of a word. */
@@ -92,7 +93,7 @@ function displayedRegex(text: string): string {
 /** A field filter as the text that it may have been copied from. */
 function pairRegex(w: Word): string {
   const sign = signOf(w),
-    between = /^[:=]/.test(sign) ? ASSIGNS + escapeRegex(sign.slice(1)) : sign,
+    between = /^[:=]/.test(sign) ? ASSIGNS + escapeRegex(sign.slice(1)) : `\\s*${sign}\\s*`,
     value = (v: string): string =>
       looseRegex(v).replace(/^(?=.)/, v[0] === '*' ? '\\S*' : '') +
       (v.endsWith('*') ? '' : VALUE_ENDS);
@@ -120,15 +121,6 @@ export function matchesText(w: Word, places: Places, everywhere: boolean): boole
   if (!isKnown(w.field, places)) return !w.op || (everywhere && !w.not);
   const { name, place } = resolve(w.field, places);
   return everywhere && !w.not && (!!w.bare || (place !== 'stream' && name !== 'detected_level'));
-}
-
-/** Runs of words that are joined by OR. */
-function alternativesOf(words: readonly Word[]): Word[][] {
-  const out: Word[][] = [];
-  for (const w of words)
-    if (w.or && out.length) out.at(-1)!.push(w);
-    else out.push([w]);
-  return out;
 }
 
 /**

@@ -40,3 +40,8 @@ export function splitCondition(text: string): Condition | null {
   return { query: left, op: t[at]!.text, threshold: Number(right.replace(/\s/g, '')) };
 }
 export const joinCondition = (c: Condition): string => `${c.query} ${c.op} ${c.threshold}`;
+
+/** Whether a bracket is still open, as while a query is being typed. A comparison after it cannot be split off yet. */
+export const hasOpenBracket = (query: string): boolean =>
+  tokenize(query).reduce((n, t) => n + Number(t.kind === 'open') - Number(t.kind === 'close'), 0) >
+  0;

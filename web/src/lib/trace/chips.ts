@@ -1,4 +1,5 @@
 // Filters as chips (`service=cart`, `duration>500ms`, `error`) and the same as TraceQL. Pure.
+import { NEGATED } from '../filter_syntax.ts';
 
 export const OPS = ['=', '!=', '=~', '!~', '>=', '<=', '>', '<'] as const;
 export type Op = (typeof OPS)[number];
@@ -41,6 +42,9 @@ const NUMBER = /^-?\d+(\.\d+)?$/;
 const kindOf = (key: string): Kind | null =>
   Object.hasOwn(INTRINSICS, key) ? INTRINSICS[key]! : null;
 
+/** Whether a key names a property of every span instead of an attribute. */
+export const isBuiltIn = (key: string): boolean => !!kindOf(key) || Object.hasOwn(ALIASES, key);
+
 /** The key of a filter as TraceQL writes it. */
 export function fieldOf(key: string): string {
   if (Object.hasOwn(ALIASES, key)) return ALIASES[key]!;
@@ -66,8 +70,8 @@ export function conditionText({ key, op, value }: Condition): string {
   if (!bare)
     return one(op.length < 3 && DURATION.test(value) && /[<>]/.test(op) ? value : quote(value));
   if (field === ALIASES['service']) return one(quote(value));
-  if (op === '=') return `(${one(value)} || ${one(quote(value))})`;
-  if (op === '!=') return `(${one(value)} && ${one(quote(value))})`;
+  // A comparison with a value of another type is false, even for !=.
+  if (op === '=' || op === '!=') return `(${one(value)} || ${one(quote(value))})`;
   return one(value);
 }
 export const traceqlOf = (list: readonly Condition[]): string =>
@@ -129,34 +133,8 @@ export function conditionsOf(query: string): Condition[] | null {
   return tokensOf(traceqlOf(out))?.join(' ') === tokens.join(' ') ? out : null;
 }
 
-/** What somebody typed: `key=value`, `error`, or a part of an operation's name. */
-export function typedCondition(text: string): Condition | null {
-  const t = text.trim();
-  if (!t) return null;
-  if (/^errors?$/i.test(t)) return { key: 'status', op: '=', value: 'error' };
-  const m = /^([^\s=!<>~≠]+)\s*(=~|!~|!=|>=|<=|=|>|<|~|≠|:)\s*(.+)$/.exec(t);
-  if (m && (m[2] !== ':' || kindOf(m[1]!) || Object.hasOwn(ALIASES, m[1]!))) {
-    const op = { '~': '=~', '≠': '!=', ':': '=' }[m[2]!] ?? m[2]!;
-    return {
-      key: m[1] === 'operation' ? 'name' : m[1]!,
-      op: op as Op,
-      value: m[3]!.replace(/^"(.*)"$/, '$1').replace(/(\d)\s+(?=(ns|us|µs|ms|s|m|h)$)/, '$1'),
-    };
-  }
-  return { key: 'name', op: '=~', value: `.*${t.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')}.*` };
-}
-const TURNED: Record<Op, Op> = {
-  '=': '!=',
-  '!=': '=',
-  '=~': '!~',
-  '!~': '=~',
-  '>': '<=',
-  '<=': '>',
-  '<': '>=',
-  '>=': '<',
-};
 /** What the condition excludes. */
-export const turned = (c: Condition): Condition => ({ ...c, op: TURNED[c.op] });
+export const turned = (c: Condition): Condition => ({ ...c, op: NEGATED[c.op] });
 export const isError = (c: Condition): boolean =>
   c.key === 'status' && c.op === '=' && c.value === 'error';
 

@@ -2,12 +2,14 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { Draft, Part } from '../../api/definitions.ts';
 import { newPart, OPS, partsText } from '../../lib/alarm_words.ts';
-import { joinCondition, splitCondition } from '../../lib/parse/condition.ts';
+import { hasOpenBracket, joinCondition, splitCondition } from '../../lib/parse/condition.ts';
 import { parseQuantity, quantityText, unreachableThreshold } from '../../lib/threshold.ts';
 import { Choose } from '../../parts/choose.tsx';
 import { Duration, NumberInput } from '../../parts/field.tsx';
 import { Ico } from '../../parts/icon.tsx';
+import { CompletingInput } from '../../parts/completing_input.tsx';
 import { PromqlField } from '../../parts/promql_field.tsx';
+import { logqlCompleter } from '../../state/logql_completer.ts';
 import { Seg } from '../../parts/seg.tsx';
 import { Glyph } from '../../parts/state.tsx';
 import { Names } from './names.tsx';
@@ -172,14 +174,17 @@ export function ConditionPanel({
   );
 }
 
+const LOGQL = logqlCompleter();
+
 function QueryCondition({ d, set }: { d: Draft; set: (c: Partial<Draft>) => void }) {
   const c = splitCondition(d.expression),
     [whole, setWhole] = useState(!!d.expression && !c),
-    apart = !whole && (c || !d.expression.trim());
-  const [held, setHeld] = useState(c ?? { query: d.expression, op: '>', threshold: 0 });
+    [held, setHeld] = useState(c ?? { query: d.expression, op: '>', threshold: 0 }),
+    typing = d.expression === joinCondition(held) && hasOpenBracket(held.query),
+    apart = !whole && (c || typing || !d.expression.trim());
   useEffect(() => {
     if (c) setHeld(c);
-    else if (d.expression.trim() && !whole) setWhole(true);
+    else if (d.expression.trim() && !whole && !typing) setWhole(true);
   }, [d.expression]);
   const put = (x: Partial<typeof held>): void => {
     const next = { ...held, ...x };
@@ -193,14 +198,13 @@ function QueryCondition({ d, set }: { d: Draft; set: (c: Partial<Draft>) => void
     <>
       <div class="qb-in">
         {d.language === 'logql' ? (
-          <textarea
-            class="inp area mono"
-            rows={2}
-            aria-label={apart ? 'Query' : 'LogQL condition'}
+          <CompletingInput
+            multiline
+            text={apart ? held.query : d.expression}
+            label={apart ? 'Query' : 'LogQL condition'}
             placeholder={'sum by (service_name) (count_over_time({} |= "timeout" [5m]))'}
-            spellcheck={false}
-            value={apart ? held.query : d.expression}
-            onInput={(e) => typed(e.currentTarget.value)}
+            completer={LOGQL}
+            onInput={typed}
           />
         ) : (
           <PromqlField

@@ -5,7 +5,7 @@ import { servicesSeen } from '../../api/traces.ts';
 import { subjectOf } from '../../lib/alarm_subject.ts';
 import { forText, shortOf } from '../../lib/alarm_words.ts';
 import { lineQueryOf } from '../../lib/logs/logql.ts';
-import { writeWords } from '../../lib/logs/words.ts';
+import { writeWords } from '../../lib/filter_syntax.ts';
 import { selector } from '../../lib/parse/promql.ts';
 import { clock, lasted } from '../../lib/timespec.ts';
 import { Empty } from '../../parts/empty.tsx';

@@ -1,8 +1,8 @@
 import { useEffect } from 'preact/hooks';
 import type { Alarm } from '../../api/alarms.ts';
-import { forText, lookOf, stateWord } from '../../lib/alarm_words.ts';
+import { forText, lookOf, stateWord, timesInAlarm } from '../../lib/alarm_words.ts';
 import { fullTime, lasted } from '../../lib/timespec.ts';
-import { plural, whole } from '../../lib/units.ts';
+import { whole } from '../../lib/units.ts';
 import { Ico } from '../../parts/icon.tsx';
 import { Sev } from '../../parts/sev.tsx';
 import { Glyph, StateBadge } from '../../parts/state.tsx';
@@ -26,7 +26,7 @@ function RowStrip({ a }: { a: Alarm }) {
       segs={held?.segs ?? []}
       fromMs={held?.fromMs ?? toMs - 86_400_000}
       toMs={toMs}
-      label={`Last 24 hours: ${held ? plural(held.segs.filter((s) => s.state === 'alarm').length, 'time') : 'an unknown number of times'} in ALARM`}
+      label={`Last 24 hours: ${held ? timesInAlarm(held.segs) : 'loading'}`}
     />
   );
 }

@@ -2,7 +2,9 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { AlarmDetail } from '../../api/alarms.ts';
 import { Chart } from '../../draw/chart.tsx';
+import { timesInAlarm } from '../../lib/alarm_words.ts';
 import { Colours } from '../../lib/color.ts';
+import { serviceOfQueries } from '../../lib/deploys.ts';
 import { splitCondition } from '../../lib/parse/condition.ts';
 import { metricsOf } from '../../lib/parse/promql.ts';
 import type { Stretch } from '../../lib/samples.ts';
@@ -12,12 +14,13 @@ import { unitFromQuery } from '../../lib/query_unit.ts';
 import { queryRange } from '../../api/prom.ts';
 import { lineCurves } from '../../api/logs.ts';
 import { traceCurves } from '../../api/traceql.ts';
-import { plural, unitFromWord, type Unit } from '../../lib/units.ts';
+import { unitFromWord, type Unit } from '../../lib/units.ts';
 import { Empty, Fault } from '../../parts/empty.tsx';
 import { LegendList, type LegendEntry } from '../../parts/legend.tsx';
 import { Strip, useWidth } from '../../parts/strip.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { unitOf } from '../../state/catalog.ts';
+import { useDeploys } from '../../state/deploys.ts';
 import { now, range, setAbsolute, setRange } from '../../state/time.ts';
 import { useRange } from '../../state/query.ts';
 import { href, param, place } from '../../state/url.ts';
@@ -56,7 +59,10 @@ function recentMs(a: AlarmDetail['alarm']): number {
 export function ValueChart({ d, segs }: { d: AlarmDetail; segs: readonly Stretch[] }) {
   const q = d.chart?.query ?? '',
     lastMs = recentMs(d.alarm),
-    r = lastMs ? { fromMs: range.value.toMs - lastMs, toMs: range.value.toMs } : range.value;
+    r = lastMs ? { fromMs: range.value.toMs - lastMs, toMs: range.value.toMs } : range.value,
+    shown = segs.flatMap((s) =>
+      s.toMs > r.fromMs ? [{ ...s, fromMs: Math.max(s.fromMs, r.fromMs) }] : [],
+    );
   return (
     <section class="panel" aria-labelledby="vl">
       <header>
@@ -95,12 +101,10 @@ export function ValueChart({ d, segs }: { d: AlarmDetail; segs: readonly Stretch
       )}
       <div class="dstrip">
         <Strip
-          segs={segs.flatMap((s) =>
-            s.toMs > r.fromMs ? [{ ...s, fromMs: Math.max(s.fromMs, r.fromMs) }] : [],
-          )}
+          segs={shown}
           fromMs={r.fromMs}
           toMs={r.toMs}
-          label={`States from ${new Date(r.fromMs).toLocaleString()}: ${plural(segs.filter((s) => s.state === 'alarm').length, 'time')} in ALARM`}
+          label={`States from ${new Date(r.fromMs).toLocaleString()}: ${timesInAlarm(shown)}`}
           h={14}
         />
       </div>
@@ -135,6 +139,7 @@ export function QueryChart({
     close = near === query,
     { l, again } = useRange(query, width || 600, close ? NEAR_MS : lastMs, ASK[language]),
     data = l.data,
+    deploys = useDeploys(serviceOfQueries([query])),
     span = lastMs || range.value.toMs - range.value.fromMs;
   // A server that has just begun has nothing at the steps of a day: the end of it is shown then, and said to be.
   useEffect(() => {
@@ -215,6 +220,7 @@ export function QueryChart({
             draw={prepared.m.series.length === 1 ? 'area' : 'lines'}
             limits={limits}
             shades={shades}
+            markers={deploys}
             chosen={-1}
             onChoose={(i) => {
               if (i >= 0) setChosen(single(choice, drawn.entries[i]!.key));

@@ -8,7 +8,8 @@ import {
 } from '../../api/span_groups.ts';
 import { ago, fullTime } from '../../lib/timespec.ts';
 import { fmt, plural, whole } from '../../lib/units.ts';
-import { writeWords } from '../../lib/logs/words.ts';
+import { wordsOfChips } from '../../lib/bar_filters.ts';
+import { isLiteral, writeWords } from '../../lib/filter_syntax.ts';
 import { Empty, Fault } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
 import { Mid } from '../../parts/mid.tsx';
@@ -62,9 +63,10 @@ const words = (kind: GroupKind, g: SpanGroup): [string, string] => {
 export default function CallsPage() {
   const kind = KINDS.find(([id]) => id === param('kind'))?.[0] ?? 'exceptions',
     service = param('service'),
-    bar = chips.value.filter((c) => c.name === 'service'),
+    bar = wordsOfChips(chips.value.filter((c) => c.name === 'service')),
     // The server knows one service; the rest is left out here.
-    asked = service || (bar.length === 1 && !bar[0]!.not ? bar[0]!.value : '');
+    asked =
+      service || (bar.length === 1 && !bar[0]!.not && isLiteral(bar[0]!) ? bar[0]!.any[0]! : '');
   const l = usePoll(
       (s) => getSpanGroups(kind, range.value, asked, ROWS, s),
       refreshMs.value || 1e9,

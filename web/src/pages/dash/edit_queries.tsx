@@ -1,13 +1,17 @@
 // The queries of a panel in its drawer.
 import { useState } from 'preact/hooks';
 import { languageOf, type Language, type Panel } from '../../lib/dash/model.ts';
+import { CompletingInput } from '../../parts/completing_input.tsx';
 import { Ico } from '../../parts/icon.tsx';
 import { PromqlField } from '../../parts/promql_field.tsx';
 import { Seg } from '../../parts/seg.tsx';
+import { logqlCompleter } from '../../state/logql_completer.ts';
+import { TRACEQL } from '../../state/traceql_completer.ts';
 
 const QUERIES_MOST = 26,
   NAMES: Record<Language, string> = { promql: 'PromQL', traceql: 'TraceQL', logql: 'LogQL' },
   LANGUAGES = Object.entries(NAMES) as [Language, string][],
+  COMPLETERS = { logql: logqlCompleter(), traceql: TRACEQL },
   EXAMPLES: Record<Language, string> = {
     promql: '',
     traceql: '{ status = error } | rate() by (resource.service.name)',
@@ -144,17 +148,14 @@ function QueryRow({
       </div>
       <div class="qb">
         {language !== 'promql' ? (
-          <textarea
-            class="inp mono"
-            rows={2}
-            value={text}
-            aria-label={`${NAMES[language]} query ${letter}`}
+          <CompletingInput
+            multiline
+            text={text}
+            label={`${NAMES[language]} query ${letter}`}
             placeholder={lines ? '{service_name="cart"} |= "timeout"' : EXAMPLES[language]}
-            spellcheck={false}
-            onInput={(e) => setText(e.currentTarget.value)}
-            onKeyDown={(e) => {
-              if (e.key === 'Enter' && (e.ctrlKey || e.metaKey)) run();
-            }}
+            completer={COMPLETERS[language]}
+            onInput={setText}
+            onRun={run}
           />
         ) : (
           <PromqlField text={expr} label={`PromQL query ${letter}`} onInput={setText} onRun={run} />

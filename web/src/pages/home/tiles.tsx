@@ -9,7 +9,7 @@ import { bigParts, fmt, plural, show, whole, type Shown } from '../../lib/units.
 import { Bar, Glyph } from '../../parts/state.tsx';
 import { Spark } from '../../parts/spark.tsx';
 import { metrics } from '../../state/catalog.ts';
-import { filterMatchers, filtersSaid } from '../../state/filter.ts';
+import { hostMatchers, filtersSaid } from '../../state/filter.ts';
 import { frame, receivedHistory, usePoll, type Loaded } from '../../state/live.ts';
 import { serverNow } from '../../state/time.ts';
 import { href } from '../../state/url.ts';
@@ -51,7 +51,7 @@ export function Tiles({ status, bell }: { status: Status | null; bell: Loaded<Al
       .sort((a, b) => b.since_ms - a.since_ms)[0];
   const f = frame.value.data,
     total = metrics.value?.total_series ?? null;
-  const held = filterMatchers(),
+  const held = hostMatchers(),
     hosts = usePoll((s) => listHosts(serverNow(), held, s), HOSTS_MS, false, [held]).value.data,
     silent = hosts?.filter((h) => !h.up) ?? [];
   const [rate, rateUnit] = Big(f ? show(f.received_per_s, 'per_s') : null);

@@ -10,7 +10,7 @@ import { Mid } from '../../parts/mid.tsx';
 import { Seg } from '../../parts/seg.tsx';
 import { Spark } from '../../parts/spark.tsx';
 import { Glyph } from '../../parts/state.tsx';
-import { filterMatchers } from '../../state/filter.ts';
+import { hostMatchers } from '../../state/filter.ts';
 import { useAsk, usePoll } from '../../state/live.ts';
 import { range, refreshMs, serverNow } from '../../state/time.ts';
 import { href, param, setParams } from '../../state/url.ts';
@@ -27,7 +27,7 @@ export const hostOfAlarm = (a: Alarm): string =>
   hostOf(a.labels.instance ?? a.labels.hostname ?? a.labels.host ?? a.labels.host_name ?? '');
 
 export function HostList() {
-  const m = filterMatchers(),
+  const m = hostMatchers(),
     l = usePoll((s) => listHosts(serverNow(), m, s), Math.max(5000, refreshMs.value), false, [
       m,
     ]).value,

@@ -8,7 +8,7 @@ import { Mini } from '../../draw/mini.tsx';
 import { forText, lookOf, stateWord } from '../../lib/alarm_words.ts';
 import { ofHost } from '../../lib/hosts.ts';
 import { HOST_CHARTS, SHAPE } from '../../lib/host_shape.ts';
-import { writeWords } from '../../lib/logs/words.ts';
+import { writeWords } from '../../lib/filter_syntax.ts';
 import { quote } from '../../lib/parse/promql.ts';
 import { parseValue, toGrid } from '../../lib/series.ts';
 import { queryStep } from '../../lib/ticks.ts';

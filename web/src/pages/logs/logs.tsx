@@ -18,6 +18,7 @@ import { Fields } from './fields.tsx';
 import { LinesView } from './lines_view.tsx';
 import { asksNumbers, learn, places, query, rangeBytes } from './query.ts';
 import { QueryBar, SearchScope } from './query_bar.tsx';
+import { OpenView } from './views.tsx';
 
 const HEIGHT = 128,
   FIELDS_DUE_MS = 60_000;
@@ -25,6 +26,10 @@ const LateNumbers = later(() => import('./numbers.tsx')),
   LatePatterns = later(() => import('./patterns.tsx'));
 
 export default function LogsPage() {
+  return param('saved') ? <OpenView id={param('saved')} /> : <LogSearch />;
+}
+
+function LogSearch() {
   const r = range.value,
     q = query.value,
     numbers = q !== null && asksNumbers(q),

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { linesIn, logBytes } from '../../api/logs.ts';
 import type { LogRow } from '../../lib/logs/line.ts';
 import { describeWords } from '../../lib/logs/logql.ts';
-import { writeWords } from '../../lib/logs/words.ts';
+import { writeWords } from '../../lib/filter_syntax.ts';
 import { ago, clock, fullTime, type Range } from '../../lib/timespec.ts';
 import { Empty } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';

@@ -1,7 +1,9 @@
 // What is asked for: words, or LogQL. The address has what was written; words become LogQL here.
 import { computed, signal } from '@preact/signals';
+import { wordsOfChips } from '../../lib/bar_filters.ts';
+import { withoutComments } from '../../lib/highlight.ts';
 import { logqlOf, matchesText, resolve, type Places } from '../../lib/logs/logql.ts';
-import { looksLikeLogql, readWords, writeWords, type Word } from '../../lib/logs/words.ts';
+import { looksLikeLogql, readWords, writeWords, type Word } from '../../lib/filter_syntax.ts';
 import { chips, param, setParams } from '../../state/url.ts';
 
 /** Where fields are, as far as lines have been seen; null before the first answer. */
@@ -27,9 +29,7 @@ export const logqlText = computed(
   () => param('q') || (looksLikeLogql(param('w')) ? param('w') : ''),
 );
 export const isLogql = computed(() => logqlText.value !== '');
-const barWords = computed((): Word[] =>
-  chips.value.map((c) => ({ not: c.not, field: c.name, op: '', any: [c.value], exact: true })),
-);
+const barWords = computed(() => wordsOfChips(chips.value));
 /** The simple search together with the filters of the search bar. */
 export const searchedWords = computed((): Word[] =>
   isLogql.value ? [] : [...readWords(param('w')), ...barWords.value],
@@ -38,7 +38,7 @@ export const searchedWords = computed((): Word[] =>
 /** Null while it is not known yet where a field is, or how much there is to scan. */
 export const query = computed((): string | null => {
   if (isLogql.value) {
-    const own = logqlText.value;
+    const own = withoutComments(logqlText.value, 'logql');
     // A query for numbers has no place for filters behind it.
     if (!barWords.value.length || !own.trim().startsWith('{')) return own;
     return own + logqlOf(barWords.value, asSent(places.value ?? new Map())).slice('{}'.length);
@@ -68,7 +68,8 @@ export function filterBy(field: string, value: string, not = false): void {
     word: Word = { not, field, op: '', any: [value] };
   if (field && matchesText(word, known, true)) word.exact = true;
   if (isLogql.peek()) {
-    searchLogql(`${logqlText.peek()}${logqlOf([word], asSent(known)).slice('{}'.length)}`);
+    const stages = logqlOf([word], asSent(known)).slice('{}'.length);
+    searchLogql(withoutComments(logqlText.peek(), 'logql') + stages);
     return;
   }
   const words = readWords(param('w')),

@@ -1,16 +1,15 @@
 // What is searched for: words for most questions, LogQL for all.
 import { useRef, useState } from 'preact/hooks';
-import { logLabelValues, valuesOf } from '../../api/logs.ts';
-import { completeLogql } from '../../lib/complete.ts';
-import { countOver, logqlOf, type Place } from '../../lib/logs/logql.ts';
-import { looksLikeLogql } from '../../lib/logs/words.ts';
+import { countOver, logqlOf } from '../../lib/logs/logql.ts';
+import { looksLikeLogql } from '../../lib/filter_syntax.ts';
 import { fmt } from '../../lib/units.ts';
-import { CompletingInput, type Completer } from '../../parts/completing_input.tsx';
+import { CompletingInput } from '../../parts/completing_input.tsx';
 import { Ico } from '../../parts/icon.tsx';
 import { Pop } from '../../parts/pop.tsx';
 import { Seg } from '../../parts/seg.tsx';
 import { useKeys } from '../../state/keyboard.ts';
-import { pastRange, range } from '../../state/time.ts';
+import { logqlCompleter } from '../../state/logql_completer.ts';
+import { range } from '../../state/time.ts';
 import { toast } from '../../state/toast.ts';
 import { href, param, setParams } from '../../state/url.ts';
 import {
@@ -31,24 +30,7 @@ import { saveLines } from './save.ts';
 import { switchTail, tailing } from './tail.ts';
 import { Views } from './views.tsx';
 
-const VALUES_MOST = 100,
-  LOGQL: Completer = {
-    at: completeLogql,
-    load: async (c, signal) => {
-      const known = places.peek() ?? new Map<string, Place>(),
-        name = c.valuesOf;
-      if (!name)
-        return [...known].filter(([, p]) => c.names === 'fields' || p === 'stream').map(([n]) => n);
-      const place = known.get(name) ?? 'stream';
-      if (place === 'stream') return logLabelValues(name, '', range.peek(), signal);
-      const lines = place === 'sent' ? '{}' : `{} | ${place}`;
-      // The last minutes are enough for suggestions, and keep the scan short.
-      const { toMs } = pastRange.peek();
-      return (
-        await valuesOf(lines, name, { fromMs: toMs - 900_000, toMs }, VALUES_MOST, signal)
-      ).map((v) => v.name);
-    },
-  };
+const LOGQL = logqlCompleter(() => places.peek());
 
 export function QueryBar({ narrow }: { narrow: boolean }) {
   const box = useRef<HTMLInputElement>(null),
@@ -125,9 +107,9 @@ export function QueryBar({ narrow }: { narrow: boolean }) {
         <Ico n={tail ? 'pause' : 'play'} s />
         Live tail
       </button>
+      <Views />
       {!narrow && (
         <>
-          <Views />
           <AlarmOnThis />
           <Export />
         </>

@@ -3,6 +3,7 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { Chart } from '../../draw/chart.tsx';
 import { HeatMap } from '../../draw/heat.tsx';
 import { TakeAway } from '../../draw/take_away.tsx';
+import { serviceOfQueries } from '../../lib/deploys.ts';
 import { seriesSheet } from '../../lib/csv.ts';
 import { fmt } from '../../lib/units.ts';
 import { Colours } from '../../lib/color.ts';
@@ -19,6 +20,7 @@ import { Pop } from '../../parts/pop.tsx';
 import { Seg } from '../../parts/seg.tsx';
 import { useWidth } from '../../parts/strip.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
+import { useDeploys } from '../../state/deploys.ts';
 import { metricOf, unitOf } from '../../state/catalog.ts';
 import { asTables } from '../../state/keyboard.ts';
 import { now, range, setAbsolute, setRange, spec } from '../../state/time.ts';
@@ -137,7 +139,8 @@ export function Result({
     if (s) setRange(s);
   };
   const title = metricsOf(query)[0] ?? 'Result',
-    examples = useExamples(answer, drawing?.sub ?? null, width);
+    examples = useExamples(answer, drawing?.sub ?? null, width),
+    deploys = useDeploys(serviceOfQueries([answer?.query ?? '']));
   const native = useMemo(
     () =>
       answer?.native
@@ -368,6 +371,7 @@ export function Result({
                   onZoom={zoom}
                   onBack={back}
                   title={title}
+                  markers={deploys}
                   marks={shown === 'lines' ? examples : undefined}
                   onMark={(x) => go('/traces/' + x.trace, { sel: x.span || undefined })}
                 />

@@ -16,7 +16,7 @@ import { Rows } from '../../parts/rows.tsx';
 import { Spark } from '../../parts/spark.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { metricFamilies, metricOf, metrics, metricsError } from '../../state/catalog.ts';
-import { filterMatchers, filtersSaid, metricsByJob } from '../../state/filter.ts';
+import { fallbackMetrics, filterMatchers, filtersSaid } from '../../state/filter.ts';
 import { useAsk } from '../../state/live.ts';
 import { narrow } from '../../state/theme.ts';
 import { range } from '../../state/time.ts';
@@ -105,9 +105,10 @@ export function MetricTree({
     ).value.data,
     list = useMemo(() => {
       if (!matchers || !kept) return metricFamilies.value;
-      const names = new Set([...kept, ...metricsByJob.value].map((n) => metricOf(n)?.name ?? n));
+      const more = [...fallbackMetrics.value.values()].flatMap((found) => [...found]),
+        names = new Set([...kept, ...more].map((n) => metricOf(n)?.name ?? n));
       return metricFamilies.value.filter((m) => names.has(m.name));
-    }, [all, matchers, kept, metricsByJob.value]);
+    }, [all, matchers, kept, fallbackMetrics.value]);
   const family = chosen.map((c) => metricOf(c)?.name ?? c);
   const tree = useMemo(
     () => branches(text ? best(list, text, (m) => m.name, FOUND_MOST) : list),

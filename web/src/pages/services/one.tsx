@@ -24,7 +24,7 @@ import {
   successQuery,
   windowOf,
 } from './queries.ts';
-import { useDeploys } from './deploys.ts';
+import { useDeploys } from '../../state/deploys.ts';
 import { TrendChart } from './trend_chart.tsx';
 import { Watch } from './watch.tsx';
 import { Failed, lasting, rate, toLogs, toTrace, toTraces } from './words.tsx';

@@ -1,7 +1,7 @@
 // Numbers of calls as every part of these pages writes them.
 import type { Calls } from '../../api/services.ts';
 import { TELLING_RATIO } from '../../draw/call_graph.tsx';
-import { writeWords } from '../../lib/logs/words.ts';
+import { writeWords } from '../../lib/filter_syntax.ts';
 import { quote } from '../../lib/parse/promql.ts';
 import { fmt } from '../../lib/units.ts';
 import { param, href } from '../../state/url.ts';

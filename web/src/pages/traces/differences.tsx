@@ -8,14 +8,9 @@ import {
   type OperationTimes,
   type ValueShares,
 } from '../../api/trace_sets.ts';
-import {
-  conditionsOf,
-  isError,
-  keyOf,
-  traceqlOf,
-  typedCondition,
-  type Condition,
-} from '../../lib/trace/chips.ts';
+import { conditionsOf, isError, keyOf, traceqlOf, type Condition } from '../../lib/trace/chips.ts';
+import { withGroups } from '../../lib/trace/filters.ts';
+import { typedFilters } from '../../state/trace_filters.ts';
 import { clock, type Range } from '../../lib/timespec.ts';
 import { fmt, plural, whole } from '../../lib/units.ts';
 import { Choose } from '../../parts/choose.tsx';
@@ -140,11 +135,11 @@ function Chooser({
     conditions = selection ? conditionsOf(selection.query) : [],
     within = selection?.within ?? null,
     set = (query: string, w: Range | null = within): void => select({ query, within: w });
-  const add = (): void => {
-    const c = typedCondition(text);
-    if (!c) return;
+  const add = async (): Promise<void> => {
     setText('');
-    set(traceqlOf([...(conditions ?? []).filter((x) => x.key !== c.key), c]));
+    const more = await typedFilters(text),
+      kept = (conditions ?? []).filter((x) => !more.flat().some((c) => c.key === x.key));
+    if (more.length) set(withGroups(traceqlOf(kept), more));
   };
   return (
     <div class="df-c">
@@ -176,7 +171,7 @@ function Chooser({
           spellcheck={false}
           onInput={(e) => setText(e.currentTarget.value)}
           onKeyDown={(e) => {
-            if (e.key === 'Enter') add();
+            if (e.key === 'Enter') void add();
           }}
         />
       </label>

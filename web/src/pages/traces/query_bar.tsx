@@ -1,44 +1,42 @@
 // What is searched for: chips for most questions, TraceQL for all. The query in the address is TraceQL; chips are a view of it.
 import { useRef, useState } from 'preact/hooks';
-import { attributesSeen, operationsSeen, servicesSeen, valuesSeen } from '../../api/traces.ts';
-import { completeTraceql } from '../../lib/complete.ts';
+import { operationsSeen, servicesSeen, valuesSeen } from '../../api/traces.ts';
+import { valueText } from '../../lib/filter_syntax.ts';
 import {
   conditionsOf,
-  fieldOf,
   isError,
   isTraceId,
   KNOWN_KEYS,
   traceqlOf,
   turned,
-  typedCondition,
   type Condition,
 } from '../../lib/trace/chips.ts';
-import { CompletingInput, type Completer } from '../../parts/completing_input.tsx';
+import { filterText, withGroups } from '../../lib/trace/filters.ts';
+import { CompletingInput } from '../../parts/completing_input.tsx';
 import { Ico } from '../../parts/icon.tsx';
 import { Seg } from '../../parts/seg.tsx';
 import { Chip } from '../../parts/state.tsx';
 import { useKeys } from '../../state/keyboard.ts';
 import { useAsk } from '../../state/live.ts';
 import { range } from '../../state/time.ts';
+import { typedFilters } from '../../state/trace_filters.ts';
+import { TRACEQL } from '../../state/traceql_completer.ts';
 import { go, param, setParams } from '../../state/url.ts';
 
 export const search = (q: string): void => setParams({ q: q || undefined, limit: undefined });
 /** Adds conditions to the chips, or to a text that is more than chips. */
-export function addCondition(...more: readonly Condition[]): void {
-  const list = conditionsOf(param('q'));
-  if (!list) {
-    search(`(${param('q')}) && ${traceqlOf(more)}`);
-    return;
-  }
-  const same = (a: Condition, b: Condition): boolean =>
-    a.key === b.key && a.op === b.op && a.value === b.value;
-  search(traceqlOf([...list, ...more.filter((c) => !list.some((x) => same(x, c)))]));
-}
+export const addCondition = (...more: readonly Condition[]): void =>
+  search(
+    withGroups(
+      param('q'),
+      more.map((c) => [c]),
+    ),
+  );
 
 const VALUES_MOST = 100;
 /** What may stand behind `key=`, for the list below the field. */
 function useValues(text: string, conditions: readonly Condition[]): string[] {
-  const key = /^([^\s=!<>~]+)\s*[=!~]/.exec(text)?.[1] ?? '',
+  const key = /^-?([^\s=!<>~]+)[=!]/.exec(text)?.[1] ?? '',
     service = conditions.find((c) => c.key === 'service' && c.op === '=')?.value;
   const l = useAsk(
     key && !['duration', 'traceDuration'].includes(key)
@@ -57,18 +55,6 @@ function useValues(text: string, conditions: readonly Condition[]): string[] {
   return (l.data ?? []).slice(0, VALUES_MOST).map((v) => v.name);
 }
 
-const TRACEQL: Completer = {
-  at: completeTraceql,
-  load: async ({ valuesOf: name }, signal) => {
-    const r = range.peek();
-    if (!name) return (await attributesSeen(r, signal)).map((a) => fieldOf('.' + a.name));
-    if (/service\.name$|^rootServiceName$/.test(name))
-      return (await servicesSeen(r, signal)).map((s) => s.name);
-    const attribute = /^(?:span|resource)?\.(.+)/.exec(name)?.[1];
-    return attribute ? (await valuesSeen(attribute, r, signal)).map((v) => v.name) : [];
-  },
-};
-
 export function QueryBar({ services }: { services: readonly string[] }) {
   const q = param('q'),
     conditions = conditionsOf(q),
@@ -83,12 +69,10 @@ export function QueryBar({ services }: { services: readonly string[] }) {
       go('/traces/' + text.trim().toLowerCase());
       return;
     }
-    const c = typedCondition(text);
-    if (!c) return;
     setText('');
-    addCondition(c);
+    void typedFilters(text).then((more) => search(withGroups(param('q'), more)));
   };
-  const key = /^([^\s=!<>~]+\s*(=~|!=|!~|=|~))/.exec(text)?.[1];
+  const key = /^([^\s=!<>~]+(=~|!=|!~|=))/.exec(text)?.[1];
   return (
     <div class="qbar">
       <Seg
@@ -142,7 +126,7 @@ export function QueryBar({ services }: { services: readonly string[] }) {
                   return;
                 }
                 search(traceqlOf(conditions.filter((_, j) => j !== i)));
-                setText(isError(c) ? 'error' : c.key + c.op + c.value);
+                setText(filterText(c));
                 box.current?.focus();
               }}
               onRemove={() => search(traceqlOf(conditions.filter((_, j) => j !== i)))}
@@ -156,7 +140,7 @@ export function QueryBar({ services }: { services: readonly string[] }) {
             placeholder={
               conditions.length
                 ? 'Add a filter'
-                : 'service=cart, duration>500ms, error, a span name or a trace ID'
+                : 'service=cart duration>500ms error, a span name or a trace ID'
             }
             autocomplete="off"
             spellcheck={false}
@@ -171,11 +155,11 @@ export function QueryBar({ services }: { services: readonly string[] }) {
           />
           <datalist id="trace-words">
             {key
-              ? values.map((v) => <option key={v} value={key + v} />)
+              ? values.map((v) => <option key={v} value={key + valueText(v)} />)
               : [
                   'error',
                   'duration>500ms',
-                  ...services.map((s) => 'service=' + s),
+                  ...services.map((s) => 'service=' + valueText(s)),
                   ...KNOWN_KEYS.map((k) => k + '='),
                 ].map((v) => <option key={v} value={v} />)}
           </datalist>

@@ -1,4 +1,6 @@
-// The simple search: `error -debug level=error service:cart "exact phrase" took>500ms`, parsed and printed. Pure.
+// The filter syntax of Logs, Traces and the search bar, parsed and printed. Pure.
+//   error -debug level=error service:cart "exact phrase" took>500ms
+import { escapeRegex } from './parse/promql.ts';
 
 export interface Word {
   not: boolean;
@@ -16,7 +18,11 @@ export interface Word {
 }
 
 export const AMOUNT = /^-?\d+(\.\d+)?((ns|us|µs|ms|s|m|h)|([kKMGT]i?)?B)?$/;
-const FIELD = /^([\p{L}_][\p{L}\p{N}_.-]*)(:(?!\/\/|:)(?:[<>]=?)?|=~|!~|!=|[<>]=?|=)(?=\S)/u,
+const FIELD =
+    /^(\.?[\p{L}_][\p{L}\p{N}_.-]*)(:(?!\/\/|:)(?:[<>]=?)?|=~|!~|!=|≠|[<>]=?|=|\s+(?:=~|!~|!=|≠|[<>]=?|=)\s+)(?=\S)/u,
+  SIGN = /^(=~|!~|!=|≠|[<>]=?|=)$/,
+  /** A unit that is separated from its number, as in `took > 500 ms`. */
+  UNIT = /^\s+(ns|us|µs|ms|s|m|h|([kKMGT]i?)?B)(?!\S)/,
   /** Opening quotes with those that close them. Documents and chats replace the plain ones. */
   QUOTES: Record<string, string> = { '"': '"', '“': '”"', '„': '“”"' },
   OPERATOR = /^(AND|OR|NOT)$/;
@@ -48,15 +54,18 @@ function isRegex(text: string): boolean {
 
 /** A field filter at `at`; null if the text only looks like one, as `List<String>` does. */
 function fieldAt(text: string, at: number): { word: Word; end: number } | null {
-  const [head, field, sign] = FIELD.exec(text.slice(at)) ?? [];
-  if (!head || !field || !sign) return null;
-  const { value, end, quoted } = valueAt(text, at + head.length),
-    op = (/~/.test(sign) ? '=~' : (/[<>]=?/.exec(sign)?.[0] ?? '')) as Word['op'];
+  const [head, field, spaced] = FIELD.exec(text.slice(at)) ?? [];
+  if (!head || !field || !spaced) return null;
+  const sign = spaced.trim(),
+    { value: written, end, quoted } = valueAt(text, at + head.length),
+    op = (/~/.test(sign) ? '=~' : (/[<>]=?/.exec(sign)?.[0] ?? '')) as Word['op'],
+    unit = (/[<>]/.test(op) && /\d$/.test(written) && UNIT.exec(text.slice(end))?.[0]) || '',
+    value = written + unit.trim();
   if (op === '=~' ? !isRegex(value) : op && !AMOUNT.test(value)) return null;
-  const word: Word = { not: sign[0] === '!', field, op, any: [value] };
+  const word: Word = { not: /^[!≠]/.test(sign), field, op, any: [value] };
   if (sign[0] !== ':') word.bare = true;
   else if (quoted && !op) word.exact = true;
-  return { word, end };
+  return { word, end: end + unit.length };
 }
 
 function tokensOf(text: string): (Word | string)[] {
@@ -107,8 +116,45 @@ export function readWords(text: string): Word[] {
   return out;
 }
 
+/** Runs of words that are joined by OR. */
+export function alternativesOf(words: readonly Word[]): Word[][] {
+  const out: Word[][] = [];
+  for (const w of words)
+    if (w.or && out.length) out.at(-1)!.push(w);
+    else out.push([w]);
+  return out;
+}
+
+/** In the value of a field, `*` matches any characters. */
+export const hasWildcard = (value: string): boolean => value.includes('*');
+/** Whether a filter compares with one fixed value. */
+export const isLiteral = (w: Word): boolean =>
+  !w.op && w.any.length === 1 && !hasWildcard(w.any[0]!);
+/** The regular expression that matches any of these values. */
+export const valuesRegex = (values: readonly string[]): string =>
+  values.map((v) => v.split('*').map(escapeRegex).join('.*')).join('|');
+
+/** The comparison that matches what the given one excludes. */
+export const NEGATED = {
+  '=': '!=',
+  '!=': '=',
+  '=~': '!~',
+  '!~': '=~',
+  '>': '<=',
+  '<=': '>',
+  '<': '>=',
+  '>=': '<',
+} as const;
+export type Operator = keyof typeof NEGATED;
+export const operatorOf = (w: { op?: Word['op']; not: boolean }): Operator =>
+  w.not ? NEGATED[w.op || '='] : w.op || '=';
+
 /** What stands between the field and its value. */
 export const signOf = (w: Word): string => (w.bare || w.op === '=~' ? w.op || '=' : `:${w.op}`);
+
+const inQuotes = (v: string): string => `"${v.replace(/[\\"]/g, '\\$&')}"`;
+/** A value as it must be typed after an operator. */
+export const valueText = (v: string): string => (/^[^\s"“„~][^\s"]*$/.test(v) ? v : inQuotes(v));
 
 const wordText = (w: Word): string =>
   w.any
@@ -118,12 +164,8 @@ const wordText = (w: Word): string =>
         /^[^\s"“„][^\s"]*$/.test(v) &&
         (w.field
           ? !!w.op || !/^([<>:~]|\/\/)/.test(v)
-          : !/^-/.test(v) && !OPERATOR.test(v) && !fieldAt(v, 0));
-      return (
-        (w.not ? '-' : '') +
-        (w.field ? w.field + signOf(w) : '') +
-        (plain ? v : `"${v.replace(/[\\"]/g, '\\$&')}"`)
-      );
+          : !/^-/.test(v) && !OPERATOR.test(v) && !SIGN.test(v) && !fieldAt(v, 0));
+      return (w.not ? '-' : '') + (w.field ? w.field + signOf(w) : '') + (plain ? v : inQuotes(v));
     })
     .join(' OR ');
 export const writeWords = (words: readonly Word[]): string =>

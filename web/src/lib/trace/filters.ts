@@ -1,0 +1,115 @@
+// The filter syntax as conditions on spans. Pure.
+import {
+  alternativesOf,
+  hasWildcard,
+  operatorOf,
+  readWords,
+  signOf,
+  valuesRegex,
+  valueText,
+  type Word,
+} from '../filter_syntax.ts';
+import { withoutComments } from '../highlight.ts';
+import { conditionsOf, conditionText, isBuiltIn, isError, type Condition } from './chips.ts';
+
+/** A span must satisfy one condition of each group. */
+export type Groups = readonly (readonly Condition[])[];
+
+/** The names that metrics and logs have for the same things. */
+const KEYS = new Map([
+    ['operation', 'name'],
+    ['service_name', 'service'],
+    ['hostname', 'host'],
+    ['host_name', 'host'],
+  ]),
+  /** With any other value, as in `status=502`, the name means an attribute. */
+  ENUMS = new Map([
+    ['status', /^(error|ok|unset)$/],
+    ['kind', /^(unspecified|internal|server|client|producer|consumer)$/],
+  ]),
+  /** Attributes with these values may be stored as numbers or booleans, which no regular expression matches. */
+  TYPED = /^(-?\d+(\.\d+)?|true|false|nil)$/;
+
+function keyFor(field: string, value: string): string {
+  if (field === 'level' && value === 'error') return 'status';
+  return ENUMS.get(field)?.test(value) === false ? '.' + field : (KEYS.get(field) ?? field);
+}
+
+/** TraceQL has no units of size. */
+function withoutSizeUnit(amount: string): string {
+  const [, n, prefix = '', binary] = /^(.*\d)(?:([kKMGT])(i)?)?B$/.exec(amount) ?? [];
+  return n
+    ? String(Number(n) * (binary ? 1024 : 1000) ** ' KMGT'.indexOf(prefix.toUpperCase()))
+    : amount;
+}
+
+function conditionsFor(w: Word): Condition[] {
+  const matches = w.not ? '!~' : '=~',
+    each = w.any.map((value): Condition => {
+      if (!w.field)
+        return /^errors?$/i.test(value)
+          ? { key: 'status', op: operatorOf(w), value: 'error' }
+          : { key: 'name', op: matches, value: valuesRegex([`*${value}*`.replace(/\*+/g, '*')]) };
+      const key = keyFor(w.field, value);
+      if (!w.op && hasWildcard(value)) return { key, op: matches, value: valuesRegex([value]) };
+      return { key, op: operatorOf(w), value: /[<>]/.test(w.op) ? withoutSizeUnit(value) : value };
+    }),
+    mergeable = w.field && each.length > 1 && !ENUMS.has(w.field) && w.field !== 'level';
+  return mergeable && !w.any.some((v) => TYPED.test(v))
+    ? [{ key: each[0]!.key, op: matches, value: valuesRegex(w.any) }]
+    : each;
+}
+export const groupsOf = (words: readonly Word[]): Groups =>
+  alternativesOf(words).map((group) => group.flatMap(conditionsFor));
+
+/** `key:value` is a filter only if such an attribute exists, because span names contain colons, too. */
+const isAmbiguous = (w: Word): boolean =>
+  !!w.field &&
+  !w.bare &&
+  !w.op &&
+  !w.exact &&
+  !isBuiltIn(keyFor(w.field, w.any[0]!)) &&
+  !ENUMS.has(w.field);
+export const needsAttributes = (text: string): boolean => readWords(text).some(isAmbiguous);
+
+/** Parses typed filters. Consecutive words of free text are one part of a span name. */
+export function readFilters(text: string, attributes: readonly string[] = []): Groups {
+  const out: Word[] = [],
+    isPhrase = (w?: Word): w is Word =>
+      !!w && !w.field && !w.not && !w.or && w.any.length === 1 && !/^errors?$/i.test(w.any[0]!);
+  for (let w of readWords(text)) {
+    // Attribute names may have characters that the syntax leaves to free text, as in app.kubernetes.io/name=cart.
+    const [, field, not, value] = (!w.field && /^([\w@][\w@./-]*)(!?)=(.+)$/.exec(w.any[0]!)) || [];
+    if (field && w.any.length === 1) w = { ...w, field, not: w.not !== !!not, any: [value!] };
+    else if (isAmbiguous(w) && !attributes.includes(w.field.replace(/^(span|resource)?\./, ''))) {
+      const head = w.field + signOf(w);
+      w = { ...w, field: '', any: w.any.map((v) => head + v) };
+    }
+    const before = out.at(-1);
+    if (isPhrase(before) && isPhrase(w)) before.any = [`${before.any[0]} ${w.any[0]}`];
+    else out.push(w);
+  }
+  return groupsOf(out);
+}
+
+/** A condition as it would be typed. */
+export const filterText = (c: Condition): string =>
+  isError(c) ? 'error' : c.key + c.op + valueText(c.value);
+
+export function traceqlOfGroups(groups: Groups): string {
+  const texts = groups.map((g) =>
+    g.length > 1 ? `(${g.map(conditionText).join(' || ')})` : conditionText(g[0]!),
+  );
+  return texts.length ? `{ ${[...new Set(texts)].join(' && ')} }` : '';
+}
+
+/** A search query with further conditions. They apply to the same span if the query is a single filter. */
+export function withGroups(query: string, more: Groups): string {
+  if (!more.length) return query;
+  const q = withoutComments(query, 'traceql'),
+    own = conditionsOf(q),
+    single = /^\s*\{((?:"(?:[^"\\]|\\.)*"|`[^`]*`|[^{}"`])+)\}\s*$/.exec(q)?.[1]?.trim();
+  if (own) return traceqlOfGroups([...own.map((c) => [c]), ...more]);
+  const added = traceqlOfGroups(more);
+  return single ? `{ (${single}) &&${added.slice(1)}` : `(${q}) && ${added}`;
+}
