@@ -90,6 +90,11 @@ test('a row shows JSON values as they were written, and finds them that way', ()
   assert.ok(finder('price=1.50')(r));
 });
 
+test('a row does not repeat the severity of an OTLP record', () => {
+  const sent = { severity_text: 'ERROR', severity_number: '17', order: '7' };
+  assert.deepEqual(shownOf(row('failed', { sent })).fields, [['order', '7']]);
+});
+
 test('no field replaces the text, the timestamp or another field in an export', () => {
   assert.deepEqual(
     lineObject(

@@ -75,7 +75,8 @@ export interface Shown {
   fields: readonly (readonly [string, string])[];
 }
 const MESSAGES = ['message', 'msg', 'log', 'body', 'event', 'short_message', '@message'],
-  TOLD = /^(@?timestamp|time|ts|level|lvl|severity|severity_text|trace_?id|span_?id|trace_flags)$/i,
+  TOLD =
+    /^(@?timestamp|time|ts|level|lvl|severity(_text|_number)?|trace_?id|span_?id|trace_flags)$/i,
   /** OpenTelemetry's attributes that would fill a row. The expanded line shows them. */
   BULKY = /^(code_|telemetry_sdk_|exception_stacktrace$|observed_timestamp$)/,
   FIELDS_MOST = 24;
