@@ -184,6 +184,10 @@ std::string parse_settings(FlagTree& tree) {
 
 /// The words that may stand first when the command is left out are flags of `serve`.
 std::vector<std::string> with_default_command(std::vector<std::string> arguments) {
+    if (!arguments.empty() && arguments[0] == "help") {  // `help keys` is `keys --help`
+        arguments.erase(arguments.begin());
+        arguments.emplace_back("--help");
+    }
     const bool for_all = !arguments.empty() && (arguments[0] == "-h" || arguments[0].starts_with("--help"));
     if (!arguments.empty() && arguments[0] == "--version")
         arguments[0] = "version";

@@ -71,6 +71,12 @@ TEST_CASE("wrong usage is status 2, help is status 0") {
     CHECK(usage_of({"query", "--help"}).text.find("EXPRESSION") != std::string::npos);
 }
 
+TEST_CASE("the help command prints the same as --help") {
+    CHECK(usage_of({"help"}).status == 0);
+    CHECK(usage_of({"help"}).text == usage_of({"--help"}).text);
+    CHECK(usage_of({"help", "keys", "create"}).text == usage_of({"keys", "create", "--help"}).text);
+}
+
 TEST_CASE("completion knows every command and option") {
     for (const char* shell : {"bash", "zsh", "fish"}) {
         const std::string script = completion_script(shell);
