@@ -282,7 +282,8 @@ void Fleet::add_requests(const std::vector<Label>& instance, size_t service, siz
     const double per_s = plan.per_s * ROUTE_SHARES[route];
     const Wave wave(per_s, 0.45, seed);
     const bool deploys = service == CHECKOUT && route == 0;
-    const bool breaks = service == PAYMENT && route == 0;
+    const bool breaks =
+        (service == PAYMENT || service == CHECKOUT) && route == 0;  // a failed charge fails the checkout
     // requests of [0, t] in three kinds; the wave never goes below 0.55 of its level, so what is taken off it keeps
     // growing
     const auto failed = [=](double t) {

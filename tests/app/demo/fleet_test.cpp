@@ -110,6 +110,23 @@ TEST_CASE("the hour before the start holds a slow deploy and an error burst") {
     CHECK(sum(fleet, "shop_order_queue_depth", "service", "checkout", SINCE - 12 * MINUTE) > 40);
 }
 
+TEST_CASE("during the error burst, checkouts fail in the metrics as they do in the traces") {
+    const Fleet fleet(SINCE);
+    double all = 0;
+    double failed = 0;
+    for (const auto& series : fleet.series()) {
+        if (series.labels.view().metric_name() != "http_server_request_duration_seconds_count" ||
+            series.labels.get("http_route") != "/checkout")
+            continue;
+        const double requests =
+            fleet.value(series, SINCE - 600'000).value_or(0) - fleet.value(series, SINCE - 840'000).value_or(0);
+        all += requests;
+        if (series.labels.get("http_response_status_code") == "500") failed += requests;
+    }
+    CHECK(failed > 0.15 * all);
+    CHECK(failed < 0.6 * all);
+}
+
 TEST_CASE("one host falls silent, and who scrapes it sees it down") {
     const Fleet fleet(SINCE);
     const auto speaks = [&](int64_t t) {
