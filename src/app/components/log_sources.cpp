@@ -19,11 +19,13 @@ Status LogSourceComponent::open() {
         journal_ = std::make_unique<ingest::journald::JournalReader>(
             config.journald, ingest::journald::JournalReader::Parts{
                                  .clock = shared_.clock, .sink = sink, .positions = *positions_, .stats = journal});
+    // The UI links a log line to the host's metrics by this name.
+    const std::string& host = config.host.instance.empty() ? shared_.server.node : config.host.instance;
     files_ = TRY(ingest::files::FileFollower::open(config.files, {.clock = shared_.clock,
                                                                   .sink = sink,
                                                                   .positions = *positions_,
                                                                   .stats = shared_.receivers.add("files", "Files", ""),
-                                                                  .host = shared_.server.node,
+                                                                  .host = host,
                                                                   .journal_is_read = journal_ != nullptr}));
     return {};
 }

@@ -1,0 +1,16 @@
+"""host.instance names the machine in its file logs as it does in its metrics."""
+import os
+import tempfile
+
+from harness import Server
+from log_ways_test import wait_lines
+from logs_test import QUIET
+
+
+def test_file_logs_use_the_configured_host_name():
+    with tempfile.TemporaryDirectory() as directory:
+        log = os.path.join(directory, "shop.log")
+        with open(log, "w") as f:
+            f.write("order placed\n")
+        with Server(env={**QUIET, "BELFRY_FILES__PATHS": log, "BELFRY_HOST__INSTANCE": "renamed-1"}) as server:
+            wait_lines(server, '{host="renamed-1", service_name="shop"}', 1)
