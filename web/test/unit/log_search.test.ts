@@ -11,7 +11,7 @@ import {
   type Place,
 } from '../../src/lib/logs/logql.ts';
 import { readAllLines } from '../../src/lib/logs/paging.ts';
-import { looksLikeLogql, readWords, writeWords } from '../../src/lib/logs/words.ts';
+import { looksLikeLogql, readWords, writeWords } from '../../src/lib/filter_syntax.ts';
 import { property } from './prop.ts';
 
 const places = new Map<string, Place>([
@@ -88,6 +88,11 @@ test('a row shows JSON values as they were written, and finds them that way', ()
     ['12345678901234567890', '1.50', '{"x": [1, "}"]}', '""'],
   );
   assert.ok(finder('price=1.50')(r));
+});
+
+test('a row does not repeat the severity of an OTLP record', () => {
+  const sent = { severity_text: 'ERROR', severity_number: '17', order: '7' };
+  assert.deepEqual(shownOf(row('failed', { sent })).fields, [['order', '7']]);
 });
 
 test('no field replaces the text, the timestamp or another field in an export', () => {
