@@ -83,7 +83,10 @@ void put_faults(ResponseWriter& out, const std::vector<PartitionFaults>& topics,
     for (const PartitionFaults& topic : topics) {
         out.text(topic.topic).begin_list(topic.partitions.size());
         for (const auto& [number, own] : topic.partitions) {
-            out.i32(number) << (own == Fault::none ? of_all : own);
+            // A fenced member has to learn that first.
+            const bool yields =
+                own == Fault::none || (own == Fault::offset_metadata_too_large && of_all != Fault::none);
+            out.i32(number) << (yields ? of_all : own);
             out.end_struct();
         }
         out.end_struct();
@@ -103,6 +106,7 @@ Fault fault_of(const Error& error) {
 
 /// Tells newer clients which transactions they can use, once all brokers know them.
 void put_features(const Service& service, Call& call) {
+    constexpr uint32_t SUPPORTED = 0;
     constexpr uint32_t EPOCH = 1;
     constexpr uint32_t FEATURES = 2;
     const Brokers brokers = brokers_of(service, call);
@@ -113,7 +117,12 @@ void put_features(const Service& service, Call& call) {
     ResponseWriter list(features, true);
     list.begin_list(1).text("transaction.version").i16(TRANSACTION_VERSION).i16(TRANSACTION_VERSION);
     list.end_struct();
-    call.out.end_struct({{EPOCH, epoch}, {FEATURES, features}});
+    std::string supported;
+    ResponseWriter ranges(supported, true);
+    // Clients that send version 3 reject a minimum of 0.
+    ranges.begin_list(1).text("transaction.version").i16(call.version >= 4 ? 0 : 1).i16(TRANSACTION_VERSION);
+    ranges.end_struct();
+    call.out.end_struct({{SUPPORTED, supported}, {EPOCH, epoch}, {FEATURES, features}});
 }
 
 // Produce stands in the list from version 0 on although the first ones are refused: librdkafka compresses nothing otherwise.

@@ -237,8 +237,7 @@ Result<TopicPtr> Broker::make_topic(TopicInfo wanted) {
     if (!is_topic_name(wanted.name))
         return make_error(Code::invalid, "a topic name may contain only letters, digits, '.', '_' and '-', not \"{}\"",
                           wanted.name);
-    for (const auto& [name, value] : wanted.settings)
-        TRY(check_setting(name, value));
+    TRY(normalize_settings(wanted));
     if (!leads_) return make_at_leader(wanted);
     const std::lock_guard one_at_a_time(topics_mutex_);
     {
@@ -269,12 +268,15 @@ Result<TopicPtr> Broker::find_or_make(std::string_view tenant, std::string_view 
 }
 
 Status Broker::change_topic(TopicInfo wanted) {
-    for (const auto& [name, value] : wanted.settings)
-        TRY(check_setting(name, value));
+    // Admin clients send new settings to any broker, and new partitions to the leader.
+    if (const TopicPtr known = leads_ ? nullptr : find(wanted.tenant, wanted.name);
+        known && !known->is_own && known->info.partitions == wanted.partitions)
+        return change_at_leader(std::move(wanted));
     const std::lock_guard one_at_a_time(topics_mutex_);
     const TopicPtr before = find(wanted.tenant, wanted.name);
     if (!before || before->info.id != wanted.id) return make_error(Code::not_found, "topic {} not found", wanted.name);
     TRY(check_editable(*before));
+    if (wanted.settings != before->info.settings) TRY(normalize_settings(wanted));
     if (wanted.partitions < before->info.partitions)
         return make_error(Code::invalid, "{} has {} partitions; the count can only be increased", wanted.name,
                           before->info.partitions);

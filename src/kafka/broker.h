@@ -57,8 +57,8 @@ class Broker {
     /// While it follows: takes in what the leader wrote.
     [[nodiscard]] Status take_news();
     [[nodiscard]] bool leads() const { return leads_; }
-    /// What the broker of another node was asked for by its clients: a topic, positions of a group, or a producer's number,
-    /// which is the answer.
+    /// What the broker of another node was asked for by its clients: a topic or its settings, positions of a group, or a
+    /// producer's number, which is the answer.
     [[nodiscard]] Result<std::string> change_for_other(std::string_view change);
 
     /// A topic of Belfry's own, which every tenant has from then on. A user's of the same name hides it.
@@ -124,7 +124,11 @@ class Broker {
     [[nodiscard]] std::shared_ptr<CompactedPlace> place_of(PartitionKey key);
     /// Null when none has that name. Under the lock.
     [[nodiscard]] TopicPtr find_own(std::string_view tenant, std::string_view name) const;
-    [[nodiscard]] Result<TopicPtr> make_at_leader(const TopicInfo& wanted);
+    [[nodiscard]] Result<TopicPtr> make_at_leader(TopicInfo wanted);
+    /// Only its settings.
+    [[nodiscard]] Status change_at_leader(TopicInfo wanted);
+    /// Waits a moment for the leader's changes, until `is_here`. False: they have not replicated to this node yet.
+    [[nodiscard]] Result<bool> await_replication(const std::function<bool()>& is_here);
     /// Returns when it is durable. `exhausted`: groups and transactions take too much room for one more.
     [[nodiscard]] Status write(const Change& change);
     /// Into the topic of changes. Under the lock.

@@ -2,6 +2,7 @@
 #include "kafka/broker.h"
 
 #include "base/log.h"
+#include "kafka/topic_settings.h"
 
 namespace belfry::kafka {
 namespace {
@@ -224,28 +225,56 @@ Result<std::string> Broker::change_for_other(std::string_view change) {
     State wanted;
     wanted.next_producer_id = 0;
     TRY(apply_record(change, wanted));
-    for (const auto& [id, info] : wanted.topics)
-        TRY(make_topic(info));
+    for (auto& [id, info] : wanted.topics) {
+        if (id == 0) {
+            TRY(make_topic(info));
+            continue;
+        }
+        if (const TopicPtr current = find(info.tenant, info.name)) info.partitions = current->info.partitions;
+        TRY(change_topic(info));
+    }
     for (const auto& [group, offsets] : wanted.offsets)
         TRY(save_offsets(group, offsets));
     return wanted.next_producer_id == 0 ? std::string() : std::to_string(TRY(new_producer_id()));
 }
 
-Result<TopicPtr> Broker::make_at_leader(const TopicInfo& wanted) {
-    Change change;
-    change.topic = wanted;
-    TRY(ask_leader_(encode(change)));
+Result<bool> Broker::await_replication(const std::function<bool()>& is_here) {
     const int64_t until_ms = clock_.monotonic_ms() + SEEN_MS;
     uint64_t seen = queue_.wait_for_commit(UINT64_MAX, 0);
     while (true) {
         TRY(take_news());
-        if (TopicPtr made = find(wanted.tenant, wanted.name)) return made;
+        if (is_here()) return true;
         const int64_t left_ms = until_ms - clock_.monotonic_ms();
-        if (left_ms <= 0)
-            return make_error(Code::try_again, "topic {} was created, but has not replicated to this node yet",
-                              wanted.name);
+        if (left_ms <= 0) return false;
         seen = queue_.wait_for_commit(seen, left_ms);
     }
+}
+
+Result<TopicPtr> Broker::make_at_leader(TopicInfo wanted) {
+    wanted.id = 0;  // tells a new topic from a changed one
+    Change change;
+    change.topic = wanted;
+    TRY(ask_leader_(encode(change)));
+    TopicPtr made;
+    (void)TRY(await_replication([&] {
+        made = find(wanted.tenant, wanted.name);
+        return made != nullptr;
+    }));
+    if (made) return made;
+    return make_error(Code::try_again, "topic {} was created, but has not replicated to this node yet", wanted.name);
+}
+
+Status Broker::change_at_leader(TopicInfo wanted) {
+    TRY(normalize_settings(wanted));
+    Change change;
+    change.topic = wanted;
+    TRY(ask_leader_(encode(change)));
+    // The change is durable either way. Waiting lets the client read it here, and base its next change on it.
+    (void)await_replication([&] {
+        const TopicPtr topic = find(wanted.tenant, wanted.name);
+        return !topic || topic->info.settings == wanted.settings;
+    }).ok();
+    return {};
 }
 
 }  // namespace belfry::kafka

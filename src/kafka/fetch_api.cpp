@@ -1,6 +1,7 @@
 // Reading records, and finding where to begin.
 #include "kafka/record_reader.h"
 #include "kafka/service.h"
+#include "kafka/topic_settings.h"
 
 namespace belfry::kafka {
 namespace {
@@ -176,6 +177,11 @@ void answer_fetch(Service& service, Call& call) {
     for (const Wanted& w : wanted)
         for (const queue::RecordPtr& record : w.records)
             bytes += record->payload.size();
+    constexpr size_t PARTITION_BYTES = 64;  // its fields around the records
+    size_t field_bytes = 0;
+    for (const Wanted& w : wanted)
+        field_bytes += PARTITION_BYTES + w.topic.size();
+    out.out().reserve(out.out().size() + bytes + field_bytes);  // growing would hold the records a third time
     const int64_t throttle_ms = call.throttle(service, Quotas::Way::read, bytes);
     if (call.version >= 1) out.i32(static_cast<int32_t>(throttle_ms));
     if (call.version >= 7) (out << Fault::none).i32(0);
@@ -266,7 +272,7 @@ void answer_list_offsets(Service& service, Call& call) {
                 if (found.offset >= 0) out.i64(found.offset);
             } else {
                 out.i64(found.time_ms).i64(found.offset);
-                if (call.version >= 4) out.i32(BATCH_EPOCH);
+                if (call.version >= 4) out.i32(found.offset < 0 ? -1 : BATCH_EPOCH);
             }
             out.end_struct();
         }
@@ -336,12 +342,14 @@ void answer_delete_records(Service& service, Call& call) {
                 one.fault = fault_of_absent(service);
             } else {
                 const uint64_t to = offset == -1 ? partition->end() : static_cast<uint64_t>(offset);
-                if (offset < -1 || to > partition->end())
+                if (!deletes_old_records(of->info))
+                    one.fault = Fault::policy_violation;
+                else if (offset < -1 || to > partition->end())
                     one.fault = Fault::offset_out_of_range;
                 else if (const Status done = service.broker.delete_records(*of, static_cast<uint32_t>(one.number), to);
                          !done.ok())
                     one.fault = fault_of_change(done.error());
-                one.begin = static_cast<int64_t>(partition->begin());
+                if (one.fault == Fault::none) one.begin = static_cast<int64_t>(partition->begin());
             }
         });
         in.end_struct();

@@ -55,13 +55,38 @@ std::string Groups::choose_protocol(const Group& group,
     return "";
 }
 
+std::string Groups::elect_protocol(const Group& group) {
+    std::map<std::string, size_t> votes;
+    std::string out;
+    for (const auto& [id, member] : group.members) {
+        const std::string preferred = choose_protocol(group, member.protocols);
+        const size_t count = ++votes[preferred];
+        if (count > votes[out]) out = preferred;
+    }
+    return out;
+}
+
+const Groups::GroupMember* Groups::find_instance(const Group& group, const std::optional<std::string>& instance) {
+    if (!instance) return nullptr;
+    for (const auto& [id, member] : group.members)
+        if (member.info.instance == instance) return &member;
+    return nullptr;
+}
+
+Fault Groups::check_identity(const Group& group, const std::string& id, const std::optional<std::string>& instance) {
+    if (!instance) return group.members.contains(id) ? Fault::none : Fault::unknown_member;
+    const GroupMember* const owner = find_instance(group, instance);
+    if (owner == nullptr) return Fault::unknown_member;
+    return owner->info.id == id ? Fault::none : Fault::fenced_instance_id;
+}
+
 // Members that did not come back are gone; those with a name of their own have until the end of their session.
 void Groups::end_joining(Group& group) {
     std::erase_if(group.members, [](const auto& one) { return !one.second.joined && !one.second.info.instance; });
     ++group.generation;
     group.stage = group.members.empty() ? Stage::empty : Stage::syncing;
     if (!group.members.empty()) {
-        group.protocol = choose_protocol(group, group.members.begin()->second.protocols);
+        group.protocol = elect_protocol(group);
         const auto leader = group.members.find(group.leader);
         if (leader == group.members.end() || !leader->second.joined) {
             const auto first = std::find_if(group.members.begin(), group.members.end(),
@@ -71,7 +96,6 @@ void Groups::end_joining(Group& group) {
     }
     for (auto& [id, member] : group.members) {
         member.seen_ms = clock_.monotonic_ms();
-        member.info.assignment.clear();
         for (const Protocol& protocol : member.protocols)
             if (protocol.first == group.protocol) member.info.metadata = protocol.second;
     }
@@ -95,29 +119,29 @@ Groups::Joined Groups::join(const JoinRequest& request) {
     if (request.group.group.empty()) return refuse(Fault::invalid_group_id);
     if (request.session_ms < SESSION_MS_MIN || request.session_ms > SESSION_MS_MAX)
         return refuse(Fault::invalid_session_timeout);
-    if (request.protocols.empty()) return refuse(Fault::inconsistent_group_protocol);
     std::unique_lock lock(mutex_);
     if (stopping_) return refuse(Fault::coordinator_not_available);
     if (!leads_) return refuse(Fault::not_coordinator);
     if (!request.member.empty() && !groups_.contains(request.group)) return refuse(Fault::unknown_member);
     Group& group = groups_[request.group];
-    const bool fits = !choose_protocol(group, request.protocols, request.member).empty();
-    if (!fits || (!group.members.empty() && group.protocol_type != request.protocol_type))
+    const GroupMember* const same_instance = find_instance(group, request.instance);
+    const bool is_restart = same_instance != nullptr && request.member.empty();  // of a static member
+    const bool fits =
+        !choose_protocol(group, request.protocols, is_restart ? same_instance->info.id : request.member).empty();
+    if (!fits || request.protocol_type.empty() ||
+        (!group.members.empty() && group.protocol_type != request.protocol_type))
         return refuse(Fault::inconsistent_group_protocol);
 
     std::string id = request.member;
-    const auto same_instance = std::find_if(group.members.begin(), group.members.end(), [&](const auto& one) {
-        return request.instance && one.second.info.instance == request.instance;
-    });
-    if (same_instance != group.members.end() && same_instance->first != id) {
-        if (!id.empty()) return refuse(Fault::fenced_instance_id);
-        id = new_member_id(request.client_id);  // the program was started again, and is the same member
-        auto node = group.members.extract(same_instance);
+    if (is_restart) {
+        id = new_member_id(request.client_id);
+        auto node = group.members.extract(same_instance->info.id);
         if (group.leader == node.key()) group.leader = id;
         node.key() = id;
         node.mapped().info.id = id;
         node.mapped().waiting = 0;
         group.members.insert(std::move(node));
+        changed_.notify_all();  // the previous instance may be waiting
     } else if (id.empty()) {
         id = new_member_id(request.client_id);
         if (request.needs_member_id && !request.instance) {
@@ -127,8 +151,8 @@ Groups::Joined Groups::join(const JoinRequest& request) {
             group.expected[id] = clock_.monotonic_ms() + request.session_ms;
             return {.fault = Fault::member_id_required, .member = id, .members = {}};
         }
-    } else if (!group.members.contains(id) && group.expected.erase(id) == 0) {
-        return refuse(Fault::unknown_member);
+    } else if (request.instance || group.expected.erase(id) == 0) {
+        if (const Fault fault = check_identity(group, id, request.instance); fault != Fault::none) return refuse(fault);
     }
     const bool is_known = group.members.contains(id);
     GroupMember& member = group.members[id];
@@ -142,10 +166,14 @@ Groups::Joined Groups::join(const JoinRequest& request) {
     member.rebalance_ms = request.rebalance_ms;
     member.seen_ms = clock_.monotonic_ms();
     group.protocol_type = request.protocol_type;
-    // Who asks again because an answer was lost, or was started again under its own name, gets what holds.
-    if (is_same &&
-        (group.stage == Stage::syncing || (group.stage == Stage::stable && (group.leader != id || request.instance))))
-        return answer(group, member);
+    const auto current = std::ranges::find(member.protocols, group.protocol, &Protocol::first);
+    member.info.metadata = (current == member.protocols.end() ? member.protocols.front() : *current).second;
+    // A restarted static member keeps its assignment, unless the leader is computing one for its previous ID. The leader
+    // of a stable group rejoins to have partitions reassigned. Other members that repeat their request lost a response.
+    const bool keeps_generation =
+        is_restart ? group.stage == Stage::stable && elect_protocol(group) == group.protocol
+                   : is_same && (group.stage == Stage::syncing || (group.stage == Stage::stable && group.leader != id));
+    if (keeps_generation) return answer(group, member);
 
     begin_joining(group);
     member.joined = true;
@@ -154,8 +182,9 @@ Groups::Joined Groups::join(const JoinRequest& request) {
     while (!stopping_) {
         const auto at = groups_.find(request.group);
         if (!leads_) return refuse(Fault::not_coordinator);
-        if (at == groups_.end() || !at->second.members.contains(id)) return refuse(Fault::unknown_member);
+        if (at == groups_.end()) return refuse(Fault::unknown_member);
         Group& now = at->second;
+        if (const Fault fault = check_identity(now, id, request.instance); fault != Fault::none) return refuse(fault);
         if (now.generation > before) {
             GroupMember& me = now.members[id];
             --me.waiting;
@@ -179,14 +208,11 @@ Fault Groups::find_member(const Member& member, Group*& group, GroupMember*& fou
     const auto at = groups_.find(member.group);
     if (stopping_) return Fault::coordinator_not_available;
     if (!leads_) return Fault::not_coordinator;
+    if (member.group.group.empty()) return Fault::invalid_group_id;
     if (at == groups_.end()) return Fault::unknown_member;
     group = &at->second;
-    for (const auto& [id, one] : group->members)
-        if (member.instance && one.info.instance == member.instance && id != member.id)
-            return Fault::fenced_instance_id;
-    const auto me = group->members.find(member.id);
-    if (me == group->members.end()) return Fault::unknown_member;
-    found = &me->second;
+    if (const Fault fault = check_identity(*group, member.id, member.instance); fault != Fault::none) return fault;
+    found = &group->members.at(member.id);
     found->seen_ms = clock_.monotonic_ms();
     return member.generation == group->generation ? Fault::none : Fault::illegal_generation;
 }
@@ -198,8 +224,10 @@ Groups::Synced Groups::sync(const Member& member, const std::map<std::string, st
     Fault fault = find_member(member, group, me);
     if (fault != Fault::none) return {fault, ""};
     if (group->stage == Stage::syncing && group->leader == member.id) {
-        for (auto& [id, one] : group->members)
-            if (const auto own = assignments.find(id); own != assignments.end()) one.info.assignment = own->second;
+        for (auto& [id, one] : group->members) {
+            const auto own = assignments.find(id);
+            one.info.assignment = own == assignments.end() ? "" : own->second;
+        }
         group->stage = Stage::stable;
         changed_.notify_all();
     }
@@ -242,11 +270,10 @@ Fault Groups::leave(const Member& member) {
     if (!leads_) return Fault::not_coordinator;
     const auto at = groups_.find(member.group);
     if (at == groups_.end()) return Fault::unknown_member;
-    std::string id = member.id;
-    for (const auto& [known, one] : at->second.members)
-        if (id.empty() && member.instance && one.info.instance == member.instance) id = known;
+    const GroupMember* const named = member.id.empty() ? find_instance(at->second, member.instance) : nullptr;
+    const std::string id = named == nullptr ? member.id : named->info.id;
     if (at->second.expected.erase(id) > 0) return Fault::none;
-    if (!at->second.members.contains(id)) return Fault::unknown_member;
+    if (const Fault fault = check_identity(at->second, id, member.instance); fault != Fault::none) return fault;
     remove(at->second, id);
     return Fault::none;
 }
@@ -257,7 +284,7 @@ Fault Groups::may_commit(const Member& member, Commit kind) {
     if (!leads_) return Fault::not_coordinator;
     const auto at = groups_.find(member.group);
     const bool is_empty = at == groups_.end() || at->second.members.empty();
-    if (member.generation < 0 && member.id.empty()) return is_empty ? Fault::none : Fault::unknown_member;
+    if (member.generation < 0 && is_empty) return Fault::none;
     Group* group = nullptr;
     GroupMember* me = nullptr;
     const Fault fault = find_member(member, group, me);

@@ -127,6 +127,15 @@ class Groups {
     [[nodiscard]] static std::string choose_protocol(const Group& group,
                                                      const std::vector<Protocol>& protocols,
                                                      std::string_view but_for = "");
+    /// The protocol that most members prefer, among those that all of them support.
+    [[nodiscard]] static std::string elect_protocol(const Group& group);
+    /// The static member with that `group.instance.id`, or null.
+    [[nodiscard]] static const GroupMember* find_instance(const Group& group,
+                                                          const std::optional<std::string>& instance);
+    /// Is `id` a member, and the current owner of `instance` if there is one?
+    [[nodiscard]] static Fault check_identity(const Group& group,
+                                              const std::string& id,
+                                              const std::optional<std::string>& instance);
     void remove(Group& group, const std::string& member);
 
     Clock& clock_;              // outlives this

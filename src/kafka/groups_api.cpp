@@ -129,12 +129,14 @@ void answer_leave_group(Service& service, Call& call) {
     }
     in.end_struct();
     if (!in.ok()) return;
+    const bool has_group_id = !group.group.empty();
+    if (!has_group_id) members.clear();
     std::vector<Fault> faults;
     for (const Groups::Member& member : members)
         faults.push_back(call.client.rights.reads ? service.groups.leave(member) : Fault::group_authorization_failed);
     ResponseWriter& out = call.out;
     if (call.version >= 1) out.i32(0);
-    out << (call.version <= 2 ? faults.front() : Fault::none);
+    out << (!has_group_id ? Fault::invalid_group_id : call.version <= 2 ? faults.front() : Fault::none);
     if (call.version >= 3) {
         out.begin_list(members.size());
         for (size_t i = 0; i < members.size(); ++i) {
@@ -269,7 +271,7 @@ void put_offsets(const Service& service, Call& call, const OffsetQuestion& quest
         for (const int32_t number : partitions) {
             const PartitionKey place{topic ? topic->info.id : 0, static_cast<uint32_t>(number)};
             const Fault own = undecided.contains(place) ? Fault::unstable_offset_commit : fault;
-            const auto at = own == Fault::none ? saved.find(place) : saved.end();
+            const auto at = topic && own == Fault::none ? saved.find(place) : saved.end();  // topic 0 has the activity
             const SavedOffset offset = at == saved.end() ? SavedOffset() : at->second;
             out.i32(number).i64(offset.offset);
             if (call.version >= 5) out.i32(offset.leader_epoch);
@@ -329,7 +331,8 @@ void answer_describe_groups(Service& service, Call& call) {
         for (const Groups::MemberInfo& member : group.members) {
             out.text(member.id);
             if (call.version >= 4) out.text_or_null(member.instance);
-            out.text(member.client_id).text(member.client_host).bytes(member.metadata).bytes(member.assignment);
+            out.text(member.client_id).text(member.client_host);
+            out.bytes(group.protocol.empty() ? "" : member.metadata).bytes(member.assignment);  // none in a rebalance
             out.end_struct();
         }
         if (call.version >= 3) out.i32(INT32_MIN);
@@ -413,7 +416,7 @@ void answer_offset_delete(Service& service, Call& call) {
     if (!call.in.ok()) return;
     const std::optional<Groups::GroupInfo> group = describe_group(service.broker, service.groups, key);
     Fault fault = may_delete(service, call, key);
-    if (fault == Fault::none && !group) fault = Fault::group_not_found;
+    if (fault == Fault::none && !group) fault = key.group.empty() ? Fault::invalid_group_id : Fault::group_not_found;
     if (fault == Fault::none && group) {
         if (!group->members.empty() && group->protocol_type != "consumer") fault = Fault::non_empty_group;
         Broker::Offsets deleted;

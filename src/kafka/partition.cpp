@@ -42,13 +42,6 @@ bool has_valid_timestamps(std::string_view batch, const TimestampRules& rules, i
     return read.ok() && valid;
 }
 
-void set_append_time(std::string& batch, int64_t now_ms) {
-    constexpr size_t ATTRIBUTES_LOW_BYTE = 22;
-    constexpr char APPEND_TIME = 8;
-    batch[ATTRIBUTES_LOW_BYTE] |= APPEND_TIME;
-    set_newest_timestamp(batch, now_ms);
-}
-
 Fault fault_of(const Error& error) {
     if (error.code == Code::too_large) return Fault::message_too_large;
     return may_pass(error.code) ? Fault::not_enough_replicas : Fault::storage_error;
@@ -183,7 +176,7 @@ Status Partition::catch_up(uint64_t end) {
             *written_bytes_ += header.size;
             note_timestamp(header, record->time_ms);
             if (header.is_control())
-                close(header.producer_id, is_commit(record->payload), record->offset);
+                close({header.producer_id, header.producer_epoch}, is_commit(record->payload), record->offset);
             else if (header.is_transactional())
                 open_.try_emplace(header.producer_id, record->offset);
             if (header.producer_id >= 0 && header.base_sequence >= 0)
@@ -197,7 +190,7 @@ Status Partition::catch_up(uint64_t end) {
         }
         at = records.back()->next_offset();
     }
-    read_to_ = end;
+    if (std::exchange(read_to_, end) != end) queue_.wake_watches(queue_topic_, number_);   // a follower's stable end
     if (const auto keeper = compacted_->keeper()) keeper->applied_up_to(log_offset(end));  // nobody waits for it
     return {};
 }
@@ -280,36 +273,42 @@ Sent Partition::judge(const Producer& producer, const BatchHeader& header, bool&
                                                       : plus(producer.batches.back().last, 1);
     is_new = header.base_sequence == expected;
     if (is_new) return {};
-    const bool is_old = (static_cast<uint32_t>(expected - header.base_sequence) & 0x7fffffff) < 1U << 30;
-    return refuse(is_old ? Fault::duplicate_sequence : Fault::out_of_order_sequence,
+    // Never DUPLICATE_SEQUENCE_NUMBER: clients take that for success, and an earlier batch may never have been stored.
+    return refuse(Fault::out_of_order_sequence,
                   fmt::format("received sequence number {}, expected {}", header.base_sequence, expected));
 }
 
-Sent Partition::append(std::string_view batch, const BatchHeader& header, int64_t now_ms) {
+Sent Partition::append(std::string_view batch, const BatchHeader& header, int64_t now_ms, FirstSequence first) {
     if (show_) return refuse(Fault::topic_authorization_failed, "this is an internal topic and is read-only");
     const bool is_numbered = header.producer_id >= 0 && header.base_sequence >= 0;
     const std::lock_guard lock(mutex_);
     if (follows_) return refuse(Fault::not_leader, "another node is the leader");
     if (retired_) return refuse(Fault::unknown_topic_or_partition, "the topic was deleted");
-    if (is_numbered) {
-        const auto known = producers_.find(header.producer_id);
-        if (known != producers_.end()) {  // one that is not known, or was forgotten, may begin with any number
-            settle(known->second);
-            bool is_new = false;
-            Sent out = judge(known->second, header, is_new);
-            if (!is_new) return out;
-        }
-    }
     if (!has_valid_timestamps(batch, timestamp_rules_, now_ms))
         return refuse(Fault::invalid_timestamp,
                       "a timestamp is outside message.timestamp.before.max.ms or after.max.ms");
+    if (is_numbered) {
+        const auto known = producers_.find(header.producer_id);
+        if (known != producers_.end()) {
+            settle(known->second);
+            if (first == FirstSequence::zero && !known->second.expected) known->second.expected = 0;
+            bool is_new = false;
+            Sent out = judge(known->second, header, is_new);
+            if (!is_new) return out;
+        } else if (first == FirstSequence::zero && header.base_sequence != 0) {
+            return refuse(Fault::out_of_order_sequence, "the first batch of a transaction must have sequence number 0");
+        }
+    }
     queue::Append record;
     record.topic = queue_topic_;
     record.partition = number_;
     record.expected_epoch = epoch_;
     record.admission = queue::Admission::producer;
     record.payload = batch;
-    if (timestamp_rules_.uses_append_time) set_append_time(record.payload, now_ms);
+    if (timestamp_rules_.uses_append_time) {
+        set_has_append_time(record.payload, true);
+        set_newest_timestamp(record.payload, now_ms);
+    }
     const int64_t append_ms = timestamp_rules_.uses_append_time ? now_ms : -1;
     record.record_count = header.record_count;
     const uint64_t before = end();
@@ -328,32 +327,42 @@ Sent Partition::append(std::string_view batch, const BatchHeader& header, int64_
     return {.fault = Fault::none, .reason = "", .ticket = *std::move(ticket), .base = base_, .append_ms = append_ms};
 }
 
-void Partition::close(int64_t producer_id, bool committed, uint64_t offset) {
-    const auto at = open_.find(producer_id);
+void Partition::close(const BatchProducer& producer, bool committed, uint64_t offset) {
+    const auto at = open_.find(producer.id);
     if (at == open_.end()) return;
-    if (!committed) aborted_.push_back({producer_id, at->second, offset});
+    if (!committed) aborted_.push_back({producer.id, at->second, offset});
     open_.erase(at);
+    if (const auto known = producers_.find(producer.id);
+        known != producers_.end() && producer.epoch > known->second.epoch)
+        known->second = {.epoch = producer.epoch, .time_ms = known->second.time_ms, .batches = {}, .expected = 0};
+}
+
+Result<Partition::Marker> Partition::append_marker(const BatchProducer& producer, bool committed, int64_t time_ms) {
+    Marker out{.producer = producer, .committed = committed, .ticket = {}};
+    const std::lock_guard lock(mutex_);
+    if (follows_) return make_error(Code::unavailable, "another node is the leader");
+    if (retired_ || !open_.contains(producer.id)) return out;
+    queue::Append record;
+    record.topic = queue_topic_;
+    record.partition = number_;
+    record.expected_epoch = epoch_;
+    record.admission = queue::Admission::metadata;
+    record.payload = make_marker(producer.id, producer.epoch, committed, time_ms);
+    out.ticket = TRY(queue_.append(std::move(record)));
+    return out;
+}
+
+Status Partition::await_marker(const Marker& marker) {
+    if (marker.ticket.empty()) return {};
+    const uint64_t offset = own_offset(TRY(marker.ticket.wait()));
+    const std::lock_guard lock(mutex_);
+    close(marker.producer, marker.committed, offset);
+    queue_.wake_watches(queue_topic_, number_);
+    return {};
 }
 
 Status Partition::end_transaction(int64_t producer_id, int16_t epoch, bool committed, int64_t time_ms) {
-    queue::Ticket ticket;
-    {
-        const std::lock_guard lock(mutex_);
-        if (follows_) return make_error(Code::unavailable, "another node is the leader");
-        if (retired_ || !open_.contains(producer_id)) return {};
-        queue::Append record;
-        record.topic = queue_topic_;
-        record.partition = number_;
-        record.expected_epoch = epoch_;
-        record.admission = queue::Admission::metadata;
-        record.payload = make_marker(producer_id, epoch, committed, time_ms);
-        ticket = TRY(queue_.append(std::move(record)));
-    }
-    const uint64_t offset = own_offset(TRY(ticket.wait()));
-    const std::lock_guard lock(mutex_);
-    close(producer_id, committed, offset);
-    queue_.wake_watches(queue_topic_, number_);
-    return {};
+    return await_marker(TRY(append_marker({producer_id, epoch}, committed, time_ms)));
 }
 
 uint64_t Partition::stable_end() const {

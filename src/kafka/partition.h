@@ -31,6 +31,10 @@ struct Sent {
     void wait();
 };
 
+/// The sequence number with which a producer may start in a partition that does not know it. Its state may have expired, but
+/// in transaction version 2 each transaction starts at 0, and another number means that an earlier batch was rejected.
+enum class FirstSequence { any, zero };
+
 /// The partition of the queue that holds a partition's records.
 struct LogSlot {
     uint32_t topic = 0;
@@ -64,7 +68,10 @@ class Partition {
     void retire();
 
     /// One batch that was checked. A batch that comes twice is stored once.
-    [[nodiscard]] Sent append(std::string_view batch, const BatchHeader& header, int64_t now_ms);
+    [[nodiscard]] Sent append(std::string_view batch,
+                              const BatchHeader& header,
+                              int64_t now_ms,
+                              FirstSequence first = FirstSequence::any);
 
     [[nodiscard]] uint64_t begin() const;
     [[nodiscard]] uint64_t end() const { return own_offset(queue_.end_offset(queue_topic_, number_)); }
@@ -94,7 +101,16 @@ class Partition {
     [[nodiscard]] uint64_t stable_end() const;
     /// Cancelled transactions with records in [from, to).
     [[nodiscard]] std::vector<AbortedRange> aborted(uint64_t from, uint64_t to) const;
-    /// Writes the end of a producer's transaction; nothing when it has none here. Returns when it is durable.
+    struct Marker {
+        BatchProducer producer;
+        bool committed = false;
+        queue::Ticket ticket;  // empty: the producer has no open transaction here, so nothing was written
+    };
+    /// Starts writing the marker that ends a producer's transaction. The transaction stays open until `await_marker`.
+    [[nodiscard]] Result<Marker> append_marker(const BatchProducer& producer, bool committed, int64_t time_ms);
+    /// Returns when the marker is durable.
+    [[nodiscard]] Status await_marker(const Marker& marker);
+    /// Both steps.
     [[nodiscard]] Status end_transaction(int64_t producer_id, int16_t epoch, bool committed, int64_t time_ms);
 
     void set_timestamp_rules(const TimestampRules& rules);
@@ -137,7 +153,7 @@ class Partition {
                                                                  uint64_t bytes,
                                                                  uint32_t head_bytes = UINT32_MAX) const;
     [[nodiscard]] Result<journal::TrimPoint> trim_point(journal::Trim trim) const;
-    void close(int64_t producer_id, bool committed, uint64_t offset);
+    void close(const BatchProducer& producer, bool committed, uint64_t offset);
     void note_timestamp(const BatchHeader& header, int64_t append_ms);
     void settle(Producer& producer) const;
     [[nodiscard]] Sent judge(const Producer& producer, const BatchHeader& header, bool& is_new) const;

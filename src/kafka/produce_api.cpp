@@ -35,6 +35,7 @@ Fault add_written(const Service& service, const Call& call, const TransactionKey
 struct Origin {
     TransactionKey transaction;
     Fault not_open = Fault::invalid_transaction_state;
+    bool adds = false;          // transaction version 2
     Fault added = Fault::none;  // what became of `add_written`
 };
 
@@ -47,6 +48,7 @@ Transactions::Writing begin_write(const Service& service,
         const bool is_inside = header.producer_id >= 0 && service.transactions.is_open(header.producer_id, place);
         return Transactions::Writing(is_inside ? Fault::invalid_transaction_state : Fault::none);
     }
+    if (from.transaction.id.empty()) return Transactions::Writing(Fault::transactional_id_authorization_failed);
     if (from.added == Fault::concurrent_transactions || from.added == Fault::coordinator_not_available)
         return Transactions::Writing(Fault::not_enough_replicas);  // clients send again
     Transactions::Writing out =
@@ -62,10 +64,21 @@ Sent append(const Service& service, const Topic& topic, uint32_t number, std::st
     if (batch.fault != Fault::none) return refuse(batch.fault, std::string(batch.reason));
     if (batch.header.size != records.size())
         return refuse(Fault::invalid_record, "a request must have exactly one batch per partition");
+    if (get_be64(records.data()) != 0) return refuse(Fault::invalid_record, "the base offset of a batch must be 0");
+    if (batch.header.producer_id >= 0 && batch.header.base_sequence < 0)
+        return refuse(Fault::invalid_record, "a batch with a producer ID must have a sequence number");
     const uint64_t limit = record_bytes_max(topic.info, service.broker.config());
     if (records.size() > limit)
         return refuse(Fault::message_too_large,
                       fmt::format("the batch has {} bytes, the limit is {}", records.size(), limit));
+    std::string corrected;
+    if (batch.header.has_append_time()) {  // consumers would take the producer's timestamp for the broker's
+        if (timestamp_rules(topic.info).uses_append_time)
+            return refuse(Fault::invalid_timestamp, "only the broker may set the timestamp type LogAppendTime");
+        corrected = records;
+        set_has_append_time(corrected, false);
+        records = corrected;
+    }
     const Result<CheckedRecords> content = check_records(records, BATCH_BYTES_MAX);
     if (!content.ok())
         return refuse(content.error().code == Code::too_large ? Fault::message_too_large : Fault::invalid_record,
@@ -77,13 +90,15 @@ Sent append(const Service& service, const Topic& topic, uint32_t number, std::st
         return refuse(writing.fault(), batch.header.is_transactional()
                                            ? "the transaction is not open, or does not include this partition"
                                            : "a producer with an open transaction must write transactional batches");
-    std::string corrected;  // seeking by time relies on the header
-    if (content->newest_timestamp_ms != batch.header.newest_timestamp_ms) {
-        corrected = records;
+    // Seeking by time relies on the header.
+    if (!corrected.empty() || content->newest_timestamp_ms != batch.header.newest_timestamp_ms) {
+        if (corrected.empty()) corrected = records;
         set_newest_timestamp(corrected, content->newest_timestamp_ms);
         records = corrected;
     }
-    return topic.partitions[number]->append(records, read_batch_header(records), service.broker.clock().now_ms());
+    const bool starts_at_zero = from.adds && batch.header.is_transactional();
+    return topic.partitions[number]->append(records, read_batch_header(records), service.broker.clock().now_ms(),
+                                            starts_at_zero ? FirstSequence::zero : FirstSequence::any);
 }
 
 }  // namespace
@@ -97,8 +112,9 @@ Produced begin_produce(Service& service, Call& call) {
     out.throttle_ms = call.throttle(service, Quotas::Way::write, call.in.rest().size());
     (void)call.in.i32();  // a sync takes as long as it takes
     const bool has_valid_acks = out.acks >= -1 && out.acks <= 1;
-    const bool adds = call.version >= PRODUCE_ADDS && !from.transaction.id.empty() && call.client.rights.writes;
-    if (adds && has_valid_acks && service.broker.leads()) from.added = add_written(service, call, from.transaction);
+    from.adds = call.version >= PRODUCE_ADDS && !from.transaction.id.empty() && call.client.rights.writes;
+    if (from.adds && has_valid_acks && service.broker.leads())
+        from.added = add_written(service, call, from.transaction);
     call.in.each([&] {
         Produced::Place& place = out.topics.emplace_back();
         place.topic = call.in.text();

@@ -11,6 +11,7 @@ namespace {
 constexpr int8_t VERSION = 2;
 constexpr size_t LENGTH_FROM = 12;  // the length counts what stands behind it
 constexpr size_t CHECKED_FROM = 21;
+constexpr int16_t APPEND_TIME = 8;
 constexpr int16_t TRANSACTIONAL = 16;
 constexpr int16_t CONTROL = 32;
 constexpr int COMPRESSION_MAX = 4;
@@ -187,6 +188,11 @@ void set_batch_place(char* batch, int64_t base_offset, int32_t leader_epoch) {
     set_le(batch + 12, __builtin_bswap32(static_cast<uint32_t>(leader_epoch)));
 }
 
+void set_has_append_time(std::string& batch, bool has_append_time) {
+    char& attributes = batch[CHECKED_FROM + 1];  // the low byte
+    attributes = static_cast<char>(has_append_time ? attributes | APPEND_TIME : attributes & ~APPEND_TIME);
+}
+
 void set_newest_timestamp(std::string& batch, int64_t time_ms) {
     set_le(batch.data() + 35, __builtin_bswap64(static_cast<uint64_t>(time_ms)));
     set_le(batch.data() + 17, __builtin_bswap32(crc32c(std::string_view(batch).substr(CHECKED_FROM))));
@@ -226,7 +232,9 @@ Result<FilteredBatch> filter_batch(std::string_view batch,
                                    size_t bytes_max,
                                    const std::function<bool(const BatchRecord&)>& keep) {
     const BatchHeader before = read_batch_header(batch);
-    BatchHeader header{.base_timestamp_ms = before.base_timestamp_ms, .newest_timestamp_ms = INT64_MIN};
+    BatchHeader header{.attributes = static_cast<int16_t>(before.attributes & APPEND_TIME),
+                       .base_timestamp_ms = before.base_timestamp_ms,
+                       .newest_timestamp_ms = INT64_MIN};
     FilteredBatch out;
     std::string body;
     std::string one;
@@ -244,7 +252,7 @@ Result<FilteredBatch> filter_batch(std::string_view batch,
     }
     header.record_count = out.records;
     if (before.compression() != 0) {  // gzip is what every client reads
-        header.attributes = 1;
+        header.attributes |= 1;
         body = codec::compress(codec::Coding::gzip, body);
     }
     out.bytes = finish_batch(header, get_be32(batch.data() + 23) + 1, body);

@@ -59,6 +59,8 @@ struct CheckedRecords {
 /// Writes what the broker decides into a copy of a batch.
 void set_batch_place(char* batch, int64_t base_offset, int32_t leader_epoch);
 
+/// Sets the timestamp type. The checksum is wrong until `set_newest_timestamp` is called.
+void set_has_append_time(std::string& batch, bool has_append_time);
 /// Corrects the newest timestamp in the header, and the checksum.
 void set_newest_timestamp(std::string& batch, int64_t time_ms);
 

@@ -8,6 +8,8 @@ namespace {
 constexpr int8_t TOPIC_RESOURCE = 2;
 constexpr int8_t BROKER_RESOURCE = 4;
 
+enum class Operation : int8_t { set, remove, append, subtract };
+
 }  // namespace
 
 void answer_describe_configs(Service& service, Call& call) {
@@ -16,14 +18,13 @@ void answer_describe_configs(Service& service, Call& call) {
         int8_t type = 0;
         std::string_view name;
         std::vector<std::string_view> keys;
-        bool all = false;
     };
     std::vector<Resource> resources;
     in.each([&] {
         Resource& r = resources.emplace_back();
         r.type = in.i8();
         r.name = in.text();
-        r.all = !in.each([&] { r.keys.push_back(in.text()); });
+        in.each([&] { r.keys.push_back(in.text()); });
         in.end_struct();
     });
     if (!in.ok()) return;
@@ -37,7 +38,7 @@ void answer_describe_configs(Service& service, Call& call) {
         std::vector<TopicSetting> settings;
         if (topic) settings = settings_of(topic->info, service.broker.config());
         std::erase_if(settings, [&](const TopicSetting& s) {
-            return !r.all && std::find(r.keys.begin(), r.keys.end(), s.name) == r.keys.end();
+            return !r.keys.empty() && std::find(r.keys.begin(), r.keys.end(), s.name) == r.keys.end();
         });
         out << (known ? Fault::none : Fault::unknown_topic_or_partition);
         out.text_or_null(std::nullopt).i8(r.type).text(r.name).begin_list(settings.size());
@@ -49,7 +50,7 @@ void answer_describe_configs(Service& service, Call& call) {
                 out.i8(s.is_default ? 5 : 1);
             out.boolean(false);
             if (call.version >= 1) out.begin_list(0);
-            if (call.version >= 3) out.i8(0).text_or_null(std::nullopt);
+            if (call.version >= 3) out.i8(s.type).text_or_null(std::nullopt);
             out.end_struct();
         }
         out.end_struct();
@@ -65,6 +66,7 @@ void alter_configs(Service& service, Call& call, bool one_by_one) {
     struct Altered {
         int8_t type = 0;
         std::string_view name;
+        bool exists = false;
         TopicInfo topic;
         Status done;
         Fault fault = Fault::none;
@@ -76,22 +78,25 @@ void alter_configs(Service& service, Call& call, bool one_by_one) {
         one.name = in.text();
         const TopicPtr topic =
             one.type == TOPIC_RESOURCE ? service.broker.find(call.client.rights.tenant, one.name) : nullptr;
-        if (topic)
-            one.topic = topic->info;
-        else
-            one.fault = Fault::unknown_topic_or_partition;
+        one.exists = topic != nullptr;
+        if (topic) one.topic = topic->info;
         if (!one_by_one) one.topic.settings.clear();
         in.each([&] {
             const std::string name(in.text());
-            const int8_t operation = one_by_one ? in.i8() : int8_t{0};  // 0 set, 1 remove, 2 and 3 change a list
+            const auto operation = one_by_one ? static_cast<Operation>(in.i8()) : Operation::set;
             const auto value = in.text_or_null();
             in.end_struct();
-            if (operation == 0 && value)
-                one.topic.settings[name] = *value;
-            else if (operation <= 1)
+            if (operation == Operation::remove) {
                 one.topic.settings.erase(name);
-            else
-                one.done = make_error(Code::invalid, "{} is not a list", name);
+            } else if (!value || operation < Operation::set || operation > Operation::subtract) {
+                one.fault = Fault::invalid_request;
+                one.done = make_error(Code::invalid, "{} needs a value and a valid operation", name);
+            } else if (operation == Operation::set) {
+                one.topic.settings[name] = *value;
+            } else if (one.done.ok()) {
+                one.done = change_list(one.topic, name, *value,
+                                       operation == Operation::append ? ListChange::append : ListChange::subtract);
+            }
         });
         in.end_struct();
     });
@@ -102,8 +107,8 @@ void alter_configs(Service& service, Call& call, bool one_by_one) {
     out.i32(0).begin_list(all.size());
     for (Altered& one : all) {
         if (!call.client.rights.edits) one.fault = Fault::topic_authorization_failed;
-        for (const auto& [name, value] : one.topic.settings)
-            if (one.done.ok()) one.done = check_setting(name, value);
+        if (one.done.ok() && one.type == TOPIC_RESOURCE) one.done = normalize_settings(one.topic);
+        if (one.fault == Fault::none && one.done.ok() && !one.exists) one.fault = Fault::unknown_topic_or_partition;
         if (one.fault == Fault::none && one.done.ok() && !only_check) one.done = service.broker.change_topic(one.topic);
         if (one.fault == Fault::none && !one.done.ok()) one.fault = fault_of_change(one.done.error());
         out << one.fault;

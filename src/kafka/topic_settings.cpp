@@ -1,5 +1,6 @@
 #include "kafka/topic_settings.h"
 
+#include "base/ascii.h"
 #include "base/number.h"
 
 namespace belfry::kafka {
@@ -19,7 +20,7 @@ constexpr double DIRTY_RATIO = 0.5;
 
 constexpr std::string_view NO_LIMIT = "9223372036854775807";
 
-enum class Kind { number, ratio, choice, policies, text };
+enum class Kind { number, ratio, choice, flag, list, text };
 
 struct Definition {
     std::string_view name;
@@ -35,9 +36,13 @@ constexpr Definition choice(std::string_view name, std::string_view fallback, st
     return {.name = name, .kind = Kind::choice, .fallback = fallback, .choices = choices};
 }
 
+constexpr Definition flag(std::string_view name, std::string_view choices = "true,false") {
+    return {.name = name, .kind = Kind::flag, .fallback = "false", .choices = choices};
+}
+
 /// Kafka 4's topic settings. Those without an accessor in topic_settings.h tune storage or replication and have no effect.
 constexpr Definition DEFINITIONS[] = {
-    {.name = CLEANUP, .kind = Kind::policies, .fallback = "delete", .choices = "compact,delete"},
+    {.name = CLEANUP, .kind = Kind::list, .fallback = "delete", .choices = "compact,delete"},
     {RETENTION, Kind::number, "", -1},
     {BATCH_BYTES, Kind::number, "", -1},
     {RETENTION_BYTES, Kind::number, "-1", INT64_MIN},
@@ -55,21 +60,21 @@ constexpr Definition DEFINITIONS[] = {
     {"file.delete.delay.ms", Kind::number, "60000"},
     {"flush.messages", Kind::number, NO_LIMIT, 1},
     {"flush.ms", Kind::number, NO_LIMIT},
-    {"follower.replication.throttled.replicas", Kind::text, ""},
-    {"leader.replication.throttled.replicas", Kind::text, ""},
+    {"follower.replication.throttled.replicas", Kind::list, ""},
+    {"leader.replication.throttled.replicas", Kind::list, ""},
     {"index.interval.bytes", Kind::number, "4096", 0, INT32_MAX},
     {"local.retention.bytes", Kind::number, "-2", -2},
     {"local.retention.ms", Kind::number, "-2", -2},
     {"min.insync.replicas", Kind::number, "1", 1, INT32_MAX},
-    choice("preallocate", "false", "true,false"),
-    choice("remote.log.copy.disable", "false", "true,false"),
-    choice("remote.log.delete.on.disable", "false", "true,false"),
-    choice("remote.storage.enable", "false", "false"),
+    flag("preallocate"),
+    flag("remote.log.copy.disable"),
+    flag("remote.log.delete.on.disable"),
+    flag("remote.storage.enable", "false"),
     {"segment.bytes", Kind::number, "1073741824", 14, INT32_MAX},
     {"segment.index.bytes", Kind::number, "10485760", 4, INT32_MAX},
     {"segment.jitter.ms", Kind::number, "0"},
     {"segment.ms", Kind::number, "604800000", 1},
-    choice("unclean.leader.election.enable", "false", "true,false"),
+    flag("unclean.leader.election.enable"),
     {.name = "message.timestamp.difference.max.ms", .fallback = NO_LIMIT, .is_listed = false},  // of Kafka 3
     {.name = "belfry.description", .kind = Kind::text, .fallback = "", .is_listed = false},
 };
@@ -77,11 +82,10 @@ constexpr Definition DEFINITIONS[] = {
 /// The items of a comma-separated list, without surrounding spaces.
 std::vector<std::string_view> items_of(std::string_view list) {
     std::vector<std::string_view> out;
-    for (size_t at = 0; at <= list.size();) {
-        std::string_view item = list.substr(at, list.find(',', at) - at);
+    for (size_t at = 0; !list.empty() && at <= list.size();) {
+        const std::string_view item = list.substr(at, list.find(',', at) - at);
         at += item.size() + 1;
-        item.remove_prefix(std::min(item.find_first_not_of(' '), item.size()));
-        out.push_back(item.substr(0, item.find_last_not_of(' ') + 1));
+        out.push_back(trim_blanks(item));
     }
     return out;
 }
@@ -89,6 +93,48 @@ std::vector<std::string_view> items_of(std::string_view list) {
 std::string_view value_of(const TopicInfo& topic, std::string_view name, std::string_view fallback) {
     const auto at = topic.settings.find(name);
     return at == topic.settings.end() ? fallback : std::string_view(at->second);
+}
+
+std::string joined(const std::vector<std::string_view>& items) {
+    std::string out;
+    for (const std::string_view item : items)
+        out.append(out.empty() ? "" : ",").append(item);
+    return out;
+}
+
+Result<std::string> canonical_value(std::string_view name, std::string_view text) {
+    const Definition* const known = std::ranges::find(DEFINITIONS, name, &Definition::name);
+    if (known == std::end(DEFINITIONS)) return make_error(Code::invalid, "unknown setting {}", name);
+    if (known->kind == Kind::text) return std::string(text);
+    const std::string value = known->kind == Kind::flag ? lower(trim_blanks(text)) : std::string(trim_blanks(text));
+    if (known->kind == Kind::ratio) {
+        const auto ratio = parse_double(value);
+        if (ratio && *ratio >= 0 && *ratio <= 1) return value;
+        return make_error(Code::invalid, "{} must be from 0 to 1, not {}", name, value);
+    }
+    if (known->kind == Kind::number) {
+        const auto number = parse_int(value);
+        if (number && *number >= known->least && *number <= known->most) return value;
+        return make_error(Code::invalid, "{} must be an integer from {} to {}, not {}", name, known->least, known->most,
+                          value);
+    }
+    const std::vector<std::string_view> choices = items_of(known->choices);
+    const auto items = known->kind == Kind::list ? items_of(value) : std::vector<std::string_view>{value};
+    for (const std::string_view item : items)
+        if (!choices.empty() && std::ranges::find(choices, item) == choices.end())
+            return make_error(Code::invalid, "{} must be one of {}, not {}", name, known->choices, value);
+    return joined(items);
+}
+
+int8_t type_of(const Definition& setting) {
+    enum Type : int8_t { boolean = 1, string = 2, int32 = 3, int64 = 5, float64 = 6, list = 7 };
+    switch (setting.kind) {
+        case Kind::number: return setting.most <= INT32_MAX || setting.name == BATCH_BYTES ? int32 : int64;
+        case Kind::ratio: return float64;
+        case Kind::flag: return boolean;
+        case Kind::list: return list;
+        default: return string;
+    }
 }
 
 }  // namespace
@@ -101,26 +147,30 @@ bool is_topic_name(std::string_view name) {
            });
 }
 
-Status check_setting(std::string_view name, std::string_view value) {
+Status normalize_settings(TopicInfo& topic) {
+    for (auto& [name, value] : topic.settings)
+        value = TRY(canonical_value(name, value));
+    if (compaction_lag_ms_min(topic) <= compaction_lag_ms_max(topic)) return {};
+    return make_error(Code::invalid, "{} must not exceed {}", LAG_MIN, LAG_MAX);
+}
+
+Status change_list(TopicInfo& topic, const std::string& name, std::string_view value, ListChange change) {
     const Definition* const known = std::ranges::find(DEFINITIONS, name, &Definition::name);
-    if (known == std::end(DEFINITIONS)) return make_error(Code::invalid, "unknown setting {}", name);
-    if (known->kind == Kind::text) return {};
-    if (known->kind == Kind::ratio) {
-        const auto ratio = parse_double(value);
-        if (ratio && *ratio >= 0 && *ratio <= 1) return {};
-        return make_error(Code::invalid, "{} must be from 0 to 1, not {}", name, value);
+    if (known == std::end(DEFINITIONS) || known->kind != Kind::list)
+        return make_error(Code::invalid, "{} is not a list", name);
+    std::vector<std::string_view> items = items_of(value_of(topic, name, known->fallback));
+    for (const std::string_view item : items_of(value)) {
+        if (change == ListChange::subtract)
+            std::erase(items, item);
+        else if (std::ranges::find(items, item) == items.end())
+            items.push_back(item);
     }
-    if (known->kind == Kind::number) {
-        const auto number = parse_int(value);
-        if (number && *number >= known->least && *number <= known->most) return {};
-        return make_error(Code::invalid, "{} must be an integer from {} to {}, not {}", name, known->least, known->most,
-                          value);
-    }
-    const std::vector<std::string_view> choices = items_of(known->choices);
-    for (const std::string_view item : known->kind == Kind::policies ? items_of(value) : std::vector{value})
-        if (std::ranges::find(choices, item) == choices.end())
-            return make_error(Code::invalid, "{} must be one of {}, not {}", name, known->choices, value);
+    topic.settings.insert_or_assign(name, joined(items));
     return {};
+}
+
+bool deletes_old_records(const TopicInfo& topic) {
+    return value_of(topic, CLEANUP, "delete").find("delete") != std::string_view::npos;
 }
 
 TimestampRules timestamp_rules(const TopicInfo& topic) {
@@ -137,40 +187,37 @@ TimestampRules timestamp_rules(const TopicInfo& topic) {
 std::vector<TopicSetting> settings_of(const TopicInfo& topic, const KafkaConfig& config) {
     std::vector<TopicSetting> out;
     for (const Definition& known : DEFINITIONS) {
-        if (!known.is_listed) continue;
-        out.push_back({std::string(known.name), std::string(known.fallback), true});
-        if (known.name == RETENTION) out.back().value = std::to_string(config.retention_ms);
-        if (known.name == BATCH_BYTES) out.back().value = std::to_string(config.record_bytes_max);
+        const auto own = topic.settings.find(known.name);
+        const bool is_default = own == topic.settings.end();
+        if (is_default && !known.is_listed) continue;
+        std::string value = is_default ? std::string(known.fallback) : own->second;
+        if (is_default && known.name == RETENTION) value = std::to_string(config.retention_ms);
+        if (is_default && known.name == BATCH_BYTES) value = std::to_string(config.record_bytes_max);
+        out.push_back({std::string(known.name), std::move(value), is_default, type_of(known)});
     }
-    for (const auto& [name, value] : topic.settings) {
-        const auto known = std::find_if(out.begin(), out.end(), [&, &n = name](const auto& s) { return s.name == n; });
-        if (known == out.end())
+    for (const auto& [name, value] : topic.settings)  // accepted by an earlier release
+        if (std::ranges::find(DEFINITIONS, name, &Definition::name) == std::end(DEFINITIONS))
             out.push_back({name, value, false});
-        else
-            *known = {name, value, false};
-    }
     return out;
 }
 
 // What is compacted stays in the log until that is done (kafka/compactor).
 int64_t keep_ms(const TopicInfo& topic, const KafkaConfig& config) {
-    if (topic.is_compacted()) return INT64_MAX;
-    const int64_t out = parse_int(value_of(topic, RETENTION, "")).value_or(config.retention_ms);
-    return out < 0 ? INT64_MAX : out;
+    return topic.is_compacted() ? INT64_MAX : keep_compacted_ms(topic, config);
 }
 
 bool is_protected(const TopicInfo& topic) {
-    return topic.is_compacted() || topic.settings.contains(RETENTION);
+    return topic.is_compacted() || !deletes_old_records(topic) || topic.settings.contains(RETENTION);
 }
 
 int64_t keep_compacted_ms(const TopicInfo& topic, const KafkaConfig& config) {
-    if (value_of(topic, CLEANUP, "delete").find("delete") == std::string_view::npos) return INT64_MAX;
+    if (!deletes_old_records(topic)) return INT64_MAX;
     const int64_t out = parse_int(value_of(topic, RETENTION, "")).value_or(config.retention_ms);
     return out < 0 ? INT64_MAX : out;
 }
 
 uint64_t keep_bytes(const TopicInfo& topic) {
-    if (value_of(topic, CLEANUP, "delete").find("delete") == std::string_view::npos) return UINT64_MAX;
+    if (!deletes_old_records(topic)) return UINT64_MAX;
     const int64_t out = parse_int(value_of(topic, RETENTION_BYTES, "")).value_or(-1);
     return out < 0 ? UINT64_MAX : static_cast<uint64_t>(out);
 }

@@ -18,11 +18,17 @@ struct TopicSetting {
     std::string name;  // Kafka's
     std::string value;
     bool is_default = false;
+    int8_t type = 0;  // as DescribeConfigs numbers them
 };
 /// All settings that a topic has.
 [[nodiscard]] std::vector<TopicSetting> settings_of(const TopicInfo& topic, const KafkaConfig& config);
-/// `invalid` names what is wrong.
-[[nodiscard]] Status check_setting(std::string_view name, std::string_view value);
+/// Validates the settings and rewrites them in their canonical form. `invalid` names what is wrong.
+[[nodiscard]] Status normalize_settings(TopicInfo& topic);
+/// Adds the items of `value` to a list setting, or removes them from it.
+enum class ListChange { append, subtract };
+[[nodiscard]] Status change_list(TopicInfo& topic, const std::string& name, std::string_view value, ListChange change);
+/// Its cleanup.policy includes `delete`.
+[[nodiscard]] bool deletes_old_records(const TopicInfo& topic);
 
 /// message.timestamp.*
 struct TimestampRules {

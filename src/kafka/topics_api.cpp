@@ -113,7 +113,9 @@ void answer_metadata(Service& service, Call& call) {
     std::vector<std::pair<TopicReference, Fault>> missing;
     if (all && may_look) found = service.broker.topics(call.client.rights.tenant);
     const auto by_uuid = topics_by_uuid(service, call, wanted);
+    std::set<std::string_view> seen;
     for (const TopicReference& one : wanted) {
+        if (!seen.insert(one.uuid.empty() ? one.name.value_or("") : one.uuid).second) continue;
         if (!may_look) {
             missing.emplace_back(one, Fault::topic_authorization_failed);
         } else if (const auto at = by_uuid.find(one.uuid); at != by_uuid.end()) {
@@ -166,76 +168,111 @@ void answer_describe_cluster(Service& service, Call& call) {
     call.out.end_struct();
 }
 
+namespace {
+
+struct NewTopic {
+    TopicInfo info;
+    int32_t partitions = -1;
+    int16_t replicas = -1;
+    std::vector<int32_t> assigned;  // the partitions of a manual replica assignment, whose nodes are ignored
+    std::string_view null_setting;
+    std::string uuid;
+    Status done;
+    Fault fault = Fault::none;
+};
+
+NewTopic read_new_topic(RequestReader& in) {
+    NewTopic out;
+    out.info.name = in.text();
+    out.partitions = in.i32();
+    out.replicas = in.i16();
+    in.each([&] {
+        out.assigned.push_back(in.i32());
+        in.each([&] { (void)in.i32(); });
+        in.end_struct();
+    });
+    in.each([&] {
+        const std::string_view name = in.text();
+        if (const auto value = in.text_or_null())
+            out.info.settings[std::string(name)] = *value;
+        else
+            out.null_setting = name;
+        in.end_struct();
+    });
+    in.end_struct();
+    return out;
+}
+
+/// Completes `topic.info`. The checks are in Kafka's order, because applications rely on "already exists".
+std::pair<Fault, std::string> validate(const Service& service, NewTopic& topic, int32_t nodes) {
+    TopicInfo& info = topic.info;
+    if (!is_topic_name(info.name))
+        return {Fault::invalid_topic, "a topic name must be at most 249 letters, digits, '.', '_' or '-'"};
+    if (service.broker.find(info.tenant, info.name))
+        return {Fault::topic_exists, fmt::format("topic {} already exists", info.name)};
+    if (!topic.null_setting.empty()) return {Fault::invalid_config, fmt::format("{} is null", topic.null_setting)};
+    if (const Status valid = normalize_settings(info); !valid.ok())
+        return {Fault::invalid_config, valid.error().message};
+    if (!topic.assigned.empty() && (topic.partitions != -1 || topic.replicas != -1))
+        return {Fault::invalid_request, "with a replica assignment, partitions and replication factor must be -1"};
+    std::ranges::sort(topic.assigned);
+    for (size_t i = 0; i < topic.assigned.size(); ++i)
+        if (topic.assigned[i] != static_cast<int32_t>(i))
+            return {Fault::invalid_replica_assignment, "partitions must be numbered consecutively from 0"};
+    if (topic.replicas > nodes || topic.replicas == 0 || topic.replicas < -1)
+        return {Fault::invalid_replication_factor,
+                fmt::format("every topic is replicated to all nodes ({}); use replication factor -1", nodes)};
+    if (topic.partitions == 0 || topic.partitions < -1)
+        return {Fault::invalid_partitions, "a topic must have at least one partition"};
+    info.partitions =
+        topic.partitions > 0 ? static_cast<uint32_t>(topic.partitions) : service.broker.config().partitions;
+    if (!topic.assigned.empty()) info.partitions = static_cast<uint32_t>(topic.assigned.size());
+    return {Fault::none, ""};
+}
+
+}  // namespace
+
 void answer_create_topics(Service& service, Call& call) {
     RequestReader& in = call.in;
-    struct Made {
-        TopicInfo info;
-        int16_t replicas = -1;
-        std::string uuid;
-        Status done;
-        Fault fault = Fault::none;
-    };
-    std::vector<Made> all;
+    std::vector<NewTopic> all;
+    std::map<std::string, size_t> places;  // in `all`, by name
     in.each([&] {
-        Made& one = all.emplace_back();
+        NewTopic one = read_new_topic(in);
         one.info.tenant = call.client.rights.tenant;
-        one.info.name = in.text();
-        const int32_t partitions = in.i32();
-        one.replicas = in.i16();
-        uint32_t places = 0;
-        in.each([&] {
-            ++places;
-            (void)in.i32();
-            in.each([&] { (void)in.i32(); });
-            in.end_struct();
-        });
-        one.info.partitions = partitions == -1 ? (places > 0 ? places : service.broker.config().partitions)
-                                               : static_cast<uint32_t>(std::max(partitions, 0));
-        in.each([&] {
-            const std::string_view name = in.text();
-            const auto value = in.text_or_null();
-            in.end_struct();
-            if (value) one.info.settings[std::string(name)] = *value;
-        });
-        in.end_struct();
+        const auto [place, is_first] = places.try_emplace(one.info.name, all.size());
+        if (is_first)
+            all.push_back(std::move(one));
+        else
+            all[place->second].fault = Fault::invalid_request;
     });
     (void)in.i32();
     const bool only_check = call.version >= 1 && in.boolean();
     in.end_struct();
     if (!in.ok()) return;
     const auto nodes = static_cast<int32_t>(brokers_of(service, call).nodes.size());
-    for (Made& one : all) {
-        const auto refuse = [&](Fault fault, std::string message) {
-            one.fault = fault;
-            one.done = Error{Code::invalid, std::move(message)};
-        };
+    for (NewTopic& one : all) {
+        std::string reason = "the request names this topic more than once";
         if (!call.client.rights.writes) {
-            refuse(Fault::topic_authorization_failed, "this client is not authorized to create topics");
-        } else if (!is_topic_name(one.info.name)) {
-            refuse(Fault::invalid_topic, "a topic name must be at most 249 letters, digits, '.', '_' or '-'");
-        } else if (one.replicas > nodes || one.replicas == 0 || one.replicas < -1) {
-            refuse(Fault::invalid_replication_factor,
-                   fmt::format("every topic is replicated to all nodes ({}); use replication factor -1", nodes));
-        } else if (one.info.partitions == 0) {
-            refuse(Fault::invalid_partitions, "a topic must have at least one partition");
-        } else if (only_check) {
-            for (const auto& [name, value] : one.info.settings)
-                if (one.done.ok()) one.done = check_setting(name, value);
-            if (one.done.ok() && service.broker.find(one.info.tenant, one.info.name))
-                one.done = make_error(Code::conflict, "topic {} already exists", one.info.name);
-            if (one.done.ok()) one.done = service.partition_quota.check(one.info.tenant, one.info.partitions);
-            if (!one.done.ok()) one.fault = fault_of(one.done.error());
-        } else if (const Result<TopicPtr> made = service.partition_quota.make_topic(one.info); !made.ok()) {
-            one.done = made.error();
-            one.fault = fault_of(made.error());
-        } else {
-            one.uuid = uuid_of(service, **made);
+            one.fault = Fault::topic_authorization_failed;
+            reason = "this client is not authorized to create topics";
         }
+        if (one.fault == Fault::none) std::tie(one.fault, reason) = validate(service, one, nodes);
+        if (one.fault != Fault::none) {
+            one.done = Error{Code::invalid, std::move(reason)};
+            continue;
+        }
+        if (only_check)
+            one.done = service.partition_quota.check(one.info.tenant, one.info.partitions);
+        else if (const Result<TopicPtr> made = service.partition_quota.make_topic(one.info); made.ok())
+            one.uuid = uuid_of(service, **made);
+        else
+            one.done = made.error();
+        if (!one.done.ok()) one.fault = fault_of(one.done.error());
     }
     ResponseWriter& out = call.out;
     if (call.version >= 2) out.i32(0);
     out.begin_list(all.size());
-    for (const Made& one : all) {
+    for (const NewTopic& one : all) {
         const bool ok = one.done.ok();
         out.text(one.info.name);
         if (call.version >= 7) out.uuid(one.uuid);

@@ -8,7 +8,6 @@ namespace {
 using Stage = TransactionInfo::Stage;
 
 constexpr int64_t FORGOTTEN_MS = 7LL * 86'400'000;  // of a producer that does nothing
-constexpr size_t MARKER_THREADS_MAX = 32;
 
 void mark_open(TransactionInfo& info, int64_t now_ms) {
     if (info.stage != Stage::open) info.started_ms = now_ms;
@@ -81,31 +80,26 @@ void Transactions::publish(Entry& entry, TransactionInfo info) {
     if (entry.info.stage != Stage::idle) active_[entry.info.producer_id] = entry.shared_from_this();
 }
 
-// A partition returns when its marker is durable. Markers that are written concurrently share one sync.
+// All markers are appended before the first wait, so that they share a sync.
 Status Transactions::write_markers(const TransactionInfo& info,
                                    const std::set<PartitionKey>& partitions,
                                    bool committed) const {
-    const std::vector<PartitionKey> all(partitions.begin(), partitions.end());
-    std::vector<Status> results(all.size());
-    std::atomic<size_t> next = 0;
-    const auto write = [&] {
-        for (size_t i = next++; i < all.size(); i = next++)
-            if (const std::shared_ptr<Partition> partition = broker_.partition(all[i]))
-                results[i] =
-                    partition->end_transaction(info.producer_id, info.epoch, committed, broker_.clock().now_ms());
-    };
-    std::vector<std::thread> threads;
-    try {
-        while (threads.size() + 1 < std::min(all.size(), MARKER_THREADS_MAX))
-            threads.emplace_back(write);
-    } catch (const std::system_error& error) {
-        log_debug("kafka", "writing transaction markers with fewer threads", {{"error", error.what()}});
+    // With the next epoch in it, a marker fences the ended epoch in its partition.
+    const int16_t epoch = info.renews && info.epoch < INT16_MAX ? static_cast<int16_t>(info.epoch + 1) : info.epoch;
+    std::vector<std::pair<std::shared_ptr<Partition>, Partition::Marker>> appended;
+    Status out;
+    for (const PartitionKey& key : partitions) {
+        std::shared_ptr<Partition> partition = broker_.partition(key);
+        if (!partition) continue;
+        auto marker = partition->append_marker({info.producer_id, epoch}, committed, broker_.clock().now_ms());
+        if (marker.ok())
+            appended.emplace_back(std::move(partition), *std::move(marker));
+        else
+            out = marker.error();
     }
-    write();
-    for (std::thread& thread : threads)
-        thread.join();
-    const auto failed = std::ranges::find_if(results, [](const Status& one) { return !one.ok(); });
-    return failed == results.end() ? Status() : *failed;
+    for (const auto& [partition, marker] : appended)
+        if (Status durable = partition->await_marker(marker); !durable.ok()) out = std::move(durable);
+    return out;
 }
 
 /// Writes the ends, then the positions of groups, which count from then on.
@@ -187,7 +181,9 @@ Transactions::Begun Transactions::start(const Producer& producer, int64_t timeou
         if (!ended.ok()) return {.fault = Fault::concurrent_transactions};
         info = entry->info;
     }
-    if (!renew(info).ok()) return {.fault = Fault::coordinator_not_available};
+    // If aborting has ended the epoch that the producer named, no other producer has had the new one.
+    const bool has_new_epoch = producer.id >= 0 && !is_new && info.epoch != producer.epoch;
+    if (!has_new_epoch && !renew(info).ok()) return {.fault = Fault::coordinator_not_available};
     info.timeout_ms = timeout_ms;
     info.ended_by = Stage::idle;
     info.ended_id = producer.id;

@@ -40,9 +40,6 @@ void answer_init_producer_id(Service& service, Call& call) {
     } else if (name) {
         producer.key = {call.client.rights.tenant, std::string(*name)};
         begun = service.transactions.begin(producer, timeout_ms);
-    } else if (producer.id >= 0 && producer.epoch < INT16_MAX) {  // it has lost its place, and begins anew under its id
-        begun.id = producer.id;
-        begun.epoch = static_cast<int16_t>(producer.epoch + 1);
     } else if (const Result<int64_t> made = service.broker.new_producer_id(); made.ok()) {
         begun.id = *made;
         begun.epoch = 0;
@@ -129,9 +126,11 @@ void answer_transaction_offsets(Service& service, Call& call) {
     if (!in.ok()) return;
     // older clients do not say which member they are
     Fault fault = call.client.rights.writes ? Fault::none : Fault::group_authorization_failed;
-    if (fault == Fault::none && !member.id.empty())
+    if (fault == Fault::none && (!member.id.empty() || member.generation >= 0))
         fault = service.groups.may_commit(member, Groups::Commit::transactional);
-    if (fault == Fault::none && call.version >= OFFSETS_ADD) fault = service.transactions.add_partitions(producer, {});
+    const bool all_rejected = sent.offsets.empty() && !sent.answers.empty();  // that opens no transaction
+    if (fault == Fault::none && call.version >= OFFSETS_ADD && !all_rejected)
+        fault = service.transactions.add_partitions(producer, {});
     if (fault == Fault::none) fault = service.transactions.add_offsets(producer, member.group, sent.offsets);
     if (fault == Fault::invalid_transaction_state && call.version >= 4) fault = Fault::transaction_abortable;
     put_faults(call.out.i32(0), sent.answers, fault);

@@ -74,3 +74,17 @@ TEST_CASE("a transaction goes on at the next leader, and so do positions of grou
     CHECK(last.add_partitions({key, next.id, next.epoch}, {place}) == Fault::none);
     CHECK(last.end_and_renew(producer, true).fault == Fault::producer_fenced);
 }
+
+TEST_CASE("a follower forwards new topic settings to the leader, but not new partitions") {
+    tests::KafkaCluster c;
+    Broker& leader = *c.all[1].broker;
+    Broker& follower = *c.all[2].broker;
+    TopicInfo info = leader.make_topic({.tenant = "default", .name = "a", .settings = {}}).value()->info;
+    REQUIRE(tests::eventually([&] { return follower.take_news().ok() && follower.find("default", "a") != nullptr; }));
+    info.settings = {{"retention.ms", "5000"}};
+    CHECK(follower.change_topic(info).ok());
+    CHECK(leader.find("default", "a")->info.settings == info.settings);
+    info.partitions = 2;
+    CHECK_FALSE(follower.change_topic(info).ok());
+    CHECK(leader.find("default", "a")->partitions.size() == 1);
+}

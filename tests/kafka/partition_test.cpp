@@ -44,7 +44,7 @@ TEST_CASE("numbers that do not follow and older epochs are refused") {
     CHECK(send(p, batch_of(9, 2, 0, 1)) == at(2));
     for (int32_t i = 1; i < 8; ++i)
         CHECK(send(p, batch_of(9, 2, i, 1)) == at(static_cast<uint64_t>(i) + 2));
-    CHECK(send(p, batch_of(9, 2, 0, 1)).first == Fault::duplicate_sequence);  // too old to know where it is
+    CHECK(send(p, batch_of(9, 2, 0, 1)).first == Fault::out_of_order_sequence);  // too old to know where it is
     CHECK(send(p, batch_of(10, 0, INT32_MAX, 1)) == at(10));
     CHECK(send(p, batch_of(10, 0, 0, 1)) == at(11));  // numbers go round
 }
@@ -162,4 +162,29 @@ TEST_CASE("topics, their settings and positions of groups last; a topic that was
     CHECK(b.broker->find("default", "a")->info.id != info.id);
     CHECK_FALSE(b.broker->make_topic({.tenant = "default", .name = "a/b", .settings = {}}).ok());
     CHECK_FALSE(b.broker->make_topic({.tenant = "default", .name = "c", .settings = {{"no.such", "1"}}}).ok());
+}
+
+TEST_CASE("a batch that was overtaken by a later one is not acknowledged as a duplicate") {
+    KafkaBroker b;
+    Partition& p = *b.topic("a")->partitions[0];
+    CHECK(send(p, batch_of(9, 0, 1, 1)) == at(0));  // sequence number 0 was rejected before it reached the partition
+    CHECK(send(p, batch_of(9, 0, 0, 1)).first == Fault::out_of_order_sequence);
+}
+
+TEST_CASE("a follower wakes its readers when its stable end moves") {
+    KafkaBroker b;
+    Partition& p = *b.topic("a")->partitions[0];
+    CHECK(send(p, batch_of(-1, -1, -1, 1)) == at(0));
+    b.restart(true);
+    Partition& follower = *b.topic("a")->partitions[0];
+    CHECK(send(follower, batch_of(-1, -1, -1, 1)) == at(1));
+    b.queue->close();  // its writer has woken the watches for the last time
+    follower.follow();
+    queue::Watch watch;
+    follower.add_to(watch);
+    (void)watch.wait(0);
+    CHECK(follower.stable_end() == 1);
+    CHECK(follower.catch_up(2).ok());
+    CHECK(watch.wait(0));
+    CHECK(follower.stable_end() == 2);
 }

@@ -88,3 +88,14 @@ TEST_CASE("the end of a transaction says how it ended") {
     CHECK_FALSE(is_commit(make_marker(5, 1, false, 17)));
     CHECK(read_batch_header(make_marker(5, 1, false, 17)).producer_id == 5);
 }
+
+TEST_CASE("a filtered batch keeps the timestamp type LogAppendTime") {
+    std::string batch = make_batch({{.timestamp_ms = 1, .key = "a", .value = "1", .headers = {}},
+                                    {.timestamp_ms = 2, .key = "b", .value = "2", .headers = {}}});
+    batch[22] = 8;
+    set_newest_timestamp(batch, 500);
+    const auto is_first = [](const BatchRecord& record) { return record.offset == 0; };
+    const BatchHeader header = read_batch_header(filter_batch(batch, 0, 1'000, is_first).value().bytes);
+    CHECK(header.has_append_time());
+    CHECK(header.newest_timestamp_ms == 500);
+}

@@ -16,13 +16,25 @@ namespace {
 
 constexpr int16_t FETCH = 1;
 constexpr int16_t LIST_OFFSETS = 2;
+constexpr int16_t METADATA = 3;
+constexpr int16_t OFFSET_COMMIT = 8;
 constexpr int16_t OFFSET_FETCH = 9;
 constexpr int16_t LEAVE_GROUP = 13;
 constexpr int16_t DESCRIBE_GROUPS = 15;
+constexpr int16_t CREATE_TOPICS = 19;
 constexpr int16_t DELETE_RECORDS = 21;
 constexpr int16_t INIT_PRODUCER_ID = 22;
 constexpr int16_t END_TRANSACTION = 26;
 constexpr int16_t OFFSETS = 28;
+constexpr int16_t DESCRIBE_CONFIGS = 32;
+constexpr int16_t INCREMENTAL_ALTER_CONFIGS = 44;
+constexpr int16_t OFFSET_DELETE = 47;
+
+/// The error code at byte `at` of a response, or with a negative `at`, counted from its end.
+Fault fault_at(std::string_view response, int at) {
+    const size_t place = at < 0 ? response.size() - static_cast<size_t>(-at) : static_cast<size_t>(at);
+    return static_cast<Fault>(RequestReader(response.substr(place), false).i16());
+}
 
 struct Requests {
     tests::KafkaBroker b;
@@ -30,7 +42,8 @@ struct Requests {
     Transactions transactions{*b.broker};
     Service service{*b.broker, groups, transactions, [](auto, auto, const auto&) { return Rights(); }, "cluster"};
     Rights rights{.reads = true, .writes = true};
-    int64_t append_ms = 0;  // in the last produce response
+    int64_t append_ms = 0;                  // in the last produce response
+    std::string transactional_id = "till";  // in produce requests
 
     /// What comes behind the head of the answer.
     std::string ask(int16_t key, int16_t version, const std::function<void(ResponseWriter&)>& write) {
@@ -49,7 +62,8 @@ struct Requests {
             find_api(key)->answer(service, call);
         }
         CHECK(call.in.ok());
-        if (key != API_VERSIONS) CHECK(call.in.rest().empty());  // nobody cares what the client is called
+        if (key != API_VERSIONS && key != DESCRIBE_CONFIGS)
+            CHECK(call.in.rest().empty());  // nobody cares what the client is called
         return out;
     }
     Transactions::Begun begin() {
@@ -70,8 +84,8 @@ struct Requests {
             to.text("till").i64(producer.id).i16(producer.epoch).boolean(committed);
         }));
     }
-    Fault produce(const Transactions::Begun& producer, int16_t version) {
-        tests::NumberedBatch batch = tests::batch_of(producer.id, producer.epoch, 0, 1);
+    Fault produce(const Transactions::Begun& producer, int16_t version, int32_t sequence = 0) {
+        tests::NumberedBatch batch = tests::batch_of(producer.id, producer.epoch, sequence, 1);
         constexpr char IN_TRANSACTION = 16;
         batch.bytes[22] = IN_TRANSACTION;
         constexpr size_t CHECKSUM = 17;
@@ -82,7 +96,7 @@ struct Requests {
     }
     Fault produce(const std::string& records, int16_t version) {
         const std::string answer = ask(PRODUCE, version, [&](ResponseWriter& to) {
-            to.text("till").i16(-1).i32(1'000).begin_list(1).text("a").begin_list(1).i32(0).bytes(records);
+            to.text(transactional_id).i16(-1).i32(1'000).begin_list(1).text("a").begin_list(1).i32(0).bytes(records);
             to.end_struct();
             to.end_struct();
         });
@@ -196,7 +210,8 @@ TEST_CASE("clients are told of transactions with epochs when all nodes know them
     r.service.cluster = [&] { return Brokers{.nodes = {{}}, .renew = all_know}; };
     const auto told = [&] {
         const std::string answer = r.ask(API_VERSIONS, 3, [](ResponseWriter& to) { to.text("test").text("1"); });
-        return answer.find("transaction.version") != std::string::npos;
+        // as a supported and as a finalized feature
+        return answer.find("transaction.version") != answer.rfind("transaction.version");
     };
     CHECK(told());
     all_know = false;
@@ -441,4 +456,215 @@ TEST_CASE("DeleteRecords without edit permission is allowed for repartition topi
     CHECK(begins() == std::vector<uint64_t>{1, 0});
     r.rights.edits = true;
     CHECK(begins() == std::vector<uint64_t>{1, 1});
+}
+
+TEST_CASE("in transaction version 2 a batch cannot overtake the rejected first batch of a transaction") {
+    Requests r;
+    (void)r.b.topic("a");
+    Transactions::Begun producer = r.begin();
+    CHECK(r.produce(producer, PRODUCE_ADDS, 1) == Fault::out_of_order_sequence);
+    CHECK(r.produce(producer, PRODUCE_ADDS, 0) == Fault::none);
+    producer = r.end(producer, true);
+    CHECK(r.produce(producer, PRODUCE_ADDS, 1) == Fault::out_of_order_sequence);
+    CHECK(r.produce(producer, PRODUCE_ADDS, 0) == Fault::none);
+    r.transactional_id = "";
+    CHECK(r.produce(producer, PRODUCE_ADDS, 1) == Fault::transactional_id_authorization_failed);
+}
+
+TEST_CASE("offsets of an unknown topic do not open a transaction") {
+    Requests r;
+    const Transactions::Begun producer = r.begin();
+    (void)r.ask(OFFSETS, OFFSETS_ADD, [&](ResponseWriter& to) {
+        to.text("till").text("g").i64(producer.id).i16(producer.epoch).i32(-1).text("").text_or_null(std::nullopt);
+        to.begin_list(1).text("missing").begin_list(1).i32(0).i64(7).i32(-1).text("");
+        to.end_struct();
+        to.end_struct();
+    });
+    CHECK(r.end(producer, true).fault == Fault::invalid_transaction_state);
+}
+
+TEST_CASE("producers cannot set the header fields that belong to the broker, or omit their sequence number") {
+    Requests r;
+    const Partition& p = *r.b.topic("a")->partitions[0];
+    std::string batch = tests::batch_of(7, 0, -1, 1).bytes;
+    set_newest_timestamp(batch, 0);  // renews the checksum
+    CHECK(r.produce(batch, 12) == Fault::invalid_record);
+    batch = tests::batch_of(-1, -1, -1, 1).bytes;
+    set_batch_place(batch.data(), 5, 0);
+    CHECK(r.produce(batch, 12) == Fault::invalid_record);
+    set_batch_place(batch.data(), 0, 0);
+    set_has_append_time(batch, true);
+    set_newest_timestamp(batch, 0);
+    CHECK(r.produce(batch, 12) == Fault::none);
+    const CheckedBatch stored = check_batch(p.read(0, 1).value().front()->payload);
+    CHECK(stored.fault == Fault::none);
+    CHECK_FALSE(stored.header.has_append_time());
+}
+
+TEST_CASE("a producer without a transactional ID always gets a new producer ID") {
+    Requests r;
+    const Transactions::Begun begun = Requests::read_producer(r.ask(
+        INIT_PRODUCER_ID, 5, [](ResponseWriter& to) { to.text_or_null(std::nullopt).i32(0).i64(12'345).i16(3); }));
+    CHECK(begun.id != 12'345);
+    CHECK(begun.epoch == 0);
+}
+
+TEST_CASE("DeleteRecords needs the cleanup policy delete, and reports no start offset when it fails") {
+    Requests r;
+    r.rights.edits = true;
+    r.b.fill("a", 1);
+    TopicInfo info = r.b.topic("a")->info;
+    for (const auto& [policy, fault, begin] :
+         {std::tuple("compact", Fault::policy_violation, -1), std::tuple("compact,delete", Fault::none, 1)}) {
+        info.settings["cleanup.policy"] = policy;
+        REQUIRE(r.b.broker->change_topic(info).ok());
+        const std::string answer = r.ask(DELETE_RECORDS, 0, [](ResponseWriter& to) {
+            to.begin_list(1).text("a").begin_list(1).i32(0).i64(1).i32(1'000);
+        });
+        std::string expected;
+        ResponseWriter tail(expected, false);
+        tail.i64(begin) << fault;
+        CHECK(answer.ends_with(expected));
+    }
+}
+
+TEST_CASE("an offset lookup without a match has no leader epoch") {
+    Requests r;
+    (void)r.b.topic("a");
+    const std::string answer = r.ask(LIST_OFFSETS, 4, [](ResponseWriter& to) {
+        to.i32(-1).i8(0).begin_list(1).text("a").begin_list(1).i32(0).i32(-1).i64(5);
+    });
+    CHECK(answer.ends_with(std::string(20, '\xff')));  // timestamp, offset and epoch
+}
+
+TEST_CASE("CreateTopics rejects contradictory requests, and reports an existing topic first") {
+    Requests r;
+    struct Wanted {
+        int32_t partitions = -1;
+        std::vector<int32_t> assigned;
+        std::optional<std::string_view> retention_ms = "1";
+        size_t copies = 1;  // in the request
+    };
+    const auto create = [&](const Wanted& wanted) {
+        const std::string answer = r.ask(CREATE_TOPICS, 0, [&](ResponseWriter& to) {
+            to.begin_list(wanted.copies);
+            for (size_t i = 0; i < wanted.copies; ++i) {
+                to.text("a").i32(wanted.partitions).i16(-1).begin_list(wanted.assigned.size());
+                for (const int32_t number : wanted.assigned)
+                    to.i32(number).begin_list(1).i32(1);
+                to.begin_list(1).text("retention.ms").text_or_null(wanted.retention_ms);
+            }
+            to.i32(1'000);
+        });
+        CHECK(get_be32(answer.data()) == 1);
+        return fault_at(answer, -2);
+    };
+    CHECK(create({.partitions = 1, .assigned = {0}}) == Fault::invalid_request);
+    CHECK(create({.assigned = {1}}) == Fault::invalid_replica_assignment);
+    CHECK(create({.retention_ms = std::nullopt}) == Fault::invalid_config);
+    CHECK(create({.copies = 2}) == Fault::invalid_request);
+    CHECK(create({.assigned = {1, 0}}) == Fault::none);
+    CHECK(r.b.topic("a")->partitions.size() == 2);
+    CHECK(create({.partitions = 0, .retention_ms = "soon"}) == Fault::topic_exists);
+    const auto metadata = [&](size_t copies) {
+        return r.ask(METADATA, 1, [&](ResponseWriter& to) {
+            to.begin_list(copies);
+            for (size_t i = 0; i < copies; ++i)
+                to.text("a");
+        });
+    };
+    CHECK(metadata(2) == metadata(1));
+}
+
+TEST_CASE("settings are stored in canonical form, and list settings can be appended to and subtracted from") {
+    Requests r;
+    r.rights.edits = true;
+    (void)r.b.topic("a");
+    enum Operation : int8_t { set = 0, append = 2, subtract = 3 };
+    const auto alter = [&](std::string_view name, Operation operation, std::optional<std::string_view> value) {
+        return fault_at(r.ask(INCREMENTAL_ALTER_CONFIGS, 0,
+                              [&](ResponseWriter& to) {
+                                  to.begin_list(1).i8(2).text("a").begin_list(1);
+                                  to.text(name).i8(operation).text_or_null(value).boolean(false);
+                              }),
+                        8);
+    };
+    const auto value_of = [&](const std::string& name) { return r.b.topic("a")->info.settings.at(name); };
+    CHECK(alter("cleanup.policy", append, "compact, delete") == Fault::none);
+    CHECK(value_of("cleanup.policy") == "delete,compact");
+    CHECK(alter("cleanup.policy", subtract, "delete") == Fault::none);
+    CHECK(value_of("cleanup.policy") == "compact");
+    CHECK(alter("cleanup.policy", subtract, "compact") == Fault::none);
+    CHECK(keep_ms(r.b.topic("a")->info, r.b.config) == INT64_MAX);
+    CHECK(is_protected(r.b.topic("a")->info));
+    CHECK(alter("retention.ms", append, "1") == Fault::invalid_config);
+    CHECK(alter("retention.ms", set, " 5 ") == Fault::none);
+    CHECK(alter("retention.ms", set, std::nullopt) == Fault::invalid_request);
+    CHECK(value_of("retention.ms") == "5");
+    CHECK(alter("preallocate", set, "TRUE") == Fault::none);
+    CHECK(value_of("preallocate") == "true");
+    CHECK(alter("max.compaction.lag.ms", set, "10") == Fault::none);
+    CHECK(alter("min.compaction.lag.ms", set, "11") == Fault::invalid_config);
+
+    // An empty list of keys asks for all settings. Each ends with its type and its documentation.
+    const auto describe = [&](const std::vector<std::string_view>& keys) {
+        return r.ask(DESCRIBE_CONFIGS, 3, [&](ResponseWriter& to) {
+            to.begin_list(1).i8(2).text("a").begin_list(keys.size());
+            for (const std::string_view key : keys)
+                to.text(key);
+            to.boolean(false).boolean(false);
+        });
+    };
+    CHECK(describe({}).find("segment.ms") != std::string::npos);
+    CHECK(describe({"cleanup.policy"}).ends_with("\x07\xff\xff"));
+    CHECK(describe({"retention.ms"}).ends_with("\x05\xff\xff"));
+}
+
+TEST_CASE("during a rebalance a group shows no metadata, and protects only the offsets of its subscriptions") {
+    Requests r;
+    r.rights.edits = true;
+    (void)r.b.topic("a");
+    (void)r.b.topic("b");
+    std::string subscription;
+    ResponseWriter(subscription, false).i16(0).begin_list(1).text("a").bytes("user data");
+    const Groups::JoinRequest request{{"default", "g"},          "",      std::nullopt, "c", "h", "consumer",
+                                      {{"range", subscription}}, 600'000, 600'000};
+    CHECK(r.groups.join(request).fault == Fault::none);
+    auto second = std::async(std::launch::async, [&] { return r.groups.join(request); });
+    while (r.groups.find(request.group)->members.size() < 2)
+        std::this_thread::yield();
+    const std::string described = r.ask(DESCRIBE_GROUPS, 2, [](ResponseWriter& to) { to.begin_list(1).text("g"); });
+    CHECK(described.find("user data") == std::string::npos);
+    const auto delete_offset = [&](std::string_view group, std::string_view topic) {
+        return r.ask(OFFSET_DELETE, 0,
+                     [&](ResponseWriter& to) { to.text(group).begin_list(1).text(topic).begin_list(1).i32(0); });
+    };
+    CHECK(fault_at(delete_offset("g", "a"), -2) == Fault::group_subscribed_to_topic);
+    CHECK(fault_at(delete_offset("g", "b"), -2) == Fault::none);
+    CHECK(fault_at(delete_offset("", "b"), 0) == Fault::invalid_group_id);
+    CHECK(fault_at(r.ask(LEAVE_GROUP, 0, [](ResponseWriter& to) { to.text("").text("m"); }), 0) ==
+          Fault::invalid_group_id);
+    r.groups.stop();
+}
+
+TEST_CASE("a commit without a generation needs no membership, and a fenced member learns that first") {
+    Requests r;
+    (void)r.b.topic("a");
+    const auto commit = [&](int32_t generation, size_t metadata_bytes) {
+        return fault_at(r.ask(OFFSET_COMMIT, 5,
+                              [&](ResponseWriter& to) {
+                                  to.text("g").i32(generation).text("former member").begin_list(1).text("a");
+                                  to.begin_list(1).i32(0).i64(7).text(std::string(metadata_bytes, 'x'));
+                              }),
+                        -2);
+    };
+    CHECK(commit(-1, 0) == Fault::none);
+    CHECK(commit(-1, 5'000) == Fault::offset_metadata_too_large);
+    CHECK(commit(3, 5'000) == Fault::unknown_member);
+}
+
+TEST_CASE("the record of a group's activity is not returned as its offset in an unknown topic") {
+    Requests r;
+    CHECK(r.b.broker->save_offsets({"default", "g"}, {{{0, 0}, {.offset = 0, .metadata = "consumer"}}}).ok());
+    CHECK(r.position(7) == Requests::Position{.offset = -1});
 }

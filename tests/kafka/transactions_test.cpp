@@ -287,3 +287,44 @@ TEST_CASE(
         if (renews) CHECK(again.epoch == producer.epoch + 1);
     }
 }
+
+TEST_CASE("a marker has the producer's next epoch, and fences the ended one in each partition") {
+    KafkaBroker b;
+    const TopicPtr topic = b.topic("a", 40);
+    Transactions all(*b.broker);
+    const Transactions::Producer producer = begin(all);
+    for (uint32_t i = 0; i < 40; ++i) {
+        CHECK(all.add_partitions(producer, {{topic->info.id, i}}) == Fault::none);
+        put(*topic->partitions[i], producer, 0);
+    }
+    const int16_t next = all.end_and_renew(producer, true).epoch;
+    for (const auto& partition : topic->partitions) {
+        CHECK(partition->stable_end() == 2);
+        CHECK(read_batch_header(partition->read(1, 1).value().front()->payload).producer_epoch == next);
+        CHECK(tests::send(*partition, tests::batch_of(producer.id, producer.epoch, 1, 1)).first ==
+              Fault::invalid_producer_epoch);
+        CHECK(tests::send(*partition, tests::batch_of(producer.id, next, 1, 1)).first == Fault::out_of_order_sequence);
+    }
+}
+
+TEST_CASE("a transaction stays open in a partition until its marker is durable") {
+    KafkaBroker b;
+    Partition& p = *b.topic("a")->partitions[0];
+    put(p, {KEY, 7, 0}, 0);
+    b.disk->lose_next_commit = true;
+    CHECK_FALSE(p.await_marker(p.append_marker({7, 0}, true, 1).value()).ok());
+    const Partition::Marker marker = p.append_marker({7, 0}, true, 1).value();
+    CHECK(p.stable_end() == 0);
+    CHECK(p.await_marker(marker).ok());
+    CHECK(p.stable_end() == 2);
+}
+
+TEST_CASE("a producer that asks for its next epoch during a transaction aborts it and gets the very next one") {
+    KafkaBroker b;
+    Transactions all(*b.broker);
+    const Transactions::Producer producer = begin(all);
+    CHECK(all.add_partitions(producer, {}) == Fault::none);
+    CHECK(all.begin(producer, 60'000).epoch == producer.epoch + 1);
+    CHECK(all.begin(producer, 60'000).epoch == producer.epoch + 1);  // a retry
+    CHECK(all.add_partitions(producer, {}) == Fault::invalid_producer_epoch);
+}
