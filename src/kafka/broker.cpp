@@ -271,7 +271,7 @@ Status Broker::change_topic(TopicInfo wanted) {
     // Admin clients send new settings to any broker, and new partitions to the leader.
     if (const TopicPtr known = leads_ ? nullptr : find(wanted.tenant, wanted.name);
         known && !known->is_own && known->info.partitions == wanted.partitions)
-        return change_at_leader(std::move(wanted));
+        return change_at_leader(known->info, std::move(wanted));
     const std::lock_guard one_at_a_time(topics_mutex_);
     const TopicPtr before = find(wanted.tenant, wanted.name);
     if (!before || before->info.id != wanted.id) return make_error(Code::not_found, "topic {} not found", wanted.name);

@@ -126,7 +126,7 @@ class Broker {
     [[nodiscard]] TopicPtr find_own(std::string_view tenant, std::string_view name) const;
     [[nodiscard]] Result<TopicPtr> make_at_leader(TopicInfo wanted);
     /// Only its settings.
-    [[nodiscard]] Status change_at_leader(TopicInfo wanted);
+    [[nodiscard]] Status change_at_leader(const TopicInfo& known, TopicInfo wanted);
     /// Waits a moment for the leader's changes, until `is_here`. False: they have not replicated to this node yet.
     [[nodiscard]] Result<bool> await_replication(const std::function<bool()>& is_here);
     /// Returns when it is durable. `exhausted`: groups and transactions take too much room for one more.

@@ -11,6 +11,7 @@ constexpr std::string_view CHANGES_TOPIC = "belfry";  // users' topics have an '
 constexpr uint64_t READ_BYTES = 4ULL << 20;
 constexpr uint64_t NO_EPOCH = UINT64_MAX;  // the queue never has it
 constexpr int64_t SEEN_MS = 2'000;         // until what the leader has made is known here
+constexpr char REMOVED = '-';              // before the name of a setting in a forwarded change
 constexpr int64_t PRODUCER_KEPT_MS = 7LL * 86'400'000;
 
 }  // namespace
@@ -225,13 +226,21 @@ Result<std::string> Broker::change_for_other(std::string_view change) {
     State wanted;
     wanted.next_producer_id = 0;
     TRY(apply_record(change, wanted));
-    for (auto& [id, info] : wanted.topics) {
+    for (const auto& [id, info] : wanted.topics) {
         if (id == 0) {
             TRY(make_topic(info));
             continue;
         }
-        if (const TopicPtr current = find(info.tenant, info.name)) info.partitions = current->info.partitions;
-        TRY(change_topic(info));
+        const TopicPtr current = find(info.tenant, info.name);
+        if (!current || current->info.id != id) return make_error(Code::not_found, "topic {} not found", info.name);
+        TopicInfo changed = current->info;
+        for (const auto& [name, value] : info.settings) {
+            if (name.starts_with(REMOVED))
+                changed.settings.erase(name.substr(1));
+            else
+                changed.settings[name] = value;
+        }
+        TRY(change_topic(std::move(changed)));
     }
     for (const auto& [group, offsets] : wanted.offsets)
         TRY(save_offsets(group, offsets));
@@ -264,15 +273,24 @@ Result<TopicPtr> Broker::make_at_leader(TopicInfo wanted) {
     return make_error(Code::try_again, "topic {} was created, but has not replicated to this node yet", wanted.name);
 }
 
-Status Broker::change_at_leader(TopicInfo wanted) {
+// Only the difference is forwarded, so that a stale copy of the topic undoes no other change.
+Status Broker::change_at_leader(const TopicInfo& known, TopicInfo wanted) {
     TRY(normalize_settings(wanted));
+    TopicInfo difference = wanted;
+    for (const auto& [name, value] : known.settings) {
+        const auto at = wanted.settings.find(name);
+        if (at == wanted.settings.end())
+            difference.settings[REMOVED + name] = value;
+        else if (at->second == value)
+            difference.settings.erase(name);
+    }
     Change change;
-    change.topic = wanted;
+    change.topic = std::move(difference);
     TRY(ask_leader_(encode(change)));
     // The change is durable either way. Waiting lets the client read it here, and base its next change on it.
     (void)await_replication([&] {
         const TopicPtr topic = find(wanted.tenant, wanted.name);
-        return !topic || topic->info.settings == wanted.settings;
+        return !topic || topic->info.settings == wanted.settings || topic->info.settings != known.settings;
     }).ok();
     return {};
 }

@@ -84,6 +84,15 @@ TEST_CASE("a follower forwards new topic settings to the leader, but not new par
     info.settings = {{"retention.ms", "5000"}};
     CHECK(follower.change_topic(info).ok());
     CHECK(leader.find("default", "a")->info.settings == info.settings);
+
+    // The follower has not read the leader's next change when it removes a setting.
+    REQUIRE(eventually([&] { return follower.take_news().ok() && follower.find("default", "a")->info == info; }));
+    info.settings["retention.bytes"] = "100";
+    CHECK(leader.change_topic(info).ok());
+    info.settings.clear();
+    CHECK(follower.change_topic(info).ok());
+    info.settings["retention.bytes"] = "100";
+    CHECK(leader.find("default", "a")->info.settings == info.settings);
     info.partitions = 2;
     CHECK_FALSE(follower.change_topic(info).ok());
     CHECK(leader.find("default", "a")->partitions.size() == 1);

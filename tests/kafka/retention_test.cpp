@@ -90,8 +90,14 @@ TEST_CASE("a commit wakes only the watches of its partition") {
 }
 
 TEST_CASE("topic settings: values are checked, and timestamp rules apply") {
+    const auto check_setting = [](const std::string& name, const std::string& value) {
+        TopicInfo topic;
+        topic.settings[name] = value;
+        return normalize_settings(topic);
+    };
     CHECK(check_setting("cleanup.policy", "compact, delete").ok());
-    CHECK_FALSE(check_setting("cleanup.policy", "").ok());
+    CHECK(check_setting("cleanup.policy", "").ok());  // as in Kafka: no cleanup at all
+    CHECK_FALSE(check_setting("cleanup.policy", "compact,").ok());
     CHECK_FALSE(check_setting("min.insync.replicas", "0").ok());
     CHECK_FALSE(check_setting("remote.storage.enable", "true").ok());
     for (const TopicSetting& setting : settings_of({}, {}))
