@@ -2,6 +2,7 @@
 #include "kafka/broker.h"
 
 #include "base/log.h"
+#include "kafka/topic_settings.h"
 
 namespace belfry::kafka {
 namespace {
@@ -10,6 +11,7 @@ constexpr std::string_view CHANGES_TOPIC = "belfry";  // users' topics have an '
 constexpr uint64_t READ_BYTES = 4ULL << 20;
 constexpr uint64_t NO_EPOCH = UINT64_MAX;  // the queue never has it
 constexpr int64_t SEEN_MS = 2'000;         // until what the leader has made is known here
+constexpr char REMOVED = '-';              // before the name of a setting in a forwarded change
 constexpr int64_t PRODUCER_KEPT_MS = 7LL * 86'400'000;
 
 }  // namespace
@@ -224,28 +226,73 @@ Result<std::string> Broker::change_for_other(std::string_view change) {
     State wanted;
     wanted.next_producer_id = 0;
     TRY(apply_record(change, wanted));
-    for (const auto& [id, info] : wanted.topics)
-        TRY(make_topic(info));
+    for (const auto& [id, info] : wanted.topics) {
+        if (id == 0) {
+            TRY(make_topic(info));
+            continue;
+        }
+        const TopicPtr current = find(info.tenant, info.name);
+        if (!current || current->info.id != id) return make_error(Code::not_found, "topic {} not found", info.name);
+        TopicInfo changed = current->info;
+        for (const auto& [name, value] : info.settings) {
+            if (name.starts_with(REMOVED))
+                changed.settings.erase(name.substr(1));
+            else
+                changed.settings[name] = value;
+        }
+        TRY(change_topic(std::move(changed)));
+    }
     for (const auto& [group, offsets] : wanted.offsets)
         TRY(save_offsets(group, offsets));
     return wanted.next_producer_id == 0 ? std::string() : std::to_string(TRY(new_producer_id()));
 }
 
-Result<TopicPtr> Broker::make_at_leader(const TopicInfo& wanted) {
-    Change change;
-    change.topic = wanted;
-    TRY(ask_leader_(encode(change)));
+Result<bool> Broker::await_replication(const std::function<bool()>& is_here) {
     const int64_t until_ms = clock_.monotonic_ms() + SEEN_MS;
     uint64_t seen = queue_.wait_for_commit(UINT64_MAX, 0);
     while (true) {
         TRY(take_news());
-        if (TopicPtr made = find(wanted.tenant, wanted.name)) return made;
+        if (is_here()) return true;
         const int64_t left_ms = until_ms - clock_.monotonic_ms();
-        if (left_ms <= 0)
-            return make_error(Code::try_again, "topic {} was created, but has not replicated to this node yet",
-                              wanted.name);
+        if (left_ms <= 0) return false;
         seen = queue_.wait_for_commit(seen, left_ms);
     }
+}
+
+Result<TopicPtr> Broker::make_at_leader(TopicInfo wanted) {
+    wanted.id = 0;  // tells a new topic from a changed one
+    Change change;
+    change.topic = wanted;
+    TRY(ask_leader_(encode(change)));
+    TopicPtr made;
+    (void)TRY(await_replication([&] {
+        made = find(wanted.tenant, wanted.name);
+        return made != nullptr;
+    }));
+    if (made) return made;
+    return make_error(Code::try_again, "topic {} was created, but has not replicated to this node yet", wanted.name);
+}
+
+// Only the difference is forwarded, so that a stale copy of the topic undoes no other change.
+Status Broker::change_at_leader(const TopicInfo& known, TopicInfo wanted) {
+    TRY(normalize_settings(wanted));
+    TopicInfo difference = wanted;
+    for (const auto& [name, value] : known.settings) {
+        const auto at = wanted.settings.find(name);
+        if (at == wanted.settings.end())
+            difference.settings[REMOVED + name] = value;
+        else if (at->second == value)
+            difference.settings.erase(name);
+    }
+    Change change;
+    change.topic = std::move(difference);
+    TRY(ask_leader_(encode(change)));
+    // The change is durable either way. Waiting lets the client read it here, and base its next change on it.
+    (void)await_replication([&] {
+        const TopicPtr topic = find(wanted.tenant, wanted.name);
+        return !topic || topic->info.settings == wanted.settings || topic->info.settings != known.settings;
+    }).ok();
+    return {};
 }
 
 }  // namespace belfry::kafka
