@@ -52,6 +52,7 @@ $(SDKS)/go/kafka: $(wildcard $(KAFKA_PROGRAMS)/go/*)
 	@cd $(KAFKA_PROGRAMS)/go && go build -o "$(CURDIR)/$@" .
 KAFKA_CLIENTS := $(SDKS)/kafka/.installed $(SDKS)/kafka-python/.installed $(SDKS)/go/kafka
 KAFKA_ORACLE := BELFRY=build/release/belfry SDKS=$(SDKS) python3 tests/e2e/kafka_oracle/run.py
+KAFKA_APPLICATIONS := for tests in applications tools; do BELFRY=build/release/belfry SDKS=$(SDKS) python3 tests/e2e/kafka_$$tests.py || exit; done
 # jaeger-query has Jaeger's pages inside
 TRACE_PAGES := build/trace-pages
 $(TRACE_PAGES)/bin/jaeger-query:
@@ -63,9 +64,15 @@ clients: release $(KAFKA_CLIENTS) $(SDKS)/python/.installed $(SDKS)/java/Shop.cl
 	@BELFRY=build/release/belfry SDKS=$(SDKS) python3 tests/e2e/sdk_clients.py
 	@BELFRY=build/release/belfry SDKS=$(SDKS) python3 tests/e2e/kafka_newer_clients.py
 	@$(KAFKA_ORACLE)
+	@$(KAFKA_APPLICATIONS)
 	@BELFRY=build/release/belfry PAGES=$(TRACE_PAGES) node tests/clients/trace-pages/run.mjs
 
 ## kafka-oracle: the same random requests to Belfry and to Apache Kafka, with the responses compared; part of clients (ARGS="--first-seed 100 --seeds 50")
 .PHONY: kafka-oracle
 kafka-oracle: release $(SDKS)/kafka/.installed
 	@$(KAFKA_ORACLE) $(ARGS)
+
+## kafka-applications: Kafka Streams, Connect, MirrorMaker 2 and Kafka's tools across restarts and failovers; part of clients
+.PHONY: kafka-applications
+kafka-applications: release $(SDKS)/kafka/.installed
+	@$(KAFKA_APPLICATIONS)

@@ -74,7 +74,7 @@ web-test: web
 CRASH_ROUNDS ?= 10
 e2e: release test-deps $(PROXIES)
 	@BELFRY=build/release/belfry python3 tests/e2e/run.py --crash-rounds $(CRASH_ROUNDS) $(call report,3-e2e)
-browser-test: release web test-deps
+browser-test: release web test-deps $(NODE_CLIENTS)
 	@mkdir -p build/pictures; BELFRY=build/release/belfry node tests/browser/run.mjs $(call report,5-browser)
 
 ## torture: three nodes in network namespaces (as root) while nodes die, links are cut and disks fill up; S=seconds
@@ -84,7 +84,7 @@ torture: release test-deps tests/clients/otel-metrics/node_modules/.package-lock
 
 ## any-node: the single-node end-to-end tests and the browser tests against three nodes, each request at another node
 .PHONY: any-node
-any-node: release web test-deps $(PROXIES)
+any-node: release web test-deps $(PROXIES) $(NODE_CLIENTS)
 	@BELFRY=build/release/belfry python3 tests/e2e/run.py --any-node $(call report,any-node)
 	@mkdir -p build/pictures; BELFRY_PROGRAM=build/release/belfry BELFRY=tests/e2e/three_nodes.py BELFRY_START_S=60 \
 	  node tests/browser/run.mjs $(call report,any-node-browser)
