@@ -1,6 +1,5 @@
 """At the topics' size limit, a quiet topic keeps its records and telemetry is still ingested."""
 import json
-import os
 import time
 
 from cluster_test import QUIET, Cluster, wait
