@@ -9,6 +9,17 @@ namespace belfry::model {
 /// chose. Zipkin's tracers report late tags this way. Any other part of the same span has the real times.
 inline constexpr uint32_t SPAN_UNTIMED = 1U << 31;
 
+/// Another such bit, set only on finished root spans: tail sampling drops this trace unless it turns out to have an error. It is
+/// set before the span is written to the WAL, so every node and every replay sees the same decision.
+inline constexpr uint32_t SPAN_SAMPLED_OUT = 1U << 30;
+
+/// A root is usually reported last, and an early report of it has no duration. For model::Span and the store's rows.
+template <typename Span>
+[[nodiscard]] bool is_finished_root(const Span& span) {
+    return span.parent_id == decltype(span.parent_id){} && span.end_ns > span.start_ns &&
+           (span.flags & SPAN_UNTIMED) == 0;
+}
+
 /// The service of spans that name none, as in OpenTelemetry's semantic conventions.
 inline constexpr std::string_view UNKNOWN_SERVICE = "unknown_service";
 

@@ -5,6 +5,7 @@ import { sendTraces, shopTraces } from '../../web/dev/shop_traces.mjs';
 import { noSideways, picture, text, unspoken, until, watched } from './tools.mjs';
 
 const STORED_MS = 45_000;
+const CALLS = '[aria-labelledby="sc"] tbody tr';
 const nodes = (page) => page.locator('.graph .node');
 
 export const journeys = [
@@ -60,8 +61,11 @@ export const journeys = [
         const filled = new URL(await monitor.getAttribute('href'), m.base).searchParams;
         assert.equal(filled.get('new'), 'monitor');
         assert.match(filled.get('q'), /traces_spanmetrics_calls_total/);
+        await until('calls by operation', async () => (await p.locator(CALLS).count()) === 2);
         await p.getByRole('button', { name: 'Capture' }).click();
         await until('one operation', async () => /op=Capture/.test(p.url()));
+        await until('its callers', async () => (await p.locator(CALLS).count()) === 1);
+        assert.match(await text(p, CALLS), /checkout: PlaceOrder\s+payment: Capture/);
         assert.deepEqual(await unspoken(p), [], 'for a screen reader');
         await picture(p, 'service-dark');
         await w.done();

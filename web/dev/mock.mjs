@@ -11,7 +11,7 @@ import { mockAlarms } from './mock_alarms.mjs';
 import { mockCardinality, mockRules } from './mock_rules.mjs';
 import { mockLogs } from './mock_logs.mjs';
 import { mockNodes } from './mock_nodes.mjs';
-import { mockExamples, mockServices, mockTrends } from './mock_services.mjs';
+import { mockExamples, mockOperationGraph, mockServices, mockTrends } from './mock_services.mjs';
 import { mockTraces } from './mock_traces.mjs';
 import { CATALOG, HOST, HOSTILE, evaluate, hash, hostValue, long, wave } from './mock_data.mjs';
 
@@ -598,6 +598,7 @@ export function startMock(o = {}) {
     if (path.startsWith(B + 'services')) return ok(services(path.slice((B + 'services').length)));
     if (path === '/tempo/api/metrics/query_range') return ok({ series: [] });
     if (path === '/tempo/api/metrics/query') return ok(traces('/counts', p));
+    if (path === B + 'traces/graph') return ok(mockOperationGraph(o, hostile));
     if (path.startsWith(B + 'traces')) {
       const found = traces(path.slice((B + 'traces').length), p);
       return found ? ok(found) : fail(404, 'There is no such trace.', 'not_found');

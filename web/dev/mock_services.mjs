@@ -67,6 +67,21 @@ export const mockExamples = (hostile) => [
   },
 ];
 
+export const mockOperationGraph = (o, hostile) => ({
+  complete_from_ms: 0,
+  more: false,
+  edges: (o.empty ? [] : OPERATIONS.payment.slice(0, 2)).map(([operation], i) => ({
+    client: hostile('checkout', 1),
+    client_operation: hostile('PlaceOrder', 2),
+    server: 'payment',
+    server_operation: operation,
+    calls: 900 - 100 * i,
+    errors: 9,
+    p95_ms: 120,
+    trace: '1'.repeat(32),
+  })),
+});
+
 /** The curves that a service's page asks for. */
 export function mockTrends(q, start, end, step) {
   const sets = /histogram_quantiles/.test(q)

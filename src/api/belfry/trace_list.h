@@ -20,6 +20,9 @@ namespace belfry::api {
 /// The calls of all traces that match, as one tree with the time spent in each.
 [[nodiscard]] Result<http::Response> trace_calls(const TraceApiParts& parts, const http::Request& request);
 
+/// Which operation of a service calls which operation of another; with `service`, only the calls from and to it.
+[[nodiscard]] Result<http::Response> operation_graph(const TraceApiParts& parts, const http::Request& request);
+
 /// After that what counts all traces of a range stops and says how far back it is complete.
 inline constexpr int64_t COUNTING_MS = 3'000;
 /// The parameter `of`: whether spans are counted, not traces.

@@ -66,6 +66,7 @@ void add_trace_routes(http::Router& router, const TraceApiParts& parts) {
         {"GET", "/api/v1/belfry/traces/spans", Access::read, list_spans},
         {"GET", "/api/v1/belfry/traces/overview", Access::read, trace_overview},
         {"GET", "/api/v1/belfry/traces/calls", Access::read, trace_calls},
+        {"GET", "/api/v1/belfry/traces/graph", Access::read, operation_graph},
         {"GET", "/api/v1/belfry/traces/difference", Access::read, trace_difference},
         {"GET", "/api/v1/belfry/traces/services", Access::read, services},
         {"GET", "/api/v1/belfry/traces/operations", Access::read, operations},

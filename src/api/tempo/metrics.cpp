@@ -73,8 +73,15 @@ int64_t default_step_ms(const RangeMs& range) {
     return least_ms;
 }
 
+query::Windows single_window(const RangeMs& range) {
+    return {.grid = {.start_ms = range.to_ms, .step_ms = 1, .count = 1},
+            .reference = {},
+            .range_ms = range.to_ms - range.from_ms};
+}
+
 /// Samples stand at whole multiples of the step, so that they stay where they are when the same is asked a little later.
-/// The last step is left out until it is over.
+/// The last step is left out until it is over. Traces Drilldown asks for totals with one step that covers the range; aligning
+/// that step would count other spans than those of the range.
 Result<query::Windows> windows_of(const TraceApiParts& parts, const http::Request& request) {
     const RangeMs range = TRY(range_of(parts, request));
     const std::string text = request.param("step").value_or("");
@@ -82,6 +89,7 @@ Result<query::Windows> windows_of(const TraceApiParts& parts, const http::Reques
     if (!step_ms || *step_ms <= 0) return make_error(Code::invalid, "could not parse 'step' parameter: {}", text);
     const int64_t first_ms = range.from_ms - range.from_ms % *step_ms;
     const int64_t into_ms = range.to_ms % *step_ms;
+    if (into_ms != 0 && *step_ms >= range.to_ms - range.from_ms) return single_window(range);
     int64_t last_ms = range.to_ms - into_ms;
     if (into_ms != 0 && *step_ms <= parts.clock.now_ms() - last_ms) last_ms += *step_ms;
     return query::Windows{
@@ -186,11 +194,7 @@ Result<http::Response> query_range(const TraceApiParts& parts, const http::Reque
 }
 
 Result<http::Response> query_instant(const TraceApiParts& parts, const http::Request& request) {
-    const RangeMs range = TRY(range_of(parts, request));
-    const query::Windows whole{.grid = {.start_ms = range.to_ms, .step_ms = 1, .count = 1},
-                               .reference = {},
-                               .range_ms = range.to_ms - range.from_ms};
-    return answer_with(parts, request, whole, false,
+    return answer_with(parts, request, single_window(TRY(range_of(parts, request))), false,
                        [](JsonWriter& json, const traceql::SeriesAnswer& answer, size_t i) {
                            json.begin_object();
                            write_labels(json, answer.series[i].labels);

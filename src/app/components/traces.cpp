@@ -16,13 +16,14 @@ constexpr size_t SERVICES_SHOWN = 10;  // of those with a limit
 }  // namespace
 
 Status TraceComponent::open() {
+    const store::TraceStoreConfig& config = shared_.config.trace_store;
+    const ingest::TailSamplingConfig sampling{config.keep_ratio, config.keep_least, config.seal_interval_ms};
     writer_ = std::make_unique<ingest::SpanWriter>(shared_.clock, log_.queue(), shared_.config.span,
                                                    TRY(ingest::SpanRules::make(shared_.config.span_rules)),
-                                                   shared_.config.span_limits);
+                                                   shared_.config.span_limits, sampling);
     TRY(log_.check_not_lost(queue::Topic::spans, shared_.data.traces() + "/manifest", "all spans"));
-    store_ = TRY(store::TraceStore::open(
-                     shared_.files, shared_.clock,
-                     {.directory = shared_.data.traces(), .config = shared_.config.trace_store, .crash_point = {}})
+    store_ = TRY(store::TraceStore::open(shared_.files, shared_.clock,
+                                         {.directory = shared_.data.traces(), .config = config, .crash_point = {}})
                      .context("open the trace store"));
     source_ =
         std::make_unique<query::TraceStoreSource>(*store_, [this] { consumer_->settle(SETTLE_MS, stage_.get()); });

@@ -71,8 +71,18 @@ bool name_unknown_services(model::SpanBatch& batch) {
 
 }  // namespace
 
-SpanWriter::SpanWriter(Clock& clock, queue::Queue& queue, SpanConfig config, SpanRules rules, SpanLimitsConfig limits)
-    : clock_(clock), records_(queue), config_(config), rules_(std::move(rules)), limits_(clock, std::move(limits)) {}
+SpanWriter::SpanWriter(Clock& clock,
+                       queue::Queue& queue,
+                       SpanConfig config,
+                       SpanRules rules,
+                       SpanLimitsConfig limits,
+                       TailSamplingConfig sampling)
+    : clock_(clock),
+      records_(queue),
+      config_(config),
+      rules_(std::move(rules)),
+      limits_(clock, std::move(limits)),
+      sampler_(clock, sampling) {}
 
 /// Takes refused spans out of the batch.
 SpanOutcome SpanWriter::check(std::string_view tenant, model::SpanBatch& batch, bool& changed) {
@@ -140,6 +150,7 @@ Result<SpanOutcome> SpanWriter::write(std::string_view tenant, std::string messa
         changed |= rules_.apply(spans->batch, texts);
         // after redaction, which would not recognize a secret that was cut in half
         if (may_be_oversized) truncate_oversized(spans->batch, config_);
+        changed |= sampler_.mark(tenant, spans->batch);
         if (changed) {
             std::string kept;
             codec::encode_otlp_spans(spans->batch, kept);

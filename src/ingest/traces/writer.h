@@ -7,6 +7,7 @@
 #include "ingest/traces/service_limits.h"
 #include "ingest/traces/span_check.h"
 #include "ingest/traces/span_rules.h"
+#include "ingest/traces/tail_sampler.h"
 #include "queue/queue.h"
 
 #include <array>
@@ -33,8 +34,12 @@ struct SpanOutcome {
 /// request are kept when others are refused. Any thread.
 class SpanWriter {
   public:
-    SpanWriter(
-        Clock& clock, queue::Queue& queue, SpanConfig config, SpanRules rules = {}, SpanLimitsConfig limits = {});
+    SpanWriter(Clock& clock,
+               queue::Queue& queue,
+               SpanConfig config,
+               SpanRules rules = {},
+               SpanLimitsConfig limits = {},
+               TailSamplingConfig sampling = {});
 
     /// `message`: an ExportTraceServiceRequest of OpenTelemetry's protocol. An error means that nothing of it was taken:
     /// `try_again` and `unavailable` (503), `too_large` (413), `invalid` (400).
@@ -55,6 +60,7 @@ class SpanWriter {
     const SpanConfig config_;
     const SpanRules rules_;
     ServiceLimits limits_;
+    TailSampler sampler_;
 };
 
 /// Where receivers put their spans: `SpanWriter::write` in the program, a recorder in tests. Any thread.

@@ -20,7 +20,7 @@ constexpr Intrinsic COMPARED[] = {Intrinsic::kind,           Intrinsic::name,   
 class ComparedRows final : public SpanRows {
   public:
     ComparedRows(const SpanSeries& series, const query::Windows& windows, query::Workspace& space)
-        : series_(series), windows_(windows), space_(space), rows_(windows.grid, sizeof(double), space) {
+        : series_(series), windows_(windows), space_(space), values_(space.arena()) {
         for (const Intrinsic intrinsic : COMPARED) {
             Field& field = intrinsics_.emplace_back();
             field.kind = Field::Kind::intrinsic;
@@ -46,20 +46,18 @@ class ComparedRows final : public SpanRows {
 
     /// The most frequent values of each attribute, and how many spans have it at all.
     [[nodiscard]] Result<query::RowsPtr> take() override {
-        const query::Table& all = rows_.table();
-        const size_t count = windows_.grid.count;
         struct Listed {
             double total = 0;
             size_t row = 0;
         };
         std::map<std::pair<std::string_view, std::string_view>, std::vector<Listed>> attributes;
-        for (size_t row = 0; row < all.count(); ++row) {
-            const model::LabelsView labels = all.head(row).labels;
+        for (size_t row = 0; row < counts_.size(); ++row) {
+            const model::LabelsView labels = values_.labels(row);
             auto name = labels.begin();  // the type comes first
             ++name;
             double total = 0;
-            for (size_t i = 0; i < count; ++i)
-                if (const double value = all.values(row)[i]; !query::is_absent(value)) total += value;
+            for (const StepCount& one : counts_[row])
+                total += one.spans;
             attributes[{labels.get(COMPARED_LABEL), name->name}].push_back({total, row});
         }
         query::GrowingRows out(windows_.grid, sizeof(double), space_);
@@ -67,19 +65,25 @@ class ComparedRows final : public SpanRows {
             const std::string type = plain_label(attribute.first) + "_total";
             const size_t sum = TRY(out.row_of(labels_of(type, attribute.second, "nil")));
             for (const Listed& one : values)
-                add(all.values(one.row), out.table().values(sum));
+                add(counts_[one.row], out.table().values(sum));
             std::stable_sort(values.begin(), values.end(),
                              [](const Listed& a, const Listed& b) { return a.total > b.total; });
             if (values.size() > series_.values_max) values.resize(series_.values_max);
             for (const Listed& one : values) {
-                const size_t row = TRY(out.row_of(all.head(one.row).labels.bytes()));
-                add(all.values(one.row), out.table().values(row));
+                const size_t row = TRY(out.row_of(values_.labels(one.row).bytes()));
+                add(counts_[one.row], out.table().values(row));
             }
         }
         return out.take();
     }
 
   private:
+    struct StepCount {
+        size_t step = 0;
+        double spans = 0;
+    };
+    static constexpr size_t VALUE_BYTES = 96;  // in the index and the lists, beside its labels
+
     /// Names of attributes begin with a small letter, behind the underscore, as canonical labels are sorted.
     const std::string& labels_of(std::string_view type, std::string_view name, std::string_view value) {
         labels_.clear();
@@ -102,22 +106,35 @@ class ComparedRows final : public SpanRows {
         (name_ = scope) += key;
         value_.clear();
         append_label(value_, value);
-        const size_t row = TRY(rows_.row_of(labels_of(selected ? SELECTION : BASELINE, name_, value_)));
-        double* cells = rows_.table().values(row);
-        for (size_t i = steps.first; i < steps.end; ++i)
-            cells[i] = query::is_absent(cells[i]) ? weight : cells[i] + weight;
+        const size_t row = values_.find_or_add(labels_of(selected ? SELECTION : BASELINE, name_, value_));
+        if (row == counts_.size()) {
+            TRY(space_.budget().charge_memory(labels_.size() + VALUE_BYTES));
+            counts_.emplace_back();
+        }
+        std::vector<StepCount>& counts = counts_[row];
+        for (size_t step = steps.first; step < steps.end; ++step) {
+            auto at =
+                std::partition_point(counts.begin(), counts.end(), [&](StepCount one) { return one.step > step; });
+            if (at == counts.end() || at->step != step) {
+                TRY(space_.budget().charge_memory(sizeof(StepCount)));
+                at = counts.insert(at, {step, 0});
+            }
+            at->spans += weight;
+        }
         return {};
     }
 
-    void add(const double* from, double* to) const {
-        for (size_t i = 0; i < windows_.grid.count; ++i)
-            if (!query::is_absent(from[i])) to[i] = query::is_absent(to[i]) ? from[i] : to[i] + from[i];
+    static void add(const std::vector<StepCount>& from, double* to) {
+        for (const StepCount& one : from)
+            to[one.step] = query::is_absent(to[one.step]) ? one.spans : to[one.step] + one.spans;
     }
 
     const SpanSeries& series_;
     const query::Windows& windows_;
     query::Workspace& space_;
-    query::GrowingRows rows_;
+    query::LabelIndex values_;
+    /// For each of `values_`, only the steps in which it occurs, newest first: most values are IDs that occur once.
+    std::vector<std::vector<StepCount>> counts_;
     std::vector<Field> intrinsics_;
     std::string labels_;
     std::string text_;

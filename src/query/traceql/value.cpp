@@ -1,6 +1,7 @@
 #include "query/traceql/value.h"
 
 #include "base/number.h"
+#include "model/numeric_string.h"
 #include "model/span_text.h"
 #include "query/literal.h"
 
@@ -28,6 +29,13 @@ bool holds(Op op, int sign) {
 bool compare_reals(Op op, double left, double right) {
     if (std::isnan(left) || std::isnan(right)) return op == Op::not_equal;
     return holds(op, left < right ? -1 : left > right ? 1 : 0);
+}
+
+/// Nil unless it is a numeric string.
+Value numeric_value(std::string_view text) {
+    const model::AttributeValue number = model::number_in(text);
+    if (number.kind == model::ValueKind::none) return {};
+    return number.kind == model::ValueKind::real ? Value::of_real(number.real) : Value::of_integer(number.integer);
 }
 
 /// Of two whole numbers; nothing when the result does not fit.
@@ -84,6 +92,11 @@ bool compare(Op op, const Value& left, const Value& right) {
         if (left.type == Type::real || right.type == Type::real)
             return compare_reals(op, left.as_double(), right.as_double());
         return holds(op, order(left, right));
+    }
+    if (op != Op::equal && op != Op::not_equal) {
+        const auto is_unitless = [](const Value& v) { return v.type == Type::integer || v.type == Type::real; };
+        if (left.type == Type::text && is_unitless(right)) return compare(op, numeric_value(left.text), right);
+        if (right.type == Type::text && is_unitless(left)) return compare(op, left, numeric_value(right.text));
     }
     if (left.type != right.type) return false;
     switch (left.type) {

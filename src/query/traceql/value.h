@@ -84,8 +84,8 @@ enum class Op : uint8_t {
     return op >= Op::add && op <= Op::power;
 }
 
-/// One of `=` to `>=`. Values of different types never match, not even by `!=`. Of a list some element must match, of
-/// `!=` all.
+/// One of `=` to `>=`. Values of different types never match, not even by `!=`, except that `<` to `>=` compare a numeric
+/// string with a number, because Zipkin has only strings. Of a list some element must match, of `!=` all.
 [[nodiscard]] bool compare(Op op, const Value& left, const Value& right);
 
 /// Whole numbers stay whole; a sum or difference with a duration is a duration, and so is a duration times or by a

@@ -14,6 +14,7 @@ constexpr uint64_t BlockCounts::*COUNTS[] = {&BlockCounts::traces,  &BlockCounts
                                              &BlockCounts::columns, &BlockCounts::shapes};
 constexpr uint32_t FILTER = 9;
 constexpr uint32_t STREAM = 10;
+constexpr uint32_t DURATION_BOUNDS = 11;
 
 Result<BlockPart> decode_part(std::string_view bytes) {
     BlockPart part;
@@ -46,6 +47,7 @@ void BlockHead::encode(std::string& out) const {
     for (uint32_t i = 0; i < std::size(COUNTS); ++i)
         message.varint(i + 1, counts.*COUNTS[i]);
     message.bytes(FILTER, filter);
+    if (!duration_bounds.empty()) message.bytes(DURATION_BOUNDS, duration_bounds);
     std::string stream;
     std::string part;
     for (const BlockStream& s : streams) {
@@ -81,6 +83,8 @@ Result<BlockHead> BlockHead::decode(std::string_view bytes) {
             head.counts.*COUNTS[message.field() - 1] = count;
         } else if (message.field() == FILTER) {
             head.filter = message.bytes();
+        } else if (message.field() == DURATION_BOUNDS) {
+            head.duration_bounds = message.bytes();
         } else if (message.field() == STREAM) {
             BlockStream s;
             codec::ProtoReader fields(message.bytes());
@@ -102,12 +106,15 @@ Result<BlockHead> BlockHead::decode(std::string_view bytes) {
     return head;
 }
 
-Result<std::string_view> BlockHead::decode_filter(std::string_view bytes) {
+Result<BlockHead> BlockHead::decode_filters(std::string_view bytes) {
+    BlockHead head;
     codec::ProtoReader message(bytes);
-    while (message.next())
-        if (message.field() == FILTER) return message.bytes();
+    while (message.next() && message.field() != STREAM) {
+        if (message.field() == FILTER) head.filter = message.bytes();
+        if (message.field() == DURATION_BOUNDS) head.duration_bounds = message.bytes();
+    }
     if (!message.ok()) return make_error(Code::damaged, "bad block header");
-    return std::string_view();
+    return head;
 }
 
 // ---------------------------------------------------------------- filter

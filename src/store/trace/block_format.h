@@ -16,6 +16,7 @@ namespace belfry::store {
 //   head     u32 CRC-32C | a Protocol Buffers message (fields that a reader does not know are passed over):
 //              1 traces  2 spans  3 events  4 links  5 resources  6 scopes  7 attribute columns  8 shapes   (counts)
 //              9 filter: bytes (token_filter.h)
+//              11 longest span of each service: bytes (duration_bounds.h); earlier releases wrote none
 //              10 stream, repeated: 1 number (Stream)  2 part, repeated:
 //                   1 count  2 least value, zigzag  3 greatest value, zigzag  4 bytes  5 u32 CRC-32C of these bytes
 //   streams  the bytes of all parts, in the order of the head
@@ -131,14 +132,15 @@ struct BlockStream {
 struct BlockHead {
     BlockCounts counts;
     std::string_view filter;           // where the head was decoded from, or will be encoded from
+    std::string_view duration_bounds;  // the same
     std::vector<BlockStream> streams;  // ascending
 
     [[nodiscard]] const BlockStream* find(uint32_t number) const;
     /// Without the CRC.
     void encode(std::string& out) const;
     [[nodiscard]] static Result<BlockHead> decode(std::string_view bytes);
-    /// Only the filter, which stands before the streams: many blocks are left out by it.
-    [[nodiscard]] static Result<std::string_view> decode_filter(std::string_view bytes);
+    /// Only the filter and the duration bounds, which come before the streams and let searches skip many blocks.
+    [[nodiscard]] static Result<BlockHead> decode_filters(std::string_view bytes);
 };
 
 inline constexpr uint64_t ARRAYS = 1;  // instead of the hash of a text

@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "store/trace/duration_bounds.h"
 
 #include <unordered_map>
 
@@ -105,6 +106,7 @@ void SpanBlockWriter::put_scope(uint32_t scope) {
     const auto [resource, is_new_resource] = resource_numbers_.number(s.resource);
     if (is_new_resource) {
         const SpanTable::Resource& r = input_->table.resources[s.resource];
+        longest_ns_.push_back(0);
         put(Stream::resource_schema_url, r.schema_url);
         put_attributes(Stream::resource_shape, r.attributes);
     }
@@ -155,6 +157,8 @@ void SpanBlockWriter::put_span(const SpanTable::Span& span) {
     summary.begin_ns = std::min(summary.begin_ns, span.start_ns);
     summary.end_ns = std::max({summary.end_ns, span.start_ns, span.end_ns});
     const int64_t duration_ns = duration_ns_of({span.start_ns, span.end_ns});
+    const uint64_t resource = stream(Stream::scope_resource)[stream(Stream::span_scope).back()];
+    longest_ns_[resource] = std::max(longest_ns_[resource], duration_ns);
     summary.least_duration_ns = std::min(summary.least_duration_ns, duration_ns);
     summary.greatest_duration_ns = std::max(summary.greatest_duration_ns, duration_ns);
     summary.kinds |= 1ULL << (static_cast<unsigned>(span.kind) & 63);
@@ -214,6 +218,7 @@ void SpanBlockWriter::write(const Input& input, Output& out) {
         s.clear();
     columns_.clear();
     tokens_.clear();
+    longest_ns_.clear();
     for (Numbers* numbers : {&column_numbers_, &shape_numbers_, &resource_numbers_, &scope_numbers_})
         numbers->clear();
 
@@ -281,8 +286,10 @@ void SpanBlockWriter::write(const Input& input, Output& out) {
     }
     const std::string filter = TokenFilter::make(tokens_);
     head_.filter = filter;
+    const std::string bounds = encode_duration_bounds(input.table, resource_numbers_.rows(), longest_ns_);
+    head_.duration_bounds = bounds;
     head_.encode(out.head);
-    head_.filter = {};
+    head_.filter = head_.duration_bounds = {};
 }
 
 // ---------------------------------------------------------------- streams to bytes

@@ -102,6 +102,7 @@ class SpanBlockWriter {
     Numbers text_numbers_;  // of one stream
     std::vector<uint64_t> places_;
     std::vector<uint64_t> tokens_;
+    std::vector<int64_t> longest_ns_;  // by the number of the resource
     std::string plane_;
     std::string texts_;
     std::vector<std::pair<uint64_t, uint32_t>> ids_;  // span id, place in the trace

@@ -46,11 +46,11 @@ Keys<TraceStoreConfig> trace_store_keys() {
                    "Retention rules for traces, shorter than server.retention. A rule matches traces by root service, "
                    "and optionally by tenant (default: all)."),
         ratio_key("trace.keep_ratio", {0, 1}, &TraceStoreConfig::keep_ratio,
-                  "Tail sampling: the fraction of ordinary traces kept when spans are flushed. Traces with errors, the "
+                  "Tail sampling: the fraction of ordinary traces to keep. Traces with errors, the "
                   "slowest 1% and rare traces are always kept. 1 keeps all."),
         count_key("trace.keep_least", "traces", {1, 1'000'000}, &TraceStoreConfig::keep_least,
                   "Minimum number of ordinary traces that tail sampling keeps per service and operation in each "
-                  "flushed file."),
+                  "trace.seal_interval."),
         duration_key("trace.seal_interval", {100, DAY}, &TraceStoreConfig::seal_interval_ms,
                      "How often new spans are flushed to a file. The WAL retains them until then."),
         count_key("trace.seal_spans_max", "spans", {1'000, 100'000'000}, &TraceStoreConfig::seal_spans_max,

@@ -1,7 +1,9 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "store/shelf/folding.h"
+#include "store/trace/stats.h"
 #include "store/trace/store_impl.h"
+#include "store/trace/thinning.h"
 
 #include <numeric>
 
@@ -20,13 +22,65 @@ struct OpenPart {
     bool has_tenant = false;  // the one whose traces are being written
 };
 
+/// Holds the traces that tail sampling has not decided about. Unlike a part, it is compacted again as soon as they are due.
+constexpr FileKind PENDING = FileKind::late;
+
+/// Nothing when tail sampling is disabled.
+std::optional<SamplingRule> sampling_rule(const TraceStoreConfig& config, const Manifest& manifest) {
+    if (config.keep_ratio >= 1) return std::nullopt;
+    int64_t newest_ms = 0;
+    for (const FileEntry& file : manifest.files)
+        newest_ms = std::max(newest_ms, file.max_ms);
+    return SamplingRule(config, newest_ms * MS_NS);
+}
+
+/// Applies tail sampling to one tenant's traces in a compaction, which may have more spans outside its inputs.
+class CompactionSampler {
+  public:
+    /// `others`: the store without the inputs.
+    CompactionSampler(const SamplingRule& rule, const TraceView& others, std::string_view tenant)
+        : rule_(rule),
+          parts_({files_of(others, true), {}}, tenant, nullptr, ReadContext::strict()),
+          recent_({files_of(others, false), others.epochs}, tenant, nullptr, ReadContext::strict()) {}
+
+    [[nodiscard]] SamplingVerdict verdict(const model::SpanBatch& trace) {
+        const SamplingVerdict own = rule_.verdict(trace);
+        if (own != SamplingVerdict::drop) return own;
+        const model::TraceId& id = trace.spans.front().trace_id;
+        if (may_have(parts_, id)) return SamplingVerdict::keep;
+        return may_have(recent_, id) ? SamplingVerdict::pending : own;
+    }
+    [[nodiscard]] bool keeps_all(const SpanTable& block) const {
+        return std::all_of(block.traces.begin(), block.traces.end(), [&](const SpanTable::Trace& trace) {
+            return rule_.verdict(block, trace) == SamplingVerdict::keep;
+        });
+    }
+
+  private:
+    [[nodiscard]] static TraceView::Files files_of(const TraceView& view, bool parts) {
+        std::set<std::string> names;
+        for (const FileEntry& file : view.manifest.files)
+            if ((file.kind == FileKind::part) == parts) names.insert(file.name);
+        return view.select(names);
+    }
+    /// Reads the spans, because the index has false positives that differ between nodes.
+    [[nodiscard]] static bool may_have(TraceMerge& source, const model::TraceId& id) {
+        const auto found = source.find(id);
+        return !found || !(*found)->spans.empty();
+    }
+
+    const SamplingRule rule_;
+    TraceMerge parts_;
+    TraceMerge recent_;
+};
+
 }  // namespace
 
 /// Takes traces in the order of their last starts, tenant by tenant, and puts each into the part of its days.
 class TraceStoreImpl::PartWriter {
   public:
-    PartWriter(TraceStoreImpl& store, const Manifest& others, Compaction& job)
-        : store_(store), manifest_(others), job_(job), today_(day_of(store.clock_.now_ms())) {}
+    PartWriter(TraceStoreImpl& store, const Manifest& others, Compaction& job, FileKind kind)
+        : store_(store), manifest_(others), job_(job), kind_(kind), today_(day_of(store.clock_.now_ms())) {}
 
     void begin_tenant(std::string_view tenant) { tenant_ = tenant; }
     [[nodiscard]] Status add(const model::SpanBatch& trace, bool is_elsewhere) {
@@ -89,7 +143,7 @@ class TraceStoreImpl::PartWriter {
         OpenPart& part = parts_[days.first];
         if (!part.writer) {
             FileEntry& entry = part.entry;
-            entry.kind = FileKind::part;
+            entry.kind = kind_;
             entry.seq = job_.new_seq();
             entry.first_day = days.first;
             entry.last_day = days.last;
@@ -113,6 +167,7 @@ class TraceStoreImpl::PartWriter {
     TraceStoreImpl& store_;
     const Manifest& manifest_;  // of the files that stay
     Compaction& job_;
+    const FileKind kind_;
     const int32_t today_;
     std::string tenant_;
     std::map<int32_t, OpenPart> parts_;  // by first day
@@ -130,7 +185,10 @@ Status TraceStoreImpl::write_parts(const TraceView& v, const Erased* erased, Com
     for (const auto& file : inputs)
         for (const TraceFile::Tenant& tenant : file->tenants())
             tenants.insert(tenant.name);
-    PartWriter writer(*this, others.manifest, job);
+    PartWriter writer(*this, others.manifest, job, FileKind::part);
+    PartWriter pending(*this, others.manifest, job, PENDING);
+    const std::optional<SamplingRule> sampling = sampling_rule(options_.config, v.manifest);
+    uint64_t sampled_out = 0;
     const int64_t now_ms = kept_now_ms();
     const int64_t oldest_ms = now_ms - options_.config.retention_ms;
     for (const std::string& tenant : tenants) {
@@ -141,31 +199,45 @@ Status TraceStoreImpl::write_parts(const TraceView& v, const Erased* erased, Com
             });
         };
         writer.begin_tenant(tenant);
+        pending.begin_tenant(tenant);
+        std::optional<CompactionSampler> sampler;
+        if (sampling) sampler.emplace(*sampling, others, tenant);
         TraceMerge traces(
             {inputs, {}}, tenant, [&](uint64_t, uint64_t) { return job.checkpoint(); }, job.reading());
         const auto add = [&](const model::SpanBatch& trace, bool is_joined) -> Result<bool> {
             TRY(job.checkpoint());
             const bool is_old = trace.spans.back().start_ns / MS_NS < oldest_ms;
             if (is_old || is_expired(tenant, trace, now_ms)) return true;
+            const SamplingVerdict verdict = sampler ? sampler->verdict(trace) : SamplingVerdict::keep;
+            if (verdict == SamplingVerdict::drop) {
+                ++sampled_out;
+                return true;
+            }
+            PartWriter& to = verdict == SamplingVerdict::keep ? writer : pending;
             const bool joined = is_joined && is_elsewhere(trace.spans.front().trace_id);
             if (erased == nullptr || erased->tenant != tenant) {
-                TRY(writer.add(trace, joined));
+                TRY(to.add(trace, joined));
                 return true;
             }
             model::SpanBatch rest = trace;
             std::erase_if(rest.spans, [&](const model::Span& span) { return erased->has(trace, span); });
-            if (!rest.spans.empty()) TRY(writer.add(rest, joined));
+            if (!rest.spans.empty()) TRY(to.add(rest, joined));
             return true;
         };
         const auto add_block = [&](const SpanTable& block) -> Result<bool> {
             const bool may_lose_some = !options_.config.retention_rules.empty() || erased != nullptr ||
-                                       block.traces.front().newest_ns / MS_NS < oldest_ms;
+                                       block.traces.front().newest_ns / MS_NS < oldest_ms ||
+                                       (sampler && !sampler->keeps_all(block));
             return !may_lose_some && TRY(writer.add(block));
         };
         TRY(traces.scan_all(add, add_block));
         TRY(writer.end_tenant());
+        TRY(pending.end_tenant());
     }
-    return writer.finish();
+    TRY(writer.finish());
+    TRY(pending.finish());
+    trace_stats::traces_left_out.add(sampled_out);
+    return {};
 }
 
 Status TraceStoreImpl::merge_files(const std::set<std::string>& names, std::string_view work, const Erased* erased) {
@@ -177,7 +249,14 @@ Status TraceStoreImpl::merge_files(const std::set<std::string>& names, std::stri
 }
 
 Status TraceStoreImpl::merge(bool everything) {
-    return merge_files(files_to_fold(shelf_.view()->manifest.files, everything, part_bytes_max()), "fold", nullptr);
+    const Manifest manifest = shelf_.view()->manifest;
+    const std::optional<SamplingRule> sampling = sampling_rule(options_.config, manifest);
+    std::vector<FileEntry> files = manifest.files;
+    std::erase_if(files, [](const FileEntry& file) { return file.kind == PENDING; });
+    std::set<std::string> names = files_to_fold(files, everything, part_bytes_max());
+    for (const FileEntry& file : manifest.files)
+        if (file.kind == PENDING && (!sampling || sampling->has_waited(file.min_ms * MS_NS))) names.insert(file.name);
+    return merge_files(names, "fold", nullptr);
 }
 
 // ---------------------------------------------------------------- rules of keeping

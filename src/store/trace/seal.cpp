@@ -18,11 +18,12 @@ Result<FileEntry> TraceStoreImpl::write_head(const SpanEpoch& head, uint64_t seq
     entry.seq = seq;
     entry.name = file_name(entry.kind, 0, entry.seq);
     const std::unique_ptr<TraceFileWriter> writer = TRY(TraceFileWriter::create(shelf_.path(entry.name), SEAL_LEVEL));
+    const int64_t now_ms = clock_.now_ms();
     std::vector<uint32_t> traces;
     for (const auto& [tenant, rows] : head.tenants) {
         const SpanTable& table = rows.table();
         if (const TraceStoreConfig& config = options_.config; config.keep_ratio < 1) {
-            traces = thinned(table, {config.keep_ratio, config.keep_least});
+            traces = thinned(table, SamplingRule(config, std::min<int64_t>(head.newest_ns, now_ms * MS_NS)));
             trace_stats::traces_left_out.add(table.traces.size() - traces.size());
         } else {
             traces.resize(table.traces.size());
@@ -37,7 +38,6 @@ Result<FileEntry> TraceStoreImpl::write_head(const SpanEpoch& head, uint64_t seq
     }
     shelf_.crash_point("seal.before_sync");
     (void)TRY(writer->finish(entry));
-    const int64_t now_ms = clock_.now_ms();
     entry.max_ms = std::min(head.newest_ns / MS_NS, now_ms);
     entry.min_ms = std::min(head.oldest_ns / MS_NS, entry.max_ms);
     return entry;

@@ -103,6 +103,8 @@ Span merged(SpanBatch& trace, Reports reports) {
         if (!is_named(model::service_of(trace, out)) && is_named(model::service_of(trace, report)))
             out.scope = report.scope;
         out.status = std::max(out.status, report.status);
+        if (model::is_finished_root(report) && (report.flags & model::SPAN_SAMPLED_OUT) == 0)
+            out.flags &= ~model::SPAN_SAMPLED_OUT;  // a retry does not undo the decision to keep a trace
         if (out.status_message.empty()) out.status_message = report.status_message;
     }
     out.attributes = unite(reports, &Span::attributes, trace.attributes,

@@ -25,6 +25,8 @@ void SpanRows::clear() {
     resource_places_.clear();
     scope_places_.clear();
     trace_places_.clear();
+    joined_.clear();
+    longest_ns_.clear();
     latest_trace_ = 0;
 }
 
@@ -138,6 +140,7 @@ uint32_t SpanRows::add_resource(const model::SpanBatch& batch, const model::Span
     }
     const auto place = static_cast<uint32_t>(table_.resources.size());
     table_.resources.push_back(r);
+    longest_ns_.push_back(0);
     resource_places_.emplace(hash, place);
     return place;
 }
@@ -230,6 +233,8 @@ void SpanRows::add_span(const model::SpanBatch& batch, const model::Span& span, 
     t.begin_ns = std::min(t.begin_ns, s.start_ns);
     t.newest_ns = std::max(t.newest_ns, s.start_ns);
     t.end_ns = std::max({t.end_ns, s.start_ns, s.end_ns});
+    int64_t& longest = longest_ns_[table_.scopes[scope].resource];
+    longest = std::max(longest, duration_ns_of({s.start_ns, s.end_ns}));
     table_.spans.push_back(s);
 }
 

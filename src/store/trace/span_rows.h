@@ -28,7 +28,12 @@ class SpanRows {
     [[nodiscard]] const SpanTable& table() const { return table_; }
     [[nodiscard]] const TextTable& texts() const { return texts_; }
     [[nodiscard]] std::optional<uint32_t> find(const model::TraceId& id) const;
-    void set_joined(uint32_t trace) { table_.traces[trace].joined = true; }
+    void set_joined(uint32_t trace) {
+        if (!std::exchange(table_.traces[trace].joined, true)) joined_.push_back(trace);
+    }
+    [[nodiscard]] const std::vector<uint32_t>& joined() const { return joined_; }
+    /// The duration of the longest span of each resource.
+    [[nodiscard]] const std::vector<int64_t>& longest_ns() const { return longest_ns_; }
     [[nodiscard]] uint64_t memory_bytes() const;
     void clear();
 
@@ -71,6 +76,8 @@ class SpanRows {
     std::unordered_multimap<uint64_t, uint32_t> resource_places_;
     std::unordered_multimap<uint64_t, uint32_t> scope_places_;
     TracePlaces trace_places_;
+    std::vector<uint32_t> joined_;
+    std::vector<int64_t> longest_ns_;
     uint32_t latest_trace_ = 0;  // of the span that was added last; mostly the next one is of it, too
     std::vector<TextTable::Lookup> lookups_;
     std::vector<Unknown> unknown_;  // one for each lookup

@@ -1,6 +1,8 @@
 #include "store/trace/span_table.h"
 
 #include "base/bytes.h"
+#include "model/numeric_string.h"
+#include "model/span_parts.h"
 #include "store/trace/span_merge.h"
 
 namespace belfry::store {
@@ -198,7 +200,7 @@ void TraceBuilder::add(const SpanTable& from, const SpanTable::Trace& trace, std
         out.parent_id = s.parent_id;
         out.kind = s.kind;
         out.status = s.status;
-        out.flags = s.flags;
+        out.flags = keeps_sampling_flags_ ? s.flags : s.flags & ~model::SPAN_SAMPLED_OUT;
         out.scope = add_scope(from, s.scope);
         out.start_ns = s.start_ns;
         out.end_ns = s.end_ns;
@@ -346,6 +348,10 @@ bool meets(const model::AttributeValue& value, const model::SpanCondition& condi
         if (value.kind == ValueKind::integer && wanted.kind == ValueKind::integer)
             return compare(value.integer, condition.op, wanted.integer);
         return compare(as_real(value), condition.op, as_real(wanted));
+    }
+    if (value.kind == ValueKind::text && is_number(wanted) && condition.op != SpanOperator::equal) {
+        const model::AttributeValue number = model::number_in(value.text);
+        return is_number(number) && meets(number, condition);
     }
     if (value.kind != wanted.kind) return value.kind == ValueKind::array;  // what some element of it may meet
     if (value.kind == ValueKind::boolean) return compare(value.boolean, condition.op, wanted.boolean);

@@ -169,6 +169,8 @@ class SpanOrder {
 /// Puts a trace together from the tables that have spans of it. One thread.
 class TraceBuilder {
   public:
+    /// For compaction. Queries get spans without `SPAN_SAMPLED_OUT`.
+    void keep_sampling_flags() { keeps_sampling_flags_ = true; }
     void clear();
     /// What came first is added first. The texts of the table outlive `batch`. `columns`: a byte for each, 0 where its
     /// attributes are not needed; empty: all are.
@@ -185,6 +187,7 @@ class TraceBuilder {
     void merge_repeated_ids();
 
     model::SpanBatch batch_;
+    bool keeps_sampling_flags_ = false;
     std::span<const uint8_t> columns_;
     SpanOrder order_;
     std::vector<model::Span> ordered_;
@@ -211,7 +214,7 @@ struct SpanTimes {
 
 /// Some span of the trace overlaps the range, and for each condition there is one that meets it.
 [[nodiscard]] bool meets(const model::SpanBatch& trace, const model::TraceScan& scan);
-/// Both are numbers, booleans or texts.
+/// Both are numbers, booleans or texts. As in TraceQL, `<` and `>` compare a numeric string with a number.
 [[nodiscard]] bool meets(const model::AttributeValue& value, const model::SpanCondition& condition);
 
 }  // namespace belfry::store

@@ -167,8 +167,8 @@ Result<BlockHead> TraceFile::head(uint32_t tenant, uint32_t block) const {
     return BlockHead::decode(TRY(value(HEAD, key_of(tenant, block)))).context("{}", name_);
 }
 
-Result<std::string_view> TraceFile::filter(uint32_t tenant, uint32_t block) const {
-    return BlockHead::decode_filter(TRY(value(HEAD, key_of(tenant, block)))).context("{}", name_);
+Result<BlockHead> TraceFile::filters(uint32_t tenant, uint32_t block) const {
+    return BlockHead::decode_filters(TRY(value(HEAD, key_of(tenant, block)))).context("{}", name_);
 }
 
 Result<std::string_view> TraceFile::streams(uint32_t tenant, uint32_t block) const {

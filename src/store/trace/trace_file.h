@@ -67,8 +67,8 @@ class TraceFile {
     [[nodiscard]] bool may_have(uint32_t tenant, const model::TraceId& id) const;
     /// Its filter is valid as long as this.
     [[nodiscard]] Result<BlockHead> head(uint32_t tenant, uint32_t block) const;
-    /// The filter alone; also valid as long as this.
-    [[nodiscard]] Result<std::string_view> filter(uint32_t tenant, uint32_t block) const;
+    /// The head with only its filter and duration bounds.
+    [[nodiscard]] Result<BlockHead> filters(uint32_t tenant, uint32_t block) const;
     [[nodiscard]] Result<std::string_view> streams(uint32_t tenant, uint32_t block) const;
     [[nodiscard]] Result<SeenCounts> seen(uint32_t tenant) const;
 

@@ -1,5 +1,7 @@
 #include "store/trace/trace_merge.h"
 
+#include "store/trace/duration_bounds.h"
+
 namespace belfry::store {
 
 using model::SpanField;
@@ -246,8 +248,10 @@ void TraceMerge::find_joined(const model::TraceScan& scan) {
         const std::shared_lock lock(epoch->mutex);
         const auto rows = epoch->tenants.find(tenant_);
         if (rows == epoch->tenants.end()) continue;
-        for (const SpanTable::Trace& t : rows->second.table().traces)
-            if (t.joined && overlaps(t, from_ns, to_ns)) add({t.id, t.begin_ns, t.newest_ns, t.end_ns});
+        for (const uint32_t place : rows->second.joined()) {
+            const SpanTable::Trace& t = rows->second.table().traces[place];
+            if (overlaps(t, from_ns, to_ns)) add({t.id, t.begin_ns, t.newest_ns, t.end_ns});
+        }
     }
 }
 
@@ -266,15 +270,17 @@ void TraceMerge::add_files(const model::TraceScan& scan) {
 }
 
 void TraceMerge::add_heads(const model::TraceScan& scan) {
+    const DurationFilter durations(scan);
     for (uint32_t i = 0; i < epochs_.size(); ++i) {
         const std::shared_lock lock(epochs_[i]->mutex);
         const auto rows = epochs_[i]->tenants.find(tenant_);
         if (rows == epochs_[i]->tenants.end() || !may_meet(rows->second, scan.conditions)) continue;
+        if (!durations.may_meet(rows->second.table(), rows->second.longest_ns())) continue;
         head_filters_.try_emplace(i, scan, rows->second);
         const auto& traces = rows->second.table().traces;
         for (uint32_t place = 0; place < traces.size(); ++place) {
             const SpanTable::Trace& t = traces[place];
-            if (!overlaps(t, scan.from_ns, scan.to_ns) || joined_.contains(t.id)) continue;
+            if (!overlaps(t, scan.from_ns, scan.to_ns) || !durations.may_meet(t) || joined_.contains(t.id)) continue;
             push({.newest_ns = t.newest_ns, .kind = Entry::Kind::head_trace, .source = i, .place = place});
         }
     }
@@ -289,9 +295,12 @@ void TraceMerge::add_joined() {
 Result<std::shared_ptr<TraceMerge::Block>> TraceMerge::searched_block(const Entry& entry,
                                                                       const model::TraceScan& scan) {
     const File& of = files_[entry.source];
-    if (!scan.conditions.empty() &&
-        !SpanBlockReader::may_meet(TRY(of.file->filter(of.tenant, entry.place)), scan.conditions))
-        return std::shared_ptr<Block>();
+    if (!scan.conditions.empty()) {
+        const BlockHead filters = TRY(of.file->filters(of.tenant, entry.place));
+        if (!DurationFilter(scan).may_meet(filters.duration_bounds) ||
+            !SpanBlockReader::may_meet(filters.filter, scan.conditions))
+            return std::shared_ptr<Block>();
+    }
     return open_block(entry.source, entry.place, TRY(of.file->head(of.tenant, entry.place)));
 }
 

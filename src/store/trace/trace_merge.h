@@ -75,6 +75,7 @@ class TraceMerge {
     /// them when `visit_block` gives false.
     using VisitBlock = std::function<Result<bool>(const SpanTable& block)>;
     [[nodiscard]] Status scan_all(const Visit& visit, const VisitBlock& visit_block) {
+        builder_.keep_sampling_flags();
         return scan({.from_ns = INT64_MIN, .to_ns = INT64_MAX}, Order::oldest_first, visit, visit_block);
     }
     /// The spans that may meet the scan, each once, those of many traces together; without events and links.

@@ -22,9 +22,9 @@ struct TraceStoreConfig {
     uint64_t retention_bytes = 0;
     /// The first that names a trace's service and tenant decides.
     std::vector<TraceRetentionRule> retention_rules;
-    /// The share of ordinary traces that is written to files (thinning.h); until then all are there.
+    /// The share of ordinary traces that tail sampling keeps (thinning.h).
     double keep_ratio = 1;
-    /// So many of each kind are written at least, a file.
+    /// It keeps at least so many traces of each root operation per `seal_interval_ms`.
     uint64_t keep_least = 100;
     /// The head becomes a file at least this often; the log must keep what came since.
     int64_t seal_interval_ms = 10 * 60'000;

@@ -224,6 +224,8 @@ TEST_CASE("the time of series is written in many ways") {
     CHECK(times({{"start", "1699999900000000000"}, {"end", "1699999930.5"}, {"step", "10s"}}) ==
           "5 1699999900000 1699999940000");
     CHECK(times({{"start", "2023-11-14T22:00:00Z"}, {"step", "10m"}}) == "2 1699999200000 1699999800000");
+    // one step for the whole range, which ends now
+    CHECK(times({{"since", "30m"}, {"step", "1800s"}}) == "1 1700000000000 1700000000000");
     CHECK(times({{"start", "5"}, {"end", "3"}}) == "end must be greater than start");
     CHECK(times({{"start", "soon"}}) == "could not parse 'start' parameter: soon");
     CHECK(times({{"step", "-1"}}) == "could not parse 'step' parameter: -1");

@@ -134,6 +134,8 @@ TEST_CASE("attributes have types, and another type never matches") {
                        {"{ .http.status != \"500\" }", ""},
                        {"{ .http.status != 500 }", "1:1"},
                        {"{ .text = 200 }", ""},
+                       {"{ .text >= 200 && .text < 1000 && 199.5 < .text }", "1:2"},  // as a number
+                       {"{ .text > 200 || .text > 1ns || .text != 1 }", ""},
                        {"{ .text = \"200\" }", "1:2"},
                        {"{ .ratio < 1 }", "1:1"},
                        {"{ .retry }", "1:2"},

@@ -205,6 +205,15 @@ TEST_CASE("compare() tells what is different about a selection") {
     CHECK(early.find("{__meta_type=\"selection_total\", name=nil} 1@30") != std::string::npos);
 }
 
+TEST_CASE("compare() needs little memory for values that occur once, however many steps there are") {
+    Fixture f;
+    for (int64_t i = 1; i <= 500; ++i)
+        f.traces.add({.trace = static_cast<uint64_t>(i), .id = 1, .start_ms = i * 2'000, .attributes = {{"id", i}}});
+    f.windows = {.grid = {.start_ms = 1'000, .step_ms = 1'000, .count = 2'000}, .reference = {}, .range_ms = 1'000};
+    f.limits.memory_bytes_max = 2 << 20;  // a full row for each value would take 8 MB
+    CHECK(f.shown("{} | compare({ status = error })").find("span.id=nil} 1@2 1@4 ") != std::string::npos);
+}
+
 TEST_CASE("exemplars are spans of the series, one a trace") {
     Fixture f = shop();
     f.exemplars_max = 10;

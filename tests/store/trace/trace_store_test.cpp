@@ -312,6 +312,25 @@ TEST_CASE("the golden trace store opens and says what it ever said") {
     const std::string wanted((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
     CHECK(wanted.size() > 1'000);
     CHECK((say(dir.path()) == wanted));  // without printing all of it
+
+    // Its blocks have no duration bounds per service, which must not hide them from a search.
+    ManualClock clock(NOW_MS);
+    const auto store = open_store(dir, clock);
+    const model::SpanCondition slow{.field = model::SpanField::duration_ns,
+                                    .op = model::SpanOperator::greater,
+                                    .value = {.kind = model::ValueKind::integer, .integer = 1}};
+    const auto slow_traces = [&](const std::vector<model::SpanCondition>& conditions) {
+        size_t out = 0;
+        const auto count = [&](const model::SpanBatch& trace) {
+            const auto is_slow = [](const model::Span& s) { return s.end_ns - s.start_ns > 1; };
+            out += std::any_of(trace.spans.begin(), trace.spans.end(), is_slow) ? 1 : 0;
+            return true;
+        };
+        REQUIRE(store->scan("default", {0, INT64_MAX, conditions}, nullptr, count).ok());
+        return out;
+    };
+    CHECK(slow_traces({}) > 1);
+    CHECK(slow_traces({slow}) == slow_traces({}));
 }
 
 TEST_CASE("a trace file with flipped bits gives errors or is put aside, and never wrong spans") {

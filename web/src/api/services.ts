@@ -56,6 +56,33 @@ export const listOperations = async (
     )
   ).operations;
 
+export interface OperationEdge {
+  client: string;
+  client_operation: string;
+  server: string;
+  server_operation: string;
+  calls: number;
+  errors: number;
+  p95_ms: number;
+  /** The trace of the slowest call. */
+  trace: string;
+}
+export interface OperationGraph {
+  complete_from_ms: number;
+  edges: OperationEdge[];
+  more: boolean;
+}
+/** The calls from and to a service by operation, the busiest first. */
+export const getOperationGraph = (
+  service: string,
+  r: Range,
+  s?: AbortSignal,
+): Promise<OperationGraph> =>
+  get<OperationGraph>(
+    `/api/v1/belfry/traces/graph${within(r)}&service=${encodeURIComponent(service)}`,
+    s,
+  );
+
 /** A span that stands for many. */
 export interface Example {
   traceId: string;

@@ -17,6 +17,7 @@ import { range, serverNow } from '../../state/time.ts';
 import { pageTitle } from '../../state/title.ts';
 import { href, param, setParams } from '../../state/url.ts';
 import {
+  coarseDurationQuery,
   countQuery,
   durationQuery,
   operationsQuery,
@@ -36,6 +37,7 @@ const DUE_MS = 10_000,
 const ANSWERING = ['server', 'consumer'];
 
 const Heat = later(() => import('./heat.tsx')),
+  OperationCalls = later(() => import('./calls.tsx')),
   NewestLines = later(() => import('../../parts/newest_lines.tsx'));
 
 export function OneService({ name }: { name: string }) {
@@ -112,6 +114,7 @@ export function OneService({ name }: { name: string }) {
           title="Latency"
           unit="seconds"
           query={durationQuery(selector, window)}
+          coarse={coarseDurationQuery(selector, window)}
           name="quantile"
           colours={[3, 2, 4]}
         />
@@ -132,6 +135,7 @@ export function OneService({ name }: { name: string }) {
         </div>
         <Examples selector={selector} due={due} />
       </div>
+      <OperationCalls service={name} operation={operation} />
       <NewestLines field="service" value={name} />
     </div>
   );

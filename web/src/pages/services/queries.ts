@@ -4,7 +4,8 @@ import { quote } from '../../lib/parse/promql.ts';
 /** Spans that answer somebody: by them a service is judged, if it has any. */
 const ANSWERS = 'span_kind=~"SPAN_KIND_SERVER|SPAN_KIND_CONSUMER"';
 const CALLS = 'traces_spanmetrics_calls_total',
-  LATENCY = 'traces_spanmetrics_latency_bucket',
+  DISTRIBUTION = 'traces_spanmetrics_latency_distribution',
+  BUCKETS = 'traces_spanmetrics_latency_bucket',
   FAILED = 'status_code="STATUS_CODE_ERROR"';
 
 export const selectorOf = (service: string, operation: string, answers: boolean): string =>
@@ -22,11 +23,21 @@ export const windowOf = (rangeMs: number): string =>
 export const countQuery = (selector: string, window: string): string =>
   `sum(rate(${CALLS}{${selector}}[${window}]))`;
 
+/** A native histogram whose buckets are 1.1% wide. */
+const distribution = (selector: string, window: string): string =>
+  `sum(sum_over_time(${DISTRIBUTION}{${selector}}[${window}]))`;
+const percentiles = (histogram: string): string =>
+  `histogram_quantiles(${histogram}, "quantile", 0.5, 0.95, 0.99)`;
+
 export const durationQuery = (selector: string, window: string): string =>
-  `histogram_quantiles(sum by (le) (rate(${LATENCY}{${selector}}[${window}])), "quantile", 0.5, 0.95, 0.99)`;
+  percentiles(distribution(selector, window));
+
+/** The same from the classic buckets, which double in width. Earlier releases wrote only these. */
+export const coarseDurationQuery = (selector: string, window: string): string =>
+  percentiles(`sum by (le) (rate(${BUCKETS}{${selector}}[${window}]))`);
 
 export const p95Query = (selector: string, window: string): string =>
-  `histogram_quantile(0.95, sum by (le) (rate(${LATENCY}{${selector}}[${window}])))`;
+  `histogram_quantile(0.95, ${distribution(selector, window)})`;
 
 export const errorQuery = (selector: string, window: string): string =>
   `(sum(rate(${CALLS}{${selector}, ${FAILED}}[${window}])) or vector(0)) / sum(rate(${CALLS}{${selector}}[${window}]))`;

@@ -1,4 +1,6 @@
 // One chart of a service: a query over the range, drawn as its lines.
+import { ApiError } from '../../api/http.ts';
+import { queryRange } from '../../api/prom.ts';
 import { Chart } from '../../draw/chart.tsx';
 import type { Marker } from '../../draw/paint.ts';
 import type { Unit } from '../../lib/units.ts';
@@ -11,12 +13,26 @@ import { now, setAbsolute, setRange } from '../../state/time.ts';
 import { href, page } from '../../state/url.ts';
 
 const HEIGHT = 168,
-  LEAST_PART_MS = 5000;
+  LEAST_PART_MS = 5000,
+  OVER_LIMITS = 422,
+  APPROXIMATE = 'Approximate: this time range exceeds the query limits for precise values.';
+
+const withFallback =
+  (coarse: string): typeof queryRange =>
+  async (query, ...rest) => {
+    try {
+      return await queryRange(query, ...rest);
+    } catch (e) {
+      if (!coarse || !(e instanceof ApiError) || e.status !== OVER_LIMITS) throw e;
+      return { ...(await queryRange(coarse, ...rest)), notes: [APPROXIMATE] };
+    }
+  };
 
 export function TrendChart({
   title,
   unit,
   query,
+  coarse = '',
   name,
   colours,
   high,
@@ -25,6 +41,8 @@ export function TrendChart({
   title: string;
   unit: Unit;
   query: string;
+  /** A less precise query, for the times at which `query` has no data and for ranges that are too large for it. */
+  coarse?: string;
   /** What its lines are called by; the title when it has one. */
   name?: string;
   colours: readonly number[];
@@ -32,7 +50,8 @@ export function TrendChart({
   markers?: readonly Marker[];
 }) {
   const [box, width] = useWidth<HTMLDivElement>(),
-    { l, again } = useRange(query, width || 400),
+    charted = coarse ? `${query} or ${coarse}` : query,
+    { l, again } = useRange(charted, width || 400, 0, withFallback(coarse)),
     d = l.data,
     names = (d?.m.series ?? []).map((s) => {
       const value = name ? label(s.labels, name) : '';
@@ -51,7 +70,7 @@ export function TrendChart({
           <a class="link small" href={href('/alarms/new', { q: query, t: undefined })}>
             Alarm on this
           </a>
-          <a class="link small" href={href('/metrics', { q: query })}>
+          <a class="link small" href={href('/metrics', { q: charted })}>
             Open in Metrics
           </a>
         </span>
@@ -85,6 +104,7 @@ export function TrendChart({
           />
         )}
       </div>
+      {d?.m.notes?.includes(APPROXIMATE) && <p class="note">{APPROXIMATE}</p>}
       {names.length > 1 && (
         <span class="small dim trend-l">
           {names.map((n, i) => (
