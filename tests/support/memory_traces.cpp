@@ -1,6 +1,7 @@
 #include "support/memory_traces.h"
 
 #include "codec/otlp_value.h"
+#include "model/numeric_string.h"
 
 namespace belfry::test {
 namespace {
@@ -121,6 +122,8 @@ bool meets(const model::AttributeValue& value, const query::SpanCondition& condi
         return false;
     }
     const model::AttributeValue& wanted = condition.value;
+    if (value.kind == model::ValueKind::text && is_number(wanted) && condition.op != query::SpanOperator::equal)
+        return meets(model::number_in(value.text), condition);
     if (is_number(value) && is_number(wanted)) {
         const double a = number_of(value);
         const double b = number_of(wanted);
