@@ -95,6 +95,7 @@ Status GraphiteLabels::decode(std::string_view wire,
         wire.remove_prefix(end + 1);
         end = std::min(wire.find(';'), wire.size());
         const std::string_view tag = wire.substr(0, end);
+        if (tag.empty()) continue;  // some clients append a semicolon even when they have no tags
         const size_t equals = tag.find('=');
         if (equals == std::string_view::npos || equals == 0 || equals + 1 == tag.size())
             return make_error(Code::invalid, "tag {:?} is not name=value", shown(tag));

@@ -83,7 +83,9 @@ TEST_CASE("a path is the name, its tags are labels") {
     };
     CHECK(labels("a.b") == "a.b");
     CHECK(labels("disk.used;host=a;dc=eu=1") == R"(disk.used{dc="eu=1",host="a"})");
-    for (const char* bad : {";a=b", "", "a;", "a;b", "a;=b", "a;b=", "a;__name__=x"})
+    CHECK(labels("a;") == labels("a"));
+    CHECK(labels("a;;b=c;") == R"(a{b="c"})");
+    for (const char* bad : {";a=b", "", "a;b", "a;=b", "a;b=", "a;__name__=x"})
         CHECK_MESSAGE(labels(bad) == "bad", bad);
 }
 
