@@ -15,7 +15,8 @@ constexpr uint8_t FORMAT = 2;
 constexpr uint8_t PLAIN = 0;
 constexpr uint8_t SNAPPY = 1;
 constexpr uint8_t DELETION = 2;
-constexpr uint8_t MARKED = 16;  // added to the coding of lines
+constexpr uint8_t FILTERED_DELETION = 3;  // a coding of its own, because an older binary would delete whole streams
+constexpr uint8_t MARKED = 16;            // added to the coding of lines
 constexpr size_t COMPRESSED_FROM = 512;
 constexpr DecompressLimits LIMITS{.bytes_max = LOG_LINES_BYTES_MAX, .ratio_max = 10'000};
 
@@ -127,7 +128,7 @@ Result<DecodedLogs> decode_first_format(std::string_view bytes) {
     return DecodedLogs{std::move(out), std::nullopt};
 }
 
-Result<LogDeletion> decode_deletion(ByteReader& reader) {
+Result<LogDeletion> decode_deletion(ByteReader& reader, bool has_filters) {
     LogDeletion out;
     uint64_t count = 0;
     if (!reader.le(&out.from_ns) || !reader.le(&out.to_ns) || !reader.varint(&count) || count > reader.left())
@@ -143,14 +144,29 @@ Result<LogDeletion> decode_deletion(ByteReader& reader) {
         if (!matcher) return bad(matcher.error().message);
         out.streams.push_back(std::move(*matcher));
     }
+    if (!has_filters) return out;
+    if (!reader.varint(&count) || count == 0) return bad("truncated deletion");
+    for (uint64_t i = 0; i < count; ++i) {
+        uint8_t is_negated = 0;
+        std::string_view regex;
+        if (!reader.le(&is_negated) || !reader.sized(&regex)) return bad("truncated deletion");
+        auto pattern = model::Pattern::make(std::string(regex));
+        if (!pattern) return bad(pattern.error().message);
+        out.filters.push_back({is_negated != 0, std::string(regex), std::move(*pattern)});
+    }
     return out;
 }
 
 }  // namespace
 
+bool matches_all(const LogTextFilters& filters, std::string_view text) {
+    return std::all_of(filters.begin(), filters.end(),
+                       [text](const LogTextFilter& one) { return one.pattern.found_in(text) != one.is_negated; });
+}
+
 std::string encode_log_deletion(std::string_view tenant, const LogDeletion& deletion) {
     std::string out;
-    begin_record(out, DELETION, tenant);
+    begin_record(out, deletion.filters.empty() ? DELETION : FILTERED_DELETION, tenant);
     put_le(out, deletion.from_ns);
     put_le(out, deletion.to_ns);
     put_varint(out, deletion.streams.size());
@@ -158,6 +174,11 @@ std::string encode_log_deletion(std::string_view tenant, const LogDeletion& dele
         put_le<uint8_t>(out, static_cast<uint8_t>(matcher.op()));
         put_sized(out, matcher.name());
         put_sized(out, matcher.value());
+    }
+    if (!deletion.filters.empty()) put_varint(out, deletion.filters.size());
+    for (const LogTextFilter& filter : deletion.filters) {
+        put_le<uint8_t>(out, filter.is_negated ? 1 : 0);
+        put_sized(out, filter.regex);
     }
     return out;
 }
@@ -225,11 +246,11 @@ Result<DecodedLogs> decode_log_record(std::string_view bytes) {
         if (!reader.sized(&mark)) return bad("too short");
         coding -= MARKED;
     }
-    if (format != FORMAT || coding > DELETION) return bad("unknown format");
+    if (format != FORMAT || coding > FILTERED_DELETION) return bad("unknown format");
     auto lines = std::make_shared<model::LogLines>();
     lines->tenant = tenant;
-    if (coding == DELETION) {
-        LogDeletion deletion = TRY(decode_deletion(reader));
+    if (coding >= DELETION) {
+        LogDeletion deletion = TRY(decode_deletion(reader, coding == FILTERED_DELETION));
         return DecodedLogs{std::move(lines), std::move(deletion)};
     }
     std::string& body = lines->texts.emplace_back();

@@ -2,6 +2,7 @@
 
 #include "base/result.h"
 #include "model/log_lines.h"
+#include "model/pattern.h"
 
 #include <memory>
 #include <optional>
@@ -15,6 +16,7 @@ namespace belfry::codec {
 //   u8 format = 2 | u8 coding (0 plain, 1 snappy) | tenant sized | lines
 //   u8 format = 2 | u8 coding + 16 | tenant sized | mark sized | lines
 //   u8 format = 2 | u8 2 | tenant sized | from i64 | to i64 | varint count x (u8 operator, name sized, value sized): a deletion
+//   u8 format = 2 | u8 3 | the same | varint count x (u8 is negated, RE2 expression sized): a deletion with line filters
 //
 //   lines   varint streams x (labels sized, varint lines)
 //           varint names x (name sized)                         of metadata
@@ -27,11 +29,21 @@ namespace belfry::codec {
 /// Of lines, when they are not compressed.
 inline constexpr uint64_t LOG_LINES_BYTES_MAX = 256ULL << 20;
 
-/// Removes the lines of all records before it in streams that match, in [from_ns, to_ns).
+/// Selects the lines in which a regular expression is found, or is not found.
+struct LogTextFilter {
+    bool is_negated = false;
+    std::string regex;
+    model::Pattern pattern;  // compiled from `regex`
+};
+using LogTextFilters = std::vector<LogTextFilter>;
+[[nodiscard]] bool matches_all(const LogTextFilters& filters, std::string_view text);
+
+/// Removes the lines of all records before it in streams that match, in [from_ns, to_ns), if they pass all filters.
 struct LogDeletion {
     model::Matchers streams;
     int64_t from_ns = 0;
     int64_t to_ns = 0;
+    LogTextFilters filters = {};
 };
 [[nodiscard]] std::string encode_log_deletion(std::string_view tenant, const LogDeletion& deletion);
 [[nodiscard]] std::string encode_log_lines(const model::LogLines& lines, std::string_view mark = {});

@@ -13,7 +13,7 @@ Status LogStage::apply(const queue::Record& record, const void* decoded) {
         return {};
     }
     const model::LogScan scan{logs.deletion->from_ns, logs.deletion->to_ns, logs.deletion->streams, {}};
-    return store_.erase(logs.lines->tenant, scan, record.offset);
+    return store_.erase(logs.lines->tenant, scan, record.offset, logs.deletion->filters);
 }
 
 Result<std::shared_ptr<const void>> LogStage::decode(std::string_view payload) {

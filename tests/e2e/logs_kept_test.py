@@ -99,6 +99,24 @@ def test_a_rule_that_is_longer_than_the_retention_is_logged_at_startup():
         check(any(warning in line for line in server.output), server.output)
 
 
+def test_a_deletion_with_a_line_filter_has_taken_effect_when_it_returns():
+    with Server(env=QUIET) as server:
+        now_ns = time.time_ns()
+        for app in ("shop", "pay"):
+            lines = [[str(now_ns - i), f"{app} {'password=x' if i % 4 == 0 else i}"] for i in range(100)]
+            push(server, {"app": app}, lines)
+        code, body, _ = delete(server, '{app="shop"} |= "password"')
+        check(code == 204, f"HTTP {code} {body!r}")
+        for restarted in (False, True):
+            check(len(lines_of(server, "{}")) == 175, f"restarted: {restarted}")
+            check({line for _, line in lines_of(server, '{} |= "password"')} == {"pay password=x"}, restarted)
+            found = ask(server, "query", query="sum(count_over_time({}[1h]))")["data"]["result"]
+            check(found[0]["value"][1] == "175", found)
+            if not restarted:
+                server.kill()
+                server.start()
+
+
 def test_a_deletion_holds_at_once_in_every_answer():
     with Server(env=QUIET) as server:
         now_ns = time.time_ns()

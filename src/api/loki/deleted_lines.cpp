@@ -37,11 +37,15 @@ Result<std::vector<codec::LogDeletion>> DeletedLines::after(std::string_view ten
     return out;
 }
 
-bool DeletedLines::covers(const std::vector<codec::LogDeletion>& deletions, model::LabelsView stream, int64_t time_ns) {
+bool DeletedLines::covers(const std::vector<codec::LogDeletion>& deletions,
+                          model::LabelsView stream,
+                          const model::LogLines::Line& line) {
     return std::any_of(deletions.begin(), deletions.end(), [&](const codec::LogDeletion& one) {
-        return time_ns >= one.from_ns && time_ns < one.to_ns &&
-               std::all_of(one.streams.begin(), one.streams.end(),
-                           [&](const model::Matcher& matcher) { return matcher.matches(stream.get(matcher.name())); });
+        return line.time_ns >= one.from_ns && line.time_ns < one.to_ns &&
+               std::all_of(
+                   one.streams.begin(), one.streams.end(),
+                   [&](const model::Matcher& matcher) { return matcher.matches(stream.get(matcher.name())); }) &&
+               codec::matches_all(one.filters, line.text);
     });
 }
 

@@ -22,7 +22,7 @@ class DeletedLines {
     [[nodiscard]] Result<std::vector<codec::LogDeletion>> after(std::string_view tenant, uint64_t offset);
     [[nodiscard]] static bool covers(const std::vector<codec::LogDeletion>& deletions,
                                      model::LabelsView stream,
-                                     int64_t time_ns);
+                                     const model::LogLines::Line& line);
 
   private:
     [[nodiscard]] Status examine(uint64_t from, uint64_t to);

@@ -12,14 +12,42 @@ namespace belfry::api {
 namespace {
 
 constexpr std::string_view KIND = "log_deletion";
+/// Listed instead of the line filters, which often quote the secret that was deleted.
+constexpr const char* HIDDEN_FILTERS = R"( |= "[redacted]")";
 constexpr size_t KEPT_MAX = 1'000;  // of all tenants
 constexpr int64_t SECOND_NS = 1'000'000'000;
 
-Result<codec::LogDeletion> read_deletion(const LogDeletionParts& parts, const http::Request& request) {
-    const logql::Query query = TRY(logql::parse(request.param("query").value_or("")));
+Error unsupported_query() {
+    return make_error(Code::invalid,
+                      "deletion supports a stream selector with the line filters |=, !=, |~ and !~, such as "
+                      "{{app=\"shop\"}} |= \"password\"");
+}
+
+Result<codec::LogTextFilter> filter_of(const logql::Stage& stage) {
+    using logql::LineMatch;
+    const auto* const filter = std::get_if<logql::LineFilter>(&stage);
+    if (filter == nullptr || filter->match == LineMatch::pattern || filter->match == LineMatch::not_pattern)
+        return unsupported_query();
+    const bool is_regex = filter->match == LineMatch::regex || filter->match == LineMatch::not_regex;
+    std::string regex;
+    for (const logql::LineFilter::Wanted& wanted : filter->any_of) {
+        if (wanted.is_address) return unsupported_query();
+        regex += regex.empty() ? "(?:" : "|(?:";
+        for (const char c : wanted.text) {
+            if (!is_regex && std::string_view(R"(\.+*?()|[]{}^$)").find(c) != std::string_view::npos) regex += '\\';
+            regex += c;
+        }
+        regex += ')';
+    }
+    model::Pattern pattern = TRY(model::Pattern::make(regex));
+    return codec::LogTextFilter{logql::is_negative(filter->match), std::move(regex), std::move(pattern)};
+}
+
+Result<codec::LogDeletion> read_deletion(const LogDeletionParts& parts,
+                                         const logql::Query& query,
+                                         const http::Request& request) {
     const logql::LineQuery* lines = query.lines();
-    if (lines == nullptr || !lines->stages.empty())
-        return make_error(Code::invalid, "deletion supports only a stream selector, such as {{app=\"shop\"}}");
+    if (lines == nullptr) return unsupported_query();
     if (lines->streams.empty())
         return make_error(Code::invalid,
                           "the selector needs at least one label; an empty selector would delete all logs");
@@ -28,6 +56,8 @@ Result<codec::LogDeletion> read_deletion(const LogDeletionParts& parts, const ht
     const std::string end = request.param("end").value_or("");
     codec::LogDeletion out;
     out.streams = lines->streams;
+    for (const logql::Stage& stage : lines->stages)
+        out.filters.push_back(TRY(filter_of(stage)));
     out.from_ns = TRY(loki::parse_time_ns(start).context("start"));
     out.to_ns = end.empty() ? parts.clock.now_ns() : TRY(loki::parse_time_ns(end).context("end"));
     if (out.to_ns <= out.from_ns) return make_error(Code::invalid, "start time can't be greater than end time");
@@ -45,12 +75,13 @@ void forget_oldest(const LogDeletionParts& parts, std::string_view by) {
 }
 
 Result<http::Response> erase(const LogDeletionParts& parts, const http::Request& request) {
-    const codec::LogDeletion deletion = TRY(read_deletion(parts, request));
+    const logql::Query query = TRY(logql::parse(request.param("query").value_or("")));
+    const codec::LogDeletion deletion = TRY(read_deletion(parts, query, request));
     const std::string& tenant = request.identity.tenant;
     TRY(parts.erase(tenant, deletion));
     JsonWriter json;
     json.begin_object()
-        .field("query", logql::print(deletion.streams))
+        .field("query", logql::print(deletion.streams) + (deletion.filters.empty() ? "" : HIDDEN_FILTERS))
         .field("from_ns", deletion.from_ns)
         .field("to_ns", deletion.to_ns)
         .end_object();

@@ -55,9 +55,11 @@ void LinesComponent::start() {
 Status LinesComponent::erase(std::string_view tenant, const codec::LogDeletion& deletion) {
     const uint64_t offset = TRY(writer_->erase(tenant, deletion));
     counts_.write();  // whoever removes the metrics of these lines, too, finds all of them
-    if (consumer_->wait_applied(offset + 1, ERASE_MS)) return {};
-    return make_error(Code::timeout, "the deletion is recorded and will be applied, but did not finish within {} ms",
-                      ERASE_MS);
+    if (!consumer_->wait_applied(offset + 1, ERASE_MS))
+        return make_error(Code::timeout,
+                          "the deletion is recorded and will be applied, but did not finish within {} ms", ERASE_MS);
+    if (deletion.filters.empty()) return {};
+    return store_->finish_erasures().context("the deletion is recorded and will be retried");
 }
 
 void LinesComponent::add_status(api::StatusFacts& out) const {

@@ -99,7 +99,7 @@ class LogStoreImpl::PartWriter {
         auto lines = std::make_unique<model::LogLines>();
         if (const Status decoded = read_line_block(bytes, *lines); !decoded) return skip(decoded.error());
         for (const model::LogLines::Line& line : lines->lines) {
-            if (line.time_ns < kept_from_ns_ || erased.contain(line.time_ns)) continue;
+            if (line.time_ns < kept_from_ns_ || erased.contain(line)) continue;
             waiting_.push_back({lines.get(), &line});
             waiting_bytes_ += line.text.size();
         }
@@ -301,6 +301,13 @@ Status LogStoreImpl::rewrite(bool all) {
     return {};
 }
 
+Status LogStoreImpl::finish_erasures() {
+    const std::lock_guard lock(compaction_mutex_);
+    for (std::shared_ptr<const LogView> v = shelf_.view(); !v->manifest.erasures.empty(); v = shelf_.view())
+        TRY(rewrite_erased(*v));
+    return {};
+}
+
 Status LogStoreImpl::rewrite_erased(const LogView& view) {
     const std::set<std::string>& concerned = view.manifest.erasures.front().files;
     const bool has_seal = std::any_of(concerned.begin(), concerned.end(), is_flushed);
@@ -310,12 +317,15 @@ Status LogStoreImpl::rewrite_erased(const LogView& view) {
 // A deletion stands in the log and erases what stands before it. When it is applied the head is sealed, so that all it
 // concerns is in files and nothing else is; the manifest says what readers leave out of these files until they are written again
 // without it. Until a later seal covers the record, a crash only means that this is done once more.
-Status LogStoreImpl::erase(std::string_view tenant, const model::LogScan& scan, uint64_t offset) {
+Status LogStoreImpl::erase(std::string_view tenant,
+                           const model::LogScan& scan,
+                           uint64_t offset,
+                           const codec::LogTextFilters& filters) {
     if (offset < applied_offset()) return {};
     const std::lock_guard lock(flush_mutex_);
     TRY(flush());
     shelf_.crash_point("erase.sealed");
-    LogErasure erasure{offset, std::string(tenant), {scan.streams, scan.from_ns, scan.to_ns}, {}};
+    LogErasure erasure{offset, std::string(tenant), {scan.streams, scan.from_ns, scan.to_ns, filters}, {}};
     LogView next = *shelf_.view();
     for (const auto& file : next.files) {
         const LogFile::Tenant* of = file->find_tenant(tenant);

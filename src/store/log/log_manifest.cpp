@@ -15,7 +15,7 @@ ErasedTimes LogManifest::erased(
     ErasedTimes out;
     for (const LogErasure& one : erasures)
         if (one.files.contains(std::string(file)) && one.concerns(begin_ns, end_ns) && one.concerns(tenant, stream))
-            out.add(one.what.from_ns, one.what.to_ns);
+            out.add(one.what);
     return out;
 }
 

@@ -12,6 +12,7 @@
 namespace belfry::store {
 
 /// Lines that are deleted but still stand in files. Readers leave them out until the files are written again without them.
+/// A deletion with line filters takes effect only with that rewrite.
 struct LogErasure {
     uint64_t offset = 0;  // of its record in topic logs
     std::string tenant;
@@ -25,24 +26,28 @@ struct LogErasure {
     }
 };
 
-/// What is erased of a block.
+/// What is erased of a block. Valid as long as the manifest.
 class ErasedTimes {
   public:
-    void add(int64_t from_ns, int64_t to_ns) { ranges_.push_back({from_ns, to_ns}); }
-    [[nodiscard]] bool empty() const { return ranges_.empty(); }
+    void add(const codec::LogDeletion& deletion) { deletions_.push_back(&deletion); }
+    [[nodiscard]] bool empty() const { return deletions_.empty(); }
+    /// Ignores deletions with line filters.
     [[nodiscard]] bool contain(int64_t time_ns) const { return contain_all(time_ns, time_ns); }
-    /// All lines between these times, inclusive.
+    [[nodiscard]] bool contain(const model::LogLines::Line& line) const {
+        return std::any_of(deletions_.begin(), deletions_.end(), [&](const codec::LogDeletion* one) {
+            return one->from_ns <= line.time_ns && line.time_ns < one->to_ns &&
+                   codec::matches_all(one->filters, line.text);
+        });
+    }
+    /// All lines between these times, inclusive, whatever their texts.
     [[nodiscard]] bool contain_all(int64_t begin_ns, int64_t end_ns) const {
-        return std::any_of(ranges_.begin(), ranges_.end(),
-                           [=](const Range& one) { return one.from_ns <= begin_ns && end_ns < one.to_ns; });
+        return std::any_of(deletions_.begin(), deletions_.end(), [=](const codec::LogDeletion* one) {
+            return one->filters.empty() && one->from_ns <= begin_ns && end_ns < one->to_ns;
+        });
     }
 
   private:
-    struct Range {
-        int64_t from_ns;
-        int64_t to_ns;
-    };
-    std::vector<Range> ranges_;
+    std::vector<const codec::LogDeletion*> deletions_;
 };
 
 /// The log store's manifest: files, and what is erased of them. Behind the files (store/shelf/manifest.cpp), when there are any:

@@ -22,7 +22,11 @@ class LogStoreImpl final : public Lifecycle<LogStore, LogView, LogEpoch> {
     LogStoreImpl(FileSystem& files, Clock& clock, Options options);
 
     Status apply(std::shared_ptr<const model::LogLines> lines, uint64_t offset) override;
-    Status erase(std::string_view tenant, const model::LogScan& scan, uint64_t offset) override;
+    Status erase(std::string_view tenant,
+                 const model::LogScan& scan,
+                 uint64_t offset,
+                 const codec::LogTextFilters& filters) override;
+    Status finish_erasures() override;
     Status scan(std::string_view tenant,
                 const model::LogScan& scan,
                 model::LogOrder order,

@@ -1,6 +1,7 @@
 #include "api/loki/deletions.h"
 
 #include "base/json.h"
+#include "codec/log_deletion_record.h"
 #include "support/loop_change_log.h"
 #include "support/temp_dir.h"
 
@@ -53,9 +54,36 @@ TEST_CASE("lines are deleted by the labels of their source and by time, and dele
     CHECK(f.call("DELETE", {{"request_id", "other"}}).status == 404);
 }
 
+TEST_CASE("the line filters of a deletion select the lines that a query would, also after decoding its record") {
+    const std::pair<std::string, std::string> cases[] = {{R"(|= "a.c")", "100"},        {R"(|~ "a.c")", "110"},
+                                                         {R"(!= "a.c" or "x")", "010"}, {R"(!~ "(?i)^ABC")", "101"},
+                                                         {R"(|= "c" != "b")", "100"},   {R"(|= "")", "111"}};
+    for (const auto& one : cases) {
+        CAPTURE(one.first);
+        Fixture f;
+        REQUIRE(f.call("POST", {{"query", R"({app="a"} )" + one.first}, {"start", "1"}}).status == 204);
+        const auto decoded = codec::decode_if_log_deletion(codec::encode_log_deletion("default", f.erased.at(0)));
+        REQUIRE(decoded);
+        std::string selected;
+        for (const char* text : {"\xff\na.c", "abc", "x"})
+            selected += codec::matches_all(decoded->deletion->filters, text) ? '1' : '0';
+        CHECK(selected == one.second);
+        CHECK(JsonView::parse(f.call("GET", {}).body)->at(0).string_or("query", "") == R"({app="a"} |= "[redacted]")");
+    }
+}
+
+TEST_CASE("only a deletion with line filters has the coding that older binaries reject") {
+    const std::string rest = std::string("\x01t") + std::string(17, '\0');
+    codec::LogDeletion deletion;
+    CHECK(codec::encode_log_deletion("t", deletion) == "\x02\x02" + rest);
+    deletion.filters.push_back({true, "x", model::Pattern::make("x").value()});
+    CHECK(codec::encode_log_deletion("t", deletion) == "\x02\x03" + rest + "\x01\x01\x01x");
+}
+
 TEST_CASE("a deletion that would take more than it says is refused") {
     Fixture f;
-    for (const char* query : {"{}", "", R"({app="a"} |= "x")", R"(rate({app="a"}[5m]))"}) {
+    for (const char* query : {"{}", "", R"({app="a"} | json)", R"({app="a"} | user="x")", R"({app="a"} |> "<_>x")",
+                              R"({app="a"} |= ip("10.0.0.1"))", R"(rate({app="a"}[5m]))"}) {
         CAPTURE(query);
         CHECK(f.call("POST", {{"query", query}, {"start", "1"}}).status == 400);
     }

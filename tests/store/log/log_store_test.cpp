@@ -105,6 +105,29 @@ TEST_CASE("a deletion removes lines of a selector and a range, and only what cam
     CHECK(all_of(*store).find("a3 ") != std::string::npos);
 }
 
+TEST_CASE("a deletion with a line filter removes only the matching lines, also after a restart") {
+    const TempDir dir;
+    ManualClock clock(NOW_MS);
+    auto store = open(dir, clock);
+    REQUIRE(store->apply(two_streams(NOW_MS - store::DAY_MS, "1x"), 0).ok());
+    REQUIRE(store->apply(two_streams(NOW_MS - store::DAY_MS + 1, "2"), 1).ok());
+    REQUIRE(store->compact().ok());
+    REQUIRE(store->apply(two_streams(NOW_MS - 2, "3x"), 2).ok());
+    REQUIRE(store->apply(two_streams(NOW_MS - 1, "4"), 3).ok());
+    const model::LogScan of_a{.from_ns = 0,
+                              .to_ns = INT64_MAX,
+                              .streams = {*model::Matcher::make(model::Matcher::Op::equal, "app", "a")},
+                              .contained = {}};
+    REQUIRE(store->erase("default", of_a, 4, {{false, "x", model::Pattern::make("x").value()}}).ok());
+    CHECK(all_of(*store).find("a2 ") != std::string::npos);
+    store.reset();
+    store = open(dir, clock);
+    REQUIRE(store->apply(two_streams(NOW_MS, "5x"), 5).ok());
+    REQUIRE(store->seal().ok());
+    REQUIRE(store->finish_erasures().ok());
+    CHECK(all_of(*store) == "b1x a2 b2 b3x a4 b4 a5x b5x ");
+}
+
 TEST_CASE("files with deleted lines are written again soon, and until then nobody finds them") {
     const TempDir dir;
     ManualClock clock(NOW_MS);
