@@ -90,6 +90,19 @@ RouteMatch find_route(const Router& router, const Job& job) {
     return second;
 }
 
+/// The tenant that VictoriaLogs clients select: "12" for AccountID 12, "12-34" with ProjectID 34, and "" for the default.
+std::string victoria_logs_tenant(const Request& request) {
+    if (!request.path.starts_with("/insert/")) return {};
+    const auto id = [&request](std::string_view header) {
+        const std::string_view value = request.header(header);
+        return std::string(value.empty() ? "0" : value);
+    };
+    const std::string account = id("accountid");
+    const std::string project = id("projectid");
+    if (project != "0") return account + "-" + project;
+    return account == "0" ? "" : account;
+}
+
 }  // namespace
 
 bool is_tenant_name(std::string_view text) {
@@ -298,8 +311,11 @@ std::optional<Response> Dispatcher::identify(Request& request) const {
     if (parts_.policy.auth_off && loopback) request.identity.role = Role::admin;
 
     const auto found = request.headers.find("x-scope-orgid");
-    if (found == request.headers.end()) return std::nullopt;
-    const std::string& tenant = found->second;
+    const bool is_named = found != request.headers.end();
+    const std::string tenant = is_named ? found->second : victoria_logs_tenant(request);
+    if (!is_named && (tenant.empty() || request.identity.tenant_bound)) return std::nullopt;
+    if (!is_named && tenant.find_first_not_of("0123456789-") != std::string::npos)
+        return refuse("tenant", 400, "bad_data", "AccountID and ProjectID must be numbers");
     if (!is_tenant_name(tenant))
         return refuse("tenant", 400, "bad_data", "X-Scope-OrgID must be 1 to 64 characters from A-Z a-z 0-9 _ . -");
     if (request.identity.tenant_bound && tenant != request.identity.tenant)
@@ -315,6 +331,9 @@ std::optional<Response> Dispatcher::check_access(const Request& request, Access 
             return refuse("forbidden", 403, "forbidden", "this key or user does not have permission to do this");
         case Verdict::allowed: break;
     }
+    // as in Loki; data that an earlier release stored for these tenants can still be read and deleted
+    if (access == Access::ingest && (request.identity.tenant == "." || request.identity.tenant == ".."))
+        return refuse("tenant", 400, "bad_data", "the tenant cannot be named . or ..");
     const bool changes = (access == Access::change || access == Access::edit) && !is_safe(request.method);
     if (changes && !request.identity.session_id.empty() && !parts_.authenticator.csrf_fits(request, request.identity))
         return refuse("csrf", 403, "forbidden", "header X-Belfry-Csrf is missing or belongs to another session");

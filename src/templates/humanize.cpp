@@ -1,6 +1,8 @@
 #include "templates/humanize.h"
 
+#include "base/utf8.h"
 #include "templates/format.h"
+#include "templates/text_functions.h"
 
 #include <arpa/inet.h>
 
@@ -98,12 +100,15 @@ std::string humanize_timestamp(double seconds) {
 }
 
 std::string title_case(std::string_view text) {
-    std::string out(text);
+    std::string out;
     bool inside = false;
-    for (char& c : out) {
+    while (!text.empty()) {
+        const std::string_view character = text.substr(0, std::max<size_t>(utf8_length(text), 1));
+        text.remove_prefix(character.size());
+        const char c = character[0];
         const bool letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
                             c == '\'' || static_cast<unsigned char>(c) >= 0x80;
-        if (!inside && c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
+        out += inside ? std::string(character) : upper_case(character);
         inside = letter;
     }
     return out;

@@ -181,6 +181,30 @@ TEST_CASE("a tenant is a plain name, and a key's tenant is not chosen by the req
     CHECK(f.get("/read", "Authorization: Bearer k_acme\r\nX-Scope-OrgID: default\r\n").status == 403);
 }
 
+TEST_CASE("VictoriaLogs clients select a tenant with AccountID and ProjectID") {
+    HttpFixture f;
+    add_all(f);
+    f.router.add("GET", "/insert/x", Access::read, [](const Request& r) { return json_response(r.identity.tenant); });
+    f.start();
+    CHECK(f.get("/insert/x", "AccountID: 0\r\nProjectID: 0\r\n").body == "default");
+    CHECK(f.get("/insert/x", "AccountID: 12\r\n").body == "12");
+    CHECK(f.get("/insert/x", "AccountID: 12\r\nProjectID: 34\r\n").body == "12-34");
+    CHECK(f.get("/insert/x", "AccountID: 12\r\nX-Scope-OrgID: shop\r\n").body == "shop");
+    CHECK(f.get("/insert/x", "AccountID: 12\r\nAuthorization: Bearer k_acme\r\n").body == "acme");
+    CHECK(f.get("/insert/x", "AccountID: shop\r\n").status == 400);
+    CHECK(f.get("/read", "AccountID: 12\r\n").body == "default");
+}
+
+TEST_CASE("nothing is ingested for the tenants . and ..") {
+    HttpFixture f;
+    add_all(f);
+    f.start();
+    for (const std::string tenant : {".", ".."}) {
+        CHECK(f.post("/ingest", "x", "X-Scope-OrgID: " + tenant + "\r\n").status == 400);
+        CHECK(f.get("/read", "X-Scope-OrgID: " + tenant + "\r\n").body == tenant);
+    }
+}
+
 TEST_CASE("auth off is refused beyond loopback") {
     HttpFixture f;
     f.policy.auth_off = true;

@@ -1,8 +1,16 @@
 #include "templates/humanize.h"
 
+#include "templates/text_functions.h"
+
 #include <doctest/doctest.h>
 
 namespace belfry::templates {
+
+TEST_CASE("case conversion covers letters beyond ASCII") {
+    CHECK(upper_case("café żółw привет ß \xff") == "CAFÉ ŻÓŁW ПРИВЕТ ß \xff");
+    CHECK(lower_case("CAFÉ ΑΒΓ") == "café αβγ");
+    CHECK(title_case("été à l'eau") == "Été À L'eau");
+}
 
 TEST_CASE("numbers are humanized like upstream's") {
     CHECK(humanize(0) == "0");

@@ -56,7 +56,60 @@ Answer answer_lines(const LokiParts& parts, const http::Request& request, const 
     return success(out += '}');
 }
 
+/// Presents every line as `shift_ns` older. Queries are evaluated at whole milliseconds, so this evaluates them in between.
+class ShiftedLogs final : public query::LogSource {
+  public:
+    ShiftedLogs(const query::LogSource& source, int64_t shift_ns) : source_(source), shift_ns_(shift_ns) {}
+
+    Status scan(std::string_view tenant,
+                const query::LogScan& lines,
+                query::LogOrder order,
+                query::Budget& budget,
+                const Visit& visit) const override {
+        return source_.scan(tenant, shifted(lines), order, budget, [&](query::LogLine line) {
+            line.time_ns -= shift_ns_;
+            return visit(line);
+        });
+    }
+    Status measure(std::string_view tenant,
+                   const query::LogScan& lines,
+                   query::Budget& budget,
+                   const VisitExtent& visit) const override {
+        return source_.measure(tenant, shifted(lines), budget, [&](model::LogExtent extent, const ReadColumns& read) {
+            extent.begin_ns -= shift_ns_;
+            extent.end_ns -= shift_ns_;
+            return visit(extent, [&](model::LogColumns& out) -> Status {
+                TRY(read(out));
+                for (int64_t& time_ns : out.times_ns)
+                    time_ns -= shift_ns_;
+                return {};
+            });
+        });
+    }
+    Result<std::vector<model::Labels>> streams(std::string_view tenant,
+                                               const query::LogScan& lines,
+                                               query::Budget& budget) const override {
+        return source_.streams(tenant, shifted(lines), budget);
+    }
+    Result<std::vector<query::LogVolume>> volumes(std::string_view tenant,
+                                                  const query::LogScan& lines,
+                                                  query::Budget& budget) const override {
+        return source_.volumes(tenant, shifted(lines), budget);
+    }
+
+  private:
+    [[nodiscard]] query::LogScan shifted(query::LogScan lines) const {
+        lines.from_ns = std::min(lines.from_ns, INT64_MAX - shift_ns_) + shift_ns_;
+        lines.to_ns = std::min(lines.to_ns, INT64_MAX - shift_ns_) + shift_ns_;
+        return lines;
+    }
+
+    const query::LogSource& source_;
+    const int64_t shift_ns_;
+};
+
 Answer answer_series(const LokiParts& parts,
+                     const query::LogSource& source,
                      const http::Request& request,
                      const logql::Series& query,
                      const query::Grid& grid,
@@ -64,7 +117,7 @@ Answer answer_series(const LokiParts& parts,
     query::Budget budget(parts.limits, parts.clock);
     budget.cancel_with(request.disconnected);
     query::Workspace space(budget, parts.workers);
-    logql::SeriesAnswer answer = TRY(logql::run(parts.source, query, {request.identity.tenant, grid, instant}, space));
+    logql::SeriesAnswer answer = TRY(logql::run(source, query, {request.identity.tenant, grid, instant}, space));
     promql::QueryResult result;
     result.time_ms = grid.start_ms;
     result.kind = instant ? promql::QueryResult::Kind::vector : promql::QueryResult::Kind::matrix;
@@ -92,7 +145,7 @@ Answer query_range(const LokiParts& parts, const http::Request& request) {
     const logql::Query query = TRY(logql::parse(request.param("query").value_or("")));
     if (query.lines()) return answer_lines(parts, request, *query.lines());
     const RangeNs range = TRY(range_of(request, parts.clock));
-    return answer_series(parts, request, *query.series(), TRY(grid_of(request, range)), false);
+    return answer_series(parts, parts.source, request, *query.series(), TRY(grid_of(request, range)), false);
 }
 
 Answer query_instant(const LokiParts& parts, const http::Request& request) {
@@ -103,8 +156,12 @@ Answer query_instant(const LokiParts& parts, const http::Request& request) {
                           "query type");
     constexpr int64_t MS_NS = 1'000'000;
     const std::string text = request.param("time").value_or("");
-    const int64_t time_ns = text.empty() ? parts.clock.now_ns() : TRY(parse_time_ns(text));
-    return answer_series(parts, request, *query.series(), {.start_ms = time_ns / MS_NS}, true);
+    // the current time is rounded up, to include the lines that have just arrived
+    const int64_t time_ns =
+        text.empty() ? (parts.clock.now_ns() + MS_NS - 1) / MS_NS * MS_NS : TRY(parse_time_ns(text));
+    const ShiftedLogs shifted(parts.source, time_ns % MS_NS);
+    const query::LogSource& source = time_ns % MS_NS > 0 ? shifted : parts.source;
+    return answer_series(parts, source, request, *query.series(), {.start_ms = time_ns / MS_NS}, true);
 }
 
 Answer format_query(const LokiParts& /*parts*/, const http::Request& request) {

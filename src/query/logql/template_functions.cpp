@@ -203,8 +203,8 @@ Function on_count(F f) {  // f(number, text)
 
 void add_texts(Functions& out) {
     constexpr std::string_view BLANKS = " \t\r\n\v\f";
-    out["lower"] = out["ToLower"] = text_function(lower);
-    out["upper"] = out["ToUpper"] = text_function(upper);
+    out["lower"] = out["ToLower"] = text_function(templates::lower_case);
+    out["upper"] = out["ToUpper"] = text_function(templates::upper_case);
     out["title"] = text_function(templates::title_case);
     out["trim"] = out["TrimSpace"] =
         on_text([=](const std::string& text) { return trimmed(text, BLANKS, true, true); });

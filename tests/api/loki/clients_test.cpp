@@ -203,3 +203,18 @@ TEST_CASE("the lines of a response count against the query's memory limit") {
         CHECK(f.call(path, {{"query", R"({app="u"})"}}).status == 422);
     }
 }
+
+TEST_CASE("an instant query is evaluated at its time to the nanosecond") {
+    Fixture f;
+    const int64_t line_ns = (NOW_S - 10) * SECOND_NS + 500'000;
+    f.logs.add({{{"app", "exact"}}, line_ns, "n=1"});
+    for (const char* query : {R"(sum(count_over_time({app="exact"}[1s])))", R"(count_over_time({app="exact"}[1s]))",
+                              R"(sum_over_time({app="exact"} | logfmt | unwrap n [1s]))"})
+        for (const int64_t after_ns : {int64_t{-1}, int64_t{0}, SECOND_NS - 1, SECOND_NS}) {
+            CAPTURE(query);
+            CAPTURE(after_ns);
+            const std::string found =
+                f.result("query", {{"query", query}, {"time", std::to_string(line_ns + after_ns)}});
+            CHECK((found.find(R"("1"])") != std::string::npos) == (after_ns >= 0 && after_ns < SECOND_NS));
+        }
+}
