@@ -10,7 +10,7 @@ import tempfile
 import time
 
 from harness import Server, check
-from logs_test import QUIET, lines_of
+from logs_test import QUIET, ask, lines_of
 from ports import free_port
 
 
@@ -86,6 +86,46 @@ def test_files_are_read_once_over_kill_9():
             found = wait_lines(s, '{service_name="shop"}', written)
             numbers = sorted(int(line.rsplit(" ", 1)[1]) for _, line in found)
             check(numbers == list(range(written)), "not each line once")
+
+
+def test_ten_thousand_files_are_read_once_over_rotation_and_kill_9():
+    count = 10_000  # ten times files.files_max
+    with tempfile.TemporaryDirectory() as directory:
+        logs = os.path.join(directory, "logs")
+        os.mkdir(logs)
+        written = []
+
+        def write(number, text):
+            written.append(f"{text} {number}")
+            path = f"{logs}/app{number}.log"
+            with open(path, "a") as f:
+                f.write(written[-1] + "\n")
+            return path
+
+        def wait_for_all(server):
+            def stored():
+                found = ask(server, "query", query="sum(count_over_time({}[1d]))")["data"]["result"]
+                return int(found[0]["value"][1]) if found else 0
+
+            end = time.monotonic() + 90
+            while stored() < len(written) and time.monotonic() < end:
+                time.sleep(0.5)
+            found = sorted(line for _, line in lines_of(server, "{}", since="1d"))
+            check(found == sorted(written), f"{len(found)} lines, not {len(written)}")
+
+        for number in range(count):
+            os.utime(write(number, "first"), (time.time() - 60,) * 2)
+        env = {**QUIET, "BELFRY_FILES__PATHS": f"{logs}/*.log"}
+        with Server(env=env, data=os.path.join(directory, "data")) as s:
+            wait_for_all(s)
+            s.kill()
+            for number in range(0, count, 7):
+                path = write(number, "second")
+                if number % 2:
+                    os.rename(path, path + ".1")
+                    write(number, "third")
+            s.start()
+            wait_for_all(s)
 
 
 def test_a_journal_is_read_by_its_command():

@@ -64,6 +64,7 @@ def test_lines_of_both_protocols_are_found_by_loki_s_api():
             "service_name": "pay",
             "detected_level": "warn",
             "http_route": "/pay",
+            "severity_number": "13",
             "trace_id": "0" * 30 + "cd",
         }
         check(found == (wanted, "slow"), found)

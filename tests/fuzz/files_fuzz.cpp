@@ -19,13 +19,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* input, size_t size) {
     size_t before = 0;
     for (std::string_view record; cutter.next(record); before = cutter.position()) {
         if (record.data() < bytes.data() + before || cutter.position() <= before) __builtin_trap();
-        std::string storage;
-        std::string_view text = ingest::files::text_of(record, form.charset, storage);
-        if (!storage.empty()) text = lines.keep(std::string(text));
-        if (std::string joined = ingest::files::join_container_lines(text); !joined.empty())
-            text = lines.keep(std::move(joined));
-        mapper.add(text);
     }
+    const auto add = [&mapper](std::string_view text) { mapper.add(text); };
+    if (ingest::files::read_records(bytes, form, end, lines, add) != cutter.position()) __builtin_trap();
     if (!sink.write(std::move(lines)).ok()) __builtin_trap();
     return 0;
 }

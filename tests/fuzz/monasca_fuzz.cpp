@@ -20,7 +20,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* input, size_t size) {
         }
     }
     if (const auto json = JsonView::parse(body); json.ok()) {
-        (void)ingest::monasca::decode_logs(*json, 1);
+        Status first_error;
+        (void)ingest::monasca::decode_logs(*json, 1, first_error);
         (void)ingest::monasca::decode_events(*json, "default", 1);
     }
     (void)ingest::monasca::decode_single_log(body, "", body, 1);

@@ -61,28 +61,58 @@ bool closes(std::string_view line) {
     return line.find_first_not_of("]}), \r") == std::string_view::npos;
 }
 
+/// Whether a carriage return in this line is content.
+bool keeps_returns(std::string_view line) {
+    return line.starts_with('{') || !ContainerLine::read(line).stream.empty();
+}
+
+bool is_standard_stream(std::string_view name) {
+    return name == "stdout" || name == "stderr";
+}
+
+/// The lines of the first line's stream, followed by the lines of the other stream.
+std::array<std::string, 2> split_streams(std::string_view lines) {
+    std::array<std::string, 2> out;
+    const std::string_view first = ContainerLine::read(lines.substr(0, lines.find('\n'))).stream;
+    while (!lines.empty()) {
+        const std::string_view line = lines.substr(0, lines.find('\n'));
+        lines.remove_prefix(std::min(line.size() + 1, lines.size()));
+        out[ContainerLine::read(line).stream == first ? 0 : 1].append(line) += '\n';
+    }
+    return out;
+}
+
 }  // namespace
 
 RecordCutter::RecordCutter(std::string_view bytes, const Form& form, End end)
     : bytes_(bytes), form_(form), end_(end), is_utf16_(lower(form.charset).starts_with("utf-16")) {}
 
-RecordCutter::Line RecordCutter::line_at(size_t at) const {
-    size_t end = bytes_.find('\n', at);
-    const size_t feed_bytes = is_utf16_ ? 2 : 1;
+RecordCutter::Line RecordCutter::line_at(size_t at) {
     if (is_utf16_) {
         // a line feed is 0A 00 or 00 0A, beside other characters that have such a byte
         const bool big_endian = lower(form_.charset) == "utf-16be";
         const std::string_view feed = big_endian ? std::string_view("\0\n", 2) : std::string_view("\n\0", 2);
-        end = bytes_.find(feed, at);
+        size_t end = bytes_.find(feed, at);
         while (end != std::string_view::npos && (end - at) % 2 != 0)
             end = bytes_.find(feed, end + 1);
+        if (end == std::string_view::npos) return {bytes_.substr(at), bytes_.size(), false};
+        return {bytes_.substr(at, end - at), end + 2, true};
     }
-    if (end == std::string_view::npos) return {bytes_.substr(at), bytes_.size(), false};
-    return {bytes_.substr(at, end - at), end + feed_bytes, true};
+    if (at < searched_from_ || at > feed_) {
+        searched_from_ = at;
+        feed_ = std::min(bytes_.find('\n', at), bytes_.size());
+    }
+    const std::string_view line = bytes_.substr(at, feed_ - at);
+    const bool has_feed = feed_ < bytes_.size();
+    const size_t end = line.find('\r');
+    if (end != std::string_view::npos && (end + 1 < line.size() || !has_feed) && !keeps_returns(line))
+        return {line.substr(0, end), at + end + 1, true};
+    return {line, feed_ + (has_feed ? 1 : 0), has_feed};
 }
 
 void RecordCutter::begin_record(const Line& first) {
     lines_ = 1;
+    is_other_part_ = is_interleaved_ = false;
     container_ = ContainerLine::read(first.bytes);
     const std::string_view text = container_.stream.empty() ? first.bytes : container_.text;
     trace_ = is_traceback(text)                                                 ? Trace::python
@@ -96,9 +126,15 @@ bool RecordCutter::goes_on(std::string_view line) {
     if (is_blank(line)) return true;  // at the end of a record it is left out
     if (container_.stream.empty()) return text_goes_on(line);
     const ContainerLine next = ContainerLine::read(line);
-    const bool is_part = std::exchange(container_.is_part, next.is_part);
-    if (next.stream != container_.stream) return false;
-    if (is_part) return true;
+    const bool has_open_part = container_.is_part || is_other_part_;
+    if (next.stream != container_.stream) {
+        if (!has_open_part || !is_standard_stream(next.stream) || !is_standard_stream(container_.stream)) return false;
+        is_other_part_ = next.is_part;
+        is_interleaved_ = true;
+        return true;
+    }
+    container_.is_part = next.is_part;
+    if (has_open_part) return true;
     // Docker's text is as it stands in JSON
     if (next.text.empty() || next.text == "\\n") return lines_ > 1;
     return next.text.starts_with("\\t") || text_goes_on(next.text);
@@ -152,7 +188,8 @@ bool RecordCutter::next(std::string_view& record) {
         if (next < bytes_.size()) line = line_at(next);
         // what follows may belong to the record
         const bool is_open = next >= bytes_.size() || (!line.has_end && end_ != End::final);
-        if (is_open && end_ == End::goes_on) return false;
+        if (is_open && (end_ == End::goes_on || (end_ == End::resting && (container_.is_part || is_other_part_))))
+            return false;
         if (is_open || !goes_on(line.bytes)) break;
         if (is_blank(line.bytes)) continue;
         ++lines_;
@@ -175,7 +212,7 @@ std::string_view text_of(std::string_view bytes, const std::string& charset, std
         bytes = without_ends(bytes);
     }
     if (charset.empty() && is_utf8(bytes)) {
-        if (bytes.find("\r\n") == std::string_view::npos) return bytes;
+        if (bytes.find('\r') == std::string_view::npos) return bytes;
         storage = bytes;
     } else {
         Result<std::string> decoded = decode_text(std::string(bytes), charset, OddBytes::keep);
@@ -183,11 +220,34 @@ std::string_view text_of(std::string_view bytes, const std::string& charset, std
         storage = *std::move(decoded);
     }
     // the lines of a multiline record end with a line feed alone
+    const char lone_return = keeps_returns(storage) ? '\r' : '\n';
     size_t size = 0;
     for (size_t i = 0; i < storage.size(); ++i)
-        if (storage[i] != '\r' || storage[i + 1] != '\n') storage[size++] = storage[i];
+        if (storage[i] != '\r' || storage[i + 1] != '\n')
+            storage[size++] = storage[i] == '\r' ? lone_return : storage[i];
     storage.resize(size);
     return without_ends(storage);
+}
+
+size_t read_records(std::string_view bytes,
+                    const RecordCutter::Form& form,
+                    End end,
+                    LineBuilder& to,
+                    const std::function<void(std::string_view text)>& use) {
+    RecordCutter cutter(bytes, form, end);
+    for (std::string_view record; cutter.next(record);) {
+        if (cutter.is_interleaved()) {
+            for (std::string& stream : split_streams(record))
+                read_records(to.keep(std::move(stream)), form, End::final, to, use);
+            continue;
+        }
+        std::string storage;
+        std::string_view text = text_of(record, form.charset, storage);
+        if (!storage.empty()) text = to.keep(std::string(text));
+        if (std::string joined = join_container_lines(text); !joined.empty()) text = to.keep(std::move(joined));
+        use(text);
+    }
+    return cutter.position();
 }
 
 }  // namespace belfry::ingest::files

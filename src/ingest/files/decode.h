@@ -1,9 +1,11 @@
 #pragma once
 
 #include "ingest/files/container_line.h"
+#include "ingest/logs/line_builder.h"
 #include "model/matcher.h"
 
 #include <cstddef>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -19,7 +21,7 @@ enum class End {
 
 /// Cuts the text of a file into records: a line, and those that belong to it, like a stack trace, also where a container
 /// runtime has put something before each line. Works on bytes as they are in the file, so that positions are known; UTF-16 has
-/// its line ends in two bytes.
+/// its line ends in two bytes. A carriage return alone also ends a line, except in JSON and container logs.
 class RecordCutter {
   public:
     struct Form {
@@ -35,6 +37,9 @@ class RecordCutter {
     /// Behind the last record, and blank lines.
     [[nodiscard]] size_t position() const { return at_; }
 
+    /// The last record has lines of both stdout and stderr, because one came between the parts of a line of the other.
+    [[nodiscard]] bool is_interleaved() const { return is_interleaved_; }
+
     /// A record that grows beyond it ends there, and the next line begins another.
     static constexpr size_t RECORD_BYTES_MAX = 128 * 1024;
 
@@ -44,7 +49,7 @@ class RecordCutter {
         size_t next = 0;
         bool has_end = false;
     };
-    [[nodiscard]] Line line_at(size_t at) const;
+    [[nodiscard]] Line line_at(size_t at);
     void begin_record(const Line& first);
     [[nodiscard]] bool goes_on(std::string_view line);
     [[nodiscard]] bool text_goes_on(std::string_view line);
@@ -54,13 +59,25 @@ class RecordCutter {
     const End end_;
     const bool is_utf16_;
     size_t at_ = 0;
+    size_t searched_from_ = 1;  // the first line feed from here on is at `feed_`
+    size_t feed_ = 0;
     // of the record at hand
     enum class Trace { none, java, python, go, php } trace_ = Trace::none;
     size_t lines_ = 0;
-    ContainerLine container_;  // its last line
+    ContainerLine container_;     // its first line; `is_part` is that of the last line of that stream
+    bool is_other_part_ = false;  // the same for the other stream
+    bool is_interleaved_ = false;
 };
 
 /// A record as UTF-8; a view of `bytes` when it is already, else of `storage`.
 [[nodiscard]] std::string_view text_of(std::string_view bytes, const std::string& charset, std::string& storage);
+
+/// Calls `use` with each complete record as UTF-8, with container lines joined, and returns how many bytes that consumed.
+/// `bytes` and the texts live as long as the lines of `to`.
+size_t read_records(std::string_view bytes,
+                    const RecordCutter::Form& form,
+                    End end,
+                    LineBuilder& to,
+                    const std::function<void(std::string_view text)>& use);
 
 }  // namespace belfry::ingest::files

@@ -85,6 +85,7 @@ void FileTracker::check(FollowedFile& file) {
         record(file.id(), file.position());
     }
     tracked.changed_ms = file.changed_ms();
+    file.is_listed = tracked.is_listed;
     const std::optional<Error> damage = file.take_damage();
     if (!damage || std::exchange(tracked.is_damaged, true)) return;
     log_warn("ingest", "compressed file is corrupt; reading up to the corruption",
@@ -136,7 +137,7 @@ void FileTracker::make_room(size_t count) {
         const Tracked& tracked = tracked_.at(id);
         if (file->is_deleted() || tracked.missing_since_ms) {  // it cannot be opened again
             if (file->rests_for(SCAN_MS, now_ms)) closable.emplace_back(false, file->changed_ms(), id);
-        } else if (file->is_read()) {
+        } else if (file->is_read() || file->is_stalled()) {
             closable.emplace_back(false, file->changed_ms(), id);
         } else if (!file->is_compressed() && tracked.opened_ms <= turn_from_ms) {
             closable.emplace_back(true, tracked.opened_ms, id);
@@ -158,6 +159,7 @@ void FileTracker::open(const FileId& id) {
     if (!opened.ok() || (*opened)->id() != id || !(*opened)->resume(tracked.position)) return;
     FollowedFile& file = **opened;
     file.service = tracked.pattern->service.empty() ? service_of(file.path()) : tracked.pattern->service;
+    file.is_listed = tracked.is_listed;
     file.after = std::exchange(tracked.after, std::nullopt);
     tracked.opened_ms = parts_.clock.monotonic_ms();
     open_.emplace(id, *std::move(opened));

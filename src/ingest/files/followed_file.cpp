@@ -116,7 +116,11 @@ Status FollowedFile::look(int64_t now_ms) {
         is_syslog.reset();
     }
     // one that was there before rests since it was written last
-    if (size != size_) grew_ms_ = now.changed_ms;
+    if (size != size_) {
+        grew_ms_ = now.changed_ms;
+        is_buffered_ = (size < size_ ? size : size - size_) % BUFFER_BYTES == 0;
+        is_stalled_ = false;
+    }
     grew_ms_ = std::min(grew_ms_, now_ms);  // the clock may have been set back
     size_ = size;
     if (!unpacked_) extend_fingerprint();
@@ -205,7 +209,7 @@ void FollowedFile::begin_near_end(uint64_t bytes) {
     uint64_t offset = size_ - bytes;
     if (is_utf16) offset &= ~uint64_t{1};
     const Result<std::string> there = bytes_at(offset, PIECE_BYTES);
-    const size_t feed = there.ok() ? there->find('\n') : std::string::npos;
+    const size_t feed = there.ok() ? there->find_first_of(is_utf16 ? "\n" : "\r\n") : std::string::npos;
     if (feed != std::string::npos) offset += feed + 1;
     if (is_utf16) offset += offset & 1;
     position_.offset = offset;
@@ -230,10 +234,17 @@ void FollowedFile::find_charset() {
     if (const Result<std::string> begin = bytes_at(0, LOOK_BYTES); begin.ok()) form_.charset = utf16_name(*begin);
 }
 
+int64_t FollowedFile::line_rest_ms(std::string_view unread) const {
+    const bool has_lines = position_.offset > 0 || unread.find('\n') != std::string_view::npos;
+    if (!is_listed || is_deleted() || unpacked_ || !has_lines || unread.size() >= PIECE_BYTES) return LINE_REST_MS;
+    return is_buffered_ ? BUFFERED_LINE_REST_MS : ACTIVE_LINE_REST_MS;
+}
+
 Result<FollowedFile::Piece> FollowedFile::read(int64_t now_ms) {
     TRY(look(now_ms));
     Piece out;
     saw_end_ = true;
+    is_stalled_ = false;
     if (position_.offset >= size_) return out;
     if (position_.offset == 0) find_charset();
     const size_t most = is_stuck_ ? LONG_PIECE_BYTES : PIECE_BYTES;
@@ -249,9 +260,12 @@ Result<FollowedFile::Piece> FollowedFile::read(int64_t now_ms) {
     out.is_old = position_.offset < old_size_;
     const int64_t rest_ms = now_ms - grew_ms_;
     if (saw_end_)
-        out.end = rest_ms >= LINE_REST_MS ? End::final : rest_ms >= RECORD_REST_MS ? End::resting : End::goes_on;
+        out.end = rest_ms >= line_rest_ms(out.bytes) ? End::final
+                  : rest_ms >= RECORD_REST_MS        ? End::resting
+                                                     : End::goes_on;
     else if (is_stuck_)
         out.end = End::final;  // in parts
+    is_overdue_ = out.end == End::resting && rest_ms >= LINE_REST_MS;
     return out;
 }
 
@@ -271,6 +285,7 @@ void FollowedFile::advance(const FilePosition& to) {
 
 void FollowedFile::wait_for_more() {
     is_stuck_ = !saw_end_;
+    is_stalled_ = is_overdue_;
 }
 
 }  // namespace belfry::ingest::files

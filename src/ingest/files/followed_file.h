@@ -104,7 +104,9 @@ class FollowedFile {
     [[nodiscard]] bool is_at_end() const { return position_.offset >= size_; }
     [[nodiscard]] bool has_failed() const { return has_failed_; }
     /// Some of what the file had when it was opened is unread.
-    [[nodiscard]] bool has_backlog() const { return !is_read() && position_.offset < old_size_; }
+    [[nodiscard]] bool has_backlog() const { return !is_read() && !is_stalled_ && position_.offset < old_size_; }
+    /// All that is left is the start of a line, and its end is overdue.
+    [[nodiscard]] bool is_stalled() const { return is_stalled_; }
     /// Nothing is left to read, as far as it can be read.
     [[nodiscard]] bool is_read() const { return has_failed_ || is_at_end(); }
     /// The same, and nothing was written for so long.
@@ -121,10 +123,16 @@ class FollowedFile {
     std::string service;            // of its lines
     int64_t last_time_ns = 0;       // that a line told
     std::optional<bool> is_syslog;  // known once enough of the file was seen
+    bool is_listed = false;         // its path matches a pattern, so more lines are expected
     std::optional<FileId> after;    // is read first: the lines before those of this file
 
     static constexpr int64_t RECORD_REST_MS = 500;  // then whole lines are a whole record
     static constexpr int64_t LINE_REST_MS = 5'000;  // then a line without an end is a line
+    /// The same in a file that is still in use and has complete lines, whose writer will probably finish this one too.
+    static constexpr int64_t ACTIVE_LINE_REST_MS = 60'000;
+    /// The same if the last write was a multiple of BUFFER_BYTES: the rest is in the writer's buffer until that is full again.
+    static constexpr int64_t BUFFERED_LINE_REST_MS = 3'600'000;
+    static constexpr uint64_t BUFFER_BYTES = 4'096;
     static constexpr size_t PIECE_BYTES = 1 << 20;
     static constexpr size_t LONG_PIECE_BYTES = 16 << 20;  // for a line that is longer
     static constexpr size_t BEGIN_BYTES = 256;
@@ -136,6 +144,8 @@ class FollowedFile {
     /// Gives back the memory that decompression takes.
     void rest();
     void find_charset();
+    /// How long to wait for the end of the last line of `unread`.
+    [[nodiscard]] int64_t line_rest_ms(std::string_view unread) const;
 
     const int fd_;
     std::unique_ptr<CompressedText> unpacked_;  // null: the file is its text
@@ -145,10 +155,13 @@ class FollowedFile {
     FilePosition position_;
     std::optional<FilePosition> emptied_;
     uint64_t size_ = 0;
-    uint64_t old_size_ = 0;  // when it was opened
-    int64_t grew_ms_ = 0;    // as far as it was seen
-    bool saw_end_ = false;   // the last piece was all there is
-    bool is_stuck_ = false;  // the last piece had no whole record, although the file goes on
+    uint64_t old_size_ = 0;    // when it was opened
+    int64_t grew_ms_ = 0;      // as far as it was seen
+    bool saw_end_ = false;     // the last piece was all there is
+    bool is_overdue_ = false;  // the last piece has been idle for LINE_REST_MS, but is not final
+    bool is_stalled_ = false;
+    bool is_buffered_ = false;  // it last grew by a multiple of BUFFER_BYTES
+    bool is_stuck_ = false;     // the last piece had no whole record, although the file goes on
 };
 
 }  // namespace belfry::ingest::files

@@ -117,21 +117,16 @@ bool FileFollower::take(FollowedFile& file, int64_t now_ms, LineBuilder& to) {
                        .written_ns = piece->is_old ? std::min(file.changed_ms() * MS_NS, to.now_ns()) : 0,
                        .is_syslog = is_syslog_file(file, bytes, clock_, to.now_ns())},
                       clock_, to);
-    RecordCutter cutter(bytes, file.form(), piece->end);
     uint64_t lines = 0;
-    for (std::string_view record; cutter.next(record); ++lines) {
-        std::string storage;
-        std::string_view text = text_of(record, file.form().charset, storage);
-        if (!storage.empty()) text = to.keep(std::string(text));
-        if (std::string joined = join_container_lines(text); !joined.empty()) text = to.keep(std::move(joined));
+    const size_t consumed = read_records(bytes, file.form(), piece->end, to, [&](std::string_view text) {
+        ++lines;
         if (!mapper.add(text)) lines_too_old.add();
-    }
-    if (cutter.position() == 0) {
+    });
+    if (consumed == 0) {
         file.wait_for_more();
         return false;
     }
-    taken_.push_back({&file, file.position_after(bytes.substr(0, cutter.position())), cutter.position(), lines,
-                      mapper.last_time_ns()});
+    taken_.push_back({&file, file.position_after(bytes.substr(0, consumed)), consumed, lines, mapper.last_time_ns()});
     return true;
 }
 

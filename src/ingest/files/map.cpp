@@ -3,7 +3,6 @@
 #include "base/number.h"
 #include "ingest/files/container_line.h"
 #include "ingest/logs/level.h"
-#include "ingest/syslog/decode.h"
 
 namespace belfry::ingest::files {
 namespace {
@@ -74,6 +73,16 @@ bool looks_like_syslog(std::string_view head, LineClock& clock, int64_t now_ns) 
     return has_evidence && matching * 4 >= lines * 3;
 }
 
+std::optional<syslog::Message> read_syslog_line(
+    std::string_view text, bool is_syslog_file, std::string_view own_host, LineClock& clock, int64_t now_ns) {
+    std::optional<syslog::Message> out = parse_syslog_line(text, clock, now_ns);
+    if (!out || is_syslog_file) return out;
+    const bool is_own_host = out->host.substr(0, out->host.find('.')) == own_host.substr(0, own_host.find('.'));
+    const bool has_pid = parse_uint(out->process) && !is_capitalized_word(out->host);
+    if (!is_own_host && !has_pid) out.reset();
+    return out;
+}
+
 std::string service_of(std::string_view path) {
     if (const std::string_view container = container_of(path); !container.empty()) return std::string(container);
     if (path.starts_with(SYSTEM_LOGS))
@@ -114,20 +123,17 @@ bool FileMapper::is_plausible(const FoundTime& found) const {
 void FileMapper::begin_plain_stream() {
     if (std::exchange(is_plain_, true)) return;
     json_.leave_stream();
-    to_.begin_stream({{"filename", path_}, {"host", host_}, {"service_name", service_}});
+    to_.begin_inferred_stream({{"filename", path_}, {"host", host_}, {"service_name", service_}});
 }
 
 bool FileMapper::add_syslog(std::string_view text) {
-    const std::optional<syslog::Message> parsed = parse_syslog_line(text, clock_, written_ns_);
+    const std::optional<syslog::Message> parsed = read_syslog_line(text, is_syslog_, host_, clock_, written_ns_);
     if (!parsed) return false;
     const syslog::Message& message = *parsed;
-    const bool is_own_host = message.host.substr(0, message.host.find('.')) == host_.substr(0, host_.find('.'));
-    const bool has_pid = parse_uint(message.process) && !is_capitalized_word(message.host);
-    if (!is_syslog_ && !is_own_host && !has_pid) return false;
     last_time_ns_ = *message.time_ns;
     is_plain_ = false;
     json_.leave_stream();
-    to_.begin_stream({{"filename", path_}, {"host", message.host}, {"service_name", message.app}});
+    to_.begin_inferred_stream({{"filename", path_}, {"host", message.host}, {"service_name", message.app}});
     to_.add(to_.takes(last_time_ns_) ? last_time_ns_ : 0, message.text);
     to_.add_label("pid", message.process);
     return true;

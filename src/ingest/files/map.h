@@ -3,6 +3,7 @@
 #include "ingest/logs/line_builder.h"
 #include "ingest/logs/line_time.h"
 #include "ingest/logs/record.h"
+#include "ingest/syslog/decode.h"
 
 #include <cstdint>
 #include <string>
@@ -57,6 +58,9 @@ class FileMapper {
 /// Whether a syslog daemon wrote the file that starts with this text.
 [[nodiscard]] bool looks_like_syslog(std::string_view head, LineClock& clock, int64_t now_ns);
 inline constexpr size_t SYSLOG_SAMPLE_BYTES = 4'096;
+/// The line as a syslog message, if it is one. In any other file than a syslog daemon's, it needs a process ID or `own_host`.
+[[nodiscard]] std::optional<syslog::Message> read_syslog_line(
+    std::string_view text, bool is_syslog_file, std::string_view own_host, LineClock& clock, int64_t now_ns);
 
 /// `/var/log/nginx/access.log` -> "nginx", `/srv/shop/orders.log` -> "orders"; of Kubernetes' files that of the container.
 [[nodiscard]] std::string service_of(std::string_view path);

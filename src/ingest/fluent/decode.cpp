@@ -5,6 +5,8 @@
 #include "codec/msgpack.h"
 #include "ingest/logs/record.h"
 
+#include <map>
+
 namespace belfry::ingest::fluent {
 namespace {
 
@@ -96,13 +98,61 @@ int64_t read_time_ns(MsgpackReader& in) {
     return seconds > 0 && seconds < SECONDS_MAX ? static_cast<int64_t>(seconds * 1e6) * 1'000 : 0;
 }
 
+RecordFields fields_of(std::string_view tag) {
+    RecordFields out = RecordFields::usual();
+    out.time.clear();  // each event has one of its own
+    out.assumed = {{"tag", std::string(tag)}};
+    return out;
+}
+
+/// Joins Docker's partial messages. A line that is not complete keeps the partial_* fields of its last part.
+class PartialLines {
+  public:
+    explicit PartialLines(LineBuilder& to) : to_(to) {}
+
+    /// False if the record is no partial message.
+    [[nodiscard]] bool add(std::string_view tag, int64_t time_ns, const JsonView& record) {
+        const std::optional<std::string> id = record.get("partial_id").as_string();
+        if (!id || !record.get("log").is_string() || !record.has("partial_last")) return false;
+        const bool is_first = record.string_or("partial_ordinal", "") == "1";
+        const auto entry = open_.try_emplace(*id, Line{std::string(tag), time_ns, is_first, {}, {}}).first;
+        Line& line = entry->second;
+        line.text_before += std::exchange(line.record, record).string_or("log", "");
+        const bool is_last = record.string_or("partial_last", "") == "true";
+        if (!is_last && line.text_before.size() < JOINED_BYTES_MAX) return true;
+        write(line, is_last && line.has_first);
+        open_.erase(entry);
+        return true;
+    }
+    void flush() {
+        for (const auto& [id, line] : std::exchange(open_, {}))
+            write(line, false);
+    }
+
+  private:
+    struct Line {
+        std::string tag;
+        int64_t time_ns = 0;
+        bool has_first = false;
+        std::string text_before;
+        JsonView record;  // of the latest part
+    };
+    void write(const Line& line, bool is_complete) {
+        RecordFields fields = fields_of(line.tag);
+        fields.text = {"log"};
+        if (is_complete) fields.ignored = {"partial_*"};
+        RecordReader(fields, to_).add(line.record, line.time_ns, line.text_before);
+    }
+
+    LineBuilder& to_;
+    std::map<std::string, Line> open_;  // by partial_id
+};
+
 /// The events of one message.
 class Events {
   public:
-    Events(std::string_view tag, LineBuilder& to) : to_(to), fields_(RecordFields::usual()), reader_(fields_, to) {
-        fields_.time.clear();  // each event has one of its own
-        fields_.assumed = {{"tag", std::string(tag)}};
-    }
+    Events(std::string_view tag, PartialLines& partials, LineBuilder& to)
+        : tag_(tag), partials_(partials), to_(to), fields_(fields_of(tag)), reader_(fields_, to) {}
 
     /// What stands behind the time: a map, or else a line. A refusal would bring the whole chunk again and again.
     [[nodiscard]] bool add(int64_t time_ns, MsgpackReader& in) {
@@ -111,7 +161,9 @@ class Events {
         if (!write_json(in, json, 0)) return false;
         const Result<JsonView> value = JsonView::parse(json.take());
         if (!value.ok()) return false;
-        if (is_record)
+        if (is_record && partials_.add(tag_, time_ns, *value))
+            reader_.leave_stream();
+        else if (is_record)
             reader_.add(*value, time_ns);
         else
             reader_.add_text(to_.keep(value->as_string().value_or(value->dump())), time_ns);
@@ -140,8 +192,10 @@ class Events {
         return in.ok() && add(time_ns, in);
     }
 
+    const std::string_view tag_;
+    PartialLines& partials_;
     LineBuilder& to_;
-    RecordFields fields_;
+    const RecordFields fields_;
     RecordReader reader_;
 };
 
@@ -196,11 +250,15 @@ std::string_view chunk_of(MsgpackReader in) {
     return option.ok() && in.ok() ? option->chunk : std::string_view();
 }
 
-Status decode_message(MsgpackReader& in, const codec::DecompressLimits& limits, LineBuilder& to, std::string& answers) {
+Status decode_message(MsgpackReader& in,
+                      const codec::DecompressLimits& limits,
+                      PartialLines& partials,
+                      LineBuilder& to,
+                      std::string& answers) {
     if (in.kind() != Kind::list) return bad("expected an array");
     uint32_t parts = in.list_size();
     if (parts < 2 || parts > 4 || in.kind() != Kind::text) return bad("expected an array of a tag and events");
-    Events events(in.text(), to);
+    Events events(in.text(), partials, to);
     parts -= 2;
     std::string_view packed;
     const Kind kind = in.kind();
@@ -229,6 +287,8 @@ Status decode_message(MsgpackReader& in, const codec::DecompressLimits& limits, 
 
 Status decode(std::string_view messages, const codec::DecompressLimits& limits, LineBuilder& to, std::string& answers) {
     MsgpackReader in(messages);
+    to.tolerate_wrong_clocks();
+    PartialLines partials(to);
     Status first_error;
     while (in.ok() && !in.done()) {
         if (in.kind() == Kind::nil) {  // a heartbeat
@@ -251,14 +311,40 @@ Status decode(std::string_view messages, const codec::DecompressLimits& limits, 
                 continue;
             }
         }
-        Status decoded = decode_message(in, limits, to, answers);
+        Status decoded = decode_message(in, limits, partials, to, answers);
         if (decoded.ok()) continue;
         if (key) to.abandon_unique_message(*key);
         if (first_error.ok()) first_error = std::move(decoded);
         in = begin;
         in.skip();
     }
+    partials.flush();
     return first_error;
+}
+
+Partial partial_of(std::string_view message) {
+    MsgpackReader in(message);
+    if (in.kind() != Kind::list || !chunk_of(in).empty() || in.list_size() < 3) return {};
+    in.skip();  // the tag
+    if (in.kind() == Kind::list || in.kind() == Kind::text) return {};
+    in.skip();  // the time
+    Partial out;
+    in.map([&](std::string_view key) {
+        if (key == "partial_id") out.id = in.text();
+        if (key == "partial_last") out.is_last = in.text() == "true";
+    });
+    return in.ok() ? out : Partial();
+}
+
+size_t first_message_bytes(std::string_view messages) {
+    size_t at = 0;
+    for (uint64_t values = 1; values > 0;) {
+        const codec::MsgpackHead head = codec::msgpack_head(messages.substr(at));
+        if (head.bytes == 0) return messages.size();
+        at += head.bytes;
+        values += head.parts - 1;
+    }
+    return at;
 }
 
 size_t Cutter::whole_bytes(std::string_view bytes) {

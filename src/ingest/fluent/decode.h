@@ -26,6 +26,18 @@ namespace belfry::ingest::fluent {
                             LineBuilder& to,
                             std::string& answers);
 
+/// Docker splits a line into events of 16 KiB with the fields partial_id, partial_ordinal and partial_last. `decode` joins those
+/// that it gets in one call, until the line has this size.
+inline constexpr size_t JOINED_BYTES_MAX = 128 * 1024;
+struct Partial {
+    std::string_view id;  // "": the message is no such event, or its sender waits for an acknowledgment
+    bool is_last = false;
+};
+[[nodiscard]] Partial partial_of(std::string_view message);
+
+/// The size of the first message, or of everything if that message is truncated.
+[[nodiscard]] size_t first_message_bytes(std::string_view messages);
+
 /// Finds where messages end, over as many reads as they take.
 class Cutter final : public net::MessageCutter {
   public:

@@ -2,6 +2,7 @@
 
 #include "ingest/fluent/decode.h"
 #include "ingest/fluent/login.h"
+#include "ingest/fluent/partial_buffer.h"
 
 namespace belfry::ingest::fluent {
 
@@ -16,6 +17,9 @@ Result<std::unique_ptr<LineReceiver>> open(const FluentConfig& config, const Par
             };
         intake.open_tcp(config.listen, stream, {config.sockets.message_bytes_max, "fluent.message_bytes_max"});
     };
+    const auto partials = std::make_shared<PartialBuffer>(parts.clock);
+    protocol.unpack = [partials](SocketIntake::Chunk chunk) { return partials->add(std::move(chunk)); };
+    protocol.flush = [partials](bool is_closing) { return partials->flush(is_closing); };
     protocol.decode = [limits = parts.unpacked](const LineMessage& message, LineBuilder& to) {
         return fluent::decode(message.bytes, limits, to, *message.answer);
     };

@@ -39,7 +39,7 @@ Status decode(std::string_view json, std::string_view host, int64_t arrived_ns, 
         const bool is_source = std::find(std::begin(SOURCES), std::end(SOURCES), name) != std::end(SOURCES);
         (is_source ? source : own).push_back({to.keep(std::string(name)), to.keep(text_of(message.get(key)))});
     }
-    to.begin_stream(std::move(source));
+    to.begin_inferred_stream(std::move(source));
     const JsonView said = message.get("timestamp");
     const std::optional<int64_t> time_ns = record_time_ns(text_of(said));
     const bool has_time = time_ns && *time_ns != 0 && to.takes(*time_ns);

@@ -25,8 +25,9 @@ bool add(const Entry& entry, LineBuilder& to) {
     const std::string_view text = entry.get("MESSAGE");
     const std::optional<int64_t> time_us = parse_int(entry.get("__REALTIME_TIMESTAMP"));
     int64_t time_ns = 0;
-    if (text.empty() || !time_us || __builtin_mul_overflow(*time_us, 1'000, &time_ns) || !to.takes(time_ns))
-        return false;
+    if (text.empty() || !time_us || __builtin_mul_overflow(*time_us, 1'000, &time_ns)) return false;
+    if (time_ns >= YEAR_2001_NS && time_ns < to.oldest_ns()) return false;
+    to.tolerate_wrong_clocks();
     std::vector<model::Label> source;
     const auto tell = [&](std::string_view name, std::string_view value) {
         if (!value.empty()) source.push_back({name, utf8_text(value, to)});
@@ -34,7 +35,7 @@ bool add(const Entry& entry, LineBuilder& to) {
     tell("host", entry.get("_HOSTNAME"));
     tell("service_name", first_of(entry, {"CONTAINER_NAME", "SYSLOG_IDENTIFIER", "_COMM", "_SYSTEMD_UNIT"}));
     tell("unit", first_of(entry, {"UNIT", "USER_UNIT", "_SYSTEMD_USER_UNIT", "_SYSTEMD_UNIT"}));
-    to.begin_stream(std::move(source));
+    to.begin_inferred_stream(std::move(source));
     to.add(time_ns, utf8_text(text, to));
     if (const std::optional<uint64_t> priority = parse_uint(entry.get("PRIORITY")); priority && *priority < 8)
         to.add_priority(static_cast<uint32_t>(*priority), syslog::severity_name(static_cast<uint32_t>(*priority)));

@@ -5,14 +5,16 @@ namespace {
 
 constexpr std::string_view BLANKS = " \t\r\n";
 
-/// Behind the bracket that ends the object at the begin of `text`; npos when it has no end.
-size_t end_of_object(std::string_view text) {
+/// Behind the object, string or other value at the begin of `text`; npos when it has no end.
+size_t end_of_value(std::string_view text) {
+    if (text[0] != '{' && text[0] != '"') return std::min(text.find_first_of(",]{\n"), text.size());
     size_t depth = 0;
     for (size_t at = 0; at < text.size(); ++at) {
         const char c = text[at];
         if (c == '"') {
             for (++at; at < text.size() && text[at] != '"'; ++at)
                 if (text[at] == '\\') ++at;
+            if (depth == 0 && at < text.size()) return at + 1;
         } else if (c == '{') {
             ++depth;
         } else if (c == '}' && --depth == 0) {
@@ -39,7 +41,7 @@ bool JsonList::begins(std::string_view body) {
         line.size() < body.size() && (line.ends_with('{') || line.ends_with('[') || line.ends_with(','));
     body.remove_prefix(1);
     skip_blanks();
-    return body.starts_with('"') && (is_list || (goes_on && end_of_object(line) == std::string_view::npos));
+    return body.starts_with('"') && (is_list || (goes_on && end_of_value(line) == std::string_view::npos));
 }
 
 void JsonList::begin_piece(std::string_view text) {
@@ -50,9 +52,7 @@ void JsonList::begin_piece(std::string_view text) {
 Result<std::optional<std::string_view>> JsonList::next() {
     at_ = std::min(text_.find_first_not_of(" \t\r\n[],", at_), text_.size());
     if (at_ == text_.size()) return std::optional<std::string_view>();
-    if (text_[at_] != '{')
-        return make_error(Code::invalid, "the array contains a value that is not an object: {}", rest().substr(0, 40));
-    const size_t size = end_of_object(rest());
+    const size_t size = end_of_value(rest());
     if (size != std::string_view::npos) {
         const std::string_view object = rest().substr(0, size);
         at_ += size;

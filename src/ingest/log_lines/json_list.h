@@ -17,8 +17,8 @@ class JsonList {
 
     /// `text` lives as long as the objects that `next` returns.
     void begin_piece(std::string_view text);
-    /// The next object that is whole; nothing at the end of the piece. `invalid` for what stands between objects but is no
-    /// list, `too_large` for an object of more than OBJECT_BYTES_MAX.
+    /// The next complete object, or other value between objects; nothing at the end of the piece.
+    /// `too_large` for an object of more than OBJECT_BYTES_MAX.
     [[nodiscard]] Result<std::optional<std::string_view>> next();
     /// What the piece has of an object without its end, for the begin of the next piece.
     [[nodiscard]] std::string_view rest() const { return text_.substr(at_); }

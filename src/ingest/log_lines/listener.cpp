@@ -2,6 +2,7 @@
 
 #include "http/route_table.h"
 #include "ingest/files/decode.h"
+#include "ingest/files/map.h"
 #include "ingest/log_lines/json_list.h"
 #include "ingest/logs/line_answer.h"
 #include "ingest/logs/line_time.h"
@@ -20,9 +21,10 @@ struct Parts {
 struct Total {
     LineOutcome lines;
     BadLines bad;
-    bool is_list = false;  // of JSON, which may be written over many lines
-    std::string rest;      // a record that may continue in the next block
-    int64_t time_ns = 0;   // that a plain line told last; those behind it that tell none belong to it
+    bool is_list = false;           // of JSON, which may be written over many lines
+    std::string rest;               // a record that may continue in the next block
+    int64_t time_ns = 0;            // that a plain line told last; those behind it that tell none belong to it
+    std::optional<bool> is_syslog;  // decided by the first block
 
     void add(const LineOutcome& block) {
         lines.accepted += block.accepted;
@@ -39,36 +41,51 @@ struct Total {
     }
 };
 
+/// The host and the program become stream labels, or fields where the request's labels name a host or a service.
+void add_syslog(
+    const syslog::Message& message, int64_t time_ns, const RecordFields& fields, RecordReader& to, LineBuilder& lines) {
+    bool has_service = false;
+    bool has_other_host = false;
+    for (const auto& [name, value] : fields.added) {
+        has_service = has_service || is_service_label(name);
+        has_other_host = has_other_host || (name == "host" && value != message.host);
+    }
+    RecordReader::Members labels = {{"host", std::string(message.host)}};
+    if (!has_service) labels.emplace_back(SERVICE_LABEL, message.app);
+    to.add_text(message.text, time_ns, std::move(labels));
+    lines.add_label("pid", message.process);
+    if (has_service) lines.add_label("program", message.app);
+    if (has_other_host) lines.add_label("hostname", message.host);
+}
+
 /// Reads the records of a log file as file tailing does. Returns the last record unless it is known to be complete. `text`
-/// lives as long as the lines. Lines without a timestamp get `time_ns`, the latest one so far.
-std::string_view read_records(
-    std::string_view text, bool is_last, int64_t& time_ns, RecordReader& to, LineBuilder& lines) {
+/// lives as long as the lines.
+std::string_view read_file(
+    std::string_view text, bool is_last, const RecordFields& fields, Total& total, LineBuilder& lines) {
     LineClock clock{Zone{.machine = true}};
-    const files::RecordCutter::Form form;
-    files::RecordCutter cutter(text, form, is_last ? files::End::final : files::End::goes_on);
-    for (std::string_view bytes; cutter.next(bytes);) {
-        std::string storage;
-        std::string_view line = files::text_of(bytes, form.charset, storage);
-        if (!storage.empty()) line = lines.keep(std::string(line));
-        if (std::string joined = files::join_container_lines(line); !joined.empty())
-            line = lines.keep(std::move(joined));
-        if (line.find_first_not_of(" \t") == std::string_view::npos) continue;
+    RecordReader to(fields, lines);
+    if (!total.is_syslog)
+        total.is_syslog = files::looks_like_syslog(text.substr(0, files::SYSLOG_SAMPLE_BYTES), clock, lines.now_ns());
+    const auto add = [&](std::string_view line) {
+        if (line.find_first_not_of(" \t") == std::string_view::npos) return;
         if (line[0] == '{') {
-            const Result<JsonView> record = parse_record(line);
-            if (record.ok() && record->is_object()) {
+            if (const Result<JsonView> record = parse_record(line); record.ok() && record->is_object()) {
                 to.add(*record);
-                continue;
+                return;
             }
         }
         const std::optional<FoundTime> found = clock.find(line, lines.now_ns());
         // Only a certain timestamp can make a line too old. One far in the future is the time of something else.
         if (found && (lines.takes(found->ns) || (found->is_certain && found->ns <= lines.now_ns())))
-            time_ns = found->ns;
+            total.time_ns = found->ns;
         if (const files::ContainerLine container = files::ContainerLine::read(line); found && !container.stream.empty())
             line = container.text;
-        if (!line.empty()) to.add_text(line, time_ns);
-    }
-    return text.substr(cutter.position());
+        if (const auto message = files::read_syslog_line(line, *total.is_syslog, "", clock, lines.now_ns()))
+            add_syslog(*message, total.time_ns, fields, to, lines);
+        else if (!line.empty())
+            to.add_text(line, total.time_ns);
+    };
+    return text.substr(files::read_records(text, {}, is_last ? files::End::final : files::End::goes_on, lines, add));
 }
 
 void read_json_lines(std::string_view text, uint64_t lines_before, RecordReader& to, BadLines& bad) {
@@ -93,7 +110,9 @@ Status read_list(std::string_view text, std::string& rest, RecordReader& to, Bad
     list.begin_piece(text);
     while (const std::optional<std::string_view> object = TRY(list.next())) {
         const Result<JsonView> record = parse_record(*object);
-        if (record.ok())
+        if (!object->starts_with('{'))
+            bad.add(0, "the array contains a value that is not an object", *object);
+        else if (record.ok())
             to.add(*record);
         else
             bad.add(0, "invalid object in the array: " + record.error().message, *object);
@@ -123,7 +142,7 @@ http::Response take(bool takes_text, const Parts& parts, const http::Request& re
         if (request.block.last && !total.rest.empty()) bad.add(0, "unterminated JSON array", total.rest);
     } else if (takes_text) {
         const std::string_view text = lines.keep(std::exchange(total.rest, {}) + request.body);
-        total.rest = read_records(text, request.block.last, total.time_ns, reader, lines);
+        total.rest = read_file(text, request.block.last, *fields, total, lines);
     } else {
         read_json_lines(request.body, request.block.lines_before, reader, bad);
     }

@@ -8,7 +8,7 @@ namespace belfry::ingest::log_lines {
 
 /// Bodies of any length, a line each:
 ///
-///   POST /api/v1/import/logs   JSON records and plain lines, also mixed; a plain line gets the present time
+///   POST /api/v1/import/logs   JSON records and plain lines, also mixed; parsed like a tailed file
 ///   POST /insert/jsonline      JSON records, as VictoriaLogs takes them
 ///
 /// See ingest/logs/record.h for the parameters. `sink` and `stats` outlive the routes.

@@ -63,6 +63,11 @@ std::string_view service_of(const std::vector<model::Label>& labels) {
 
 }  // namespace
 
+bool is_service_label(std::string_view name) {
+    return name == SERVICE_LABEL ||
+           std::find(std::begin(SERVICE_LABELS), std::end(SERVICE_LABELS), name) != std::end(SERVICE_LABELS);
+}
+
 std::string_view to_string(LineRefusal refusal) {
     static constexpr std::string_view WORDS[] = {"too_old", "too_far_ahead", "bad_labels"};
     return WORDS[static_cast<size_t>(refusal)];
@@ -83,33 +88,48 @@ void LineBuilder::refuse(LineRefusal reason, std::string message, std::string_vi
 }
 
 void LineBuilder::begin_stream(std::vector<model::Label> labels) {
+    begin_stream(std::move(labels), false);
+}
+
+void LineBuilder::begin_inferred_stream(std::vector<model::Label> labels) {
+    begin_stream(std::move(labels), true);
+}
+
+void LineBuilder::demote(model::Label& label) {
+    stream_fields_.push_back({keep(std::string(label.name)), keep(std::string(label.value))});
+    label.value = {};
+}
+
+void LineBuilder::begin_stream(std::vector<model::Label> labels, bool is_inferred) {
     end_line();
-    stream_is_bad_ = false;
     stream_level_.clear();
-    bool has_service = false;
-    for (model::Label& label : labels) {
-        if (!is_plain_name(label.name)) {
-            if (utf8_prefix(label.name) == label.name.size() &&
-                std::any_of(label.name.begin(), label.name.end(), [](char c) { return (c & 0x80) != 0; })) {
-                label.name = keep(field_name(label.name));
-                continue;
-            }
-            std::string name;
-            for (const char c : label.name)
-                name += is_plain(c, false) ? c : '_';
-            if (name.empty() || !is_plain(name[0], true)) name.insert(name.begin(), '_');
-            label.name = keep(std::move(name));
-        }
-        has_service = has_service || label.name == SERVICE_LABEL;
-        if (is_level_label(label.name)) stream_level_ = level_of_value(label.value);
-    }
-    if (!has_service) labels.push_back({SERVICE_LABEL, service_of(labels)});
-    const auto too_long = std::find_if(labels.begin(), labels.end(), [&](const model::Label& label) {
+    stream_fields_.clear();
+    const auto is_too_long = [this](const model::Label& label) {
         return label.name.size() > config_.label_bytes_max || label.value.size() > config_.label_bytes_max;
-    });
-    if (labels.size() > config_.labels_max + 1 || too_long != labels.end()) {
-        stream_is_bad_ = true;
-        return;
+    };
+    std::vector<std::string_view> renamed;
+    size_t kept = 0;
+    for (model::Label label : labels) {
+        if (!is_plain_name(label.name)) label.name = renamed.emplace_back(keep(field_name(label.name)));
+        if (is_level_label(label.name)) stream_level_ = level_of_value(label.value);
+        if (is_inferred && (is_too_long(label) || (kept >= config_.labels_max && label.name != SERVICE_LABEL)))
+            demote(label);
+        else
+            labels[kept++] = label;
+    }
+    labels.resize(kept);
+    if (std::none_of(labels.begin(), labels.end(), [](const model::Label& one) { return one.name == SERVICE_LABEL; }))
+        labels.push_back({SERVICE_LABEL, service_of(labels)});
+    stream_is_bad_ = !is_inferred &&
+                     (labels.size() > config_.labels_max + 1 || std::any_of(labels.begin(), labels.end(), is_too_long));
+    if (stream_is_bad_) return;
+    for (auto label = labels.begin(); label != labels.end(); ++label) {
+        const auto replaces = [&](const model::Label& later) {
+            return later.name == label->name && later.value != label->value;
+        };
+        if (std::find(renamed.begin(), renamed.end(), label->name) != renamed.end() &&
+            std::any_of(label + 1, labels.end(), replaces))
+            demote(*label);
     }
     const std::string bytes = model::Labels::from(std::move(labels)).bytes();
     const auto known = streams_.find(bytes);
@@ -122,8 +142,18 @@ void LineBuilder::begin_stream(std::vector<model::Label> labels) {
     streams_.emplace(lines_->streams.back().labels, stream_);
 }
 
+int64_t LineBuilder::corrected_ns(int64_t time_ns) const {
+    for (int64_t scaled = time_ns; scaled > 0 && scaled < INT64_MAX / 1'000;)
+        if (scaled *= 1'000; scaled >= YEAR_2001_NS && takes(scaled)) return scaled;
+    const bool is_wrong = time_ns < YEAR_2001_NS || (time_ns > times_.newest_ns && !times_.is_clock_behind);
+    return is_wrong && tolerates_wrong_clocks_ ? 0 : time_ns;
+}
+
 void LineBuilder::add(int64_t time_ns, std::string_view text) {
     end_line();
+    const int64_t sent_ns = time_ns;
+    if (time_ns != 0 && !takes(time_ns)) time_ns = corrected_ns(time_ns);
+    const bool is_replaced = time_ns == 0 && sent_ns != 0;
     if (time_ns == 0) {
         time_ns = times_.now_ns;
         has_arrival_times_ = true;
@@ -161,6 +191,10 @@ void LineBuilder::add(int64_t time_ns, std::string_view text) {
     name_bits_ = 0;
     may_repeat_name_ = false;
     if (text.size() < original_bytes) add_label("original_bytes", keep(std::to_string(original_bytes)));
+    if (!is_replaced) return;
+    const DateTime at = date_time_at(sent_ns / MS_NS);
+    add_label("timestamp", keep(fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", at.year, at.month, at.day,
+                                            at.hour, at.minute, at.second, at.ms)));
 }
 
 std::string_view LineBuilder::truncated(std::string_view text) const {
@@ -237,6 +271,8 @@ bool LineBuilder::begin_unique_message(const Hash128& key) {
 // The level is said by the line's labels, by those of its stream, or by its text. All ask for it by the same six words.
 void LineBuilder::end_line() {
     if (!is_open_) return;
+    for (const model::Label& field : stream_fields_)
+        add_label(field.name, field.value);
     is_open_ = false;
     model::LogLines::Line& line = lines_->lines.back();
     std::vector<model::Label>& all = lines_->metadata;

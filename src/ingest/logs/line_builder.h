@@ -22,6 +22,12 @@ class RecentRequests;
 inline constexpr std::string_view SERVICE_LABEL = "service_name";
 inline constexpr std::string_view UNKNOWN_SERVICE = "unknown_service";
 
+/// Whether a stream takes its service name from a label with this name.
+[[nodiscard]] bool is_service_label(std::string_view name);
+
+/// Earlier timestamps come from a clock that was never set, or are durations or counts.
+inline constexpr int64_t YEAR_2001_NS = 1'000'000'000'000'000'000;
+
 /// Why a line is not taken, or not whole.
 enum class LineRefusal : uint8_t { too_old, too_far_ahead, bad_labels };
 inline constexpr size_t LINE_REFUSAL_COUNT = 3;
@@ -48,6 +54,7 @@ class LineBuilder {
         int64_t now_ns = 0;
         int64_t oldest_ns = 0;
         int64_t newest_ns = 0;
+        bool is_clock_behind = false;  // the server's, so a timestamp in the future may be right
     };
     /// `recent` may be null, else it outlives this.
     LineBuilder(std::string_view tenant, const LogConfig& config, const Times& times, RecentRequests* recent = nullptr);
@@ -55,9 +62,13 @@ class LineBuilder {
     [[nodiscard]] std::string_view keep(std::string text) { return lines_->texts.emplace_back(std::move(text)); }
 
     /// The lines that follow are of the source with these labels. Characters that names may not have become _. A source that
-    /// names no service gets the label service_name from others that do.
+    /// names no service gets the label service_name from others that do. Of labels whose names become equal, the last one
+    /// stays a label and the others become fields of each line.
     void begin_stream(std::vector<model::Label> labels);
-    /// `time_ns` 0: now. A line that is too long is cut, and its label `original_bytes` says how long it was.
+    /// The same for labels that Belfry picked from a message. Those that exceed a limit become fields, and no line is rejected.
+    void begin_inferred_stream(std::vector<model::Label> labels);
+    /// `time_ns` 0: now. A timestamp in seconds, milliseconds or microseconds is converted. A line that is too long is cut, and
+    /// its label `original_bytes` says how long it was.
     void add(int64_t time_ns, std::string_view text);
     /// A field of the line that was added last. Its name is made one that LogQL can refer to: "http.route" becomes
     /// "http_route". If the line already has that name with another value, the field becomes "http_route_2".
@@ -88,6 +99,9 @@ class LineBuilder {
     [[nodiscard]] bool takes(int64_t time_ns) const {
         return time_ns >= times_.oldest_ns && time_ns <= times_.newest_ns;
     }
+    /// For protocols that cannot report a rejection: a line from the future, or from a clock that was never set, gets its time
+    /// of arrival and keeps the original in the field `timestamp`.
+    void tolerate_wrong_clocks() { tolerates_wrong_clocks_ = true; }
     /// Becomes durable with the lines and only with them: where their source goes on (source_positions.h).
     void set_mark(std::string mark) { mark_ = std::move(mark); }
     [[nodiscard]] const std::string& mark() const { return mark_; }
@@ -101,6 +115,11 @@ class LineBuilder {
     [[nodiscard]] int64_t now_ns() const { return times_.now_ns; }
 
   private:
+    void begin_stream(std::vector<model::Label> labels, bool is_inferred);
+    /// Moves the label's value to `stream_fields_`.
+    void demote(model::Label& label);
+    /// The time at which to store a line whose timestamp is out of range; 0 is now.
+    [[nodiscard]] int64_t corrected_ns(int64_t time_ns) const;
     void end_line();
     /// Gives labels with equal names and different values distinct names, and drops repetitions.
     void rename_duplicates(std::vector<model::Label>& labels, size_t begin);
@@ -115,6 +134,8 @@ class LineBuilder {
     uint32_t stream_ = 0;
     bool stream_is_bad_ = false;
     std::string stream_level_;
+    std::vector<model::Label> stream_fields_;  // added to each line of the stream
+    bool tolerates_wrong_clocks_ = false;
     bool is_open_ = false;  // the last line may get labels
     LineOutcome outcome_;
     std::string mark_;

@@ -34,12 +34,16 @@ void LineReceiver::run() {
     while (true) {
         const bool closed = intake_->closed();  // before the look: nothing comes behind it
         std::optional<SocketIntake::Chunk> chunk = intake_->next(WAIT_MS);
-        if (!chunk && closed) return;
+        const bool is_closing = !chunk && closed;
         for (size_t bytes = 0; chunk; chunk = bytes < WRITE_BYTES_MAX ? intake_->next(0) : std::nullopt) {
             bytes += chunk->bytes.size();
             take(*std::move(chunk));
         }
+        if (protocol_.flush)
+            for (SocketIntake::Chunk& held : protocol_.flush(is_closing))
+                pieces_.push_back({std::move(held), clock_.now_ns()});
         if (!pieces_.empty()) write();
+        if (is_closing) return;
     }
 }
 

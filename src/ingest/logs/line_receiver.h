@@ -32,6 +32,8 @@ struct LineProtocol {
     std::function<Status(const LineMessage& message, LineBuilder& to)> decode;
     /// Puts together or unpacks what came, once, before that; may be null.
     std::function<SocketIntake::Chunk(SocketIntake::Chunk)> unpack = nullptr;
+    /// Returns what `unpack` has held back for too long, or everything at shutdown. Called at least every WAIT_MS; may be null.
+    std::function<std::vector<SocketIntake::Chunk>(bool is_closing)> flush = nullptr;
     /// Messages are not text, so secrets in them cannot be redacted and no sample of a rejected one is shown.
     bool is_binary = false;
 };

@@ -188,7 +188,7 @@ void RecordReader::flatten(const JsonView& value, const std::string& path) {
     for (const std::string& key : value.keys()) {
         const JsonView member = value.get(key);
         const std::string name = path.empty() ? key : fmt::format("{}.{}", path, key);
-        if (member.is_object())
+        if (member.is_object() && name.size() <= FLATTENED_NAME_BYTES_MAX)
             flatten(member, name);
         else if (!member.is_null())
             members_.emplace_back(name, member.is_string() ? member.as_string().value_or("")
@@ -205,8 +205,7 @@ std::string RecordReader::take(const RecordFields::Names& names) {
 }
 
 bool RecordReader::is_plausible(std::string_view name, std::string_view text, int64_t time_ns) const {
-    constexpr int64_t YEAR_2001_NS = 1'000'000'000'000'000'000;  // smaller numbers are durations or counts
-    constexpr size_t DATE_BYTES = 10;                            // 2026-11-22, without a time of day
+    constexpr size_t DATE_BYTES = 10;  // 2026-11-22, without a time of day
     if (fields_.is_time_named) return true;
     if (time_ns < YEAR_2001_NS || (text.size() <= DATE_BYTES && !parse_int(text))) return false;
     const bool is_live = fields_.origin == RecordFields::Origin::live;
@@ -234,18 +233,18 @@ void RecordReader::begin_stream(Members labels) {
     std::vector<model::Label> kept;
     for (const auto& [name, value] : labels)
         kept.push_back({to_.keep(name), to_.keep(value)});
-    to_.begin_stream(std::move(kept));
+    to_.begin_inferred_stream(std::move(kept));
     stream_ = std::move(labels);
 }
 
-void RecordReader::add_text(std::string_view text, int64_t time_ns) {
-    Members labels = fields_.assumed;
+void RecordReader::add_text(std::string_view text, int64_t time_ns, Members labels) {
+    labels.insert(labels.begin(), fields_.assumed.begin(), fields_.assumed.end());
     labels.insert(labels.end(), fields_.added.begin(), fields_.added.end());
     begin_stream(std::move(labels));
     to_.add(time_ns, text);
 }
 
-bool RecordReader::add(const JsonView& record, int64_t time_ns) {
+bool RecordReader::add(const JsonView& record, int64_t time_ns, std::string_view text_before) {
     members_.clear();
     flatten(record, "");
     if (const int64_t own_ns = take_time(); own_ns != 0) time_ns = own_ns;
@@ -254,6 +253,7 @@ bool RecordReader::add(const JsonView& record, int64_t time_ns) {
         time_ns = 0;
     }
     std::string text = take(fields_.text);
+    text.insert(0, text_before);
     while (text.ends_with('\n'))  // as Docker has them
         text.pop_back();
     std::erase_if(members_, [&](const auto& member) { return is_ignored(member.first, fields_.ignored); });

@@ -47,22 +47,25 @@ struct RecordFields {
 /// A record as programs write it into a line: also with a comma behind it, or with values that JSON forbids.
 [[nodiscard]] Result<JsonView> parse_record(std::string_view line);
 
+/// A nested object with a longer name stays one JSON field, because flattening repeats the name for each of its members.
+inline constexpr size_t FLATTENED_NAME_BYTES_MAX = 256;
+
 /// Makes lines of records. One thread.
 class RecordReader {
   public:
+    using Members = std::vector<std::pair<std::string, std::string>>;
     /// Both outlive this.
     RecordReader(const RecordFields& fields, LineBuilder& to) : fields_(fields), to_(to) {}
 
     /// A record without a plausible timestamp has `time_ns` (0: now), and the implausible values stay as its fields. False
-    /// when a record of a backlog was skipped.
-    bool add(const JsonView& record, int64_t time_ns = 0);
-    /// A line that is no record; 0: now.
-    void add_text(std::string_view text, int64_t time_ns = 0);
+    /// when a record of a backlog was skipped. `text_before` is the start of a message that earlier records carried.
+    bool add(const JsonView& record, int64_t time_ns = 0, std::string_view text_before = {});
+    /// A line that is no record; 0: now. `labels` are stream labels from the line itself.
+    void add_text(std::string_view text, int64_t time_ns = 0, Members labels = {});
     /// To be called when others have begun a stream.
     void leave_stream() { stream_.reset(); }
 
   private:
-    using Members = std::vector<std::pair<std::string, std::string>>;
     void flatten(const JsonView& value, const std::string& path);
     /// Takes out the first of these names that has a value; "" when none is there.
     std::string take(const RecordFields::Names& names);

@@ -48,7 +48,8 @@ LineBuilder LogWriter::begin(std::string_view tenant) const {
             config_,
             {.now_ns = now_ns,
              .oldest_ns = ns_of_ms(clock_.settled_ms() - config_.retention_ms),
-             .newest_ns = now_ns + config_.future_ms_max * MS_NS},
+             .newest_ns = now_ns + config_.future_ms_max * MS_NS,
+             .is_clock_behind = clock_.behind()},
             &recent_};
 }
 

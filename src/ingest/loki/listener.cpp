@@ -40,7 +40,7 @@ http::Response push(const Parts& parts, const http::Request& request) {
 
 void register_routes(http::Router& router, LogSink& sink, ReceiverStats& stats, const codec::DecompressLimits& limits) {
     http::RouteTable<Parts> rows;
-    for (const char* path : {"/loki/api/v1/push", "/api/prom/push"})
+    for (const char* path : {"/loki/api/v1/push", "/api/prom/push", "/insert/loki/api/v1/push"})
         rows.push_back({"POST", path, http::Access::ingest, &push, {.raw_body = true, .plain_body = true}});
     http::add_routes(router, {sink, stats, limits}, rows);
 }

@@ -117,7 +117,10 @@ struct Handler {
             return *std::move(refused);
         const auto body = codec::parse_lenient_json(request.body);
         if (!body) return refuse(stats, 400, "malformed", body.error().message);
-        return write_logs(request, *tenant, decode_logs(*body, to->clock.now_ns()));
+        Status first_error;
+        Response written = write_logs(request, *tenant, decode_logs(*body, to->clock.now_ns(), first_error));
+        if (written.status != 204 || first_error.ok()) return written;
+        return refuse(stats, 422, "invalid", first_error.error().message + "; valid logs were stored");
     }
 
     Response single_log(const Request& request) const {

@@ -30,7 +30,7 @@ Status add_dimensions(const JsonView& dimensions, std::map<std::string, std::str
 
 }  // namespace
 
-Result<model::LogBatch> decode_logs(const JsonView& body, int64_t now_ns) {
+Result<model::LogBatch> decode_logs(const JsonView& body, int64_t now_ns, Status& first_error) {
     if (!body.is_object()) return make_error(Code::invalid, "the body is not an object");
     const JsonView logs = body.get("logs");
     if (!logs.is_array()) return make_error(Code::invalid, "logs is missing, or not an array");
@@ -40,11 +40,13 @@ Result<model::LogBatch> decode_logs(const JsonView& body, int64_t now_ns) {
     for (size_t i = 0; i < logs.size(); i++) {
         const JsonView log = logs.at(i);
         std::optional<std::string> message = log.get("message").as_string();
-        if (!message || message->empty())
-            return make_error(Code::invalid, "log {}: message is missing or not a string", i);
         std::map<std::string, std::string> dimensions = global;
-        if (Status added = add_dimensions(log.get("dimensions"), dimensions); !added.ok())
-            return std::move(added).error().context("log {}", i);
+        Status checked = add_dimensions(log.get("dimensions"), dimensions);
+        if (!message || message->empty()) checked = make_error(Code::invalid, "message is missing or not a string");
+        if (!checked.ok()) {
+            if (first_error.ok()) first_error = std::move(checked).error().context("log {}", i);
+            continue;
+        }
         // nanoseconds keep the order in which the lines stand
         streams[std::move(dimensions)].push_back(
             {.time_ns = now_ns + static_cast<int64_t>(i), .severity = {}, .body = *std::move(message)});

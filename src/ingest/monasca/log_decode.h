@@ -17,8 +17,9 @@ namespace belfry::ingest::monasca {
 //
 // Every line is of the time at which it came.
 
-/// Lines with the same dimensions become one stream; those of a line win over those of all.
-[[nodiscard]] Result<model::LogBatch> decode_logs(const JsonView& body, int64_t now_ns);
+/// Lines with the same dimensions become one stream; those of a line win over those of all. An invalid log is left out,
+/// and `first_error` describes the first one.
+[[nodiscard]] Result<model::LogBatch> decode_logs(const JsonView& body, int64_t now_ns, Status& first_error);
 /// `dimensions`: "a:b,c:d"; `application_type`: "" or a dimension of that name.
 [[nodiscard]] Result<model::LogBatch> decode_single_log(std::string_view message,
                                                         std::string_view application_type,

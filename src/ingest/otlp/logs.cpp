@@ -5,6 +5,7 @@
 #include "codec/protobuf.h"
 #include "ingest/http_answer.h"
 #include "ingest/logs/line_answer.h"
+#include "ingest/logs/record.h"
 #include "ingest/otlp/export_call.h"
 
 #include <set>
@@ -41,6 +42,11 @@ const std::set<std::string_view> STREAM_ATTRIBUTES = {
     "k8s.replicaset.name",
 };
 constexpr std::string_view LEVELS[] = {"", "trace", "debug", "info", "warn", "error", "fatal"};
+constexpr std::string_view SEVERITY_NUMBERS[] = {"0",  "1",  "2",  "3",  "4",  "5",  "6",  "7",  "8",
+                                                 "9",  "10", "11", "12", "13", "14", "15", "16", "17",
+                                                 "18", "19", "20", "21", "22", "23", "24"};
+/// Replaces a value that is malformed or nested too deeply.
+constexpr model::AttributeValue INVALID_VALUE{.kind = model::ValueKind::text, .text = "[invalid value]"};
 
 Error torn() {
     return make_error(Code::invalid, "malformed ExportLogsServiceRequest message");
@@ -58,11 +64,14 @@ class Decoder {
             if (fields.field() != 1) continue;
             codec::ProtoReader resource(fields.bytes());
             while (resource.next())
-                if (resource.field() == 1) TRY(resource_attribute(resource.bytes(), stream));
+                if (resource.field() == 1) {
+                    const model::Attribute attribute = attribute_of(resource.bytes());
+                    flatten(attribute, STREAM_ATTRIBUTES.contains(attribute.key) ? stream : common_);
+                }
             if (!resource.ok()) return torn();
         }
         if (!fields.ok()) return torn();
-        to_.begin_stream(std::move(stream));
+        to_.begin_inferred_stream(std::move(stream));
         codec::ProtoReader again(message);
         while (again.next())
             if (again.field() == 2) TRY(scope_logs(again.bytes()));
@@ -77,18 +86,18 @@ class Decoder {
         return to_.keep(std::move(out));
     }
 
-    Result<model::Label> label_of(std::string_view key_value) {
-        model::Attribute attribute;
-        TRY(codec::read_attribute(key_value, attribute));
-        return model::Label{attribute.key, text_of(attribute.value)};
+    static model::Attribute attribute_of(std::string_view key_value) {
+        model::Attribute out;
+        if (!codec::read_attribute(key_value, out).ok()) out.value = INVALID_VALUE;
+        return out;
     }
 
-    Status resource_attribute(std::string_view key_value, std::vector<model::Label>& stream) {
-        model::Attribute attribute;
-        TRY(codec::read_attribute(key_value, attribute));
-        const model::Label label{attribute.key, text_of(attribute.value)};
-        (STREAM_ATTRIBUTES.contains(attribute.key) ? stream : common_).push_back(label);
-        return {};
+    /// A map becomes one field for each entry, as in Loki: `http: {status: 500}` is `http_status`.
+    void flatten(const model::Attribute& attribute, std::vector<model::Label>& out) {
+        if (attribute.value.kind != model::ValueKind::map || attribute.key.size() > FLATTENED_NAME_BYTES_MAX)
+            return out.push_back({attribute.key, text_of(attribute.value)});
+        for (codec::ValueWalk walk(attribute.value); walk.next();)
+            flatten({to_.keep(fmt::format("{}_{}", attribute.key, walk.element().key)), walk.element().value}, out);
     }
 
     Status scope_logs(std::string_view message) {
@@ -100,7 +109,7 @@ class Decoder {
             while (scope.next()) {
                 if (scope.field() == 1) common_.push_back({"scope_name", scope.bytes()});
                 if (scope.field() == 2) common_.push_back({"scope_version", scope.bytes()});
-                if (scope.field() == 3) common_.push_back(TRY(label_of(scope.bytes())));
+                if (scope.field() == 3) flatten(attribute_of(scope.bytes()), common_);
             }
             if (!scope.ok()) return torn();
         }
@@ -126,11 +135,10 @@ class Decoder {
                 case 3: to_front({"severity_text", fields.bytes()}); break;
                 case 5: {
                     model::AttributeValue body;
-                    TRY(codec::read_value(fields.bytes(), body));
-                    text = text_of(body);
+                    text = text_of(codec::read_value(fields.bytes(), body).ok() ? body : INVALID_VALUE);
                     break;
                 }
-                case 6: labels_.push_back(TRY(label_of(fields.bytes()))); break;
+                case 6: flatten(attribute_of(fields.bytes()), labels_); break;
                 case 9: add_id("trace_id", fields.bytes()); break;
                 case 10: add_id("span_id", fields.bytes()); break;
                 case 11: observed_ns = static_cast<int64_t>(fields.fixed64()); break;
@@ -141,7 +149,10 @@ class Decoder {
         if (!fields.ok()) return torn();
         to_.add(time_ns != 0 ? time_ns : observed_ns, text);
         // of equal names the first keeps its name: the record's, then the scope's, then the resource's
-        if (severity > 0 && severity <= 24) to_.add_label(model::LEVEL_LABEL, LEVELS[(severity + 3) / 4]);
+        if (severity > 0 && severity < std::size(SEVERITY_NUMBERS)) {
+            to_.add_label(model::LEVEL_LABEL, LEVELS[(severity + 3) / 4]);
+            to_.add_label("severity_number", SEVERITY_NUMBERS[severity]);
+        }
         for (const model::Label& label : labels_)
             to_.add_label(label.name, label.value);
         for (auto label = common_.rbegin(); label != common_.rend(); ++label)
@@ -199,7 +210,8 @@ void register_log_routes(http::Router& router,
                          ReceiverStats& stats,
                          const codec::DecompressLimits& limits) {
     const Receiver receiver{sink, stats};
-    register_export(router, {"/v1/logs", "/otlp/v1/logs"}, "/opentelemetry.proto.collector.logs.v1.LogsService/Export",
+    register_export(router, {"/v1/logs", "/otlp/v1/logs", "/insert/opentelemetry/v1/logs"},
+                    "/opentelemetry.proto.collector.logs.v1.LogsService/Export",
                     {.request = codec::export_logs_request(),
                      .refused_name = "rejectedLogRecords",
                      .limits = limits,

@@ -1,5 +1,7 @@
 #include "ingest/syslog/decode.h"
 
+#include "ingest/logs/level.h"
+
 #include <array>
 
 namespace belfry::ingest::syslog {
@@ -109,18 +111,21 @@ void read_new_form(std::string_view text, LineClock& clock, int64_t now_ns, Mess
     out.text = text;
 }
 
-/// `%SYS-5-CONFIG_I: text`, `%ASA-6-302013: text`: app and id; the text keeps them.
+/// `%SYS-5-CONFIG_I: text`, `%ASA-6-302013: text`, `%LINK-I-Up: text`, `%OS-SYS-5-UP : text`: app and id; the text keeps them.
 bool read_mnemonic(std::string_view text, Message& out) {
     if (!text.starts_with('%')) return false;
     const size_t end = text.find(": ");
-    const std::string_view name = text.substr(1, end == std::string_view::npos ? 0 : end - 1);
+    std::string_view name = text.substr(1, end == std::string_view::npos ? 0 : end - 1);
+    if (name.ends_with(' ')) name.remove_suffix(1);
     const size_t last = name.rfind('-');
     if (last == std::string_view::npos || last < 2 || name.find(' ') != std::string_view::npos) return false;
     const size_t severity = name.rfind('-', last - 1);
-    if (severity == std::string_view::npos || last - severity != 2 || !is_digit(name[severity + 1])) return false;
+    if (severity == std::string_view::npos || last - severity != 2) return false;
+    const char level = name[severity + 1];
+    if (!is_digit(level) && !is_upper(level)) return false;
     out.app = name.substr(0, severity);
     out.id = name.substr(last + 1);
-    if (!out.priority) out.priority = static_cast<uint32_t>(name[severity + 1] - '0') & 7;
+    if (!out.priority && is_digit(level)) out.priority = static_cast<uint32_t>(level - '0') & 7;
     out.text = text;
     return true;
 }
@@ -141,6 +146,16 @@ bool read_numbered_mnemonic(std::string_view text, Message& out) {
     return false;
 }
 
+/// `45: *Oct 11 22:14:15: %SYS-5-...` from a relay, `45: RP/0/CPU0:Oct 11 22:14:15 UTC: ifmgr[200]: %LINK-3-...` from IOS XR.
+/// The text keeps the prefix, which is not understood.
+bool read_late_mnemonic(std::string_view text, Message& out) {
+    constexpr size_t PREFIX_BYTES_MAX = 128;
+    const size_t at = text.substr(0, PREFIX_BYTES_MAX).find(": %");
+    if (at == std::string_view::npos || !read_mnemonic(text.substr(at + 2), out)) return false;
+    out.text = text;
+    return true;
+}
+
 /// `%%01IFNET/4/LINK_STATE(l)[12]:text`, as Huawei and H3C write it: app and id; the text keeps them.
 bool read_slashed_mnemonic(std::string_view text, Message& out) {
     constexpr size_t APP_AT = 4;
@@ -154,10 +169,15 @@ bool read_slashed_mnemonic(std::string_view text, Message& out) {
     return true;
 }
 
-/// `app[42]: text`, `app: text`.
+/// `app[42]: text`, `app: text`. A sequence number or `key=value` is no program.
 bool read_tag(std::string_view text, Message& out) {
-    const size_t end = text.find_first_of(" :[");
-    if (end == 0 || end == std::string_view::npos || text[end] == ' ') return false;
+    constexpr size_t MAC_DIGITS = 12;  // UniFi's `784558aabbcc,U6-Lite-6.5.28: app: text`; Docker's tag is as long
+    const size_t digits = text.find_first_not_of("0123456789abcdef");
+    if (const size_t colon = text.find(": "); digits == MAC_DIGITS && text[digits] == ',' && colon < text.find(' '))
+        text.remove_prefix(std::min(text.find_first_not_of(" :", colon), text.size()));
+    const size_t end = text.find_first_of(" :[=");
+    if (end == 0 || end == std::string_view::npos || text[end] == ' ' || text[end] == '=') return false;
+    if (end < MAC_DIGITS && std::all_of(text.begin(), text.begin() + end, is_digit)) return false;
     std::string_view rest = text.substr(end);
     std::string_view process;
     if (rest.starts_with('[')) {
@@ -198,7 +218,8 @@ std::string_view skip_to_time(std::string_view text, LineClock& clock, int64_t n
         const size_t colon = rest.find(": ");
         const std::string_view name = rest.substr(0, colon);
         if (colon == std::string_view::npos || name.find(' ') != std::string_view::npos) break;
-        if (!std::all_of(name.begin(), name.end(), is_digit)) host = name;
+        // wireless controllers put a task after their name: `wlc: *spamApTask0: `
+        if (!std::all_of(name.begin(), name.end(), is_digit) && !name.starts_with('*')) host = name;
         rest.remove_prefix(colon + 2);
         skip_blanks(rest);
     }
@@ -220,6 +241,26 @@ void read_pairs(std::string_view text, LineClock& clock, int64_t now_ns, Message
     out.host = host.substr(0, host.find(end));
 }
 
+/// Whether a word that no program follows can be a host name or an address, rather than the start of the text.
+bool may_be_host(std::string_view word) {
+    const bool is_number = word.find_first_not_of("0123456789.") == std::string_view::npos &&
+                           std::count(word.begin(), word.end(), '.') < 3;
+    return !is_number && word.find_first_of("=|,;\"'([{<%") == std::string_view::npos && level_of_word(word).empty();
+}
+
+/// Skips an ambiguous time zone and a year between the timestamp and the host: `CST 2026 `.
+void skip_zone_and_year(std::string_view& text) {
+    constexpr std::string_view ZONES[] = {"AST ", "BST ", "CST ", "HKT ", "ICT ", "IST ", "SGT ", "WET ", "WIB "};
+    if (std::find(std::begin(ZONES), std::end(ZONES), text.substr(0, 4)) != std::end(ZONES)) text.remove_prefix(4);
+    if (text.size() > 5 && text.starts_with("20") && is_digit(text[2]) && is_digit(text[3]) && text[4] == ' ')
+        text.remove_prefix(5);
+}
+
+bool read_program(std::string_view text, Message& out) {
+    return read_mnemonic(text, out) || read_slashed_mnemonic(text, out) || read_tag(text, out) ||
+           (!text.empty() && is_digit(text[0]) && text.find(": ") < text.find(' ') && read_late_mnemonic(text, out));
+}
+
 void read_old_form(std::string_view text, LineClock& clock, int64_t now_ns, Message& out) {
     out.text = text;
     if (text.starts_with("date=")) return read_pairs(text, clock, now_ns, out);
@@ -234,16 +275,20 @@ void read_old_form(std::string_view text, LineClock& clock, int64_t now_ns, Mess
     }
     skip_blanks(rest);
     if (!has_time && read_numbered_mnemonic(rest, out)) return;
-    if (read_mnemonic(rest, out) || read_tag(rest, out)) return;
+    if (read_program(rest, out)) return;
     out.text = rest;
     if (!has_time) return;
     std::string_view behind = rest;
+    skip_zone_and_year(behind);
+    if (behind.size() < rest.size() && read_program(behind, out)) return;
     const std::string_view host = take_word(behind);
-    if (behind.empty()) return;
-    out.host = host;
+    if (behind.empty() || host.ends_with(':')) return;
     if (behind.starts_with(": ")) behind.remove_prefix(2);
     skip_blanks(behind);
-    if (!read_mnemonic(behind, out) && !read_slashed_mnemonic(behind, out) && !read_tag(behind, out)) out.text = behind;
+    const bool has_program = read_program(behind, out);
+    if (!has_program && !may_be_host(host)) return;
+    out.host = host;
+    if (!has_program) out.text = behind;
 }
 
 }  // namespace

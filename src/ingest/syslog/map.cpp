@@ -17,7 +17,7 @@ void MessageMapper::add(std::string_view bytes, std::string_view host, int64_t a
     const std::string_view from = message.host.empty() ? to.keep(std::string(host)) : utf8_text(message.host, to);
     if (!from.empty()) source.push_back({"host", from});
     if (!message.app.empty()) source.push_back({"service_name", utf8_text(message.app, to)});
-    to.begin_stream(std::move(source));
+    to.begin_inferred_stream(std::move(source));
     const int64_t oldest_ns = arrived_ns - (message.has_zone ? ZONED_LAG_NS_MAX : LIVE_LAG_NS_MAX);
     const bool has_time = message.time_ns && *message.time_ns >= oldest_ns && to.takes(*message.time_ns);
     to.add(has_time ? *message.time_ns : arrived_ns, utf8_text(message.text, to));

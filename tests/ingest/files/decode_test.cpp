@@ -1,5 +1,7 @@
 #include "ingest/files/decode.h"
 
+#include "support/recorded_lines.h"
+
 #include <doctest/doctest.h>
 
 using namespace belfry;
@@ -100,6 +102,34 @@ TEST_CASE("lines of containers are put together again") {
                  R"({"log":"ng\n","stream":"stdout","time":"4"})"
                  "\n") == Texts{R"({"log":"a.b.XError: x\n\tat \"c\"\n","stream":"stderr","time":"1"})",
                                 R"({"log":"long\n","stream":"stdout","time":"3"})"});
+}
+
+TEST_CASE("the parts of a container line are joined across lines of the other stream") {
+    const auto read = [](const std::string& bytes, End end = End::resting) {
+        const tests::RecordedLines sink;
+        ingest::LineBuilder lines = sink.begin("default");
+        Texts out;
+        ingest::files::read_records(bytes, {}, end, lines, [&](std::string_view text) { out.emplace_back(text); });
+        return out;
+    };
+    const auto cri = [](const std::string& rest) { return "2026-12-23T22:13:01Z " + rest; };
+    CHECK(read(cri("stdout P a\n") + cri("stderr F b\n") + cri("stderr P c\n") + cri("stdout F d\n") +
+               cri("stdout F e\n") + cri("stderr F f\n") + cri("stdout F g\n")) ==
+          Texts{cri("stdout F ad"), cri("stdout F e"), cri("stderr F b"), cri("stderr F cf"), cri("stdout F g")});
+    const auto docker = [](const char* text, const char* stream) {
+        return fmt::format(R"({{"log":"{}","stream":"{}","time":"1"}})", text, stream);
+    };
+    CHECK(read(docker("a", "stdout") + "\n" + docker("b\\n", "stderr") + "\n" + docker("c\\n", "stdout") + "\n") ==
+          Texts{docker("ac\\n", "stdout"), docker("b\\n", "stderr")});
+    CHECK(read(cri("stdout P a\n")).empty());
+    CHECK(read(cri("stdout P a\n"), End::final).size() == 1);
+}
+
+TEST_CASE("a carriage return alone ends a line, except in JSON and container logs") {
+    CHECK(cut("one\rtwo\r\tat x\rthree\r") == Texts{"one", "two\n\tat x", "three"});
+    CHECK(cut("one\r\r\n\rtwo\n") == Texts{"one", "two"});
+    for (const std::string line : {"{\"a\":\"b\rc\"}", "2026-12-23T22:13:01Z stdout F 10%\r20%"})
+        CHECK(cut(line + "\r\n") == Texts{line});
 }
 
 TEST_CASE("what may still grow waits") {

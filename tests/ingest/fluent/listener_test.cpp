@@ -2,6 +2,7 @@
 
 #include "codec/msgpack.h"
 #include "ingest/fluent/login.h"
+#include "ingest/fluent/partial_buffer.h"
 #include "support/locked_lines.h"
 
 #include <doctest/doctest.h>
@@ -28,6 +29,13 @@ std::string record(std::string_view line) {
 }
 std::string option(std::string_view more) {
     return raw("\x82") + text("chunk") + text("id-1") + std::string(more);
+}
+
+/// A part of a long line, as Docker's driver sends it.
+std::string partial(std::string_view id, int ordinal, bool is_last, std::string_view line) {
+    return raw("\x94") + text("shop") + TIME + "\x85" + text("log") + bytes(line) + text("partial_message") +
+           text("true") + text("partial_id") + text(id) + text("partial_ordinal") + text(std::to_string(ordinal)) +
+           text("partial_last") + text(is_last ? "true" : "false") + "\xc0";
 }
 
 struct Read {
@@ -173,4 +181,58 @@ TEST_CASE("an unusual Fluent event or message does not cost the following ones")
         CHECK(read.sink.lines.back().text == "last");
     }
     CHECK(Read(cases[0].message).sink.lines.at(0).labels.at("codes_200") == "5");
+}
+
+TEST_CASE("Docker's partial messages are joined, and an incomplete line says so") {
+    const std::string other = raw("\x93") + text("shop") + TIME + record("other");
+    const Read read(partial("x", 1, false, "a") + other + partial("y", 2, false, "tail") + partial("x", 2, false, "b") +
+                    partial("x", 3, true, "c"));
+    REQUIRE(read.sink.lines.size() == 3);
+    CHECK(read.sink.lines[0].text == "other");
+    CHECK(read.sink.lines[1].text == "abc");
+    CHECK(read.sink.lines[1].labels.empty());
+    CHECK(read.sink.lines[2].text == "tail");
+    CHECK(read.sink.lines[2].labels.at("partial_last") == "false");
+}
+
+TEST_CASE("a partial message waits for the rest of its line, unless its sender waits for an acknowledgment") {
+    ManualClock clock{1'795'348'800'000};
+    ingest::fluent::PartialBuffer buffer(clock);
+    const auto add = [&](std::string messages) {
+        return buffer.add({.bytes = std::move(messages), .ends = {}, .sender = "a"}).bytes;
+    };
+    const std::string other = raw("\x93") + text("shop") + TIME + record("other");
+    const std::string first = partial("x", 1, false, "a");
+    CHECK(add(first + other) == other);
+    CHECK(buffer.flush(false).empty());
+    CHECK(add(partial("x", 2, true, "b")) == first + partial("x", 2, true, "b"));
+    CHECK(add(first).empty());
+    clock.advance_ms(ingest::fluent::PartialBuffer::WAIT_MS);
+    CHECK(buffer.flush(false).at(0).bytes == first);
+    const std::string acknowledged = first.substr(0, first.size() - 1) + option(text("size") + "\x01");
+    CHECK(add(acknowledged) == acknowledged);
+}
+
+TEST_CASE("a line of any length loses no part, also when the server stops before its end") {
+    ManualClock clock{1'795'348'800'000};
+    ingest::ReceiverStats stats{clock, "fluent_test", "Fluent", ""};
+    tests::LockedLines lines;
+    const auto receiver =
+        ingest::fluent::open({.listen = "127.0.0.1:0", .shared_key = ""},
+                             {.clock = clock, .sink = lines, .stats = stats, .own_host = "here", .unpacked = {}})
+            .value();
+    receiver->start();
+    tests::RawClient client(net::Address::parse(stats.snapshot().listens_on.substr(4)).value().port);
+    for (int ordinal = 1; ordinal <= 20; ++ordinal)
+        client.send(partial("x", ordinal, false, std::string(16'384, 'a')));
+    client.send(raw("\x93") + text("shop") + TIME + record("!"));
+    REQUIRE(tests::eventually([&] {
+        const auto all = lines.wait(0);
+        return std::any_of(all.begin(), all.end(), [](const auto& line) { return line.text == "!"; });
+    }));
+    receiver->stop();
+    size_t stored = 0;
+    for (const auto& line : lines.wait(0))
+        stored += line.text.size();
+    CHECK(stored == 20 * 16'384 + 1);
 }

@@ -247,3 +247,34 @@ TEST_CASE("timestamps of Python, Log4j and journalctl records are read") {
         CHECK_MESSAGE(f.recorded.lines.at(0).time_ns == 1'795'348'790'500'000'000, time);
     }
 }
+
+TEST_CASE("an imported syslog file has the hosts and programs of a tailed one") {
+    const std::string body = "2026-11-22T11:59:00Z db kernel: one\n2026-11-22T11:59:01Z db cron[7]: two\n";
+    Fixture f;
+    CHECK(f.post("/api/v1/import/logs", body).status == 204);
+    CHECK(f.post("/api/v1/import/logs", body, {{"extra_label", "service=os"}, {"extra_label", "host=a"}}).status ==
+          204);
+    CHECK(f.post("/api/v1/import/logs", "2026-11-22T11:59:00Z Connection failed: timeout\n").status == 204);
+    const auto& lines = f.recorded.lines;
+    REQUIRE(lines.size() == 5);
+    CHECK(lines[0].stream == R"({host="db",service_name="kernel"})");
+    CHECK(lines[1].text == "two");
+    CHECK(lines[1].time_ns == 1'795'348'741'000'000'000);
+    CHECK(lines[3].stream == R"({host="a",service="os",service_name="os"})");
+    CHECK(lines[3].labels == Labels{{"hostname", "db"}, {"pid", "7"}, {"program", "cron"}});
+    CHECK(lines[4].text.ends_with("Connection failed: timeout"));
+}
+
+TEST_CASE("a value of an array that is no object costs no record, and is not quoted in the error") {
+    Fixture f;
+    const http::Response answer = f.post("/insert/jsonline", R"([{"msg":"a"}, "secret {", null, 5,{"msg":"b"}])");
+    CHECK(answer.status == 400);
+    CHECK(answer.body == "the array contains a value that is not an object; 3 lines rejected, 2 stored");
+}
+
+TEST_CASE("a long name is not repeated for each member of its object") {
+    Fixture f;
+    const std::string name(300, 'k');
+    CHECK(f.post("/insert/jsonline", R"({"msg":"a",")" + name + R"(":{"b":1,"c":2}})").status == 204);
+    CHECK(f.recorded.lines.at(0).labels == Labels{{name, R"({"b":1,"c":2})"}});
+}

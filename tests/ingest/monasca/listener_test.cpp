@@ -244,6 +244,16 @@ TEST_CASE("Monasca logs: bad ones are refused whole") {
     CHECK(f.post("/v2.0/logs", R"({"logs":[{"message":"a"}]})").status == 503);
 }
 
+TEST_CASE("Monasca logs: an invalid log does not cost the others") {
+    Fixture f;
+    const http::Response answer =
+        f.post("/v3.0/logs", R"({"logs":[{"message":""},{"message":"a","dimensions":{"x":1}},{"message":"b"}]})");
+    CHECK(answer.status == 422);
+    CHECK(description_of(answer).starts_with("log 0: "));
+    REQUIRE(f.logs.at(0).streams.at(0).records.size() == 1);
+    CHECK(f.logs[0].streams[0].records[0].body == "b");
+}
+
 TEST_CASE("Monasca logs: one line by the old path") {
     Fixture f;
     f.headers = {{"content-type", "text/plain"}, {"x-application-type", "apache"}, {"x-dimensions", "a:b, c:d:e"}};

@@ -63,6 +63,33 @@ TEST_CASE("what devices send") {
               .starts_with("189|60|fg||||date="));
 }
 
+TEST_CASE("words, zones, years and sequence numbers become neither host nor program") {
+    const std::pair<std::string, std::string> cases[] = {
+        {"CST fw sshd[1]: x", "fw|sshd|1||x"},
+        {"UTC 2026 fw sshd[1]: x", "fw|sshd|1||x"},
+        {"IST sshd[1]: x", "|sshd|1||x"},
+        {"ERROR disk is full", "||||ERROR disk is full"},
+        {"id=firewall sn=1 m=2", "||||id=firewall sn=1 m=2"},
+        {"CEF:0|Acme|Big Wall|1", "||||CEF:0|Acme|Big Wall|1"},
+        {"[12.5] eth0 is up", "||||[12.5] eth0 is up"},
+        {"4711 link is up", "||||4711 link is up"},
+        {"4711: link: up", "||||4711: link: up"},
+        {"10.0.0.1 link is up", "10.0.0.1||||link is up"},
+        {"fw 4711: link is up", "fw||||4711: link is up"},
+        {"fw rule=5: dropped", "fw||||rule=5: dropped"},
+        {"fw 123456789012[7]: x", "fw|123456789012|7||x"},
+        {"sw %LINK-I-Up: gi1", "sw|LINK||Up|%LINK-I-Up: gi1"},
+        {"sw 45: *Mar  1 18:48:50: %SYS-5-CONFIG_I: x", "sw|SYS||CONFIG_I|45: *Mar  1 18:48:50: %SYS-5-CONFIG_I: x"},
+        {"ap 784558aabbcc,U6-Lite-6.5.28+14491: hostapd[9]: x", "ap|hostapd|9||x"},
+    };
+    for (const auto& [rest, expected] : cases)
+        CHECK(read("<13>Nov 22 11:59:00 " + rest) == "13|60|" + expected);
+    CHECK(read("<187>wlc: *spamApTask0: Nov 22 11:59:00.000: %CAPWAP-3-ECHO_ERR: x") ==
+          "187|60|wlc|CAPWAP||ECHO_ERR|%CAPWAP-3-ECHO_ERR: x");
+    CHECK(read("<187>12: RP/0/CPU0:Nov 22 11:59:00 UTC: ifmgr[2]: %PKT-LINK-3-UPDOWN : x")
+              .starts_with("187|||PKT-LINK||UPDOWN|"));
+}
+
 TEST_CASE("odd priorities are taken as far as they mean something") {
     CHECK(read("<999>a: x") == "999|||a|||x");
     CHECK(ingest::syslog::facility_name(999).empty());
