@@ -56,7 +56,8 @@ def test_lines_of_both_protocols_are_found_by_loki_s_api():
         }
         resource = {"attributes": [{"key": "service.name", "value": {"stringValue": "pay"}}]}
         request = {"resourceLogs": [{"resource": resource, "scopeLogs": [{"logRecords": [record]}]}]}
-        code, body, _ = server.request("POST", "/v1/logs", json.dumps(request), AS_JSON)
+        # with a byte order mark, as PowerShell writes files
+        code, body, _ = server.request("POST", "/v1/logs", json.dumps(request).encode("utf-8-sig"), AS_JSON)
         check(code == 200, f"HTTP {code} {body!r}")
 
         (found,) = lines_of(server, '{service_name="pay"}')

@@ -119,6 +119,8 @@ http::Response take_http(const Signal& signal, const http::Request& request) {
         message = own.body;
     }
     if (json) {
+        constexpr std::string_view BYTE_ORDER_MARK = "\xEF\xBB\xBF";
+        if (message.starts_with(BYTE_ORDER_MARK)) message.remove_prefix(BYTE_ORDER_MARK.size());
         if (Status status = codec::json_to_protobuf(message, signal.request, own.protobuf); !status)
             return refuse(400, http::GrpcCode::invalid_argument, "malformed", status.error().message);
         message = own.protobuf;
