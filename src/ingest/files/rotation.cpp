@@ -159,6 +159,8 @@ void FileTracker::Reconciler::collect_missing() {
         const bool is_open = tracker_.open_.contains(id);
         if (is_open || !tracked.missing_since_ms) tracked.missing_since_ms = monotonic_ms_;
         if (is_open) {
+            tracker_.record(id,
+                            tracker_.open_.at(id)->position());  // its fingerprint may have grown since the last read
             log.unlinked.push_back(id);
             continue;
         }

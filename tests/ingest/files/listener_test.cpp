@@ -519,3 +519,15 @@ TEST_CASE("files that wait for the end of a line make room for others") {
         f.follower->work();
     CHECK(f.texts() == Texts(6, "line"));
 }
+
+TEST_CASE("a tailed file that is replaced by a copy before its first line was read is read once") {
+    Fixture f;
+    const std::string line(300, 'x');
+    f.append("app.log", "");
+    f.read_all();
+    f.append("app.log", line + "\n");
+    f.append(".copy", line + "\n");
+    std::filesystem::rename(f.directory.file(".copy"), f.directory.file("app.log"));
+    f.read_all();
+    CHECK(f.texts() == Texts{line});
+}
