@@ -142,19 +142,12 @@ void LineBuilder::begin_stream(std::vector<model::Label> labels, bool is_inferre
     streams_.emplace(lines_->streams.back().labels, stream_);
 }
 
-int64_t LineBuilder::corrected_ns(int64_t time_ns) const {
-    for (int64_t scaled = time_ns; scaled > 0 && scaled < INT64_MAX / 1'000;)
-        if (scaled *= 1'000; scaled >= YEAR_2001_NS && takes(scaled)) return scaled;
-    const bool is_wrong = time_ns < YEAR_2001_NS || (time_ns > times_.newest_ns && !times_.is_clock_behind);
-    return is_wrong && tolerates_wrong_clocks_ ? 0 : time_ns;
-}
-
 void LineBuilder::add(int64_t time_ns, std::string_view text) {
     end_line();
     const int64_t sent_ns = time_ns;
-    if (time_ns != 0 && !takes(time_ns)) time_ns = corrected_ns(time_ns);
-    const bool is_replaced = time_ns == 0 && sent_ns != 0;
-    if (time_ns == 0) {
+    const bool is_replaced = tolerates_wrong_clocks_ && time_ns != 0 && !takes(time_ns) &&
+                             (time_ns < YEAR_2001_NS || (time_ns > times_.newest_ns && !times_.is_clock_behind));
+    if (time_ns == 0 || is_replaced) {
         time_ns = times_.now_ns;
         has_arrival_times_ = true;
     }

@@ -67,8 +67,7 @@ class LineBuilder {
     void begin_stream(std::vector<model::Label> labels);
     /// The same for labels that Belfry picked from a message. Those that exceed a limit become fields, and no line is rejected.
     void begin_inferred_stream(std::vector<model::Label> labels);
-    /// `time_ns` 0: now. A timestamp in seconds, milliseconds or microseconds is converted. A line that is too long is cut, and
-    /// its label `original_bytes` says how long it was.
+    /// `time_ns` 0: now. A line that is too long is cut, and its label `original_bytes` says how long it was.
     void add(int64_t time_ns, std::string_view text);
     /// A field of the line that was added last. Its name is made one that LogQL can refer to: "http.route" becomes
     /// "http_route". If the line already has that name with another value, the field becomes "http_route_2".
@@ -118,8 +117,6 @@ class LineBuilder {
     void begin_stream(std::vector<model::Label> labels, bool is_inferred);
     /// Moves the label's value to `stream_fields_`.
     void demote(model::Label& label);
-    /// The time at which to store a line whose timestamp is out of range; 0 is now.
-    [[nodiscard]] int64_t corrected_ns(int64_t time_ns) const;
     void end_line();
     /// Gives labels with equal names and different values distinct names, and drops repetitions.
     void rename_duplicates(std::vector<model::Label>& labels, size_t begin);

@@ -6,7 +6,6 @@
 #include "ingest/fluent/decode.h"
 #include "ingest/gelf/decode.h"
 #include "ingest/journald/map.h"
-#include "ingest/loki/decode.h"
 #include "ingest/otlp/logs.h"
 #include "ingest/syslog/map.h"
 #include "support/recorded_lines.h"
@@ -142,17 +141,6 @@ TEST_CASE("every protocol that cannot report a rejection: a wrong clock costs no
             REQUIRE(lines.size() == 1);
             CHECK(lines[0].time_ns == NOW_S * SECOND_NS);
         }
-}
-
-TEST_CASE("a timestamp in seconds, milliseconds or microseconds is converted where nanoseconds are expected") {
-    for (const int64_t unit : {1, 1'000, 1'000'000}) {
-        const std::string push =
-            fmt::format(R"({{"streams":[{{"stream":{{}},"values":[["{}","a"],["{}","too old"]]}}]}})",
-                        (NOW_S - 5) * unit, (NOW_S - 100'000) * unit);
-        const auto lines = stored([&](ingest::LineBuilder& to) { CHECK(ingest::loki::decode_json(push, to).ok()); });
-        REQUIRE(lines.size() == 1);
-        CHECK(lines[0].time_ns == (NOW_S - 5) * SECOND_NS);
-    }
 }
 
 TEST_CASE("stream labels whose names become equal both keep their values") {
