@@ -58,8 +58,7 @@ Status LinesComponent::erase(std::string_view tenant, const codec::LogDeletion& 
     if (!consumer_->wait_applied(offset + 1, ERASE_MS))
         return make_error(Code::timeout,
                           "the deletion is recorded and will be applied, but did not finish within {} ms", ERASE_MS);
-    if (deletion.filters.empty()) return {};
-    return store_->finish_erasures().context("the deletion is recorded and will be retried");
+    return {};
 }
 
 void LinesComponent::add_status(api::StatusFacts& out) const {

@@ -301,13 +301,6 @@ Status LogStoreImpl::rewrite(bool all) {
     return {};
 }
 
-Status LogStoreImpl::finish_erasures() {
-    const std::lock_guard lock(compaction_mutex_);
-    for (std::shared_ptr<const LogView> v = shelf_.view(); !v->manifest.erasures.empty(); v = shelf_.view())
-        TRY(rewrite_erased(*v));
-    return {};
-}
-
 Status LogStoreImpl::rewrite_erased(const LogView& view) {
     const std::set<std::string>& concerned = view.manifest.erasures.front().files;
     const bool has_seal = std::any_of(concerned.begin(), concerned.end(), is_flushed);

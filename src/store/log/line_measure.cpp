@@ -38,27 +38,22 @@ Status LineScan::read_columns(const Part& part, size_t turn, model::LogColumns& 
 Status LineScan::read_block(const Part& part, size_t turn, model::LogColumns& out) const {
     const std::string_view bytes = TRY(bytes_of(part));
     if (bytes.empty()) return read_columns(part, part.pieces, out);
-    if (scan_.judge != nullptr)
+    if (scan_.judge != nullptr || !part.erased.empty())
         TRY(read_judged(part, bytes, turn, out));
     else
         TRY(read_line_columns(bytes, scan_, out).context("{}", name_of(part)));
-    if (!part.erased.empty()) {
-        std::vector<uint8_t> kept;
-        for (const int64_t time_ns : out.times_ns)
-            kept.push_back(part.erased.contain(time_ns) ? 0 : 1);
-        keep_rows(kept, out);
-    }
     return meter_ ? meter_(part.lines, bytes.size()) : Status();
 }
 
 // Only what cannot be said by parts is put together.
 Status LineScan::read_judged(const Part& part, std::string_view bytes, size_t turn, model::LogColumns& out) const {
     const std::vector<Verdict> verdicts = TRY(judge(part, bytes, turn));
+    const bool has_groups = scan_.judge != nullptr && by_parts_[turn];
     out = {};
     if (std::all_of(verdicts.begin(), verdicts.end(), is_unwanted)) return {};
-    const std::span<const std::string> groups = by_parts_[turn] ? by_parts_[turn]->groups() : std::span<std::string>();
+    const std::span<const std::string> groups = has_groups ? by_parts_[turn]->groups() : std::span<std::string>();
     const Verdict first = verdicts.front();
-    if (first.kind == Verdict::wanted && !scan_.with_samples &&
+    if (first.kind == Verdict::wanted && !scan_.with_samples && part.erased.empty() &&
         std::count(verdicts.begin(), verdicts.end(), first) == std::ssize(verdicts)) {
         TRY(read_line_columns(bytes, scan_, out).context("{}", name_of(part)));
         out.groups.assign(out.times_ns.size(), 0);
@@ -70,7 +65,7 @@ Status LineScan::read_judged(const Part& part, std::string_view bytes, size_t tu
     all.with_text_bytes = scan_.with_text_bytes;
     TRY(read_line_columns(bytes, all, out).context("{}", name_of(part)));
     const bool needs_texts =
-        !scan_.contained.empty() ||
+        !scan_.contained.empty() || !part.erased.empty() ||
         std::any_of(verdicts.begin(), verdicts.end(), [](const Verdict& one) { return one.kind == Verdict::unknown; });
     model::LogLines lines;
     if (needs_texts) TRY(read_line_block(bytes, lines).context("{}", name_of(part)));

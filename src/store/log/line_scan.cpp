@@ -155,7 +155,7 @@ Status LineScan::find_parts() {
 }
 
 bool LineScan::is_wanted(const Part& part, const model::LogLines::Line& line, int64_t from_ns) const {
-    return line.time_ns >= from_ns && line.time_ns < scan_.to_ns && !part.erased.contain(line.time_ns) &&
+    return line.time_ns >= from_ns && line.time_ns < scan_.to_ns && !part.erased.contain(line) &&
            contains_all(line.text, scan_.contained);
 }
 
@@ -169,6 +169,7 @@ Result<std::string_view> LineScan::bytes_of(const Part& part) {
 }
 
 Result<std::vector<LineScan::Verdict>> LineScan::judge(const Part& part, std::string_view bytes, size_t turn) const {
+    if (scan_.judge == nullptr) return std::vector<Verdict>(part.lines, {Verdict::wanted});
     std::vector<Verdict> out;
     if (by_parts_[turn]) out = TRY(judge_lines(bytes, part.stream, *by_parts_[turn]).context("{}", name_of(part)));
     if (out.empty()) out.assign(part.lines, {Verdict::unknown});

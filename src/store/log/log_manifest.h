@@ -12,7 +12,6 @@
 namespace belfry::store {
 
 /// Lines that are deleted but still stand in files. Readers leave them out until the files are written again without them.
-/// A deletion with line filters takes effect only with that rewrite.
 struct LogErasure {
     uint64_t offset = 0;  // of its record in topic logs
     std::string tenant;
@@ -31,8 +30,6 @@ class ErasedTimes {
   public:
     void add(const codec::LogDeletion& deletion) { deletions_.push_back(&deletion); }
     [[nodiscard]] bool empty() const { return deletions_.empty(); }
-    /// Ignores deletions with line filters.
-    [[nodiscard]] bool contain(int64_t time_ns) const { return contain_all(time_ns, time_ns); }
     [[nodiscard]] bool contain(const model::LogLines::Line& line) const {
         return std::any_of(deletions_.begin(), deletions_.end(), [&](const codec::LogDeletion* one) {
             return one->from_ns <= line.time_ns && line.time_ns < one->to_ns &&

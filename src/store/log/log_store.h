@@ -42,13 +42,11 @@ class LogStore : public Store {
     [[nodiscard]] virtual Status apply(std::shared_ptr<const model::LogLines> lines, uint64_t offset) = 0;
 
     /// Removes the tenant's lines of `scan` (its texts do not count) that pass `filters`, among those that were applied before.
-    /// Without filters nobody sees them when it returns; with filters, once their files are rewritten. `offset` as for `apply`.
+    /// Nobody sees them when it returns. `offset` as for `apply`.
     [[nodiscard]] virtual Status erase(std::string_view tenant,
                                        const model::LogScan& scan,
                                        uint64_t offset,
                                        const codec::LogTextFilters& filters = {}) = 0;
-    /// Rewrites all files with deleted lines now, which `maintain` does one at a time. Any thread.
-    [[nodiscard]] virtual Status finish_erasures() = 0;
 
     /// Told of what a read has decoded, in lines and stored bytes; an error ends the read.
     using Meter = std::function<Status(uint64_t lines, uint64_t bytes)>;

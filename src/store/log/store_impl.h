@@ -26,7 +26,6 @@ class LogStoreImpl final : public Lifecycle<LogStore, LogView, LogEpoch> {
                  const model::LogScan& scan,
                  uint64_t offset,
                  const codec::LogTextFilters& filters) override;
-    Status finish_erasures() override;
     Status scan(std::string_view tenant,
                 const model::LogScan& scan,
                 model::LogOrder order,

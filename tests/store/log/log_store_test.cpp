@@ -119,12 +119,23 @@ TEST_CASE("a deletion with a line filter removes only the matching lines, also a
                               .streams = {*model::Matcher::make(model::Matcher::Op::equal, "app", "a")},
                               .contained = {}};
     REQUIRE(store->erase("default", of_a, 4, {{false, "x", model::Pattern::make("x").value()}}).ok());
-    CHECK(all_of(*store).find("a2 ") != std::string::npos);
+    CHECK(all_of(*store) == "b1x a2 b2 b3x a4 b4 ");
+    uint64_t counted = 0;
+    REQUIRE(store
+                ->measure("default", of_a, nullptr,
+                          [&](const model::LogExtent& extent, const auto&) {
+                              counted += extent.lines;
+                              return Status();
+                          })
+                .ok());
+    CHECK(counted == 2);
     store.reset();
     store = open(dir, clock);
     REQUIRE(store->apply(two_streams(NOW_MS, "5x"), 5).ok());
     REQUIRE(store->seal().ok());
-    REQUIRE(store->finish_erasures().ok());
+    for (int i = 0; i < 3; ++i)
+        REQUIRE(store->maintain().ok());
+    CHECK(store->status().stored_lines == 8);
     CHECK(all_of(*store) == "b1x a2 b2 b3x a4 b4 a5x b5x ");
 }
 
