@@ -49,6 +49,7 @@ queue::RecordPtr gap_batch(uint64_t from, uint64_t to) {
 bool read_all(std::vector<Wanted>& wanted, uint64_t bytes_min, uint64_t bytes_max, bool only_committed) {
     uint64_t bytes = 0;
     uint64_t discarded = 0;  // read, but past a limit
+    bool is_full = false;    // a batch did not fit into the response
     // who also reads others waits for their news: clients ask again at once
     bool fails = std::ranges::none_of(wanted, [](const Wanted& w) { return w.partition != nullptr; });
     for (Wanted& w : wanted) {
@@ -65,8 +66,8 @@ bool read_all(std::vector<Wanted>& wanted, uint64_t bytes_min, uint64_t bytes_ma
             fails = true;
             continue;
         }
-        if (offset >= readable || bytes >= bytes_max || (bytes > 0 && bytes >= bytes_min && discarded > bytes / 2))
-            continue;
+        const bool is_enough = bytes > 0 && bytes >= bytes_min && (is_full || discarded > bytes / 2);
+        if (offset >= readable || bytes >= bytes_max || is_enough) continue;
         auto found = w.partition->read(offset, std::min(w.bytes_max, bytes_max - bytes));
         if (!found.ok()) {
             w.fault = Fault::storage_error;
@@ -80,7 +81,8 @@ bool read_all(std::vector<Wanted>& wanted, uint64_t bytes_min, uint64_t bytes_ma
         size_t count = 0;
         for (; count < w.records.size() && w.records[count]->offset < readable; ++count) {
             const uint64_t size = w.records[count]->payload.size();
-            if (bytes + taken > 0 && (taken + size > w.bytes_max || bytes + taken + size > bytes_max)) break;
+            is_full = bytes + taken + size > bytes_max;
+            if (bytes + taken > 0 && (taken + size > w.bytes_max || is_full)) break;
             taken += size;
         }
         for (size_t i = count; i < w.records.size(); ++i)

@@ -93,7 +93,7 @@ struct OnlyErrorLogs {
 
 TEST_CASE("a fetch over 1,000 interleaved partitions reads and holds at most twice what it returns") {
     const OnlyErrorLogs quiet;
-    for (const size_t value_bytes : {200UL, 2000UL}) {
+    for (const size_t value_bytes : {50UL, 200UL, 2000UL}) {
         CAPTURE(value_bytes);
         DiskBroker b(1);
         const uint64_t batch_bytes = fill_interleaved(b, value_bytes);
