@@ -32,7 +32,7 @@ export function looksLikeGrafana(json: unknown): boolean {
   return (
     d !== null &&
     d['format'] !== 1 &&
-    (Array.isArray(d['panels']) ||
+    ((Array.isArray(d['panels']) && !d['panels'].some((p) => isObject(p) && 'queries' in p)) ||
       Array.isArray(d['rows']) ||
       'schemaVersion' in d ||
       specOf(d) !== null)

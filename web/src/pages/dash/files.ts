@@ -1,4 +1,6 @@
 // Files from the disk of whoever sits there.
+import { fileText } from '../../lib/file_text.ts';
+
 const READ_BYTES_MOST = 8 * 1024 * 1024;
 
 export async function readJson(file: File): Promise<unknown> {
@@ -6,7 +8,7 @@ export async function readJson(file: File): Promise<unknown> {
     throw new Error(
       `${file.name} is ${(file.size / 1048576).toFixed(1)} MiB; the limit for a dashboard is 8 MiB.`,
     );
-  return parseJson(await file.text(), file.name);
+  return parseJson(await fileText(file), file.name);
 }
 export function parseJson(text: string, name = 'The input'): unknown {
   try {

@@ -1,6 +1,7 @@
 // A trace from a file is shown in this browser; nothing is sent or stored.
 import { signal } from '@preact/signals';
 import { useRef } from 'preact/hooks';
+import { fileText } from '../../lib/file_text.ts';
 import type { TraceData } from '../../lib/trace/types.ts';
 import { Ico } from '../../parts/icon.tsx';
 import { toast } from '../../state/toast.ts';
@@ -12,7 +13,7 @@ export const opened = signal<{ name: string; traces: readonly TraceData[] } | nu
 export async function openFile(file: File): Promise<void> {
   try {
     const { tracesOf } = await import('../../lib/trace/otlp.ts');
-    opened.value = { name: file.name, traces: tracesOf(await file.text()) };
+    opened.value = { name: file.name, traces: tracesOf(await fileText(file)) };
     go('/traces/file');
   } catch (e) {
     toast({
