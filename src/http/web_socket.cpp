@@ -40,7 +40,9 @@ bool lists(std::string_view header, std::string_view wanted) {
 
 bool WebSocket::send(std::string_view text) {
     const std::lock_guard lock(mutex_);
-    if (!open_ || waiting_.size() + taken_bytes_ + text.size() > options_.unsent_bytes_max) return false;
+    const size_t unsent = waiting_.size() + taken_bytes_;
+    // A message that exceeds the limit by itself is sent alone.
+    if (!open_ || (unsent > 0 && unsent + text.size() > options_.unsent_bytes_max)) return false;
     const bool wakes = waiting_.empty();
     append_frame(waiting_, SocketMessage::Kind::text, text);
     if (wakes && wake_) wake_();

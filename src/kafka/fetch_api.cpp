@@ -36,11 +36,13 @@ struct Wanted {
 };
 
 /// Stands for offsets without records, such as those that compaction removed, so that the consumer's position passes them.
-queue::RecordPtr gap_batch(uint64_t from, uint64_t to) {
+/// librdkafka reports that position only after a record or a marker, so clients that know markers get one.
+queue::RecordPtr gap_batch(uint64_t from, uint64_t to, bool as_marker) {
     auto out = std::make_shared<queue::Record>();
-    out->offset = from;
-    out->record_count = static_cast<uint32_t>(std::min<uint64_t>(to - from, INT32_MAX));
-    out->payload_storage = make_empty_batch(out->record_count, NO_TIMESTAMP);
+    out->offset = as_marker ? to - 1 : from;
+    out->record_count = static_cast<uint32_t>(std::min<uint64_t>(to - out->offset, INT32_MAX));
+    out->payload_storage =
+        as_marker ? make_marker(0, 0, true, NO_TIMESTAMP) : make_empty_batch(out->record_count, NO_TIMESTAMP);
     out->payload = out->payload_storage;
     return out;
 }
@@ -56,7 +58,7 @@ bool read_all(std::vector<Wanted>& wanted, uint64_t bytes_min, uint64_t bytes_ma
         w.records.clear();
         if (w.partition == nullptr) continue;
         w.begin = w.partition->begin();
-        w.stable_end = w.partition->stable_end();
+        w.stable_end = std::max(w.begin, w.partition->stable_end());  // an open transaction may have lost its start
         w.end = w.partition->end();
         const uint64_t readable = only_committed ? w.stable_end : w.end;
         w.fault = Fault::none;
@@ -75,7 +77,8 @@ bool read_all(std::vector<Wanted>& wanted, uint64_t bytes_min, uint64_t bytes_ma
             continue;
         }
         w.records = *std::move(found);
-        if (w.records.empty() || w.records.front()->offset >= readable) w.records = {gap_batch(offset, readable)};
+        if (w.records.empty() || w.records.front()->offset >= readable)
+            w.records = {gap_batch(offset, readable, only_committed)};
         // the first batch is sent whatever its size, or a reader with small limits would never come past it
         uint64_t taken = 0;
         size_t count = 0;
@@ -245,7 +248,8 @@ void answer_list_offsets(Service& service, Call& call) {
             } else if (const Fault other = check_epoch(service, epoch); other != Fault::none) {
                 found.fault = other;
             } else if (time_ms == LATEST) {
-                found.offset = static_cast<int64_t>(only_committed ? partition->stable_end() : partition->end());
+                found.offset = static_cast<int64_t>(
+                    only_committed ? std::max(partition->begin(), partition->stable_end()) : partition->end());
             } else if (time_ms == EARLIEST) {
                 found.offset = static_cast<int64_t>(partition->begin());
             } else if (time_ms == MAX_TIMESTAMP && call.version < MAX_TIMESTAMP_VERSION) {

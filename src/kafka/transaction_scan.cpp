@@ -32,17 +32,20 @@ Result<queue::RecordPtr> BatchCursor::peek(const Partition& partition) {
     return *std::ranges::upper_bound(*ahead_, offset_, {}, [](const auto& batch) { return batch->next_offset(); });
 }
 
-TransactionReader::TransactionReader(BatchCursor cursor, const queue::Record& first)
+TransactionReader::TransactionReader(BatchCursor cursor, const queue::Record& first, bool may_be_truncated)
     : cursor_(std::move(cursor)),
       header_(read_batch_header(first.payload)),
       first_(first.offset),
       end_(first.offset),
-      time_ms_(first.time_ms) {}
+      time_ms_(first.time_ms),
+      may_be_truncated_(may_be_truncated) {}
 
 Result<queue::RecordPtr> TransactionReader::next(const Partition& partition) {
     while (state_ == State::open) {
         const uint64_t stable_end = partition.stable_end();  // before the read, so that the marker is not missed
+        const uint64_t wanted = cursor_.offset();
         queue::RecordPtr batch = TRY(cursor_.peek(partition));
+        if (cursor_.offset() > wanted && wanted < partition.begin()) may_be_truncated_ = true;
         if (!batch) {
             // It has ended, and its marker was removed by compaction or retention.
             if (first_ < stable_end) state_ = was_aborted(partition) ? State::aborted : State::committed;
@@ -100,6 +103,15 @@ Result<bool> TransactionScan::continues(const Partition& partition, const queue:
     return known != open_epochs_.end() && known->second == header.producer_epoch;
 }
 
+bool TransactionScan::may_follow_deleted(const Partition& partition, const queue::Record& batch) const {
+    const BatchHeader header = read_batch_header(batch.payload);
+    const uint64_t begin = partition.begin();
+    if (!header.is_transactional() || header.base_sequence == 0 || begin == 0) return false;
+    if (header.base_sequence < 0) return batch.offset <= begin;  // written over HTTP, without sequence numbers
+    return !open_epochs_.contains(header.producer_id) && looked_back_to_ <= begin &&
+           looked_back_to_ms_ >= batch.time_ms - LOOK_BACK_MS;
+}
+
 Result<std::optional<TransactionReader>> TransactionScan::find(const Partition& partition,
                                                                uint64_t to,
                                                                int64_t& budget_bytes) {
@@ -109,7 +121,7 @@ Result<std::optional<TransactionReader>> TransactionScan::find(const Partition& 
         const BatchHeader header = read_batch_header(found_->payload);
         bool is_first = !header.is_control() && found_->offset >= from_;
         if (is_first && header.is_transactional()) is_first = !TRY(continues(partition, *found_));
-        if (is_first) return std::optional(TransactionReader(cursor_, *found_));
+        if (is_first) return std::optional(TransactionReader(cursor_, *found_, may_follow_deleted(partition, *found_)));
         budget_bytes -= static_cast<int64_t>(found_->payload.size());
         pass();
     }

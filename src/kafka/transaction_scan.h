@@ -35,8 +35,8 @@ class BatchCursor {
 class TransactionReader {
   public:
     enum class State : uint8_t { open, committed, aborted };
-    /// `cursor` is at the first batch.
-    TransactionReader(BatchCursor cursor, const queue::Record& first);
+    /// `cursor` is at the first batch that is left.
+    TransactionReader(BatchCursor cursor, const queue::Record& first, bool may_be_truncated = false);
 
     /// The next batch with records. Null when there are no more, and `state` then has the outcome.
     [[nodiscard]] Result<queue::RecordPtr> next(const Partition& partition);
@@ -47,6 +47,8 @@ class TransactionReader {
     /// When its first batch was appended.
     [[nodiscard]] int64_t time_ms() const { return time_ms_; }
     [[nodiscard]] State state() const { return state_; }
+    /// Retention or a deletion may have removed some of its batches.
+    [[nodiscard]] bool may_be_truncated() const { return may_be_truncated_; }
     /// For a transaction below the last stable offset, without reading to its marker.
     [[nodiscard]] bool was_aborted(const Partition& partition) const;
     void release() { cursor_.release(); }
@@ -58,6 +60,7 @@ class TransactionReader {
     uint64_t end_;
     int64_t time_ms_;
     State state_ = State::open;
+    bool may_be_truncated_;
 };
 
 /// Finds the transactions that begin at or after an offset. Its memory grows only with the number of producers.
@@ -79,6 +82,8 @@ class TransactionScan {
   private:
     /// Does it belong to a transaction that began before it?
     [[nodiscard]] Result<bool> continues(const Partition& partition, const queue::Record& batch);
+    /// After `continues`: might its transaction have begun below the partition's start offset?
+    [[nodiscard]] bool may_follow_deleted(const Partition& partition, const queue::Record& batch) const;
     /// Extends `open_epochs_` by the producers of some batches before `looked_back_to_`.
     [[nodiscard]] Status look_back(const Partition& partition);
 

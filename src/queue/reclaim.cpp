@@ -101,6 +101,7 @@ Result<bool> Queue::reclaim() {
     if (!log || !m.retention_on) return false;
     journal::Reclaim plan{.live_from = {}, .urgent = m.needs_space()};
     plan.slack_bytes = (plan.urgent ? 1 : SLACK_FACTOR) * m.config.trim_bytes;
+    const bool is_full = m.producer_limit == ProducerLimit::size;
     lock.unlock();
     // In this order: an owner extends a partition's retention before its consumer lets the affected segments go.
     plan.below_index = m.archivable_below(log->parts(), false);
@@ -108,8 +109,13 @@ Result<bool> Queue::reclaim() {
     uint64_t live_bytes = 0;
     for (const uint64_t bytes : log->live_bytes(plan.live_from))
         live_bytes += bytes;
-    if (log->size().used_bytes > live_bytes + plan.slack_bytes) (void)m.archivable_below(log->parts(), true);
-    const journal::Reclaimed done = TRY(log->reclaim(plan));
+    const bool has_garbage = log->size().used_bytes > live_bytes + plan.slack_bytes;
+    if (has_garbage) (void)m.archivable_below(log->parts(), true);
+    journal::Reclaimed done = TRY(log->reclaim(plan));
+    // Without producers the open segment never fills up, and the broker's checkpoint in it keeps it from being reclaimed.
+    if (done == journal::Reclaimed::nothing && is_full && has_garbage &&
+        log->parts().back().used_bytes > plan.slack_bytes)
+        done = journal::Reclaimed::needs_part;
     if (done == journal::Reclaimed::nothing) return false;
     Status ended;
     m.on_writer([&] {

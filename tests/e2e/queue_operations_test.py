@@ -113,6 +113,20 @@ def test_one_tenant_cannot_take_all_subscribers():
         check(subscribe("bank") == subscribe("default") == 101, "for the other tenants")
 
 
+def test_subscribers_that_stop_reading_hold_little_memory():
+    with Server(env=QUIET) as server, contextlib.ExitStack() as sockets:
+        for _ in range(24):
+            ask(server, "POST", "topics/a/records", [{"value": "x" * 100_000}] * 9)
+        before = server.memory_mb()
+        subscribe = lambda: sockets.enter_context(WebSocket(server.port, ROOT + "topics/a/subscribe?from=oldest"))
+        for _ in range(40):
+            subscribe()
+        reader, count = subscribe(), 0
+        while count < 24 * 9:  # by then, the others have filled their buffers
+            count += len(json.loads(reader.read())["records"])
+        check(server.memory_mb() - before < 250, f"{server.memory_mb() - before} MB")
+
+
 def test_a_write_does_not_wake_the_subscribers_and_ingestion_of_other_topics():
     def wakeups(name):
         for task in glob.glob(f"/proc/{server.process.pid}/task/*/status"):

@@ -1,11 +1,14 @@
 """Topics over HTTP: records, transactions, and records that are metrics and spans."""
 import base64
+import glob
 import json
 import os
+import signal
 import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+from cluster_test import status_of
 from harness import Server, check
 from ports import free_port
 from web_socket import WebSocket
@@ -245,6 +248,60 @@ def test_forwarding_sends_large_records_and_skips_only_those_that_the_external_b
         refusals = lambda: json.loads(server.request("GET", "/api/v1/belfry/status")[1])["refusals"]
         eventually("the status names the record", lambda: [r["total"] for r in refusals()] == [1])
         check(server.counter("belfry_kafka_send_skipped_records_total", topic="tight") == 1, "it is counted")
+
+
+def test_forwarding_skips_only_the_records_that_the_external_broker_finds_invalid():
+    broker, address = external_broker()
+    with broker:
+        ask(broker, "POST", "topics", {"name": "latest", "settings": {"cleanup.policy": "compact"}})
+        with forwarding(address, ("orders", "latest")) as server:
+            records = [{"value": str(i)} if i in (2, 130) else {"key": str(i), "value": str(i)} for i in range(150)]
+            ask(server, "POST", "topics/orders/records", records)
+            eventually("both are counted", lambda: server.counter("belfry_kafka_send_skipped_records_total") == 2)
+            ask(server, "POST", "topics/orders/records", {"key": "last", "value": "last"})
+            read = lambda: [
+                r["value"] for r in ask(broker, "GET", "topics/latest/records?from=oldest&limit=1000")["records"]
+            ]
+            eventually("the last record arrives", lambda: "last" in read())
+            check(read() == [r["value"] for r in records if "key" in r] + ["last"], "every valid record, once")
+
+
+def test_the_status_shows_forwarding_that_keeps_failing():
+    broker, address = external_broker()
+    with broker, forwarding(address, ("orders", "belfry.logs")) as server:
+        ask(server, "POST", "topics/orders/records", {"value": "read-only there"})
+        eventually("it is reported", lambda: "kafka.send cannot forward orders" in status_of(server)[1])
+
+
+def test_ingestion_starts_over_when_the_external_topic_is_recreated():
+    broker, address = external_broker()
+    produce = lambda names: ask(broker, "POST", "topics/air/records", [{"value": f"air,room={n} t=1"} for n in names])
+    with broker:
+        produce("abc")
+        feeds = '[{topic = "air", as = "influx", brokers = "%s"}]' % address
+        with Server("--set", "kafka.ingest=" + feeds, env=QUIET) as server:
+            eventually("the old topic is ingested", lambda: len(server.query("air_t")) == 3)
+            server.process.send_signal(signal.SIGSTOP)  # so that it never sees the new topic shorter than its offset
+            check(broker.request("DELETE", ROOT + "topics/air", headers=broker.admin())[0] == 204, "it is deleted")
+            produce("defgh")
+            server.process.send_signal(signal.SIGCONT)
+            eventually("all of the new topic is ingested", lambda: len(server.query("air_t")) == 8)
+
+
+def test_the_status_fails_after_a_corrupt_record_was_skipped():
+    with Server(env=QUIET) as server:
+        for value in "before", "corrupt me", "after":
+            ask(server, "POST", "topics/orders/records", {"value": value})
+        check(server.stop() == 0, "a clean stop")
+        for path in glob.glob(server.data + "/topics/*.seg"):
+            with open(path, "r+b") as file:
+                if (at := file.read(1 << 20).find(b"corrupt me")) >= 0:
+                    file.seek(at)
+                    file.write(b"C")
+        server.start()
+        check(values(server, "orders") == ["before", "after"], "only the corrupt record is missing")
+        eventually("it is reported", lambda: status_of(server)[0] == 1)
+        check("corrupt" in status_of(server)[1], status_of(server)[1])
 
 
 def test_forwarding_splits_large_records_of_built_in_topics():

@@ -2,7 +2,7 @@
 import json
 import time
 
-from cluster_test import QUIET, Cluster, wait
+from cluster_test import QUIET, Cluster, status_of, wait
 from harness import Server, check
 from kafka_cluster_test import ROOT, ask
 
@@ -30,6 +30,8 @@ def test_at_bytes_max_producers_are_rejected_and_nothing_else_is():
         wait("producers are rejected", lambda: produce(s)[0] == 503)
         check(b"kafka.bytes_max" in produce(s)[1], "the error does not name the limit")
         check(s.counter("belfry_queue_refused_total", reason="topic_size") >= 2, "rejections are not counted")
+        wait("the status fails", lambda: status_of(s)[0] == 1)
+        check("kafka.bytes_max" in status_of(s)[1], "the status does not name the limit")
         wait("the log names the topic", lambda: any("largest_topic=busy" in line for line in s.output))
         check(first_records(s, "busy")[0]["offset"] == 0, "the busy topic lost records")
 
@@ -46,6 +48,14 @@ def test_at_bytes_max_producers_are_rejected_and_nothing_else_is():
         check(s.request("DELETE", ROOT + "topics/busy", headers=s.admin())[0] == 204, "the topic is not deleted")
         wait("producers are accepted again", lambda: produce(s)[0] == 200)
         check([r["value"] for r in first_records(s, "quiet")] == ["paid"], "the quiet topic lost its record")
+
+
+def test_a_limit_below_the_segment_size_frees_deleted_records():
+    with Server(env={**QUIET, "BELFRY_KAFKA__BYTES_MAX": "16MiB"}) as s:
+        for _ in range(2):
+            wait("producers are rejected", lambda: any(produce(s)[0] == 503 for _ in range(10)))
+            check(s.request("DELETE", ROOT + "topics/busy", headers=s.admin())[0] == 204, "the topic is not deleted")
+            wait("producers are accepted again", lambda: produce(s)[0] == 200)
 
 
 def test_one_tenant_cannot_fill_bytes_max():

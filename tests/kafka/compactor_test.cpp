@@ -1,6 +1,8 @@
 #include "kafka/compactor.h"
 
 #include "kafka/record_reader.h"
+#include "kafka/service.h"
+#include "kafka/transaction_scan.h"
 #include "kafka/transactions.h"
 #include "support/dying_file_system.h"
 #include "support/kafka_broker.h"
@@ -124,6 +126,53 @@ TEST_CASE("what is cancelled replaces nothing, and nothing behind an open transa
     CHECK(c.partition().end_transaction(8, 0, true, 1).ok());
     CHECK(c.compactor->run_once(true).ok());
     CHECK(c.read() == Lines{"5 y=open", "6 x=2"});
+}
+
+TEST_CASE("a read_committed fetch ends with a marker after compaction, and is never stable below the start") {
+    Compacted c(Settings{{"cleanup.policy", "compact,delete"}});
+    const TopicPtr topic = c.b.topic("a");
+    Groups groups{system_clock()};
+    Transactions transactions{*c.b.broker};
+    Service service{*c.b.broker, groups, transactions, [](auto, auto, const auto&) { return Rights(); }, "cluster"};
+    const auto fetch = [&](int64_t offset) {
+        constexpr int16_t FETCH = 1;
+        std::string body;
+        std::string out;
+        ResponseWriter request(body, false);
+        request.i32(-1).i32(0).i32(1).i32(1 << 20).i8(1).begin_list(1).text(topic->info.name);
+        request.begin_list(1).i32(0).i64(offset).i32(1 << 20);
+        Client client{.rights = {.reads = true}};
+        Call call{client, "test", 4, RequestReader(body, false), ResponseWriter(out, false)};
+        find_api(FETCH)->answer(service, call);
+        constexpr size_t BYTES_BEFORE_STABLE_END = 28;  // and the topic's name
+        return out.substr(BYTES_BEFORE_STABLE_END + topic->info.name.size());
+    };
+    c.put({{"x", "1"}}, {7, 0});
+    CHECK(c.partition().end_transaction(7, 0, true, 1).ok());
+    CHECK(c.compactor->run_once(true).ok());
+    constexpr size_t BYTES_BEFORE_RECORDS = 16;
+    const std::string batch = fetch(1).substr(BYTES_BEFORE_RECORDS);
+    CHECK(RequestReader(batch, false).i64() == 1);
+    CHECK(read_batch_header(batch).is_control());
+
+    c.put({{"y", "open"}, {"z", "open"}}, {8, 0});
+    CHECK(c.b.broker->delete_records(*topic, 0, 4).ok());
+    CHECK(RequestReader(fetch(4), false).i64() == 4);
+}
+
+TEST_CASE("a transaction whose first batch was deleted is marked as truncated") {
+    Compacted c(Settings{{"cleanup.policy", "delete"}});
+    const auto is_truncated = [&] {
+        int64_t budget_bytes = 1 << 20;
+        TransactionScan scan(c.partition().begin());
+        return scan.find(c.partition(), c.partition().end(), budget_bytes).value().value().may_be_truncated();
+    };
+    c.put({{"debit", "1"}}, {7, 0});
+    c.put({{"credit", "1"}}, {7, 0});
+    CHECK(c.partition().end_transaction(7, 0, true, 1).ok());
+    CHECK(!is_truncated());
+    CHECK(c.b.broker->delete_records(*c.b.topic("a"), 0, 1).ok());
+    CHECK(is_truncated());
 }
 
 TEST_CASE("whenever it is killed, readers find the newest record of each key, and no offset twice") {

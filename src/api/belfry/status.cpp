@@ -291,6 +291,9 @@ Judgement judge_this_node(const StatusFacts& facts) {
             return {"error", fmt::format("{}: {} {} corrupt and cannot be read; everything else is available.", s.title,
                                          s.damaged, s.damaged == 1 ? "file or block is" : "files or blocks are")};
     }
+    for (const ProblemFacts& problem : facts.problems)
+        if (problem.is_error) return {"error", problem.sentence};
+    if (!facts.problems.empty()) return {"warn", facts.problems.front().sentence};
     if (facts.disk.guard == DiskGuard::low)
         return {"warn", "The disk is nearly full: the write-ahead log retains only records that are not yet stored."};
     for (const ConsumerFacts& c : facts.consumers) {

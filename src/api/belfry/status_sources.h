@@ -110,6 +110,12 @@ struct ClusterHealth {
     std::vector<std::string> problems;     // of any member, as sentences
 };
 
+/// A condition that no other fact describes.
+struct ProblemFacts {
+    bool is_error = false;  // else a warning
+    std::string sentence;
+};
+
 struct StatusFacts {
     std::vector<ReceiverFacts> receivers;
     std::vector<RefusalFacts> refusals;
@@ -122,6 +128,7 @@ struct StatusFacts {
     MemoryFacts memory;
     std::vector<WorkFacts> work;
     std::vector<LimitFacts> limits;
+    std::vector<ProblemFacts> problems;
     std::optional<ClusterHealth> cluster;                         // none on a single node
     std::map<std::string, uint64_t, std::less<>> alarms_ringing;  // by tenant
     std::map<std::string, int64_t, std::less<>> newest_alarm_ms;  // by tenant: when the last of those went to ALARM

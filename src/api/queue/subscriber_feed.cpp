@@ -76,10 +76,6 @@ SubscriberFeed::SubscriberFeed(Mode mode, uint32_t partition, uint64_t from, con
       next_offset_(from),
       scan_(from) {}
 
-size_t SubscriberFeed::message_bytes_max(const kafka::KafkaConfig& config) {
-    return record_json_bytes_max(config) + 2 * MESSAGE_BYTES;
-}
-
 Result<SubscriberFeed::Message> SubscriberFeed::next(const kafka::Partition& partition) {
     return mode_ == Mode::records ? next_records(partition) : next_of_transaction(partition);
 }
@@ -157,6 +153,7 @@ Result<SubscriberFeed::Message> SubscriberFeed::next_of_transaction(const kafka:
         .field("partition", partition_)
         .field("time_ms", current.reader.time_ms())
         .field("complete", is_complete);
+    if (current.reader.may_be_truncated()) json.field("truncated", true);
     if (is_complete) {
         json.field("next", scan_.offset());
         current_.reset();

@@ -28,9 +28,6 @@ class SubscriberFeed {
     /// Frees what was read ahead.
     void release();
 
-    /// No message is larger.
-    [[nodiscard]] static size_t message_bytes_max(const kafka::KafkaConfig& config);
-
   private:
     class Builder;
     /// Where the transaction that is being sent continues.

@@ -11,6 +11,8 @@ namespace {
 
 constexpr int64_t SWEEP_MS = 200;
 constexpr size_t TURN_BYTES = 256UL << 10;  // of one partition, before the others have their turn
+// Divided by the number of subscribers for each new one's send buffer, so that many stalled clients hold little.
+constexpr size_t WINDOW_BYTES = 16UL << 20;
 
 Counter oversized_records{"belfry_kafka_subscriber_oversized_records_total",
                           "Records sent to WebSocket subscribers without their content because of their size."};
@@ -52,6 +54,10 @@ Result<http::Response> Subscribers::add(const http::Request& request, Wanted wan
         one->feeds.try_emplace(i, one->wanted.mode, i, from, broker_.config());
     }
     const std::weak_ptr<Subscriber> weak = one;
+    const size_t window_bytes = [&] {
+        const std::lock_guard lock(mutex_);
+        return std::max(TURN_BYTES, WINDOW_BYTES / (all_.size() + 2));
+    }();
     one->socket = std::make_shared<http::WebSocket>(
         http::WebSocket::Options{.on_message =
                                      [weak](const http::SocketMessage& message) {
@@ -62,7 +68,7 @@ Result<http::Response> Subscribers::add(const http::Request& request, Wanted wan
                                          uint64_t& known = subscriber->acknowledged[done->first];
                                          known = std::max(known, done->second);
                                      },
-                                 .unsent_bytes_max = SubscriberFeed::message_bytes_max(broker_.config())});
+                                 .unsent_bytes_max = window_bytes});
     http::Response answer = http::accept_web_socket(request, one->socket);
     if (answer.status != 101) return answer;
     const std::lock_guard lock(mutex_);
@@ -159,7 +165,9 @@ void Subscribers::save_acknowledged(Subscriber& of) {
     for (const auto& [partition, offset] : done)
         if (partition < topic->partitions.size())
             offsets[{topic->info.id, partition}] = {
-                .offset = static_cast<int64_t>(offset), .metadata = "", .time_ms = broker_.clock().now_ms()};
+                .offset = static_cast<int64_t>(std::min(offset, topic->partitions[partition]->end())),
+                .metadata = "",
+                .time_ms = broker_.clock().now_ms()};
     const Status saved = transactions_.commit_offsets(of.wanted.group, std::move(offsets));
     if (saved.ok()) return;
     uint64_t more = 0;

@@ -225,7 +225,7 @@ Outcome queue_groups_command(const config::CommandLine& line, const Remote& remo
         const std::string name = group.string_or("name", "");
         if (!line.lag) {
             rows.push_back({name, group.string_or("state", ""), std::to_string(group.get("members").size()),
-                            std::to_string(group.int_or("lag", 0))});
+                            group.get("positions").size() == 0 ? "-" : std::to_string(group.int_or("lag", 0))});
             continue;
         }
         const JsonView positions = group.get("positions");

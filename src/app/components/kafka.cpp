@@ -213,10 +213,17 @@ void KafkaComponent::lead() {
     for (const kafka::TopicIntake& intake : shared_.config.kafka.ingest)
         if (!intake.outside.brokers.empty())
             keep(outside_feeds_, ingest::kafka::OutsideFeed::open(intake, send_, installation), intake.topic);
-    const auto on_skip = [this](const std::string& message) { note_skipped(message); };
-    for (const kafka::TopicOutlet& outlet : shared_.config.kafka.send)
-        keep(outside_senders_, ingest::kafka::OutsideSender::open(*broker_, outlet, installation, on_skip),
+    for (const kafka::TopicOutlet& outlet : shared_.config.kafka.send) {
+        const ingest::kafka::OutsideSender::Reports reports{
+            .skipped = [this](const std::string& message) { note_skipped(message); },
+            .failing =
+                [this, &outlet](const std::string& error) {
+                    const std::lock_guard lock(skipped_mutex_);
+                    send_errors_[&outlet] = error;
+                }};
+        keep(outside_senders_, ingest::kafka::OutsideSender::open(*broker_, outlet, installation, reports),
              outlet.topic);
+    }
 }
 
 void KafkaComponent::note_skipped(const std::string& message) {
@@ -229,11 +236,17 @@ void KafkaComponent::note_skipped(const std::string& message) {
 void KafkaComponent::add_status(api::StatusFacts& out) const {
     const std::lock_guard lock(skipped_mutex_);
     if (skipped_.total > 0) out.refusals.push_back(skipped_);
+    for (const auto& [outlet, error] : send_errors_)
+        if (!error.empty())
+            out.problems.push_back(
+                {false, fmt::format("kafka.send cannot forward {} and keeps retrying: {}.", outlet->from, error)});
 }
 
 void KafkaComponent::follow() {
     outside_feeds_.clear();
     outside_senders_.clear();
+    const std::lock_guard lock(skipped_mutex_);
+    send_errors_.clear();
 }
 
 std::vector<std::string> KafkaComponent::not_open() const {

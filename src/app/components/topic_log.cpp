@@ -6,6 +6,7 @@
 #include "base/number.h"
 #include "journal/link_log.h"
 #include "journal/segment_log.h"
+#include "journal/stats.h"
 #include "kafka/compacted_file.h"
 #include "kafka/size_limit.h"
 
@@ -85,8 +86,15 @@ void TopicLogComponent::add_status(api::StatusFacts& out) const {
     const queue::QueueStatus q = queue_->snapshot();
     std::string detail = fmt::format("{} of {} bytes written", q.log_used_bytes, q.log_bytes);
     const kafka::KafkaConfig& config = shared_.config.kafka;
-    if (const queue::ProducerLimit limit = queue_->log_use().limit; limit != queue::ProducerLimit::none)
-        detail += fmt::format("; rejecting producers: {}", kafka::describe(limit, config));
+    if (const queue::ProducerLimit limit = queue_->log_use().limit; limit != queue::ProducerLimit::none) {
+        const std::string reason(kafka::describe(limit, config));
+        detail += "; rejecting producers: " + reason;
+        out.problems.push_back({true, fmt::format("Topics reject all producers: {}.", reason)});
+    }
+    if (journal::bad_blocks.value() > 0)
+        out.problems.push_back(
+            {true,
+             "Reads have skipped corrupt records of topics or the write-ahead log; the server log names the files."});
     const bool evicts = config.retention_bytes > 0;
     out.limits.push_back({.key = evicts ? "kafka.retention_bytes" : "kafka.bytes_max",
                           .value = static_cast<double>(evicts ? config.retention_bytes : config.bytes_max),

@@ -1,5 +1,6 @@
 #include "ingest/kafka/outside_feed.h"
 
+#include "base/clock.h"
 #include "base/log.h"
 
 #include <pthread.h>
@@ -12,8 +13,28 @@ namespace {
 constexpr int WAIT_MS = 200;
 constexpr int COMMIT_WAIT_MS = 2'000;  // the longest delay of a shutdown
 constexpr int64_t PAUSE_MS = 1'000;    // when what takes the records is busy
+constexpr int64_t TOPIC_CHECK_MS = 5'000;
 
 LogLimiter error_log;
+
+/// Empty if the broker does not answer, or has no topic IDs.
+std::string topic_id_of(rd_kafka_t* client, const char* topic) {
+    const std::unique_ptr<rd_kafka_queue_t, decltype(&rd_kafka_queue_destroy)> replies(rd_kafka_queue_new(client),
+                                                                                       rd_kafka_queue_destroy);
+    rd_kafka_TopicCollection_t* const topics = rd_kafka_TopicCollection_of_topic_names(&topic, 1);
+    rd_kafka_DescribeTopics(client, topics, nullptr, replies.get());
+    rd_kafka_TopicCollection_destroy(topics);
+    const std::unique_ptr<rd_kafka_event_t, decltype(&rd_kafka_event_destroy)> reply(
+        rd_kafka_queue_poll(replies.get(), COMMIT_WAIT_MS), rd_kafka_event_destroy);
+    if (!reply || rd_kafka_event_error(reply.get()) != RD_KAFKA_RESP_ERR_NO_ERROR) return {};
+    size_t count = 0;
+    const auto** found =
+        rd_kafka_DescribeTopics_result_topics(rd_kafka_event_DescribeTopics_result(reply.get()), &count);
+    if (count != 1 || rd_kafka_TopicDescription_error(found[0]) != nullptr) return {};
+    const rd_kafka_Uuid_t* const id = rd_kafka_TopicDescription_topic_id(found[0]);
+    const bool is_zero = rd_kafka_Uuid_most_significant_bits(id) == 0 && rd_kafka_Uuid_least_significant_bits(id) == 0;
+    return is_zero ? "" : rd_kafka_Uuid_base64str(id);
+}
 
 }  // namespace
 
@@ -81,9 +102,29 @@ void OutsideFeed::commit(const rd_kafka_topic_partition_list_t& offsets) const {
     if (reply != nullptr) rd_kafka_event_destroy(reply);
 }
 
+void OutsideFeed::rewind_if_recreated() {
+    std::string id = topic_id_of(client_.get(), intake_.topic.c_str());
+    if (id.empty() || id == topic_id_) return;
+    if (!topic_id_.empty()) {
+        rd_kafka_topic_partition_list_t* assigned = nullptr;
+        if (rd_kafka_assignment(client_.get(), &assigned) != RD_KAFKA_RESP_ERR_NO_ERROR) return;
+        const Places partitions(assigned);
+        for (int i = 0; i < partitions->cnt; ++i)
+            partitions->elems[i].offset = RD_KAFKA_OFFSET_BEGINNING;
+        if (rd_kafka_error_t* const error = rd_kafka_seek_partitions(client_.get(), assigned, COMMIT_WAIT_MS))
+            return rd_kafka_error_destroy(error);  // repeated at the next check
+        log_warn("kafka", "the external topic was recreated; ingesting it from its start", {{"topic", intake_.topic}});
+    }
+    topic_id_ = std::move(id);
+}
+
 void OutsideFeed::run() {
     RecordIntake records(intake_, send_);
-    while (!stopping_) {
+    for (int64_t check_ms = 0; !stopping_;) {
+        if (system_clock().monotonic_ms() >= check_ms) {
+            rewind_if_recreated();
+            check_ms = system_clock().monotonic_ms() + TOPIC_CHECK_MS;
+        }
         const Places done = take(records);
         if (done->cnt == 0) continue;
         while (!records.send()) {

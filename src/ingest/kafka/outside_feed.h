@@ -26,6 +26,8 @@ class OutsideFeed {
     OutsideFeed(const belfry::kafka::TopicIntake& intake, const RecordIntake::Send& send, Client client)
         : intake_(intake), send_(send), client_(std::move(client)) {}
     void run();
+    /// The client would otherwise continue in a recreated topic at the offsets of the old one.
+    void rewind_if_recreated();
     void commit(const rd_kafka_topic_partition_list_t& offsets) const;
     /// Waits a moment for the first record, and takes those that are there.
     [[nodiscard]] Places take(RecordIntake& to) const;
@@ -33,6 +35,7 @@ class OutsideFeed {
     const belfry::kafka::TopicIntake& intake_;
     const RecordIntake::Send& send_;
     const Client client_;
+    std::string topic_id_;  // empty: not known
     std::atomic<bool> stopping_{false};
     std::thread thread_;
 };

@@ -21,6 +21,7 @@ using belfry::kafka::BatchRecord;
 using belfry::kafka::TopicPtr;
 
 constexpr size_t RECORDS = 10'000;  // of one transaction
+constexpr size_t SINGLES = 100;     // of one transaction, while each record has a batch of its own
 constexpr size_t BYTES = 4UL << 20;
 constexpr int64_t WAIT_MS = 200;               // for more records
 constexpr int ANSWER_MS = 30'000;              // of the outside broker
@@ -34,7 +35,7 @@ CounterFamily sent_records{
 
 CounterFamily skipped_records{
     "belfry_kafka_send_skipped_records_total",
-    "Records not forwarded because they exceed the external broker's size limit, by destination topic.",
+    "Records not forwarded because the external broker rejects their size or content, by destination topic.",
     {"topic"}};
 
 /// Whole lines, in pieces of at most `bytes_max` unless a single line is longer.
@@ -105,6 +106,11 @@ bool is_too_large(rd_kafka_resp_err_t error) {
     return error == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE || error == RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE;
 }
 
+/// Such as a timestamp outside the topic's limits, or a missing key in a compacted topic.
+bool is_invalid(rd_kafka_resp_err_t error) {
+    return error == RD_KAFKA_RESP_ERR_INVALID_RECORD || error == RD_KAFKA_RESP_ERR_INVALID_TIMESTAMP;
+}
+
 /// Takes `error`.
 Status status_of(rd_kafka_error_t* error, std::string_view what) {
     if (error == nullptr) return {};
@@ -131,6 +137,7 @@ Status await(const std::atomic<bool>& stopping,
 Result<Client> OutsideSender::open_producer() {
     Settings settings = {{"transactional.id", id_}, {"delivery.report.only.error", "true"}};
     if (batch_bytes_ != 0) settings.emplace_back("batch.size", std::to_string(batch_bytes_));
+    if (singles_left_ > 0) settings.emplace_back("batch.num.messages", "1");
     const Settings defaults = {{"client.id", "belfry"},
                                {"linger.ms", "5"},
                                {"message.max.bytes", "1000000000"},  // librdkafka's maximum: the broker decides
@@ -147,10 +154,10 @@ Result<Client> OutsideSender::open_producer() {
 Result<std::unique_ptr<OutsideSender>> OutsideSender::open(belfry::kafka::Broker& broker,
                                                            const belfry::kafka::TopicOutlet& outlet,
                                                            std::string_view installation,
-                                                           OnSkip on_skip) {
+                                                           Reports reports) {
     std::unique_ptr<OutsideSender> out(new OutsideSender(
         broker, outlet, fmt::format("belfry-{}-{}-{}-{}", installation, outlet.tenant, outlet.from, outlet.topic),
-        std::move(on_skip)));
+        std::move(reports)));
     (void)TRY(out->open_producer());  // a wrong setting shows at once
     out->thread_ = std::thread([sender = out.get()] {
         ::pthread_setname_np(::pthread_self(), "outside-sender");
@@ -168,8 +175,13 @@ void OutsideSender::run() {
     Backoff pause(FIRST_PAUSE_MS, PAUSE_MS_MAX);
     while (!stopping_) {
         const Status done = send_all();
-        if (done.ok() || stopping_) return;
-        if (done.error().code == Code::too_large) continue;  // the next attempt skips the record or sends less
+        if (stopping_) return;
+        if (done.ok() || done.error().code == Code::too_large) {  // the next attempt skips a record or sends less
+            pause = Backoff(FIRST_PAUSE_MS, PAUSE_MS_MAX);
+            continue;
+        }
+        is_failing_ = true;
+        reports_.failing(done.error().message);
         int64_t left_ms = pause.failed(broker_.clock().monotonic_ms(), done.error().message);
         log_warn("kafka", "forwarding records failed; retrying",
                  {{"topic", outlet_.topic}, {"error", done.error().message}, {"pause_ms", left_ms}});
@@ -214,7 +226,7 @@ bool OutsideSender::adopt(const belfry::kafka::Topic& topic, Positions& position
     if (topic_id_ == 0 ? is_past_end : topic.info.id != topic_id_) {
         log_info("kafka", "the topic was recreated; forwarding it from its start", {{"topic", outlet_.from}});
         positions.clear();
-        oversized_.clear();
+        rejected_.clear();
     }
     topic_id_ = topic.info.id;
     return true;
@@ -222,7 +234,7 @@ bool OutsideSender::adopt(const belfry::kafka::Topic& topic, Positions& position
 
 Status OutsideSender::produce(rd_kafka_t* producer, const BatchRecord& record, MessageId id) {
     Outgoing& outgoing = outgoing_.emplace_back(Outgoing{.id = id, .bytes = size_of(record)});
-    if (oversized_.contains(id)) return {};
+    if (rejected_.contains(id)) return {};
     rd_kafka_headers_t* headers = rd_kafka_headers_new(record.headers.size());
     for (const belfry::kafka::RecordHeader& header : record.headers)
         rd_kafka_header_add(headers, header.name.data(), static_cast<ssize_t>(header.name.size()),
@@ -254,7 +266,7 @@ Status OutsideSender::produce(rd_kafka_t* producer, const BatchRecord& record, M
     if (error != nullptr) rd_kafka_headers_destroy(headers);
     if (error != nullptr && is_too_large(rd_kafka_error_code(error))) {  // above message.max.bytes of the properties
         rd_kafka_error_destroy(error);
-        oversized_.insert(id);
+        rejected_[id] = RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE;
         return {};
     }
     return status_of(error, "produce a record");
@@ -284,21 +296,27 @@ Status OutsideSender::flush(rd_kafka_t* producer) {
         if (stopping_) return make_error(Code::unavailable, "the server is shutting down");
     bool rejected = false;
     bool shared_a_batch = false;
+    const bool were_single = singles_left_ > 0;
     for (const Outgoing& one : outgoing_) {
+        if (is_invalid(one.error)) {
+            rejected = true;
+            if (were_single) rejected_[one.id] = one.error;
+            singles_left_ = std::max(singles_left_, outgoing_.size());
+        }
         if (!is_too_large(one.error)) continue;
         rejected = true;
         if (one.bytes >= batch_bytes_ || batch_bytes_ == 1)
-            oversized_.insert(one.id);
+            rejected_[one.id] = one.error;
         else
             shared_a_batch = true;
     }
     if (shared_a_batch) {
         batch_bytes_ /= 2;
-        oversized_.clear();  // the pieces change
+        rejected_.clear();  // the pieces change
         log_info("kafka", "the external broker rejected a batch as too large; sending smaller batches",
                  {{"topic", outlet_.topic}, {"batch_bytes", batch_bytes_}});
     }
-    if (rejected) return make_error(Code::too_large, "the external broker rejected a batch as too large");
+    if (rejected) return make_error(Code::too_large, "the external broker rejected a batch");
     const auto failed = std::ranges::find_if(outgoing_, has_failed);
     if (failed == outgoing_.end()) return {};
     return make_error(Code::unavailable, "produce a record: {}", rd_kafka_err2str(failed->error));
@@ -308,17 +326,23 @@ Status OutsideSender::flush(rd_kafka_t* producer) {
 void OutsideSender::report_skipped() {
     static LogLimiter limiter;
     for (const Outgoing& one : outgoing_) {
-        if (oversized_.erase(one.id) == 0) continue;
+        const auto rejected = rejected_.extract(one.id);
+        if (!rejected) continue;
         skipped_records.at({outlet_.topic}).add();
-        const std::string message = fmt::format(
-            "{} partition {} offset {}: {} bytes exceed the size limit of topic {} on the external broker "
-            "(max.message.bytes there, or message.max.bytes in the properties)",
-            outlet_.from, one.id.partition, one.id.offset, one.bytes, outlet_.topic);
+        const std::string reason = is_too_large(rejected.mapped())
+                                       ? fmt::format(
+                                             "{} bytes exceed the size limit of topic {} on the external broker "
+                                             "(max.message.bytes there, or message.max.bytes in the properties)",
+                                             one.bytes, outlet_.topic)
+                                       : fmt::format("topic {} on the external broker rejects it: {}", outlet_.topic,
+                                                     rd_kafka_err2str(rejected.mapped()));
+        const std::string message =
+            fmt::format("{} partition {} offset {}: {}", outlet_.from, one.id.partition, one.id.offset, reason);
         uint64_t suppressed = 0;
         if (limiter.allow(&suppressed))
-            log_error("kafka", "skipped a record that is too large to forward",
+            log_error("kafka", "skipped a record that the external broker rejects",
                       {{"error", message}, {"suppressed", suppressed}});
-        if (on_skip_) on_skip_(message);
+        reports_.skipped(message);
     }
 }
 
@@ -363,6 +387,7 @@ void OutsideSender::keep_log(const belfry::kafka::Topic& topic, const Positions&
 
 Result<bool> OutsideSender::send_some(rd_kafka_t* producer, const belfry::kafka::Topic& topic, Positions& positions) {
     Positions next = positions;
+    const size_t records_max = singles_left_ > 0 ? SINGLES : RECORDS;
     size_t records = 0;
     size_t bytes = 0;
     Status sent;
@@ -377,7 +402,7 @@ Result<bool> OutsideSender::send_some(rd_kafka_t* producer, const belfry::kafka:
                 if (records == 0) sent = status_of(rd_kafka_begin_transaction(producer), "begin a transaction");
                 if (sent.ok()) sent = produce_pieces(producer, topic, i, record);
                 bytes += record.value ? record.value->size() : 0;
-                return sent.ok() && ++records < RECORDS && bytes < BYTES;
+                return sent.ok() && ++records < records_max && bytes < BYTES;
             }));
     }
     // A rejected batch also makes later calls fail, and `flush` tells why.
@@ -386,9 +411,10 @@ Result<bool> OutsideSender::send_some(rd_kafka_t* producer, const belfry::kafka:
     TRY(std::move(sent));
     for (const ExpiredRecords& one : expired)
         report_expired(one);
-    const size_t oversized = oversized_.size();
+    const size_t rejected = rejected_.size();
     report_skipped();
-    const size_t delivered = outgoing_.size() - (oversized - oversized_.size());
+    const size_t delivered = outgoing_.size() - (rejected - rejected_.size());
+    singles_left_ = records == 0 ? 0 : singles_left_ - std::min(singles_left_, outgoing_.size());
     const bool came = next != positions;
     positions = std::move(next);
     if (delivered > 0) sent_records.at({outlet_.topic}).add(delivered);
@@ -401,7 +427,8 @@ Status OutsideSender::send_all() {
     TRY(await(stopping_, WAIT_MS, "begin",
               [&](int timeout_ms) { return rd_kafka_init_transactions(producer.get(), timeout_ms); }));
     Positions positions = TRY(read_positions());
-    while (!stopping_) {
+    const bool sends_singles = singles_left_ > 0;
+    while (!stopping_ && sends_singles == (singles_left_ > 0)) {
         const TopicPtr topic = broker_.find(outlet_.tenant, outlet_.from);
         bool came = false;
         queue::Watch watch;
@@ -412,6 +439,7 @@ Status OutsideSender::send_all() {
             keep_log(*topic, positions);
             came = TRY(send_some(producer.get(), *topic, positions));
         }
+        if (std::exchange(is_failing_, false)) reports_.failing("");
         if (!came) (void)watch.wait(WAIT_MS);
     }
     return {};

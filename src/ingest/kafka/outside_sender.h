@@ -6,8 +6,8 @@
 #include <atomic>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <thread>
 #include <vector>
@@ -16,17 +16,20 @@ namespace belfry::ingest::kafka {
 
 /// Sends the records of a topic on to an outside Kafka, each once: how far it is stands there, too, as the position of a group,
 /// and is committed in one transaction with the records. A record that is too large for that Kafka is split if it is Belfry's
-/// own, and otherwise skipped, counted and logged.
+/// own. Any other record that it rejects for its size or content is skipped, counted and logged.
 class OutsideSender {
   public:
-    /// Reports a record that the external broker rejected for its size. Called on the sender's thread.
-    using OnSkip = std::function<void(const std::string& message)>;
+    /// Called on the sender's thread.
+    struct Reports {
+        std::function<void(const std::string& message)> skipped;  // a record that the external broker rejected
+        std::function<void(const std::string& error)> failing;    // "": forwarding works again
+    };
     /// The broker and `outlet` outlive it. `installation` tells this Belfry from others that write there. What the topic has
     /// is sent first.
     [[nodiscard]] static Result<std::unique_ptr<OutsideSender>> open(belfry::kafka::Broker& broker,
                                                                      const belfry::kafka::TopicOutlet& outlet,
                                                                      std::string_view installation,
-                                                                     OnSkip on_skip = nullptr);
+                                                                     Reports reports);
     ~OutsideSender();
     OutsideSender(const OutsideSender&) = delete;
     OutsideSender& operator=(const OutsideSender&) = delete;
@@ -49,11 +52,11 @@ class OutsideSender {
     OutsideSender(belfry::kafka::Broker& broker,
                   const belfry::kafka::TopicOutlet& outlet,
                   std::string id,
-                  OnSkip on_skip)
-        : broker_(broker), outlet_(outlet), id_(std::move(id)), on_skip_(std::move(on_skip)) {}
+                  Reports reports)
+        : broker_(broker), outlet_(outlet), id_(std::move(id)), reports_(std::move(reports)) {}
     [[nodiscard]] Result<Client> open_producer();
     void run();
-    /// Until it is stopped; an error, and it begins anew.
+    /// Until it is stopped or needs another producer. After an error it begins anew.
     [[nodiscard]] Status send_all();
     /// Also sets `topic_id_`.
     [[nodiscard]] Result<Positions> read_positions();
@@ -76,11 +79,13 @@ class OutsideSender {
     const belfry::kafka::TopicOutlet& outlet_;
     const std::string id_;                                  // of its transactions and of the group
     std::vector<std::unique_ptr<queue::Consumer>> places_;  // in a log that is short
-    const OnSkip on_skip_;
+    const Reports reports_;
     uint64_t topic_id_ = 0;          // that the positions belong to; 0: unknown, or a built-in topic
     size_t batch_bytes_ = 0;         // the producer's batch.size; halved when a batch is too large for the broker
     std::deque<Outgoing> outgoing_;  // of the open transaction; delivery reports point into it
-    std::set<MessageId> oversized_;  // rejected when sent alone
+    std::map<MessageId, rd_kafka_resp_err_t> rejected_;  // when sent alone
+    size_t singles_left_ = 0;  // messages that get a batch each, to find an invalid one among them
+    bool is_failing_ = false;
     std::atomic<bool> stopping_{false};
     std::thread thread_;
 };

@@ -104,7 +104,8 @@ TEST_CASE("records of a topic are sent on to an outside broker") {
         CHECK(sent.fault == belfry::kafka::Fault::none);
     };
     put("1");
-    const auto sender = OutsideSender::open(*b.broker, outlet, "test").value();
+    const auto sender =
+        OutsideSender::open(*b.broker, outlet, "test", {[](const auto&) {}, [](const auto&) {}}).value();
     put("2");
     CHECK(cluster.read("copies", 2) == std::vector<std::string>{"1", "2"});
 }

@@ -160,7 +160,7 @@ const Groups = ({ groups }: { groups: Group[] }) => (
                     .map((p) => `${p.topic} ${p.partition}: ${whole(p.lag)}`)
                     .join('\n')}
                 >
-                  {fmt(g.lag, 'count')}
+                  {g.positions.length ? fmt(g.lag, 'count') : '–'}
                 </td>
                 <td class="num faint" title={last ? fullTime(last) : ''}>
                   {last ? ago(last, now.value) : ''}
