@@ -86,7 +86,7 @@ clean:
 	@rm -rf $(addprefix build/,dev release asan tsan package lint test) web/dist
 
 # ------------------------------------------------------------------ objects
-# ROOMS="base queue": compile only these folders of src, for tests that need no more
+# ROOMS="base queue": compile only these folders or files of src, for tests that need no more
 SOURCES := $(sort $(shell find $(if $(ROOMS),$(ROOMS:%=src/%),src) -name '*.cpp'))
 # Units are planned only for goals that compile, because the planner needs Python, which `deps` installs.
 COMPILING := $(filter binary %-binary %-objects build/%,$(MAKECMDGOALS))

@@ -41,8 +41,8 @@ bool lists(std::string_view header, std::string_view wanted) {
 bool WebSocket::send(std::string_view text) {
     const std::lock_guard lock(mutex_);
     const size_t unsent = waiting_.size() + taken_bytes_;
-    // A message that exceeds the limit by itself is sent alone.
-    if (!open_ || (unsent > 0 && unsent + text.size() > options_.unsent_bytes_max)) return false;
+    const bool fits = unsent + text.size() <= options_.unsent_bytes_max || (unsent == 0 && options_.sends_any_size);
+    if (!open_ || !fits) return false;
     const bool wakes = waiting_.empty();
     append_frame(waiting_, SocketMessage::Kind::text, text);
     if (wakes && wake_) wake_();

@@ -18,6 +18,7 @@ class WebSocket {
         /// Whole messages of the client. On the loop's thread: must not wait. Null: they are passed over.
         std::function<void(SocketMessage message)> on_message = nullptr;
         size_t unsent_bytes_max = 4 << 20;
+        bool sends_any_size = false;  // a message above that limit is sent once nothing else is unsent
     };
     WebSocket() : WebSocket(Options{}) {}
     explicit WebSocket(Options options) : options_(std::move(options)) {}

@@ -377,7 +377,7 @@ TEST_CASE("global labels of the file go out, too, and Belfry's own win; a passwo
     while (out->status()[0].trouble.empty())
         std::this_thread::yield();
     CHECK(out->status()[0].trouble.find("secret") != std::string::npos);
-    std::ofstream(dir.file("secret")) << "p:\n";
+    REQUIRE(write_file_atomically(real_file_system(), dir.file("secret"), "p:\n").ok());  // never seen empty
     CHECK(b.receiver.all(1) == std::vector<std::string>{"__name__=m cluster=c job=a site=north 1000=1"});
     CHECK(b.receiver.headers.at(0).second == "Basic dTpwOg==");
 }

@@ -319,12 +319,18 @@ TEST_CASE("a fetch reaches the end of a compacted partition whose last batches w
     SUBCASE("before an open transaction") {
         put();
     }
-    const std::string answer = r.ask(FETCH, 4, [](ResponseWriter& to) {
-        to.i32(-1).i32(0).i32(1).i32(1'000).i8(1).begin_list(1).text("a").begin_list(1).i32(0).i64(1).i32(1'000);
-    });
-    std::string expected = make_empty_batch(3, -1);
-    set_batch_place(expected.data(), 1, BATCH_EPOCH);
-    CHECK(answer.ends_with(expected));
+    const auto fetch = [&](int8_t isolation) {
+        return r.ask(FETCH, 4, [=](ResponseWriter& to) {
+            to.i32(-1).i32(0).i32(1).i32(1'000).i8(isolation).begin_list(1).text("a").begin_list(1).i32(0).i64(1).i32(
+                1'000);
+        });
+    };
+    std::string marker = make_marker(0, 0, true, -1);
+    set_batch_place(marker.data(), 3, BATCH_EPOCH);
+    CHECK(fetch(1).ends_with(marker));
+    std::string gap = make_empty_batch(3, -1);
+    set_batch_place(gap.data(), 1, BATCH_EPOCH);
+    if (p.end() == 4) CHECK(fetch(0).ends_with(gap));  // else it gets the open transaction's batch
 }
 
 TEST_CASE("a batch whose records cannot be decoded is rejected, and skipped by readers if it is already stored") {

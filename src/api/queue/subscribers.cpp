@@ -68,7 +68,8 @@ Result<http::Response> Subscribers::add(const http::Request& request, Wanted wan
                                          uint64_t& known = subscriber->acknowledged[done->first];
                                          known = std::max(known, done->second);
                                      },
-                                 .unsent_bytes_max = window_bytes});
+                                 .unsent_bytes_max = window_bytes,
+                                 .sends_any_size = true});
     http::Response answer = http::accept_web_socket(request, one->socket);
     if (answer.status != 101) return answer;
     const std::lock_guard lock(mutex_);
