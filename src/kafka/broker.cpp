@@ -197,11 +197,13 @@ void Broker::tick() {
     report_producer_limit();
     if (const Status applied = apply_retention(); !applied.ok())
         log_warn("kafka", "could not apply topic retention; retrying", {{"error", applied.error().message}});
+    // At the size limit, even an unchanged checkpoint has to move, or it keeps a segment of deleted records.
+    const bool is_full = queue_.log_use().limit == queue::ProducerLimit::size;
     {
         const std::lock_guard lock(mutex_);
-        const bool is_due = save_now_ || unsaved_bytes_ > CHANGES_BYTES ||
-                            written_bytes_ > saved_at_bytes_ + RECORDS_BYTES ||
-                            ((unsaved_bytes_ > 0 || written_bytes_ > saved_at_bytes_) && place_->flush_wanted());
+        const bool is_due =
+            save_now_ || unsaved_bytes_ > CHANGES_BYTES || written_bytes_ > saved_at_bytes_ + RECORDS_BYTES ||
+            ((unsaved_bytes_ > 0 || written_bytes_ > saved_at_bytes_ || is_full) && place_->flush_wanted());
         if (!is_due) return;
     }
     const Status saved = save_all();

@@ -4,8 +4,9 @@
 namespace belfry::queue {
 
 namespace {
-constexpr uint64_t SLACK_FACTOR = 8;  // x trim_bytes
-constexpr double URGENT_RATIO = 0.9;  // of topic_bytes_max
+constexpr uint64_t SLACK_FACTOR = 8;      // x trim_bytes
+constexpr double URGENT_RATIO = 0.9;      // of topic_bytes_max
+constexpr uint64_t GARBAGE_DIVISOR = 10;  // at the size limit, a tenth of garbage ends the open segment
 }  // namespace
 
 Result<journal::TrimPoint> Queue::trim_point(uint32_t topic, uint32_t partition, journal::Trim trim) const {
@@ -109,11 +110,12 @@ Result<bool> Queue::reclaim() {
     uint64_t live_bytes = 0;
     for (const uint64_t bytes : log->live_bytes(plan.live_from))
         live_bytes += bytes;
-    const bool has_garbage = log->size().used_bytes > live_bytes + plan.slack_bytes;
-    if (has_garbage) (void)m.archivable_below(log->parts(), true);
+    const uint64_t used_bytes = log->size().used_bytes;
+    if (used_bytes > live_bytes + plan.slack_bytes) (void)m.archivable_below(log->parts(), true);
     journal::Reclaimed done = TRY(log->reclaim(plan));
     // Without producers the open segment never fills up, and the broker's checkpoint in it keeps it from being reclaimed.
-    if (done == journal::Reclaimed::nothing && is_full && has_garbage &&
+    const bool is_much_garbage = used_bytes > live_bytes + std::max(plan.slack_bytes, used_bytes / GARBAGE_DIVISOR);
+    if (done == journal::Reclaimed::nothing && is_full && is_much_garbage &&
         log->parts().back().used_bytes > plan.slack_bytes)
         done = journal::Reclaimed::needs_part;
     if (done == journal::Reclaimed::nothing) return false;
