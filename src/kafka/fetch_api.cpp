@@ -12,7 +12,7 @@ constexpr int64_t MAX_TIMESTAMP = -3;
 constexpr int16_t MAX_TIMESTAMP_VERSION = 7;
 constexpr int64_t NO_TIMESTAMP = -1;
 constexpr int64_t WAIT_MS_MAX = 60'000;
-constexpr int64_t LOOK_AGAIN_MS = 500;              // whether the server stops
+constexpr int64_t LOOK_AGAIN_MS = 2'000;            // whether the server stops; each look costs CPU per idle consumer
 constexpr uint64_t ANSWER_BYTES_MAX = 16ULL << 20;  // whatever a client asks for: each connection may have one
 
 /// Kafka Streams deletes the records that it has processed from its repartition topics, which have no retention limit.
