@@ -56,7 +56,7 @@ class OutsideSender {
         : broker_(broker), outlet_(outlet), id_(std::move(id)), reports_(std::move(reports)) {}
     [[nodiscard]] Result<Client> open_producer();
     void run();
-    /// Until it is stopped or needs another producer. After an error it begins anew.
+    /// Returns at shutdown, when the producer needs other settings, or with an error, which `run` retries.
     [[nodiscard]] Status send_all();
     /// Also sets `topic_id_`.
     [[nodiscard]] Result<Positions> read_positions();
