@@ -226,7 +226,7 @@ Response Dispatcher::resume(Job& job) const {
     Response response;
     if (job.disconnected && job.disconnected->load(std::memory_order_relaxed))
         response = error_response(503, "unavailable", "the client closed the connection while its request was waiting");
-    else if (!is_still_allowed(request, route.access))
+    else if (route.access != Access::open && !is_still_allowed(request, route.access))
         response = needs_login("the credential was revoked while the request was waiting");
     else
         response = attempt(job, request, route, deferred->first_attempt_ms);

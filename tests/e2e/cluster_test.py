@@ -54,6 +54,7 @@ class Cluster:
             for node in self.nodes:
                 node.start(wait_s=60)
             wait("all nodes vote", lambda: self.report()["voters"] == len(self.nodes))
+            wait("the first node accepts writes", lambda: self.nodes[0].request("GET", "/-/writable")[0] == 200)
         except BaseException:
             self.__exit__()
             raise

@@ -2,12 +2,16 @@
 
 #include "api/query_warnings.h"
 #include "base/log.h"
+#include "http/deferred.h"
 #include "http/refusal.h"
 
 namespace belfry::app {
 namespace {
 
 using http::Access;
+
+constexpr int64_t RETRY_MS = 20;
+constexpr int64_t TAKEOVER_MS = 3'000;  // an election and the start of the leader's components, on a busy machine
 
 /// Work on this node's own files, whatever its route asks for.
 constexpr std::string_view OF_THE_NODE[] = {
@@ -29,6 +33,16 @@ http::Response later(std::string_view why) {
     http::Response out = http::error_response(503, "unavailable", why);
     out.set_header("Retry-After", std::to_string(http::RETRY_AFTER_S));
     return out;
+}
+
+http::Response not_carried_out(std::string_view why) {
+    http::Response out = later(why);
+    out.set_header(PassingOn::NOT_HERE, "1");
+    return out;
+}
+
+bool was_carried_out(const http::Response& response) {
+    return response.status != 503 || !response.has_header(PassingOn::NOT_HERE);
 }
 
 void mark_as_stale(std::string_view pattern, http::Response& response) {
@@ -92,24 +106,37 @@ http::Handler PassingOn::wrap(const http::Route& route) {
     const bool always = runs_at_leader(route);
     const bool waits = parts_.before_read && !is_of_the_node(route.pattern) && route.access == Access::read;
     const bool changes = route.access != Access::ingest;
+    const bool can_defer = !route.options.grpc && !route.options.long_body;
     return [=, this, pattern = route.pattern, inner = route.handler](const http::Request& request) {
         if (!always) {
             const bool is_fresh = !waits || parts_.before_read();
             // what only the leader's engines know, this node's routes say so themselves
             http::Response here = inner(request);
             if (!is_fresh) mark_as_stale(pattern, here);
-            if (here.status != 503 || !here.has_header(NOT_HERE)) return here;
+            if (was_carried_out(here)) return here;
         }
-        const Leader leader = parts_.leader();
-        if (leader.here) {
-            const std::any* memory = request.block.memory;
-            const bool was_passed_on = memory != nullptr && std::any_cast<PassedUpload>(memory) != nullptr;
-            return was_passed_on ? begun_elsewhere() : inner(request);
-        }
-        if (leader.node == 0 || leader.node == parts_.links.self())
-            return later("the cluster has no leader at the moment; try again");
-        return pass_on(pattern, leader.node, request, changes);
+        http::Response out = run_at_leader(pattern, inner, request, changes);
+        if (was_carried_out(out) || !can_defer) return out;
+        return http::defer(
+            std::move(out),
+            {.retry_ms = RETRY_MS, .timeout_ms = TAKEOVER_MS, .ticket = http::deferral_ticket(request).value_or(0)});
     };
+}
+
+http::Response PassingOn::run_at_leader(const std::string& pattern,
+                                        const http::Handler& inner,
+                                        const http::Request& request,
+                                        bool changes) {
+    const Leader leader = parts_.leader();
+    if (leader.here) {
+        const std::any* memory = request.block.memory;
+        const bool was_passed_on = memory != nullptr && std::any_cast<PassedUpload>(memory) != nullptr;
+        return was_passed_on ? begun_elsewhere() : inner(request);
+    }
+    if (leader.node != 0 && leader.node != parts_.links.self()) return pass_on(pattern, leader.node, request, changes);
+    // This node may be cut off. Collectors retry by themselves, and may reach another node.
+    const auto answer = changes || leader.node != 0 ? not_carried_out : later;
+    return answer("the cluster has no leader at the moment; try again");
 }
 
 http::Response PassingOn::pass_on(const std::string& pattern,
@@ -126,7 +153,10 @@ http::Response PassingOn::pass_on(const std::string& pattern,
     const Result<std::string> bytes =
         parts_.links.call(leader, cluster::Call::request, cluster::encode_request(passed), ANSWER_MS);
     if (!bytes.ok() && bytes.error().code == Code::too_large) return http::error_response(bytes.error());
-    if (!bytes.ok()) return later("the cluster leader is unavailable: " + bytes.error().message);
+    if (!bytes.ok()) {
+        const auto answer = bytes.error().code == Code::try_again ? not_carried_out : later;
+        return answer("the cluster leader is unavailable: " + bytes.error().message);
+    }
     Result<cluster::PassedAnswer> answer = cluster::decode_passed_answer(*bytes);
     if (!answer.ok()) return http::error_response(answer.error());
     // who has changed something, or logged in, finds it here at once; samples are waited for by who reads

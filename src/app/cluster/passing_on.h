@@ -57,6 +57,11 @@ class PassingOn {
     static constexpr size_t ANSWER_BYTES_MAX = 256UL << 20;
 
   private:
+    /// The response has `NOT_HERE` if the request was not carried out and is likely to succeed in a moment.
+    [[nodiscard]] http::Response run_at_leader(const std::string& pattern,
+                                               const http::Handler& inner,
+                                               const http::Request& request,
+                                               bool changes);
     [[nodiscard]] http::Response pass_on(const std::string& pattern,
                                          cluster::NodeId leader,
                                          const http::Request& request,

@@ -1,5 +1,6 @@
 #include "app/cluster/passing_on.h"
 
+#include "http/deferred.h"
 #include "support/cluster_links.h"
 
 #include <doctest/doctest.h>
@@ -150,6 +151,23 @@ TEST_CASE("without a leader the sender is to try again") {
     CHECK(answer.status == 503);
     CHECK(answer.has_header("retry-after"));
     CHECK(nodes.ask("GET", "/read").status == 200);
+}
+
+TEST_CASE("a request that was not carried out is deferred during an election or a takeover") {
+    TwoNodes nodes;
+    const auto is_deferred = [&](std::string_view method, std::string_view path) {
+        http::Request request;
+        http::Response answer = nodes.ask(method, path);
+        return http::take_deferral(answer, request).has_value();
+    };
+    CHECK(!is_deferred("POST", "/change/7"));
+    nodes.has_leader = false;
+    CHECK(is_deferred("POST", "/change/7"));
+    CHECK(is_deferred("GET", "/rules"));
+    CHECK(!is_deferred("POST", "/long"));  // ingestion
+    nodes.leads_here = true;
+    CHECK(is_deferred("GET", "/rules"));  // the leader's components have not started yet
+    CHECK(!is_deferred("POST", "/change/7"));
 }
 
 TEST_CASE("a node that leads no more passes nothing in a circle") {
