@@ -157,13 +157,6 @@ async function servicePages({ browser, server }) {
   await p.goto(`${server.base}/services/front`);
   await p.getByText(/Deployed: 1\.1 at/).waitFor();
   await picture(p, 'service-deploy');
-  await p.getByRole('link', { name: /Alarm: front error rate/ }).click();
-  const threshold = p.getByLabel('Threshold', { exact: true });
-  await until('5 %', async () => (await threshold.inputValue()) === '5 %');
-  await threshold.fill('120%');
-  await p.getByText(/may never fire/).waitFor();
-  await picture(p, 'alarm-unreachable');
-  await threshold.fill('5%');
   await p.goto(`${server.base}/hosts/shop-9`);
   await p
     .getByRole('navigation', { name: 'Services on this host' })
@@ -172,6 +165,14 @@ async function servicePages({ browser, server }) {
   await p.goto(`${server.base}/`);
   await p.getByRole('heading', { name: 'Latest error logs' }).waitFor();
   await picture(p, 'home-services');
+  // Last, because the edited form asks before it is left.
+  await p.goto(`${server.base}/services/front`);
+  await p.getByRole('link', { name: /Alarm: front error rate/ }).click();
+  const threshold = p.getByLabel('Threshold', { exact: true });
+  await until('5 %', async () => (await threshold.inputValue()) === '5 %');
+  await threshold.fill('120%');
+  await p.getByText(/may never fire/).waitFor();
+  await picture(p, 'alarm-unreachable');
   await w.done();
 }
 
