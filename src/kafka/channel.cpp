@@ -27,7 +27,7 @@ bool Channel::wait(int64_t idle_ms) const {
         pollfd one{socket_, POLLIN, 0};
         const int ready = ::poll(&one, 1, static_cast<int>(std::min<int64_t>(idle_ms, INT32_MAX)));
         if (ready < 0 && errno == EINTR) continue;
-        return ready > 0 && !stopping_;
+        return ready > 0 && !stop_.stop_requested();
     }
 }
 

@@ -2,9 +2,9 @@
 
 #include "net/connection.h"
 
-#include <atomic>
 #include <functional>
 #include <memory>
+#include <stop_token>
 #include <string>
 #include <string_view>
 
@@ -16,8 +16,8 @@ class Channel {
     /// The server's side of a new connection; any thread.
     using Encrypt = std::function<std::unique_ptr<net::StreamCodec>()>;
     /// The socket stays the caller's. Without `encrypt` TLS is refused. Both references outlive this.
-    Channel(int socket, const Encrypt& encrypt, const std::atomic<bool>& stopping)
-        : socket_(socket), encrypt_(encrypt), stopping_(stopping) {}
+    Channel(int socket, const Encrypt& encrypt, std::stop_token stop)
+        : socket_(socket), encrypt_(encrypt), stop_(std::move(stop)) {}
 
     /// Would `read` give something at once?
     [[nodiscard]] bool has_input() const;
@@ -37,7 +37,7 @@ class Channel {
 
     const int socket_;
     const Encrypt& encrypt_;
-    const std::atomic<bool>& stopping_;
+    const std::stop_token stop_;
     bool begun_ = false;
     std::unique_ptr<net::StreamCodec> codec_;  // null: bytes go as they are
     std::string received_;                     // these three with TLS only

@@ -12,7 +12,6 @@ constexpr int64_t MAX_TIMESTAMP = -3;
 constexpr int16_t MAX_TIMESTAMP_VERSION = 7;
 constexpr int64_t NO_TIMESTAMP = -1;
 constexpr int64_t WAIT_MS_MAX = 60'000;
-constexpr int64_t LOOK_AGAIN_MS = 2'000;            // whether the server stops; each look costs CPU per idle consumer
 constexpr uint64_t ANSWER_BYTES_MAX = 16ULL << 20;  // whatever a client asks for: each connection may have one
 
 /// Kafka Streams deletes the records that it has processed from its repartition topics, which have no retention limit.
@@ -170,10 +169,11 @@ void answer_fetch(Service& service, Call& call) {
         queue::Watch watch;
         for (const Wanted& w : wanted)
             if (w.partition != nullptr) w.partition->add_to(watch);
-        for (bool changed = true; !(changed && read()) && !service.stopping;) {
+        const std::stop_callback at_shutdown(service.stop.get_token(), [&] { watch.wake(); });
+        for (bool changed = true; !(changed && read()) && !service.stop.stop_requested();) {
             const int64_t left_ms = until_ms - service.broker.clock().monotonic_ms();
             if (left_ms <= 0) break;
-            changed = watch.wait(std::min(left_ms, LOOK_AGAIN_MS));
+            changed = watch.wait(left_ms);
         }
     }
 

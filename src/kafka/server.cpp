@@ -134,7 +134,7 @@ void Server::tick() {
 void Server::stop() {
     listener_.reset();
     loop_.reset();
-    service_.stopping = true;
+    service_.stop.request_stop();
     service_.groups.stop();
     {
         const std::lock_guard lock(mutex_);

@@ -12,9 +12,9 @@
 #include "kafka/wire.h"
 #include "net/address.h"
 
-#include <atomic>
 #include <functional>
 #include <span>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -79,7 +79,7 @@ struct Service {
     Transactions& transactions;
     SignIn sign_in;
     std::string cluster_id;
-    std::atomic<bool> stopping{false};
+    std::stop_source stop = {};
     std::function<Brokers()> cluster = nullptr;  // null: this node is alone
     BeginTalk begin_talk = nullptr;
     Channel::Encrypt encrypt = nullptr;  // without it there is no TLS; with it clients elsewhere need it

@@ -129,7 +129,7 @@ bool Session::take_raw() {
 
 void Session::pause(int64_t throttle_ms) const {
     constexpr int64_t LOOK_AGAIN_MS = 100;  // whether the server stops
-    for (; throttle_ms > 0 && !service_.stopping; throttle_ms -= LOOK_AGAIN_MS)
+    for (; throttle_ms > 0 && !service_.stop.stop_requested(); throttle_ms -= LOOK_AGAIN_MS)
         std::this_thread::sleep_for(std::chrono::milliseconds(std::min(throttle_ms, LOOK_AGAIN_MS)));
 }
 
@@ -180,7 +180,7 @@ bool Session::take_request() {
 
 void Session::run() {
     publish_rights();
-    while (!service_.stopping) {
+    while (!service_.stop.stop_requested()) {
         if (!pending_.empty() && (pending_.size() >= PENDING_MAX || !channel_.has_input())) {
             if (!answer_first()) return;
             continue;

@@ -18,7 +18,7 @@ class Session {
     Session(Service& service, RequestMemory& memory, int socket, Client client, Admit admit = nullptr)
         : service_(service),
           memory_(memory),
-          channel_(socket, service.encrypt, service.stopping),
+          channel_(socket, service.encrypt, service.stop.get_token()),
           client_(std::move(client)),
           admit_(std::move(admit)) {}
 

@@ -13,7 +13,7 @@ struct Target {
     Transactions transactions{*broker.broker};
     Service service{*broker.broker, groups, transactions, [](auto, auto, const auto&) { return Rights(); }, "cluster"};
     Target() {
-        service.stopping = true;  // nothing waits
+        service.stop.request_stop();  // nothing waits
         groups.stop();
         (void)broker.topic("a", 2);
     }
