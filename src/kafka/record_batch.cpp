@@ -224,7 +224,8 @@ Result<CheckedRecords> check_records(std::string_view batch, size_t bytes_max) {
 std::string make_batch(const std::vector<BatchRecord>& records, const BatchProducer& producer) {
     return encode_batch(records, {.attributes = producer.id < 0 ? int16_t{0} : TRANSACTIONAL,
                                   .producer_id = producer.id,
-                                  .producer_epoch = producer.epoch});
+                                  .producer_epoch = producer.epoch,
+                                  .base_sequence = producer.base_sequence});
 }
 
 Result<FilteredBatch> filter_batch(std::string_view batch,

@@ -82,10 +82,14 @@ struct BatchRecord {
                                  size_t bytes_max,
                                  const std::function<bool(const BatchRecord&)>& visit);
 
+/// Transactions over HTTP have no sequence numbers. This value marks their batches after the first one in a partition.
+inline constexpr int32_t CONTINUED_SEQUENCE = -2;
+
 /// Whose transaction a batch belongs to; -1: none.
 struct BatchProducer {
     int64_t id = -1;
     int16_t epoch = -1;
+    int32_t base_sequence = -1;
 };
 /// Makes a batch of records that come by other ways than Kafka's protocol; not compressed. Offsets count from 0.
 [[nodiscard]] std::string make_batch(const std::vector<BatchRecord>& records, const BatchProducer& producer = {});

@@ -107,7 +107,8 @@ bool TransactionScan::may_follow_deleted(const Partition& partition, const queue
     const BatchHeader header = read_batch_header(batch.payload);
     const uint64_t begin = partition.begin();
     if (!header.is_transactional() || header.base_sequence == 0 || begin == 0) return false;
-    if (header.base_sequence < 0) return batch.offset <= begin;  // written over HTTP, without sequence numbers
+    if (header.base_sequence == CONTINUED_SEQUENCE) return true;
+    if (header.base_sequence < 0) return batch.offset <= begin;  // earlier releases do not mark continued batches
     return !open_epochs_.contains(header.producer_id) && looked_back_to_ <= begin &&
            looked_back_to_ms_ >= batch.time_ms - LOOK_BACK_MS;
 }

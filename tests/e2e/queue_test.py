@@ -151,9 +151,11 @@ def test_a_subscriber_gets_committed_records_and_its_group_goes_on_where_it_was(
             client.write('{"partition": 0, "offset": 1}')
             ask(server, "POST", f"transactions/t/commit?epoch={epoch}", status=204)
             check(read(client, 1) == ["later"], "when it is committed")
-        end = time.monotonic() + 10
-        while time.monotonic() < end and not ask(server, "GET", "groups")["groups"]:
-            time.sleep(0.05)
+            (group,) = ask(server, "GET", "groups")["groups"]
+            check(group["state"] == "Stable" and [m["client"] for m in group["members"]] == ["WebSocket"], f"{group}")
+            check(server.request("DELETE", ROOT + "groups/till", headers=server.admin())[0] == 409, "it is in use")
+        idle = lambda: [g for g in ask(server, "GET", "groups")["groups"] if g["positions"] and not g["members"]]
+        eventually("the offset is committed, and the member is gone", idle)
         with WebSocket(server.port, path) as client:
             check(read(client, 2) == ["2", "later"], "from where it has acknowledged")
         with WebSocket(server.port, ROOT + "topics/none/subscribe") as client:

@@ -173,6 +173,15 @@ TEST_CASE("a transaction whose first batch was deleted is marked as truncated") 
     CHECK(!is_truncated());
     CHECK(c.b.broker->delete_records(*c.b.topic("a"), 0, 1).ok());
     CHECK(is_truncated());
+    // with another producer's record in between
+    c.put({{"debit", "2"}}, {8, 0});
+    c.put({{"other", "1"}});
+    c.put({{"credit", "2"}}, {8, 0, CONTINUED_SEQUENCE});
+    CHECK(c.partition().end_transaction(8, 0, true, 1).ok());
+    CHECK(c.b.broker->delete_records(*c.b.topic("a"), 0, 4).ok());
+    int64_t budget_bytes = 1 << 20;
+    TransactionScan scan(5);
+    CHECK(scan.find(c.partition(), c.partition().end(), budget_bytes).value().value().may_be_truncated());
 }
 
 TEST_CASE("whenever it is killed, readers find the newest record of each key, and no offset twice") {

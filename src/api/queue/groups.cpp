@@ -34,7 +34,7 @@ Result<http::Response> groups(const QueueApiParts& parts, const http::Request& r
     const std::vector<kafka::TopicPtr> topics = parts.broker.topics(tenant);
     JsonWriter json;
     json.begin_object().key("groups").begin_array();
-    for (const kafka::Groups::GroupInfo& group : kafka::list_groups(parts.broker, parts.groups, tenant)) {
+    for (const kafka::Groups::GroupInfo& group : parts.subscribers.list_groups(parts.groups, tenant)) {
         json.begin_object().field("name", group.name).field("state", group.state).key("members").begin_array();
         for (const kafka::Groups::MemberInfo& member : group.members)
             json.begin_object()
@@ -51,7 +51,10 @@ Result<http::Response> groups(const QueueApiParts& parts, const http::Request& r
 }
 
 Result<http::Response> remove(const QueueApiParts& parts, const http::Request& request) {
-    TRY(kafka::delete_group(parts.broker, parts.groups, {request.identity.tenant, request.path_params.at("group")}));
+    const kafka::GroupKey key{request.identity.tenant, request.path_params.at("group")};
+    if (parts.subscribers.has_group(key))
+        return make_error(Code::conflict, "consumer group {} has active subscribers; stop them first", key.group);
+    TRY(kafka::delete_group(parts.broker, parts.groups, key));
     return http::empty_response();
 }
 

@@ -194,7 +194,8 @@ Result<std::vector<NewRecord>> read_records_json(std::string_view body, int64_t 
 Result<std::vector<RecordBatch>> make_batches(const std::vector<NewRecord>& records,
                                               const kafka::Topic& topic,
                                               const kafka::Broker& broker,
-                                              const kafka::BatchProducer& producer) {
+                                              kafka::BatchProducer producer,
+                                              const std::set<kafka::PartitionKey>& written_before) {
     if (topic.is_own) return make_error(Code::conflict, "{} is an internal topic and is read-only", topic.info.name);
     const auto count = static_cast<uint32_t>(topic.partitions.size());
     static std::atomic<uint32_t> turn{0};
@@ -218,6 +219,7 @@ Result<std::vector<RecordBatch>> make_batches(const std::vector<NewRecord>& reco
     std::vector<RecordBatch> out;
     const uint64_t limit = kafka::record_bytes_max(topic.info, broker.config());
     for (const auto& [partition, batch] : by_partition) {
+        producer.base_sequence = written_before.contains({topic.info.id, partition}) ? kafka::CONTINUED_SEQUENCE : -1;
         out.push_back({partition, batch.size(), kafka::make_batch(batch, producer)});
         if (out.back().bytes.size() > limit)
             return make_error(Code::too_large,

@@ -44,7 +44,8 @@ struct RecordBatch {
 [[nodiscard]] Result<std::vector<RecordBatch>> make_batches(const std::vector<NewRecord>& records,
                                                             const kafka::Topic& topic,
                                                             const kafka::Broker& broker,
-                                                            const kafka::BatchProducer& producer = {});
+                                                            kafka::BatchProducer producer = {},
+                                                            const std::set<kafka::PartitionKey>& written_before = {});
 /// Answers with their places when they are durable.
 [[nodiscard]] Result<http::Response> write_batches(const std::vector<RecordBatch>& batches,
                                                    const kafka::Topic& topic,

@@ -2,6 +2,7 @@
 
 #include "base/counter.h"
 #include "base/json.h"
+#include "kafka/group_admin.h"
 #include "queue/tenant_share.h"
 
 #include <pthread.h>
@@ -43,6 +44,7 @@ Subscribers::~Subscribers() {
 Result<http::Response> Subscribers::add(const http::Request& request, Wanted wanted, const Start& start) {
     const auto one = std::make_shared<Subscriber>();
     one->wanted = std::move(wanted);
+    one->host = request.remote_address;
     const kafka::Topic& topic = *one->wanted.topic;
     const auto saved =
         one->wanted.group.group.empty() ? kafka::Broker::Offsets() : broker_.offsets_of(one->wanted.group);
@@ -97,6 +99,21 @@ bool Subscribers::has_group(const kafka::GroupKey& group) {
     const std::lock_guard lock(mutex_);
     return std::ranges::any_of(
         all_, [&](const auto& one) { return one.second->wanted.group == group && one.second->socket->open(); });
+}
+
+std::vector<kafka::Groups::GroupInfo> Subscribers::list_groups(const kafka::Groups& groups, std::string_view tenant) {
+    std::vector<kafka::Groups::GroupInfo> out = kafka::list_groups(broker_, groups, tenant);
+    const std::lock_guard lock(mutex_);
+    for (const auto& [id, one] : all_) {
+        const kafka::GroupKey& key = one->wanted.group;
+        if (key.tenant != tenant || key.group.empty() || !one->socket->open()) continue;
+        auto group = std::ranges::lower_bound(out, key.group, {}, &kafka::Groups::GroupInfo::name);
+        if (group == out.end() || group->name != key.group) group = out.insert(group, {.name = key.group});
+        if (group->members.empty()) group->state = "Stable";
+        group->members.push_back(
+            {.id = fmt::format("websocket-{}", id), .client_id = "WebSocket", .client_host = one->host});
+    }
+    return out;
 }
 
 bool Subscribers::flush(Subscriber& to) {

@@ -3,6 +3,7 @@
 #include "api/queue/subscriber_feed.h"
 #include "base/log.h"
 #include "http/web_socket.h"
+#include "kafka/groups.h"
 #include "kafka/transactions.h"
 
 #include <atomic>
@@ -40,11 +41,15 @@ class Subscribers {
     [[nodiscard]] Result<http::Response> add(const http::Request& request, Wanted wanted, const Start& start);
     /// Is a subscriber of that group connected to this node?
     [[nodiscard]] bool has_group(const kafka::GroupKey& group);
+    /// The tenant's consumer groups, sorted by name, with the subscribers on this node as further members.
+    [[nodiscard]] std::vector<kafka::Groups::GroupInfo> list_groups(const kafka::Groups& groups,
+                                                                    std::string_view tenant);
 
   private:
     struct Subscriber {
         uint64_t id = 0;
         Wanted wanted;
+        std::string host;
         std::shared_ptr<http::WebSocket> socket;
         std::map<uint32_t, SubscriberFeed> feeds;  // by partition
         uint32_t turn = UINT32_MAX;                // the partition that was served last

@@ -91,8 +91,9 @@ Result<http::Response> write(const QueueApiParts& parts, const http::Request& re
     const Transactions::Producer producer = TRY(producer_of(parts, request));
     const kafka::TopicPtr topic = TRY(topic_of(parts, request));
     const std::vector<NewRecord> records = TRY(read_records_json(request.body, parts.broker.clock().now_ms()));
+    const TransactionInfo info = parts.broker.transaction(producer.key).value_or(TransactionInfo());
     const std::vector<RecordBatch> batches =
-        TRY(make_batches(records, *topic, parts.broker, {producer.id, producer.epoch}));
+        TRY(make_batches(records, *topic, parts.broker, {producer.id, producer.epoch}, info.partitions));
     std::vector<kafka::PartitionKey> partitions;
     for (const RecordBatch& batch : batches)
         partitions.push_back({topic->info.id, batch.partition});

@@ -48,12 +48,9 @@ Status KafkaComponent::open() {
                                                          .accounts = uses_.identity.service(),
                                                          .policy = access_policy(config),
                                                          .proxy_programs = config.auth.proxy_programs});
-    service_.reset(new kafka::Service{*broker_,
-                                      *groups_,
-                                      *transactions_,
+    service_.reset(new kafka::Service{*broker_, *groups_, *transactions_,
                                       std::bind_front(&KafkaAuth::sign_in, auth_.get()),
-                                      uses_.catalog.catalog().instance_id(),
-                                      {false}});
+                                      uses_.catalog.catalog().instance_id()});
     service_->disk_space = [this] { return shared_.files.space(shared_.data.path()); };
     TRY(open_sign_in());
     TRY(check_outside());
@@ -175,12 +172,13 @@ void KafkaComponent::start() {
 
 void KafkaComponent::ready() {
     if (!shared_.config.self.enabled) return;
-    metrics_.emplace("kafka-metrics", shared_.config.self.interval_ms,
-                     [metrics = std::make_shared<KafkaMetrics>(*broker_, *groups_, uses_.metrics.sink("self"))] {
-                         const Status done = metrics->collect();
-                         if (!done.ok() && !may_pass(done.error().code))
-                             log_warn("kafka", "could not store the topic metrics", {{"error", done.error().message}});
-                     });
+    metrics_.emplace(
+        "kafka-metrics", shared_.config.self.interval_ms,
+        [metrics = std::make_shared<KafkaMetrics>(*broker_, *groups_, *subscribers_, uses_.metrics.sink("self"))] {
+            const Status done = metrics->collect();
+            if (!done.ok() && !may_pass(done.error().code))
+                log_warn("kafka", "could not store the topic metrics", {{"error", done.error().message}});
+        });
 }
 
 http::Response KafkaComponent::take_in(const http::Request& request) const {
@@ -218,7 +216,7 @@ void KafkaComponent::lead() {
             .skipped = [this](const std::string& message) { note_skipped(message); },
             .failing =
                 [this, &outlet](const std::string& error) {
-                    const std::lock_guard lock(skipped_mutex_);
+                    const std::lock_guard lock(send_status_mutex_);
                     send_errors_[&outlet] = error;
                 }};
         keep(outside_senders_, ingest::kafka::OutsideSender::open(*broker_, outlet, installation, reports),
@@ -227,14 +225,14 @@ void KafkaComponent::lead() {
 }
 
 void KafkaComponent::note_skipped(const std::string& message) {
-    const std::lock_guard lock(skipped_mutex_);
+    const std::lock_guard lock(send_status_mutex_);
     ++skipped_.total;
     skipped_.last_ms = shared_.clock.now_ms();
     skipped_.message = message;
 }
 
 void KafkaComponent::add_status(api::StatusFacts& out) const {
-    const std::lock_guard lock(skipped_mutex_);
+    const std::lock_guard lock(send_status_mutex_);
     if (skipped_.total > 0) out.refusals.push_back(skipped_);
     for (const auto& [outlet, error] : send_errors_)
         if (!error.empty())
@@ -245,7 +243,7 @@ void KafkaComponent::add_status(api::StatusFacts& out) const {
 void KafkaComponent::follow() {
     outside_feeds_.clear();
     outside_senders_.clear();
-    const std::lock_guard lock(skipped_mutex_);
+    const std::lock_guard lock(send_status_mutex_);
     send_errors_.clear();
 }
 

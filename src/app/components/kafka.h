@@ -92,7 +92,7 @@ class KafkaComponent final : public Component {
     std::atomic<bool> stopping_{false};
     const http::Router* router_ = nullptr;
     const ingest::kafka::RecordIntake::Send send_ = [this](const http::Request& request) { return take_in(request); };
-    mutable std::mutex skipped_mutex_;  // guards skipped_ and send_errors_
+    mutable std::mutex send_status_mutex_;  // guards skipped_ and send_errors_
     std::map<const kafka::TopicOutlet*, std::string> send_errors_;
     api::RefusalFacts skipped_{.receiver = "kafka.send", .reason = "rejected"};
     std::vector<std::unique_ptr<ingest::kafka::OutsideFeed>> outside_feeds_;

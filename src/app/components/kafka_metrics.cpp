@@ -54,11 +54,13 @@ void add_lag(const std::string& group, const kafka::PartitionLag& one, KafkaSamp
     out.add(LAG, labels, one.lag);
 }
 
-KafkaSamples sample_tenant(const kafka::Broker& broker, const kafka::Groups& groups, const std::string& tenant) {
+KafkaSamples sample_tenant(const kafka::Broker& broker,
+                           const std::vector<kafka::Groups::GroupInfo>& groups,
+                           const std::string& tenant) {
     KafkaSamples out;
     const std::vector<kafka::TopicPtr> topics = broker.topics(tenant);
     std::set<uint32_t> consumed;
-    for (const kafka::Groups::GroupInfo& group : kafka::list_groups(broker, groups, tenant)) {
+    for (const kafka::Groups::GroupInfo& group : groups) {
         out.add(MEMBERS, {{"consumergroup", group.name}}, group.members.size());
         for (const kafka::PartitionLag& one : kafka::lag_of(topics, broker.offsets_of({tenant, group.name}))) {
             add_lag(group.name, one, out);
@@ -74,7 +76,7 @@ KafkaSamples sample_tenant(const kafka::Broker& broker, const kafka::Groups& gro
 }  // namespace
 
 Status KafkaMetrics::write_tenant(const std::string& tenant) {
-    const KafkaSamples samples = sample_tenant(broker_, groups_, tenant);
+    const KafkaSamples samples = sample_tenant(broker_, subscribers_.list_groups(groups_, tenant), tenant);
     if (!broker_.leads()) return {};  // a failover may have cleared the state meanwhile
     std::set<std::string>& written = written_[tenant];
     const int64_t now_ms = broker_.clock().now_ms();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "api/queue/subscribers.h"
 #include "ingest/metric_sink.h"
 #include "kafka/broker.h"
 #include "kafka/groups.h"
@@ -15,8 +16,11 @@ namespace belfry::app {
 class KafkaMetrics {
   public:
     /// The references outlive it.
-    KafkaMetrics(kafka::Broker& broker, const kafka::Groups& groups, ingest::MetricSink sink)
-        : broker_(broker), groups_(groups), sink_(std::move(sink)) {}
+    KafkaMetrics(kafka::Broker& broker,
+                 const kafka::Groups& groups,
+                 api::Subscribers& subscribers,
+                 ingest::MetricSink sink)
+        : broker_(broker), groups_(groups), subscribers_(subscribers), sink_(std::move(sink)) {}
 
     /// Writes one sample of each series, and a stale marker for each series that has ended.
     [[nodiscard]] Status collect();
@@ -26,6 +30,7 @@ class KafkaMetrics {
 
     kafka::Broker& broker_;
     const kafka::Groups& groups_;
+    api::Subscribers& subscribers_;
     const ingest::MetricSink sink_;
     std::map<std::string, std::set<std::string>> written_;  // by tenant: the encoded labels of the last samples
 };

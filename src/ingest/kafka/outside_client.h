@@ -28,6 +28,10 @@ struct PlacesCloser {
     void operator()(rd_kafka_topic_partition_list_t* list) const { rd_kafka_topic_partition_list_destroy(list); }
 };
 using Places = std::unique_ptr<rd_kafka_topic_partition_list_t, PlacesCloser>;
+struct EventQueueCloser {
+    void operator()(rd_kafka_queue_t* queue) const { rd_kafka_queue_destroy(queue); }
+};
+using EventQueue = std::unique_ptr<rd_kafka_queue_t, EventQueueCloser>;
 
 using Settings = std::vector<std::pair<std::string, std::string>>;  // librdkafka's
 

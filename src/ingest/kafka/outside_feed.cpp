@@ -19,8 +19,7 @@ LogLimiter error_log;
 
 /// Empty if the broker does not answer, or has no topic IDs.
 std::string topic_id_of(rd_kafka_t* client, const char* topic) {
-    const std::unique_ptr<rd_kafka_queue_t, decltype(&rd_kafka_queue_destroy)> replies(rd_kafka_queue_new(client),
-                                                                                       rd_kafka_queue_destroy);
+    const EventQueue replies(rd_kafka_queue_new(client));
     rd_kafka_TopicCollection_t* const topics = rd_kafka_TopicCollection_of_topic_names(&topic, 1);
     rd_kafka_DescribeTopics(client, topics, nullptr, replies.get());
     rd_kafka_TopicCollection_destroy(topics);
@@ -91,8 +90,7 @@ Places OutsideFeed::take(RecordIntake& to) const {
 
 // The next commit makes up for one that fails.
 void OutsideFeed::commit(const rd_kafka_topic_partition_list_t& offsets) const {
-    const std::unique_ptr<rd_kafka_queue_t, decltype(&rd_kafka_queue_destroy)> replies(
-        rd_kafka_queue_new(client_.get()), rd_kafka_queue_destroy);
+    const EventQueue replies(rd_kafka_queue_new(client_.get()));
     if (rd_kafka_commit_queue(client_.get(), &offsets, replies.get(), nullptr, nullptr) != RD_KAFKA_RESP_ERR_NO_ERROR)
         return;
     rd_kafka_event_t* reply = nullptr;
