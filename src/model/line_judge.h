@@ -35,7 +35,7 @@ class LineParts {
     virtual void append_value(size_t i, std::string& out) = 0;
 
   protected:
-    std::vector<uint32_t> texts_;
+    std::span<const uint32_t> texts_;
 };
 
 /// Says which lines a reader wants, and what tells them apart, so that a store need not put lines together. Immutable; any thread.
@@ -49,8 +49,9 @@ class LineJudge {
     struct Verdict {
         enum Kind : uint8_t { unwanted, wanted, unknown };
         Kind kind = unwanted;
-        uint32_t group = 0;  // of a wanted line, in `ByParts::groups`
-        double value = 0;    // its sample
+        uint32_t group = 0;   // of a wanted line, in `ByParts::groups`
+        double value = 0;     // its sample
+        uint64_t series = 0;  // as in `LogSample`
         friend bool operator==(const Verdict&, const Verdict&) = default;
     };
 

@@ -67,7 +67,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* input, size_t size) {
     Reader reader;
     static_cast<void>(store::judge_lines(bytes, {}, reader));
     static_cast<void>(store::may_have_letters(bytes, store::words_of("took").letters));
-    const model::LogScan with_text{.contained = {"took"}, .with_text_bytes = false};
+    const model::LogScan with_text{.contained = {"took=1"}, .with_text_bytes = false};
     static_cast<void>(store::read_line_columns(bytes, with_text, columns));
     return 0;
 }

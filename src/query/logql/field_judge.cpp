@@ -1,6 +1,7 @@
 #include "query/logql/field_judge.h"
 
 #include "base/bytes.h"
+#include "base/hash.h"
 #include "query/logql/field_reader.h"
 #include "query/logql/names.h"
 #include "query/logql/steps.h"
@@ -72,6 +73,14 @@ class Sample final : public Meaning {
     const Unwrap::Conversion conversion_;
 };
 
+/// The hash of a value. Its verdict is `unwanted`, so that its reader stops at the field; another one checks the whole line.
+class SeriesHash final : public Meaning {
+  public:
+    [[nodiscard]] Verdict of(std::optional<std::string_view> value) override {
+        return {.series = hash64(value.value_or(""))};
+    }
+};
+
 /// Numbers of the values that wanted lines have.
 class Groups final : public Meaning {
   public:
@@ -113,6 +122,7 @@ class FieldJudge::LinesByParts final : public model::LineJudge::ByParts {
             sample_of_.emplace(of.unwrap_->conversion);
             sample_.emplace(of.scanner_of(of.unwrap_->label), *sample_of_);
         }
+        if (!of.series_label_.empty()) series_.emplace(of.scanner_of(of.series_label_), hash_);
         // an object may be broken, so that one reader has to see its end
         const bool has_to_end =
             of.parser_ != nullptr && of.parser_->format == FieldParser::Format::json && !condition_ && !sample_;
@@ -129,11 +139,13 @@ class FieldJudge::LinesByParts final : public model::LineJudge::ByParts {
         const auto is_taken = [&](std::string_view label) { return !stream.get(label).empty() || is_of_lines(label); };
         if (condition_ && is_taken(label_of(*of_.condition_))) return false;
         if (sample_ && is_taken(of_.unwrap_->label)) return false;
+        if (series_ && is_taken(of_.series_label_)) return false;
         if (is_of_lines(of_.group_label_)) return false;
         has_groups_ = !of_.group_label_.empty() && stream.get(of_.group_label_).empty();
         if (of_.by_level_ && of_.parser_ != nullptr && may_have_level(texts)) return false;
         if (condition_) condition_->begin(texts);
         if (sample_) sample_->begin(texts);
+        if (series_) series_->begin(texts);
         if (group_) group_->begin(texts);
         return true;
     }
@@ -144,9 +156,14 @@ class FieldJudge::LinesByParts final : public model::LineJudge::ByParts {
         Verdict out{Verdict::wanted};
         if (condition_) out = condition_->judge(line);
         if (out.kind == Verdict::wanted && sample_) out = sample_->judge(line);
+        if (out.kind == Verdict::wanted && series_) {
+            const Verdict series = series_->judge(line);
+            if (series.kind == Verdict::unknown) return series;
+            out.series = series.series;
+        }
         if (out.kind != Verdict::wanted || !group_) return out;
         const Verdict group = group_->judge(line);
-        return {group.kind, has_groups_ ? group.group : 0, out.value};
+        return {group.kind, has_groups_ ? group.group : 0, out.value, out.series};
     }
     [[nodiscard]] std::span<const std::string> groups() const override { return groups_.labels(); }
 
@@ -164,6 +181,8 @@ class FieldJudge::LinesByParts final : public model::LineJudge::ByParts {
     std::optional<FieldReader> condition_;
     std::optional<Sample> sample_of_;
     std::optional<FieldReader> sample_;
+    SeriesHash hash_;
+    std::optional<FieldReader> series_;
     Groups groups_;
     std::optional<FieldReader> group_;
     bool has_groups_ = false;  // false: the stream has the label, and the field gets another name
@@ -210,6 +229,12 @@ bool FieldJudge::unwrap(const Unwrap& unwrap) {
     const bool keeps_all = std::all_of(unwrap.filters.begin(), unwrap.filters.end(), is_about_errors);
     if (parser_ != nullptr && is_of_field(unwrap.label) && keeps_all) unwrap_ = &unwrap;
     return unwraps();
+}
+
+bool FieldJudge::identify_by(std::string label) {
+    if (label.empty() || !is_of_field(label)) return false;
+    series_label_ = std::move(label);
+    return true;
 }
 
 std::unique_ptr<const FieldScanner> FieldJudge::scanner_of(std::string_view label) const {

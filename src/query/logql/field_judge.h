@@ -24,6 +24,8 @@ class FieldJudge final : public model::LineJudge {
     /// needs the whole line.
     [[nodiscard]] bool unwrap(const Unwrap& unwrap);
     [[nodiscard]] bool unwraps() const { return unwrap_ != nullptr; }
+    /// Before it is used, of one that unwraps: the series of a sample is the hash of this label. False: that needs the whole line.
+    [[nodiscard]] bool identify_by(std::string label);
     /// Whether there is anything to ask it: not when lines pass, and are alike, whatever they say.
     [[nodiscard]] bool is_needed() const { return parser_ != nullptr || !group_label_.empty(); }
 
@@ -42,6 +44,7 @@ class FieldJudge final : public model::LineJudge {
     const bool decides_;
     StepPtr step_;  // of the condition
     std::string group_label_;
+    std::string series_label_;
     bool by_level_ = false;
     const Unwrap* unwrap_ = nullptr;
 };

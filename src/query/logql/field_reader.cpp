@@ -21,6 +21,7 @@ void FieldReader::begin(std::span<const model::FixedText> texts) {
     if (numbers_.size() > KEPT_MAX || meaning_.kept() > KEPT_MAX) clear();
     texts_ = texts;
     numbers_of_.clear();
+    shortcuts_.assign(texts.size(), {});
     std::string key;
     for (const model::FixedText& text : texts) {
         key.assign(1, static_cast<char>(text.next));
@@ -35,8 +36,13 @@ FieldReader::Verdict FieldReader::judge(model::LineParts& line) {
     Begin begin;
     uint32_t state = 0;
     for (size_t i = 0; i < texts.size(); ++i) {
+        Shortcut& shortcut = shortcuts_[texts[i]];
+        if (shortcut.from == state) {
+            state = shortcut.to;
+            continue;
+        }
         const Outcome& step = next(state, texts[i]);
-        state = step.state;
+        const uint32_t before = std::exchange(state, step.state);
         if (step.is_literal)
             verdict = step.verdict;
         else if (step.value.end >= 0)
@@ -47,6 +53,8 @@ FieldReader::Verdict FieldReader::judge(model::LineParts& line) {
         if (after.mode == FieldScanner::State::failed) return {Verdict::unknown};
         if (after.found && verdict.kind != Verdict::wanted) return verdict;
         if (after.mode == FieldScanner::State::done) return verdict;
+        if (step.value.begin < 0 && step.value.end < 0 && after.found == states_[before]->found)
+            shortcut = {before, state};
     }
     return {Verdict::unknown};
 }
@@ -60,9 +68,8 @@ uint32_t FieldReader::number_of(const FieldScanner::State& state) {
     return found->second;
 }
 
-const FieldReader::Outcome& FieldReader::next(uint32_t state, uint32_t text) {
+const FieldReader::Outcome& FieldReader::scan(uint32_t state, uint32_t text) {
     const uint32_t number = numbers_of_[text];
-    if (number < steps_[state].size() && steps_[state][number].state != UNKNOWN) return steps_[state][number];
     FieldScanner::State after = *states_[state];
     Outcome out;
     scanner_->read(texts_[text], after, out.value);

@@ -58,6 +58,11 @@ class FieldReader {
         FieldScanner::Value value;
     };
     static constexpr uint32_t UNKNOWN = ~0U;
+    /// The last step over a text of the block, if it only changed the state. Most steps repeat it.
+    struct Shortcut {
+        uint32_t from = UNKNOWN;
+        uint32_t to = 0;
+    };
     /// Where a value begins.
     struct Begin {
         size_t text = 0;
@@ -65,7 +70,12 @@ class FieldReader {
     };
     void clear();
     [[nodiscard]] uint32_t number_of(const FieldScanner::State& state);
-    [[nodiscard]] const Outcome& next(uint32_t state, uint32_t text);
+    [[nodiscard]] const Outcome& next(uint32_t state, uint32_t text) {
+        const uint32_t number = numbers_of_[text];
+        const std::vector<Outcome>& known = steps_[state];
+        return number < known.size() && known[number].state != UNKNOWN ? known[number] : scan(state, text);
+    }
+    [[nodiscard]] const Outcome& scan(uint32_t state, uint32_t text);
     [[nodiscard]] Verdict judge_value(model::LineParts& line, const Begin& begin, size_t text, size_t end);
 
     const std::unique_ptr<const FieldScanner> scanner_;
@@ -79,6 +89,7 @@ class FieldReader {
 
     std::span<const model::FixedText> texts_;  // of the block
     std::vector<uint32_t> numbers_of_;
+    std::vector<Shortcut> shortcuts_;
     std::string value_;
 };
 

@@ -1,6 +1,7 @@
 #include "query/logql/range.h"
 
 #include "query/logql/column_counter.h"
+#include "query/logql/distinct_label.h"
 #include "query/logql/sample_judge.h"
 #include "query/logql/unwrapped_rows.h"
 #include "query/vector/over_time.h"
@@ -57,7 +58,13 @@ class RangeRun {
         };
         scan.run_parts = &run_parts;
         const auto judge = TRY(FieldJudge::make(range_.lines.stages, pipeline));
-        if (judge && judge->decides() && TRY(has_columns(source, tenant, scan, pipeline, *judge)) && !range_.unwrap) {
+        if (judge && judge->decides() && hashes_series_) {
+            std::string label =
+                TRY(find_distinct_label(source, tenant, scan, pipeline, range_.unwrap->label, space_.budget()));
+            if (judge->identify_by(label) && TRY(has_columns(source, tenant, scan, pipeline, *judge)))
+                grouping_.distinct_label = std::move(label);
+        } else if (judge && judge->decides() && TRY(has_columns(source, tenant, scan, pipeline, *judge)) &&
+                   !range_.unwrap) {
             if (judge->is_needed()) scan.judge = judge.get();
             return count_columns(source, tenant, scan, pipeline);
         }
@@ -96,7 +103,7 @@ class RangeRun {
                              const query::LogScan& scan,
                              const Pipeline& pipeline,
                              FieldJudge& judge) const {
-        if (range_.unwrap && (is_absent() || hashes_series_ || !pipeline.levels().empty())) return false;
+        if (range_.unwrap && (is_absent() || !pipeline.levels().empty())) return false;
         if (is_absent()) return pipeline.levels().empty();
         if (by_ == nullptr || by_->without) return false;
         const bool by_level = std::binary_search(by_names_.begin(), by_names_.end(), model::LEVEL_LABEL);
@@ -151,19 +158,23 @@ class RangeRun {
         LineCounts counts(windows_, space_);
         auto unwrapped = std::make_unique<UnwrappedRows>(windows_, space_);
         model::LogColumns columns;
-        TRY(source.measure(
-            tenant, scan, space_.budget(), [&](const model::LogExtent& extent, const auto& read) -> Status {
-                TRY(space_.budget().check());
-                TRY(read(columns));
-                if (fields != nullptr && fields->unwraps())
-                    for (std::string& group : columns.group_labels)
-                        group = series_labels(by_names_, extent.stream, {}, group);
-                if (measures()) return unwrapped->add(columns);
-                for (size_t i = 0; i < columns.samples.size(); ++i)
-                    TRY(counts.add(columns.group_labels[columns.groups[i]], time_ms_of(columns.times_ns[i]), 1,
-                                   counts_bytes() ? static_cast<uint64_t>(columns.samples[i].value) : 0));
-                return {};
-            }));
+        const auto add = [&](const model::LogExtent& extent, const auto& read) -> Status {
+            TRY(space_.budget().check());
+            TRY(read(columns));
+            if (fields != nullptr && fields->unwraps())
+                for (std::string& group : columns.group_labels)
+                    group = series_labels(by_names_, extent.stream, {}, group);
+            if (measures()) return unwrapped->add(columns);
+            for (size_t i = 0; i < columns.samples.size(); ++i)
+                TRY(counts.add(columns.group_labels[columns.groups[i]], time_ms_of(columns.times_ns[i]), 1,
+                               counts_bytes() ? static_cast<uint64_t>(columns.samples[i].value) : 0));
+            return {};
+        };
+        TRY(source.measure(tenant, scan, space_.budget(), add));
+        if (!grouping_.distinct_label.empty()) {
+            grouping_.shared_hashes = TRY(unwrapped->take_shared());
+            if (!grouping_.shared_hashes.empty()) TRY(source.measure(tenant, scan, space_.budget(), add));
+        }
         return measures() ? measured(std::move(unwrapped)) : counted(counts);
     }
 

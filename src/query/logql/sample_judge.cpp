@@ -1,16 +1,18 @@
 #include "query/logql/sample_judge.h"
 
 #include "base/bytes.h"
+#include "base/hash.h"
 #include "query/logql/unwrapped_rows.h"
 
 namespace belfry::logql {
 namespace {
 
-/// Drops the lines that fail a condition. All others have to be parsed.
+/// Drops the lines that fail a condition, or whose series is not among `series`, if there are any. All others have to be parsed.
 class ConditionOnly final : public model::LineJudge::ByParts {
   public:
     using Verdict = model::LineJudge::Verdict;
-    explicit ConditionOnly(std::unique_ptr<ByParts> condition) : condition_(std::move(condition)) {}
+    ConditionOnly(std::unique_ptr<ByParts> condition, std::span<const uint64_t> series)
+        : condition_(std::move(condition)), series_(series) {}
 
     [[nodiscard]] bool begin(model::LabelsView stream,
                              std::span<const std::string_view> names,
@@ -19,20 +21,25 @@ class ConditionOnly final : public model::LineJudge::ByParts {
     }
     [[nodiscard]] std::optional<Verdict> of_all() const override { return std::nullopt; }
     [[nodiscard]] Verdict judge(model::LineParts& line) override {
-        return {condition_->judge(line).kind == Verdict::unwanted ? Verdict::unwanted : Verdict::unknown};
+        const Verdict verdict = condition_->judge(line);
+        const bool is_other =
+            verdict.kind == Verdict::wanted && !series_.empty() && !std::ranges::binary_search(series_, verdict.series);
+        return {verdict.kind == Verdict::unwanted || is_other ? Verdict::unwanted : Verdict::unknown};
     }
     [[nodiscard]] std::span<const std::string> groups() const override { return {}; }
 
   private:
     const std::unique_ptr<ByParts> condition_;
+    const std::span<const uint64_t> series_;  // sorted
 };
 
 }  // namespace
 
 std::unique_ptr<model::LineJudge::ByParts> SampleJudge::by_parts() const {
     if (fields_ == nullptr) return nullptr;
-    if (fields_->unwraps()) return fields_->by_parts();
-    return fields_->leaves_out() ? std::make_unique<ConditionOnly>(fields_->by_parts()) : nullptr;
+    if (fields_->unwraps() && grouping_.shared_hashes.empty()) return fields_->by_parts();
+    if (!fields_->unwraps() && !fields_->leaves_out()) return nullptr;
+    return std::make_unique<ConditionOnly>(fields_->by_parts(), grouping_.shared_hashes);
 }
 
 Result<bool> SampleJudge::wants(const model::LogLine& line, Reading& out) const {
@@ -42,7 +49,13 @@ Result<bool> SampleJudge::wants(const model::LogLine& line, Reading& out) const 
     const auto value = range_.unwrap ? unwrap(entry) : static_cast<double>(entry.text().size());
     if (!value) return false;
     TRY(check(entry));
-    out.sample = {*value, grouping_.hashes_series ? entry.hash_labels(range_.unwrap->label) : 0};
+    out.sample = {*value};
+    const bool has_distinct = !grouping_.distinct_label.empty();
+    const bool is_second_pass = !grouping_.shared_hashes.empty();
+    if (has_distinct) out.sample.series = hash64(entry.get(grouping_.distinct_label));
+    if (is_second_pass && !std::ranges::binary_search(grouping_.shared_hashes, out.sample.series)) return false;
+    if (grouping_.hashes_series && (!has_distinct || is_second_pass))
+        out.sample.series = entry.hash_labels(range_.unwrap->label);
     write_labels(entry, out.group);
     return true;
 }

@@ -17,6 +17,10 @@ class SampleJudge final : public model::LineJudge {
         std::optional<std::vector<std::string>> only;  // sorted
         std::optional<query::LabelFilter> filter;      // without `only`; neither: all labels
         bool hashes_series = false;                    // samples also carry a hash of all labels
+        /// If set, the first pass hashes only this label. The second pass reads the lines whose hash was not unique, and
+        /// hashes all their labels.
+        std::string distinct_label;
+        std::vector<uint64_t> shared_hashes;  // sorted; empty in the first pass
     };
 
     /// All arguments outlive this. `after_unwrap` holds the filters of `range.unwrap`. `fields` may be null.

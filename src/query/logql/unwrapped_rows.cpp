@@ -103,6 +103,29 @@ std::vector<bool> UnwrappedRows::find_shared(std::span<const Sample> samples) {
     return out;
 }
 
+Result<std::vector<uint64_t>> UnwrappedRows::take_shared() {
+    std::vector<std::vector<uint64_t>> by_group(samples_.size());
+    space_.workers().run(samples_.size(), [&](size_t group) {
+        const std::vector<bool> is_shared = find_shared(samples_[group]);
+        for (size_t i = 0; i < is_shared.size(); ++i)
+            if (is_shared[i]) by_group[group].push_back(samples_[group][i].series);
+    });
+    std::vector<uint64_t> out;
+    for (const std::vector<uint64_t>& some : by_group)
+        out.insert(out.end(), some.begin(), some.end());
+    TRY(space_.budget().charge_memory(2 * out.size() * sizeof(uint64_t)));
+    std::ranges::sort(out);
+    out.erase(std::unique(out.begin(), out.end()), out.end());
+    singles_.clear();
+    for (std::vector<Sample>& samples : samples_) {
+        if (!out.empty())
+            count_ -=
+                std::erase_if(samples, [&](const Sample& one) { return std::ranges::binary_search(out, one.series); });
+        singles_.push_back(samples.size());
+    }
+    return out;
+}
+
 // Each of these inner functions returns the value of a single sample.
 bool UnwrappedRows::can_aggregate(VectorFunction outer, RangeFunction inner) {
     constexpr VectorFunction OUTER[] = {VectorFunction::avg, VectorFunction::sum, VectorFunction::min,
@@ -115,11 +138,12 @@ bool UnwrappedRows::can_aggregate(VectorFunction outer, RangeFunction inner) {
 
 void UnwrappedRows::aggregate_group(size_t group, VectorFunction outer, RangeFunction inner, double* out) const {
     const std::vector<Sample>& samples = samples_[group];
-    const std::vector<bool> is_shared = find_shared(samples);
+    const size_t singles = group < singles_.size() ? singles_[group] : 0;
+    const std::vector<bool> is_shared = find_shared(std::span(samples).subspan(singles));
     std::vector<Aggregate> steps(windows_.grid.count);
     std::vector<Sample> shared;
     for (size_t i = 0; i < samples.size(); ++i) {
-        if (is_shared[i]) {
+        if (i >= singles && is_shared[i - singles]) {
             shared.push_back(samples[i]);
             continue;
         }

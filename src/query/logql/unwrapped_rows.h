@@ -21,6 +21,8 @@ class UnwrappedRows final : public query::RangeRows {
 
     /// Samples with the same group and series form one row. Rows can share their labels if they are only aggregated.
     [[nodiscard]] Status add(const model::LogColumns& columns);
+    /// Removes the samples of all series that have several in a group, and returns those series, sorted.
+    [[nodiscard]] Result<std::vector<uint64_t>> take_shared();
     /// Builds the rows; before anything is read.
     [[nodiscard]] Status finish();
 
@@ -49,6 +51,7 @@ class UnwrappedRows final : public query::RangeRows {
     query::Workspace& space_;
     query::LabelIndex index_;
     std::vector<std::vector<Sample>> samples_;  // by labels
+    std::vector<size_t> singles_;  // by labels: so many of the first samples are the only ones of their series
     std::vector<std::span<const Sample>> rows_;
     size_t count_ = 0;
 };

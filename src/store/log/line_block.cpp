@@ -95,12 +95,13 @@ Status read_text(ByteReader& reader,
                  const Head& head,
                  std::span<const int64_t> sizes,
                  std::string& texts,
-                 std::span<model::LogLines::Line> lines) {
+                 std::span<model::LogLines::Line> lines,
+                 TextSelection selection = {}) {
     if (head.in_columns) {
         std::string_view bytes;
         if (!reader.sized(&bytes)) return damaged("truncated");
         ByteReader columns(bytes);
-        TRY(read_texts(columns, head.text_bytes, texts, lines));
+        TRY(read_texts(columns, head.text_bytes, texts, lines, std::move(selection)));
         return columns.done() ? Status() : damaged("invalid text");
     }
     TRY(read_frame(reader, head.text_bytes, texts));
@@ -358,7 +359,7 @@ Status read_line_columns(std::string_view bytes, const model::LogScan& wanted, m
         ByteReader ahead = reader;
         std::string_view columns;
         if (!ahead.sized(&columns)) return damaged("truncated");
-        if (TRY(search_texts(ByteReader(columns), head.text_bytes, wanted.contained, found))) {
+        if (TRY(search_texts(ByteReader(columns), head.text_bytes, wanted.contained, out.times_ns, found))) {
             keep_rows(found, out);
             return {};
         }
@@ -400,11 +401,11 @@ Result<std::vector<model::LineJudge::Verdict>> judge_lines(std::string_view byte
     Verdicts out(head.lines);
     TextReader columns(head.text_bytes);
     ByteReader columns_reader(texts);
-    TRY(columns.read_for_judge(columns_reader, head.lines));
+    TRY(columns.read_lazily(columns_reader, head.lines));
     return TRY(columns.judge(judge, stream, names, times, out)) ? std::move(out) : Verdicts();
 }
 
-Status read_line_block(std::string_view bytes, model::LogLines& out) {
+Status read_line_block(std::string_view bytes, model::LogLines& out, TextSelection selection) {
     out.clear();
     ByteReader reader(bytes);
     const Head head = TRY(read_head(reader));
@@ -419,7 +420,8 @@ Status read_line_block(std::string_view bytes, model::LogLines& out) {
     out.lines.resize(head.lines);
     for (size_t i = 0; i < out.lines.size(); ++i)
         out.lines[i].time_ns = times[i];
-    TRY(read_text(reader, head, sizes, out.texts.emplace_back(), out.lines));
+    if (!selection.lines.empty() && selection.lines.size() != head.lines) return damaged("invalid line count");
+    TRY(read_text(reader, head, sizes, out.texts.emplace_back(), out.lines, std::move(selection)));
     std::string& metadata = out.texts.emplace_back();
     TRY(read_metadata_bytes(reader, head, metadata));
     out.streams.push_back({{}, 0, static_cast<uint32_t>(out.lines.size())});

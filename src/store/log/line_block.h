@@ -101,7 +101,7 @@ class LineBlockWriter {
 /// Leaves out the rows where `kept` has 0.
 void keep_rows(std::span<const uint8_t> kept, model::LogColumns& out);
 /// Replaces `out`, which gets one stream without labels. `bytes` are those behind the CRC.
-[[nodiscard]] Status read_line_block(std::string_view bytes, model::LogLines& out);
+[[nodiscard]] Status read_line_block(std::string_view bytes, model::LogLines& out, TextSelection selection = {});
 /// Whether lines may have these runs of letters, read from what is alike in them.
 [[nodiscard]] Result<bool> may_have_letters(std::string_view bytes, std::span<const WantedWords::Letters> wanted);
 [[nodiscard]] bool contains_all(std::string_view text, std::span<const std::string> wanted);

@@ -68,18 +68,21 @@ Status LineScan::read_judged(const Part& part, std::string_view bytes, size_t tu
         !scan_.contained.empty() || !part.erased.empty() ||
         std::any_of(verdicts.begin(), verdicts.end(), [](const Verdict& one) { return one.kind == Verdict::unknown; });
     model::LogLines lines;
-    if (needs_texts) TRY(read_line_block(bytes, lines).context("{}", name_of(part)));
+    if (needs_texts) TRY(read_line_block(bytes, lines, selection_of(verdicts)).context("{}", name_of(part)));
     const int64_t from_ns = std::max(scan_.from_ns, kept_from_(part.stream));
     std::vector<std::string> group_labels(groups.begin(), groups.end());
     GroupNumbers numbers(group_labels);
     std::vector<uint32_t> kept_groups;
-    std::vector<uint8_t> kept;
+    std::vector<uint8_t> kept(verdicts.size());
     std::vector<model::LogSample> samples;
     model::LineJudge::Reading reading;
+    kept_groups.reserve(verdicts.size());
+    if (scan_.with_samples) samples.reserve(verdicts.size());
     for (size_t i = 0; i < verdicts.size(); ++i) {
+        if (is_unwanted(verdicts[i])) continue;
         Verdict verdict = verdicts[i];
-        reading.sample = {verdict.value};
-        if (!is_unwanted(verdict) && needs_texts) {
+        reading.sample = {verdict.value, verdict.series};
+        if (needs_texts) {
             const model::LogLines::Line& line = lines.lines[i];
             if (!is_wanted(part, line, from_ns))
                 verdict = {};
@@ -89,8 +92,8 @@ Status LineScan::read_judged(const Part& part, std::string_view bytes, size_t tu
                         ? Verdict{Verdict::wanted, numbers.of(reading.group)}
                         : Verdict();
         }
-        kept.push_back(is_unwanted(verdict) ? 0 : 1);
         if (is_unwanted(verdict)) continue;
+        kept[i] = 1;
         kept_groups.push_back(verdict.group);
         if (scan_.with_samples) samples.push_back(reading.sample);
     }

@@ -176,6 +176,13 @@ Result<std::vector<LineScan::Verdict>> LineScan::judge(const Part& part, std::st
     return out;
 }
 
+TextSelection LineScan::selection_of(std::span<const Verdict> verdicts) const {
+    TextSelection out{.contained = scan_.contained};
+    for (const Verdict& verdict : verdicts)
+        out.lines.push_back(is_unwanted(verdict) ? 0 : 1);
+    return out;
+}
+
 Status LineScan::skip(const Part& part, const Error& error) const {
     return part.file ? context_.skip(part.file->name(), LogFile::describe(part.place), error) : error;
 }
@@ -187,7 +194,7 @@ Status LineScan::decode(Part& part, std::string_view bytes, int64_t from_ns) {
         verdicts = TRY(judge(part, bytes, 0));
         if (std::all_of(verdicts.begin(), verdicts.end(), is_unwanted)) return {};
     }
-    TRY(read_line_block(bytes, open.block).context("{}", name_of(part)));
+    TRY(read_line_block(bytes, open.block, selection_of(verdicts)).context("{}", name_of(part)));
     for (size_t i = 0; i < open.block.lines.size(); ++i) {
         const model::LogLines::Line& line = open.block.lines[i];
         const bool is_judged = verdicts.empty() || !is_unwanted(verdicts[i]);

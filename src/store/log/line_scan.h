@@ -89,6 +89,7 @@ class LineScan {
     [[nodiscard]] static bool is_unwanted(const Verdict& verdict) { return verdict.kind == Verdict::unwanted; }
     /// What the judge says of each line of a block.
     [[nodiscard]] Result<std::vector<Verdict>> judge(const Part& part, std::string_view bytes, size_t turn) const;
+    [[nodiscard]] TextSelection selection_of(std::span<const Verdict> verdicts) const;
 
     // line_measure.cpp
     /// Whether all that is counted of a part stands in its summary.

@@ -123,17 +123,24 @@ class TextWriter {
     std::string frame_;
 };
 
+/// The lines whose texts a reader needs. The texts of other lines may stay empty.
+struct TextSelection {
+    std::span<const std::string> contained;
+    std::vector<uint8_t> lines;  // 0 for those that are not needed; empty: all are
+};
 /// Fills `texts` with `text_bytes` bytes, and in the text of each of `lines`, whose times are known.
 [[nodiscard]] Status read_texts(ByteReader& reader,
                                 size_t text_bytes,
                                 std::string& texts,
-                                std::span<model::LogLines::Line> lines);
+                                std::span<model::LogLines::Line> lines,
+                                TextSelection selection = {});
 /// Appends the fixed texts and the words, between which all values are left out.
 [[nodiscard]] Status read_dictionary(ByteReader reader, size_t text_bytes, std::string& out);
 /// Sets to 0 what stands for texts in which one of `wanted` is missing. False: that cannot be said without reading them.
 [[nodiscard]] Result<bool> search_texts(ByteReader reader,
                                         size_t text_bytes,
                                         std::span<const std::string> wanted,
+                                        std::span<const int64_t> times_ns,
                                         std::span<uint8_t> found);
 
 }  // namespace belfry::store

@@ -7,50 +7,60 @@ class TextReader::Parts final : public model::LineParts {
   public:
     explicit Parts(TextReader& reader) : reader_(reader) {
         for (const Column& column : reader.columns_)
-            places_.push_back({column.choices.empty() ? nullptr : column.choices.data(), column.count, 0,
+            places_.push_back({column.choices.empty() ? nullptr : column.choices.data(),
+                               static_cast<uint32_t>(column.count), 0,
                                static_cast<uint32_t>(column.fixed.data() - reader.fixed_.data())});
+        for (const Fixed& fixed : reader.fixed_)
+            place_after_.push_back(fixed.next);
     }
 
-    [[nodiscard]] Status next(int64_t time_ns) {
+    /// False: the columns are corrupt.
+    [[nodiscard]] bool next(int64_t time_ns) {
         time_ns_ = time_ns;
-        texts_.clear();
-        values_.clear();
-        for (size_t place = 0;;) {
-            Place& from = places_[place];
-            const size_t i = from.next++;
-            if (i >= from.count) return make_error(Code::damaged, "text columns: invalid values");
-            if (place != 0) values_.push_back({&reader_.columns_[place], i});
-            const uint32_t text = from.first_text + (from.choices ? static_cast<uint32_t>(from.choices[i]) : 0);
-            texts_.push_back(text);
-            place = reader_.fixed_[text].next;
-            if (place == 0) return {};
+        Place* const places = places_.data();
+        const uint32_t* const place_after = place_after_.data();
+        uint32_t place = 0;
+        for (size_t count = 0;; grow()) {
+            uint32_t* const texts = numbers_.data();
+            uint32_t* const rows = rows_.data();
+            for (const size_t room = numbers_.size(); count < room;) {
+                Place& from = places[place];
+                const uint32_t i = from.next++;
+                if (i >= from.count) return false;
+                const uint32_t text = from.first_text + (from.choices ? static_cast<uint32_t>(from.choices[i]) : 0);
+                rows[count] = i;
+                texts[count++] = text;
+                place = place_after[text];
+                if (place != 0) continue;
+                texts_ = {texts, count};
+                return true;
+            }
         }
     }
 
     [[nodiscard]] uint64_t number(size_t i) override {
-        Value& value = values_[i];
-        return is_read(*value.column) ? static_cast<uint64_t>(value.column->values[value.number]) : 0;
+        Column& column = column_after(i);
+        return is_read(column) ? static_cast<uint64_t>(column.values[rows_[i + 1]]) : 0;
     }
     void append_value(size_t i, std::string& out) override {
-        constexpr size_t NUMBER_BYTES_MAX = 80;
-        Value& value = values_[i];
-        if (!is_read(*value.column)) return;
-        if (value.column->kind == TextValue::word) {
-            out += reader_.words_[static_cast<size_t>(value.column->values[value.number])];
+        Column& column = column_after(i);
+        if (!is_read(column)) return;
+        if (column.kind == TextValue::word) {
+            out += reader_.words_[static_cast<size_t>(column.values[rows_[i + 1]])];
             return;
         }
-        const size_t before = out.size();
-        out.resize(before + NUMBER_BYTES_MAX);
+        std::array<char, VALUE_BYTES_MAX> value;
         const char* const end =
-            reader_.put_value(*value.column, value.number, time_ns_, out.data() + before, out.data() + out.size());
-        out.resize(static_cast<size_t>(end - out.data()));
+            reader_.put_value(column, rows_[i + 1], time_ns_, value.data(), value.data() + value.size());
+        out.append(value.data(), static_cast<size_t>(end - value.data()));
     }
     /// Whether a word of the line is one of those that `marked` has 1 for.
     [[nodiscard]] bool has_word(std::span<const uint8_t> marked) {
-        return std::any_of(values_.begin(), values_.end(), [&](const Value& value) {
-            return value.column->kind == TextValue::word && is_read(*value.column) &&
-                   marked[static_cast<size_t>(value.column->values[value.number])] != 0;
-        });
+        for (size_t i = 0; i + 1 < texts_.size(); ++i)
+            if (Column& column = column_after(i); column.kind == TextValue::word && is_read(column) &&
+                                                  marked[static_cast<size_t>(column.values[rows_[i + 1]])] != 0)
+                return true;
+        return false;
     }
     [[nodiscard]] Status& status() { return status_; }
 
@@ -58,22 +68,25 @@ class TextReader::Parts final : public model::LineParts {
     /// What is needed of a column to go on from it, close together.
     struct Place {
         const int64_t* choices = nullptr;
-        size_t count = 0;
-        size_t next = 0;
+        uint32_t count = 0;
+        uint32_t next = 0;
         uint32_t first_text = 0;
     };
-    struct Value {
-        Column* column = nullptr;
-        size_t number = 0;
-    };
+    void grow() {
+        numbers_.resize(2 * numbers_.size() + 32);
+        rows_.resize(numbers_.size());
+    }
+    [[nodiscard]] Column& column_after(size_t i) { return reader_.columns_[place_after_[texts_[i]]]; }
     [[nodiscard]] bool is_read(Column& column) {
-        if (status_.ok()) status_ = reader_.ask_for(column);
+        if (status_.ok() && !is_decoded(column)) status_ = reader_.ask_for(column);
         return status_.ok();
     }
 
     TextReader& reader_;
-    std::vector<Place> places_;  // as columns_
-    std::vector<Value> values_;  // of the line
+    std::vector<Place> places_;          // as columns_
+    std::vector<uint32_t> place_after_;  // by fixed text
+    std::vector<uint32_t> numbers_;      // of the line's fixed texts, with room to spare
+    std::vector<uint32_t> rows_;         // for each of them: the row of the value before it, in its column
     int64_t time_ns_ = 0;
     Status status_;
 };
@@ -104,7 +117,7 @@ Result<bool> TextReader::judge(model::LineJudge::ByParts& judge,
     }
     Parts parts(*this);
     for (size_t i = 0; i < out.size(); ++i) {
-        TRY(parts.next(times_ns[i]));
+        if (!parts.next(times_ns[i])) return make_error(Code::damaged, "text columns: invalid values");
         if (has_special && parts.has_word(special))
             out[i] = {model::LineJudge::Verdict::unknown};
         else

@@ -258,23 +258,7 @@ Status TextReader::read_choices(ByteReader& reader) {
     return {};
 }
 
-Status TextReader::read_for_search(ByteReader& reader, size_t texts) {
-    TRY(read_shape(reader, texts));
-    TRY(read_words(reader));
-    TRY(skip_packed(reader));
-    TRY(read_choices(reader));
-    for (Column& column : std::span(columns_).subspan(1)) {
-        if (column.kind == TextValue::word) {
-            TRY(read_values(reader, column));
-        } else if (column.kind != TextValue::hex) {
-            TRY(skip_values(reader));
-            if (column.kind == TextValue::number && column.form == NUMBER_OWN_DIGITS) TRY(skip_sequence(reader));
-        }
-    }
-    return {};
-}
-
-Status TextReader::read_for_judge(ByteReader& reader, size_t texts) {
+Status TextReader::read_lazily(ByteReader& reader, size_t texts) {
     TRY(read_shape(reader, texts));
     TRY(read_words(reader));
     unread_hex_ = {reader.position(), reader.left()};
@@ -290,11 +274,11 @@ Status TextReader::read_for_judge(ByteReader& reader, size_t texts) {
 }
 
 Status TextReader::ask_for(Column& column) {
+    if (is_decoded(column)) return {};
     if (column.kind == TextValue::hex) {
         ByteReader reader(unread_hex_);
-        return column.hex != nullptr ? Status() : read_hex(reader);
+        return read_hex(reader);
     }
-    if (column.unread.empty()) return {};
     ByteReader reader(column.unread);
     column.unread = {};
     ByteReader ahead = reader;
@@ -329,12 +313,29 @@ char* TextReader::put_value(const Column& column, size_t i, int64_t time_ns, cha
     return out + word.size();
 }
 
-Status TextReader::join(std::string& out, std::span<model::LogLines::Line> lines) {
+bool TextReader::skip_text() {
+    size_t place = 0;
+    do {
+        Column& column = columns_[place];
+        const size_t i = column.next++;
+        if (i >= column.count) return false;
+        place = column.fixed[column.choices.empty() ? 0 : static_cast<size_t>(column.choices[i])].next;
+    } while (place != 0);
+    return true;
+}
+
+Status TextReader::join(std::string& out, std::span<model::LogLines::Line> lines, std::span<const uint8_t> selected) {
     constexpr size_t STEP = 16;
+    for (Column& column : columns_)
+        column.next = 0;
     out.resize(text_bytes_ + SLACK);
     char* p = out.data();
     const char* const end = p + text_bytes_;
     for (model::LogLines::Line& line : lines) {
+        if (!selected.empty() && selected[static_cast<size_t>(&line - lines.data())] == 0) {
+            if (!skip_text()) return damaged("invalid values");
+            continue;
+        }
         const char* const begin = p;
         for (size_t place = 0;;) {
             Column& column = columns_[place];
@@ -358,7 +359,7 @@ Status TextReader::join(std::string& out, std::span<model::LogLines::Line> lines
         }
         line.text = {begin, static_cast<size_t>(p - begin)};
     }
-    if (p != end) return damaged("invalid size");
+    if (selected.empty() && p != end) return damaged("invalid size");
     out.resize(text_bytes_);
     return {};
 }
@@ -375,20 +376,33 @@ Status read_dictionary(ByteReader reader, size_t text_bytes, std::string& out) {
     return {};
 }
 
-Status read_texts(ByteReader& reader, size_t text_bytes, std::string& texts, std::span<model::LogLines::Line> lines) {
+Status read_texts(ByteReader& reader,
+                  size_t text_bytes,
+                  std::string& texts,
+                  std::span<model::LogLines::Line> lines,
+                  TextSelection selection) {
     TextReader columns(text_bytes);
     TRY(columns.read(reader, lines.size()));
-    return columns.join(texts, lines);
+    if (!selection.contained.empty()) {
+        selection.lines.resize(lines.size(), 1);
+        std::vector<int64_t> times_ns;
+        for (const model::LogLines::Line& line : lines)
+            times_ns.push_back(line.time_ns);
+        for (const std::string& one : selection.contained)
+            (void)TRY(columns.search(one, times_ns, selection.lines));
+    }
+    return columns.join(texts, lines, selection.lines);
 }
 
 Result<bool> search_texts(ByteReader reader,
                           size_t text_bytes,
                           std::span<const std::string> wanted,
+                          std::span<const int64_t> times_ns,
                           std::span<uint8_t> found) {
     TextReader columns(text_bytes);
-    TRY(columns.read_for_search(reader, found.size()));
+    TRY(columns.read_lazily(reader, found.size()));
     for (const std::string& one : wanted)
-        if (!TRY(columns.search(one, found))) return false;
+        if (!TRY(columns.search(one, times_ns, found))) return false;
     return true;
 }
 

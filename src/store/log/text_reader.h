@@ -19,16 +19,17 @@ class TextReader {
     explicit TextReader(size_t text_bytes) : text_bytes_(text_bytes) {}
 
     [[nodiscard]] Status read(ByteReader& reader, size_t texts);
-    /// Puts the texts together.
-    [[nodiscard]] Status join(std::string& out, std::span<model::LogLines::Line> lines);
+    /// Puts the texts together. Those for which `selected` has 0 stay empty; an empty `selected` stands for all.
+    [[nodiscard]] Status join(std::string& out,
+                              std::span<model::LogLines::Line> lines,
+                              std::span<const uint8_t> selected);
 
-    /// Reads what `search` needs: most values are left out.
-    [[nodiscard]] Status read_for_search(ByteReader& reader, size_t texts);
-    /// Sets to 0 what stands for texts without `wanted`. False: that cannot be said without putting them together.
-    [[nodiscard]] Result<bool> search(std::string_view wanted, std::span<uint8_t> found);
-
-    /// Reads what `judge` needs: values are read when they are asked for. `reader` outlives this.
-    [[nodiscard]] Status read_for_judge(ByteReader& reader, size_t texts);
+    /// Enough for `search` and `judge`: values are read when they are asked for. `reader` outlives this.
+    [[nodiscard]] Status read_lazily(ByteReader& reader, size_t texts);
+    /// Sets to 0 what stands for texts without `wanted`. False: putting them together is faster.
+    [[nodiscard]] Result<bool> search(std::string_view wanted,
+                                      std::span<const int64_t> times_ns,
+                                      std::span<uint8_t> found);
     /// False: it has to see whole lines. `names`: labels that lines have beside those of their stream.
     [[nodiscard]] Result<bool> judge(model::LineJudge::ByParts& judge,
                                      model::LabelsView stream,
@@ -37,7 +38,8 @@ class TextReader {
                                      std::span<model::LineJudge::Verdict> out);
 
   private:
-    class Parts;  // text_judge.cpp
+    static constexpr size_t VALUE_BYTES_MAX = 80;  // of all but words
+    class Parts;                                   // text_judge.cpp
     struct Fixed {
         const char* text = nullptr;
         uint32_t size = 0;
@@ -62,12 +64,15 @@ class TextReader {
     [[nodiscard]] Status read_choices(ByteReader& reader);
     [[nodiscard]] Status read_values(ByteReader& reader, Column& column) const;
     [[nodiscard]] Status copy_values(ByteReader& reader, Column& column) const;
+    [[nodiscard]] static bool is_decoded(const Column& column) {
+        return column.kind == TextValue::hex ? column.hex != nullptr : column.unread.empty();
+    }
     /// Reads the values of a column, unless they are.
     [[nodiscard]] Status ask_for(Column& column);
     /// `out` has room for a value that is no word. Null: does not fit.
     [[nodiscard]] char* put_value(const Column& column, size_t i, int64_t time_ns, char* out, const char* end) const;
-    /// Whether `wanted` may begin or end in a value beside this text.
-    [[nodiscard]] bool may_cross(const Column& before, const Fixed& fixed, std::string_view wanted) const;
+    /// Passes the values of the next text.
+    [[nodiscard]] bool skip_text();
 
     const size_t text_bytes_;
     std::vector<Column> columns_;  // the first one: beginnings

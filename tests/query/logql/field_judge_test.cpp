@@ -126,7 +126,7 @@ TEST_CASE("a condition on a field says by the parts of lines what it says of who
             writer.finish(written, nullptr);
             ByteReader reader(written);
             store::TextReader columns(bytes);
-            REQUIRE(columns.read_for_judge(reader, lines.size()).ok());
+            REQUIRE(columns.read_lazily(reader, lines.size()).ok());
             const std::vector<int64_t> times(lines.size());
             std::vector<Verdict> verdicts(lines.size());
             const auto judged = columns.judge(*by_parts, {}, {}, times, verdicts);

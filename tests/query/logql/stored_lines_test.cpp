@@ -206,6 +206,41 @@ TEST_CASE("a store answers conditions on fields as if it looked at each line") {
     }
 }
 
+TEST_CASE("series stay apart and together when an ID that is unique at first repeats later") {
+    const tests::TempDir dir;
+    ManualClock clock(BEGIN_MS + 600'000);
+    const auto store = store::LogStore::open(real_file_system(), clock, {dir.path(), {}, {}});
+    REQUIRE(store.ok());
+    std::vector<test::NewLine> all;
+    for (uint64_t request = 0; request < 3; ++request) {
+        std::vector<test::NewLine> lines;
+        for (uint64_t i = request * 1'200; i < (request + 1) * 1'200; ++i) {
+            const uint64_t number = request > 0 && i % 5 == 0 ? i % 70 : i;
+            const std::string id = fmt::format(R"("id":"{:016x}")", (number + 1) * 0x9e3779b97f4a7c15);
+            const std::string rest = fmt::format(R"("kind":"k{}","ms":{})", i / 70 % 3, i * 37 % 1'000);
+            std::string text = i % 3 == 0 ? fmt::format("{{{},{}}}", id, rest) : fmt::format("{{{}, {}}}", rest, id);
+            if (request > 0 && i % 97 == 0) text = fmt::format("{{{}}}", rest);
+            lines.push_back({model::Labels::from({{"app", "a"}, {"host", i / 7 % 2 == 0 ? "x" : "y"}}),
+                             BEGIN_MS * 1'000'000 + static_cast<int64_t>(i + 1) * 100'000'000, std::move(text)});
+        }
+        REQUIRE((*store)->apply(request_of(lines), request).ok());
+        if (request < 2) REQUIRE((*store)->seal().ok());
+        all.insert(all.end(), lines.begin(), lines.end());
+    }
+    const query::LogStoreSource source(**store, [] {});
+    const test::LogqlTimes times{.grid = {BEGIN_MS + 90'000, 90'000, 4}};
+    for (const char* text : {
+             R"(avg by (host) (avg_over_time({app="a"} | json | unwrap ms [4m])))",
+             R"(sum by (kind) (last_over_time({app="a"} | json | ms > 100 | unwrap ms [5m])))",
+             R"(count(max_over_time({app="a"} | json | unwrap ms [6m])))",
+         }) {
+        const test::LogqlAnswer expected = test::answer_plainly(all, text, times);
+        const std::string difference = answer(source, logql::parse(text).value(), times).difference(expected);
+        CHECK_MESSAGE(difference.empty(), fmt::format("{}\n  {}", text, difference));
+        CHECK_MESSAGE(!expected.is_empty(), text);
+    }
+}
+
 TEST_CASE("what a store answers faster is what all stages make of all lines") {
     const char* rounds = std::getenv("BELFRY_TEST_ROUNDS");  // more seeds for a long run
     const uint64_t seeds = rounds ? std::strtoull(rounds, nullptr, 10) : 4;

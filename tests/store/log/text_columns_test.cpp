@@ -109,7 +109,7 @@ TEST_CASE("what stands twice in each text is stored once") {
             REQUIRE(lines[i].text == lot.texts[i]);
         const std::string wanted = "process ";
         std::vector<uint8_t> found(lot.texts.size(), 1);
-        CHECK(store::search_texts(ByteReader(written), lot.bytes, std::span(&wanted, 1), found).ok());
+        CHECK(store::search_texts(ByteReader(written), lot.bytes, std::span(&wanted, 1), lot.times, found).ok());
     }
     CHECK(bytes[1] * 3 < bytes[0] * 2);
 }
@@ -172,18 +172,28 @@ TEST_CASE("texts are searched in their columns as they are one by one") {
         for (int i = 0; i < 60; ++i) {
             const std::string& text = lot.texts[random.below(lot.texts.size())];
             if (text.empty()) continue;
-            wanted.push_back(text.substr(random.below(text.size()), 1 + random.below(9)));
+            wanted.push_back(text.substr(random.below(text.size()), 1 + random.below(i % 2 == 0 ? 9 : 40)));
         }
         for (const std::string& one : wanted) {
             std::vector<uint8_t> found(lot.texts.size(), 1);
-            const auto searched = store::search_texts(ByteReader(bytes), lot.bytes, std::span(&one, 1), found);
+            const auto searched =
+                store::search_texts(ByteReader(bytes), lot.bytes, std::span(&one, 1), lot.times, found);
             REQUIRE(searched.ok());
             if (!*searched) continue;
             ++answered;
             for (size_t i = 0; i < found.size(); ++i)
                 REQUIRE_MESSAGE((found[i] != 0) == (lot.texts[i].find(one) != std::string::npos), one, " in ",
                                 lot.texts[i]);
+            if (answered % 8 != 0) continue;
+            std::string texts;
+            std::vector<model::LogLines::Line> lines;
+            for (const int64_t time_ns : lot.times)
+                lines.push_back({.time_ns = time_ns});
+            ByteReader reader(bytes);
+            REQUIRE(store::read_texts(reader, lot.bytes, texts, lines, {.contained = std::span(&one, 1)}).ok());
+            for (size_t i = 0; i < found.size(); ++i)
+                REQUIRE(lines[i].text == (found[i] != 0 ? lot.texts[i] : ""));
         }
     }
-    CHECK(answered > 50);
+    CHECK(answered > 250);
 }
