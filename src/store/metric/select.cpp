@@ -245,10 +245,8 @@ Result<std::vector<std::string>> MetricStoreImpl::label_values(const MetricScope
         const std::shared_lock lock(index_.mutex());
         seen = shelf_.view();
         if (whole_tenant && !index_.has_tenants()) {
-            // value by value, each until one of its series is in range
-            index_.for_each_value(name, [&](std::string_view value, const Ids& with) {
-                if (any_in_range(*seen, with, scope.range)) values.add(value);
-            });
+            for (const std::string_view value : values_in_range(*seen, name, scope.range))
+                values.add(value);
         } else {
             for (const Slot slot : TRY(slots_in_scope(*seen, scope))) {
                 const std::string_view value = index_.value(slot, name);
@@ -282,6 +280,28 @@ Result<std::vector<std::string>> MetricStoreImpl::label_values(const MetricScope
             return {};
         }));
     return values.sorted(scope.limit);
+}
+
+// Mostly the first series of a value is in range, so those are looked up together.
+std::vector<std::string_view> MetricStoreImpl::values_in_range(const MetricView& v,
+                                                               std::string_view name,
+                                                               model::TimeRange range) const {
+    std::vector<std::string_view> out;
+    std::vector<std::pair<std::string_view, const Ids*>> open;
+    std::vector<Slot> firsts;
+    index_.for_each_value(name, [&](std::string_view value, const Ids& slots) {
+        if (slots.empty()) return;
+        open.emplace_back(value, &slots);
+        firsts.push_back(slots.front());
+    });
+    std::vector<std::vector<EpochMark>> marks(v.epochs.size());
+    for (size_t e = 0; e < marks.size(); ++e)
+        v.epochs[e]->mark(firsts, range, marks[e]);
+    for (size_t i = 0; i < open.size(); ++i)
+        if (std::ranges::any_of(marks, [&](const auto& of_epoch) { return !of_epoch[i].empty(); }) ||
+            any_in_range(v, *open[i].second, range))
+            out.push_back(open[i].first);
+    return out;
 }
 
 bool MetricStoreImpl::any_in_range(const MetricView& v, const Ids& slots, model::TimeRange range) const {

@@ -83,6 +83,10 @@ class MetricStoreImpl final : public Lifecycle<MetricStore, MetricView, MetricHe
 
     /// Has any of the slots samples in the range? Under the index's lock.
     [[nodiscard]] bool any_in_range(const MetricView& v, const Ids& slots, model::TimeRange range) const;
+    /// Valid while the index is locked.
+    [[nodiscard]] std::vector<std::string_view> values_in_range(const MetricView& v,
+                                                                std::string_view name,
+                                                                model::TimeRange range) const;
 
     using VisitPart = std::function<Status(const MetricFile& part, PartIndex& index, const ReadContext& context)>;
     /// The parts in the scope's range. One whose index is corrupt is skipped, if the scope's context allows it.
