@@ -13,6 +13,9 @@ inline constexpr uint32_t SPAN_UNTIMED = 1U << 31;
 /// set before the span is written to the WAL, so every node and every replay sees the same decision.
 inline constexpr uint32_t SPAN_SAMPLED_OUT = 1U << 30;
 
+/// A third one: the sender gave no end time, so it will probably report the span again. The trace store does not keep it.
+inline constexpr uint32_t SPAN_UNFINISHED = 1U << 29;
+
 /// A root is usually reported last, and an early report of it has no duration. For model::Span and the store's rows.
 template <typename Span>
 [[nodiscard]] bool is_finished_root(const Span& span) {

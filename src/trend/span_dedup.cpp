@@ -81,7 +81,7 @@ uint64_t SpanDedup::mark(std::string_view tenant,
             if (i + AHEAD < batch.spans.size() && !set->slots.empty())
                 __builtin_prefetch(&set->slots[set->home(fingerprints_[i + AHEAD])]);
         const model::Span& span = batch.spans[i];
-        if ((span.flags & model::SPAN_UNTIMED) != 0 && span.end_ns <= span.start_ns) {
+        if ((span.flags & (model::SPAN_UNTIMED | model::SPAN_UNFINISHED)) != 0 && span.end_ns <= span.start_ns) {
             skipped[i] = 1;
             continue;
         }

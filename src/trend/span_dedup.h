@@ -17,7 +17,7 @@ class SpanDedup {
     static constexpr size_t GENERATION_SPANS = 1 << 19;  // 8 MiB
     static constexpr int64_t GENERATION_MS = 15 * 60'000;
 
-    /// Remembers the spans, and sets `skipped` to a byte for each: 1 if it was seen before or only adds tags to another one.
+    /// Remembers the spans, and sets `skipped` to a byte for each: 1 if it was seen before, has not ended or only adds tags.
     /// Returns the number of those that were seen before.
     uint64_t mark(std::string_view tenant,
                   const model::SpanBatch& batch,

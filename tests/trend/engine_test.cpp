@@ -162,6 +162,7 @@ TEST_CASE("a retried span counts once, in any batch and after a restart") {
     send(f, {2, 3, 1}, 200'000, "default");
     send(f, {1}, 200'000, "acme");
     f.put(200'000, {.duration_ns = 0, .flags = model::SPAN_UNTIMED});  // late tags
+    f.put(200'000, {.duration_ns = 0, .flags = model::SPAN_UNFINISHED});
     f.engine.advance(BASE_MS + 210'000);
     CHECK(f.book.at(CALLS, BASE_MS + 210'000) == 3);
     CHECK(f.book.at("acme traces_spanmetrics_calls_total{" + LABELS, BASE_MS + 210'000) == 1);

@@ -118,6 +118,7 @@ SpanOutcome SpanWriter::check(std::string_view tenant, model::SpanBatch& batch, 
             continue;
         }
         if (span.end_ns < span.start_ns) {  // the clock was set back meanwhile, or the end is missing
+            if (span.end_ns == 0) span.flags |= model::SPAN_UNFINISHED;
             span.end_ns = span.start_ns;
             changed = true;
             spans_turned.add();

@@ -1,6 +1,7 @@
 #include "ingest/xray/map.h"
 
 #include "ingest/traces/json_value.h"
+#include "model/span_parts.h"
 
 #include <cmath>
 
@@ -53,6 +54,7 @@ class Mapper {
         out.span.flags = 1;  // sampled, or it would not have been sent
         out.span.start_ns = ns_of_seconds(from.double_or("start_time", 0));
         out.span.end_ns = from.has("end_time") ? ns_of_seconds(from.double_or("end_time", 0)) : out.span.start_ns;
+        if (!from.has("end_time")) out.span.flags |= model::SPAN_UNFINISHED;
 
         const std::string space = from.string_or("namespace", "");
         const bool is_part = parent != model::SpanId{} || from.string_or("type", "") == "subsegment";

@@ -71,6 +71,12 @@ void add_port(std::string_view key, int64_t port, TaggedSpan& out) {
     if (port > 0) out.tags.push_back({.key = key, .value = {.kind = ValueKind::integer, .integer = port}});
 }
 
+/// Zipkin rounds a duration up to a microsecond, so a span without one has not ended. Messages need none.
+void mark_unfinished(model::Span& span) {
+    if ((span.flags & model::SPAN_UNTIMED) == 0 && span.kind != SpanKind::producer && span.kind != SpanKind::consumer)
+        span.flags |= model::SPAN_UNFINISHED;
+}
+
 /// The first side has the span's own times. `reported` is empty for a span without sides.
 void add_side(const SpanV1& from, const std::vector<Reported>& sides, const Reported& reported, SpanBuilder& to) {
     const Side* const side = reported.side;
@@ -103,6 +109,7 @@ void add_side(const SpanV1& from, const std::vector<Reported>& sides, const Repo
     if (length_ns <= 0 || __builtin_add_overflow(out.span.start_ns, length_ns, &out.span.end_ns))
         out.span.end_ns = std::max(end_ns, out.span.start_ns);
     if (out.span.start_ns == 0 || (side == nullptr && from.start_ns == 0)) out.span.flags |= model::SPAN_UNTIMED;
+    if (out.span.end_ns == out.span.start_ns) mark_unfinished(out.span);
     if (!first) add_flag("zipkin.shared", out);
     if (from.debug) add_flag("zipkin.debug", out);
     to.add(out);
@@ -141,6 +148,7 @@ void set_times(int64_t start_ns, int64_t duration_ns, TaggedSpan& out) {
     }
     out.span.start_ns = start_ns;
     if (__builtin_add_overflow(start_ns, duration_ns, &out.span.end_ns)) out.span.end_ns = -1;
+    if (duration_ns == 0) mark_unfinished(out.span);
 }
 
 void add_v1(const SpanV1& span, SpanBuilder& to) {

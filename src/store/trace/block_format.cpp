@@ -72,7 +72,7 @@ void BlockHead::encode(std::string& out) const {
 }
 
 Result<BlockHead> BlockHead::decode(std::string_view bytes) {
-    Error bad = make_error(Code::damaged, "bad block header");
+    const Error bad = make_error(Code::damaged, "bad block header");
     BlockHead head;
     uint64_t begin = 0;
     codec::ProtoReader message(bytes);

@@ -87,7 +87,7 @@ Result<std::string_view> TraceFile::value(size_t table, std::string_view key) co
 }
 
 Status TraceFile::read_directory() {
-    Error bad = make_error(Code::damaged, "bad directory");
+    const Error bad = make_error(Code::damaged, "bad directory");
     const auto meta = TRY(file_->get(META, META_KEY));
     if (!meta) return bad;
     uint64_t version = 0;

@@ -196,12 +196,14 @@ TEST_CASE("in version 1 tags go to the side of their endpoint, and ws and wr alo
     CHECK(batch.events_of(batch.spans[1])[0].name == "wr");
 }
 
-TEST_CASE("a part without a timestamp is flagged in both versions") {
+TEST_CASE("a part without a timestamp or duration is flagged in both versions") {
     for (const char* path : {"/api/v1/spans", "/api/v2/spans"}) {
         Fixture f;
-        CHECK(f.post(path, R"([{"traceId":"1","id":"1"},{"traceId":"1","id":"2","timestamp":5}])").status == 202);
-        REQUIRE(f.recorded.batch.spans.size() == 2);
+        CHECK(f.post(path, R"([{"traceId":"1","id":"1"},{"traceId":"1","id":"2","timestamp":5},
+                               {"traceId":"1","id":"3","timestamp":5,"duration":1}])").status == 202);
+        REQUIRE(f.recorded.batch.spans.size() == 3);
         CHECK(f.recorded.batch.spans[0].flags == model::SPAN_UNTIMED);
-        CHECK(f.recorded.batch.spans[1].flags == 0);
+        CHECK(f.recorded.batch.spans[1].flags == model::SPAN_UNFINISHED);
+        CHECK(f.recorded.batch.spans[2].flags == 0);
     }
 }
