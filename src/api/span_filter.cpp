@@ -1,5 +1,6 @@
 #include "api/span_filter.h"
 
+#include "base/ascii.h"
 #include "base/number.h"
 #include "query/literal.h"
 #include "query/traceql/parser.h"
@@ -97,6 +98,22 @@ SpanFilter& SpanFilter::duration(std::string_view comparison, int64_t ns) {
 
 SpanFilter& SpanFilter::trace_duration(std::string_view comparison, int64_t ns) {
     return add(fmt::format("traceDuration {} {}ns", comparison, ns));
+}
+
+std::vector<std::string> spellings(const std::vector<query::TraceSource::Seen>& known, std::string_view name) {
+    std::vector<std::string> out;
+    for (const auto& one : known)
+        if (equals_ignoring_case(one.name, name) && std::count(out.begin(), out.end(), one.name) == 0)
+            out.push_back(one.name);
+    if (out.empty()) out.emplace_back(name);
+    return out;
+}
+
+std::string is_one_of(std::string_view field, const std::vector<std::string>& values) {
+    std::string out;
+    for (const std::string& value : values)
+        out += fmt::format("{}{} = {}", out.empty() ? "" : " || ", field, quoted(value));
+    return "(" + out + ")";
 }
 
 Result<std::string> validated_query(std::string query) {

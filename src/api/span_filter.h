@@ -7,6 +7,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace belfry::api {
 
@@ -38,6 +39,12 @@ class SpanFilter {
   private:
     std::string conditions_;
 };
+
+/// For APIs that ignore the case of names: the known spellings of one, or else the name itself.
+[[nodiscard]] std::vector<std::string> spellings(const std::vector<query::TraceSource::Seen>& known,
+                                                 std::string_view name);
+/// A TraceQL condition, in parentheses.
+[[nodiscard]] std::string is_one_of(std::string_view field, const std::vector<std::string>& values);
 
 /// Returns TraceQL that was translated from another API's search if it parses, and `invalid` with the reason otherwise:
 /// an empty attribute name, a malformed regular expression, a value of the wrong type or too many conditions.

@@ -262,7 +262,7 @@ Result<std::vector<MemoryTraces::Seen>> MemoryTraces::operations(std::string_vie
                                                                  int64_t from_ns,
                                                                  int64_t to_ns) const {
     return count(tenant, from_ns, to_ns, [&](const NewSpan& span, const See& see) {
-        if (span.service == service) see(span.name);
+        if (service.empty() || span.service == service) see(span.name);
     });
 }
 

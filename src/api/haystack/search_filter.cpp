@@ -37,7 +37,7 @@ void join(std::string& to, std::string_view with, std::string_view more) {
 }
 
 /// `same_span`: what one span must meet, else a search of whole traces. "" asks for nothing.
-std::string read_tree(std::string_view message, bool same_span, int depth, bool& ok) {
+std::string read_tree(std::string_view message, bool same_span, int depth, const KnownNames& known, bool& ok) {
     std::string_view with = " && ";
     std::vector<std::string_view> operands;
     ProtoReader reader(message);
@@ -53,8 +53,8 @@ std::string read_tree(std::string_view message, bool same_span, int depth, bool&
         ProtoReader one(operand);
         while (one.next()) {
             std::string condition;
-            if (one.field() == 1) condition = condition_of(read_field(one.bytes(), ok));
-            if (one.field() == 2) condition = read_tree(one.bytes(), true, depth + 1, ok);
+            if (one.field() == 1) condition = condition_of(read_field(one.bytes(), ok), known);
+            if (one.field() == 2) condition = read_tree(one.bytes(), true, depth + 1, known, ok);
             if (condition.empty()) continue;
             join(out, with, same_span ? "(" + condition + ")" : "{ " + condition + " }");
         }
@@ -69,13 +69,19 @@ bool is(std::string_view name, std::string_view wanted) {
 
 }  // namespace
 
-std::string condition_of(const Field& field) {
+std::string condition_of(const Field& field, const KnownNames& known) {
     if (field.value.empty()) return {};
     const std::string_view comparison = OPERATORS[static_cast<size_t>(field.comparison)];
     std::string quoted;
     query::append_quoted(quoted, field.value);
-    if (is(field.name, "serviceName")) return fmt::format("resource.service.name {} {}", comparison, quoted);
-    if (is(field.name, "operationName")) return fmt::format("name {} {}", comparison, quoted);
+    const auto of_name = [&](std::string_view name, const std::vector<query::TraceSource::Seen>& seen) {
+        const std::string is_equal = api::is_one_of(name, api::spellings(seen, field.value));
+        if (field.comparison == Comparison::equal) return is_equal;
+        return field.comparison == Comparison::not_equal ? "!" + is_equal
+                                                         : fmt::format("{} {} {}", name, comparison, quoted);
+    };
+    if (is(field.name, "serviceName")) return of_name("resource.service.name", known.services);
+    if (is(field.name, "operationName")) return of_name("name", known.operations);
     if (is(field.name, "duration"))
         if (const auto us = parse_uint(field.value)) return fmt::format("duration {} {}us", comparison, *us);
     const std::string braced = api::SpanFilter().attribute(field.name, field.value).query();
@@ -89,7 +95,7 @@ std::string condition_of(const Field& field) {
                        number && std::isfinite(*number) ? format_double(*number) : quoted);
 }
 
-Result<Search> read_search(std::string_view message) {
+Result<Search> read_search(std::string_view message, const KnownNames& known) {
     Search out;
     std::string fields;  // of older clients: of one span
     std::string tree;
@@ -97,11 +103,11 @@ Result<Search> read_search(std::string_view message) {
     ProtoReader reader(message);
     while (reader.next()) {
         switch (reader.field()) {
-            case 1: join(fields, " && ", condition_of(read_field(reader.bytes(), ok))); break;
+            case 1: join(fields, " && ", condition_of(read_field(reader.bytes(), ok), known)); break;
             case 2: out.from_us = reader.int64(); break;
             case 3: out.to_us = reader.int64(); break;
             case 4: out.number = reader.int64(); break;
-            case 5: tree = read_tree(reader.bytes(), false, 0, ok); break;
+            case 5: tree = read_tree(reader.bytes(), false, 0, known, ok); break;
             default: break;
         }
     }
@@ -127,7 +133,7 @@ Field field_of(std::string name, std::string_view value) {
 }
 
 /// A JSON list of texts, each a JSON object of fields that one span meets.
-Status add_span_filters(std::string_view text, std::string& to) {
+Status add_span_filters(std::string_view text, const KnownNames& known, std::string& to) {
     const auto list = JsonView::parse(text);
     if (!list || !list->is_array()) return make_error(Code::invalid, "spanLevelFilters must be a JSON list of strings");
     for (size_t i = 0; i < list->size(); ++i) {
@@ -138,7 +144,7 @@ Status add_span_filters(std::string_view text, std::string& to) {
         for (const std::string& name : filter->keys()) {
             const JsonView value = filter->get(name);
             const auto string = value.as_string();
-            join(conditions, " && ", condition_of(field_of(name, string ? *string : value.dump())));
+            join(conditions, " && ", condition_of(field_of(name, string ? *string : value.dump()), known));
         }
         if (!conditions.empty()) join(to, " && ", "{ " + conditions + " }");
     }
@@ -147,18 +153,21 @@ Status add_span_filters(std::string_view text, std::string& to) {
 
 }  // namespace
 
-Result<Search> read_search(const http::Params& query, std::string_view name_of_number, int64_t fallback) {
+Result<Search> read_search(const http::Params& query,
+                           std::string_view name_of_number,
+                           int64_t fallback,
+                           const KnownNames& known) {
     static constexpr std::string_view RESERVED[] = {"startTime", "endTime", "limit", "granularity", "traceId"};
     Search out;
     out.number = fallback;
     std::string filters;
     for (const auto& [name, value] : query.items()) {
         if (name == "spanLevelFilters") {
-            if (!value.empty()) TRY(add_span_filters(value, filters));
+            if (!value.empty()) TRY(add_span_filters(value, known, filters));
             continue;
         }
         if (std::find(std::begin(RESERVED), std::end(RESERVED), name) == std::end(RESERVED)) {
-            if (const std::string one = condition_of(field_of(name, value)); !one.empty())
+            if (const std::string one = condition_of(field_of(name, value), known); !one.empty())
                 join(filters, " && ", "{ " + one + " }");
             continue;
         }

@@ -2,10 +2,12 @@
 
 #include "base/result.h"
 #include "http/message.h"
+#include "query/trace_source.h"
 
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace belfry::haystack {
 
@@ -25,8 +27,13 @@ struct Field {
     std::string value;
     Comparison comparison = Comparison::equal;
 };
+/// Haystack ignores the case of these names.
+struct KnownNames {
+    std::vector<query::TraceSource::Seen> services;
+    std::vector<query::TraceSource::Seen> operations;
+};
 /// The condition that a span meets; "" for a field without a value, which asks for nothing.
-[[nodiscard]] std::string condition_of(const Field& field);
+[[nodiscard]] std::string condition_of(const Field& field, const KnownNames& known = {});
 
 struct Search {
     std::string query = "{ true }";
@@ -35,9 +42,12 @@ struct Search {
     int64_t number = 0;  // the limit or the interval
 };
 /// One of the two requests. `invalid` for what is none.
-[[nodiscard]] Result<Search> read_search(std::string_view message);
+[[nodiscard]] Result<Search> read_search(std::string_view message, const KnownNames& known = {});
 
 /// As Haystack's pages ask: `service=x&error=true&duration=>1000&spanLevelFilters=["{...}"]&startTime=&endTime=`.
-[[nodiscard]] Result<Search> read_search(const http::Params& query, std::string_view name_of_number, int64_t fallback);
+[[nodiscard]] Result<Search> read_search(const http::Params& query,
+                                         std::string_view name_of_number,
+                                         int64_t fallback,
+                                         const KnownNames& known = {});
 
 }  // namespace belfry::haystack

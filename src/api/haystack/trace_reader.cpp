@@ -1,5 +1,6 @@
 #include "api/haystack/trace_reader.h"
 
+#include "api/span_filter.h"
 #include "base/ascii.h"
 #include "codec/protobuf.h"
 #include "http/grpc.h"
@@ -103,6 +104,13 @@ Result<std::vector<TraceCount>> count_traces(const TraceApiParts& parts,
     return out;
 }
 
+Result<KnownNames> known_names(const TraceApiParts& parts, const http::Request& request) {
+    KnownNames out;
+    out.services = TRY(parts.source.services(request.identity.tenant, INT64_MIN, INT64_MAX));
+    out.operations = TRY(parts.source.operations(request.identity.tenant, "", INT64_MIN, INT64_MAX));
+    return out;
+}
+
 Result<std::vector<std::string>> field_names(const TraceApiParts& parts, const http::Request& request) {
     std::set<std::string> names = {"error"};  // a status here, a tag there
     for (const AttributeScope scope : {AttributeScope::span, AttributeScope::resource})
@@ -121,11 +129,13 @@ Result<std::vector<std::string>> field_values(const TraceApiParts& parts,
         for (auto& one : seen)
             out.push_back(std::move(one.name));
         std::sort(out.begin(), out.end());
+        out.erase(std::unique(out.begin(), out.end()), out.end());
     };
     if (equals_ignoring_case(field, "serviceName"))
         take(TRY(parts.source.services(tenant, INT64_MIN, INT64_MAX)));
     else if (equals_ignoring_case(field, "operationName"))
-        take(TRY(parts.source.operations(tenant, service, INT64_MIN, INT64_MAX)));
+        for (const std::string& one : api::spellings(TRY(parts.source.services(tenant, INT64_MIN, INT64_MAX)), service))
+            take(TRY(parts.source.operations(tenant, one, INT64_MIN, INT64_MAX)));
     else if (field == "error")
         out = {"false", "true"};
     else
@@ -202,18 +212,21 @@ Answer get_raw_span(const Asked& call) {
 
 Answer search(const Asked& call) {
     std::string out;
-    TRY(search_traces(call.parts, call.request, TRY(read_search(call.message)), [&](const WireTrace& trace) {
-        const std::string message = encode_trace(trace);
-        ProtoWriter(out).bytes(1, message);
-        return message.size();
-    }));
+    TRY(search_traces(call.parts, call.request,
+                      TRY(read_search(call.message, TRY(known_names(call.parts, call.request)))),
+                      [&](const WireTrace& trace) {
+                          const std::string message = encode_trace(trace);
+                          ProtoWriter(out).bytes(1, message);
+                          return message.size();
+                      }));
     return out;
 }
 
 /// TraceCounts: 1 traceCount* { 1 timestamp   2 count }
 Answer get_trace_counts(const Asked& call) {
     std::string out;
-    for (const TraceCount& one : TRY(count_traces(call.parts, call.request, TRY(read_search(call.message))))) {
+    for (const TraceCount& one : TRY(count_traces(
+             call.parts, call.request, TRY(read_search(call.message, TRY(known_names(call.parts, call.request))))))) {
         std::string count;
         ProtoWriter(count).int64(1, one.begin_us);
         ProtoWriter(count).varint(2, one.traces);

@@ -34,16 +34,6 @@ Answer services(const TraceApiParts& parts, const http::Request& request) {
     return names(TRY(parts.source.services(request.identity.tenant, INT64_MIN, INT64_MAX)));
 }
 
-/// Zipkin ignores the case of names: the known spellings of one, or else the name itself.
-std::vector<std::string> spellings(const std::vector<query::TraceSource::Seen>& known, const std::string& name) {
-    std::vector<std::string> out;
-    for (const auto& one : known)
-        if (equals_ignoring_case(one.name, name) && std::count(out.begin(), out.end(), one.name) == 0)
-            out.push_back(one.name);
-    if (out.empty()) out.push_back(name);
-    return out;
-}
-
 /// Of the service in any spelling; of all services for "".
 Result<std::vector<query::TraceSource::Seen>> operations_of(const TraceApiParts& parts,
                                                             const std::string& tenant,
@@ -80,15 +70,6 @@ Answer values(const TraceApiParts& parts, const http::Request& request) {
 }
 
 /// The field has one of the values.
-std::string is_one_of(std::string_view field, const std::vector<std::string>& values) {
-    std::string out;
-    for (const std::string& value : values) {
-        out += fmt::format("{}{} = ", out.empty() ? "" : " || ", field);
-        query::append_quoted(out, value);
-    }
-    return "(" + out + ")";
-}
-
 /// `error and http.method=GET`: a filter for each term.
 void add_annotation_query(std::string_view text, const SpanFilter& of_service, std::vector<std::string>& filters) {
     constexpr std::string_view AND = " and ";

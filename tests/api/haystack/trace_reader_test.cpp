@@ -216,6 +216,7 @@ TEST_CASE("the parameters of Haystack's pages find traces") {
     CHECK(one.at(0).get("queriedService").int_or("durationPercent", 0) == 100);
     CHECK(found({{"spanLevelFilters", R"(["{\"serviceName\":\"shop\",\"operationName\":\"pay\"}"])"}}).size() == 1);
     CHECK(found({{"spanLevelFilters", R"(["{\"serviceName\":\"web\",\"operationName\":\"pay\"}"])"}}).size() == 0);
+    CHECK(found({{"serviceName", "SHOP"}, {"operationName", "Pay"}}).size() == 1);
     CHECK(found({{"traceId", "cd"}}).size() == 1);
     CHECK(found({{"limit", "1"}}).size() == 1);
     CHECK(f.get("/haystack/api/traces", {{"startTime", "now"}}).status == 400);
