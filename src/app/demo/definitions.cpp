@@ -50,6 +50,13 @@ std::vector<catalog::Document> alarm_definitions() {
     errors.severity = model::Severity::critical;
     errors.annotations = {{"summary", "{{ $value | humanize }} % of the requests to {{ $labels.service }} fail"}};
     out.push_back(to_document(errors));
+    auto budget =
+        query_alarm(14, "Demo: error budget is burning", "A service's error rate over the last hour is above 1%.",
+                    "100 * sum by (service) (rate(http_server_request_duration_seconds_count{demo=\"true\", "
+                    "http_response_status_code=~\"5..\"}[1h])) / sum by (service) "
+                    "(rate(http_server_request_duration_seconds_count{demo=\"true\"}[1h])) > 1");
+    budget.annotations = {{"summary", "{{ $value | humanize }} % of the requests to {{ $labels.service }} failed"}};
+    out.push_back(to_document(budget));
     auto slow = query_alarm(12, "Demo: high latency", "A service's p95 latency is above one second.",
                             "histogram_quantile(0.95, sum by (le, service) "
                             "(rate(http_server_request_duration_seconds_bucket{demo=\"true\"}[5m]))) > 1");
