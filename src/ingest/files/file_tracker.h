@@ -127,6 +127,7 @@ class FileTracker::Reconciler {
     };
     void find_moved();
     void verify(const File& seen);
+    void detach_short_positions();
     void collect_missing();
     /// Updates where a tracked file is, and which log it belongs to.
     void locate(const File& seen, Tracked& tracked, FilePosition& position);

@@ -36,6 +36,7 @@ int64_t FileTracker::Reconciler::run() {
         if (tracker_.tracked_.contains(id)) verify(seen);
         if (!tracker_.tracked_.contains(id)) untracked.push_back(&seen);
     }
+    detach_short_positions();
     collect_missing();
     // Several files can start alike. An orphan's copy is the first one that was rotated since the last scan, or else the
     // last one before it.
@@ -150,6 +151,23 @@ void FileTracker::Reconciler::verify(const File& seen) {
     if (!tracked.read_look) unread_.push_back(id);
 }
 
+/// A replaced file with a short fingerprint keeps its position, as its successor is read from the start. The position must
+/// not apply to a copy of the successor that reuses the inode.
+void FileTracker::Reconciler::detach_short_positions() {
+    std::vector<FileId> replaced;
+    for (const auto& [id, tracked] : tracker_.tracked_) {
+        if (id.device == FileId::NO_DEVICE || tracked.position.begin_bytes >= FollowedFile::BEGIN_BYTES) continue;
+        if (disk_.files.contains(id) || tracker_.open_.contains(id)) continue;
+        const auto log = disk_.logs.find(tracked.position.path);
+        if (log != disk_.logs.end() && log->second.current) replaced.push_back(id);
+    }
+    for (const FileId& id : replaced) {
+        const Tracked& tracked = tracker_.tracked_.at(id);
+        tracker_.add_orphan(tracked.position, tracked.changed_ms);
+        tracker_.forget(id);
+    }
+}
+
 void FileTracker::Reconciler::collect_missing() {
     std::vector<FileId> expired;
     for (auto& [id, tracked] : tracker_.tracked_) {
@@ -229,7 +247,7 @@ bool FileTracker::Reconciler::adopt(const File& seen, FollowedFile& file, const 
         });
         if (match != candidates.end()) file.skip_all();
     }
-    if (match == candidates.end()) return false;
+    if (match == candidates.end() || (!is_replacement && is_pending_copy(seen, file))) return false;
     std::erase(state.orphans, *match);
     std::erase(state.unlinked, *match);
     tracker_.forget(*match);
