@@ -1,11 +1,13 @@
 #pragma once
 
+#include "store/trace/seen_counts.h"
 #include "store/trace/span_rows.h"
 
 #include <atomic>
 #include <cstdint>
 #include <limits>
 #include <map>
+#include <mutex>
 #include <shared_mutex>
 #include <string>
 
@@ -19,6 +21,14 @@ struct SpanEpoch {
     std::atomic<uint64_t> memory_bytes{0};
     std::atomic<int64_t> newest_ns{std::numeric_limits<int64_t>::min()};
     std::atomic<int64_t> oldest_ns{std::numeric_limits<int64_t>::max()};
+
+    /// The names in a tenant's first `spans` spans. Queries extend it, so that each span is counted once.
+    struct Counted {
+        size_t spans = 0;
+        SeenCounts names;
+    };
+    mutable std::mutex counted_mutex;  // guards counted; taken before mutex
+    mutable std::map<std::string, Counted, std::less<>> counted;
 };
 
 }  // namespace belfry::store

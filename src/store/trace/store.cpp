@@ -169,14 +169,16 @@ bool TraceStoreImpl::is_expired(std::string_view tenant, const model::SpanBatch&
 }
 
 SeenCounts TraceStoreImpl::head_counts(const SpanEpoch& epoch, std::string_view tenant) const {
-    SeenCounts out;
+    const std::lock_guard counted_lock(epoch.counted_mutex);
     const std::shared_lock lock(epoch.mutex);
     const auto rows = epoch.tenants.find(tenant);
-    if (rows == epoch.tenants.end()) return out;
-    std::vector<uint32_t> all(rows->second.table().spans.size());
-    std::iota(all.begin(), all.end(), 0);
-    out.add(rows->second.table(), all);
-    return out;
+    if (rows == epoch.tenants.end()) return {};
+    SpanEpoch::Counted& counted = epoch.counted[rows->first];
+    std::vector<uint32_t> added(rows->second.table().spans.size() - counted.spans);
+    std::iota(added.begin(), added.end(), static_cast<uint32_t>(counted.spans));
+    if (!added.empty()) counted.names.add(rows->second.table(), added);
+    counted.spans += added.size();
+    return counted.names;
 }
 
 Result<SeenCounts> TraceStoreImpl::seen(std::string_view tenant,

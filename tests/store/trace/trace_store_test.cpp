@@ -257,7 +257,9 @@ TEST_CASE("services, operations and keys are those of the tenant, in files and i
     ManualClock clock(NOW_MS);
     ShopSpans shop(3);
     const auto store = open_store(dir, clock);
-    REQUIRE(store->apply("default", shop.make(2'000, clock.now_ns()), 0).ok());
+    REQUIRE(store->apply("default", shop.make(500, clock.now_ns()), 0).ok());
+    CHECK(store->keys("default", model::AttributeScope::span, 0, INT64_MAX)->at("user.id") == 500);
+    REQUIRE(store->apply("default", shop.make(1'500, clock.now_ns()), 1).ok());
     for (int round = 0; round < 2; ++round) {
         CHECK(store->services("default", 0, INT64_MAX)->size() == 20);
         CHECK(store->services("other", 0, INT64_MAX)->empty());
