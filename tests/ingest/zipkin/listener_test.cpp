@@ -200,7 +200,8 @@ TEST_CASE("a part without a timestamp or duration is flagged in both versions") 
     for (const char* path : {"/api/v1/spans", "/api/v2/spans"}) {
         Fixture f;
         CHECK(f.post(path, R"([{"traceId":"1","id":"1"},{"traceId":"1","id":"2","timestamp":5},
-                               {"traceId":"1","id":"3","timestamp":5,"duration":1}])").status == 202);
+                               {"traceId":"1","id":"3","timestamp":5,"duration":1}])")
+                  .status == 202);
         REQUIRE(f.recorded.batch.spans.size() == 3);
         CHECK(f.recorded.batch.spans[0].flags == model::SPAN_UNTIMED);
         CHECK(f.recorded.batch.spans[1].flags == model::SPAN_UNFINISHED);
