@@ -166,7 +166,9 @@ Sender::Outcome Sender::send(const std::string& message, uint64_t items, std::st
         if (answer.ok()) {
             const std::string said =
                 fmt::format("HTTP {} {}", answer->status, answer->body.substr(0, BODY_SHOWN_BYTES));
-            switch (judge(answer->status)) {
+            // JSON lines go to arbitrary endpoints, which may confirm them with a web page
+            const bool is_confirmed = config_.protocol == Protocol::span_lines && answer->status / 100 == 2;
+            switch (is_confirmed ? Verdict::taken : judge(answer->status, answer->body)) {
                 case Verdict::taken:
                     counters.sent.at({config_.name}).add(items);
                     bytes_sent.at({config_.name}).add(body.size());

@@ -436,3 +436,30 @@ TEST_CASE("after a 413 a request is sent in halves, and only an item that is too
         CHECK(counters_of(protocol).dropped.at({config.name, "too_large"}).value() == 2);
     }
 }
+
+TEST_CASE("a TLS error or a proxy's web page is retried whatever its status") {
+    const PostAnswer obstacles[] = {
+        {.status = 400,
+         .body = R"({"error":"this port requires TLS for remote clients: use https:// instead of http://"})"},
+        {.status = 400, .body = "Client sent an HTTP request to an HTTPS server.\n"},
+        {.status = 400, .body = "<html>\r\n<head><title>400 The SSL certificate error</title></head></html>"},
+        {.status = 200, .body = "\n<!DOCTYPE html>\n<html><title>Sign in</title></html>"}};
+    for (const Protocol protocol :
+         {Protocol::remote_write, Protocol::otlp, Protocol::loki, Protocol::blobs, Protocol::span_lines}) {
+        for (const PostAnswer& obstacle : obstacles) {
+            CAPTURE(obstacle.body);
+            int requests = 0;
+            const Post post = [&](const auto&, const std::string&) -> Result<PostAnswer> {
+                return ++requests == 1 ? obstacle : PostAnswer{.status = 204};
+            };
+            DestinationConfig config;
+            config.protocol = protocol;
+            config.min_backoff_ms = 0;
+            Sender sender(config, system_clock(), [&](const DestinationConfig&, Clock&, int) { return post; });
+            CHECK(sender.send("data", 1) == Sender::Outcome::taken);
+            CHECK(requests == (protocol == Protocol::span_lines && obstacle.status == 200 ? 1 : 2));
+        }
+    }
+    CHECK(judge(400, R"(line too long: "<html>see https://example.org")") == Verdict::dropped);
+    CHECK(judge(413, "<html>") == Verdict::split);
+}

@@ -142,7 +142,8 @@ Sender::Fate Sender::send(const std::string& body, uint64_t count) {
         request.timeout_ms = request.connect_timeout_ms = config_.timeout_ms;
         const auto response = connection_.send(request);
         if (!response.ok()) return failed(response.error().message);
-        if (response->status / 100 == 2) {
+        const forward::Verdict verdict = forward::judge(response->status, response->body);
+        if (verdict == forward::Verdict::taken) {
             if (!std::exchange(was_well_, true)) log_info("agent", "sending resumed");
             return Fate::sent;
         }
@@ -151,7 +152,6 @@ Sender::Fate Sender::send(const std::string& body, uint64_t count) {
             continue;
         }
         const std::string why = fmt::format("status {}: {}", response->status, response->body.substr(0, 200));
-        const forward::Verdict verdict = forward::judge(response->status);
         if (verdict == forward::Verdict::again) return failed(why);
         if (verdict == forward::Verdict::split && count > 1) return Fate::too_large;
         log_warn("agent", "the server rejected metrics", {{"metrics", count}, {"error", why}});
