@@ -5,6 +5,7 @@
 #include "base/number.h"
 #include "base/text.h"
 #include "codec/compress.h"
+#include "codec/protobuf.h"
 #include "forward/span_file.h"
 #include "forward/split_request.h"
 #include "forward/stats.h"
@@ -43,6 +44,22 @@ Result<std::string> secret_of(const Secret& secret) {
     std::string out = TRY(read_text(secret.file, SECRET_BYTES_MAX));
     while (!out.empty() && (out.back() == '\n' || out.back() == '\r' || out.back() == ' '))
         out.pop_back();
+    return out;
+}
+
+struct PartialSuccess {
+    uint64_t rejected = 0;
+    std::string_view message;
+};
+/// Of an OTLP export response.
+PartialSuccess partial_success_of(std::string_view response) {
+    PartialSuccess out;
+    codec::ProtoReader outer(response);
+    if (!outer.next() || outer.field() != 1) return out;
+    for (codec::ProtoReader reader(outer.bytes()); reader.next();) {
+        if (reader.field() == 1) out.rejected = reader.uint64();
+        if (reader.field() == 2) out.message = reader.bytes().substr(0, BODY_SHOWN_BYTES);
+    }
     return out;
 }
 
@@ -169,11 +186,16 @@ Sender::Outcome Sender::send(const std::string& message, uint64_t items, std::st
             // JSON lines go to arbitrary endpoints, which may confirm them with a web page
             const bool is_confirmed = config_.protocol == Protocol::span_lines && answer->status / 100 == 2;
             switch (is_confirmed ? Verdict::taken : judge(answer->status, answer->body)) {
-                case Verdict::taken:
-                    counters.sent.at({config_.name}).add(items);
+                case Verdict::taken: {
+                    const PartialSuccess partial =
+                        config_.protocol == Protocol::otlp ? partial_success_of(answer->body) : PartialSuccess{};
+                    const uint64_t rejected = std::min(partial.rejected, items);
+                    counters.sent.at({config_.name}).add(items - rejected);
                     bytes_sent.at({config_.name}).add(body.size());
+                    if (rejected > 0) return drop("refused", rejected, std::string(partial.message));
                     set_trouble("");
                     return Outcome::taken;
+                }
                 case Verdict::dropped: return drop("refused", items, said);
                 case Verdict::split: {
                     const auto halves = split_request(config_.protocol, message);

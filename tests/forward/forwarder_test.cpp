@@ -463,3 +463,17 @@ TEST_CASE("a TLS error or a proxy's web page is retried whatever its status") {
     CHECK(judge(400, R"(line too long: "<html>see https://example.org")") == Verdict::dropped);
     CHECK(judge(413, "<html>") == Verdict::split);
 }
+
+TEST_CASE("spans that an OTLP partial success rejects are reported as dropped") {
+    const Post post = [](const auto&, const std::string&) -> Result<PostAnswer> {
+        return PostAnswer{.status = 200, .body = "\x0a\x0b\x08\x03\x12\x07too old"};
+    };
+    DestinationConfig config;
+    config.protocol = Protocol::otlp;
+    config.name = "partial";
+    Sender sender(config, system_clock(), [&](const DestinationConfig&, Clock&, int) { return post; });
+    CHECK(sender.send("data", 10) == Sender::Outcome::dropped);
+    CHECK(spans_sent.at({config.name}).value() == 7);
+    CHECK(spans_dropped.at({config.name, "refused"}).value() == 3);
+    CHECK(sender.trouble() == "rejects spans: too old");
+}
