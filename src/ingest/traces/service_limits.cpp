@@ -30,7 +30,7 @@ void ServiceLimits::Window::add(int64_t now_s, uint64_t value) {
 uint64_t ServiceLimits::Window::sum(int64_t now_s) const {
     uint64_t out = 0;
     for (const Slot& slot : slots_)
-        if (slot.at_s > now_s - WINDOW_S) out += slot.value;
+        if (slot.at_s > now_s - WINDOW_S && slot.at_s < now_s + WINDOW_S) out += slot.value;
     return out;
 }
 
@@ -53,20 +53,20 @@ ServiceLimits::Service& ServiceLimits::service_of(std::string_view tenant, std::
     return out;
 }
 
-ServiceLimits::Verdict ServiceLimits::judge(Service& service, const model::Span& span, uint64_t bytes, int64_t now_s) {
-    const ServiceLimit& limit = *service.limit;
-    service.spans.came.add(now_s, 1);
-    service.bytes.came.add(now_s, bytes);
+ServiceLimits::Verdict ServiceLimits::judge(
+    const ServiceLimit& limit, Usage& usage, const model::Span& span, uint64_t bytes, int64_t now_s) {
+    usage.spans.came.add(now_s, 1);
+    usage.bytes.came.add(now_s, bytes);
     if (limit.beyond == ServiceLimit::Beyond::thin) {
-        const double most = std::max(share(service.spans.came.sum(now_s), limit.spans_per_s),
-                                     share(service.bytes.came.sum(now_s), limit.bytes_per_s));
+        const double most = std::max(share(usage.spans.came.sum(now_s), limit.spans_per_s),
+                                     share(usage.bytes.came.sum(now_s), limit.bytes_per_s));
         return most > 1 && place_of(span.trace_id) * most >= 1 ? Verdict::leave_out : Verdict::take;
     }
-    const double most = std::max(share(service.spans.taken.sum(now_s) + 1, limit.spans_per_s),
-                                 share(service.bytes.taken.sum(now_s) + bytes, limit.bytes_per_s));
+    const double most = std::max(share(usage.spans.taken.sum(now_s) + 1, limit.spans_per_s),
+                                 share(usage.bytes.taken.sum(now_s) + bytes, limit.bytes_per_s));
     if (most > 1) return Verdict::refuse;
-    service.spans.taken.add(now_s, 1);
-    service.bytes.taken.add(now_s, bytes);
+    usage.spans.taken.add(now_s, 1);
+    usage.bytes.taken.add(now_s, bytes);
     return Verdict::take;
 }
 
@@ -74,6 +74,7 @@ std::vector<ServiceLimits::Verdict> ServiceLimits::judge(std::string_view tenant
     std::vector<Verdict> out;
     if (empty()) return out;
     const int64_t now_s = clock_.monotonic_ms() / 1'000;
+    const int64_t late_before_s = clock_.now_ms() / 1'000 - WINDOW_S;
     bool all_taken = true;
     const std::lock_guard lock(mutex_);
     uint32_t scope = UINT32_MAX;
@@ -86,7 +87,11 @@ std::vector<ServiceLimits::Verdict> ServiceLimits::judge(std::string_view tenant
         Verdict verdict = Verdict::take;
         if (service->limit != nullptr) {
             const uint64_t bytes = service->limit->bytes_per_s > 0 ? codec::otlp_span_bytes(batch, span) : 0;
-            verdict = judge(*service, span, bytes, now_s);
+            const int64_t end_s = std::max(span.start_ns, span.end_ns) / 1'000'000'000;
+            const bool is_late = end_s > 0 && end_s < late_before_s;
+            service->late_end_s = is_late ? end_s : 0;
+            verdict =
+                judge(*service->limit, is_late ? service->late : service->live, span, bytes, is_late ? end_s : now_s);
         }
         all_taken &= verdict == Verdict::take;
         out.push_back(verdict);
@@ -102,8 +107,10 @@ std::vector<ServiceLimits::Load> ServiceLimits::busiest(size_t count_max) const 
         const std::lock_guard lock(mutex_);
         for (const auto& [key, service] : services_) {
             if (service.limit == nullptr) continue;
-            const uint64_t spans = service.spans.came.sum(now_s);
-            const uint64_t bytes = service.bytes.came.sum(now_s);
+            const bool is_late = service.late_end_s > 0 && service.last_s > now_s - WINDOW_S;
+            const Usage& usage = is_late ? service.late : service.live;
+            const uint64_t spans = usage.spans.came.sum(is_late ? service.late_end_s : now_s);
+            const uint64_t bytes = usage.bytes.came.sum(is_late ? service.late_end_s : now_s);
             all.emplace_back(
                 std::max(share(spans, service.limit->spans_per_s), share(bytes, service.limit->bytes_per_s)),
                 Load{.service = key.second,

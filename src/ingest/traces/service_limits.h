@@ -58,16 +58,23 @@ class ServiceLimits {
         Window came;
         Window taken;
     };
-    struct Service {
-        const ServiceLimit* limit = nullptr;  // null: no rule fits
+    struct Usage {
         Rate spans;
         Rate bytes;
+    };
+    struct Service {
+        const ServiceLimit* limit = nullptr;  // null: no rule fits
+        Usage live;
+        /// Of spans that ended before the window, by their end time: a backlog arrives faster than it was produced.
+        Usage late;
+        int64_t late_end_s = 0;  // of the last span if it was late, else 0
         int64_t last_s = 0;
     };
     using Key = std::pair<std::string, std::string>;  // tenant, service
 
     [[nodiscard]] Service& service_of(std::string_view tenant, std::string_view name, int64_t now_s);
-    [[nodiscard]] static Verdict judge(Service& service, const model::Span& span, uint64_t bytes, int64_t now_s);
+    [[nodiscard]] static Verdict judge(
+        const ServiceLimit& limit, Usage& usage, const model::Span& span, uint64_t bytes, int64_t now_s);
 
     const Clock& clock_;
     const SpanLimitsConfig config_;

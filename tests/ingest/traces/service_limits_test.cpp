@@ -14,6 +14,7 @@ struct Fixture {
     ManualClock clock{1'795'348'800'000};
     ServiceLimits limits;
     uint64_t traces = 0;
+    int64_t end_ns = 0;
     std::map<uint64_t, std::set<bool>> taken_of_trace;
 
     explicit Fixture(std::vector<ServiceLimit> rules) : limits(clock, {std::move(rules)}) {}
@@ -29,6 +30,7 @@ struct Fixture {
             const uint64_t trace = traces + i / spans_a_trace;
             std::memcpy(span.trace_id.data(), &trace, sizeof trace);
             span.name = "0123456789";
+            span.end_ns = end_ns;
         }
         const auto verdicts = limits.judge(tenant, batch);
         size_t out = 0;
@@ -101,4 +103,19 @@ TEST_CASE("services without number share one rate past the limit of them") {
     f.clock.advance_ms(20'000);
     CHECK(f.send("z", 20) == 10);
     CHECK(f.send("y", 20) == 10);
+}
+
+TEST_CASE("a backlog is limited by the rate at which its spans ended") {
+    for (const Beyond beyond : {Beyond::refuse, Beyond::thin}) {
+        Fixture f({{.spans_per_s = 100, .beyond = beyond}});
+        size_t taken = 0;
+        for (int64_t age_s = 600; age_s >= 0; --age_s) {
+            f.end_ns = (f.clock.now_ms() / 1'000 - age_s) * 1'000'000'000;
+            taken += f.send("a", 50);
+        }
+        CHECK(taken == 601 * 50);
+        f.end_ns -= 3'600'000'000'000;
+        CHECK(f.send("a", 20'000) < 5'000);
+        CHECK(f.limits.busiest(1).at(0).spans_per_s == 2'000);
+    }
 }
