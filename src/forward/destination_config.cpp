@@ -375,12 +375,12 @@ std::vector<DestinationConfig> destinations_at(const std::string& url, const Sec
         one.target += kind.path;
         one.send_exemplars = one.send_native_histograms = true;
         // the other one makes the metrics of spans and of lines anew
+        one.send_span_metrics = false;
         if (kind.protocol == Protocol::remote_write)
-            one.relabel.push_back(
-                model::Relabel::make({.action = model::RelabelRule::Action::drop,
-                                      .source_labels = {"__name__"},
-                                      .regex = R"(traces_(spanmetrics|service_graph)_.*|log\.(warn|error))"})
-                    .value());
+            one.relabel.push_back(model::Relabel::make({.action = model::RelabelRule::Action::drop,
+                                                        .source_labels = {"__name__"},
+                                                        .regex = R"(log\.(warn|error))"})
+                                      .value());
         if (!key.text.empty()) one.headers.emplace_back("Authorization", "Bearer " + key.text);
         if (!key.file.empty()) one.file_headers.push_back({"Authorization", "Bearer ", key.file});
     }

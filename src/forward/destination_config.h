@@ -49,6 +49,7 @@ struct DestinationConfig {
     bool send_exemplars = false;
     bool send_native_histograms = false;
     bool send_metadata = true;
+    bool send_span_metrics = true;      // those that this server derives; other generators' series are always sent
     uint64_t samples_per_send = 2'000;  // or spans, or lines
     int64_t batch_deadline_ms = 1'000;  // Prometheus: 5 s
     int64_t min_backoff_ms = 30;

@@ -8,6 +8,18 @@ namespace {
 
 constexpr uint64_t PLACE_BYTES = 48;  // an entry of the map, about
 
+/// Beyla, Tempo and the OpenTelemetry Collector use the same metric names, but add labels of their own.
+bool is_own_span_metric(model::LabelsView labels) {
+    static constexpr std::string_view OWN[] = {
+        "",       "__name__",        "service",      "span_name",       "span_kind", "status_code", "client",
+        "server", "connection_type", "virtual_node", "metric_overflow", "late",      "le"};
+    const std::string_view name = labels.get(model::METRIC_NAME);
+    if (!name.starts_with("traces_spanmetrics_") && !name.starts_with("traces_service_graph_")) return false;
+    for (const model::Label& label : labels)
+        if (std::find(std::begin(OWN), std::end(OWN), label.name) == std::end(OWN)) return false;
+    return true;
+}
+
 }  // namespace
 
 LabelTable::Place LabelTable::put(model::HeadId id, model::LabelsView labels) {
@@ -16,7 +28,7 @@ LabelTable::Place LabelTable::put(model::HeadId id, model::LabelsView labels) {
         bytes_.clear();
     }
     Place place;
-    if (config_.takes_tenant(labels.tenant())) {
+    if (config_.takes_tenant(labels.tenant()) && (config_.send_span_metrics || !is_own_span_metric(labels))) {
         model::Labels out = model::with_external(labels, external_);
         bool wanted = true;
         if (!config_.relabel.empty()) {

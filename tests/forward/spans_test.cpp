@@ -1,10 +1,12 @@
 #include "codec/otlp_spans.h"
 #include "forward/destination_config.h"
+#include "forward/label_table.h"
 #include "forward/span_file.h"
 #include "forward/span_line.h"
 #include "forward/span_requests.h"
 #include "ingest/traces/span_builder.h"
 #include "support/faulty_file.h"
+#include "trend/family.h"
 
 #include <doctest/doctest.h>
 
@@ -165,4 +167,30 @@ TEST_CASE("another Belfry gets samples, spans, lines and blobs of all tenants") 
     CHECK(got[2].target == "/belfry/loki/api/v1/push");
     CHECK(got[1].headers.at(0).second == "Bearer k");
     CHECK(got[0].name != got[1].name);
+}
+
+TEST_CASE("another Belfry derives span metrics itself, but gets those of other generators") {
+    const std::vector<DestinationConfig> destinations = destinations_at("http://there:2353", {});
+    const auto is_sent = [&](const std::vector<model::Label>& labels) {
+        model::MetricBatch batch;
+        batch.add_series(1, model::Labels::from(labels).bytes());
+        return std::any_of(destinations.begin(), destinations.end(), [&](const DestinationConfig& config) {
+            const model::Labels external{{"site", "edge"}};
+            LabelTable table(config, external, {}, 1 << 20);
+            table.learn(batch);
+            return config.protocol == Protocol::remote_write && table.find(1, 0).found == LabelTable::Found::wanted;
+        });
+    };
+    for (const trend::Family* family : {&trend::span_family(), &trend::edge_family()}) {
+        for (const trend::Column& column : trend::columns_of(*family)) {
+            std::vector<model::Label> labels = {{"__name__", column.metric}, {"le", "1.0"}, {"late", "true"}};
+            for (const std::string_view name : family->labels)
+                labels.push_back({name, "x"});
+            CHECK(!is_sent(labels));
+            labels.push_back({"", "shop"});
+            CHECK(!is_sent(labels));
+            labels.push_back({"source", "beyla"});
+            CHECK(is_sent(labels));
+        }
+    }
 }
