@@ -142,6 +142,7 @@ constexpr JsonField METRIC_FIELDS[] = {
 constexpr JsonMessage METRIC{METRIC_FIELDS};
 constexpr JsonField SCOPE_METRICS_FIELDS[] = {
     {"scope", 1, Type::message, &SCOPE},
+    {"instrumentationLibrary", 1, Type::message, &SCOPE},  // its name before OTLP 0.15
     {"metrics", 2, Type::message, &METRIC, {}, true},
     {"schemaUrl", 3, Type::text},
 };
@@ -149,6 +150,7 @@ constexpr JsonMessage SCOPE_METRICS{SCOPE_METRICS_FIELDS};
 constexpr JsonField RESOURCE_METRICS_FIELDS[] = {
     {"resource", 1, Type::message, &RESOURCE},
     {"scopeMetrics", 2, Type::message, &SCOPE_METRICS, {}, true},
+    {"instrumentationLibraryMetrics", 2, Type::message, &SCOPE_METRICS, {}, true},  // its name before OTLP 0.15
     {"schemaUrl", 3, Type::text},
 };
 constexpr JsonMessage RESOURCE_METRICS{RESOURCE_METRICS_FIELDS};
@@ -248,6 +250,7 @@ constexpr JsonField LOG_RECORD_FIELDS[] = {
 constexpr JsonMessage LOG_RECORD{LOG_RECORD_FIELDS, BadValue::omit};
 constexpr JsonField SCOPE_LOGS_FIELDS[] = {
     {"scope", 1, Type::message, &SCOPE},
+    {"instrumentationLibrary", 1, Type::message, &SCOPE},  // its name before OTLP 0.15
     {"logRecords", 2, Type::message, &LOG_RECORD, {}, true},
     {"schemaUrl", 3, Type::text},
 };
@@ -255,6 +258,7 @@ constexpr JsonMessage SCOPE_LOGS{SCOPE_LOGS_FIELDS};
 constexpr JsonField RESOURCE_LOGS_FIELDS[] = {
     {"resource", 1, Type::message, &RESOURCE},
     {"scopeLogs", 2, Type::message, &SCOPE_LOGS, {}, true},
+    {"instrumentationLibraryLogs", 2, Type::message, &SCOPE_LOGS, {}, true},  // its name before OTLP 0.15
     {"schemaUrl", 3, Type::text},
 };
 constexpr JsonMessage RESOURCE_LOGS{RESOURCE_LOGS_FIELDS};

@@ -243,3 +243,21 @@ TEST_CASE("one bad value in OTLP's JSON costs at most its span") {
                                         codec::export_trace_request(), message)
                     .ok());
 }
+
+TEST_CASE("OTLP JSON may use the scope's field names from before version 0.15") {
+    const std::tuple<const char*, const char*, const JsonMessage*> signals[] = {
+        {"Spans", "spans", &export_trace_request()},
+        {"Logs", "logRecords", &export_logs_request()},
+        {"Metrics", "metrics", &export_metrics_request()}};
+    for (const auto& signal : signals) {
+        const auto converted = [&](std::string_view scope) {
+            const auto& [name, items, request] = signal;
+            const std::string json = fmt::format(
+                R"({{"resource{0}":[{{"{1}{0}":[{{"{1}":{{"name":"a"}},"{2}":[{{}}]}}]}}]}})", name, scope, items);
+            std::string out;
+            REQUIRE(json_to_protobuf(json, *request, out).ok());
+            return out;
+        };
+        CHECK(converted("instrumentationLibrary") == converted("scope"));
+    }
+}
