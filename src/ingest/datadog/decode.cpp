@@ -4,10 +4,13 @@
 #include "codec/msgpack.h"
 #include "codec/otlp_value.h"
 
+#include <cmath>
+
 namespace belfry::ingest::datadog {
 namespace {
 
 using codec::MsgpackReader;
+using Kind = MsgpackReader::Kind;
 using model::Attribute;
 using model::AttributeValue;
 using model::ValueKind;
@@ -35,6 +38,17 @@ class Growth {
 
 Attribute number(std::string_view key, double value) {
     return {.key = key, .value = {.kind = ValueKind::real, .real = value}};
+}
+
+/// 0 when it is out of range.
+int64_t truncated(double value) {
+    return std::abs(value) < 0x1p63 ? static_cast<int64_t>(value) : 0;
+}
+
+/// IDs use all 64 bits. 0 when it is not a number.
+int64_t integer_of(std::string_view text) {
+    if (const auto whole = parse_uint(text)) return static_cast<int64_t>(*whole);
+    return text == "true" ? 1 : truncated(parse_double(text).value_or(0));
 }
 
 /// Reads the traces of one request, each into the same list.
@@ -76,36 +90,73 @@ class Decoder {
         if (growth_.add_tag()) to.push_back(tag);
     }
 
+    std::string_view keep(std::string text) {
+        return growth_.add_text(sizeof text + text.size()) ? to_.builder().keep(std::move(text)) : std::string_view();
+    }
+
+    // A value of an unexpected type is converted or counts as missing, so that it does not fail the request.
+
+    std::string_view text() {
+        switch (reader_.kind()) {
+            case Kind::text: return reader_.text();
+            case Kind::boolean: return reader_.boolean() ? "true" : "false";
+            case Kind::integer: return keep(std::to_string(reader_.integer()));
+            case Kind::real: return keep(format_double(reader_.real()));
+            default: reader_.skip(); return {};
+        }
+    }
+    int64_t integer() {
+        switch (reader_.kind()) {
+            case Kind::integer: return reader_.integer();
+            case Kind::boolean: return reader_.boolean() ? 1 : 0;
+            case Kind::real: return truncated(reader_.real());
+            case Kind::text: return integer_of(reader_.text());
+            default: reader_.skip(); return 0;
+        }
+    }
+    double real() {
+        if (reader_.kind() == Kind::integer || reader_.kind() == Kind::real) return reader_.real();
+        if (reader_.kind() == Kind::boolean) return reader_.boolean() ? 1 : 0;
+        return parse_double(text()).value_or(std::nan(""));
+    }
+    /// The enclosing map or list skips a value that these two leave unread.
+    template <typename Entry>
+    void map(Entry entry) {
+        if (reader_.kind() == Kind::map) reader_.map(entry);
+    }
+    template <typename Element>
+    void list(Element element) {
+        if (reader_.kind() == Kind::list) reader_.list(element);
+    }
+
     // ------------------------------------------------------------ version 0.4
 
     void read_map(TracerSpan& span) {
         reader_.map([&](std::string_view key) {
-            if (key == "service") span.service = reader_.text();
-            if (key == "name") span.name = reader_.text();
-            if (key == "resource") span.resource = reader_.text();
-            if (key == "type") span.type = reader_.text();
-            if (key == "trace_id") span.trace_id = static_cast<uint64_t>(reader_.integer());
-            if (key == "span_id") span.span_id = static_cast<uint64_t>(reader_.integer());
-            if (key == "parent_id") span.parent_id = static_cast<uint64_t>(reader_.integer());
-            if (key == "start") span.start_ns = reader_.integer();
-            if (key == "duration") span.duration_ns = reader_.integer();
-            if (key == "error") span.error = reader_.integer() != 0;
-            if (key == "meta")
-                reader_.map([&](std::string_view k) { add_tag(span.meta, text_attribute(k, reader_.text())); });
-            if (key == "metrics")
-                reader_.map([&](std::string_view k) { add_tag(span.metrics, number(k, reader_.real())); });
-            if (key == "span_events") reader_.list([&] { read_event(span); });
-            if (key == "span_links") reader_.list([&] { read_link(span); });
+            if (key == "service") span.service = text();
+            if (key == "name") span.name = text();
+            if (key == "resource") span.resource = text();
+            if (key == "type") span.type = text();
+            if (key == "trace_id") span.trace_id = static_cast<uint64_t>(integer());
+            if (key == "span_id") span.span_id = static_cast<uint64_t>(integer());
+            if (key == "parent_id") span.parent_id = static_cast<uint64_t>(integer());
+            if (key == "start") span.start_ns = integer();
+            if (key == "duration") span.duration_ns = integer();
+            if (key == "error") span.error = integer() != 0;
+            if (key == "meta") map([&](std::string_view k) { add_tag(span.meta, text_attribute(k, text())); });
+            if (key == "metrics") map([&](std::string_view k) { add_tag(span.metrics, number(k, real())); });
+            if (key == "span_events") list([&] { read_event(span); });
+            if (key == "span_links") list([&] { read_link(span); });
         });
     }
 
     void read_event(TracerSpan& span) {
         TaggedSpan::Event event;
-        reader_.map([&](std::string_view key) {
-            if (key == "name") event.name = reader_.text();
-            if (key == "time_unix_nano") event.time_ns = reader_.integer();
+        map([&](std::string_view key) {
+            if (key == "name") event.name = text();
+            if (key == "time_unix_nano") event.time_ns = integer();
             if (key != "attributes") return;
-            reader_.map([&](std::string_view k) { add_tag(event.attributes, {.key = k, .value = read_value()}); });
+            map([&](std::string_view k) { add_tag(event.attributes, {.key = k, .value = read_value()}); });
         });
         if (growth_.add_tag()) span.events.push_back(std::move(event));
     }
@@ -113,11 +164,11 @@ class Decoder {
     /// `{type: 0, string_value: "x"}`; the member tells the type, too.
     AttributeValue read_value() {
         AttributeValue out;
-        reader_.map([&](std::string_view key) {
-            if (key == "string_value") out = {.kind = ValueKind::text, .text = reader_.text()};
-            if (key == "bool_value") out = {.kind = ValueKind::boolean, .boolean = reader_.boolean()};
-            if (key == "int_value") out = {.kind = ValueKind::integer, .integer = reader_.integer()};
-            if (key == "double_value") out = {.kind = ValueKind::real, .real = reader_.real()};
+        map([&](std::string_view key) {
+            if (key == "string_value") out = {.kind = ValueKind::text, .text = text()};
+            if (key == "bool_value") out = {.kind = ValueKind::boolean, .boolean = integer() != 0};
+            if (key == "int_value") out = {.kind = ValueKind::integer, .integer = integer()};
+            if (key == "double_value") out = {.kind = ValueKind::real, .real = real()};
             if (key == "array_value") out = read_array();
         });
         return out;
@@ -125,32 +176,32 @@ class Decoder {
 
     /// Its elements are no arrays.
     AttributeValue read_array() {
-        std::string list;
-        reader_.map([&](std::string_view key) {
+        std::string elements;
+        map([&](std::string_view key) {
             if (key != "values" || in_array_) return;
             in_array_ = true;
-            reader_.list([&] {
+            list([&] {
                 std::string element;
                 codec::write_value(read_value(), element);
-                codec::ProtoWriter(list).bytes(1, element);
+                codec::ProtoWriter(elements).bytes(1, element);
             });
             in_array_ = false;
         });
         std::string any;
-        codec::ProtoWriter(any).bytes(5, list);
+        codec::ProtoWriter(any).bytes(5, elements);
         return {.kind = ValueKind::array, .text = to_.builder().keep(std::move(any))};
     }
 
     void read_link(TracerSpan& span) {
         TaggedSpan::Link link;
-        reader_.map([&](std::string_view key) {
-            if (key == "trace_id") put_id(reader_.integer(), std::span(link.link.trace_id).last<8>());
-            if (key == "trace_id_high") put_id(reader_.integer(), std::span(link.link.trace_id).first<8>());
-            if (key == "span_id") put_id(reader_.integer(), link.link.span_id);
-            if (key == "tracestate") link.link.trace_state = reader_.text();
-            if (key == "flags") link.link.flags = static_cast<uint32_t>(reader_.integer() & 1);
+        map([&](std::string_view key) {
+            if (key == "trace_id") put_id(integer(), std::span(link.link.trace_id).last<8>());
+            if (key == "trace_id_high") put_id(integer(), std::span(link.link.trace_id).first<8>());
+            if (key == "span_id") put_id(integer(), link.link.span_id);
+            if (key == "tracestate") link.link.trace_state = text();
+            if (key == "flags") link.link.flags = static_cast<uint32_t>(integer() & 1);
             if (key != "attributes") return;
-            reader_.map([&](std::string_view k) { add_tag(link.attributes, text_attribute(k, reader_.text())); });
+            map([&](std::string_view k) { add_tag(link.attributes, text_attribute(k, text())); });
         });
         if (growth_.add_tag()) span.links.push_back(std::move(link));
     }
@@ -173,19 +224,19 @@ class Decoder {
         span.service = listed_text();
         span.name = listed_text();
         span.resource = listed_text();
-        span.trace_id = static_cast<uint64_t>(reader_.integer());
-        span.span_id = static_cast<uint64_t>(reader_.integer());
-        span.parent_id = static_cast<uint64_t>(reader_.integer());
-        span.start_ns = reader_.integer();
-        span.duration_ns = reader_.integer();
-        span.error = reader_.integer() != 0;
+        span.trace_id = static_cast<uint64_t>(integer());
+        span.span_id = static_cast<uint64_t>(integer());
+        span.parent_id = static_cast<uint64_t>(integer());
+        span.start_ns = integer();
+        span.duration_ns = integer();
+        span.error = integer() != 0;
         for (uint32_t left = reader_.map_size(); left > 0 && reader_.ok(); --left) {
             const std::string_view key = listed_text();
             add_tag(span.meta, text_attribute(key, listed_text()));
         }
         for (uint32_t left = reader_.map_size(); left > 0 && reader_.ok(); --left) {
             const std::string_view key = listed_text();
-            add_tag(span.metrics, number(key, reader_.real()));
+            add_tag(span.metrics, number(key, real()));
         }
         span.type = listed_text();
     }
@@ -201,29 +252,33 @@ class Decoder {
 
 // ------------------------------------------------------------ JSON
 
-/// Ids may be larger than integers of JSON are elsewhere.
-uint64_t read_id(const JsonView& span, std::string_view name) {
-    return parse_uint(span.get(name).dump()).value_or(0);
+/// A string as it is, other values in their JSON form.
+std::string text_of(const JsonView& value) {
+    if (value.is_null()) return "";
+    std::optional<std::string> text = value.as_string();
+    return text ? std::move(*text) : value.dump();
 }
 
 void read_span(const JsonView& from, TracerSpan& span, SpanBuilder& keeper) {
-    const auto text = [&](std::string_view name) { return keeper.keep(from.string_or(name, "")); };
+    const auto text = [&](std::string_view name) { return keeper.keep(text_of(from.get(name))); };
+    const auto integer = [&](std::string_view name) { return integer_of(text_of(from.get(name))); };
     span.service = text("service");
     span.name = text("name");
     span.resource = text("resource");
     span.type = text("type");
-    span.trace_id = read_id(from, "trace_id");
-    span.span_id = read_id(from, "span_id");
-    span.parent_id = read_id(from, "parent_id");
-    span.start_ns = from.int_or("start", 0);
-    span.duration_ns = from.int_or("duration", 0);
-    span.error = from.int_or("error", 0) != 0;
+    span.trace_id = static_cast<uint64_t>(integer("trace_id"));
+    span.span_id = static_cast<uint64_t>(integer("span_id"));
+    span.parent_id = static_cast<uint64_t>(integer("parent_id"));
+    span.start_ns = integer("start");
+    span.duration_ns = integer("duration");
+    span.error = integer("error") != 0;
     const JsonView meta = from.get("meta");
     for (const std::string& key : meta.keys())
-        span.meta.push_back(text_attribute(keeper.keep(key), keeper.keep(meta.string_or(key, ""))));
+        span.meta.push_back(text_attribute(keeper.keep(key), keeper.keep(text_of(meta.get(key)))));
     const JsonView metrics = from.get("metrics");
     for (const std::string& key : metrics.keys())
-        span.metrics.push_back(number(keeper.keep(key), metrics.double_or(key, 0)));
+        span.metrics.push_back(
+            number(keeper.keep(key), parse_double(text_of(metrics.get(key))).value_or(std::nan(""))));
 }
 
 }  // namespace

@@ -168,3 +168,27 @@ TEST_CASE("tracers are told to send all traces, and no statistics") {
     CHECK(told.get("client_drop_p0s").as_bool() == false);
     CHECK(f.router.find("PUT", "/v0.6/stats").route == nullptr);
 }
+
+TEST_CASE("a value of an unexpected type does not fail a Datadog request") {
+    const std::string json = R"([[{"span_id":"7","parent_id":null,"start":1,"duration":5.5,"error":true,"span_links":3,
+        "meta":{"x":404},"metrics":{"y":"1.5"}}]])";
+    const std::string msgpack =
+        "\x91\x91\x88\xa7span_id\xa1"
+        "7\xa9parent_id\xc0\xa5start\x01\xa8"
+        "duration\xca\x40\xb0\x00\x00\xa5"
+        "error\xc3\xaaspan_links\x03\xa4meta\x81\xa1x\xcd\x01\x94\xa7metrics\x81\xa1y\xa3"
+        "1.5"s;
+    for (const bool is_json : {false, true}) {
+        Fixture f;
+        REQUIRE(f.put("/v0.4/traces", is_json ? json : msgpack, is_json ? "application/json" : "application/msgpack")
+                    .status == 200);
+        const model::Span& span = f.recorded.batch.spans.at(0);
+        CHECK(span.span_id[7] == 7);
+        CHECK(span.end_ns - span.start_ns == 5);
+        CHECK(span.status == model::SpanStatus::error);
+        CHECK(f.recorded.attributes(span.attributes) == Texts{"x=404", "y=1.5"});
+    }
+    CHECK(Fixture()
+              .put("/v0.5/traces", "\x92\x91\xa0\x91\x91\x9c\x00\x00\x00\x01\x02\xc0\x05\x01\xc3\x80\x80\x00"s)
+              .status == 200);
+}
