@@ -18,7 +18,7 @@ constexpr FormText FORMS[] = {
     {R"re(("NAME"\s*:\s*)(?:-?[0-9][\w.+-]*|\[[^\]]*\]))re", R"($1"[token]")"},
     {R"re(('NAME'\s*:\s*')(?:[^'\\]|\\.)+)re", "$1[token]"},
     {R"re((cookie ?: ?)(?:[^\s"'\\]|\\[^"']| )+)re", "$1[token]"},
-    {R"re(((?:[\w.-]*WORDS(?: ?: ?| = |=)|\btoken=))VALUE)re", "$1[token]"},
+    {R"re(((?:[\w.-]*WORDS(?: ?: ?| = |\]?=)|\btoken=))VALUE)re", "$1[token]"},
     {R"re((--[\w-]*WORDS +)(?:"[^"]*"|'[^']*'|[^\s"'-][^\s"']*))re", "$1[token]"},
     {R"re(("--?NAME"\s*,\s*")(?:[^"\\-]|\\.)(?:[^"\\]|\\.)*)re", "$1[token]"},
     {R"re(('--?NAME'\s*,\s*')(?:[^'\\-]|\\.)(?:[^'\\]|\\.)*)re", "$1[token]"},
@@ -26,6 +26,7 @@ constexpr FormText FORMS[] = {
      "$1[token]"},  // not the shell's PWD=/home
     {R"re((<(?:[\w.-]+:)?(?:NAME|pwd)(?:\s[^<>]*[^<>/])?\s*>)(?:\s*<!\[CDATA\[.*?\]\]>\s*|[^<]+)</)re", "$1[token]</"},
     {R"re((\b(?:key|name)=\\?["']NAME\\?["']\s+value=\\?["'])(?:[^"'\\]|\\[^"'])+)re", "$1[token]"},
+    {R"re((; ?name="(?:[^"]*WORDS\]?|token)"\r?\n(?:[^\r\n]+\r?\n)*\r?\n)[^\r\n]+)re", "$1[token]"},  // multipart
     {R"re(([?&;](?:(?:x-amz-|x-goog-)?signature|sig)=)[^\s"'&<\\]+)re", "$1[token]"},
     {R"re((://[^/\s:@"']*:)[^/\s@"']+@)re", "$1[token]@"},
 };

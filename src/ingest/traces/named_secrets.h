@@ -16,7 +16,7 @@ inline constexpr std::string_view SECRET_WORDS =
     R"(|(?:access|refresh|auth|id|session|api|csrf|xsrf|bearer|private|security|deploy|vault)[_.-]?token))";
 
 /// Finds values that stand behind such a name in a text, as programs write them: in JSON (also within a text of JSON), in
-/// dictionaries, forms and logfmt, headers, command options and argument lists, XML, connection strings, and the
+/// dictionaries, URL-encoded and multipart forms, logfmt, headers, command options and argument lists, XML, connection strings, and the
 /// credentials and signatures of URLs. Immutable; any
 /// thread.
 class NamedSecrets {

@@ -108,7 +108,7 @@ Result<SpanRules> SpanRules::make(SpanRulesConfig config) {
         if (kind == "mail") TRY(add(MAIL, "mail"));
         if (kind == "token") {
             TRY(add(TOKEN, "token"));
-            out.secret_names_ = TRY(model::Pattern::make(fmt::format("(?i)(?:^token|{})$", SECRET_WORDS)));
+            out.secret_names_ = TRY(model::Pattern::make(fmt::format(R"((?i)(?:^token|{}\]?)$)", SECRET_WORDS)));
             out.named_ = TRY(NamedSecrets::make());
         }
     }
@@ -269,7 +269,8 @@ class SpanRules::Run {
     }
 
     void found(const Place& place, std::string_view attribute) {
-        span_secret_places.at({std::string(place.service), std::string(attribute)}).add();
+        const auto label = [&](std::string_view text) { return rules_.scrub(text).value_or(std::string(text)); };
+        span_secret_places.at({label(place.service), label(attribute)}).add();
         changed_ = true;
     }
 

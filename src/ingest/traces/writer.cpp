@@ -115,6 +115,7 @@ SpanOutcome SpanWriter::check(std::string_view tenant, model::SpanBatch& batch, 
             const std::optional<std::string> redacted = rules_.scrub(span.name);
             if (redacted) span.name = *redacted;  // the span is not kept
             outcome.first_span = show_span(batch, span);
+            outcome.first_span = rules_.scrub(outcome.first_span).value_or(outcome.first_span);  // the service name
             continue;
         }
         if (span.end_ns < span.start_ns) {  // the clock was set back meanwhile, or the end is missing

@@ -2,6 +2,7 @@
 
 #include "codec/otlp_value.h"
 #include "ingest/traces/span_builder.h"
+#include "ingest/traces/stats.h"
 
 #include <doctest/doctest.h>
 
@@ -148,6 +149,10 @@ TEST_CASE("secrets are found in the forms in which instrumentation sends them") 
         {R"(["shop","--password","lime99","-v"])", R"(["shop","--password","[token]","-v"])"},
         {"['shop', '--token', 'lime99']", "['shop', '--token', '[token]']"},
         {"/a?X-Amz-Signature=9f8e&sig=a%2Fb", "/a?X-Amz-Signature=[token]&sig=[token]"},
+        {"user[password]=fig&x=1", "user[password]=[token]&x=1"},
+        {"user%5Bpassword%5D=fig&x=1", "user%5Bpassword%5D=[token]&x=1"},
+        {"form-data; name=\"password\"\r\nContent-Type: text/plain\r\n\r\nfig tree\r\n--b",
+         "form-data; name=\"password\"\r\nContent-Type: text/plain\r\n\r\n[token]\r\n--b"},
         {"PRIVATE-TOKEN: kiwi", "PRIVATE-TOKEN: [token]"},
     };
     for (const auto& [text, clean] : cases)
@@ -174,4 +179,9 @@ TEST_CASE("a dropped attribute is removed everywhere, but the resource keeps its
     CHECK(got.batch.links[0].attributes.count == 0);
     const Changed other({.changes = {{Kind::drop, "bank", "owner", ""}}}, span);
     CHECK(!other.changed);
+}
+
+TEST_CASE("the redaction counter's labels contain no secrets") {
+    const Changed got({.secrets = {"mail", "token"}}, span_with({{"of ann@example.org[password]", "fig"}}));
+    CHECK(span_secret_places.at({"shop", "of [mail][password]"}).value() == 1);
 }
