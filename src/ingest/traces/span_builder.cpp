@@ -23,6 +23,7 @@ void set_kind(model::Span& span, std::string_view name) {
 /// Whatever somebody wrote into `error` but a no is an error: true, "true", "" and the message itself.
 void set_error(model::Span& span, const model::AttributeValue& value) {
     if (value.kind == ValueKind::integer && value.integer == 0) return;
+    if (value.kind == ValueKind::real && value.real == 0) return;  // JavaScript clients send all numbers as doubles
     if (value.kind == ValueKind::boolean ? !value.boolean : equals_ignoring_case(value.text, "false")) return;
     span.status = model::SpanStatus::error;
     if (value.kind == ValueKind::text && !equals_ignoring_case(value.text, "true") && span.status_message.empty())

@@ -26,14 +26,17 @@ TEST_CASE("references keep their types, and FOLLOWS_FROM names the parent when t
     }
 }
 
-TEST_CASE("the integer tag error=0 is no error") {
+TEST_CASE("the numeric tag error=0 is no error") {
     for (const int64_t value : {0, 1}) {
         SpanBuilder builder;
         TaggedSpan span;
         span.resource = builder.resource("shop");
         span.tags.push_back({"error", {.kind = model::ValueKind::integer, .integer = value}});
         builder.add(span);
-        CHECK((builder.batch().spans[0].status == model::SpanStatus::error) == (value == 1));
+        span.tags = {{"error", {.kind = model::ValueKind::real, .real = static_cast<double>(value)}}};
+        builder.add(span);
+        for (const model::Span& one : builder.batch().spans)
+            CHECK((one.status == model::SpanStatus::error) == (value == 1));
     }
 }
 
