@@ -194,6 +194,17 @@ def test_http_stores_a_record_as_it_was_sent_or_rejects_it():
             list(writers.map(lambda _: ask(server, "POST", f"topics/day-{n}/records", {"value": "a"}), range(4)))
 
 
+def test_a_fetch_over_many_partitions_stops_at_the_size_limit_and_says_where_to_continue():
+    with Server(env=QUIET) as server:
+        ask(server, "POST", "topics", {"name": "wide", "partitions": 8})
+        for partition in range(8):
+            ask(server, "POST", "topics/wide/records", {"partition": partition, "value": "x" * 3_000_000})
+        for query in "from=oldest", "from=newest", "search=x":
+            fetched = ask(server, "GET", "topics/wide/records?" + query)
+            check(len(fetched["records"]) == 6, f"{query}: {len(fetched['records'])} records")
+            check(fetched["truncated"] and fetched["next"] == [1] * 6 + [0] * 2, f"{query}: {fetched['next']}")
+
+
 def test_a_large_record_does_not_stop_a_subscriber():
     with Server(env=QUIET) as server:
         zeros = base64.b64encode(bytes(2_200_000)).decode()  # 13 MB as a JSON string

@@ -146,7 +146,7 @@ Result<RawJson> records_in(const RawJson& body) {
     const Members fields = members_of(body);
     const RawJson records = field_of(fields, "records");
     if (records.kind == Kind::null) return body;
-    TRY(check_fields(fields, {"records", "next"}));
+    TRY(check_fields(fields, {"records", "next", "truncated"}));
     return records;
 }
 

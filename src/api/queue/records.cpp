@@ -53,13 +53,14 @@ Result<http::Response> read(const QueueApiParts& parts, const http::Request& req
     json.begin_object().key("records").begin_array();
     const std::string search = request.param("search").value_or("");
     size_t searched_bytes = 0;
+    const auto is_full = [&] { return json.text().size() >= ANSWER_BYTES_MAX || searched_bytes >= SEARCH_BYTES_MAX; };
     std::vector<uint64_t> next;
     for (uint32_t i = 0; i < topic->partitions.size(); ++i) {
         const kafka::Partition& partition = *topic->partitions[i];
         const uint64_t from = TRY(begin_of(request, partition, limit, committed));
         uint64_t left = only == UINT64_MAX || only == i ? limit : 0;
         uint64_t at = from;
-        if (left > 0 && searched_bytes < SEARCH_BYTES_MAX)
+        if (left > 0 && !is_full())
             at = TRY(kafka::read_records(
                 partition, {.from = from, .only_committed = committed}, [&](const kafka::BatchRecord& record) {
                     if (!search.empty())
@@ -69,15 +70,16 @@ Result<http::Response> read(const QueueApiParts& parts, const http::Request& req
                         write_record(json, i, record);
                         --left;
                     }
-                    return left > 0 && json.text().size() < ANSWER_BYTES_MAX && searched_bytes < SEARCH_BYTES_MAX;
+                    return left > 0 && !is_full();
                 }));
         next.push_back(at);
     }
+    const bool is_truncated = is_full();
     json.end_array().key("next").begin_array();
     for (const uint64_t offset : next)
         json.unsigned_integer(offset);
     json.end_array();
-    if (!search.empty()) json.field("truncated", searched_bytes >= SEARCH_BYTES_MAX);
+    if (is_truncated || !search.empty()) json.field("truncated", is_truncated);
     json.end_object();
     return http::json_response(json.take());
 }
