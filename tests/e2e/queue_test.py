@@ -205,6 +205,21 @@ def test_a_fetch_over_many_partitions_stops_at_the_size_limit_and_says_where_to_
             check(fetched["truncated"] and fetched["next"] == [1] * 6 + [0] * 2, f"{query}: {fetched['next']}")
 
 
+def test_the_newest_records_are_counted_without_markers_and_aborted_records():
+    with Server(env=QUIET) as server:
+        ask(server, "POST", "topics", {"name": "a"})
+        for batch, end in (["1"], "commit"), (["2"], "commit"), (["3"], "commit"), (["aborted"] * 50, "cancel"):
+            epoch = ask(server, "POST", "transactions/t", {})["epoch"]
+            ask(server, "POST", f"transactions/t/topics/a?epoch={epoch}", [{"value": value} for value in batch])
+            ask(server, "POST", f"transactions/t/{end}?epoch={epoch}", status=204)
+        newest = lambda **params: values(server, "a", **{"from": "newest"}, **params)
+        for limit, expected in (0, []), (1, ["3"]), (2, ["2", "3"]), (4, ["1", "2", "3"]):
+            check(newest(limit=limit) == expected, f"limit {limit}: {newest(limit=limit)}")
+        epoch = ask(server, "POST", "transactions/t", {})["epoch"]
+        ask(server, "POST", f"transactions/t/topics/a?epoch={epoch}", {"value": "open"})
+        check(newest(limit=2, committed="false") == ["aborted", "open"], "with uncommitted records")
+
+
 def test_a_large_record_does_not_stop_a_subscriber():
     with Server(env=QUIET) as server:
         zeros = base64.b64encode(bytes(2_200_000)).decode()  # 13 MB as a JSON string

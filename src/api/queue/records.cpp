@@ -4,6 +4,8 @@
 #include "base/number.h"
 #include "kafka/record_reader.h"
 
+#include <deque>
+
 namespace belfry::api {
 namespace {
 
@@ -12,6 +14,7 @@ constexpr size_t LIMIT_MAX = 10'000;
 constexpr size_t ANSWER_BYTES_MAX = 16UL << 20;
 constexpr size_t SEARCH_BYTES_MAX = 64UL << 20;  // examined by one request, which then says where to continue
 constexpr size_t RECORD_OVERHEAD_BYTES = 64;     // so that empty records count too
+constexpr uint64_t LOOK_BACK_OFFSETS_MAX = 100'000;
 
 bool contains_text(const kafka::BatchRecord& record, std::string_view text) {
     const auto has = [&](std::optional<std::string_view> bytes) {
@@ -22,11 +25,41 @@ bool contains_text(const kafka::BatchRecord& record, std::string_view text) {
            });
 }
 
+size_t examined_bytes(const kafka::BatchRecord& record) {
+    return RECORD_OVERHEAD_BYTES + record.key.value_or("").size() + record.value.value_or("").size();
+}
+
+/// The offset of the last `count` records. Markers, aborted transactions and compaction leave offsets without a record,
+/// so it searches backwards in growing steps. Once `read_bytes` is at its limit, it takes each offset for a record.
+Result<uint64_t> begin_of_newest(const kafka::Partition& partition,
+                                 uint64_t count,
+                                 bool committed,
+                                 size_t& read_bytes) {
+    uint64_t to = committed ? partition.stable_end() : partition.end();
+    const uint64_t lowest = std::max(partition.begin(), to - std::min(to, LOOK_BACK_OFFSETS_MAX));
+    for (uint64_t step = count; count > 0 && to > lowest && read_bytes < SEARCH_BYTES_MAX; step *= 2) {
+        const uint64_t from = to - std::min(to - lowest, step);
+        std::deque<uint64_t> last;
+        TRY(kafka::read_records(partition, {.from = from, .to = to, .only_committed = committed},
+                                [&](const kafka::BatchRecord& record) {
+                                    last.push_back(static_cast<uint64_t>(record.offset));
+                                    if (last.size() > count) last.pop_front();
+                                    read_bytes += examined_bytes(record);
+                                    return read_bytes < SEARCH_BYTES_MAX;
+                                }));
+        if (read_bytes >= SEARCH_BYTES_MAX) break;
+        count -= last.size();
+        to = count == 0 ? last.front() : from;
+    }
+    return std::max(partition.begin(), to - std::min(to, count));
+}
+
 /// Where to begin: `offset`, `time_ms`, or `from` = oldest or newest, which is `limit` records before the end.
 Result<uint64_t> begin_of(const http::Request& request,
                           const kafka::Partition& partition,
                           uint64_t limit,
-                          bool committed) {
+                          bool committed,
+                          size_t& read_bytes) {
     if (request.param("offset")) return number_param(request, "offset", 0);
     if (request.param("time_ms")) {
         const auto time_ms =
@@ -37,8 +70,7 @@ Result<uint64_t> begin_of(const http::Request& request,
     const std::string from = request.param("from").value_or(is_search ? "oldest" : "newest");
     if (from == "oldest") return partition.begin();
     if (from != "newest") return make_error(Code::invalid, "from must be oldest or newest, not {}", from);
-    const uint64_t end = partition.stable_end();
-    return std::max(partition.begin(), end - std::min(end, limit));
+    return begin_of_newest(partition, limit, committed, read_bytes);
 }
 
 Result<http::Response> read(const QueueApiParts& parts, const http::Request& request) {
@@ -53,25 +85,26 @@ Result<http::Response> read(const QueueApiParts& parts, const http::Request& req
     json.begin_object().key("records").begin_array();
     const std::string search = request.param("search").value_or("");
     size_t searched_bytes = 0;
+    size_t looked_back_bytes = 0;
     const auto is_full = [&] { return json.text().size() >= ANSWER_BYTES_MAX || searched_bytes >= SEARCH_BYTES_MAX; };
     std::vector<uint64_t> next;
     for (uint32_t i = 0; i < topic->partitions.size(); ++i) {
         const kafka::Partition& partition = *topic->partitions[i];
-        const uint64_t from = TRY(begin_of(request, partition, limit, committed));
         uint64_t left = only == UINT64_MAX || only == i ? limit : 0;
+        size_t exhausted = SEARCH_BYTES_MAX;  // partitions that were not asked for are not read
+        const uint64_t from =
+            TRY(begin_of(request, partition, limit, committed, left > 0 ? looked_back_bytes : exhausted));
         uint64_t at = from;
         if (left > 0 && !is_full())
-            at = TRY(kafka::read_records(
-                partition, {.from = from, .only_committed = committed}, [&](const kafka::BatchRecord& record) {
-                    if (!search.empty())
-                        searched_bytes +=
-                            RECORD_OVERHEAD_BYTES + record.key.value_or("").size() + record.value.value_or("").size();
-                    if (search.empty() || contains_text(record, search)) {
-                        write_record(json, i, record);
-                        --left;
-                    }
-                    return left > 0 && !is_full();
-                }));
+            at = TRY(kafka::read_records(partition, {.from = from, .only_committed = committed},
+                                         [&](const kafka::BatchRecord& record) {
+                                             if (!search.empty()) searched_bytes += examined_bytes(record);
+                                             if (search.empty() || contains_text(record, search)) {
+                                                 write_record(json, i, record);
+                                                 --left;
+                                             }
+                                             return left > 0 && !is_full();
+                                         }));
         next.push_back(at);
     }
     const bool is_truncated = is_full();
@@ -121,7 +154,10 @@ Result<http::Response> subscribe(const QueueApiParts& parts, const http::Request
          .group = {request.identity.tenant, group},
          .mode = mode == "records" ? SubscriberFeed::Mode::records : SubscriberFeed::Mode::transactions,
          .partitions = std::move(partitions)},
-        [&](const kafka::Partition& partition) { return begin_of(request, partition, 0, true); });
+        [&](const kafka::Partition& partition) {
+            size_t read_bytes = 0;
+            return begin_of(request, partition, 0, true, read_bytes);
+        });
 }
 
 }  // namespace
