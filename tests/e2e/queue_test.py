@@ -220,6 +220,24 @@ def test_the_newest_records_are_counted_without_markers_and_aborted_records():
         check(newest(limit=2, committed="false") == ["aborted", "open"], "with uncommitted records")
 
 
+def test_requests_with_fields_that_would_be_ignored_are_rejected():
+    with Server(env=QUIET) as server:
+        for fields in {"config": {"retention.ms": "-1"}}, {"settings": "retention.ms=-1"}, {"partitions": "4"}:
+            ask(server, "POST", "topics", {"name": "a", **fields}, 400)
+        ask(server, "POST", "topics", {"name": "a", "partitions": 2, "settings": None})
+        for body in {"timeout_ms": "900"}, {"timeout": 900}, {"on_open": True}:
+            ask(server, "POST", "transactions/t", body, 400)
+        epoch = f"?epoch={ask(server, 'POST', 'transactions/t', {})['epoch']}"
+        position = {"topic": "a", "partition": 1, "offset": 1}
+        for body in position, {"positions": [{**position, "partition": "1"}]}:
+            ask(server, "POST", "groups/g/positions", body, 400)
+            ask(server, "POST", "transactions/t/positions" + epoch, {"group": "g", **body}, 400)
+        ask(server, "POST", "transactions/t/topics/a" + epoch, [{"partition": 0}, {"partition": 1}])
+        for end in "commit", "cancel":
+            ask(server, "POST", f"transactions/t/{end}{epoch}&partition=0", status=400)
+        check(ask(server, "GET", "transactions/t")["state"] == "open", "no part of it has ended")
+
+
 def test_a_large_record_does_not_stop_a_subscriber():
     with Server(env=QUIET) as server:
         zeros = base64.b64encode(bytes(2_200_000)).decode()  # 13 MB as a JSON string

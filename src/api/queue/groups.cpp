@@ -178,11 +178,15 @@ std::optional<http::Response> forbid_protected(const QueueApiParts& parts,
 Result<kafka::Broker::Offsets> read_positions(const QueueApiParts& parts,
                                               const http::Request& request,
                                               const JsonView& positions) {
+    if (!positions.is_array())
+        return make_error(Code::invalid, "positions is required: an array of objects with topic, partition and offset");
     kafka::Broker::Offsets out;
     for (size_t i = 0; i < positions.size(); ++i) {
         const JsonView at = positions.at(i);
         const std::string name = at.string_or("topic", "");
         const kafka::TopicPtr topic = parts.broker.find(request.identity.tenant, name);
+        if (!at.get("partition").is_null() && !at.get("partition").as_int())
+            return make_error(Code::invalid, "position {}: partition must be an integer", i);
         const int64_t partition = at.int_or("partition", 0);
         const int64_t offset = at.int_or("offset", -1);
         if (!topic || partition < 0 || static_cast<uint64_t>(partition) >= topic->partitions.size())

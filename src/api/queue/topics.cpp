@@ -48,6 +48,8 @@ std::map<std::string, std::string, std::less<>> settings_from(const JsonView& js
 
 Result<http::Response> make(const QueueApiParts& parts, const http::Request& request) {
     const JsonView json = TRY(JsonView::parse(request.body));
+    TRY(check_body(json,
+                   {{"name", FieldType::string}, {"partitions", FieldType::integer}, {"settings", FieldType::object}}));
     const int64_t partitions = json.int_or("partitions", parts.broker.config().partitions);
     if (partitions < 1 || partitions > UINT32_MAX) return make_error(Code::invalid, "partitions must be at least 1");
     const kafka::TopicPtr made =
