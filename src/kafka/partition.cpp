@@ -35,8 +35,7 @@ bool has_valid_timestamps(std::string_view batch, const TimestampRules& rules, i
     if (rules.uses_append_time || (rules.before_ms_max == INT64_MAX && rules.after_ms_max == INT64_MAX)) return true;
     bool valid = true;
     const Status read = each_record(batch, 0, BATCH_BYTES_MAX, [&](const BatchRecord& record) {
-        const int64_t ms = record.timestamp_ms;  // negative: it has none
-        valid = ms < 0 || (now_ms - ms <= rules.before_ms_max && ms - now_ms <= rules.after_ms_max);
+        valid = rules.allows(record.timestamp_ms, now_ms);
         return valid;
     });
     return read.ok() && valid;

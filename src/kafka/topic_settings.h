@@ -35,6 +35,11 @@ struct TimestampRules {
     bool uses_append_time = false;
     int64_t before_ms_max = INT64_MAX;
     int64_t after_ms_max = INT64_MAX;
+
+    /// A negative timestamp means that the record has none.
+    [[nodiscard]] bool allows(int64_t ms, int64_t now_ms) const {
+        return uses_append_time || ms < 0 || (now_ms - ms <= before_ms_max && ms - now_ms <= after_ms_max);
+    }
 };
 [[nodiscard]] TimestampRules timestamp_rules(const TopicInfo& topic);
 

@@ -174,8 +174,10 @@ def test_the_built_in_lag_alarm_selects_large_and_growing_lag():
 
 def test_a_timestamp_outside_the_limits_of_a_topic_is_a_client_error():
     with Server(env=QUIET) as server:
-        ask(server, "POST", "topics", {"name": "a", "settings": {"message.timestamp.before.max.ms": "3600000"}})
-        ask(server, "POST", "topics/a/records", {"value": "old", "time_ms": 1000}, 400)
+        settings = {"message.timestamp.before.max.ms": "3600000"}
+        ask(server, "POST", "topics", {"name": "a", "partitions": 2, "settings": settings})
+        records = [{"partition": 0, "value": "valid"}, {"partition": 1, "value": "old", "time_ms": 1000}]
+        ask(server, "POST", "topics/a/records", records, 400)
         ask(server, "POST", "topics/a/records", {"value": "new"})
         check(values(server, "a") == ["new"], f"{values(server, 'a')}")
 

@@ -193,13 +193,15 @@ Result<std::vector<NewRecord>> read_records_json(std::string_view body, int64_t 
 
 Result<std::vector<RecordBatch>> make_batches(const std::vector<NewRecord>& records,
                                               const kafka::Topic& topic,
-                                              const kafka::Broker& broker,
+                                              kafka::Broker& broker,
                                               kafka::BatchProducer producer,
                                               const std::set<kafka::PartitionKey>& written_before) {
     if (topic.is_own) return make_error(Code::conflict, "{} is an internal topic and is read-only", topic.info.name);
     const auto count = static_cast<uint32_t>(topic.partitions.size());
     static std::atomic<uint32_t> turn{0};
     const uint32_t without_key = turn++ % count;
+    const kafka::TimestampRules rules = kafka::timestamp_rules(topic.info);
+    const int64_t now_ms = broker.clock().now_ms();
     std::map<uint32_t, std::vector<kafka::BatchRecord>> by_partition;
     for (const NewRecord& record : records) {
         const uint32_t partition =
@@ -209,6 +211,9 @@ Result<std::vector<RecordBatch>> make_batches(const std::vector<NewRecord>& reco
                               count, partition);
         if (!record.key && topic.info.is_compacted())
             return make_error(Code::invalid, "{} is compacted: its records require a key", topic.info.name);
+        if (!rules.allows(record.time_ms, now_ms))  // before any partition is written
+            return make_error(Code::invalid, "time_ms {} is outside message.timestamp.before.max.ms or after.max.ms",
+                              record.time_ms);
         kafka::BatchRecord& to = by_partition[partition].emplace_back();
         to.timestamp_ms = record.time_ms;
         if (record.key) to.key = *record.key;

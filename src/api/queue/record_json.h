@@ -43,7 +43,7 @@ struct RecordBatch {
 };
 [[nodiscard]] Result<std::vector<RecordBatch>> make_batches(const std::vector<NewRecord>& records,
                                                             const kafka::Topic& topic,
-                                                            const kafka::Broker& broker,
+                                                            kafka::Broker& broker,
                                                             kafka::BatchProducer producer = {},
                                                             const std::set<kafka::PartitionKey>& written_before = {});
 /// Answers with their places when they are durable.
