@@ -75,8 +75,9 @@ endif
 RDKAFKA_PACKAGE := @confluentinc/kafka-javascript@1.11.1
 RDKAFKA_SHA256 := 9cd471605c9704625581c3b71d56d0d2af20793ef0d51a9a79549b654332716b
 RDKAFKA := $(TP)/librdkafka/src/librdkafka.a
+RDKAFKA_PATCH := config/build/librdkafka.sed
 # Named after the checksum, so that a new pin replaces the source in an existing build tree.
-RDKAFKA_SOURCE := $(TP)/librdkafka/$(RDKAFKA_SHA256).stamp
+RDKAFKA_SOURCE := $(TP)/librdkafka/$(RDKAFKA_SHA256)-$(firstword $(shell cksum $(RDKAFKA_PATCH))).stamp
 deps: $(RDKAFKA_SOURCE)
 # Its configure script uses $PWD unquoted. Below a path with a space it fails, and deletes the file named by the path's first word.
 $(RDKAFKA_SOURCE): | build/deps.stamp
@@ -85,6 +86,7 @@ $(RDKAFKA_SOURCE): | build/deps.stamp
 	  echo "$(RDKAFKA_SHA256)  $$archive" | sha256sum --check --quiet && tar xzf $$archive package/deps/librdkafka
 	@cp $(TP)/npm/package/deps/librdkafka/src/rdkafka{,_mock}.h $(TP)/npm/package/deps/librdkafka/
 	@sed -i 's|="$$PWD/|="./|' $(TP)/npm/package/deps/librdkafka/mklove/modules/configure.base
+	@sed -i -f $(RDKAFKA_PATCH) $(TP)/npm/package/deps/librdkafka/src/rdkafka{,_coord}.c
 	@mv $(TP)/npm/package/deps/librdkafka $(@D) && rm -rf $(TP)/npm && touch $@
 # Without Cyrus SASL (Kerberos) and libcurl (OIDC), which cannot be linked statically. POSIX threads, for ThreadSanitizer.
 $(RDKAFKA): $(RDKAFKA_SOURCE)

@@ -11,6 +11,7 @@ import time
 from cluster_test import QUIET, Cluster, free_ports, wait
 from harness import Server, check
 from late_requests import read_frame
+from queue_test import eventually, forwarding, values
 
 ROOT = "/api/v1/belfry/queue/"
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -66,6 +67,19 @@ def told_first(address):
     with socket.create_connection((host, int(port))) as client:
         client.sendall(struct.pack(">i", len(request)) + request)
         return read_frame(client)
+
+
+def test_forwarding_resumes_after_the_external_cluster_fails_over():
+    with KafkaCluster(3) as cluster, forwarding(cluster.all(), ("orders", "copy")) as server:
+        ask(cluster.nodes[0], "POST", "topics", {"name": "copy"})
+        ask(server, "POST", "topics/orders/records", {"value": "a"})
+        eventually("it is forwarded", lambda: values(cluster.nodes[0], "copy") == ["a"])
+        leader = cluster.leader()
+        leader.kill()
+        other = next(node for node in cluster.nodes if node is not leader)
+        eventually("there is a new leader", lambda: other.request("POST", ROOT + "topics/b/records", "{}")[0] == 200)
+        ask(server, "POST", "topics/orders/records", {"value": "b"})
+        eventually("it is forwarded after the failover", lambda: values(other, "copy") == ["a", "b"])
 
 
 def test_every_node_knows_the_topics_and_who_leads_them():

@@ -418,6 +418,17 @@ def test_bridges_count_the_records_that_expired_before_they_were_read():
         eventually("the rest is forwarded", lambda: values(broker, "copy") == ["air temperature=3"])
 
 
+def test_forwarding_resumes_after_the_external_broker_restarts():
+    broker, address = external_broker()
+    with broker, forwarding(address, ("orders", "copy")) as server:
+        ask(broker, "POST", "topics", {"name": "copy"})
+        for sent in ["a"], ["a", "b"], ["a", "b", "c"]:
+            ask(server, "POST", "topics/orders/records", {"value": sent[-1]})
+            eventually(f"{sent} is forwarded", lambda: values(broker, "copy") == sent)
+            broker.kill()
+            broker.start()
+
+
 def test_shutdown_does_not_wait_for_an_unreachable_external_broker():
     broker, address = external_broker()
     bridges = ("--set", 'kafka.ingest=[{topic = "air", as = "influx", brokers = "%s"}]' % address)

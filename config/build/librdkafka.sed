@@ -1,0 +1,20 @@
+# rd_kafka_send_offsets_to_transaction never returns if the cached group coordinator was decommissioned, which happens when
+# a broker restarts or fails over. The request waits for that broker to come up, and nothing checks its deadline.
+
+# Do not use a decommissioned broker from the cache.
+/^rd_kafka_broker_t \*rd_kafka_coord_cache_get(/,/^}/s/if (!cce)/if (!cce || rd_kafka_broker_termination_in_progress(cce->cce_rkb))/
+
+# Once a second, fail the waiting requests that are past their deadline, and retry the others.
+/^ *rd_kafka_coord_cache_expire(&rk->rk_coord_cache);/a\
+        void rd_kafka_coord_reqs_scan(rd_kafka_t *);\
+        rd_kafka_coord_reqs_scan(rk);
+/^void rd_kafka_coord_rkb_monitor_cb(/i\
+void rd_kafka_coord_reqs_scan(rd_kafka_t *rk) {\
+        rd_kafka_coord_req_t *creq, *next;\
+        TAILQ_FOREACH_SAFE(creq, &rk->rk_coord_reqs, creq_link, next) {\
+                if (!creq->creq_done && rd_timeout_expired(rd_timeout_remains(creq->creq_ts_timeout)))\
+                        rd_kafka_coord_req_fail(rk, creq, RD_KAFKA_RESP_ERR__TIMED_OUT);\
+                else\
+                        rd_kafka_coord_req_fsm(rk, creq);\
+        }\
+}
