@@ -194,6 +194,50 @@ def test_http_stores_a_record_as_it_was_sent_or_rejects_it():
             list(writers.map(lambda _: ask(server, "POST", f"topics/day-{n}/records", {"value": "a"}), range(4)))
 
 
+def test_a_fetch_over_many_partitions_stops_at_the_size_limit_and_says_where_to_continue():
+    with Server(env=QUIET) as server:
+        ask(server, "POST", "topics", {"name": "wide", "partitions": 8})
+        for partition in range(8):
+            ask(server, "POST", "topics/wide/records", {"partition": partition, "value": "x" * 3_000_000})
+        for query in "from=oldest", "from=newest", "search=x":
+            fetched = ask(server, "GET", "topics/wide/records?" + query)
+            check(len(fetched["records"]) == 6, f"{query}: {len(fetched['records'])} records")
+            check(fetched["truncated"] and fetched["next"] == [1] * 6 + [0] * 2, f"{query}: {fetched['next']}")
+
+
+def test_the_newest_records_are_counted_without_markers_and_aborted_records():
+    with Server(env=QUIET) as server:
+        ask(server, "POST", "topics", {"name": "a"})
+        for batch, end in (["1"], "commit"), (["2"], "commit"), (["3"], "commit"), (["aborted"] * 50, "cancel"):
+            epoch = ask(server, "POST", "transactions/t", {})["epoch"]
+            ask(server, "POST", f"transactions/t/topics/a?epoch={epoch}", [{"value": value} for value in batch])
+            ask(server, "POST", f"transactions/t/{end}?epoch={epoch}", status=204)
+        newest = lambda **params: values(server, "a", **{"from": "newest"}, **params)
+        for limit, expected in (0, []), (1, ["3"]), (2, ["2", "3"]), (4, ["1", "2", "3"]):
+            check(newest(limit=limit) == expected, f"limit {limit}: {newest(limit=limit)}")
+        epoch = ask(server, "POST", "transactions/t", {})["epoch"]
+        ask(server, "POST", f"transactions/t/topics/a?epoch={epoch}", {"value": "open"})
+        check(newest(limit=2, committed="false") == ["aborted", "open"], "with uncommitted records")
+
+
+def test_requests_with_fields_that_would_be_ignored_are_rejected():
+    with Server(env=QUIET) as server:
+        for fields in {"config": {"retention.ms": "-1"}}, {"settings": "retention.ms=-1"}, {"partitions": "4"}:
+            ask(server, "POST", "topics", {"name": "a", **fields}, 400)
+        ask(server, "POST", "topics", {"name": "a", "partitions": 2, "settings": None})
+        for body in {"timeout_ms": "900"}, {"timeout": 900}, {"on_open": True}:
+            ask(server, "POST", "transactions/t", body, 400)
+        epoch = f"?epoch={ask(server, 'POST', 'transactions/t', {})['epoch']}"
+        position = {"topic": "a", "partition": 1, "offset": 1}
+        for body in position, {"positions": [{**position, "partition": "1"}]}:
+            ask(server, "POST", "groups/g/positions", body, 400)
+            ask(server, "POST", "transactions/t/positions" + epoch, {"group": "g", **body}, 400)
+        ask(server, "POST", "transactions/t/topics/a" + epoch, [{"partition": 0}, {"partition": 1}])
+        for end in "commit", "cancel":
+            ask(server, "POST", f"transactions/t/{end}{epoch}&partition=0", status=400)
+        check(ask(server, "GET", "transactions/t")["state"] == "open", "no part of it has ended")
+
+
 def test_a_large_record_does_not_stop_a_subscriber():
     with Server(env=QUIET) as server:
         zeros = base64.b64encode(bytes(2_200_000)).decode()  # 13 MB as a JSON string
@@ -372,6 +416,17 @@ def test_bridges_count_the_records_that_expired_before_they_were_read():
             eventually(f"{bridge} counts them", lambda: counted() == 2)
         eventually("they are logged", lambda: any("before a bridge read them" in line for line in server.output))
         eventually("the rest is forwarded", lambda: values(broker, "copy") == ["air temperature=3"])
+
+
+def test_forwarding_resumes_after_the_external_broker_restarts():
+    broker, address = external_broker()
+    with broker, forwarding(address, ("orders", "copy")) as server:
+        ask(broker, "POST", "topics", {"name": "copy"})
+        for sent in ["a"], ["a", "b"], ["a", "b", "c"]:
+            ask(server, "POST", "topics/orders/records", {"value": sent[-1]})
+            eventually(f"{sent} is forwarded", lambda: values(broker, "copy") == sent)
+            broker.kill()
+            broker.start()
 
 
 def test_shutdown_does_not_wait_for_an_unreachable_external_broker():
