@@ -319,6 +319,17 @@ def test_the_status_shows_forwarding_that_keeps_failing():
         eventually("it is reported", lambda: "kafka.send cannot forward orders" in status_of(server)[1])
 
 
+def test_the_status_shows_ingestion_from_an_unreachable_broker():
+    broker, address = external_broker()
+    feeds = '[{topic = "air", as = "influx", brokers = "%s"}]' % address
+    with Server("--set", "kafka.ingest=" + feeds, env=QUIET) as server:
+        is_reported = lambda: "kafka.ingest cannot consume air" in status_of(server)[1]
+        eventually("it is reported", is_reported)
+        with broker:
+            ask(broker, "POST", "topics", {"name": "air"})
+            eventually("the report ends", lambda: not is_reported())
+
+
 def test_ingestion_starts_over_when_the_external_topic_is_recreated():
     broker, address = external_broker()
     produce = lambda names: ask(broker, "POST", "topics/air/records", [{"value": f"air,room={n} t=1"} for n in names])

@@ -207,44 +207,46 @@ void KafkaComponent::lead() {
             log_error("kafka", "skipped a topic of an external broker",
                       {{"topic", topic}, {"error", opened.error().message}});
     };
+    const auto report_as = [this](const void* bridge, const std::string& failure) {
+        return [this, bridge, failure](const std::string& error) {
+            const std::lock_guard lock(bridge_status_mutex_);
+            bridge_problems_[bridge] = error.empty() ? "" : fmt::format("{} and keeps retrying: {}.", failure, error);
+        };
+    };
     const std::string& installation = uses_.catalog.catalog().instance_id();
-    for (const kafka::TopicIntake& intake : shared_.config.kafka.ingest)
-        if (!intake.outside.brokers.empty())
-            keep(outside_feeds_, ingest::kafka::OutsideFeed::open(intake, send_, installation), intake.topic);
+    for (const kafka::TopicIntake& intake : shared_.config.kafka.ingest) {
+        if (intake.outside.brokers.empty()) continue;
+        const auto failing = report_as(&intake, "kafka.ingest cannot consume " + intake.topic);
+        keep(outside_feeds_, ingest::kafka::OutsideFeed::open(intake, send_, installation, failing), intake.topic);
+    }
     for (const kafka::TopicOutlet& outlet : shared_.config.kafka.send) {
         const ingest::kafka::OutsideSender::Reports reports{
             .skipped = [this](const std::string& message) { note_skipped(message); },
-            .failing =
-                [this, &outlet](const std::string& error) {
-                    const std::lock_guard lock(send_status_mutex_);
-                    send_errors_[&outlet] = error;
-                }};
+            .failing = report_as(&outlet, "kafka.send cannot forward " + outlet.from)};
         keep(outside_senders_, ingest::kafka::OutsideSender::open(*broker_, outlet, installation, reports),
              outlet.topic);
     }
 }
 
 void KafkaComponent::note_skipped(const std::string& message) {
-    const std::lock_guard lock(send_status_mutex_);
+    const std::lock_guard lock(bridge_status_mutex_);
     ++skipped_.total;
     skipped_.last_ms = shared_.clock.now_ms();
     skipped_.message = message;
 }
 
 void KafkaComponent::add_status(api::StatusFacts& out) const {
-    const std::lock_guard lock(send_status_mutex_);
+    const std::lock_guard lock(bridge_status_mutex_);
     if (skipped_.total > 0) out.refusals.push_back(skipped_);
-    for (const auto& [outlet, error] : send_errors_)
-        if (!error.empty())
-            out.problems.push_back(
-                {false, fmt::format("kafka.send cannot forward {} and keeps retrying: {}.", outlet->from, error)});
+    for (const auto& [bridge, problem] : bridge_problems_)
+        if (!problem.empty()) out.problems.push_back({false, problem});
 }
 
 void KafkaComponent::follow() {
     outside_feeds_.clear();
     outside_senders_.clear();
-    const std::lock_guard lock(send_status_mutex_);
-    send_errors_.clear();
+    const std::lock_guard lock(bridge_status_mutex_);
+    bridge_problems_.clear();
 }
 
 std::vector<std::string> KafkaComponent::not_open() const {

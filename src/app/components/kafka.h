@@ -92,8 +92,8 @@ class KafkaComponent final : public Component {
     std::atomic<bool> stopping_{false};
     const http::Router* router_ = nullptr;
     const ingest::kafka::RecordIntake::Send send_ = [this](const http::Request& request) { return take_in(request); };
-    mutable std::mutex send_status_mutex_;  // guards skipped_ and send_errors_
-    std::map<const kafka::TopicOutlet*, std::string> send_errors_;
+    mutable std::mutex bridge_status_mutex_;              // guards skipped_ and bridge_problems_
+    std::map<const void*, std::string> bridge_problems_;  // by configuration entry
     api::RefusalFacts skipped_{.receiver = "kafka.send", .reason = "rejected"};
     std::vector<std::unique_ptr<ingest::kafka::OutsideFeed>> outside_feeds_;
     std::vector<std::unique_ptr<ingest::kafka::OutsideSender>> outside_senders_;

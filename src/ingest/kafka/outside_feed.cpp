@@ -17,29 +17,34 @@ constexpr int64_t TOPIC_CHECK_MS = 5'000;
 
 LogLimiter error_log;
 
-/// Empty if the broker does not answer, or has no topic IDs.
-std::string topic_id_of(rd_kafka_t* client, const char* topic) {
+/// Empty if the broker has no topic IDs.
+Result<std::string> topic_id_of(rd_kafka_t* client, const char* topic) {
     const EventQueue replies(rd_kafka_queue_new(client));
     rd_kafka_TopicCollection_t* const topics = rd_kafka_TopicCollection_of_topic_names(&topic, 1);
     rd_kafka_DescribeTopics(client, topics, nullptr, replies.get());
     rd_kafka_TopicCollection_destroy(topics);
     const std::unique_ptr<rd_kafka_event_t, decltype(&rd_kafka_event_destroy)> reply(
         rd_kafka_queue_poll(replies.get(), COMMIT_WAIT_MS), rd_kafka_event_destroy);
-    if (!reply || rd_kafka_event_error(reply.get()) != RD_KAFKA_RESP_ERR_NO_ERROR) return {};
+    if (!reply) return make_error(Code::try_again, "the external broker does not respond");
+    if (rd_kafka_event_error(reply.get()) != RD_KAFKA_RESP_ERR_NO_ERROR)
+        return make_error(Code::try_again, "{}", rd_kafka_event_error_string(reply.get()));
     size_t count = 0;
     const auto** found =
         rd_kafka_DescribeTopics_result_topics(rd_kafka_event_DescribeTopics_result(reply.get()), &count);
-    if (count != 1 || rd_kafka_TopicDescription_error(found[0]) != nullptr) return {};
+    if (count != 1) return std::string();
+    if (const rd_kafka_error_t* const error = rd_kafka_TopicDescription_error(found[0]))
+        return make_error(Code::try_again, "{}", rd_kafka_error_string(error));
     const rd_kafka_Uuid_t* const id = rd_kafka_TopicDescription_topic_id(found[0]);
     const bool is_zero = rd_kafka_Uuid_most_significant_bits(id) == 0 && rd_kafka_Uuid_least_significant_bits(id) == 0;
-    return is_zero ? "" : rd_kafka_Uuid_base64str(id);
+    return std::string(is_zero ? "" : rd_kafka_Uuid_base64str(id));
 }
 
 }  // namespace
 
 Result<std::unique_ptr<OutsideFeed>> OutsideFeed::open(const belfry::kafka::TopicIntake& intake,
                                                        const RecordIntake::Send& send,
-                                                       std::string_view installation) {
+                                                       std::string_view installation,
+                                                       Failing failing) {
     Client client = TRY(open_client(RD_KAFKA_CONSUMER, intake.outside, {{"enable.auto.commit", "false"}},
                                     {{"client.id", "belfry"},
                                      {"group.id", "belfry"},
@@ -51,7 +56,7 @@ Result<std::unique_ptr<OutsideFeed>> OutsideFeed::open(const belfry::kafka::Topi
     rd_kafka_topic_partition_list_add(topics.get(), intake.topic.c_str(), RD_KAFKA_PARTITION_UA);
     if (const auto error = rd_kafka_subscribe(client.get(), topics.get()); error != RD_KAFKA_RESP_ERR_NO_ERROR)
         return make_error(Code::invalid, "{}: {}", intake.topic, rd_kafka_err2str(error));
-    std::unique_ptr<OutsideFeed> out(new OutsideFeed(intake, send, std::move(client)));
+    std::unique_ptr<OutsideFeed> out(new OutsideFeed(intake, send, std::move(client), std::move(failing)));
     out->thread_ = std::thread([feed = out.get()] {
         ::pthread_setname_np(::pthread_self(), "outside-feed");
         feed->run();
@@ -100,8 +105,7 @@ void OutsideFeed::commit(const rd_kafka_topic_partition_list_t& offsets) const {
     if (reply != nullptr) rd_kafka_event_destroy(reply);
 }
 
-void OutsideFeed::rewind_if_recreated() {
-    std::string id = topic_id_of(client_.get(), intake_.topic.c_str());
+void OutsideFeed::rewind_if_recreated(std::string id) {
     if (id.empty() || id == topic_id_) return;
     if (!topic_id_.empty()) {
         rd_kafka_topic_partition_list_t* assigned = nullptr;
@@ -120,7 +124,9 @@ void OutsideFeed::run() {
     RecordIntake records(intake_, send_);
     for (int64_t check_ms = 0; !stopping_;) {
         if (system_clock().monotonic_ms() >= check_ms) {
-            rewind_if_recreated();
+            Result<std::string> id = topic_id_of(client_.get(), intake_.topic.c_str());
+            if (failing_) failing_(id.ok() ? "" : id.error().message);
+            if (id.ok()) rewind_if_recreated(*std::move(id));
             check_ms = system_clock().monotonic_ms() + TOPIC_CHECK_MS;
         }
         const Places done = take(records);

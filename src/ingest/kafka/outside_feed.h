@@ -13,21 +13,27 @@ namespace belfry::ingest::kafka {
 /// there (`belfry`, unless the properties set `group.id`), which it saves when the records are stored here.
 class OutsideFeed {
   public:
+    /// Called on the feed's thread, every few seconds. "": the topic is available.
+    using Failing = std::function<void(const std::string& error)>;
     /// `send` and the intake outlive it. `installation` tells this Belfry from others, so that it has its partitions back at once
     /// after a restart.
     [[nodiscard]] static Result<std::unique_ptr<OutsideFeed>> open(const belfry::kafka::TopicIntake& intake,
                                                                    const RecordIntake::Send& send,
-                                                                   std::string_view installation);
+                                                                   std::string_view installation,
+                                                                   Failing failing = nullptr);
     ~OutsideFeed();
     OutsideFeed(const OutsideFeed&) = delete;
     OutsideFeed& operator=(const OutsideFeed&) = delete;
 
   private:
-    OutsideFeed(const belfry::kafka::TopicIntake& intake, const RecordIntake::Send& send, Client client)
-        : intake_(intake), send_(send), client_(std::move(client)) {}
+    OutsideFeed(const belfry::kafka::TopicIntake& intake,
+                const RecordIntake::Send& send,
+                Client client,
+                Failing failing)
+        : intake_(intake), send_(send), client_(std::move(client)), failing_(std::move(failing)) {}
     void run();
     /// The client would otherwise continue in a recreated topic at the offsets of the old one.
-    void rewind_if_recreated();
+    void rewind_if_recreated(std::string id);
     void commit(const rd_kafka_topic_partition_list_t& offsets) const;
     /// Waits a moment for the first record, and takes those that are there.
     [[nodiscard]] Places take(RecordIntake& to) const;
@@ -35,6 +41,7 @@ class OutsideFeed {
     const belfry::kafka::TopicIntake& intake_;
     const RecordIntake::Send& send_;
     const Client client_;
+    const Failing failing_;
     std::string topic_id_;  // empty: not known
     std::atomic<bool> stopping_{false};
     std::thread thread_;
