@@ -233,6 +233,23 @@ def test_a_subscriber_gets_whole_transactions_in_order_and_resumes_between_overl
         ask(server, "GET", "topics/out/transactions/0-3", status=404)
 
 
+def test_the_command_line_produces_lines_as_they_arrive_and_consumes_past_the_response_limit():
+    with Server(env=QUIET) as server:
+        ask(server, "POST", "topics", {"name": "lines"})
+        command = [BINARY, "queue", "produce", "lines", "--data", server.data]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0) as producer:
+            producer.stdin.write(b"first\nsec")
+            eventually("the line is sent before the input ends", lambda: values(server, "lines") == ["first"])
+            check(producer.communicate(b"ond\n\n" + b"\n" * 70_000 + b"last")[0] == b"70004 records written\n", "count")
+        check(values(server, "lines", limit=3) == ["first", "second", ""], "a line can span two reads")
+        check(cli(server, "queue", "consume", "lines", "--limit", "1") == "last\n", "the last line needs no line feed")
+        ask(server, "POST", "topics", {"name": "large", "partitions": 3})
+        for i in range(24):
+            ask(server, "POST", "topics/large/records", {"partition": i % 3, "value": f"{i:02}" + "x" * 900_000})
+        printed = [line[:2] for line in cli(server, "queue", "consume", "large", "--limit", "7").splitlines()]
+        check(sorted(printed) == [f"{i:02}" for i in range(3, 24)], f"the last seven of each partition: {printed}")
+
+
 def test_lag_is_a_metric_and_the_command_line_resets_offsets_and_searches_records():
     with Server("--set", "self.interval=1s", env={"BELFRY_HOST__ENABLED": "false"}) as server:
         records = [

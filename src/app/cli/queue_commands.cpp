@@ -8,6 +8,8 @@
 #include "base/rfc3339.h"
 #include "http/url.h"
 
+#include <unistd.h>
+
 namespace belfry::app {
 namespace {
 
@@ -31,26 +33,16 @@ class RecordPrinter {
 
     /// The last `--limit` records of each partition.
     Status print_newest() {
+        const JsonView partitions = TRY(describe_partitions());
         TRY(print(fmt::format("?from=newest&limit={}", line_.limit), std::nullopt));
-        return {};
+        return was_truncated_ ? print_to_end(partitions) : Status();
     }
     /// Each partition from its start to the end that it has now, or to `--limit` records.
     Status print_from_oldest() {
-        const JsonView topic =
-            TRY(remote_.call("GET", fmt::format("{}topics/{}", ROOT, http::percent_encode(line_.topic))));
-        const JsonView partitions = topic.get("partitions");
-        offsets_.resize(partitions.size());
-        for (size_t i = 0; i < partitions.size(); ++i) {
-            offsets_[i] = partitions.at(i).int_or("begin", 0);
-            uint64_t left = line_.has_limit ? line_.limit : UINT64_MAX;
-            for (int64_t before = -1;
-                 left > 0 && before < offsets_[i] && offsets_[i] < partitions.at(i).int_or("committed_end", 0);) {
-                before = offsets_[i];
-                left -= TRY(print_more(i, std::min(left, PAGE_RECORDS)));
-                if (std::fflush(output_) != 0) return {};  // the reader has closed the pipe
-            }
-        }
-        return {};
+        const JsonView partitions = TRY(describe_partitions());
+        for (size_t i = 0; i < partitions.size(); ++i)
+            offsets_.push_back(partitions.at(i).int_or("begin", 0));
+        return print_to_end(partitions, line_.has_limit ? line_.limit : UINT64_MAX);
     }
     /// What has arrived since; gives the number of records.
     Result<size_t> print_new() {
@@ -63,6 +55,25 @@ class RecordPrinter {
   private:
     static constexpr uint64_t PAGE_RECORDS = 1'000;
 
+    Result<JsonView> describe_partitions() const {
+        const JsonView topic =
+            TRY(remote_.call("GET", fmt::format("{}topics/{}", ROOT, http::percent_encode(line_.topic))));
+        return topic.get("partitions");
+    }
+    /// At most `limit` records of each partition.
+    Status print_to_end(const JsonView& partitions, uint64_t limit = UINT64_MAX) {
+        offsets_.resize(std::max(offsets_.size(), partitions.size()));
+        for (size_t i = 0; i < partitions.size(); ++i) {
+            uint64_t left = limit;
+            for (int64_t before = -1;
+                 left > 0 && before < offsets_[i] && offsets_[i] < partitions.at(i).int_or("committed_end", 0);) {
+                before = offsets_[i];
+                left -= TRY(print_more(i, std::min(left, PAGE_RECORDS)));
+                if (std::fflush(output_) != 0) return {};  // the reader has closed the pipe
+            }
+        }
+        return {};
+    }
     Result<size_t> print_more(size_t partition, uint64_t limit) {
         std::string query = fmt::format("?partition={}&offset={}&limit={}", partition, offsets_[partition], limit);
         if (!line_.expression.empty()) query += "&search=" + http::percent_encode(line_.expression);
@@ -78,6 +89,7 @@ class RecordPrinter {
                            text_of(record, "key"));
             fmt::print(output_, "{}\n", line_.json ? record.dump() : text_of(record, "value"));
         }
+        was_truncated_ = answer.bool_or("truncated", false);
         const JsonView next = answer.get("next");
         offsets_.resize(std::max(offsets_.size(), next.size()));  // new partitions are read from their first record on
         for (size_t i = 0; i < next.size(); ++i)
@@ -89,7 +101,27 @@ class RecordPrinter {
     const Remote& remote_;
     std::FILE* const output_;
     std::vector<int64_t> offsets_;
+    bool was_truncated_ = false;  // the last response
 };
+
+/// `lines` is empty or ends with a line feed. Returns the number of records.
+Result<uint64_t> produce_lines(const config::CommandLine& line, const Remote& remote, std::string_view lines) {
+    constexpr size_t REQUEST_BYTES = 256UL << 10;
+    uint64_t count = 0;
+    while (!lines.empty()) {
+        JsonWriter json;
+        for (json.begin_array(); !lines.empty() && json.text().size() < REQUEST_BYTES; ++count) {
+            const size_t end = lines.find('\n');
+            json.begin_object();
+            if (!line.record_key.empty()) json.field("key", line.record_key);
+            json.field("value_base64", encode_base64(lines.substr(0, end))).end_object();
+            lines.remove_prefix(end + 1);
+        }
+        json.end_array();
+        TRY(remote.call("POST", records_path(line), json.text()));
+    }
+    return count;
+}
 
 /// `--to`: a number is an offset, and anything else but the two words is a time.
 Status write_reset_target(JsonWriter& json, const std::string& to) {
@@ -144,38 +176,23 @@ Outcome queue_delete_command(const config::CommandLine& line, const Remote& remo
     return {.out = line.json ? "{}\n" : fmt::format("Deleted topic {} and its records.\n", line.topic)};
 }
 
-// Each line is a record; lines that stand together are sent together.
+// Each line is a record. The lines of one read are sent together, so none waits for later input.
 Outcome queue_produce_command(const config::CommandLine& line, const Remote& remote, std::FILE* input) {
-    constexpr size_t BYTES = 256UL << 10;
+    std::string buffer(64UL << 10, '\0');
+    std::string unsent;
     uint64_t count = 0;
-    std::string text;
-    JsonWriter json;
-    json.begin_array();
-    size_t waiting = 0;
-    const auto send = [&]() -> Status {
-        if (waiting == 0) return {};
-        json.end_array();
-        TRY(remote.call("POST", records_path(line), json.text()));
-        count += std::exchange(waiting, 0);
-        json = {};
-        json.begin_array();
-        return {};
-    };
-    for (int c = std::fgetc(input);; c = std::fgetc(input)) {
-        if (c != '\n' && c != EOF) {
-            text += static_cast<char>(c);
-            continue;
-        }
-        if (c == '\n' || !text.empty()) {
-            json.begin_object();
-            if (!line.record_key.empty()) json.field("key", line.record_key);
-            json.field("value_base64", encode_base64(text)).end_object();
-            ++waiting;
-            text.clear();
-        }
-        if (c == EOF || json.text().size() > BYTES)
-            if (const Status sent = send(); !sent.ok()) return failed(sent.error());
-        if (c == EOF) break;
+    for (bool has_ended = false; !has_ended;) {
+        const ssize_t bytes = ::read(::fileno(input), buffer.data(), buffer.size());
+        if (bytes < 0 && errno == EINTR) continue;
+        if (bytes < 0) return failed(errno_error("read standard input", errno));
+        has_ended = bytes == 0;
+        unsent.append(buffer, 0, static_cast<size_t>(bytes));
+        if (has_ended && !unsent.empty()) unsent += '\n';
+        const size_t whole_bytes = unsent.rfind('\n') + 1;
+        const Result<uint64_t> sent = produce_lines(line, remote, std::string_view(unsent).substr(0, whole_bytes));
+        if (!sent.ok()) return failed(sent.error());
+        count += *sent;
+        unsent.erase(0, whole_bytes);
     }
     return {.out = line.json ? fmt::format("{{\"records\":{}}}\n", count) : plural(count, "record") + " written\n"};
 }
