@@ -108,7 +108,7 @@ Status FollowedFile::look(int64_t now_ms) {
     if (!now.is_regular) return make_error(Code::invalid, "{} is not a regular file", path());
     const uint64_t size = unpacked_ ? unpacked_->size() : now.size;
     const bool has_changed = std::exchange(look_, now) != now;
-    if (!unpacked_ && (size < position_.offset || (has_changed && !begins_with(position_)))) {
+    if (!unpacked_ && (size < position_.offset || (has_changed && !is_unchanged()))) {
         grew_ms_ = now.changed_ms;
         emptied_ = std::exchange(position_, {.path = path()});
         old_size_ = 0;
@@ -164,6 +164,13 @@ bool FollowedFile::begins_with(const FilePosition& position) const {
     if (position.begin_bytes == 0) return true;
     const Result<std::string> begin = bytes_at(0, position.begin_bytes);
     return begin.ok() && begin->size() == position.begin_bytes && hash64(*begin) == position.begin_hash;
+}
+
+bool FollowedFile::is_unchanged() const {
+    if (!begins_with(position_)) return false;
+    if (position_.end_bytes == 0) return true;
+    const Result<std::string> last = bytes_at(position_.offset - position_.end_bytes, position_.end_bytes);
+    return last.ok() && hash64(*last) == position_.end_hash;
 }
 
 FilePosition FollowedFile::fingerprint() const {
@@ -253,7 +260,7 @@ Result<FollowedFile::Piece> FollowedFile::read(int64_t now_ms) {
     has_failed_ = !bytes.ok();
     out.bytes = TRY(std::move(bytes));
     // truncated and rewritten since the look: the bytes are from the middle of the new content
-    if (!unpacked_ && !begins_with(position_)) return Piece();
+    if (!unpacked_ && !is_unchanged()) return Piece();
     if (unpacked_) size_ = unpacked_->size();  // known once the end was read
     saw_end_ = position_.offset + out.bytes.size() >= size_;
     if (form_.charset.starts_with("utf-16")) out.bytes.resize(out.bytes.size() & ~size_t{1});

@@ -139,6 +139,8 @@ class FollowedFile {
 
   private:
     explicit FollowedFile(int fd) : fd_(fd) {}
+    /// Whether both ends of what was read are still there. The start alone can be a repeated header, or zeros.
+    [[nodiscard]] bool is_unchanged() const;
     /// Makes the position's hash cover as much of the first BEGIN_BYTES as exists.
     void extend_fingerprint();
     /// Gives back the memory that decompression takes.

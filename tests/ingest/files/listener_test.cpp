@@ -81,6 +81,30 @@ TEST_CASE("a file that is emptied begins anew, also when it has grown past the o
     CHECK(f.texts() == Texts{"first one", "a", "a much longer text than before"});
 }
 
+TEST_CASE("copytruncate is detected when the new content starts like the old and is longer") {
+    // A writer without O_APPEND keeps its offset, which leaves zeros at the start. Other writers repeat a header.
+    for (const bool is_sparse : {true, false}) {
+        CAPTURE(is_sparse);
+        Fixture f;
+        size_t size = 300;
+        Texts expected;
+        for (const std::string n : {"1", "2", "3"}) {
+            const std::string header = is_sparse ? std::string(size, '\0') : std::string(300, '#') + "\n";
+            f.write("app.log", header + "read " + n + std::string(size, '.') + "\n", std::ios::trunc);
+            f.read_all();
+            f.write("app.log", "unread " + n + "\n");
+            size = std::filesystem::file_size(f.directory.file("app.log"));
+            std::filesystem::copy(f.directory.file("app.log"), f.directory.file("app.log." + n));
+            expected.insert(expected.end(), {"read " + n, "unread " + n});
+        }
+        f.read_all();
+        Texts found;
+        for (const std::string& text : f.texts())
+            if (text[0] != '#') found.push_back(text.substr(0, text.find('.')));
+        CHECK(std::multiset(found.begin(), found.end()) == std::multiset(expected.begin(), expected.end()));
+    }
+}
+
 TEST_CASE("a file that is copied and then emptied is read once, with what was written just before") {
     // logrotate's copytruncate; names that the pattern fits, and others
     for (const std::string copy : {"app.log.1", "app-20261122.log"}) {
