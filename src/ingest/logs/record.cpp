@@ -6,7 +6,9 @@
 #include "base/time.h"
 #include "codec/lenient_json.h"
 #include "ingest/extra_labels.h"
+#include "ingest/logs/level.h"
 #include "ingest/logs/line_time.h"
+#include "ingest/syslog/decode.h"
 
 #include <cmath>
 
@@ -244,6 +246,17 @@ void RecordReader::add_text(std::string_view text, int64_t time_ns, Members labe
     to_.add(time_ns, text);
 }
 
+void RecordReader::add_level(const JsonView& record) {
+    for (const auto& [name, value] : members_) {
+        if (name == "PRIORITY" && value.size() == 1 && value[0] >= '0' && value[0] <= '7') {
+            const auto priority = static_cast<uint32_t>(value[0] - '0');
+            to_.add_priority(priority, syslog::severity_name(priority));
+        } else if (name == "s" && !record.get("t").get("$date").is_null()) {
+            to_.add_label(model::LEVEL_LABEL, level_of_value(std::string_view(value).substr(0, 1)));  // D1 to D5 too
+        }
+    }
+}
+
 bool RecordReader::add(const JsonView& record, int64_t time_ns, std::string_view text_before) {
     members_.clear();
     flatten(record, "");
@@ -263,6 +276,7 @@ bool RecordReader::add(const JsonView& record, int64_t time_ns, std::string_view
     labels.insert(labels.end(), fields_.added.begin(), fields_.added.end());
     begin_stream(std::move(labels));
     to_.add(time_ns, to_.keep(text.empty() ? dump_without(record, "", fields_.ignored) : std::move(text)));
+    add_level(record);
     for (auto& [name, value] : members_)
         if (!value.empty()) to_.add_label(to_.keep(std::move(name)), to_.keep(std::move(value)));
     return true;

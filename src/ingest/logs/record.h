@@ -73,6 +73,8 @@ class RecordReader {
     int64_t take_time();
     [[nodiscard]] bool is_plausible(std::string_view name, std::string_view text, int64_t time_ns) const;
     void begin_stream(Members labels);
+    /// The level of the last line, if the record is from `journalctl -o json` or MongoDB.
+    void add_level(const JsonView& record);
 
     const RecordFields& fields_;
     LineBuilder& to_;

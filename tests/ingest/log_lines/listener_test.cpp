@@ -248,6 +248,22 @@ TEST_CASE("timestamps of Python, Log4j and journalctl records are read") {
     }
 }
 
+TEST_CASE("levels of journalctl and MongoDB records are read") {
+    const std::pair<std::string, std::string> cases[] = {
+        {R"({"MESSAGE":"a","PRIORITY":"3"})", "error"},
+        {R"({"MESSAGE":"level=warn a","PRIORITY":"6"})", "warn"},
+        {R"({"msg":"a","priority":3})", ""},
+        {R"({"t":{"$date":"2026-11-22T11:59:50.500+00:00"},"s":"E","msg":"a"})", "error"},
+        {R"({"t":{"$date":"2026-11-22T11:59:50.500+00:00"},"s":"D2","msg":"a"})", "debug"},
+        {R"({"s":"E","msg":"a"})", ""}};
+    for (const auto& [record, level] : cases) {
+        Fixture f;
+        f.post("/insert/jsonline", record);
+        Labels labels = f.recorded.lines.at(0).labels;
+        CHECK_MESSAGE(labels["detected_level"] == level, record);
+    }
+}
+
 TEST_CASE("an imported syslog file has the hosts and programs of a tailed one") {
     const std::string body = "2026-11-22T11:59:00Z db kernel: one\n2026-11-22T11:59:01Z db cron[7]: two\n";
     Fixture f;
