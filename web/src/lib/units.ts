@@ -340,7 +340,8 @@ export const isTimestampName = (name: string): boolean =>
   /(^|_)((time|timestamp|expiry|not_after)_seconds|created|cert_expiry|timestamp)$/.test(name);
 /** The unit that a metric's name tells, by its suffix: `_seconds_total` is seconds, `_total` a count. */
 export function unitFromName(name: string): Unit {
-  const stem = name.replace(/_(total|sum|bucket|created|info)$/, '');
+  const stem = name.replace(/_(total|sum|bucket|created|info|distribution)$/, '');
+  if (/^traces_spanmetrics_latency(_min|_max)?$/.test(stem)) return 'seconds';
   if (/_count$/.test(name)) return 'count';
   if (isTimestampName(name)) return 'none';
   const last = /(?:^|_)([a-z]+)$/.exec(stem)?.[1];

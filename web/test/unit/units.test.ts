@@ -90,6 +90,11 @@ test('the unit follows from the suffix of a name', () => {
     ['node_disk_io_time_seconds_total', 'seconds'],
     ['process_start_time_seconds', 'none'],
     ['cache_hit_ratio', 'ratio'],
+    ['traces_spanmetrics_latency_distribution', 'seconds'],
+    ['traces_spanmetrics_latency_max', 'seconds'],
+    ['traces_spanmetrics_latency_count', 'count'],
+    ['traces_spanmetrics_latency_squares_total', 'count'],
+    ['traces_service_graph_request_server_seconds_distribution', 'seconds'],
   ] as const)
     assert.equal(unitFromName(n), u, n);
 });
