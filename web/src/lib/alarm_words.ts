@@ -197,8 +197,11 @@ export const newPart = (metric = ''): Part => ({
 });
 
 /** Thresholds beside one, in round numbers: what a person would try next. */
-export function neighbours(t: number): number[] {
+export function neighbours(t: number, full: number | null = null): number[] {
   if (!Number.isFinite(t) || t === 0) return [];
+  // Close to `full`, the value that means 100 %, the distance to it is doubled and halved.
+  if (full && t < full && t * 1.25 >= full)
+    return [2, 0.5].map((f) => Number((full - (full - t) * f).toPrecision(12)));
   const round = (v: number): number => {
     const p = 10 ** (Math.floor(Math.log10(Math.abs(v))) - 1);
     return Number((Math.round(v / p) * p).toPrecision(2));

@@ -43,7 +43,7 @@ function directionOf(query: string): { lowIsBad: boolean; ofErrors: boolean } {
 }
 
 /** The value that means 100 %, or null if the query is not a percentage. */
-function fullOf(query: string, unit: Unit): number | null {
+export function fullOf(query: string, unit: Unit): number | null {
   if (unit === 'percent') return 100;
   // A rate of seconds, such as CPU time, is shown in percent but exceeds 100 % on several cores.
   if (unit === 'ratio') return /cpu/.test(query) && !/^\s*1\s*-|\//.test(query) ? null : 1;

@@ -136,6 +136,12 @@ test('neighbouring limits are round and not the limit itself', () => {
   assert.deepEqual(neighbours(0), []);
   assert.deepEqual(neighbours(NaN), []);
 });
+test('neighbouring thresholds of a percentage stay below 100 %', () => {
+  assert.deepEqual(neighbours(0.99, 1), [0.98, 0.995]);
+  assert.deepEqual(neighbours(90, 100), [80, 95]);
+  assert.deepEqual(neighbours(0.05, 1), neighbours(0.05));
+  assert.deepEqual(neighbours(200, 100), [150, 250]);
+});
 test('the colours of the language lose no character', () => {
   for (const t of [
     'max(cpu.idle_perc{host=a b, c=d}, 60) > 5 times 3 and count(x) lt 1',

@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import type { AlarmDetail } from '../../api/alarms.ts';
 import { backtest, type Definition, type Draft, type Run } from '../../api/definitions.ts';
 import { neighbours, segsOf } from '../../lib/alarm_words.ts';
+import { fullOf } from '../../lib/threshold.ts';
 import { lasted } from '../../lib/timespec.ts';
 import { fmt, plural } from '../../lib/units.ts';
 import { Empty, Fault } from '../../parts/empty.tsx';
@@ -49,7 +50,8 @@ export function TriedPanel({
   // A query may convert what its metric counts, so a limit has the unit of the result.
   const limit = (v: number): string =>
     d.language === 'monasca' ? limitText(metric, v) : fmt(v, chartUnit(d.expression));
-  const also = threshold == null ? [] : neighbours(threshold),
+  const also =
+      threshold == null ? [] : neighbours(threshold, fullOf(d.expression, chartUnit(d.expression))),
     [shown, setShown] = useState<number | null>(null),
     [turn, setTurn] = useState(0);
   const l = useAsk(
