@@ -18,5 +18,6 @@ export async function listHosts(nowMs: number, more = '', s?: AbortSignal): Prom
     new Map(
       rows(day.data).map((r) => [r.metric.instance ?? '', parseValue(r.value[1]) * 1000] as const),
     ),
+    nowMs,
   );
 }

@@ -21,8 +21,15 @@ export interface HostRow {
   lastMs: number;
 }
 
+/** The built-in alarm "Host is down" fires after this long, while a query still finds the last sample. */
+const SILENT_MS = 180_000;
+
 /** One row a host from the series of one metric now and over a day. `newest` is by instance, in ms. */
-export function hostRows(now: readonly string[], day: ReadonlyMap<string, number>): HostRow[] {
+export function hostRows(
+  now: readonly string[],
+  day: ReadonlyMap<string, number>,
+  nowMs: number,
+): HostRow[] {
   const rows = new Map<string, HostRow>();
   const put = (instance: string, up: boolean, lastMs: number): void => {
     const host = hostOf(instance),
@@ -34,8 +41,8 @@ export function hostRows(now: readonly string[], day: ReadonlyMap<string, number
       had.lastMs = Math.max(had.lastMs, lastMs);
     }
   };
-  for (const i of now) put(i, true, day.get(i) ?? 0);
-  for (const [i, ms] of day) put(i, now.includes(i), ms);
+  for (const i of now) put(i, nowMs - (day.get(i) ?? nowMs) < SILENT_MS, day.get(i) ?? 0);
+  for (const [i, ms] of day) put(i, false, ms);
   // who is silent first: that is what one comes for
   return [...rows.values()].sort(
     (a, b) => Number(a.up) - Number(b.up) || (a.host < b.host ? -1 : a.host > b.host ? 1 : 0),

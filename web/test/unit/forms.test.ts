@@ -42,6 +42,7 @@ test('a host is one, with a port or without, and the silent ones come first', ()
       ['z:1', 3],
       ['b:1', 9],
     ]),
+    10,
   );
   assert.deepEqual(
     rows.map((r) => [r.host, r.up, r.lastMs]),
@@ -51,6 +52,10 @@ test('a host is one, with a port or without, and the silent ones come first', ()
       ['b', true, 9],
     ],
   );
+});
+test('a host is not reporting as soon as its built-in alarm can fire', () => {
+  const up = (nowMs: number): boolean => hostRows(['a'], new Map([['a', 1000]]), nowMs)[0]!.up;
+  assert.deepEqual([up(170_000), up(190_000)], [true, false]);
 });
 test('how long the disk lasts is not known before the store knows its growth', () => {
   const of = (days: number | null, growth: number | null): string =>
