@@ -132,8 +132,8 @@ class FileTracker::Reconciler {
     /// Updates where a tracked file is, and which log it belongs to.
     void locate(const File& seen, Tracked& tracked, FilePosition& position);
     void track(const File& seen, FollowedFile& file, const std::string& log);
-    [[nodiscard]] bool adopt(const File& seen);
-    [[nodiscard]] bool adopt(const File& seen, FollowedFile& file, const std::string& log);
+    [[nodiscard]] bool adopt(const File& seen, bool is_exact);
+    [[nodiscard]] bool adopt(const File& seen, FollowedFile& file, const std::string& log, bool is_exact);
     [[nodiscard]] bool is_pending_copy(const File& seen, FollowedFile& file);
     void add_new(const File& seen);
     void enqueue_unread();

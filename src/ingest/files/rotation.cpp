@@ -46,7 +46,9 @@ int64_t FileTracker::Reconciler::run() {
     };
     std::stable_sort(untracked.begin(), untracked.end(),
                      [&](const File* a, const File* b) { return likelihood(a) < likelihood(b); });
-    std::erase_if(untracked, [this](const File* seen) { return adopt(*seen); });
+    // Exact matches come first: a shorter file with the same header must not take the position of the real copy.
+    for (const bool is_exact : {true, false})
+        std::erase_if(untracked, [&](const File* seen) { return adopt(*seen, is_exact); });
     // the newest files use up files.history_bytes
     std::stable_sort(untracked.begin(), untracked.end(), [](const File* a, const File* b) {
         return std::pair(a->is_listed(), a->look.changed_ms) > std::pair(b->is_listed(), b->look.changed_ms);
@@ -205,7 +207,7 @@ void FileTracker::Reconciler::track(const File& seen, FollowedFile& file, const 
 }
 
 /// True if the file continues an orphan, and is tracked now.
-bool FileTracker::Reconciler::adopt(const File& seen) {
+bool FileTracker::Reconciler::adopt(const File& seen, bool is_exact) {
     std::vector<const std::string*> logs;
     for (const RotationOrigin& origin : seen.origins)
         logs.push_back(&origin.log);
@@ -215,12 +217,12 @@ bool FileTracker::Reconciler::adopt(const File& seen) {
         if (state == logs_.end() || (is_forgettable(seen) && !state->second.has_new_orphan)) continue;
         if (state->second.orphans.empty() && (*log != seen.path || state->second.unlinked.empty())) continue;
         const std::unique_ptr<FollowedFile> file = open(seen, *log);
-        if (file != nullptr && adopt(seen, *file, *log)) return true;
+        if (file != nullptr && adopt(seen, *file, *log, is_exact)) return true;
     }
     return false;
 }
 
-bool FileTracker::Reconciler::adopt(const File& seen, FollowedFile& file, const std::string& log) {
+bool FileTracker::Reconciler::adopt(const File& seen, FollowedFile& file, const std::string& log, bool is_exact) {
     LogState& state = logs_.at(log);
     const bool is_replacement = log == seen.path;
     std::vector<FileId> candidates = state.orphans;
@@ -238,7 +240,7 @@ bool FileTracker::Reconciler::adopt(const File& seen, FollowedFile& file, const 
     });
     auto match = std::find_if(candidates.begin(), candidates.end(),
                               [&](const FileId& id) { return file.resume(tracker_.tracked_.at(id).position); });
-    if (match == candidates.end() && !is_replacement) {
+    if (match == candidates.end() && !is_replacement && !is_exact) {
         // The original was written to and read after it had been copied.
         match = std::find_if(candidates.begin(), candidates.end(), [&](const FileId& id) {
             const Tracked& orphan = tracker_.tracked_.at(id);

@@ -105,6 +105,22 @@ TEST_CASE("copytruncate is detected when the new content starts like the old and
     }
 }
 
+TEST_CASE("an unread copy with the same header does not take the position of a longer file") {
+    const std::string header = std::string(300, '#') + "\n";
+    Fixture f;
+    f.append("app.log", header + "the file that was read\n");
+    f.read_all();
+    f.write("app.log.2", header + "unread\n");
+    f.set_age("app.log.2", 21);
+    std::filesystem::copy(f.directory.file("app.log"), f.directory.file("app.log.1"));
+    f.set_age("app.log.1", 20);
+    f.write("app.log", "", std::ios::trunc);
+    f.read_all();
+    Texts found = f.sorted();
+    std::erase_if(found, [](const std::string& text) { return text[0] == '#'; });
+    CHECK(found == Texts{"the file that was read", "unread"});
+}
+
 TEST_CASE("a file that is copied and then emptied is read once, with what was written just before") {
     // logrotate's copytruncate; names that the pattern fits, and others
     for (const std::string copy : {"app.log.1", "app-20261122.log"}) {
