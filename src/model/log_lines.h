@@ -70,7 +70,7 @@ struct LogScan {
     Matchers streams;
     /// Texts that every wanted line contains, so that blocks without them need not be read. Others may still come.
     std::vector<std::string> contained;
-    std::vector<std::string> contained_in_any_case;
+    std::vector<std::vector<std::string>> contained_in_any_case;  // one text of each list; none is empty
     /// Labels that every wanted line has: of its stream, sent with it, or as a field of JSON or logfmt in its text. Blocks
     /// without the words of a value need not be read. Others may still come.
     struct Field {

@@ -41,9 +41,9 @@ bool matches(const model::LogScan& scan, const model::LogLine& line) {
                        [&](const model::Matcher& m) { return m.matches(line.stream.get(m.name())); }) &&
            std::all_of(scan.contained.begin(), scan.contained.end(),
                        [&](const std::string& text) { return line.text.find(text) != std::string_view::npos; }) &&
-           std::all_of(
-               scan.contained_in_any_case.begin(), scan.contained_in_any_case.end(),
-               [&](const std::string& text) { return lower(line.text).find(lower(text)) != std::string::npos; });
+           std::all_of(scan.contained_in_any_case.begin(), scan.contained_in_any_case.end(), [&](const auto& texts) {
+               return lower(line.text).find(lower(texts.at(0))) != std::string::npos;
+           });
 }
 
 }  // namespace
@@ -197,7 +197,7 @@ void LogStoreModel::check(const store::LogStore& store) {
                 if (below(2) == 0)
                     scan.contained.push_back(std::move(part));
                 else
-                    scan.contained_in_any_case.push_back(lower(part));
+                    scan.contained_in_any_case.push_back({lower(part)});
             }
             check(store, tenant, scan);
             if (scan.contained_in_any_case.empty()) check_counts(store, tenant, scan);

@@ -94,17 +94,34 @@ class FieldStep final : public Step {
     const std::vector<query::LogScan::Field> fields_;
 };
 
-/// The text that `(?i)text` looks for; "" when the expression is more than that.
-std::string plain_text_of(std::string_view regex) {
-    constexpr std::string_view ANY_CASE = "(?i)";
-    if (!regex.starts_with(ANY_CASE)) return {};
-    std::string out;
-    for (size_t at = ANY_CASE.size(); at < regex.size(); ++at) {
+constexpr std::string_view ANY_CASE = "(?i)";
+
+/// The texts that `one|other` looks for, with or without `(?i)`; none when the expression is more than that.
+std::vector<std::string> plain_texts_of(std::string_view regex) {
+    std::vector<std::string> out(1);
+    for (size_t at = regex.starts_with(ANY_CASE) ? ANY_CASE.size() : 0; at < regex.size(); ++at) {
+        if (regex[at] == '|') {
+            out.emplace_back();
+            continue;
+        }
         const bool is_escaped = regex[at] == '\\' && at + 1 < regex.size();
         const char c = regex[is_escaped ? ++at : at];
         const bool is_special = std::string_view(R"(\.+*?()|[]{}^$)").find(c) != std::string_view::npos;
         if (is_special != is_escaped) return {};
-        out += c;
+        out.back() += c;
+    }
+    return out;
+}
+
+/// Every line that passes contains one of these in some letter case; none if that is not known.
+std::vector<std::string> alternatives_of(const LineFilter& filter) {
+    std::vector<std::string> out;
+    for (const LineFilter::Wanted& wanted : filter.any_of) {
+        std::vector<std::string> texts;
+        if (filter.match == LineMatch::regex) texts = plain_texts_of(wanted.text);
+        if (filter.match == LineMatch::contains && !wanted.is_address) texts = {wanted.text};
+        if (texts.empty() || std::ranges::any_of(texts, &std::string::empty)) return {};
+        out.insert(out.end(), texts.begin(), texts.end());
     }
     return out;
 }
@@ -147,11 +164,11 @@ void Pipeline::add_filter(const LineFilter& filter) {
         return;
     }
     only_narrows_ = false;
-    if (sought == nullptr || filter.match != LineMatch::regex) return;
-    if (std::string text = plain_text_of(sought->text); !text.empty())
-        contained_in_any_case_.push_back(std::move(text));
-    else if (text = text_in_all_matches(sought->text); !text.empty())
+    const bool is_regex = sought != nullptr && filter.match == LineMatch::regex;
+    if (std::string text = is_regex ? text_in_all_matches(sought->text) : ""; !text.empty())
         contained_.push_back(std::move(text));
+    else if (std::vector<std::string> texts = alternatives_of(filter); !texts.empty())
+        contained_in_any_case_.push_back(std::move(texts));
 }
 
 void Pipeline::add_condition(const LabelFilter& filter) {

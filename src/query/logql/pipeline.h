@@ -54,7 +54,7 @@ class Pipeline {
     std::unique_ptr<const WantedLabels> wanted_;  // of steps_
     std::vector<StepPtr> steps_;
     std::vector<std::string> contained_;
-    std::vector<std::string> contained_in_any_case_;
+    std::vector<std::vector<std::string>> contained_in_any_case_;
     std::vector<query::LogScan::Field> fields_;
     std::vector<std::string> levels_;
     bool only_narrows_ = true;

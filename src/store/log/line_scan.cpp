@@ -25,8 +25,9 @@ LineScan::LineScan(const LogView& sources,
         wanted_.words.insert(wanted_.words.end(), words.words.begin(), words.words.end());
         std::move(words.letters.begin(), words.letters.end(), std::back_inserter(wanted_.letters));
     }
-    for (const std::string& text : scan.contained_in_any_case) {
-        WantedWords words = words_in_any_case(text);
+    for (const std::vector<std::string>& texts : scan.contained_in_any_case) {
+        if (texts.size() != 1) continue;
+        WantedWords words = words_in_any_case(texts[0]);
         std::move(words.letters.begin(), words.letters.end(), std::back_inserter(wanted_.letters));
     }
     // a value ends where its words end
@@ -156,7 +157,7 @@ Status LineScan::find_parts() {
 
 bool LineScan::is_wanted(const Part& part, const model::LogLines::Line& line, int64_t from_ns) const {
     return line.time_ns >= from_ns && line.time_ns < scan_.to_ns && !part.erased.contain(line) &&
-           contains_all(line.text, scan_.contained);
+           contains_all(line.text, scan_.contained) && (!line.text.empty() || scan_.contained_in_any_case.empty());
 }
 
 std::string LineScan::name_of(const Part& part) {
@@ -177,7 +178,7 @@ Result<std::vector<LineScan::Verdict>> LineScan::judge(const Part& part, std::st
 }
 
 TextSelection LineScan::selection_of(std::span<const Verdict> verdicts) const {
-    TextSelection out{.contained = scan_.contained};
+    TextSelection out{.contained = scan_.contained, .contained_in_any_case = scan_.contained_in_any_case};
     for (const Verdict& verdict : verdicts)
         out.lines.push_back(is_unwanted(verdict) ? 0 : 1);
     return out;

@@ -126,7 +126,8 @@ class TextWriter {
 /// The lines whose texts a reader needs. The texts of other lines may stay empty.
 struct TextSelection {
     std::span<const std::string> contained;
-    std::vector<uint8_t> lines;  // 0 for those that are not needed; empty: all are
+    std::span<const std::vector<std::string>> contained_in_any_case;  // as in model::LogScan
+    std::vector<uint8_t> lines;                                       // 0 for those that are not needed; empty: all are
 };
 /// Fills `texts` with `text_bytes` bytes, and in the text of each of `lines`, whose times are known.
 [[nodiscard]] Status read_texts(ByteReader& reader,

@@ -326,6 +326,7 @@ bool TextReader::skip_text() {
 
 Status TextReader::join(std::string& out, std::span<model::LogLines::Line> lines, std::span<const uint8_t> selected) {
     constexpr size_t STEP = 16;
+    if (!selected.empty() && std::ranges::count(selected, 0) == std::ssize(selected)) return {};
     for (Column& column : columns_)
         column.next = 0;
     out.resize(text_bytes_ + SLACK);
@@ -383,13 +384,15 @@ Status read_texts(ByteReader& reader,
                   TextSelection selection) {
     TextReader columns(text_bytes);
     TRY(columns.read(reader, lines.size()));
-    if (!selection.contained.empty()) {
+    if (!selection.contained.empty() || !selection.contained_in_any_case.empty()) {
         selection.lines.resize(lines.size(), 1);
         std::vector<int64_t> times_ns;
         for (const model::LogLines::Line& line : lines)
             times_ns.push_back(line.time_ns);
         for (const std::string& one : selection.contained)
             (void)TRY(columns.search(one, times_ns, selection.lines));
+        for (const std::vector<std::string>& alternatives : selection.contained_in_any_case)
+            TRY(columns.search_in_any_case(alternatives, times_ns, selection.lines));
     }
     return columns.join(texts, lines, selection.lines);
 }

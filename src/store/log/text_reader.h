@@ -29,7 +29,12 @@ class TextReader {
     /// Sets to 0 what stands for texts without `wanted`. False: putting them together is faster.
     [[nodiscard]] Result<bool> search(std::string_view wanted,
                                       std::span<const int64_t> times_ns,
-                                      std::span<uint8_t> found);
+                                      std::span<uint8_t> found,
+                                      bool ignores_case = false);
+    /// The same for texts without any of `alternatives`. It may leave such texts marked.
+    [[nodiscard]] Status search_in_any_case(std::span<const std::string> alternatives,
+                                            std::span<const int64_t> times_ns,
+                                            std::span<uint8_t> found);
     /// False: it has to see whole lines. `names`: labels that lines have beside those of their stream.
     [[nodiscard]] Result<bool> judge(model::LineJudge::ByParts& judge,
                                      model::LabelsView stream,

@@ -89,10 +89,6 @@ void for_each_run(std::string_view word, F&& f) {
     }
 }
 
-bool is_ascii(std::string_view text) {
-    return std::all_of(text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) < 0x80; });
-}
-
 bool is_hex_number(uint8_t classes) {
     return (classes & DIGIT) != 0 && (classes & LETTER) == 0;
 }
@@ -245,6 +241,10 @@ WantedWords words_of(std::string_view part) {
         });
     });
     return out;
+}
+
+bool is_ascii(std::string_view text) {
+    return std::all_of(text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) < 0x80; });
 }
 
 WantedWords words_in_any_case(std::string_view part) {

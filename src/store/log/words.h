@@ -53,6 +53,8 @@ class WordSet {
     bool is_complete_ = true;
 };
 
+[[nodiscard]] bool is_ascii(std::string_view text);
+
 /// What every line with a certain text in it has.
 struct WantedWords {
     struct Letters {

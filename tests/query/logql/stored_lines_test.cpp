@@ -206,6 +206,33 @@ TEST_CASE("a store answers conditions on fields as if it looked at each line") {
     }
 }
 
+TEST_CASE("stored lines are found by alternatives and in any letter case") {
+    const tests::TempDir dir;
+    ManualClock clock(BEGIN_MS + 600'000);
+    const auto store = store::LogStore::open(real_file_system(), clock, {dir.path(), {}, {}});
+    REQUIRE(store.ok());
+    std::vector<test::NewLine> lines;
+    for (int64_t i = 0; i < 2'000; ++i) {
+        const std::array<const char*, 5> ends = {"TimeOut", "REFUSED", "ok", "", i % 2 == 0 ? "o\u212a" : "a|b"};
+        lines.push_back({model::Labels::from({{"app", "a"}, {"host", i % 2 == 0 ? "x" : "y"}}),
+                         BEGIN_MS * 1'000'000 + (i + 1) * 100'000'000,
+                         fmt::format("10.0.{}.{} took {}.{} ms {}", i % 7, i % 200, i % 13, i % 9, ends.at(i % 5))});
+    }
+    REQUIRE((*store)->apply(request_of(lines), 0).ok());
+    REQUIRE((*store)->seal().ok());
+    const query::LogStoreSource source(**store, [] {});
+    const test::LogqlTimes times{.grid = {BEGIN_MS + 90'000, 90'000, 4}};
+    for (const char* filter :
+         {"|~ `(?i)timeout|refused`", "|~ `TimeOut|refused`", "|~ `(?i)MS OK`", "|~ `REFUSED|`", R"(|~ `(?i)a\|B`)",
+          R"(|~ `(?i)0\.3\.17`)", R"(|= "10.0" |= "2.5")", R"(|= "TimeOut" or "3.17")", "!~ `(?i)timeout|s ok`"}) {
+        const std::string text = fmt::format(R"(sum by (host) (count_over_time({{app="a"}} {} [90s])))", filter);
+        const test::LogqlAnswer expected = test::answer_plainly(lines, text, times);
+        const std::string difference = answer(source, logql::parse(text).value(), times).difference(expected);
+        CHECK_MESSAGE(difference.empty(), fmt::format("{}\n  {}", text, difference));
+        CHECK_MESSAGE(!expected.is_empty(), text);
+    }
+}
+
 TEST_CASE("series stay apart and together when an ID that is unique at first repeats later") {
     const tests::TempDir dir;
     ManualClock clock(BEGIN_MS + 600'000);

@@ -1,5 +1,6 @@
 #include "store/log/text_columns.h"
 
+#include "base/ascii.h"
 #include "support/random_lines.h"
 
 #include <doctest/doctest.h>
@@ -193,6 +194,19 @@ TEST_CASE("texts are searched in their columns as they are one by one") {
             REQUIRE(store::read_texts(reader, lot.bytes, texts, lines, {.contained = std::span(&one, 1)}).ok());
             for (size_t i = 0; i < found.size(); ++i)
                 REQUIRE(lines[i].text == (found[i] != 0 ? lot.texts[i] : ""));
+
+            const std::vector<std::string> either = {upper(one), wanted[random.below(wanted.size())]};
+            for (model::LogLines::Line& line : lines)
+                line.text = {};
+            ByteReader again(bytes);
+            REQUIRE(store::read_texts(again, lot.bytes, texts, lines, {.contained_in_any_case = std::span(&either, 1)})
+                        .ok());
+            for (size_t i = 0; i < lines.size(); ++i) {
+                const auto has = [&](const std::string& part) {
+                    return lower(lot.texts[i]).find(lower(part)) != std::string::npos;
+                };
+                if (!lines[i].text.empty() || std::ranges::any_of(either, has)) REQUIRE(lines[i].text == lot.texts[i]);
+            }
         }
     }
     CHECK(answered > 250);
