@@ -48,12 +48,14 @@ bool starts_with_padded_level(std::string_view line) {
 
 /// ` 2026-12-23 22:13:01 ...`, ` 9:15:07 ...`: a timestamp that is padded with one space.
 bool starts_with_padded_time(std::string_view line) {
-    const auto fits = [line](std::string_view shape) {
+    const auto fits = [&line](std::string_view shape) {
         return line.size() >= shape.size() && std::equal(shape.begin(), shape.end(), line.begin(), [](char s, char c) {
                    return s == '0' ? c >= '0' && c <= '9' : s == '?' || s == c;
                });
     };
-    return fits(" 0000-00-00?00:00") || fits(" 0:00:00") || fits(" 0/00/00");
+    if (fits(" 0:00:00") || fits(" 0/00/00")) return true;
+    line.remove_prefix(std::min(line.find_first_not_of(' '), line.size()));
+    return fits("0000-00-00?00:00");
 }
 
 /// What ends an object that is written over many lines.

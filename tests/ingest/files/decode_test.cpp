@@ -38,6 +38,10 @@ TEST_CASE("a line is a record, and blank ones are none") {
               {.charset = "utf-16le", .first_line = std::nullopt}) == Texts{"o"});
 }
 
+TEST_CASE("an indented line with its own timestamp begins a record") {
+    CHECK(cut("one\n   2026-12-23T22:13:01Z two\n   more\n") == Texts{"one", "   2026-12-23T22:13:01Z two\n   more"});
+}
+
 TEST_CASE("stack traces belong to the line before them") {
     const std::string java =
         "ERROR no stock\njava.lang.IllegalStateException: closed\n\tat a.b(C.java:1)\nCaused by: "
