@@ -45,6 +45,10 @@ Keys<FilesConfig> files_keys() {
                    "\"[0-9]{4}-\", charset = \"latin1\"}. first_line is a regular expression that matches the first "
                    "line of a multiline record."),
         list_key("files.except", "patterns", &FilesConfig::except, "Files to exclude from tailing."),
+        list_key(
+            "files.rotated_directories", "directories", &FilesConfig::rotated_directories,
+            "Directories that rotated files are moved to, as in logrotate's olddir. A relative path starts at each "
+            "log's directory."),
         bytes_key("files.history_bytes", {0, 1ULL << 50}, &FilesConfig::history_bytes,
                   "How much to read from the end of a file that existed before Belfry first started. Older content is "
                   "skipped."),

@@ -78,13 +78,18 @@ std::vector<RotationOrigin> rotation_origins(std::string_view name) {
     return out;
 }
 
-DiskScan::DiskScan(const std::vector<Pattern>& patterns, LeftOut left_out, const std::set<std::string>& former_logs)
+DiskScan::DiskScan(const std::vector<Pattern>& patterns,
+                   LeftOut left_out,
+                   const std::set<std::string>& former_logs,
+                   const std::vector<std::string>& rotated_directories)
     : left_out_(std::move(left_out)) {
     std::map<std::string, LogsByName> directories;
     const auto add_log = [&](const std::string& path, const Log& log) {
         std::string target = target_of(path);
         logs.emplace(path, log);
         directories[parent_dir(target)].emplace(name_of(target), path);
+        for (const std::string& other : rotated_directories)
+            directories[std::filesystem::path(parent_dir(target)) / other].emplace(name_of(target), path);
         return target;
     };
     for (const FoundFile& found : find_files(patterns, left_out_)) {

@@ -38,7 +38,10 @@ class DiskScan {
     };
 
     /// `former_logs` are paths that were tailed before; their rotated files count even if the path is gone.
-    DiskScan(const std::vector<Pattern>& patterns, LeftOut left_out, const std::set<std::string>& former_logs);
+    DiskScan(const std::vector<Pattern>& patterns,
+             LeftOut left_out,
+             const std::set<std::string>& former_logs,
+             const std::vector<std::string>& rotated_directories);
 
     /// Adds a file of `log` that has left the rotation scheme, such as `app.log.old`. It is looked for at `location` and,
     /// unless `name_prefix` is empty, under the names with that prefix next to the log.

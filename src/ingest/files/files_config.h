@@ -22,6 +22,7 @@ struct FilesConfig {
     std::vector<std::string> except;      // patterns of files that are not read
     uint64_t history_bytes = 64UL << 20;  // of a file that was there before the first start: its newest part
     uint32_t files_max = 1'000;
+    std::vector<std::string> rotated_directories;  // absolute, or relative to a log's directory
 };
 
 }  // namespace belfry::ingest::files

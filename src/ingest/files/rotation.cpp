@@ -24,7 +24,10 @@ FileTracker::Reconciler::Reconciler(FileTracker& tracker, int64_t retained_from_
       monotonic_ms_(tracker.parts_.clock.monotonic_ms()),
       watermark_ms_(now_ms_ - WATERMARK_LAG_MS),
       former_logs_(logs_of(tracker.tracked_)),
-      disk_(tracker.patterns_, {tracker.config_.except, tracker.parts_.journal_is_read}, former_logs_),
+      disk_(tracker.patterns_,
+            {tracker.config_.except, tracker.parts_.journal_is_read},
+            former_logs_,
+            tracker.config_.rotated_directories),
       was_binary_(std::exchange(tracker.binary_, {})) {}
 
 int64_t FileTracker::Reconciler::run() {
@@ -138,7 +141,8 @@ void FileTracker::Reconciler::verify(const File& seen) {
     const bool has_moved = tracked.location != seen.location;
     if (tracked.read_look == seen.look && !has_moved && !tracked.missing_since_ms) return;
     // The inode of an empty file may have been reused, and nothing was read that could be lost.
-    if (tracked.position.begin_bytes == 0 && !seen.origins.empty()) return tracker_.forget(id);
+    const bool has_other_name = !seen.origins.empty() || (seen.is_listed() && seen.path != tracked.position.path);
+    if (tracked.position.begin_bytes == 0 && has_other_name) return tracker_.forget(id);
     FilePosition position = tracked.position;
     Tracked located = tracked;
     locate(seen, located, position);

@@ -105,6 +105,25 @@ TEST_CASE("copytruncate is detected when the new content starts like the old and
     }
 }
 
+TEST_CASE("files that are rotated into another directory are read once") {
+    for (const bool is_absolute : {false, true}) {
+        Fixture f;
+        std::filesystem::create_directory(f.directory.file("old"));
+        f.config.rotated_directories = {is_absolute ? f.directory.file("old") : "old"};
+        f.kill();
+        f.append("app.log", "one\n");
+        f.read_all();
+        f.kill();
+        f.append("app.log", "two\n");
+        f.rotate("app.log", "old/app.log.2.gz", 2);
+        f.append("app.log", "three\n");
+        f.rotate("app.log", "old/app.log.1", 1);
+        f.append("app.log", "four\n");
+        f.read_all();
+        CHECK(f.texts() == Texts{"one", "two", "three", "four"});
+    }
+}
+
 TEST_CASE("an unread copy with the same header does not take the position of a longer file") {
     const std::string header = std::string(300, '#') + "\n";
     Fixture f;

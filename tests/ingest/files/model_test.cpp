@@ -174,7 +174,7 @@ uint32_t setting(const char* name, uint32_t fallback) {
 
 TEST_CASE("tailing model: write, rotate, copy, truncate, compress, replace and kill -9") {
     const uint32_t first = setting("BELFRY_TEST_SEED", 1);
-    std::vector<uint32_t> seeds = {118, 130};  // a short file is replaced, and then copied
+    std::vector<uint32_t> seeds = {118, 130, 382};  // copies that reuse the inode or position of a short file
     for (uint32_t round = 0; round < setting("BELFRY_TEST_ROUNDS", 12); ++round)
         seeds.push_back(first + round);
     for (const uint32_t seed : seeds) {
