@@ -29,6 +29,10 @@ export const journeys = [
       await until('the topic', async () => /tills/.test(await text(w.page, 'main')));
       assert.deepEqual(await unspoken(w.page), [], 'for a screen reader');
       await picture(w.page, 'queue-dark');
+      await w.page.goto(server.base + '/search');
+      await w.page.locator('main [role=combobox]').fill('tills');
+      await w.page.getByRole('option', { name: /^tills\s*topic/ }).waitFor();
+      await w.page.goto(server.base + '/queue');
       await w.page.getByRole('link', { name: 'tills' }).click();
       await until('its records', async () => /onerror/.test(await text(w.page, 'main')));
       await until('its offsets', async () =>

@@ -4,6 +4,7 @@ import { listAlarms } from '../api/alarms.ts';
 import { isLogView, listStored } from '../api/dashboards.ts';
 import { getLabels } from '../api/metrics.ts';
 import { labelNames, labelValues } from '../api/prom.ts';
+import { getQueue } from '../api/queue.ts';
 import { canSignIn, session } from '../api/session.ts';
 import { servicesSeen } from '../api/traces.ts';
 import { forText, WORD } from '../lib/alarm_words.ts';
@@ -229,6 +230,7 @@ export function Finder({ onDone, autofocus }: { onDone: () => void; autofocus?: 
   const services =
     useAsk(searching && !typed ? (s) => servicesSeen(range.peek(), s) : null, [searching && !typed])
       .value.data ?? [];
+  const queue = useAsk(searching && !typed ? getQueue : null, [searching && !typed]).value.data;
   const matchers = filterMatchers(),
     match = matchers && `{${matchers}}`;
   const counted = useAsk(
@@ -327,7 +329,7 @@ export function Finder({ onDone, autofocus }: { onDone: () => void; autofocus?: 
           group: 'Services',
           icon: 'traces',
           text: s.name,
-          sub: `traces, ${plural(s.spans, 'span')}`,
+          sub: `traces, about ${plural(s.spans, 'span')}`,
           run: () => go('/traces', { q: traceqlOf([{ key: 'service', op: '=', value: s.name }]) }),
         });
       for (const m of best(
@@ -386,6 +388,19 @@ export function Finder({ onDone, autofocus }: { onDone: () => void; autofocus?: 
           text: a.name,
           sub: `${WORD[a.state]}${forText(a.labels) ? ', ' + forText(a.labels) : ''}`,
           run: () => go(`/alarms/${encodeURIComponent(a.id)}`),
+        });
+      for (const x of best(
+        [...(queue?.topics ?? []), ...(queue?.groups ?? [])],
+        t,
+        (y) => y.name,
+        MOST_SERVICES,
+      ))
+        out.push({
+          group: 'Queue',
+          icon: 'queue',
+          text: x.name,
+          sub: 'members' in x ? 'consumer group' : 'topic',
+          run: () => go('members' in x ? '/queue' : `/queue/${encodeURIComponent(x.name)}`),
         });
       for (const n of best(names, t, (x) => x, 6))
         out.push({
@@ -462,6 +477,7 @@ export function Finder({ onDone, autofocus }: { onDone: () => void; autofocus?: 
       : [...addFilters, ...out];
   }, [
     text,
+    queue,
     values,
     names,
     boards,
