@@ -552,6 +552,7 @@ export function startMock(o = {}) {
   function api(method, path, p, req, body) {
     const B = '/api/v1/belfry/';
     if (path === B + 'session') return ok(session(signedIn(req)));
+    if (path.startsWith(B + 'queue/')) return ok({ topics: [], groups: [], transactions: [] });
     if (path === B + 'login') {
       const asked = JSON.parse(body);
       if (asked.user && (asked.user !== 'ana' || asked.password !== 'bell'))
