@@ -91,7 +91,8 @@ class Decoder {
     }
 
     std::string_view keep(std::string text) {
-        return growth_.add_text(sizeof text + text.size()) ? to_.builder().keep(std::move(text)) : std::string_view();
+        return growth_.add_text(sizeof(std::string) + text.size()) ? to_.builder().keep(std::move(text))
+                                                                   : std::string_view();
     }
 
     // A value of an unexpected type is converted or counts as missing, so that it does not fail the request.

@@ -260,7 +260,7 @@ TEST_CASE("levels of journalctl and MongoDB records are read") {
         Fixture f;
         f.post("/insert/jsonline", record);
         Labels labels = f.recorded.lines.at(0).labels;
-        CHECK_MESSAGE(labels["detected_level"] == level, record);
+        CHECK(labels["detected_level"] == level);
     }
 }
 
