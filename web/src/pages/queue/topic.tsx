@@ -70,7 +70,9 @@ export function TopicPage({
         <header>
           <h2 id="rx">{search ? 'Matching records' : 'Latest records'}</h2>
           <span class="sub">
-            {search ? `up to ${MATCHES} matches` : `up to ${RECORDS} per partition`}
+            {search
+              ? `up to ${MATCHES} matches`
+              : `up to ${RECORDS} per partition, 16 MiB in total`}
           </span>
           <span class="r">
             <input
