@@ -182,7 +182,7 @@ void keep_rows(std::span<const uint8_t> kept, model::LogColumns& out) {
 
 bool contains_all(std::string_view text, std::span<const std::string> wanted) {
     return std::all_of(wanted.begin(), wanted.end(), [&](const std::string& one) {
-        return ::memmem(text.data(), text.size(), one.data(), one.size()) != nullptr;
+        return text.size() >= one.size() && ::memmem(text.data(), text.size(), one.data(), one.size()) != nullptr;
     });
 }
 

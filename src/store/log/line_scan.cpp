@@ -156,8 +156,9 @@ Status LineScan::find_parts() {
 }
 
 bool LineScan::is_wanted(const Part& part, const model::LogLines::Line& line, int64_t from_ns) const {
-    return line.time_ns >= from_ns && line.time_ns < scan_.to_ns && !part.erased.contain(line) &&
-           contains_all(line.text, scan_.contained) && (!line.text.empty() || scan_.contained_in_any_case.empty());
+    if (line.text.empty() && !scan_.contained_in_any_case.empty()) return false;  // also if the search left it out
+    return line.time_ns >= from_ns && line.time_ns < scan_.to_ns && contains_all(line.text, scan_.contained) &&
+           !part.erased.contain(line);
 }
 
 std::string LineScan::name_of(const Part& part) {
