@@ -161,7 +161,8 @@ Status Broker::save_partitions() {
 
 Status Broker::save_all() {
     const uint64_t written = written_bytes_;  // before the partitions say how far they are
-    {
+    // At the size limit, even an unchanged checkpoint has to move, or it keeps a segment of deleted records.
+    if (queue_.log_use().limit != queue::ProducerLimit::size || !place_ || !place_->flush_wanted()) {
         const std::lock_guard lock(mutex_);
         if (unsaved_bytes_ == 0 && written == saved_at_bytes_) return {};
     }
@@ -197,7 +198,6 @@ void Broker::tick() {
     report_producer_limit();
     if (const Status applied = apply_retention(); !applied.ok())
         log_warn("kafka", "could not apply topic retention; retrying", {{"error", applied.error().message}});
-    // At the size limit, even an unchanged checkpoint has to move, or it keeps a segment of deleted records.
     const bool is_full = queue_.log_use().limit == queue::ProducerLimit::size;
     {
         const std::lock_guard lock(mutex_);

@@ -52,7 +52,7 @@ def test_at_bytes_max_producers_are_rejected_and_nothing_else_is():
 
 def test_a_limit_below_the_segment_size_frees_deleted_records():
     with Server(env={**QUIET, "BELFRY_KAFKA__BYTES_MAX": "16MiB"}) as s:
-        for _ in range(2):
+        for _ in range(4):
             wait("producers are rejected", lambda: any(produce(s)[0] == 503 for _ in range(10)))
             check(s.request("DELETE", ROOT + "topics/busy", headers=s.admin())[0] == 204, "the topic is not deleted")
             wait("producers are accepted again", lambda: produce(s)[0] == 200)
