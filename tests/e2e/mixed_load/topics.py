@@ -1,8 +1,10 @@
 """Topics over HTTP and the Kafka protocol: producers, consumer groups, transactions and compaction."""
 import collections
+import contextlib
 import glob
 import random
 import subprocess
+import tempfile
 import time
 
 from harness import Failure, check
@@ -21,6 +23,14 @@ LISTS = ["topics", "groups", "transactions", "topics/ledger/transactions", "topi
     f"topics/{topic['name']}/records" for topic in TOPICS
 ]
 STATE_KEYS = 20
+
+
+def input_file(lines):
+    """Not a pipe: if `communicate` times out before it has written the input, later calls leave the pipe open."""
+    file = tempfile.TemporaryFile("w+")
+    file.writelines(line + "\n" for line in lines)
+    file.seek(0)
+    return file
 
 
 class Topics(Workload):
@@ -83,18 +93,19 @@ class Topics(Workload):
     def kcat(self, *arguments, lines=()):
         """Returns the lines that kcat printed, or None if it failed in a cluster, as it may during a failover."""
         brokers = ",".join(node.broker for node in self.clients.nodes)
+        # If a broker dies while librdkafka 2.0 starts, the client may never request metadata again.
+        start_s = 30 if self.clients.is_cluster else DEADLINE_S
         # -E: keep retrying while brokers are down.
-        command = ["kcat", "-b", brokers, "-E", "-q", "-m", str(DEADLINE_S), "-X", "reconnect.backoff.max.ms=500"]
-        text = "".join(line + "\n" for line in lines)
-        pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
+        command = ["kcat", "-b", brokers, "-E", "-q", "-m", str(start_s), "-X", "reconnect.backoff.max.ms=500"]
+        pipes = dict.fromkeys(("stdout", "stderr"), subprocess.PIPE)
         deadline = time.monotonic() + DEADLINE_S
-        with subprocess.Popen([*command, *arguments], text=True, **pipes) as process:
+        with input_file(lines) as file, subprocess.Popen(
+            [*command, *arguments], stdin=file, text=True, **pipes
+        ) as process:
             while True:
-                try:
-                    output, errors = process.communicate(text, timeout=BACKOFF_S)
+                with contextlib.suppress(subprocess.TimeoutExpired):
+                    output, errors = process.communicate(timeout=BACKOFF_S)
                     break
-                except subprocess.TimeoutExpired:
-                    text = None
                 if "-G" in arguments and self.clients.stopping.is_set():
                     process.kill()  # the producers have stopped, so it may never get enough records
                     return None
