@@ -69,7 +69,6 @@ Answer values(const TraceApiParts& parts, const http::Request& request) {
         TRY(parts.source.values(request.identity.tenant, query::AttributeScope::span, key, INT64_MIN, INT64_MAX)));
 }
 
-/// The field has one of the values.
 /// `error and http.method=GET`: a filter for each term.
 void add_annotation_query(std::string_view text, const SpanFilter& of_service, std::vector<std::string>& filters) {
     constexpr std::string_view AND = " and ";
