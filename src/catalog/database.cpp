@@ -1,6 +1,11 @@
 #include "catalog/database.h"
 
+#include "base/corruption.h"
+#include "base/file.h"
 #include "base/log.h"
+#include "catalog/checksum_vfs.h"
+#include "catalog/database_file.h"
+#include "catalog/sqlite_wal.h"
 
 #include <sqlite3.h>
 
@@ -15,6 +20,7 @@ using Statement = std::unique_ptr<sqlite3_stmt, Finalize>;
 constexpr int BUSY_MS = 5'000;  // another program reads or copies the file: wait so long for it
 
 Code code_of(int result) {
+    if (result == SQLITE_IOERR_DATA) return Code::damaged;
     switch (result & 0xff) {  // the rest is a detail
         case SQLITE_FULL:
         case SQLITE_BUSY:
@@ -28,6 +34,24 @@ Code code_of(int result) {
         case SQLITE_NOTADB: return Code::damaged;
         default: return Code::internal;
     }
+}
+
+/// The connection's last error. Corruption is also reported under `path`.
+Error last_error(sqlite3* db, const std::string& path, std::string_view what) {
+    const int result = sqlite3_extended_errcode(db);
+    const char* const message = result == SQLITE_IOERR_DATA ? "page checksum mismatch" : sqlite3_errmsg(db);
+    if (code_of(result) == Code::damaged) report_corruption(path, message);
+    return make_error(code_of(result), "{}: {}", what, message);
+}
+
+/// SQLite would silently drop the transactions from a corrupt frame on.
+Status check_wal(const std::string& path) {
+    const Result<WalContents> wal = scan_wal(real_file_system(), path);
+    if (!wal.ok() && wal.error().code == Code::damaged) report_corruption(path, wal.error().message);
+    if (!wal.ok()) return Error(wal.error()).context("{}", path);
+    if (wal->has_torn_commit)
+        log_warn("catalog", "discarding an incomplete or corrupt last transaction", {{"file", path}});
+    return {};
 }
 
 int bind(sqlite3_stmt* statement, int index, const SqlValue& value) {
@@ -69,17 +93,60 @@ void Database::Close::operator()(sqlite3* db) const {
 }
 
 Error Database::error(std::string_view what) const {
-    return make_error(code_of(sqlite3_errcode(db_.get())), "{}: {}", what, sqlite3_errmsg(db_.get()));
+    return last_error(db_.get(), path_, what);
 }
 
-Result<Database> Database::open(const std::string& path) {
+Result<Database> Database::connect(const std::string& path, const char* vfs) {
     Database database;
+    database.path_ = path;
     sqlite3* raw = nullptr;
     const int rc =
-        sqlite3_open_v2(path.c_str(), &raw, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, nullptr);
+        sqlite3_open_v2(path.c_str(), &raw, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, vfs);
     database.db_.reset(raw);
     if (rc != SQLITE_OK) return database.error(fmt::format("open {}", path));
     sqlite3_busy_timeout(raw, BUSY_MS);
+    reserve_checksum_bytes(raw);
+    return database;
+}
+
+// A rebuilt copy replaces the file, so a crash leaves either the old or the new database.
+Status Database::add_checksums(const std::string& path) {
+    FileSystem& files = real_file_system();
+    const std::string copy = path + ".tmp";
+    const auto rebuild = [&]() -> Status {
+        Database old = TRY(connect(path, nullptr));
+        // Leaving WAL mode empties and deletes the -wal file. It fails while another connection is open.
+        TRY(old.execute("PRAGMA synchronous=EXTRA; PRAGMA journal_mode=DELETE;"));
+        TRY(old.execute("VACUUM INTO ?", {copy}));
+        TRY(write_checksums(copy));
+        return files.rename(copy, path);
+    };
+    const auto remove_copy = [&] {
+        for (const std::string& name : {copy, copy + "-journal"})
+            (void)files.remove(name).ok();  // usually missing
+    };
+    remove_copy();
+    const Status rebuilt = rebuild();
+    remove_copy();
+    return rebuilt;
+}
+
+Result<Database> Database::open(const std::string& path) {
+    TRY(check_wal(path + "-wal"));
+    const char* vfs = checksum_vfs();
+    if (TRY(needs_checksums(path))) {
+        if (const Status added = add_checksums(path); added.ok()) {
+            TRY(real_file_system().sync_dir(parent_dir(path)));
+            log_info("catalog", "added page checksums", {{"file", path}});
+        } else if (added.error().code == Code::try_again) {
+            log_warn("catalog", "cannot add page checksums; will retry at the next start",
+                     {{"file", path}, {"error", added.error().message}});
+            vfs = nullptr;
+        } else {
+            return Error(added.error()).context("add page checksums to {}", path);
+        }
+    }
+    Database database = TRY(connect(path, vfs));
     auto set = database.execute(
         "PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; PRAGMA foreign_keys=ON; PRAGMA trusted_schema=OFF;");
     if (!set.ok()) return std::move(set).error().context("open {}", path);
@@ -118,7 +185,7 @@ Result<Prepared> Database::prepare(std::string_view sql) {
     if (sqlite3_prepare_v3(db_.get(), sql.data(), static_cast<int>(sql.size()), SQLITE_PREPARE_PERSISTENT, &raw,
                            nullptr) != SQLITE_OK)
         return error("catalog");
-    return Prepared(raw);
+    return Prepared(raw, path_);
 }
 
 void Prepared::Finalize::operator()(sqlite3_stmt* statement) const {
@@ -142,7 +209,7 @@ Status Prepared::run() {
     const int rc = sqlite3_step(statement_.get());
     Status done;
     if (rc != SQLITE_DONE && rc != SQLITE_ROW) {
-        done = make_error(code_of(rc), "catalog: {}", sqlite3_errmsg(sqlite3_db_handle(statement_.get())));
+        done = last_error(sqlite3_db_handle(statement_.get()), path_, "catalog");
     }
     sqlite3_reset(statement_.get());
     sqlite3_clear_bindings(statement_.get());

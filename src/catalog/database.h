@@ -47,14 +47,17 @@ class Prepared {
     struct Finalize {
         void operator()(sqlite3_stmt* statement) const;
     };
-    explicit Prepared(sqlite3_stmt* statement) : statement_(statement) {}
+    Prepared(sqlite3_stmt* statement, std::string path) : statement_(statement), path_(std::move(path)) {}
     std::unique_ptr<sqlite3_stmt, Finalize> statement_;
+    std::string path_;  // of the database
 };
 
 /// One SQLite connection. One thread at a time. Every commit is synced. Errors: `try_again` (busy, full, no memory, I/O),
 /// `damaged`, `too_large`, `internal`.
 class Database {
   public:
+    /// Every page has a checksum (catalog/page_checksum.h). A file without them is rebuilt first; if that fails for lack of space,
+    /// it is opened as it is.
     [[nodiscard]] static Result<Database> open(const std::string& path);
 
     /// One or more statements without parameters.
@@ -72,8 +75,12 @@ class Database {
     struct Close {
         void operator()(sqlite3* db) const;
     };
+    /// A null `vfs` neither writes nor verifies checksums.
+    [[nodiscard]] static Result<Database> connect(const std::string& path, const char* vfs);
+    [[nodiscard]] static Status add_checksums(const std::string& path);
     [[nodiscard]] Error error(std::string_view what) const;
     std::unique_ptr<sqlite3, Close> db_;
+    std::string path_;
 };
 
 /// BEGIN IMMEDIATE ... COMMIT; rolls back when it is left without `commit`.

@@ -19,13 +19,17 @@ Result<SegmentHeader> read_segment_header(const File& file) {
 
 namespace {
 
-void report_damage(const Segment& segment, uint64_t position, std::string_view what) {
+Status report_damage(const Segment& segment, uint64_t position, std::string_view what, OnCorruption on_corruption) {
     static LogLimiter limiter;
     bad_blocks.add();
+    const std::string problem = fmt::format("checksum mismatch in the block at byte {}", position);
+    report_corruption(segment.path, problem);
+    if (on_corruption == OnCorruption::fail) return make_error(Code::damaged, "{}: {}", segment.path, problem);
     uint64_t suppressed = 0;
-    if (!limiter.allow(&suppressed)) return;
+    if (!limiter.allow(&suppressed)) return {};
     log_error("journal", "corrupt block skipped",
               {{"file", segment.path}, {"byte", position}, {"what", what}, {"suppressed", suppressed}});
+    return {};
 }
 
 }  // namespace
@@ -54,7 +58,10 @@ Result<std::vector<BlockPlace>> PageRead::places() const {
     return out;
 }
 
-Status PageRead::read(std::span<const BlockPlace> blocks, uint32_t head_bytes, LogSlice& out) const {
+Status PageRead::read(std::span<const BlockPlace> blocks,
+                      uint32_t head_bytes,
+                      OnCorruption on_corruption,
+                      LogSlice& out) const {
     const auto bytes_of = [&](const BlockPlace& block) {
         return block.body_bytes > head_bytes ? BLOCK_HEADER_BYTES + head_bytes : block.total_bytes();
     };
@@ -80,11 +87,11 @@ Status PageRead::read(std::span<const BlockPlace> blocks, uint32_t head_bytes, L
         const std::string_view body(bytes + BLOCK_HEADER_BYTES, std::min(block.body_bytes, head_bytes));
         if (!h || h->salt != segment->header.salt || h->partition != partition || h->offset != block.offset ||
             h->body_bytes != block.body_bytes) {
-            report_damage(*segment, block.position, "header");
+            TRY(report_damage(*segment, block.position, "header", on_corruption));
             continue;
         }
         if (body.size() == h->body_bytes && crc32c(body) != h->body_crc) {
-            report_damage(*segment, block.position, "body");
+            TRY(report_damage(*segment, block.position, "body", on_corruption));
             continue;
         }
         if (h->offset > out.next_offset) out.skipped_records += h->offset - out.next_offset;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "base/corruption.h"
 #include "base/file.h"
 #include "journal/block_map.h"
 #include "journal/format.h"
@@ -40,9 +41,12 @@ struct PageRead {
 
     PageRead(std::shared_ptr<const Segment> of, PartitionId id, const BlockMap::Run& run, const BlockMap::Page& one);
     [[nodiscard]] Result<std::vector<BlockPlace>> places() const;
-    /// Adds these blocks of the page to `out`, and counts corrupt ones as skipped. Bodies longer than `head_bytes` are cut
-    /// there, and their checksum is not verified.
-    [[nodiscard]] Status read(std::span<const BlockPlace> blocks, uint32_t head_bytes, LogSlice& out) const;
+    /// Adds these blocks of the page to `out`, and counts corrupt ones as skipped, or fails with `damaged`. Bodies longer than
+    /// `head_bytes` are cut there, and their checksum is not verified.
+    [[nodiscard]] Status read(std::span<const BlockPlace> blocks,
+                              uint32_t head_bytes,
+                              OnCorruption on_corruption,
+                              LogSlice& out) const;
 };
 
 }  // namespace belfry::journal

@@ -75,6 +75,9 @@ Status SegmentLog::Impl::load(Segment& segment,
     report.blocks_scanned += scan.blocks;
     report.bytes_scanned += scan.index.used_bytes;
     report.torn_bytes_cut += scan.torn_bytes;
+    if (scan.torn_bytes > 0)
+        log_warn("journal", "discarding an incomplete or corrupt last write",
+                 {{"file", segment.path}, {"from_byte", scan.index.used_bytes}});
     for (const auto& hole : scan.index.holes) {
         report.quarantined.push_back({segment.path, hole.from_byte, hole.to_byte, hole.from_index, hole.to_index,
                                       "acknowledged blocks are corrupt"});
@@ -159,6 +162,10 @@ Status SegmentLog::Impl::recover(RecoveryReport& report) {
         std::vector<PartitionBase> end_table;
         const bool scans = last && (!clean || config.shared());
         Status loaded = load(*segment, scans, report, end_table);
+        // A clean shutdown leaves nothing after the last block, so a bad block there is not an incomplete write.
+        if (loaded.ok() && scans && clean && segment->index.used_bytes < segment->allocated_bytes)
+            loaded = make_error(Code::damaged, "{}: the block at byte {} is corrupt", segment->path,
+                                segment->index.used_bytes);
         if (loaded.ok() && !scans)
             loaded = load_map(*segment, last ? BlockMap::Entries::in_memory : BlockMap::Entries::on_disk);
         if (!loaded.ok()) {

@@ -267,7 +267,7 @@ Result<std::shared_ptr<Segment>> SegmentLog::Impl::write_archive(const SegmentLi
                 const std::vector<BlockPlace> places = TRY(page.places());
                 LogSlice slice;
                 TRY(page.read({std::ranges::upper_bound(places, offset, {}, &BlockPlace::next_offset), places.end()},
-                              UINT32_MAX, slice));
+                              UINT32_MAX, on_corruption(), slice));
                 for (const LogBlock& block : slice.blocks)
                     TRY(writer.add(block));
                 offset = page.page.end_offset;

@@ -32,6 +32,7 @@ class BlockWalk {
   private:
     Error damaged(uint64_t at) const {
         bad_blocks.add();
+        report_corruption(segment_.path, fmt::format("checksum mismatch in the block at byte {}", at));
         return make_error(Code::corrupt, "{}: the block at byte {} is corrupt", segment_.path, at);
     }
     Result<const char*> bytes(uint64_t at, uint64_t count) {

@@ -46,6 +46,9 @@ struct SegmentLog::Impl {
         : files(f), clock(c), config(std::move(g)), on_fatal(std::move(hook)) {}
 
     [[nodiscard]] std::string path(std::string_view name) const { return fmt::format("{}/{}", config.directory, name); }
+    [[nodiscard]] OnCorruption on_corruption() const {
+        return config.shared() ? OnCorruption::fail : OnCorruption::skip;
+    }
     [[nodiscard]] Segment& open_segment() { return *segments.back(); }
     Result<std::vector<LogPosition>> append(std::span<const LogEntry> entries, std::span<const uint64_t> offsets = {});
 

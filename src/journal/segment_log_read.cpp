@@ -54,7 +54,8 @@ Result<LogSlice> SegmentLog::read(const ReadFrom& from) const {
             left -= std::min<uint64_t>(left, last->body_bytes);
             is_first = false;
         }
-        TRY(page.read({first, last}, page.segment.get() == verified ? from.head_bytes : UINT32_MAX, out));
+        TRY(page.read({first, last}, page.segment.get() == verified ? from.head_bytes : UINT32_MAX, m.on_corruption(),
+                      out));
         if (last != places.end() || left == 0) break;
         offset = page.page.end_offset;
     }

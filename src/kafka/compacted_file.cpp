@@ -9,10 +9,9 @@ namespace {
 
 constexpr std::string_view MAGIC = "BFYCMP01";
 constexpr size_t HEAD_BYTES = 56;
-constexpr size_t BATCH_HEAD_BYTES = 24;
+constexpr uint64_t CHECKSUM_ENTRY = UINT64_MAX;
 constexpr uint64_t INDEX_EACH = 64ULL << 10;
 constexpr uint64_t WRITE_BYTES = 1ULL << 20;
-constexpr uint64_t READ_BYTES = 1ULL << 20;
 
 Error damaged(std::string_view what) {
     return make_error(Code::damaged, "invalid {} in the compacted records", what);
@@ -31,8 +30,12 @@ Status link_compacted(FileSystem& files, const std::string& from, const std::str
 
 // ---------------------------------------------------------------- reading
 
-Result<std::shared_ptr<const CompactedFile>> CompactedFile::open(FileSystem& files, const std::string& path) {
+Result<std::shared_ptr<const CompactedFile>> CompactedFile::open(FileSystem& files,
+                                                                 const std::string& path,
+                                                                 OnCorruption on_corruption) {
     std::shared_ptr<CompactedFile> out(new CompactedFile);
+    out->path_ = path;
+    out->on_corruption_ = on_corruption;
     out->file_ = TRY(files.open(path, OpenMode::read));
     std::string head(HEAD_BYTES, '\0');
     TRY(read_exactly(*out->file_, head.data(), head.size(), 0));
@@ -52,49 +55,55 @@ Result<std::shared_ptr<const CompactedFile>> CompactedFile::open(FileSystem& fil
     if (crc32c(std::string_view(index).substr(0, index.size() - 4)) !=
         get_le<uint32_t>(index.data() + index.size() - 4))
         return damaged("index");
-    for (size_t i = 0; i < places; ++i)
-        out->index_.push_back({get_le<uint64_t>(index.data() + i * 16), get_le<uint64_t>(index.data() + i * 16 + 8)});
+    size_t with_crc = 0;
+    for (size_t i = 0; i < places; ++i) {
+        const auto offset = get_le<uint64_t>(index.data() + i * 16);
+        const auto value = get_le<uint64_t>(index.data() + i * 16 + 8);
+        if (offset != CHECKSUM_ENTRY)
+            out->index_.push_back({offset, value, std::nullopt});
+        else if (with_crc < out->index_.size())
+            out->index_[with_crc++].crc = static_cast<uint32_t>(value);
+    }
     return std::shared_ptr<const CompactedFile>(std::move(out));
 }
 
-Result<uint64_t> CompactedFile::read_batches(uint64_t at,
-                                             uint64_t bytes,
-                                             std::string& buffer,
-                                             std::vector<CompactedBatch>& out) const {
-    if (index_at_ - at < BATCH_HEAD_BYTES) return damaged("batch");
-    uint64_t wanted = std::min(std::max<uint64_t>(bytes, BATCH_HEAD_BYTES), index_at_ - at);
-    while (true) {
-        buffer.resize(wanted);
-        TRY(read_exactly(*file_, buffer.data(), buffer.size(), at));
-        ByteReader in(buffer);
-        uint64_t used = 0;
+Result<std::vector<CompactedBatch>> CompactedFile::decode_block(size_t block, std::string& buffer) const {
+    const Place& place = index_[block];
+    const uint64_t end_at = block + 1 < index_.size() ? index_[block + 1].at : index_at_;
+    const auto corrupt = [&] {
+        return make_error(Code::damaged, "checksum mismatch in the block at byte {}", place.at);
+    };
+    if (place.at >= end_at || end_at > index_at_) return corrupt();
+    buffer.resize(end_at - place.at);
+    TRY(read_exactly(*file_, buffer.data(), buffer.size(), place.at));
+    if (place.crc && crc32c(buffer) != *place.crc) return corrupt();
+    std::vector<CompactedBatch> out;
+    for (ByteReader in(buffer); !in.done();) {
+        CompactedBatch& one = out.emplace_back();
         uint32_t size = 0;
-        while (in.left() >= BATCH_HEAD_BYTES) {
-            CompactedBatch one;
-            if (!in.le(&one.offset) || !in.le(&one.compacted_ms) || !in.le(&one.offsets) || !in.le(&size) ||
-                !in.bytes(size, &one.bytes))
-                break;
-            used = buffer.size() - in.left();
-            out.push_back(one);
-        }
-        if (used > 0) return at + used;
-        // the first one alone is larger
-        if (size > index_at_ - at - BATCH_HEAD_BYTES) return damaged("batch");
-        wanted = BATCH_HEAD_BYTES + uint64_t{size};
+        if (!in.le(&one.offset) || !in.le(&one.compacted_ms) || !in.le(&one.offsets) || !in.le(&size) ||
+            !in.bytes(size, &one.bytes) || (!place.crc && check_batch(one.bytes).fault == Fault::corrupt_message))
+            return corrupt();
     }
+    return out;
+}
+
+Result<std::vector<CompactedBatch>> CompactedFile::read_block(size_t block, std::string& buffer) const {
+    Result<std::vector<CompactedBatch>> batches = decode_block(block, buffer);
+    if (batches.ok() || batches.error().code != Code::damaged) return batches;
+    report_corruption(path_, batches.error().message);
+    if (on_corruption_ == OnCorruption::skip) return std::vector<CompactedBatch>();
+    return std::move(batches).context("{}", path_);
 }
 
 Result<std::vector<queue::RecordPtr>> CompactedFile::read(uint64_t offset, uint64_t bytes) const {
     std::vector<queue::RecordPtr> out;
     const auto behind =
-        std::ranges::upper_bound(index_, offset, std::less<>(), [](const Place& place) { return place.offset; });
-    uint64_t at = behind == index_.begin() ? HEAD_BYTES : std::prev(behind)->at;
+        static_cast<size_t>(std::ranges::upper_bound(index_, offset, {}, &Place::offset) - index_.begin());
     uint64_t given = 0;
-    while (at < index_at_) {
+    for (size_t block = behind == 0 ? 0 : behind - 1; block < index_.size(); ++block) {
         const auto buffer = std::make_shared<std::string>();
-        std::vector<CompactedBatch> batches;
-        at = TRY(read_batches(at, std::clamp(bytes, INDEX_EACH, READ_BYTES), *buffer, batches));
-        for (const CompactedBatch& batch : batches) {
+        for (const CompactedBatch& batch : TRY(read_block(block, *buffer))) {
             if (batch.offset + batch.offsets <= offset) continue;
             if (given > 0 && given + batch.bytes.size() > bytes) return out;
             given += batch.bytes.size();
@@ -113,12 +122,17 @@ Result<std::vector<queue::RecordPtr>> CompactedFile::read(uint64_t offset, uint6
 
 Status CompactedFile::each(const std::function<Status(const CompactedBatch&)>& visit) const {
     std::string buffer;
-    std::vector<CompactedBatch> batches;
-    for (uint64_t at = HEAD_BYTES; at < index_at_;) {
-        batches.clear();
-        at = TRY(read_batches(at, READ_BYTES, buffer, batches));
-        for (const CompactedBatch& batch : batches)
+    for (size_t block = 0; block < index_.size(); ++block)
+        for (const CompactedBatch& batch : TRY(read_block(block, buffer)))
             TRY(visit(batch));
+    return {};
+}
+
+Status CompactedFile::verify(const ReadPace& pace) const {
+    std::string buffer;
+    for (size_t block = 0; block < index_.size(); ++block) {
+        TRY(decode_block(block, buffer));
+        if (pace) TRY(pace(buffer.size()));
     }
     return {};
 }
@@ -145,12 +159,14 @@ Status CompactedWriter::add(const CompactedBatch& batch, uint64_t records) {
         put_le(index_, batch.offset);
         put_le(index_, at);
         indexed_at_ = at;
+        block_crcs_.push_back(0);
     }
     put_le(buffer_, batch.offset);
     put_le(buffer_, batch.compacted_ms);
     put_le(buffer_, batch.offsets);
     put_le(buffer_, static_cast<uint32_t>(batch.bytes.size()));
     buffer_ += batch.bytes;
+    block_crcs_.back() = crc32c(std::string_view(buffer_).substr(at - written_), block_crcs_.back());
     records_ += records;
     newest_ms_ = std::max({newest_ms_, batch.compacted_ms, read_batch_header(batch.bytes).newest_timestamp_ms});
     return buffer_.size() < WRITE_BYTES ? Status() : write_out();
@@ -158,6 +174,10 @@ Status CompactedWriter::add(const CompactedBatch& batch, uint64_t records) {
 
 Status CompactedWriter::finish(uint64_t begin, uint64_t end) {
     const uint64_t index_at = written_ + buffer_.size();
+    for (const uint32_t crc : block_crcs_) {
+        put_le(index_, CHECKSUM_ENTRY);
+        put_le(index_, uint64_t{crc});
+    }
     const auto places = static_cast<uint32_t>(index_.size() / 16);
     buffer_ += index_;
     put_le(buffer_, crc32c(index_));

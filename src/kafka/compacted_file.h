@@ -1,11 +1,13 @@
 #pragma once
 
+#include "base/corruption.h"
 #include "base/file.h"
 #include "queue/queue.h"
 
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,9 +20,12 @@ namespace belfry::kafka {
 //   head    8 "BFYCMP01" | u64 begin | u64 end | u64 records | i64 newest timestamp, ms | u64 place of the index |
 //           u32 its places | u32 CRC-32C of the head
 //   batch   u64 offset | i64 when it was first compacted, ms | u32 offsets that it stands for | u32 bytes | a batch of Kafka's
-//   index   (u64 offset | u64 place)*, about one each 64 KiB | u32 CRC-32C
+//   index   (u64 offset | u64 place)*, one for each block of about 64 KiB of batches |
+//           (u64 2^64 - 1 | u64 CRC-32C of the block)*, in the same order | u32 CRC-32C
 //
-// Integers are little-endian; a batch has a checksum of its own. Offsets in [begin, end) that no batch has are gone.
+// Integers are little-endian. Offsets in [begin, end) that no batch has are gone.
+// To earlier releases, the block checksums are index entries past every offset. Their files have none, so only the checksums of
+// Kafka's batches are verified there.
 // Earlier versions also relocated the records of uncompacted topics to such files, with each batch's append time.
 
 inline constexpr std::string_view COMPACTED_PREFIX = "compacted-";  // then the topic's number, '-', and the partition's
@@ -38,7 +43,8 @@ struct CompactedBatch {
 class CompactedFile {
   public:
     /// `damaged` when it is not whole.
-    [[nodiscard]] static Result<std::shared_ptr<const CompactedFile>> open(FileSystem& files, const std::string& path);
+    [[nodiscard]] static Result<std::shared_ptr<const CompactedFile>> open(
+        FileSystem& files, const std::string& path, OnCorruption on_corruption = OnCorruption::skip);
 
     [[nodiscard]] uint64_t begin() const { return begin_; }
     [[nodiscard]] uint64_t end() const { return end_; }
@@ -50,19 +56,23 @@ class CompactedFile {
     [[nodiscard]] Result<std::vector<queue::RecordPtr>> read(uint64_t offset, uint64_t bytes) const;
     /// All batches in their order, until `visit` returns an error.
     [[nodiscard]] Status each(const std::function<Status(const CompactedBatch&)>& visit) const;
+    /// `damaged` describes the first corrupt block. `pace` may be empty.
+    [[nodiscard]] Status verify(const ReadPace& pace) const;
 
   private:
     CompactedFile() = default;
     struct Place {
         uint64_t offset = 0;
         uint64_t at = 0;
+        std::optional<uint32_t> crc;
     };
-    /// Reads from `at` on into `buffer`, which has whole batches afterwards; gives where the next one begins.
-    [[nodiscard]] Result<uint64_t> read_batches(uint64_t at,
-                                                uint64_t bytes,
-                                                std::string& buffer,
-                                                std::vector<CompactedBatch>& out) const;
+    /// The batches of the block that `index_[block]` points to. They are views of `buffer`.
+    [[nodiscard]] Result<std::vector<CompactedBatch>> decode_block(size_t block, std::string& buffer) const;
+    /// The same, but it reports a corrupt block and applies `on_corruption_`.
+    [[nodiscard]] Result<std::vector<CompactedBatch>> read_block(size_t block, std::string& buffer) const;
 
+    std::string path_;
+    OnCorruption on_corruption_ = OnCorruption::skip;
     std::unique_ptr<File> file_;
     uint64_t begin_ = 0;
     uint64_t end_ = 0;
@@ -93,6 +103,7 @@ class CompactedWriter {
     int64_t newest_ms_ = 0;
     uint64_t indexed_at_ = 0;
     std::string index_;
+    std::vector<uint32_t> block_crcs_;
 };
 
 }  // namespace belfry::kafka

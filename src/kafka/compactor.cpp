@@ -90,7 +90,7 @@ Result<std::unique_ptr<Compactor>> Compactor::open(Parts parts) {
 }
 
 Status Compactor::load(PartitionKey key, CompactedPlace& place) const {
-    place.set_file(TRY(CompactedFile::open(files_, path_of(key))));
+    place.set_file(TRY(CompactedFile::open(files_, path_of(key), on_corruption_)));
     return {};
 }
 

@@ -25,6 +25,7 @@ class Compactor {
         /// What was compacted stays in the log so long, for who reads that alone: nodes of a cluster that were away, and a start,
         /// which learns from it what producers have sent lately.
         int64_t log_kept_ms = 300'000;
+        OnCorruption on_corruption = OnCorruption::skip;
     };
     /// Gives partitions the files that they have.
     [[nodiscard]] static Result<std::unique_ptr<Compactor>> open(Parts parts);
@@ -45,7 +46,8 @@ class Compactor {
         : broker_(parts.broker),
           files_(parts.files),
           directory_(std::move(parts.directory)),
-          log_kept_ms_(parts.log_kept_ms) {}
+          log_kept_ms_(parts.log_kept_ms),
+          on_corruption_(parts.on_corruption) {}
     [[nodiscard]] std::string path_of(PartitionKey key) const;
     [[nodiscard]] Status load(PartitionKey key, CompactedPlace& place) const;
     /// Nothing of it leaves the log before it is compacted.
@@ -60,6 +62,7 @@ class Compactor {
     FileSystem& files_;
     const std::string directory_;
     const int64_t log_kept_ms_;
+    const OnCorruption on_corruption_;
     std::mutex mutex_;                                                // one pass at a time; guards the next two
     std::map<PartitionKey, std::shared_ptr<CompactedPlace>> places_;  // those that have had a keeper or a file
     std::set<PartitionKey> deduplicated_;  // their file was written by `compact` since the start

@@ -1,5 +1,7 @@
 #include "trend/runner.h"
 
+#include "base/checksummed_file.h"
+#include "base/corruption.h"
 #include "base/log.h"
 #include "trend/stats.h"
 
@@ -58,6 +60,7 @@ Result<std::unique_ptr<TrendRunner>> TrendRunner::open(Parts parts) {
             out->saved_ = {std::min(position->counted, end), std::min(position->read_from, end)};
         } else {
             // Samples of spans that are in the log were written already, with counts that are lost: no second time.
+            if (bytes.ok() && !check_trailing_crc(*bytes).ok()) report_corruption(p.path, "checksum mismatch");
             trend_save_errors.add();
             log_error("trend", "cannot read the span metrics checkpoint; counters reset to 0",
                       {{"file", p.path}, {"error", position.error().message}});

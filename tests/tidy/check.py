@@ -50,7 +50,7 @@ THIRD_PARTY = {
     "uv.h": ["net"],
     "httplib.h": ["http"],
     "lmdb.h": ["store/kv"],
-    "sqlite3.h": ["catalog"],
+    "sqlite3.h": ["catalog", "tests/catalog"],
     "raft.h": ["cluster"],
     "raft/": ["cluster"],
     "librdkafka/": ["ingest/kafka", "tests/ingest/kafka"],

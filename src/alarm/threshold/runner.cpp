@@ -1,6 +1,8 @@
 #include "alarm/threshold/runner.h"
 
 #include "alarm/threshold/stats.h"
+#include "base/checksummed_file.h"
+#include "base/corruption.h"
 #include "base/log.h"
 #include "codec/metric_record.h"
 
@@ -68,6 +70,7 @@ Status ThresholdRunner::read_saved_windows() {
             position_ = parts_.alone ? std::min(*offset, end) : *offset;
         } else {
             // All that the log still holds fills the windows again.
+            if (bytes.ok() && !check_trailing_crc(*bytes).ok()) report_corruption(parts_.path, "checksum mismatch");
             threshold_snapshot_errors.add();
             log_error("alarm", "cannot read the alarm window checkpoint; rebuilding from the write-ahead log",
                       {{"file", parts_.path}, {"error", offset.error().message}});

@@ -2,6 +2,7 @@
 
 #include "alarm/transform/aggregate.h"
 #include "alarm/transform/stats.h"
+#include "base/checksummed_file.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "base/number.h"
@@ -12,8 +13,9 @@ Result<int64_t> TransformEngine::read_position() {
     const int64_t hour_ms = parts_.clock.now_ms() / HOUR_MS * HOUR_MS;
     if (!real_file_system().exists(parts_.position_file))
         return hour_ms;  // what was before the first start stays as it is
-    const std::string text = TRY(read_file(real_file_system(), parts_.position_file, 64));
-    const auto at = parse_uint(text);
+    const auto text = read_checksummed_file(real_file_system(), parts_.position_file, 64, TextFormat::text);
+    if (!text.ok()) return text.error().code == Code::damaged ? Result<int64_t>(hour_ms) : text.error();
+    const auto at = parse_uint(*text);
     if (!at)
         return make_error(Code::corrupt, "{} does not contain a timestamp; remove it to start from the current hour",
                           parts_.position_file);
@@ -26,7 +28,8 @@ Status TransformEngine::run_due() {
     const int64_t now_ms = parts_.clock.now_ms();
     if (next_hour_ms_ < 0) {
         next_hour_ms_ = TRY(read_position());
-        TRY(write_file_atomically(real_file_system(), parts_.position_file, std::to_string(next_hour_ms_)));
+        TRY(write_checksummed_file(real_file_system(), parts_.position_file, std::to_string(next_hour_ms_),
+                                   TextFormat::text));
     }
     const int64_t oldest_ms = (now_ms - parts_.config.catch_up_ms) / HOUR_MS * HOUR_MS;
     if (next_hour_ms_ < oldest_ms) {
@@ -40,7 +43,8 @@ Status TransformEngine::run_due() {
             const auto specs = parts_.specs(tenant);
             if (specs) TRY(run_hour(tenant, *specs, next_hour_ms_));
         }
-        TRY(write_file_atomically(real_file_system(), parts_.position_file, std::to_string(next_hour_ms_ + HOUR_MS)));
+        TRY(write_checksummed_file(real_file_system(), parts_.position_file, std::to_string(next_hour_ms_ + HOUR_MS),
+                                   TextFormat::text));
         transform_hours_total.add();
     }
     return {};

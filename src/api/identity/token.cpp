@@ -1,6 +1,7 @@
 #include "api/identity/token.h"
 
 #include "base/base64.h"
+#include "base/checksummed_file.h"
 #include "base/file.h"
 #include "base/json.h"
 #include "catalog/secret.h"
@@ -29,7 +30,7 @@ Result<TokenKey> TokenKey::open(const std::string& path) {
         (void)files.remove(temporary);
         const int fd = ::open(temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
         if (fd < 0) return errno_error("create " + temporary, errno);
-        const std::string secret = catalog::random_text(catalog::SECRET_LETTERS);
+        const std::string secret = add_checksum(catalog::random_text(catalog::SECRET_LETTERS), TextFormat::text);
         const bool written =
             ::write(fd, secret.data(), secret.size()) == static_cast<ssize_t>(secret.size()) && ::fsync(fd) == 0;
         const int err = errno;
@@ -38,8 +39,9 @@ Result<TokenKey> TokenKey::open(const std::string& path) {
         TRY(files.rename(temporary, path));
         TRY(files.sync_dir(path.substr(0, path.rfind('/') + 1)));
     }
+    // The checksum is part of the secret, so that every release derives the same key from the file.
     const std::string secret = TRY(read_file(files, path, 1024));
-    if (secret.size() < catalog::SECRET_LETTERS)
+    if (secret.size() < catalog::SECRET_LETTERS || !strip_checksum(secret, TextFormat::text).ok())
         return make_error(Code::corrupt,
                           "{} does not contain a key; remove it to generate a new one, which invalidates all tokens",
                           path);

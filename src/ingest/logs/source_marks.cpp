@@ -1,6 +1,7 @@
 #include "ingest/logs/source_marks.h"
 
 #include "base/bytes.h"
+#include "base/checksummed_file.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "codec/log_lines_record.h"
@@ -59,7 +60,7 @@ SourceMarks::~SourceMarks() {
 }
 
 Status SourceMarks::load() {
-    const std::string text = TRY(read_file(files_, path_, FILE_BYTES_MAX));
+    const std::string text = TRY(read_checksummed_file(files_, path_, FILE_BYTES_MAX, TextFormat::json));
     const JsonView saved = TRY(JsonView::parse(text));
     const JsonView nodes = saved.get("nodes");
     const auto as_of = saved.get("offset").as_int();
@@ -195,7 +196,7 @@ Status SourceMarks::save(const std::string& path, uint64_t* offset) {
         }
         json.end_object().end_object();
     }
-    return write_file_atomically(files_, path, json.take());
+    return write_checksummed_file(files_, path, json.take(), TextFormat::json);
 }
 
 }  // namespace belfry::ingest

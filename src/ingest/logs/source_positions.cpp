@@ -1,5 +1,6 @@
 #include "ingest/logs/source_positions.h"
 
+#include "base/checksummed_file.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "base/number.h"
@@ -49,7 +50,7 @@ Result<std::unique_ptr<SourcePositions>> SourcePositions::open(queue::Queue& que
 }
 
 Status SourcePositions::load(uint64_t& offset) {
-    const std::string text = TRY(read_file(files_, path_, FILE_BYTES_MAX));
+    const std::string text = TRY(read_checksummed_file(files_, path_, FILE_BYTES_MAX, TextFormat::json));
     const JsonView saved = TRY(JsonView::parse(text));
     const JsonView sources = saved.get("sources");
     const auto as_of = saved.get("offset").as_int();
@@ -147,7 +148,7 @@ Status SourcePositions::save() {
     }
     // what others write moves no source: the file stays, and the log need not be kept for it
     if (changed)
-        if (Status written = write_file_atomically(files_, path_, json.take()); !written.ok()) {
+        if (Status written = write_checksummed_file(files_, path_, json.take(), TextFormat::json); !written.ok()) {
             const std::lock_guard lock(mutex_);
             changed_ = true;
             return written;

@@ -1,0 +1,74 @@
+#include "journal/verify.h"
+
+#include "journal/segment.h"
+#include "journal/segment_log.h"
+#include "support/faulty_file.h"
+
+#include <doctest/doctest.h>
+
+using namespace belfry;
+using namespace belfry::journal;
+
+namespace {
+
+/// One segment with three blocks of 1,000 bytes.
+struct ThreeBlocks {
+    static constexpr uint64_t IN_SECOND = 4096 + 1'700;
+    static constexpr uint64_t IN_LAST = 4096 + 2'800;
+
+    tests::FaultyFileSystem files{1};
+    ManualClock clock{1'000};
+    JournalConfig config{.directory = "/verified", .segment_bytes = 64 << 10};
+    const std::string segment = "/verified/" + Segment::file_name(1);
+    std::unique_ptr<SegmentLog> log;
+    PartitionId id = 0;
+
+    explicit ThreeBlocks(bool is_replica = false) {
+        if (is_replica) config.committed_below = 100;
+        log = SegmentLog::open(files, clock, config).value();
+        id = log->open_partition("t").value();
+        const std::string body(1'000, 'x');
+        const LogEntry entry{.partition = id, .time_ms = 1, .body = body};
+        for (int i = 0; i < 3; ++i)
+            log->commit(log->append({&entry, 1}).value()[0].index).value();
+    }
+    ~ThreeBlocks() { forget_corruption_below(config.directory); }
+};
+
+}  // namespace
+
+TEST_CASE("a bad last block is corruption only once its segment is closed") {
+    ThreeBlocks t;
+    CHECK(verify_segment(t.files, t.segment, nullptr).ok());
+    t.files.flip_bit(t.segment, ThreeBlocks::IN_LAST, 1);
+    CHECK(verify_segment(t.files, t.segment, nullptr).ok());
+    SUBCASE("by a newer segment") {
+        REQUIRE(t.log->end_part().ok());
+    }
+    SUBCASE("by a shutdown") {
+        t.log.reset();
+    }
+    CHECK(verify_segment(t.files, t.segment, nullptr).error().code == Code::damaged);
+}
+
+TEST_CASE("a synced block of the open segment is verified, at the pace of the caller") {
+    ThreeBlocks t;
+    t.files.flip_bit(t.segment, ThreeBlocks::IN_SECOND, 1);
+    CHECK(verify_segment(t.files, t.segment, nullptr).error().code == Code::damaged);
+    const ReadPace stop = [](uint64_t) { return Status(make_error(Code::unavailable, "stopping")); };
+    CHECK(verify_segment(t.files, t.segment, stop).error().code == Code::unavailable);
+}
+
+TEST_CASE("a replica does not read past a corrupt block") {
+    ThreeBlocks t(true);
+    t.files.flip_bit(t.segment, ThreeBlocks::IN_SECOND, 1);
+    CHECK(t.log->read({.partition = t.id, .offset = 0, .limit_bytes = 1 << 20}).error().code == Code::damaged);
+    CHECK(corruption_below(t.config.directory).at(0).name == Segment::file_name(1));
+}
+
+TEST_CASE("a replica does not cut off a corrupt last block after a clean shutdown") {
+    ThreeBlocks t(true);
+    t.log.reset();
+    t.files.flip_bit(t.segment, ThreeBlocks::IN_LAST, 1);
+    CHECK(SegmentLog::open(t.files, t.clock, t.config).error().code == Code::corrupt);
+}
