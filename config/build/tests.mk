@@ -82,6 +82,11 @@ browser-test: release web test-deps $(NODE_CLIENTS)
 torture: release test-deps tests/clients/otel-metrics/node_modules/.package-lock.json
 	@BELFRY=build/release/belfry python3 tests/torture/run.py --seconds $(or $(S),600) $(call report,torture)
 
+## corruption: a random wrong byte in every kind of file, 1,000 times on a single node and then on three nodes; SEED=number
+.PHONY: corruption
+corruption: release
+	@BELFRY=build/release/belfry python3 tests/e2e/random_corruption_test.py --seed $(or $(SEED),1)
+
 ## any-node: the single-node end-to-end tests and the browser tests against three nodes, each request at another node
 .PHONY: any-node
 any-node: release web test-deps $(PROXIES) $(NODE_CLIENTS)

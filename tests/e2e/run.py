@@ -25,6 +25,7 @@ ONE_SERVER = {
     "cluster_repair_test": "starts clusters itself",
     "cluster_restore_test": "starts clusters itself",
     "kafka_cluster_test": "starts clusters itself",
+    "random_corruption_test": "starts clusters itself",
     "topic_archives_test": "starts clusters itself",
     "topic_size_limit_test": "starts clusters itself",
     "torture_test": "starts clusters itself",
