@@ -173,4 +173,6 @@ $(OUT)/web.S: $(WEB_STAMP)
 $(OUT)/web.o: $(OUT)/web.S
 	@$(CC) -c $< -o $@
 
+# A dependency file from ccache can name the precompiled header of another checkout, which may be gone.
+/%/std.h: ;
 -include $(if $(COMPILING),$(shell find $(OUT) -name '*.d'))

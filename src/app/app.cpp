@@ -1,10 +1,8 @@
 #include "app/app.h"
 
 #include "api/query_warnings.h"
-#include "app/cluster/cluster_start.h"
-#include "app/cluster/shared_keys.h"
-#include "app/cluster/shared_log.h"
 #include "app/components/all.h"
+#include "app/components/cluster.h"
 #include "app/components/known_time.h"
 #include "app/greeting.h"
 #include "app/memory.h"
@@ -12,6 +10,9 @@
 #include "base/log.h"
 #include "base/number.h"
 #include "base/version.h"
+#include "cluster/replicated_log.h"
+#include "cluster/shared_settings.h"
+#include "cluster/startup.h"
 #include "config/report.h"
 #include "consumer/topic_consumer.h"
 
@@ -45,7 +46,7 @@ std::vector<api::ConfigRow> config_rows(const config::Loaded& loaded) {
 
 /// What the components share, and the thread that starts them.
 struct App::Running {
-    Running(const config::Loaded& l, Clock& machine, DataDir d, std::optional<ClusterNode> c)
+    Running(const config::Loaded& l, Clock& machine, DataDir d, std::optional<cluster::ClusterNode> c)
         : loaded(l),
           data(std::move(d)),
           cluster(std::move(c)),
@@ -73,13 +74,13 @@ struct App::Running {
 
     const config::Loaded loaded;
     const DataDir data;
-    const std::optional<ClusterNode> cluster;
+    const std::optional<cluster::ClusterNode> cluster;
     SettledClock clock;
     http::Readiness readiness;
     http::Router router;
     ingest::Receivers receivers;
     api::ServerFacts server;
-    Leadership leadership;
+    cluster::Leadership leadership;
     Shared shared{.config = loaded.config,
                   .data = data,
                   .files = real_file_system(),
@@ -108,28 +109,29 @@ Result<std::unique_ptr<App>> App::start(const config::Loaded& loaded, Clock& clo
     const auto hold = [&] { return DataDir::hold(real_file_system(), loaded.config.server.data_dir); };
     std::optional<DataDir> data = TRY(hold());
     const cluster::ClusterConfig& wanted = loaded.config.cluster;
-    const bool is_member = real_file_system().exists(node_file_path(data->path()));
+    const bool is_member = real_file_system().exists(data->node_file());
     const bool founds = !wanted.secret_file.empty() && (wanted.join.empty() || !is_member);
-    if (founds && real_file_system().exists(data->catalog()) && !real_file_system().exists(data->log())) {
+    if (founds && real_file_system().exists(data->catalog()) && !real_file_system().exists(data->wal())) {
         data.reset();
         TRY(Running::begin_log(loaded, clock, TRY(hold()))
                 .context("create the write-ahead log for the restored stores"));
         data.emplace(TRY(hold()));
     }
-    std::optional<ClusterNode> cluster = TRY(ClusterStart({.files = real_file_system(),
-                                                           .clock = clock,
-                                                           .config = loaded.config,
-                                                           .data = *data,
-                                                           .stopped = stop_is_pending})
-                                                 .prepare());
+    std::optional<cluster::ClusterNode> cluster = TRY(cluster::ClusterStart({.files = real_file_system(),
+                                                                             .clock = clock,
+                                                                             .config = loaded.config,
+                                                                             .data = *data,
+                                                                             .host_name = node_name(),
+                                                                             .stopped = stop_is_pending})
+                                                          .prepare());
     config::Loaded in_effect = loaded;
-    if (cluster) TRY(use_agreed_settings(in_effect, cluster->file.settings));
+    if (cluster) TRY(cluster::use_agreed_settings(in_effect, cluster->file.settings));
     std::unique_ptr<App> app(new App);
     app->running_ = std::make_unique<Running>(fit_to_memory(in_effect, memory_limit_bytes()), clock, *std::move(data),
                                               std::move(cluster));
     const Status opened = app->running_->open();
     if (!opened.ok() && opened.error().code == Code::damaged && app->running_->cluster)
-        TRY(note_copy(app->running_->shared, false));
+        TRY(cluster::request_resync(node_context(app->running_->shared), false));
     TRY(Status(opened));
     return app;
 }

@@ -2,7 +2,6 @@
 
 #include "api/belfry/status_sources.h"
 #include "app/data_dir.h"
-#include "app/leadership.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/result.h"
@@ -10,6 +9,7 @@
 #include "http/health.h"
 #include "http/router.h"
 #include "ingest/receiver_stats.h"
+#include "raft/leadership.h"
 
 #include <string>
 #include <vector>
@@ -18,9 +18,11 @@ namespace belfry::consumer {
 class TopicConsumer;
 }
 
-namespace belfry::app {
-
+namespace belfry::cluster {
 struct ClusterNode;
+}
+
+namespace belfry::app {
 
 /// What all components may use; outlives them.
 struct Shared {
@@ -28,11 +30,11 @@ struct Shared {
     const DataDir& data;
     FileSystem& files;
     Clock& clock;
-    const http::Readiness& readiness;      // whether requests are answered yet
-    ingest::Receivers& receivers;          // count what each receiver has accepted and refused
-    api::ServerFacts& server;              // its addresses are known once the front door listens
-    Leadership& leadership;                // whether this node leads its cluster; alone it always does
-    const ClusterNode* cluster = nullptr;  // null: this server is alone
+    const http::Readiness& readiness;               // whether requests are answered yet
+    ingest::Receivers& receivers;                   // count what each receiver has accepted and refused
+    api::ServerFacts& server;                       // its addresses are known once the front door listens
+    cluster::Leadership& leadership;                // whether this node leads its cluster; alone it always does
+    const cluster::ClusterNode* cluster = nullptr;  // null: this server is alone
 };
 
 /// A consumer of a topic, for the replay, for snapshots and for the status page.

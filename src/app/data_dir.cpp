@@ -11,7 +11,7 @@ Result<DataDir> DataDir::hold(FileSystem& files, const std::string& path) {
     const bool fresh = !files.exists(path);
     TRY(files.make_dirs(path).context("create the data directory {}", path));
     if (fresh) ::chmod(path.c_str(), 0700);  // private: only the owner may read it
-    const std::string lock = path + "/lock";
+    const std::string lock = Layout(path).path_of(datapath::entry::LOCK);
     const int fd = ::open(lock.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (fd < 0) return errno_error("open " + lock, errno);
     DataDir held(path, fd);

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "app/leadership.h"
 #include "catalog/alarm_log.h"
 #include "queue/queue.h"
+#include "raft/leadership.h"
 
 namespace belfry::app {
 
@@ -11,12 +11,13 @@ namespace belfry::app {
 class QueueAlarmLog final : public catalog::AlarmLog {
   public:
     /// Both outlive this.
-    QueueAlarmLog(queue::Queue& queue, const Leadership& leadership) : queue_(queue), leadership_(leadership) {}
+    QueueAlarmLog(queue::Queue& queue, const cluster::Leadership& leadership)
+        : queue_(queue), leadership_(leadership) {}
     [[nodiscard]] Result<uint64_t> submit(model::AlarmBatch batch) override;
 
   private:
     queue::Queue& queue_;
-    const Leadership& leadership_;
+    const cluster::Leadership& leadership_;
 };
 
 /// About what a batch takes in memory, and its record in the log.

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "app/leadership.h"
 #include "catalog/changes.h"
 #include "queue/queue.h"
+#include "raft/leadership.h"
 
 namespace belfry::app {
 
@@ -10,7 +10,7 @@ namespace belfry::app {
 class QueueChanges final : public catalog::ChangeLog {
   public:
     /// Both outlive this.
-    QueueChanges(queue::Queue& queue, const Leadership& leadership) : queue_(queue), leadership_(leadership) {}
+    QueueChanges(queue::Queue& queue, const cluster::Leadership& leadership) : queue_(queue), leadership_(leadership) {}
     [[nodiscard]] Result<uint64_t> submit(std::string record) override {
         queue::Append append;
         append.topic = static_cast<uint32_t>(queue::Topic::definitions);
@@ -21,7 +21,7 @@ class QueueChanges final : public catalog::ChangeLog {
 
   private:
     queue::Queue& queue_;
-    const Leadership& leadership_;
+    const cluster::Leadership& leadership_;
 };
 
 }  // namespace belfry::app

@@ -1,8 +1,8 @@
 #include "app/app.h"
 #include "app/cli/config_check.h"
-#include "app/cluster/cluster_start.h"
 #include "base/hide_passwords.h"
 #include "base/log.h"
+#include "cluster/startup.h"
 #include "http/trust.h"
 
 #include <sys/resource.h>
@@ -27,7 +27,7 @@ sigset_t stop_signals(bool in_cluster) {
     sigaddset(&set, SIGINT);
     sigaddset(&set, SIGTERM);
     sigaddset(&set, SIGHUP);
-    if (in_cluster) sigaddset(&set, START_AGAIN);
+    if (in_cluster) sigaddset(&set, cluster::START_AGAIN);
     return set;
 }
 
@@ -71,8 +71,8 @@ int serve(const config::Loaded& loaded) {
     std::fflush(stdout);
 
     int signal = 0;
-    while (::sigwait(&signals, &signal) != 0 || signal == SIGHUP || signal == START_AGAIN) {
-        if (signal == START_AGAIN) {
+    while (::sigwait(&signals, &signal) != 0 || signal == SIGHUP || signal == cluster::START_AGAIN) {
+        if (signal == cluster::START_AGAIN) {
             app = make_error(Code::unavailable, "stopped");  // the old one has to be gone before
             app = start(loaded);
             if (!app.ok()) return 2;
@@ -85,7 +85,8 @@ int serve(const config::Loaded& loaded) {
     // A second signal ends the process at once: everything acknowledged is in the log.
     std::signal(SIGINT, SIG_DFL);
     std::signal(SIGTERM, SIG_DFL);
-    if (sigismember(&signals, START_AGAIN) == 1) std::signal(START_AGAIN, SIG_IGN);  // too late for a restart
+    if (sigismember(&signals, cluster::START_AGAIN) == 1)
+        std::signal(cluster::START_AGAIN, SIG_IGN);  // too late for a restart
     ::pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
     (*app)->stop();
     return 0;

@@ -11,7 +11,7 @@
 #include "api/prometheus/bulk_config.h"
 #include "catalog/alarm_store_config.h"
 #include "catalog/catalog_config.h"
-#include "cluster/cluster_config.h"
+#include "cluster/links/cluster_config.h"
 #include "config/server_config.h"
 #include "forward/forward_config.h"
 #include "http/http_config.h"

@@ -10,7 +10,7 @@
 #include "api/prometheus/config_keys.h"
 #include "base/text.h"
 #include "catalog/config_keys.h"
-#include "cluster/config_keys.h"
+#include "cluster/links/config_keys.h"
 #include "config/server_keys.h"
 #include "forward/config_keys.h"
 #include "http/config_keys.h"

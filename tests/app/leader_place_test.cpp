@@ -156,7 +156,7 @@ TEST_CASE("a component of the leader stays until nobody uses it") {
 }
 
 TEST_CASE("the fencing token of a leadership stays until the next one begins") {
-    Leadership leadership;
+    cluster::Leadership leadership;
     CHECK(leadership.alone());
     CHECK(leadership.leads());
     CHECK(leadership.may_act());

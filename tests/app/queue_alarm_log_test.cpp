@@ -46,7 +46,7 @@ TEST_CASE("what is submitted is applied in order and told; after a restart the l
                 told.push_back(event.alarm.id);
             }
         });
-        const app::Leadership alone;
+        const cluster::Leadership alone;
         app::QueueAlarmLog log(*queue, alone);
         consumer::TopicConsumer consumer(*queue, TOPIC, consumer::AlarmStage::decode);
         consumer.add_stage(stage);

@@ -1,9 +1,9 @@
 // Three nodes in one process, each with a synced log on the disk, over encrypted links: what the queue of the one that leads
 // takes, and for how long nobody takes writes when it dies.
-#include "cluster/links.h"
-#include "cluster/raft_log.h"
+#include "cluster/links/links.h"
 #include "net/sniff.h"
 #include "queue/queue.h"
+#include "raft/log.h"
 
 #include <netinet/in.h>
 #include <sys/resource.h>

@@ -1,7 +1,7 @@
 // What one node of a cluster gets from another: pieces, greetings, answers and passed requests. What can be read is the same
 // when it is written and read again.
-#include "cluster/link_format.h"
-#include "cluster/passed_request.h"
+#include "cluster/forwarding/forwarded_request.h"
+#include "cluster/links/link_format.h"
 
 using namespace belfry;
 
@@ -31,10 +31,11 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* bytes, size_t count) {
         }
         default: {
             (void)cluster::decode_answer(text);
-            const auto answer = cluster::decode_passed_answer(text);
+            const auto answer = cluster::decode_forwarded_response(text);
             if (!answer.ok()) return 0;
-            const std::string again = cluster::encode_passed_answer(*answer);
-            if (cluster::encode_passed_answer(cluster::decode_passed_answer(again).value()) != again) __builtin_trap();
+            const std::string again = cluster::encode_forwarded_response(*answer);
+            if (cluster::encode_forwarded_response(cluster::decode_forwarded_response(again).value()) != again)
+                __builtin_trap();
             return 0;
         }
     }

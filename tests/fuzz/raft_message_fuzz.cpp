@@ -1,5 +1,5 @@
-#include "cluster/raft_log.h"
-#include "cluster/raft_message.h"
+#include "raft/log.h"
+#include "raft/message.h"
 
 // The first byte chooses: a message between nodes, or where a copied log begins.
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* raw, size_t size) {

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "base/clock.h"
-#include "cluster/links.h"
+#include "cluster/links/links.h"
 #include "support/http_fixture.h"
 
 #include <memory>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cluster/raft_log.h"
+#include "raft/log.h"
 #include "support/faulty_file.h"
 #include "support/http_fixture.h"
 

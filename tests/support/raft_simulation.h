@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cluster/raft_core.h"
+#include "raft/core.h"
 
 #include <optional>
 #include <string>

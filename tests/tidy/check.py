@@ -15,6 +15,8 @@ import tempfile
 ROOMS = [
     ["main.cpp"],
     ["app"],
+    ["cluster"],
+    ["datapath"],
     ["config"],
     ["trend"],  # a consumer that writes samples by the way in
     ["api", "ingest"],
@@ -25,7 +27,8 @@ ROOMS = [
     ["store/metric", "store/trace", "store/blob", "store/log", "store/trend", "store/graph", "catalog", "kafka"],
     ["store/shelf"],  # what all stores share
     ["store/kv", "queue"],
-    ["cluster"],
+    ["cluster/links"],
+    ["raft"],
     ["journal", "net", "http"],
     ["codec", "templates"],
     ["model"],
@@ -51,8 +54,8 @@ THIRD_PARTY = {
     "httplib.h": ["http"],
     "lmdb.h": ["store/kv"],
     "sqlite3.h": ["catalog"],
-    "raft.h": ["cluster"],
-    "raft/": ["cluster"],
+    "raft.h": ["raft"],
+    "raft/": ["raft"],
     "librdkafka/": ["ingest/kafka", "tests/ingest/kafka"],
     "nghttp2/": ["http", "tests/support"],
     "CLI/": ["config/flag_tree.h"],
@@ -88,6 +91,11 @@ BANNED_CALLS = [
     (r"\b(strcpy|strcat|sprintf|gets|tmpnam|mktemp|rand|srand)\s*\(", [], "an unsafe or unseeded C function"),
     (r"\bsystem\s*\(|\bpopen\s*\(", [], "no shell: data from outside must never reach one"),
     (r"\bassert\s*\(", [], "INVARIANT is on in every build"),
+    (
+        r"\bdata\.path\(\) \+|\brequest\.directory \+",
+        ["tests/"],
+        "a path in the data directory needs a row in datapath/layout.h",
+    ),
     (r"\brouter\.add\(", ["src/http/", "tests/"], "routes are rows of an http::RouteTable"),
 ]
 BANNED_IN_TESTS = [
@@ -129,8 +137,6 @@ def may_include(source, target, header):
         if target == "config" or ROW[target] < ROW[source]:
             return f"{target} stands above {source}"
         return f"{target} and {source} are neighbours"
-    if target == "config" and source not in ("app", "main.cpp"):
-        return "nobody but app includes config"
     if source == "config" and ROW[target] < ROW["model"] and not CONFIG_HEADER.search(header):
         return "config includes the headers that declare an XConfig or its keys, nothing else"
     return None

@@ -3,7 +3,6 @@
 #include "app/backup/verification.h"
 #include "base/hash.h"
 #include "base/log.h"
-#include "base/number.h"
 
 #include <sys/stat.h>
 
@@ -11,60 +10,10 @@ namespace belfry::app {
 namespace {
 
 constexpr size_t PART_BYTES = 256 * 1024;
-constexpr uint64_t CHECKSUMS_BYTES_MAX = 64ULL << 20;  // some 70 bytes a file
-constexpr std::string_view FIRST_LINE = "belfry-backup 1\n";
-
-bool is_directory(const std::string& path) {
-    struct stat s {};
-    return ::lstat(path.c_str(), &s) == 0 && S_ISDIR(s.st_mode);
-}
-
-std::string line_of(std::string_view name, uint32_t crc, uint64_t size) {
-    return fmt::format("{:08x} {} {}\n", crc, size, name);
-}
+using datapath::CHECKSUMS_BYTES_MAX;
+using datapath::CHECKSUMS_HEADER;
 
 }  // namespace
-
-Result<std::vector<std::string>> files_below(FileSystem& file_system, const std::string& directory) {
-    std::vector<std::string> out;
-    for (const std::string& name : TRY(file_system.list(directory))) {
-        if (!is_directory(directory + "/" + name)) {
-            if (name != CHECKSUMS) out.push_back(name);
-            continue;
-        }
-        for (const std::string& inner : TRY(file_system.list(directory + "/" + name)))
-            out.push_back(name + "/" + inner);
-    }
-    return out;
-}
-
-Status add_to_checksums(FileSystem& file_system, const std::string& directory, const std::string& name) {
-    const std::string path = fmt::format("{}/{}", directory, CHECKSUMS);
-    std::string checksums = TRY(read_file(file_system, path, CHECKSUMS_BYTES_MAX));
-    const auto file = TRY(file_system.open(directory + "/" + name, OpenMode::read));
-    const uint64_t size = TRY(file->size());
-    std::string part(PART_BYTES, '\0');
-    uint32_t crc = 0;
-    for (uint64_t offset = 0; offset < size; offset += part.size()) {
-        part.resize(std::min<uint64_t>(PART_BYTES, size - offset));
-        TRY(read_exactly(*file, part.data(), part.size(), offset));
-        crc = crc32c(part, crc);
-    }
-    checksums += line_of(name, crc, size);
-    return write_file_atomically(file_system, path, checksums);
-}
-
-Status remove_tree(FileSystem& file_system, const std::string& directory) {
-    if (!file_system.exists(directory)) return {};
-    for (const std::string& name : TRY(file_system.list(directory))) {
-        const std::string path = directory + "/" + name;
-        if (is_directory(path))
-            TRY(remove_tree(file_system, path));
-        else
-            TRY(file_system.remove(path));
-    }
-    return file_system.remove(directory);
-}
 
 // ---------------------------------------------------------------- make a backup
 
@@ -76,7 +25,7 @@ ArchiveSource::ArchiveSource(FileSystem& file_system,
       directory_(std::move(directory)),
       files_(std::move(files)),
       time_s_(time_s),
-      checksums_(FIRST_LINE) {}
+      checksums_(CHECKSUMS_HEADER) {}
 
 Status ArchiveSource::open_next() {
     const std::string name = files_[at_];
@@ -118,7 +67,7 @@ Result<bool> ArchiveSource::next(std::string& out) {
         offset_ += count;
         if (offset_ < size_) continue;
         out.append(tar_padding(size_), '\0');
-        checksums_ += line_of(files_[at_], crc_, size_);
+        checksums_ += datapath::checksum_line({files_[at_], crc_, size_});
         file_.reset();
         at_++;
     }
@@ -143,7 +92,8 @@ Status ArchiveTarget::begin(const TarEntry& entry) {
     const std::string path = directory_ + "/" + name_;
     TRY(file_system_.make_dirs(parent_dir(path)));
     file_ = TRY(file_system_.open(path, OpenMode::create_empty));
-    if (name_.starts_with("tls/")) ::chmod(path.c_str(), 0600);  // it holds a private key
+    if (const datapath::Entry* row = datapath::find_entry(name_); row != nullptr && row->is_secret)
+        ::chmod(path.c_str(), 0600);
     return {};
 }
 
@@ -169,25 +119,11 @@ Status ArchiveTarget::end() {
 }
 
 Status ArchiveTarget::finish() {
-    if (!std::string_view(checksums_).starts_with(FIRST_LINE))
+    if (!std::string_view(checksums_).starts_with(CHECKSUMS_HEADER))
         return make_error(Code::invalid, "not a Belfry backup: the checksum list is missing");
     std::map<std::string, Seen> wanted;
-    std::string_view rest = std::string_view(checksums_).substr(FIRST_LINE.size());
-    while (!rest.empty()) {
-        const size_t newline = rest.find('\n');
-        const std::string_view line = rest.substr(0, newline);
-        const size_t a = line.find(' ');
-        const size_t b = a == std::string_view::npos ? a : line.find(' ', a + 1);
-        Seen s;
-        const auto size = b == std::string_view::npos ? std::nullopt : parse_uint(line.substr(a + 1, b - a - 1));
-        if (newline == std::string_view::npos || a != 8 || !size ||
-            std::from_chars(line.data(), line.data() + 8, s.crc, 16).ptr != line.data() + 8) {
-            return make_error(Code::corrupt, "cannot parse the checksum list");
-        }
-        s.size = *size;
-        wanted.emplace(line.substr(b + 1), s);
-        rest.remove_prefix(newline + 1);
-    }
+    for (const datapath::FileChecksum& file : TRY(datapath::parse_checksums(checksums_)))
+        wanted.emplace(file.name, Seen{file.crc, file.bytes});
     for (const auto& [name, s] : wanted) {
         const auto it = seen_.find(name);
         if (it == seen_.end()) return make_error(Code::corrupt, "{} is missing", name);

@@ -3,6 +3,7 @@
 #include "app/backup/tar.h"
 #include "base/file.h"
 #include "base/result.h"
+#include "datapath/snapshot_files.h"
 
 #include <cstdint>
 #include <cstdio>
@@ -15,21 +16,18 @@
 
 namespace belfry::app {
 
-// A backup is a directory with the files of a data directory that cannot be made again, or the same as a tar stream:
+// A backup is a directory with the entries of a data directory that are `in_backup` (datapath/layout.h), or the same as a tar
+// stream. It also has:
 //
-//   metrics/manifest, metrics/*.mdb    a metric store
-//   catalog.sqlite                     tenants, users, keys, dashboards, ...
-//   alarms.sqlite                      alarms and their history
-//   notify.sqlite                      notifications: waiting deliveries, repeats, groups, the log of deliveries
-//   tls/, log_sources.json, trends/    the node's certificate, its read positions in log files, its span metric counters
 //   corrupt-files.txt                  only if store files were corrupt beyond repair: a line for each
-//   checksums                          the last one: "belfry-backup 1\n", then a line a file: crc32c (8 hex digits),
-//                                      size, name
+//   checksums                          the last one; see datapath/snapshot_files.h
 //
 // The log is not in it: the stores hold all that it held, and its topics go on at their positions.
 
-inline constexpr std::string_view CHECKSUMS = "checksums";
-inline constexpr std::string_view CORRUPT_FILES = "corrupt-files.txt";
+using datapath::CHECKSUMS;
+using datapath::CORRUPT_FILES;
+using datapath::files_below;
+using datapath::remove_tree;
 
 /// Reads the files of such a directory as a tar stream, part by part; makes `checksums` on the way. Verifies and repairs each
 /// store file before it reads it, and adds `corrupt-files.txt` to the directory if it must. One thread at a time.
@@ -57,12 +55,6 @@ class ArchiveSource {
     uint32_t crc_ = 0;
     std::string checksums_;
 };
-
-/// The files below a directory, relative, sorted, without `checksums`; two levels.
-[[nodiscard]] Result<std::vector<std::string>> files_below(FileSystem& file_system, const std::string& directory);
-
-/// One more file, `name`, of a finished directory: adds it to `checksums`.
-[[nodiscard]] Status add_to_checksums(FileSystem& file_system, const std::string& directory, const std::string& name);
 
 /// Writes the files that a TarReader (or a test) gives into a directory; compares them with `checksums` at the end. With an
 /// empty `directory` it only compares.
@@ -101,8 +93,5 @@ class ArchiveTarget final : public TarSink {
 [[nodiscard]] Status read_archive(std::FILE* input, ArchiveTarget& target);
 /// The same for a backup in the form of a directory.
 [[nodiscard]] Status read_archive(FileSystem& files, const std::string& directory, ArchiveTarget& target);
-
-/// Removes a directory with what is in it; fine when it is missing.
-[[nodiscard]] Status remove_tree(FileSystem& file_system, const std::string& directory);
 
 }  // namespace belfry::app

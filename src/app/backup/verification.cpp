@@ -1,5 +1,6 @@
 #include "app/backup/verification.h"
 
+#include "datapath/layout.h"
 #include "store/blob/blob_file.h"
 #include "store/log/log_file.h"
 #include "store/metric/part_reader.h"
@@ -10,13 +11,13 @@ namespace belfry::app {
 namespace {
 
 struct StoreFormat {
-    std::string_view directory;
+    datapath::Entry entry;
     kv::CheckValues check_values;
 };
-constexpr StoreFormat STORE_FORMATS[] = {{"metrics", store::check_metric_values},
-                                         {"traces", store::check_trace_values},
-                                         {"logs", store::check_log_values},
-                                         {"blobs", store::check_blob_values}};
+constexpr StoreFormat STORE_FORMATS[] = {{datapath::entry::METRICS, store::check_metric_values},
+                                         {datapath::entry::TRACES, store::check_trace_values},
+                                         {datapath::entry::LOGS, store::check_log_values},
+                                         {datapath::entry::BLOBS, store::check_blob_values}};
 
 Result<store::Manifest> read_store_manifest(FileSystem& files, const std::string& directory) {
     const std::string path = fmt::format("{}/{}", directory, store::Manifest::NAME);
@@ -25,7 +26,7 @@ Result<store::Manifest> read_store_manifest(FileSystem& files, const std::string
 
 Status verify_store(FileSystem& files, const std::string& directory, const StoreFormat& format, Verification& out) {
     const auto report = [&](std::string_view name, std::string_view problem) {
-        out.problems.push_back(fmt::format("{}/{}: {}", format.directory, name, problem));
+        out.problems.push_back(fmt::format("{}/{}: {}", format.entry.name, name, problem));
     };
     const Result<store::Manifest> manifest = read_store_manifest(files, directory);
     if (!manifest) {
@@ -57,20 +58,21 @@ kv::CheckValues value_check_of(std::string_view name) {
     const size_t slash = name.find('/');
     if (slash == std::string_view::npos || !store::is_store_file(name.substr(slash + 1))) return nullptr;
     for (const StoreFormat& format : STORE_FORMATS)
-        if (name.substr(0, slash) == format.directory) return format.check_values;
+        if (name.substr(0, slash) == format.entry.name) return format.check_values;
     return nullptr;
 }
 
 Result<Verification> verify_stores(FileSystem& files, const std::string& directory) {
+    const datapath::Layout data(directory);
     Verification out;
     bool has_store = false;
     for (const StoreFormat& format : STORE_FORMATS) {
-        const std::string path = fmt::format("{}/{}", directory, format.directory);
+        const std::string path = data.path_of(format.entry);
         if (files.exists(path)) {
             has_store = true;
             TRY(verify_store(files, path, format, out));
-        } else if (files.exists(path + ".created")) {
-            out.problems.push_back(fmt::format("{}: missing", format.directory));
+        } else if (files.exists(data.created_marker(format.entry))) {
+            out.problems.push_back(fmt::format("{}: missing", format.entry.name));
         }
     }
     if (!has_store) return make_error(Code::invalid, "{} is neither a data directory nor a backup", directory);

@@ -1,7 +1,8 @@
 // Commands about the nodes of a cluster.
 #include "app/cli/commands.h"
 #include "app/cli/table.h"
-#include "app/cluster/dissolve.h"
+#include "app/data_dir.h"
+#include "cluster/membership/dissolve.h"
 
 namespace belfry::app {
 namespace {
@@ -65,11 +66,16 @@ Outcome cluster_remove_command(const config::CommandLine& line, const Remote& re
 Outcome cluster_move_leader_command(const config::CommandLine& line, const Remote& remote) {
     const auto done = remote.call("POST", fmt::format("/api/v1/belfry/nodes/{}/lead", line.node));
     if (!done.ok()) return failed(done.error());
-    return {.out = "Leadership transferred.\n"};
+    return {.out = "cluster::Leadership transferred.\n"};
 }
 
 Outcome cluster_dissolve_command(const config::CommandLine& line) {
-    const Result<bool> was_leader = dissolve(real_file_system(), line.data_dir);
+    const auto dissolve = [&]() -> Result<bool> {
+        TRY(cluster::check_is_node(real_file_system(), datapath::Layout(line.data_dir)));
+        const DataDir held = TRY(DataDir::hold(real_file_system(), line.data_dir));
+        return cluster::dissolve(real_file_system(), held);
+    };
+    const Result<bool> was_leader = dissolve();
     if (!was_leader.ok()) return failed(was_leader.error());
     return {.out = fmt::format("{} is no longer part of a cluster. Start it with: belfry --data {}\n", line.data_dir,
                                line.data_dir),

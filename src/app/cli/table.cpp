@@ -43,15 +43,4 @@ std::string format_time_ms(int64_t time_ms) {
     return ms == 0 ? fmt::format("{}Z", date) : fmt::format("{}.{:03}Z", date, ms);
 }
 
-std::string format_size(double bytes) {
-    static constexpr const char* UNITS[] = {"B", "KiB", "MiB", "GiB", "TiB"};
-    size_t unit = 0;
-    while (bytes >= 1024 && unit + 1 < std::size(UNITS)) {
-        bytes /= 1024;
-        ++unit;
-    }
-    return bytes < 10 && unit > 0 ? fmt::format("{:.1f} {}", bytes, UNITS[unit])
-                                  : fmt::format("{:.0f} {}", bytes, UNITS[unit]);
-}
-
 }  // namespace belfry::app

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "base/byte_size.h"
+
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -10,7 +12,5 @@ namespace belfry::app {
 [[nodiscard]] std::string format_table(const std::vector<std::vector<std::string>>& rows);
 /// "2026-11-22T15:04:05Z", with milliseconds when there are any.
 [[nodiscard]] std::string format_time_ms(int64_t time_ms);
-/// "84 KiB", "1.2 GiB".
-[[nodiscard]] std::string format_size(double bytes);
 
 }  // namespace belfry::app

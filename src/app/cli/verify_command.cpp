@@ -31,7 +31,9 @@ Result<Verification> verify_path(FileSystem& files, const std::string& path, std
     }
     Verification stores = TRY(verify_stores(files, path));
     // A restored directory keeps its checksum list, which is outdated once a server has run on it.
-    if (!files.exists(fmt::format("{}/{}", path, CHECKSUMS)) || files.exists(path + "/lock")) return stores;
+    if (!files.exists(fmt::format("{}/{}", path, CHECKSUMS)) ||
+        files.exists(datapath::Layout(path).path_of(datapath::entry::LOCK)))
+        return stores;
     Verification out = verify_archive(files, [&](ArchiveTarget& check) { return read_archive(files, path, check); });
     for (std::string& problem : stores.problems)
         if (std::find(out.problems.begin(), out.problems.end(), problem) == out.problems.end())

@@ -6,7 +6,7 @@
 #include "app/components/query_alarms.h"
 #include "app/components/rules.h"
 #include "app/components/threshold.h"
-#include "app/components/traces.h"
+#include "datapath/traces.h"
 
 namespace belfry::app {
 
@@ -21,7 +21,7 @@ class AlarmPagesComponent final : public Component {
         RuleComponent& rules;
         QueryAlarmComponent& query_alarms;
         NotifyComponent& notifications;
-        TraceComponent& traces;
+        datapath::Traces& traces;
     };
     AlarmPagesComponent(Shared& shared, const Uses& uses) : shared_(shared), uses_(uses) {}
 

@@ -6,7 +6,7 @@ namespace belfry::app {
 
 Status AlarmTopicComponent::open() {
     stage_ = TRY(consumer::AlarmTopicStage::open(kafka_.broker(), shared_.config.kafka.retention_ms));
-    alarms_ = std::make_unique<consumer::TopicConsumer>(log_.queue(), static_cast<uint32_t>(queue::Topic::transitions),
+    alarms_ = std::make_unique<consumer::TopicConsumer>(wal_, static_cast<uint32_t>(queue::Topic::transitions),
                                                         consumer::AlarmStage::decode);
     alarms_->add_stage(*stage_);
     return alarms_->start();

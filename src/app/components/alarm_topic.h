@@ -2,9 +2,9 @@
 
 #include "app/component.h"
 #include "app/components/kafka.h"
-#include "app/components/log.h"
 #include "consumer/alarm_topic.h"
 #include "consumer/topic_consumer.h"
+#include "queue/queue.h"
 
 #include <memory>
 
@@ -13,8 +13,8 @@ namespace belfry::app {
 /// Copies what happens to alarms into a topic that Kafka's clients read.
 class AlarmTopicComponent final : public Component {
   public:
-    AlarmTopicComponent(Shared& shared, LogComponent& log, KafkaComponent& kafka)
-        : shared_(shared), log_(log), kafka_(kafka) {}
+    AlarmTopicComponent(Shared& shared, queue::Queue& wal, KafkaComponent& kafka)
+        : shared_(shared), wal_(wal), kafka_(kafka) {}
 
     [[nodiscard]] Status open() override;
     [[nodiscard]] std::vector<TopicReader> readers() override { return {{*alarms_, false}}; }
@@ -22,7 +22,7 @@ class AlarmTopicComponent final : public Component {
 
   private:
     Shared& shared_;
-    LogComponent& log_;
+    queue::Queue& wal_;
     KafkaComponent& kafka_;
     std::unique_ptr<consumer::AlarmTopicStage> stage_;
     std::unique_ptr<consumer::TopicConsumer> alarms_;

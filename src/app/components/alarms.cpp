@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "consumer/decode_or_wait.h"
+#include "datapath/missing_data.h"
 
 namespace belfry::app {
 namespace {
@@ -13,14 +14,14 @@ constexpr int64_t STOP_MS = 10'000;
 
 Status AlarmComponent::open() {
     const std::string path = shared_.data.alarms();
-    TRY(log_.check_not_lost(queue::Topic::transitions, path, "the alarm history"));
+    TRY(datapath::check_not_lost(shared_.files, shared_.data, datapath::entry::ALARMS, wal_));
     store_ = TRY(catalog::AlarmStore::open(path, shared_.config.alarms, shared_.clock).context("open the alarm store"));
     stage_ = std::make_unique<consumer::AlarmStage>(*store_);
     consumer_ = std::make_unique<consumer::TopicConsumer>(
-        log_.queue(), static_cast<uint32_t>(queue::Topic::transitions),
+        wal_, static_cast<uint32_t>(queue::Topic::transitions),
         consumer::decoder_for<consumer::AlarmStage::decode>(shared_.leadership.alone()));
     consumer_->add_stage(*stage_);
-    alarm_log_ = std::make_unique<QueueAlarmLog>(log_.queue(), shared_.leadership);
+    alarm_log_ = std::make_unique<QueueAlarmLog>(wal_, shared_.leadership);
     desk_ = std::make_unique<alarm::Desk>(alarm::Desk::Parts{.clock = shared_.clock,
                                                              .store = *store_,
                                                              .log = *alarm_log_,
@@ -41,7 +42,7 @@ void AlarmComponent::settle() {
 
 // Only now all that was committed is known here.
 void AlarmComponent::lead() {
-    store_->limit_covered(log_.queue().end_offset(static_cast<uint32_t>(queue::Topic::metrics)));
+    store_->limit_covered(wal_.end_offset(static_cast<uint32_t>(queue::Topic::metrics)));
 }
 
 void AlarmComponent::add_status(api::StatusFacts& out) const {
@@ -63,7 +64,7 @@ void AlarmComponent::every_minute() {
 }
 
 Status AlarmComponent::copy_to(const SnapshotRequest& request) {
-    const std::string path = request.directory + "/alarms.sqlite";
+    const std::string path = datapath::Layout(request.directory).alarms();
     TRY(store_->copy_to(path));
     return TRY(shared_.files.open(path, OpenMode::write))->sync_data();
 }

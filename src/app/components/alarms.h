@@ -4,11 +4,11 @@
 #include "alarm/desk/desk.h"
 #include "app/component.h"
 #include "app/components/catalog.h"
-#include "app/components/log.h"
 #include "app/queue_alarm_log.h"
 #include "catalog/alarm_store.h"
 #include "consumer/alarm_stage.h"
 #include "consumer/topic_consumer.h"
+#include "queue/queue.h"
 
 #include <memory>
 
@@ -18,8 +18,8 @@ namespace belfry::app {
 /// (acknowledge, mute, delete).
 class AlarmComponent final : public Component {
   public:
-    AlarmComponent(Shared& shared, LogComponent& log, CatalogComponent& catalog)
-        : shared_(shared), log_(log), catalog_(catalog) {}
+    AlarmComponent(Shared& shared, queue::Queue& wal, CatalogComponent& catalog)
+        : shared_(shared), wal_(wal), catalog_(catalog) {}
 
     [[nodiscard]] catalog::AlarmStore& store() { return *store_; }
     /// Engines write transitions here.
@@ -42,7 +42,7 @@ class AlarmComponent final : public Component {
 
   private:
     Shared& shared_;
-    LogComponent& log_;
+    queue::Queue& wal_;
     CatalogComponent& catalog_;
     std::unique_ptr<catalog::AlarmStore> store_;
     std::unique_ptr<consumer::AlarmStage> stage_;

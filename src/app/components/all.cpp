@@ -4,33 +4,31 @@
 #include "app/components/alarm_pages.h"
 #include "app/components/alarm_topic.h"
 #include "app/components/backups.h"
-#include "app/components/blobs.h"
+#include "app/components/blob_api.h"
 #include "app/components/checks.h"
 #include "app/components/cluster.h"
 #include "app/components/config_files.h"
+#include "app/components/data_path.h"
 #include "app/components/demo.h"
 #include "app/components/demo_topic.h"
 #include "app/components/forwarding.h"
 #include "app/components/kafka.h"
 #include "app/components/known_time.h"
-#include "app/components/line_ports.h"
 #include "app/components/log_ports.h"
 #include "app/components/log_sources.h"
-#include "app/components/logs.h"
 #include "app/components/monasca.h"
 #include "app/components/nodes.h"
 #include "app/components/own_pages.h"
 #include "app/components/receivers.h"
-#include "app/components/topic_log.h"
+#include "app/components/socket_receivers.h"
+#include "app/components/topic_journal.h"
 #include "app/components/trace_apis.h"
-#include "app/components/traces.h"
 #include "app/components/transforms.h"
-#include "app/components/trends.h"
 
 namespace belfry::app {
 
-// Each component uses only those above it and is stopped before them: first the log, then the stores that are made of
-// it, engines, APIs, and last the ports. What is opened `at_leader` must run once in a cluster; what all nodes run may use it
+// Each component uses only those above it and is stopped before them: first the WAL and the stores that are built from
+// it, then engines, APIs, and last the ports. What is opened `at_leader` must run once in a cluster; what all nodes run may use it
 // by its routes only.
 Result<FrontDoorComponent*> open_all(ComponentList& all,
                                      Shared& shared,
@@ -38,29 +36,28 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
                                      const SettledClock& clock) {
     TRY(all.open<KnownTimeComponent>(shared, clock));
     TRY(all.open<ClusterComponent>(shared));
-    auto& log = *TRY(all.open<LogComponent>(shared));
-    auto& topics = *TRY(all.open<TopicLogComponent>(shared));
-
-    // stores
-    auto& metrics = *TRY(all.open<MetricComponent>(shared, log));
-    auto& traces = *TRY(all.open<TraceComponent>(shared, log));
-    auto& lines = *TRY(all.open<LinesComponent>(shared, log, metrics));
-    auto& blobs = *TRY(all.open<BlobComponent>(shared, log, traces));
-    auto& catalog = *TRY(all.open<CatalogComponent>(shared, log));
-    auto& alarms = *TRY(all.open<AlarmComponent>(shared, log, catalog));
+    datapath::DataPath& data_path = TRY(all.open<DataPathComponent>(shared))->path();
+    auto& wal = data_path.wal();
+    auto& metrics = data_path.metrics();
+    auto& traces = data_path.traces();
+    auto& logs = data_path.logs();
+    auto& blobs = data_path.blobs();
+    auto& topics = *TRY(all.open<TopicJournalComponent>(shared));
+    TRY(all.open<BlobApiComponent>(shared, blobs, traces));
+    auto& catalog = *TRY(all.open<CatalogComponent>(shared, wal));
+    auto& alarms = *TRY(all.open<AlarmComponent>(shared, wal, catalog));
 
     TRY(all.open_at_leader<AlarmKeeperComponent>(shared, catalog, alarms));
     auto& files = *TRY(all.open_at_leader<ConfigFileComponent>(shared, catalog));
 
-    // engines that read the log, and notifications
-    auto& threshold = *TRY(all.open<ThresholdComponent>(shared, log, metrics, catalog, alarms));
-    auto& notified = *TRY(all.open<NotifyStoreComponent>(shared, log));
-    auto& notifications = *TRY(all.open_at_leader<NotifyComponent>(shared, log, catalog, alarms, notified));
-    TRY(all.open_at_leader<ForwardComponent>(shared, log, metrics, files));
+    // engines that read the WAL, and notifications
+    auto& threshold = *TRY(all.open<ThresholdComponent>(shared, wal, metrics, catalog, alarms));
+    auto& notified = *TRY(all.open<NotifyStoreComponent>(shared, wal));
+    auto& notifications = *TRY(all.open_at_leader<NotifyComponent>(shared, wal, catalog, alarms, notified));
+    TRY(all.open_at_leader<ForwardComponent>(shared, wal, metrics, files));
 
     // queries, and engines that run them periodically
-    auto& queries = *TRY(all.open<QueryComponent>(shared, metrics, lines, catalog));
-    TRY(all.open<TrendComponent>(shared, log, metrics, queries));
+    auto& queries = *TRY(all.open<QueryComponent>(shared, metrics, logs, catalog));
     auto& schedule = *TRY(all.open_at_leader<AlarmScheduleComponent>(shared, alarms));
     auto& rules = *TRY(all.open_at_leader<RuleComponent>(shared, metrics, catalog, queries, notifications, schedule));
     auto& query_alarms =
@@ -69,34 +66,34 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     TRY(all.open_at_leader<TransformComponent>(shared, TransformComponent::Uses{metrics, catalog, queries, files}));
 
     // receivers on the HTTP port, and what Belfry collects itself
-    TRY(all.open_at_leader<ReceiverComponent>(shared, traces, lines, metrics));
+    TRY(all.open_at_leader<ReceiverComponent>(shared, traces, logs, metrics));
     auto& collectors = *TRY(all.open<CollectorComponent>(shared, metrics));
-    auto& sources = *TRY(all.open<LogSourceComponent>(shared, log, lines));
+    auto& sources = *TRY(all.open<LogSourceComponent>(shared, wal, logs));
     auto& scraping = *TRY(all.open_at_leader<ScrapeComponent>(shared, metrics, catalog, files));
     TRY(all.open<CheckComponent>(shared, metrics, CheckComponent::Looks::at_itself, nullptr));
     TRY(all.open_at_leader<CheckComponent>(shared, metrics, CheckComponent::Looks::at_others, &files));
     TRY(all.open_at_leader<DemoComponent>(
-        shared, DemoComponent::Uses{metrics, traces, blobs, lines, catalog, alarms, notifications, scraping, rules,
+        shared, DemoComponent::Uses{metrics, traces, blobs, logs, catalog, alarms, notifications, scraping, rules,
                                     query_alarms, anomalies}));
 
     // APIs and pages
-    TRY(all.open<TraceApiComponent>(shared, traces, lines, queries, catalog));
-    TRY(all.open<MonascaComponent>(shared, MonascaComponent::Uses{log, lines, metrics, catalog, alarms, queries}));
+    TRY(all.open<TraceApiComponent>(shared, traces, logs, queries, catalog));
+    TRY(all.open<MonascaComponent>(shared, MonascaComponent::Uses{wal, logs, metrics, catalog, alarms, queries}));
     TRY(all.open_at_leader<AlarmPagesComponent>(
         shared,
         AlarmPagesComponent::Uses{catalog, alarms, threshold, queries, rules, query_alarms, notifications, traces}));
     auto& backups = *TRY(all.open<BackupComponent>(shared, all, metrics));
     auto& identity = *TRY(all.open<IdentityComponent>(shared, catalog));
-    auto& nodes = *TRY(all.open<NodesComponent>(
-        shared, all, NodesComponent::Uses{log, catalog, backups, metrics, traces, lines, blobs, threshold, sources}));
+    auto& nodes = *TRY(
+        all.open<NodesComponent>(shared, all, NodesComponent::Uses{data_path, catalog, backups, threshold, sources}));
 
     // ports
     auto& front_door = *TRY(all.open<FrontDoorComponent>(shared, router, catalog, identity, nodes));
-    TRY(all.open<LinePortComponent>(shared, metrics, traces));
-    auto& kafka = *TRY(all.open<KafkaComponent>(shared, KafkaComponent::Uses{log, topics, metrics, catalog, identity}));
-    TRY(all.open_at_leader<AlarmTopicComponent>(shared, log, kafka));
+    TRY(all.open<SocketReceiverComponent>(shared, metrics, traces));
+    auto& kafka = *TRY(all.open<KafkaComponent>(shared, KafkaComponent::Uses{wal, topics, metrics, catalog, identity}));
+    TRY(all.open_at_leader<AlarmTopicComponent>(shared, wal, kafka));
     TRY(all.open_at_leader<DemoTopicComponent>(shared, metrics, catalog, kafka));
-    TRY(all.open<LogPortComponent>(shared, lines));
+    TRY(all.open<LogPortComponent>(shared, logs));
 
     // the status page and housekeeping of all
     TRY(all.open<OwnPagesComponent>(shared, all, OwnPagesComponent::Uses{catalog, identity, collectors}));

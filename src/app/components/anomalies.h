@@ -4,9 +4,9 @@
 #include "app/component.h"
 #include "app/components/alarm_schedule.h"
 #include "app/components/catalog.h"
-#include "app/components/metrics.h"
 #include "app/components/queries.h"
-#include "app/components/traces.h"
+#include "datapath/metrics.h"
+#include "datapath/traces.h"
 
 #include <memory>
 
@@ -16,10 +16,10 @@ namespace belfry::app {
 class AnomalyComponent final : public Component {
   public:
     AnomalyComponent(Shared& shared,
-                     MetricComponent& metrics,
+                     datapath::Metrics& metrics,
                      CatalogComponent& catalog,
                      QueryComponent& queries,
-                     TraceComponent& traces,
+                     datapath::Traces& traces,
                      AlarmScheduleComponent& schedule)
         : shared_(shared),
           metrics_(metrics),
@@ -36,10 +36,10 @@ class AnomalyComponent final : public Component {
 
   private:
     Shared& shared_;
-    MetricComponent& metrics_;
+    datapath::Metrics& metrics_;
     CatalogComponent& catalog_;
     QueryComponent& queries_;
-    TraceComponent& traces_;
+    datapath::Traces& traces_;
     AlarmScheduleComponent& schedule_;
     std::unique_ptr<alarm::MonitorBook> book_;
 };

@@ -1,5 +1,7 @@
 #include "app/components/backups.h"
 
+#include "datapath/missing_data.h"
+
 namespace belfry::app {
 
 Status BackupComponent::open() {
@@ -7,10 +9,10 @@ Status BackupComponent::open() {
         .files = shared_.files,
         .clock = shared_.clock,
         .directory = shared_.data.snapshots(),
-        .copy_to =
-            [this](const std::string& directory, bool with_head) {
-                return all_.copy_to(shared_.files, {.directory = directory, .with_head = with_head});
-            },
+        .copy_to = [this](const std::string& directory, bool with_head) -> Status {
+            TRY(all_.copy_to(shared_.files, {.directory = directory, .with_head = with_head}));
+            return datapath::check_snapshot_is_complete(shared_.files, datapath::Layout(directory));
+        },
         .copy_node_files = [this](const std::string& directory) { return copy_node_files(directory); }});
     keeper_ = std::make_unique<StoreKeeper>(
         metrics_.store(), *snapshots_,
@@ -25,14 +27,18 @@ Status BackupComponent::open() {
 // that a restore may read a line twice but skips none.
 Status BackupComponent::copy_node_files(const std::string& directory) const {
     FileSystem& files = shared_.files;
-    const DataDir& data = shared_.data;
-    std::vector<std::string> paths = {data.line_sources()};
-    if (files.exists(data.certificates()))
-        for (const std::string& name : TRY(files.list(data.certificates())))
-            paths.push_back(data.certificates() + "/" + name);
+    std::vector<std::string> paths;
+    for (const datapath::Entry& row : datapath::ENTRIES) {
+        const std::string path = shared_.data.path_of(row);
+        if (!row.in_backup || row.scope != datapath::Entry::Scope::local || !files.exists(path)) continue;
+        if (!files.exists(path + "/."))
+            paths.push_back(path);
+        else
+            for (const std::string& name : TRY(files.list(path)))
+                paths.push_back(fmt::format("{}/{}", path, name));
+    }
     for (const std::string& path : paths) {
-        if (!files.exists(path)) continue;
-        const std::string copy = directory + path.substr(data.path().size());
+        const std::string copy = directory + path.substr(shared_.data.path().size());
         TRY(files.make_dirs(parent_dir(copy)));
         TRY(files.link(path, copy));
         TRY(files.sync_dir(parent_dir(copy)));

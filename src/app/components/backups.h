@@ -4,7 +4,7 @@
 #include "app/backup/store_keeper.h"
 #include "app/component.h"
 #include "app/component_list.h"
-#include "app/components/metrics.h"
+#include "datapath/metrics.h"
 
 #include <memory>
 
@@ -13,7 +13,7 @@ namespace belfry::app {
 /// Snapshots and backups of all components, and what else administrators do to stores.
 class BackupComponent final : public Component {
   public:
-    BackupComponent(Shared& shared, const ComponentList& all, MetricComponent& metrics)
+    BackupComponent(Shared& shared, const ComponentList& all, datapath::Metrics& metrics)
         : shared_(shared), all_(all), metrics_(metrics) {}
 
     [[nodiscard]] Snapshots& snapshots() { return *snapshots_; }
@@ -26,7 +26,7 @@ class BackupComponent final : public Component {
 
     Shared& shared_;
     const ComponentList& all_;
-    MetricComponent& metrics_;
+    datapath::Metrics& metrics_;
     std::unique_ptr<Snapshots> snapshots_;
     std::unique_ptr<StoreKeeper> keeper_;
 };

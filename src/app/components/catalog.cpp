@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "consumer/decode_or_wait.h"
+#include "datapath/missing_data.h"
 
 namespace belfry::app {
 namespace {
@@ -16,14 +17,14 @@ Result<std::shared_ptr<const void>> check_change(std::string_view payload) {
 
 Status CatalogComponent::open() {
     const std::string path = shared_.data.catalog();
-    TRY(log_.check_not_lost(queue::Topic::definitions, path, "all users, keys, dashboards and alarms"));
+    TRY(datapath::check_not_lost(shared_.files, shared_.data, datapath::entry::CATALOG, wal_));
     catalog_ = TRY(catalog::Catalog::open(path, shared_.config.catalog, shared_.clock).context("open the catalog"));
     stage_ = std::make_unique<consumer::CatalogStage>(*catalog_);
     consumer_ = std::make_unique<consumer::TopicConsumer>(
-        log_.queue(), static_cast<uint32_t>(queue::Topic::definitions),
+        wal_, static_cast<uint32_t>(queue::Topic::definitions),
         shared_.leadership.alone() ? nullptr : consumer::decode_or_wait<check_change>);
     consumer_->add_stage(*stage_);
-    change_log_ = std::make_unique<QueueChanges>(log_.queue(), shared_.leadership);
+    change_log_ = std::make_unique<QueueChanges>(wal_, shared_.leadership);
     changes_ = std::make_unique<catalog::Changes>(*change_log_, *catalog_, shared_.clock);
     sessions_ = TRY(catalog::Sessions::open(*catalog_, shared_.leadership.alone() ? nullptr : changes_.get())
                         .context("open the sessions"));
@@ -44,7 +45,7 @@ void CatalogComponent::every_minute() {
 }
 
 Status CatalogComponent::copy_to(const SnapshotRequest& request) {
-    const std::string path = request.directory + "/catalog.sqlite";
+    const std::string path = datapath::Layout(request.directory).catalog();
     TRY(catalog_->copy_to(path));
     return TRY(shared_.files.open(path, OpenMode::write))->sync_data();
 }

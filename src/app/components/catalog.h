@@ -1,13 +1,13 @@
 #pragma once
 
 #include "app/component.h"
-#include "app/components/log.h"
 #include "app/queue_changes.h"
 #include "catalog/catalog.h"
 #include "catalog/changes.h"
 #include "catalog/sessions.h"
 #include "consumer/catalog_stage.h"
 #include "consumer/topic_consumer.h"
+#include "queue/queue.h"
 
 #include <memory>
 
@@ -16,7 +16,7 @@ namespace belfry::app {
 /// Definitions, keys and users: their topic, and the catalog that is made of it.
 class CatalogComponent final : public Component {
   public:
-    CatalogComponent(Shared& shared, LogComponent& log) : shared_(shared), log_(log) {}
+    CatalogComponent(Shared& shared, queue::Queue& wal) : shared_(shared), wal_(wal) {}
 
     [[nodiscard]] catalog::Catalog& catalog() { return *catalog_; }
     [[nodiscard]] catalog::Sessions& sessions() { return *sessions_; }
@@ -33,7 +33,7 @@ class CatalogComponent final : public Component {
 
   private:
     Shared& shared_;
-    LogComponent& log_;
+    queue::Queue& wal_;
     std::unique_ptr<catalog::Catalog> catalog_;
     std::unique_ptr<catalog::Sessions> sessions_;
     std::unique_ptr<consumer::CatalogStage> stage_;

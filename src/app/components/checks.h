@@ -2,7 +2,7 @@
 
 #include "app/component.h"
 #include "app/components/config_files.h"
-#include "app/components/metrics.h"
+#include "datapath/metrics.h"
 #include "ingest/agent/runner.h"
 
 #include <memory>
@@ -15,7 +15,7 @@ class CheckComponent final : public Component {
   public:
     enum class Looks { at_itself, at_others };
     /// `files`: for checks of others, which the next leader goes on with.
-    CheckComponent(Shared& shared, MetricComponent& metrics, Looks looks, ConfigFileComponent* files)
+    CheckComponent(Shared& shared, datapath::Metrics& metrics, Looks looks, ConfigFileComponent* files)
         : shared_(shared), metrics_(metrics), looks_(looks), files_(files) {}
 
     [[nodiscard]] Status open() override;
@@ -26,7 +26,7 @@ class CheckComponent final : public Component {
     void write(const std::string& plugin, const ingest::agent::Measurements& measurements);
 
     Shared& shared_;
-    MetricComponent& metrics_;
+    datapath::Metrics& metrics_;
     const Looks looks_;
     ConfigFileComponent* const files_;
     ingest::ReceiverStats* stats_ = nullptr;

@@ -1,27 +1,25 @@
 #pragma once
 
 #include "app/component.h"
-#include "cluster/links.h"
+#include "cluster/node_context.h"
 
 #include <memory>
 
 namespace belfry::app {
 
-/// The links to the other nodes of a cluster; nothing when this server is alone.
+/// Only in a cluster.
+[[nodiscard]] cluster::NodeContext node_context(const Shared& shared);
+
+/// The connections to the other nodes of a cluster; nothing on a single node.
 class ClusterComponent final : public Component {
   public:
     explicit ClusterComponent(Shared& shared) : shared_(shared) {}
 
-    /// Null when this server is alone.
-    [[nodiscard]] cluster::Links* links() { return links_.get(); }
-
     [[nodiscard]] Status open() override;
 
   private:
-    void stop_serving();
-
     Shared& shared_;
-    std::unique_ptr<cluster::Links> links_;  // until the log, which stands on it, is gone
+    std::unique_ptr<cluster::Links> links_;  // outlives the Raft logs, which use it
 };
 
 }  // namespace belfry::app

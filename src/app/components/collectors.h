@@ -1,8 +1,8 @@
 #pragma once
 
 #include "app/component.h"
-#include "app/components/metrics.h"
 #include "app/host_facts.h"
+#include "datapath/metrics.h"
 #include "ingest/host/listener.h"
 #include "ingest/self/listener.h"
 
@@ -13,7 +13,7 @@ namespace belfry::app {
 /// What Belfry reads by itself: this host, and its own counters.
 class CollectorComponent final : public Component {
   public:
-    CollectorComponent(Shared& shared, MetricComponent& metrics) : shared_(shared), metrics_(metrics) {}
+    CollectorComponent(Shared& shared, datapath::Metrics& metrics) : shared_(shared), metrics_(metrics) {}
 
     [[nodiscard]] const api::HostSource& host() const { return *host_facts_; }
 
@@ -23,7 +23,7 @@ class CollectorComponent final : public Component {
 
   private:
     Shared& shared_;
-    MetricComponent& metrics_;
+    datapath::Metrics& metrics_;
     std::optional<ingest::host::HostCollector> host_;
     std::optional<HostFacts> host_facts_;
     std::optional<ingest::self::SelfCollector> self_;

@@ -1,17 +1,17 @@
 #include "app/components/config_files.h"
 
-#include "app/cluster/cluster_start.h"
 #include "base/log.h"
+#include "cluster/startup.h"
 
 namespace belfry::app {
 
 Status ConfigFileComponent::open() {
     if (shared_.cluster != nullptr)
-        book_.emplace(ConfigFileBook::Parts{.files = shared_.files,
-                                            .catalog = catalog_.catalog(),
-                                            .changes = catalog_.changes(),
-                                            .node = shared_.cluster->file.node,
-                                            .directory = shared_.data.path() + "/config_files"});
+        book_.emplace(cluster::ReplicatedConfigFiles::Parts{.files = shared_.files,
+                                                            .catalog = catalog_.catalog(),
+                                                            .changes = catalog_.changes(),
+                                                            .node = shared_.cluster->file.node,
+                                                            .directory = shared_.data.config_files()});
     return {};
 }
 

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "app/cluster/config_files.h"
 #include "app/component.h"
 #include "app/components/catalog.h"
+#include "cluster/config_files.h"
 
 #include <optional>
 #include <string>
@@ -32,7 +32,7 @@ class ConfigFileComponent final : public Component {
 
     Shared& shared_;
     CatalogComponent& catalog_;
-    std::optional<ConfigFileBook> book_;  // of a node of a cluster
+    std::optional<cluster::ReplicatedConfigFiles> book_;  // of a node of a cluster
 };
 
 }  // namespace belfry::app

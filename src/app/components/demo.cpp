@@ -24,7 +24,7 @@ Status DemoComponent::open() {
         },
         .write_blob =
             [this](model::Blob blob) { return uses_.blobs.writer().write(model::DEFAULT_TENANT, std::move(blob)); },
-        .lines = &uses_.lines.writer(),
+        .lines = &uses_.logs.writer(),
         .erase =
             [this](const model::Matchers& matchers) {
                 return uses_.metrics.erase(model::DEFAULT_TENANT, matchers, model::ALL_TIMES);
@@ -32,9 +32,9 @@ Status DemoComponent::open() {
         .erase_spans = [this] { return uses_.traces.erase(model::DEFAULT_TENANT, {.key = "demo", .value = "true"}); },
         .erase_lines =
             [this](const model::Matchers& matchers) {
-                return uses_.lines.erase(model::DEFAULT_TENANT, {.streams = matchers,
-                                                                 .from_ns = std::numeric_limits<int64_t>::min(),
-                                                                 .to_ns = std::numeric_limits<int64_t>::max()});
+                return uses_.logs.erase(model::DEFAULT_TENANT, {.streams = matchers,
+                                                                .from_ns = std::numeric_limits<int64_t>::min(),
+                                                                .to_ns = std::numeric_limits<int64_t>::max()});
             },
         .define = [this](std::string_view by) { return define(by); },
         .undefine = [this](std::string_view by) { return undefine(by); },

@@ -4,15 +4,15 @@
 #include "app/component.h"
 #include "app/components/alarms.h"
 #include "app/components/anomalies.h"
-#include "app/components/blobs.h"
-#include "app/components/logs.h"
 #include "app/components/notifications.h"
 #include "app/components/query_alarms.h"
 #include "app/components/rules.h"
 #include "app/components/scraping.h"
-#include "app/components/traces.h"
 #include "app/demo/definitions.h"
 #include "app/demo/demo.h"
+#include "datapath/blobs.h"
+#include "datapath/logs.h"
+#include "datapath/traces.h"
 
 #include <memory>
 #include <string_view>
@@ -23,10 +23,10 @@ namespace belfry::app {
 class DemoComponent final : public Component {
   public:
     struct Uses {
-        MetricComponent& metrics;
-        TraceComponent& traces;
-        BlobComponent& blobs;
-        LinesComponent& lines;
+        datapath::Metrics& metrics;
+        datapath::Traces& traces;
+        datapath::Blobs& blobs;
+        datapath::Logs& logs;
         CatalogComponent& catalog;
         AlarmComponent& alarms;
         NotifyComponent& notifications;

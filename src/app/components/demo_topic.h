@@ -3,7 +3,7 @@
 #include "app/component.h"
 #include "app/components/catalog.h"
 #include "app/components/kafka.h"
-#include "app/components/metrics.h"
+#include "datapath/metrics.h"
 
 namespace belfry::app {
 
@@ -11,7 +11,7 @@ namespace belfry::app {
 /// because the topics may briefly have another leader when the demo starts or is removed.
 class DemoTopicComponent final : public Component {
   public:
-    DemoTopicComponent(Shared& shared, MetricComponent& metrics, CatalogComponent& catalog, KafkaComponent& kafka)
+    DemoTopicComponent(Shared& shared, datapath::Metrics& metrics, CatalogComponent& catalog, KafkaComponent& kafka)
         : shared_(shared), metrics_(metrics), catalog_(catalog), kafka_(kafka) {}
 
     [[nodiscard]] Status open() override { return {}; }
@@ -23,7 +23,7 @@ class DemoTopicComponent final : public Component {
     [[nodiscard]] Status remove();
 
     Shared& shared_;
-    MetricComponent& metrics_;
+    datapath::Metrics& metrics_;
     CatalogComponent& catalog_;
     KafkaComponent& kafka_;
     int64_t next_feed_ms_ = 0;  // monotonic

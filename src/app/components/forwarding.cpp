@@ -21,7 +21,7 @@ Status ForwardComponent::open() {
     forward::ForwardConfig config = shared_.config.forward;
     config.file = files_.path("forward.file", config.file);
     forwarder_ = TRY(forward::Forwarder::open(
-        {.queue = log_.queue(),
+        {.queue = wal_,
          .files = shared_.files,
          .clock = shared_.clock,
          .dir = shared_.data.forward(),

@@ -2,7 +2,7 @@
 
 #include "app/component.h"
 #include "app/components/config_files.h"
-#include "app/components/metrics.h"
+#include "datapath/metrics.h"
 #include "forward/forwarder.h"
 
 #include <memory>
@@ -12,8 +12,8 @@ namespace belfry::app {
 /// Sends samples on to other servers.
 class ForwardComponent final : public Component {
   public:
-    ForwardComponent(Shared& shared, LogComponent& log, MetricComponent& metrics, ConfigFileComponent& files)
-        : shared_(shared), log_(log), metrics_(metrics), files_(files) {}
+    ForwardComponent(Shared& shared, queue::Queue& wal, datapath::Metrics& metrics, ConfigFileComponent& files)
+        : shared_(shared), wal_(wal), metrics_(metrics), files_(files) {}
 
     [[nodiscard]] Status open() override;
     void start() override { forwarder_->start(); }
@@ -25,8 +25,8 @@ class ForwardComponent final : public Component {
                                                    Clock& clock,
                                                    int cancel_fd) const;
     Shared& shared_;
-    LogComponent& log_;
-    MetricComponent& metrics_;
+    queue::Queue& wal_;
+    datapath::Metrics& metrics_;
     ConfigFileComponent& files_;
     std::unique_ptr<forward::Forwarder> forwarder_;
 };

@@ -1,10 +1,10 @@
 #include "app/components/front_door.h"
 
-#include "app/cluster/cluster_start.h"
 #include "app/exposure.h"
 #include "app/tls.h"
 #include "app/web_files.h"
 #include "base/log.h"
+#include "cluster/startup.h"
 #include "http/grpc.h"
 #include "net/wildcard.h"
 
@@ -72,9 +72,9 @@ void FrontDoorComponent::refuse_until_ready() {
 
 Status FrontDoorComponent::listen() {
     const config::Config& config = shared_.config;
-    nodes_.pass_on(router_);
+    nodes_.forward_to_leader(router_);
     refuse_until_ready();
-    nodes_.answer_others(router_);
+    nodes_.serve_forwarded(router_);
     http::add_health_routes(router_, shared_.readiness);
     http::add_grpc_health(
         router_, shared_.readiness,

@@ -2,13 +2,14 @@
 
 #include "api/queue/own_topics.h"
 #include "api/queue/queue_api.h"
-#include "app/cluster/cluster_start.h"
-#include "app/cluster/shared_log.h"
+#include "app/components/cluster.h"
 #include "app/components/kafka_metrics.h"
 #include "app/exposure.h"
 #include "app/leader_place.h"
 #include "app/tls.h"
 #include "base/log.h"
+#include "cluster/brokers.h"
+#include "cluster/replicated_log.h"
 #include "consumer/alarm_topic.h"
 #include "http/route_table.h"
 #include "http/web_socket.h"
@@ -16,10 +17,9 @@
 namespace belfry::app {
 namespace {
 
-constexpr int64_t ASK_MS = 10'000;      // for a change that the leader makes
 constexpr int64_t AWAY_MS = 3'600'000;  // a node that was away for longer copies what is compacted
 
-/// `PassingOn` gives the request to the node that leads.
+/// `LeaderProxy` gives the request to the node that leads.
 http::Response answer_not_here() {
     http::Response out = http::error_response(503, "unavailable", "this node is not the leader for topics; try again");
     out.set_header("Retry-After", "1");
@@ -32,9 +32,12 @@ http::Response answer_not_here() {
 Status KafkaComponent::open() {
     const config::Config& config = shared_.config;
     TRY(check_http_ports(config, {config.kafka.listen}, uses_.catalog.has_keys()));
-    const ClusterNode* const node = shared_.cluster;
+    const cluster::ClusterNode* const node = shared_.cluster;
     kafka::Broker::AskLeader ask_leader;
-    if (node != nullptr) ask_leader = [this](const std::string& change) { return this->ask_leader(change); };
+    if (node != nullptr)
+        ask_leader = [this](const std::string& change) {
+            return cluster::forward_topic_change(node_context(shared_), change);
+        };
     broker_ =
         TRY(kafka::Broker::open(uses_.topics.queue(), shared_.clock, config.kafka, ask_leader).context("open topics"));
     add_own_topics();
@@ -56,16 +59,17 @@ Status KafkaComponent::open() {
     TRY(check_outside());
     TRY(open_compactor());
     if (node == nullptr) return {};
-    service_->cluster = [this] { return brokers(); };
+    service_->cluster = [this] { return cluster::kafka_brokers(node_context(shared_)); };
     groups_->follow();
-    leadership_ = std::make_unique<BrokerLeadership>(BrokerLeadership::Parts{.log = *node->parts->topics,
-                                                                             .self = node->file.node,
-                                                                             .broker = *broker_,
-                                                                             .transactions = *transactions_,
-                                                                             .groups = *groups_});
-    node->parts->links->desk().set_handler(cluster::Call::topics, [this](cluster::NodeId, const std::string& change) {
-        return broker_->change_for_other(change);
-    });
+    leadership_ =
+        std::make_unique<cluster::BrokerLeadership>(cluster::BrokerLeadership::Parts{.log = *node->parts->topics,
+                                                                                     .self = node->file.node,
+                                                                                     .broker = *broker_,
+                                                                                     .transactions = *transactions_,
+                                                                                     .groups = *groups_});
+    node->parts->links->rpc_server().set_handler(
+        cluster::Call::topics,
+        [this](cluster::NodeId, const std::string& change) { return broker_->change_for_other(change); });
     return {};
 }
 
@@ -75,48 +79,18 @@ Status KafkaComponent::open_compactor() {
     auto opened = kafka::Compactor::open(std::move(parts));
     // the others have all that was in it
     if (!opened.ok() && opened.error().code == Code::damaged && shared_.cluster != nullptr)
-        TRY(note_copy(shared_, true));
+        TRY(cluster::request_resync(node_context(shared_), true));
     compactor_ = TRY(std::move(opened).context("open topics"));
     return {};
 }
 
 void KafkaComponent::add_own_topics() {
-    MetricComponent& metrics = uses_.metrics;
+    datapath::Metrics& metrics = uses_.metrics;
     api::add_own_topics(
-        *broker_, {.log = uses_.log.queue(),
+        *broker_, {.log = uses_.wal,
                    .labels_of = [&metrics](auto ids, const auto& visit) { metrics.store().head_labels(ids, visit); },
                    .wait_applied = [&metrics](uint64_t offset) { metrics.wait_applied(offset); }});
     consumer::AlarmTopicStage::add_topic(*broker_);
-}
-
-Result<std::string> KafkaComponent::ask_leader(const std::string& change) const {
-    const cluster::NodeId leader = shared_.cluster->parts->topics->leadership().leader;
-    if (leader == 0 || leader == shared_.cluster->file.node)
-        return make_error(Code::unavailable, "the topics have no leader at the moment");
-    return shared_.cluster->parts->links->call(leader, cluster::Call::topics, change, ASK_MS);
-}
-
-/// Every node says in its greeting where clients reach it.
-kafka::Brokers KafkaComponent::brokers() const {
-    const ClusterNode& node = *shared_.cluster;
-    const cluster::Leadership now = node.parts->topics->leadership();
-    kafka::Brokers out{.nodes = {}, .leader = -1, .epoch = static_cast<int32_t>(now.term)};
-    const auto add = [&](cluster::NodeId id, const std::string& address, bool open) {
-        const size_t colon = address.rfind(':');
-        const bool there = open && colon != std::string::npos;
-        kafka::Brokers::Node one{.id = static_cast<int32_t>(id), .host = address.substr(0, colon), .there = there};
-        if (there) one.port = std::atoi(address.c_str() + colon + 1);
-        if (there && id == now.leader) out.leader = one.id;
-        out.nodes.push_back(std::move(one));
-    };
-    const std::string self = greeting_of(node, shared_.config).kafka;
-    add(node.file.node, self.empty() ? shared_.config.kafka.listen : self, true);
-    for (const cluster::LinkState& link : node.parts->links->states()) {
-        add(link.node, link.greeting.kafka, link.open);
-        out.renew = out.renew && link.greeting.transactions >= kafka::TRANSACTION_VERSION;  // 1 of one not heard of yet
-    }
-    std::ranges::sort(out.nodes, {}, &kafka::Brokers::Node::id);
-    return out;
 }
 
 void KafkaComponent::add_routes(http::Router& router) {
@@ -253,7 +227,7 @@ std::vector<std::string> KafkaComponent::not_open() const {
     std::vector<std::string> out;
     if (!not_open_.empty()) out.push_back(not_open_);
     if (shared_.cluster != nullptr && !shared_.config.kafka.listen.empty() &&
-        greeting_of(*shared_.cluster, shared_.config).kafka.empty())
+        cluster::greeting_of(*shared_.cluster, shared_.config).kafka.empty())
         out.push_back(
             fmt::format("the Kafka listener {} is bound to loopback: remote clients cannot reach it when this node is "
                         "the leader (kafka.listen)",
@@ -279,7 +253,8 @@ void KafkaComponent::stop() {
     stopping_ = true;
     { const std::unique_lock wait_for_requests(routes_mutex_); }
     metrics_.reset();
-    if (shared_.cluster != nullptr) shared_.cluster->parts->links->desk().set_handler(cluster::Call::topics, nullptr);
+    if (shared_.cluster != nullptr)
+        shared_.cluster->parts->links->rpc_server().set_handler(cluster::Call::topics, nullptr);
     leadership_.reset();
     follow();
     feeds_.reset();

@@ -2,15 +2,15 @@
 
 #include "api/queue/subscribers.h"
 #include "api/queue/transaction_waiters.h"
-#include "app/cluster/broker_leadership.h"
 #include "app/component.h"
 #include "app/components/catalog.h"
 #include "app/components/identity.h"
 #include "app/components/kafka_auth.h"
 #include "app/components/kafka_tenant_size.h"
-#include "app/components/metrics.h"
-#include "app/components/topic_log.h"
+#include "app/components/topic_journal.h"
 #include "app/periodic.h"
+#include "cluster/broker_leadership.h"
+#include "datapath/metrics.h"
 #include "http/tls_server.h"
 #include "ingest/kafka/outside_feed.h"
 #include "ingest/kafka/outside_sender.h"
@@ -33,9 +33,9 @@ namespace belfry::app {
 class KafkaComponent final : public Component {
   public:
     struct Uses {
-        LogComponent& log;
-        TopicLogComponent& topics;
-        MetricComponent& metrics;
+        queue::Queue& wal;
+        TopicJournalComponent& topics;
+        datapath::Metrics& metrics;
         CatalogComponent& catalog;
         IdentityComponent& identity;
     };
@@ -67,9 +67,6 @@ class KafkaComponent final : public Component {
     void add_own_topics();
     void note_skipped(const std::string& message);
 
-    [[nodiscard]] Result<std::string> ask_leader(const std::string& change) const;
-    [[nodiscard]] kafka::Brokers brokers() const;
-
     Shared& shared_;
     const Uses uses_;
     std::unique_ptr<kafka::Broker> broker_;
@@ -81,7 +78,7 @@ class KafkaComponent final : public Component {
     std::unique_ptr<kafka::Quotas> quotas_;
     std::unique_ptr<KafkaAuth> auth_;
     std::unique_ptr<kafka::Service> service_;
-    std::unique_ptr<BrokerLeadership> leadership_;  // in a cluster
+    std::unique_ptr<cluster::BrokerLeadership> leadership_;  // in a cluster
     std::unique_ptr<api::Subscribers> subscribers_;
     api::TransactionWaiters waiters_{shared_.clock};
     std::unique_ptr<kafka::OffsetExpiry> expiry_;

@@ -19,7 +19,7 @@ Status LogPortComponent::open() {
 
 Status LogPortComponent::listen() {
     const config::Config& config = shared_.config;
-    ingest::LogWriter& sink = lines_.writer();
+    ingest::LogWriter& sink = logs_.writer();
     std::function<std::unique_ptr<net::StreamCodec>()> accept_tls;
     if (const http::TlsServer::Files files = TRY(tls_files(shared_)); !files.certificate.empty()) {
         // each loop needs its own

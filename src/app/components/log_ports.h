@@ -1,7 +1,7 @@
 #pragma once
 
 #include "app/component.h"
-#include "app/components/logs.h"
+#include "datapath/logs.h"
 #include "ingest/logs/line_receiver.h"
 
 #include <memory>
@@ -13,7 +13,7 @@ namespace belfry::app {
 /// Protocols of logs with ports of their own. What comes before the log is replayed waits in their queues.
 class LogPortComponent final : public Component {
   public:
-    LogPortComponent(Shared& shared, LinesComponent& lines) : shared_(shared), lines_(lines) {}
+    LogPortComponent(Shared& shared, datapath::Logs& logs) : shared_(shared), logs_(logs) {}
 
     [[nodiscard]] Status open() override;
     [[nodiscard]] Status listen() override;
@@ -27,7 +27,7 @@ class LogPortComponent final : public Component {
         std::string keys;  // of the configuration, that say where it listens
     };
     Shared& shared_;
-    LinesComponent& lines_;
+    datapath::Logs& logs_;
     std::vector<Port> ports_;  // from `listen` on
 };
 

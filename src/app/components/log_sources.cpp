@@ -1,18 +1,15 @@
 #include "app/components/log_sources.h"
 
-#include "app/backup/archive.h"
 #include "base/log.h"
 
 namespace belfry::app {
 
 Status LogSourceComponent::open() {
     const config::Config& config = shared_.config;
-    ingest::LogWriter& sink = lines_.writer();
+    ingest::LogWriter& sink = logs_.writer();
     if (shared_.cluster != nullptr)
-        marks_ = TRY(
-            ingest::SourceMarks::open(log_.queue(), shared_.files, fmt::format("{}/{}", shared_.data.path(), MARKS)));
-    positions_ =
-        TRY(ingest::SourcePositions::open(log_.queue(), shared_.files, shared_.data.line_sources(), marks_.get()));
+        marks_ = TRY(ingest::SourceMarks::open(wal_, shared_.files, shared_.data.read_marks()));
+    positions_ = TRY(ingest::SourcePositions::open(wal_, shared_.files, shared_.data.read_positions(), marks_.get()));
     if (marks_) marks_->start();
     ingest::ReceiverStats& journal = shared_.receivers.add("journald", "systemd journal", "off");
     if (ingest::journald::JournalReader::can_read(config.journald))
@@ -41,11 +38,6 @@ void LogSourceComponent::begin_reading() {
     if (journal_) journal_->start();
     files_->start();
     reads_ = true;
-}
-
-Status LogSourceComponent::copy_marks(const std::string& directory) {
-    TRY(marks_->copy_to(fmt::format("{}/{}", directory, MARKS)));
-    return add_to_checksums(shared_.files, directory, std::string(MARKS));
 }
 
 void LogSourceComponent::stop() {

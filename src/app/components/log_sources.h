@@ -1,7 +1,7 @@
 #pragma once
 
 #include "app/component.h"
-#include "app/components/logs.h"
+#include "datapath/logs.h"
 #include "ingest/files/listener.h"
 #include "ingest/journald/listener.h"
 #include "ingest/logs/source_marks.h"
@@ -17,16 +17,15 @@ namespace belfry::app {
 /// Logs that Belfry reads itself: the journal of this machine, and its files.
 class LogSourceComponent final : public Component {
   public:
-    LogSourceComponent(Shared& shared, LogComponent& log, LinesComponent& lines)
-        : shared_(shared), log_(log), lines_(lines) {}
+    LogSourceComponent(Shared& shared, queue::Queue& wal, datapath::Logs& logs)
+        : shared_(shared), wal_(wal), logs_(logs) {}
 
     /// Begins where the log says that this machine had read to. A node of a cluster has to know all that is committed, and is
     /// told to read then; others do when they are ready.
     void begin_reading();
     [[nodiscard]] bool reads() const { return reads_; }
-    /// Of a cluster: what all nodes have read, for one that copies the stores into this directory.
-    [[nodiscard]] Status copy_marks(const std::string& directory);
-    static constexpr std::string_view MARKS = "log_marks.json";  // in the data directory
+    /// In a cluster: the read positions of all nodes, for a node that copies the stores.
+    [[nodiscard]] Status copy_marks(const std::string& path) { return marks_->copy_to(path); }
 
     [[nodiscard]] Status open() override;
     void ready() override;
@@ -37,8 +36,8 @@ class LogSourceComponent final : public Component {
 
   private:
     Shared& shared_;
-    LogComponent& log_;
-    LinesComponent& lines_;
+    queue::Queue& wal_;
+    datapath::Logs& logs_;
     std::unique_ptr<ingest::SourceMarks> marks_;  // null on a single node
     std::unique_ptr<ingest::SourcePositions> positions_;
     std::unique_ptr<ingest::journald::JournalReader> journal_;  // null when there is none

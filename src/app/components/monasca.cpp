@@ -11,7 +11,7 @@ Status MonascaComponent::open() {
     // Events are lines among the logs, and records of a topic for who reads it. Nobody is behind: the keeper takes part in no
     // lag.
     constexpr auto EVENTS = static_cast<uint32_t>(queue::Topic::events);
-    queue::Queue& queue = uses_.log.queue();
+    queue::Queue& queue = uses_.wal;
     events_kept_ = TRY(queue.add_consumer({.name = "keep_events",
                                            .topic = EVENTS,
                                            .policy = queue::ConsumerPolicy::may_lag,
@@ -42,7 +42,7 @@ Status MonascaComponent::open() {
 }
 
 Status MonascaComponent::write_lines(const model::LogBatch& batch) {
-    ingest::LineBuilder lines = uses_.lines.writer().begin(batch.tenant);
+    ingest::LineBuilder lines = uses_.logs.writer().begin(batch.tenant);
     for (const model::LogStream& stream : batch.streams) {
         std::vector<model::Label> labels;
         for (const auto& [name, value] : stream.attributes)
@@ -51,7 +51,7 @@ Status MonascaComponent::write_lines(const model::LogBatch& batch) {
         for (const model::LogRecord& record : stream.records)
             lines.add(record.time_ns, lines.keep(record.body));
     }
-    const ingest::LineOutcome outcome = TRY(uses_.lines.writer().write(std::move(lines)));
+    const ingest::LineOutcome outcome = TRY(uses_.logs.writer().write(std::move(lines)));
     if (outcome.refused > 0) return make_error(Code::invalid, "{}", ingest::describe_refusals(outcome));
     return {};
 }
@@ -60,13 +60,13 @@ Status MonascaComponent::write_events(std::vector<std::string> records) {
     if (records.empty()) return {};
     const auto parsed = [](const std::string& record) { return JsonView::parse(record); };
     ingest::LineBuilder lines =
-        uses_.lines.writer().begin(TRY(parsed(records[0])).string_or("tenant", std::string(model::DEFAULT_TENANT)));
+        uses_.logs.writer().begin(TRY(parsed(records[0])).string_or("tenant", std::string(model::DEFAULT_TENANT)));
     for (const std::string& record : records)
         ingest::monasca::add_event_line(TRY(parsed(record)), lines);
-    TRY(uses_.lines.writer().write(std::move(lines)));
+    TRY(uses_.logs.writer().write(std::move(lines)));
     std::vector<queue::Ticket> tickets;
     for (std::string& record : records)
-        tickets.push_back(TRY(uses_.log.queue().append(queue::Topic::events, std::move(record))));
+        tickets.push_back(TRY(uses_.wal.append(queue::Topic::events, std::move(record))));
     for (const queue::Ticket& ticket : tickets)
         TRY(ticket.wait());
     nobody_is_behind();

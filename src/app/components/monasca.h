@@ -4,9 +4,9 @@
 #include "api/monasca/monasca_api.h"
 #include "app/component.h"
 #include "app/components/alarms.h"
-#include "app/components/logs.h"
-#include "app/components/metrics.h"
 #include "app/components/queries.h"
+#include "datapath/logs.h"
+#include "datapath/metrics.h"
 #include "model/log_record.h"
 
 #include <memory>
@@ -19,9 +19,9 @@ namespace belfry::app {
 class MonascaComponent final : public Component {
   public:
     struct Uses {
-        LogComponent& log;
-        LinesComponent& lines;
-        MetricComponent& metrics;
+        queue::Queue& wal;
+        datapath::Logs& logs;
+        datapath::Metrics& metrics;
         CatalogComponent& catalog;
         AlarmComponent& alarms;
         QueryComponent& queries;

@@ -31,8 +31,8 @@ Status NotifyComponent::open() {
          .may_send = alone ? std::function<bool()>() : [this] { return shared_.leadership.may_act(); }}));
     stage_ =
         std::make_unique<NotifyStage>(*engine_, alone ? queue::ConsumerPolicy::must : queue::ConsumerPolicy::may_lag);
-    consumer_ = std::make_unique<consumer::TopicConsumer>(
-        log_.queue(), static_cast<uint32_t>(queue::Topic::transitions), consumer::AlarmStage::decode);
+    consumer_ = std::make_unique<consumer::TopicConsumer>(wal_, static_cast<uint32_t>(queue::Topic::transitions),
+                                                          consumer::AlarmStage::decode);
     consumer_->add_stage(*stage_);
     outside_ = std::make_unique<notify::OutsideAlarms>(
         notify::OutsideAlarms::Parts{.clock = shared_.clock,
@@ -99,7 +99,7 @@ void NotifyComponent::every_minute() {
 // The alarm store was copied before: this copy covers at least its transitions, so none is notified twice or never.
 Status NotifyComponent::copy_to(const SnapshotRequest& request) {
     if (!shared_.leadership.alone()) return {};  // every node has its own
-    const std::string path = request.directory + "/notify.sqlite";
+    const std::string path = datapath::Layout(request.directory).notifications();
     TRY(engine_->copy_to(path));
     return TRY(shared_.files.open(path, OpenMode::write))->sync_data();
 }

@@ -21,11 +21,11 @@ namespace belfry::app {
 class NotifyComponent final : public Component {
   public:
     NotifyComponent(Shared& shared,
-                    LogComponent& log,
+                    queue::Queue& wal,
                     CatalogComponent& catalog,
                     AlarmComponent& alarms,
                     NotifyStoreComponent& stored)
-        : shared_(shared), log_(log), catalog_(catalog), alarms_(alarms), stored_(stored) {}
+        : shared_(shared), wal_(wal), catalog_(catalog), alarms_(alarms), stored_(stored) {}
 
     using Texts = std::function<void(model::Alarm&)>;
     /// `texts` puts the current texts of an engine into its firing alarms. Called by engines while they open.
@@ -45,7 +45,7 @@ class NotifyComponent final : public Component {
     void refresh_texts(model::Alarm& alarm) const;
 
     Shared& shared_;
-    LogComponent& log_;
+    queue::Queue& wal_;
     CatalogComponent& catalog_;
     AlarmComponent& alarms_;
     NotifyStoreComponent& stored_;

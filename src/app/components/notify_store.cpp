@@ -17,16 +17,15 @@ Status NotifyStoreComponent::open() {
     if (shared_.leadership.alone()) return {};
     const std::string path = shared_.data.notifications();
     store_ = TRY(notify::Store::open(path).context("open {}", path));
-    queue::Queue& queue = log_.queue();
-    topic_ = TRY(queue.open_topic(TOPIC));
-    place_ = TRY(queue.add_consumer({.name = "notify_place",
-                                     .topic = static_cast<uint32_t>(queue::Topic::transitions),
-                                     .policy = queue::ConsumerPolicy::may_lag,
-                                     .position = store_->position(),
-                                     .keep_bytes = UINT64_MAX,
-                                     .keep_ms = KEEP_MS}));
+    topic_ = TRY(wal_.open_topic(TOPIC));
+    place_ = TRY(wal_.add_consumer({.name = "notify_place",
+                                    .topic = static_cast<uint32_t>(queue::Topic::transitions),
+                                    .policy = queue::ConsumerPolicy::may_lag,
+                                    .position = store_->position(),
+                                    .keep_bytes = UINT64_MAX,
+                                    .keep_ms = KEEP_MS}));
     stage_ = std::make_unique<NotifiedStage>(*store_, *place_);
-    consumer_ = std::make_unique<consumer::TopicConsumer>(queue, topic_, nullptr);
+    consumer_ = std::make_unique<consumer::TopicConsumer>(wal_, topic_, nullptr);
     consumer_->add_stage(*stage_);
     return consumer_->start().context("start the notification state consumer");
 }
@@ -35,7 +34,7 @@ Status NotifyStoreComponent::open() {
 // One record without rows covers the gap, so that the stores of all nodes apply what follows it.
 Status NotifyStoreComponent::skip_applied_offsets(int64_t next_id) {
     const uint64_t applied = store_->applied_to();
-    for (uint64_t end = log_.queue().end_offset(topic_); end < applied; end = log_.queue().end_offset(topic_)) {
+    for (uint64_t end = wal_.end_offset(topic_); end < applied; end = wal_.end_offset(topic_)) {
         notify::StoreRows no_rows;
         no_rows.next_id = next_id;
         queue::Append filler;
@@ -43,7 +42,7 @@ Status NotifyStoreComponent::skip_applied_offsets(int64_t next_id) {
         filler.payload = notify::encode_rows(no_rows, RECORD_BYTES).front();
         filler.record_count = static_cast<uint32_t>(std::min<uint64_t>(applied - end, UINT32_MAX));
         filler.expected_epoch = shared_.leadership.fence();
-        const queue::Ticket ticket = TRY(log_.queue().append(std::move(filler)));
+        const queue::Ticket ticket = TRY(wal_.append(std::move(filler)));
         TRY(ticket.wait());
     }
     return {};
@@ -58,7 +57,7 @@ Status NotifyStoreComponent::write(const notify::StoreBatch& batch) {
         append.topic = topic_;
         append.payload = std::move(record);
         append.expected_epoch = shared_.leadership.fence();
-        tickets.push_back(TRY(log_.queue().append(std::move(append))));
+        tickets.push_back(TRY(wal_.append(std::move(append))));
     }
     uint64_t offset = 0;
     for (const queue::Ticket& ticket : tickets)
@@ -82,7 +81,7 @@ void NotifyStoreComponent::every_minute() {
 
 Status NotifyStoreComponent::copy_to(const SnapshotRequest& request) {
     if (!store_) return {};
-    const std::string path = request.directory + "/notify.sqlite";
+    const std::string path = datapath::Layout(request.directory).notifications();
     TRY(store_->copy_to(path));
     return TRY(shared_.files.open(path, OpenMode::write))->sync_data();
 }

@@ -1,10 +1,10 @@
 #pragma once
 
 #include "app/component.h"
-#include "app/components/log.h"
 #include "app/notified_stage.h"
 #include "consumer/topic_consumer.h"
 #include "notify/store.h"
+#include "queue/queue.h"
 
 #include <memory>
 
@@ -14,7 +14,7 @@ namespace belfry::app {
 /// it. On a single node the notifier writes its store itself, and this does nothing.
 class NotifyStoreComponent final : public Component {
   public:
-    NotifyStoreComponent(Shared& shared, LogComponent& log) : shared_(shared), log_(log) {}
+    NotifyStoreComponent(Shared& shared, queue::Queue& wal) : shared_(shared), wal_(wal) {}
 
     /// Null on a single node.
     [[nodiscard]] const std::shared_ptr<notify::Store>& store() const { return store_; }
@@ -32,7 +32,7 @@ class NotifyStoreComponent final : public Component {
     [[nodiscard]] Status skip_applied_offsets(int64_t next_id);
 
     Shared& shared_;
-    LogComponent& log_;
+    queue::Queue& wal_;
     uint32_t topic_ = 0;
     std::shared_ptr<notify::Store> store_;
     std::unique_ptr<queue::Consumer> place_;

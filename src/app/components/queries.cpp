@@ -38,10 +38,10 @@ Status QueryComponent::open() {
 void QueryComponent::add_routes(http::Router& router) {
     prometheus_->add_routes(router);
     bulk_->add_routes(router);
-    api::add_loki_routes(router, {lines_.source(), shared_.clock, *workers_, shared_.config.query, &lines_.tails()});
+    api::add_loki_routes(router, {logs_.source(), shared_.clock, *workers_, shared_.config.query, &logs_.tails()});
     api::add_log_deletion_routes(
         router, {shared_.clock, catalog_.catalog(), catalog_.changes(),
-                 [this](std::string_view tenant, const auto& deletion) { return lines_.erase(tenant, deletion); }});
+                 [this](std::string_view tenant, const auto& deletion) { return logs_.erase(tenant, deletion); }});
     api::add_cardinality_routes(router, shared_.clock, [this](std::string_view tenant, size_t limit) {
         return metrics_.dictionary().cardinality(tenant, shared_.clock.now_ms(), limit);
     });

@@ -4,10 +4,10 @@
 #include "api/prometheus/prometheus_api.h"
 #include "app/component.h"
 #include "app/components/catalog.h"
-#include "app/components/logs.h"
-#include "app/components/metrics.h"
 #include "app/current_source.h"
 #include "app/metric_admin.h"
+#include "datapath/logs.h"
+#include "datapath/metrics.h"
 #include "query/metric_store_exemplars.h"
 #include "query/metric_store_source.h"
 #include "query/promql/engine.h"
@@ -20,15 +20,15 @@ namespace belfry::app {
 /// Queries of samples and lines, with the APIs of Prometheus and Loki.
 class QueryComponent final : public Component {
   public:
-    QueryComponent(Shared& shared, MetricComponent& metrics, LinesComponent& lines, CatalogComponent& catalog)
-        : shared_(shared), metrics_(metrics), lines_(lines), catalog_(catalog) {}
+    QueryComponent(Shared& shared, datapath::Metrics& metrics, datapath::Logs& logs, CatalogComponent& catalog)
+        : shared_(shared), metrics_(metrics), logs_(logs), catalog_(catalog) {}
 
     [[nodiscard]] query::Workers& workers() { return *workers_; }
     /// Its answers include all that was acknowledged before the query.
     [[nodiscard]] const query::MetricSource& source() const { return *source_; }
     [[nodiscard]] const query::MetricStoreExemplars& exemplars() const { return *exemplars_; }
     [[nodiscard]] const promql::Engine& engine() const { return *engine_; }
-    [[nodiscard]] const query::LogSource& lines() const { return lines_.source(); }
+    [[nodiscard]] const query::LogSource& lines() const { return logs_.source(); }
     /// Limits of queries that Belfry runs itself. Their memory is counted separately, so that large queries of users do
     /// not keep alarms from being evaluated.
     [[nodiscard]] query::BudgetLimits own_limits() const;
@@ -39,8 +39,8 @@ class QueryComponent final : public Component {
 
   private:
     Shared& shared_;
-    MetricComponent& metrics_;
-    LinesComponent& lines_;
+    datapath::Metrics& metrics_;
+    datapath::Logs& logs_;
     CatalogComponent& catalog_;
     std::unique_ptr<query::Workers> workers_;
     std::unique_ptr<query::MetricStoreSource> stored_;

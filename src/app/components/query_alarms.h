@@ -6,7 +6,7 @@
 #include "app/components/catalog.h"
 #include "app/components/notifications.h"
 #include "app/components/queries.h"
-#include "app/components/traces.h"
+#include "datapath/traces.h"
 
 #include <memory>
 
@@ -18,7 +18,7 @@ class QueryAlarmComponent final : public Component {
     QueryAlarmComponent(Shared& shared,
                         CatalogComponent& catalog,
                         QueryComponent& queries,
-                        TraceComponent& traces,
+                        datapath::Traces& traces,
                         NotifyComponent& notifications,
                         AlarmScheduleComponent& schedule)
         : shared_(shared),
@@ -37,7 +37,7 @@ class QueryAlarmComponent final : public Component {
     Shared& shared_;
     CatalogComponent& catalog_;
     QueryComponent& queries_;
-    TraceComponent& traces_;
+    datapath::Traces& traces_;
     NotifyComponent& notifications_;
     AlarmScheduleComponent& schedule_;
     std::unique_ptr<alarm::QueryBook> book_;

@@ -96,7 +96,7 @@ void ReceiverComponent::add_routes(http::Router& router) {
              .config = shared_.config,
              .sink = metrics_.sink(PROTOCOLS[i].id),
              .spans = traces_.sink(),
-             .lines = lines_.writer(),
+             .lines = logs_.writer(),
              .stats = *stats_[i],
              .unpacked = {.bytes_max = http.decoded_bytes_max, .ratio_max = http.decoded_ratio_max}});
 }

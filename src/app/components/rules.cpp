@@ -1,10 +1,10 @@
 #include "app/components/rules.h"
 
 #include "api/prometheus/rules.h"
-#include "app/cluster/cluster_start.h"
 #include "app/rule_sink.h"
 #include "base/log.h"
 #include "base/yaml.h"
+#include "cluster/startup.h"
 
 namespace belfry::app {
 namespace {

@@ -6,11 +6,11 @@
 #include "app/component.h"
 #include "app/components/alarm_schedule.h"
 #include "app/components/catalog.h"
-#include "app/components/metrics.h"
 #include "app/components/notifications.h"
 #include "app/components/queries.h"
 #include "app/periodic.h"
 #include "app/shared_files.h"
+#include "datapath/metrics.h"
 
 #include <memory>
 #include <optional>
@@ -21,7 +21,7 @@ namespace belfry::app {
 class RuleComponent final : public Component {
   public:
     RuleComponent(Shared& shared,
-                  MetricComponent& metrics,
+                  datapath::Metrics& metrics,
                   CatalogComponent& catalog,
                   QueryComponent& queries,
                   NotifyComponent& notifications,
@@ -48,7 +48,7 @@ class RuleComponent final : public Component {
     void share_files();
 
     Shared& shared_;
-    MetricComponent& metrics_;
+    datapath::Metrics& metrics_;
     CatalogComponent& catalog_;
     QueryComponent& queries_;
     NotifyComponent& notifications_;

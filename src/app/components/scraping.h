@@ -4,9 +4,9 @@
 #include "app/component.h"
 #include "app/components/catalog.h"
 #include "app/components/config_files.h"
-#include "app/components/metrics.h"
 #include "app/scrape_jobs.h"
 #include "app/scrape_view.h"
+#include "datapath/metrics.h"
 #include "ingest/scrape/scrape_manager.h"
 
 #include <memory>
@@ -17,7 +17,7 @@ namespace belfry::app {
 /// Asks targets for their metrics: those of the configuration, and those that people add.
 class ScrapeComponent final : public Component {
   public:
-    ScrapeComponent(Shared& shared, MetricComponent& metrics, CatalogComponent& catalog, ConfigFileComponent& files)
+    ScrapeComponent(Shared& shared, datapath::Metrics& metrics, CatalogComponent& catalog, ConfigFileComponent& files)
         : shared_(shared), metrics_(metrics), catalog_(catalog), files_(files) {}
 
     [[nodiscard]] ScrapeJobs& jobs() { return *jobs_; }
@@ -34,7 +34,7 @@ class ScrapeComponent final : public Component {
     [[nodiscard]] std::vector<api::FoundExporter> found() const;
 
     Shared& shared_;
-    MetricComponent& metrics_;
+    datapath::Metrics& metrics_;
     CatalogComponent& catalog_;
     ConfigFileComponent& files_;
     std::unique_ptr<ingest::scrape::ScrapeManager> manager_;

@@ -7,7 +7,7 @@ Status ThresholdComponent::open() {
     settings.alarms_max = shared_.config.alarms.alarms_max;
     runner_ =
         TRY(alarm::ThresholdRunner::open(
-                {.queue = log_.queue(),
+                {.queue = wal_,
                  .files = shared_.files,
                  .clock = shared_.clock,
                  .log = alarms_.log(),

@@ -3,7 +3,7 @@
 #include "alarm/threshold/runner.h"
 #include "app/component.h"
 #include "app/components/alarms.h"
-#include "app/components/metrics.h"
+#include "datapath/metrics.h"
 
 #include <memory>
 
@@ -12,9 +12,12 @@ namespace belfry::app {
 /// Alarms in Monasca's language, decided on every sample that comes into topic `metrics`.
 class ThresholdComponent final : public Component {
   public:
-    ThresholdComponent(
-        Shared& shared, LogComponent& log, MetricComponent& metrics, CatalogComponent& catalog, AlarmComponent& alarms)
-        : shared_(shared), log_(log), metrics_(metrics), catalog_(catalog), alarms_(alarms) {}
+    ThresholdComponent(Shared& shared,
+                       queue::Queue& wal,
+                       datapath::Metrics& metrics,
+                       CatalogComponent& catalog,
+                       AlarmComponent& alarms)
+        : shared_(shared), wal_(wal), metrics_(metrics), catalog_(catalog), alarms_(alarms) {}
 
     [[nodiscard]] const alarm::ThresholdRunner& engine() const { return *runner_; }
     /// For the copy that another node gets; the file's directory is there.
@@ -28,8 +31,8 @@ class ThresholdComponent final : public Component {
 
   private:
     Shared& shared_;
-    LogComponent& log_;
-    MetricComponent& metrics_;
+    queue::Queue& wal_;
+    datapath::Metrics& metrics_;
     CatalogComponent& catalog_;
     AlarmComponent& alarms_;
     std::unique_ptr<alarm::ThresholdRunner> runner_;

@@ -1,5 +1,6 @@
 #include "app/components/trace_apis.h"
 
+#include "api/belfry/services.h"
 #include "api/trace_api.h"
 
 namespace belfry::app {
@@ -10,7 +11,9 @@ void TraceApiComponent::add_routes(http::Router& router) {
                                  .limits = shared_.config.query,
                                  .metrics = &queries_.engine(),
                                  .archive = &archive_,
-                                 .logs = &lines_.source()});
+                                 .logs = &logs_.source()});
+    api::add_service_routes(router,
+                            {.engine = queries_.engine(), .clock = shared_.clock, .limits = shared_.config.query});
 }
 
 }  // namespace belfry::app

@@ -3,23 +3,23 @@
 #include "api/trace_archive.h"
 #include "app/component.h"
 #include "app/components/catalog.h"
-#include "app/components/logs.h"
 #include "app/components/queries.h"
-#include "app/components/traces.h"
+#include "datapath/logs.h"
+#include "datapath/traces.h"
 
 namespace belfry::app {
 
-/// The APIs that read traces: Belfry's own, Tempo's, Jaeger's and Zipkin's.
+/// The APIs that read traces: Belfry's own, Tempo's, Jaeger's and Zipkin's, and that of the span metrics.
 class TraceApiComponent final : public Component {
   public:
     TraceApiComponent(Shared& shared,
-                      TraceComponent& traces,
-                      LinesComponent& lines,
+                      datapath::Traces& traces,
+                      datapath::Logs& logs,
                       QueryComponent& queries,
                       CatalogComponent& catalog)
         : shared_(shared),
           traces_(traces),
-          lines_(lines),
+          logs_(logs),
           queries_(queries),
           archive_(catalog.catalog(), catalog.changes()) {}
 
@@ -27,8 +27,8 @@ class TraceApiComponent final : public Component {
 
   private:
     Shared& shared_;
-    TraceComponent& traces_;
-    LinesComponent& lines_;
+    datapath::Traces& traces_;
+    datapath::Logs& logs_;
     QueryComponent& queries_;
     const api::TraceArchive archive_;
 };

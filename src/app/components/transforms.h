@@ -4,10 +4,10 @@
 #include "app/component.h"
 #include "app/components/catalog.h"
 #include "app/components/config_files.h"
-#include "app/components/metrics.h"
 #include "app/components/queries.h"
 #include "app/periodic.h"
 #include "app/transform_specs.h"
+#include "datapath/metrics.h"
 
 #include <memory>
 #include <optional>
@@ -18,7 +18,7 @@ namespace belfry::app {
 class TransformComponent final : public Component {
   public:
     struct Uses {
-        MetricComponent& metrics;
+        datapath::Metrics& metrics;
         CatalogComponent& catalog;
         QueryComponent& queries;
         ConfigFileComponent& files;
@@ -35,7 +35,7 @@ class TransformComponent final : public Component {
     [[nodiscard]] http::Response save(const http::Request& request);
 
     Shared& shared_;
-    MetricComponent& metrics_;
+    datapath::Metrics& metrics_;
     CatalogComponent& catalog_;
     QueryComponent& queries_;
     ConfigFileComponent& files_;

@@ -52,7 +52,7 @@ TEST_CASE("lines that the log may have are written again as they were, or found 
         if (!again) CHECK(f.queue->append(std::move(record)).value().wait().ok());
         return answers ? Result<uint64_t>(0) : make_error(Code::unavailable, "the leader is lost");
     };
-    f.writer->records().set_way(write);
+    f.writer->records().set_appender(write);
     f.write("app.log", "one\n");
     f.read_all();
     f.write("app.log", "two\n");

@@ -1,0 +1,76 @@
+#include "app/components/data_path.h"
+
+#include "app/components/cluster.h"
+#include "app/keep_rules.h"
+#include "cluster/replicated_log.h"
+#include "journal/segment_log.h"
+
+namespace belfry::app {
+namespace {
+
+constexpr int64_t CLUSTER_RETENTION_MS = 3'600'000;
+constexpr int64_t MAINTAIN_MS = 500;
+constexpr int64_t LOG_COUNTS_MS = 1'000;
+constexpr int64_t FIRST_SCRUB_MS = 10 * 60'000LL;
+
+}  // namespace
+
+Result<std::unique_ptr<queue::Queue>> DataPathComponent::open_wal() const {
+    queue::QueueConfig config = shared_.config.queue;
+    std::unique_ptr<journal::Log> log;
+    if (shared_.cluster != nullptr) {
+        log = TRY(cluster::open_replicated_wal(node_context(shared_)));
+        // A node that was down briefly catches up from the WAL, and needs no copy of the stores.
+        config.retention_ms = std::max(config.retention_ms, CLUSTER_RETENTION_MS);
+    } else {
+        journal::JournalConfig journal = shared_.config.journal;
+        journal.directory = shared_.data.wal();
+        log = TRY(journal::SegmentLog::open(shared_.files, shared_.clock, std::move(journal)));
+    }
+    return queue::Queue::open(std::move(log), shared_.clock, config);
+}
+
+Status DataPathComponent::open() {
+    store::MetricStoreConfig metric_store = TRY(with_keep_rules(shared_.config.metric_store));
+    std::unique_ptr<queue::Queue> wal = TRY(open_wal().context("open the write-ahead log"));
+    path_ =
+        TRY(datapath::DataPath::open({shared_.files, shared_.clock, shared_.config, shared_.data, shared_.leadership},
+                                     std::move(wal), std::move(metric_store)));
+    return {};
+}
+
+Status DataPathComponent::listen() {
+    path_->wal().start_retention();
+    for (datapath::StoreComponent* store : path_->stores()) {
+        threads_.emplace_back(std::string(store->entry().name), MAINTAIN_MS, [store] { store->maintain(); });
+        threads_.emplace_back("scrubber", FIRST_SCRUB_MS, [store] { store->scrub_if_due(); });
+    }
+    return {};
+}
+
+void DataPathComponent::start() {
+    path_->start();
+    log_counts_.emplace("log_counts", LOG_COUNTS_MS, [this] { path_->logs().write_counts(); });
+}
+
+std::vector<TopicReader> DataPathComponent::readers() {
+    std::vector<TopicReader> out;
+    for (const datapath::StoreComponent* store : path_->stores())
+        out.push_back({store->topic_consumer()});
+    return out;
+}
+
+Status DataPathComponent::copy_to(const SnapshotRequest& request) {
+    return path_->snapshot(datapath::Layout(request.directory), request.with_head);
+}
+
+void DataPathComponent::stop() {
+    for (datapath::StoreComponent* store : path_->stores())
+        store->cancel();
+    threads_.clear();
+    log_counts_.reset();
+    if (shared_.cluster != nullptr) cluster::stop_following_elections(*shared_.cluster);
+    path_->stop();
+}
+
+}  // namespace belfry::app

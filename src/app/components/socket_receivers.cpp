@@ -1,0 +1,69 @@
+#include "app/components/socket_receivers.h"
+
+#include "app/exposure.h"
+#include "cluster/forwarding/node_label.h"
+#include "cluster/startup.h"
+#include "ingest/statsd/stats.h"
+
+namespace belfry::app {
+
+Status SocketReceiverComponent::open() {
+    const config::Config& config = shared_.config;
+    return check_keyless_ports(config, {config.graphite.listen, config.graphite.pickle_listen, config.statsd.listen,
+                                        config.jaeger.listen, config.jaeger.binary_listen, config.xray.listen});
+}
+
+Status SocketReceiverComponent::listen() {
+    graphite_ =
+        TRY(ingest::graphite::GraphiteReceiver::open(shared_.clock, shared_.config.graphite, metrics_.sink("graphite"),
+                                                     shared_.receivers.add("graphite", "Graphite", "")));
+    ingest::MetricSink statsd_sink = metrics_.sink("statsd");
+    // The first node keeps the series that it wrote before it was part of a cluster.
+    if (shared_.cluster != nullptr && shared_.cluster->file.node != 1)
+        statsd_sink = cluster::with_node_label(std::move(statsd_sink), shared_.server.node);
+    statsd_ = TRY(ingest::statsd::StatsdReceiver::open(shared_.clock, shared_.config.statsd, std::move(statsd_sink),
+                                                       shared_.receivers.add("statsd", "statsd", "")));
+    jaeger_ = TRY(ingest::jaeger::open_agent(shared_.config.jaeger, traces_.sink(),
+                                             shared_.receivers.add("jaeger_agent", "Jaeger agent", "")));
+    xray_ = TRY(ingest::xray::open_daemon(shared_.clock, shared_.config.xray, traces_.sink(),
+                                          shared_.receivers.add("xray", "AWS X-Ray", "")));
+    return {};
+}
+
+std::vector<std::string> SocketReceiverComponent::not_open() const {
+    std::vector<std::string> out;
+    const auto add = [&](const std::vector<std::string>& reasons, std::string_view keys) {
+        std::string line;
+        for (const std::string& reason : reasons)
+            line += (line.empty() ? "" : "; ") + reason;
+        if (!line.empty()) out.push_back(fmt::format("{} ({})", line, keys));
+    };
+    add(graphite_->not_open(), "graphite.listen, graphite.pickle_listen");
+    add(statsd_->not_open(), "statsd.listen");
+    add(jaeger_->not_open(), "jaeger.listen, jaeger.binary_listen");
+    add(xray_->not_open(), "xray.listen");
+    return out;
+}
+
+void SocketReceiverComponent::start() {
+    graphite_->start();
+    statsd_->start();
+    jaeger_->start();
+    xray_->start();
+}
+
+void SocketReceiverComponent::add_status(api::StatusFacts& out) const {
+    out.limits.push_back({.key = "statsd.keys_max",
+                          .value = static_cast<double>(shared_.config.statsd.keys_max),
+                          .used = ingest::statsd::keys_now.value(),
+                          .unit = "series"});
+}
+
+void SocketReceiverComponent::stop() {
+    if (graphite_) graphite_->stop();
+    if (statsd_) statsd_->stop();
+    if (jaeger_) jaeger_->stop();
+    if (xray_) xray_->stop();
+}
+
+}  // namespace belfry::app

@@ -1,0 +1,39 @@
+#pragma once
+
+#include "base/result.h"
+#include "ingest/metric/writer.h"
+
+#include <string>
+#include <string_view>
+
+namespace belfry::cluster {
+
+// Samples that a node makes itself or gets by a protocol without answers, on their way to the node that leads.
+
+/// Whole, with the labels of series in canonical form:
+///
+///     receiver | tenant | count x (labels | count x (time 8 B | value 8 B))
+///     | count x (sample's row | counted in integers u8 | histogram)    codec/histogram.h
+///     | count x (sample's row | zigzag start time)
+///     | count x (series' row | zigzag time | value 8 B | labels)       exemplars
+///     | count x (type u8 | name | unit | help)
+///
+/// Counts and rows are varints, texts have their size before them. A row is told by its distance from the one before. Nodes of
+/// the first version with clusters know the first line alone: `values`.
+enum class SampleParts { all, values };
+[[nodiscard]] Result<std::string> encode_samples(const ingest::WireBatch& batch,
+                                                 std::string_view receiver,
+                                                 SampleParts parts = SampleParts::all);
+
+/// The views of `batch` are into the bytes it was read from.
+struct ForwardedSamples {
+    std::string receiver;
+    std::string tenant;
+    ingest::WireBatch batch;
+};
+[[nodiscard]] Result<ForwardedSamples> decode_samples(std::string_view bytes);
+
+[[nodiscard]] std::string encode_outcome(const ingest::WriteOutcome& outcome);
+[[nodiscard]] Result<ingest::WriteOutcome> decode_outcome(std::string_view bytes);
+
+}  // namespace belfry::cluster

@@ -1,0 +1,28 @@
+#pragma once
+
+#include "http/authenticator.h"
+
+#include <functional>
+#include <utility>
+
+namespace belfry::cluster {
+
+/// Users, keys and sessions as the whole cluster knows them: a key that another node has just made works here at once, and
+/// one that was revoked there reads nothing here any more. Any thread.
+class FreshAuthenticator final : public http::Authenticator {
+  public:
+    /// `catch_up` returns when this node knows what was committed before; on the node that leads at once.
+    FreshAuthenticator(http::Authenticator& inner, std::function<void()> catch_up)
+        : inner_(inner), catch_up_(std::move(catch_up)) {}
+
+    [[nodiscard]] Result<http::Identity> authenticate(const http::Request& request) override;
+    [[nodiscard]] bool csrf_fits(const http::Request& request, const http::Identity& identity) override {
+        return inner_.csrf_fits(request, identity);
+    }
+
+  private:
+    http::Authenticator& inner_;  // outlives this
+    const std::function<void()> catch_up_;
+};
+
+}  // namespace belfry::cluster

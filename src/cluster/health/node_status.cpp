@@ -1,0 +1,117 @@
+#include "cluster/health/node_status.h"
+
+#include "base/log.h"
+#include "base/version.h"
+#include "cluster/membership/member_documents.h"
+#include "cluster/membership/topic_members.h"
+#include "cluster/shared_settings.h"
+
+namespace belfry::cluster {
+namespace {
+
+constexpr int64_t FACTS_MS = 1'000;
+
+}  // namespace
+
+NodeStatus::NodeStatus(const NodeContext& context,
+                       const LocalServer& server,
+                       ReplicaProgress& progress,
+                       SnapshotServer& snapshots,
+                       std::function<Status()> save_settings)
+    : context_(context),
+      server_(server),
+      snapshots_(snapshots),
+      monitor_({.clock = context.clock,
+                .raft = context.wal(),
+                .settings = hash_of_shared_keys(context.config),
+                .find_damage = [&snapshots] { return snapshots.find_damage(); },
+                .check_caught_up = [&server, &progress] { return server.is_ready() && progress.catch_up(); },
+                .poll = [this] { return poll(); },
+                .save_configured_settings = std::move(save_settings),
+                .restart = [&context] { context.node.parts->restart(); }}) {
+    RpcServer& rpc = context.links().rpc_server();
+    rpc.set_handler(Call::leader, [this](NodeId, const std::string&) -> Result<std::string> {
+        return std::to_string(context_.wal().leadership().leader);
+    });
+    rpc.set_handler(Call::status,
+                    [this](NodeId, const std::string&) -> Result<std::string> { return encode_facts(own_facts()); });
+}
+
+bool NodeStatus::is_disk_full() const {
+    return server_.data_path.wal().snapshot().disk_guard == queue::DiskGuard::full;
+}
+
+NodeFacts NodeStatus::own_facts() const {
+    const Result<DiskSpace> disk = context_.files.space(context_.data.path());
+    NodeHealth health = monitor_.own_health();
+    health.copying = snapshots_.readers();
+    health.clock_ms = context_.clock.now_ms();
+    return {.version = std::string(VERSION),
+            .log_end = context_.wal().high_watermark(),
+            .disk_free_bytes = disk.ok() ? disk->free_bytes : 0,
+            .disk_total_bytes = disk.ok() ? disk->total_bytes : 0,
+            .disk_full = is_disk_full(),
+            .start_ms = server_.start_ms,
+            .health = std::move(health)};
+}
+
+ClusterFacts NodeStatus::poll() const {
+    const ClusterNode& node = context_.node;
+    ClusterFacts out{.cluster = node.file.cluster,
+                     .self = context_.self(),
+                     .leadership = context_.wal().leadership(),
+                     .members = members_in(server_.catalog, node.file.cluster),
+                     .in_log = members_of_both(context_.wal().members(), context_.topics().members()),
+                     .links = context_.links().states(),
+                     .configured_settings = node.configured_settings_hash};
+    out.facts[out.self] = own_facts();
+    out.clock_ahead_ms[out.self] = 0;
+    for (const LinkState& link : out.links) {
+        if (!link.open) continue;
+        const int64_t asked_ms = context_.clock.now_ms();
+        const auto answer = context_.links().call(link.node, Call::status, "", FACTS_MS, &node.parts->stopping);
+        if (!answer.ok()) continue;
+        const auto known = decode_facts(*answer);
+        if (!known.ok()) continue;
+        out.facts[link.node] = *known;
+        out.clock_ahead_ms[link.node] = link.clock_ahead_ms;
+        if (!known->health) continue;
+        // A timestamp within the round trip is no evidence of skew.
+        const int64_t clock_ms = known->health->clock_ms;
+        out.clock_ahead_ms[link.node] =
+            clock_ms - std::clamp(clock_ms, asked_ms, std::max(asked_ms, context_.clock.now_ms()));
+    }
+    return out;
+}
+
+std::string NodeStatus::why_not_writable() const {
+    const LeaderState now = context_.wal().leadership();
+    if (now.open && is_disk_full()) return "the disk is full";
+    if (now.leader == 0) return "the cluster has no leader";
+    if (!monitor_.own_health().caught_up) return "this node has not caught up with the leader";
+    const ClusterFacts polled = monitor_.cluster();
+    const auto leader = polled.facts.find(now.leader);
+    return leader != polled.facts.end() && leader->second.disk_full ? "the leader's disk is full" : "";
+}
+
+void NodeStatus::add_status(api::StatusFacts& out) const {
+    api::ClusterHealth health = health_of({.self = context_.self(),
+                                           .leadership = context_.wal().leadership(),
+                                           .members = members_in(server_.catalog, context_.node.file.cluster),
+                                           .links = context_.links().states()});
+    const ClusterFacts polled = monitor_.cluster();
+    for (const Member& member : polled.members)
+        for (const NodeProblem& problem : problems_of(polled, member.node))
+            health.problems.push_back(fmt::format("Node {} ({}) {}.", member.node, member.name, problem.text));
+    out.cluster = std::move(health);
+}
+
+// This asks the Raft log, because the leader's components cannot start on a full disk either.
+void NodeStatus::step_down_if_disk_is_full() const {
+    if (!context_.wal().leads() || !is_disk_full()) return;
+    const NodeId next = node_with_room(poll());
+    if (next == 0 || !context_.wal().move_leadership(next).ok()) return;
+    log_warn("cluster", "the disk is full; transferring leadership", {{"node", next}});
+}
+
+}  // namespace belfry::cluster

@@ -1,0 +1,41 @@
+#pragma once
+
+#include "cluster/copy/snapshot_server.h"
+#include "cluster/health/cluster_monitor.h"
+#include "cluster/replica_progress.h"
+
+#include <functional>
+#include <string>
+
+namespace belfry::cluster {
+
+/// Gathers the state of this node and of the others, for the monitor, the status page and the probes. Any thread.
+class NodeStatus {
+  public:
+    /// Handles `Call::status` and `leader`. All outlive this. `save_settings`: see `ClusterMonitor::Parts`.
+    NodeStatus(const NodeContext& context,
+               const LocalServer& server,
+               ReplicaProgress& progress,
+               SnapshotServer& snapshots,
+               std::function<Status()> save_settings);
+
+    [[nodiscard]] ClusterMonitor& monitor() { return monitor_; }
+    /// Asks all connected nodes, and waits up to a second for each.
+    [[nodiscard]] ClusterFacts poll() const;
+    /// Empty if this node is caught up and the leader accepts writes. It waits for nothing, because anyone may call the probe.
+    [[nodiscard]] std::string why_not_writable() const;
+    void add_status(api::StatusFacts& out) const;
+    /// Nobody can write while the leader's disk is full, so it transfers leadership to a node that has space.
+    void step_down_if_disk_is_full() const;
+
+  private:
+    [[nodiscard]] NodeFacts own_facts() const;
+    [[nodiscard]] bool is_disk_full() const;
+
+    const NodeContext& context_;
+    const LocalServer& server_;
+    SnapshotServer& snapshots_;
+    ClusterMonitor monitor_;
+};
+
+}  // namespace belfry::cluster

@@ -1,0 +1,64 @@
+#include "cluster/membership/topic_members.h"
+
+#include "base/log.h"
+
+namespace belfry::cluster {
+namespace {
+
+constexpr int64_t SILENT_MS = 250;      // a node answers each 50 ms
+constexpr uint64_t BEHIND_MAX = 1'000;  // blocks: as many may be on their way
+
+const RaftMember* find(const RaftMembers& members, NodeId node) {
+    const auto at = std::ranges::find(members, node, &RaftMember::node);
+    return at == members.end() ? nullptr : &*at;
+}
+
+/// While leadership is offered nothing can be written, and a node that lags or is silent does not take it.
+bool may_take_over(const RaftLog& log, NodeId node) {
+    const std::vector<PeerState> peers = log.peers();
+    return std::ranges::any_of(peers, [&](const PeerState& peer) {
+        return peer.node == node && peer.silent_ms < SILENT_MS && peer.stored_below + BEHIND_MAX >= log.tail();
+    });
+}
+
+}  // namespace
+
+void TopicMembers::tick() {
+    if (!topics_.leadership().open) return;  // the node that leads does it
+    const RaftMembers now = topics_.members();
+    const NodeId leader = own_.leadership().leader;
+    const RaftMember* const other = leader == self_ ? nullptr : find(now, leader);
+    if (other != nullptr && other->votes && may_take_over(topics_, leader)) {
+        (void)topics_.move_leadership(leader);  // if it fails, again with the next tick
+        return;
+    }
+    const Status done = change_one(now);
+    const std::string trouble = done.ok() || may_pass(done.error().code) ? "" : done.error().message;
+    if (!trouble.empty() && trouble != told_)
+        log_warn("cluster", "cannot change the membership of the topic log", {{"error", trouble}});
+    told_ = trouble;
+}
+
+Status TopicMembers::change_one(const RaftMembers& now) {
+    const RaftMembers wanted = own_.members();
+    for (const RaftMember& member : wanted) {
+        const RaftMember* const known = find(now, member.node);
+        if (member.follows && (known == nullptr || !known->follows)) return topics_.add_member(member.node);
+        if (member.votes && !known->votes) return topics_.make_voter(member.node);
+    }
+    for (const RaftMember& member : now)
+        if (find(wanted, member.node) == nullptr) return topics_.remove_member(member.node);
+    return {};
+}
+
+RaftMembers members_of_both(const RaftMembers& own, const RaftMembers& topics) {
+    RaftMembers out;
+    for (const RaftMember& member : own)
+        if (const RaftMember* const other = find(topics, member.node))
+            out.push_back({.node = member.node,
+                           .votes = member.votes && other->votes,
+                           .follows = member.follows && other->follows});
+    return out;
+}
+
+}  // namespace belfry::cluster

@@ -1,0 +1,30 @@
+#pragma once
+
+#include "datapath/store_component.h"
+#include "ingest/haystack/blob_writer.h"
+#include "store/blob/blob_store.h"
+
+#include <memory>
+
+namespace belfry::datapath {
+
+/// Request and response bodies: their writer and their store. They share the topic of the spans, which this consumer skips
+/// without decoding them.
+class Blobs final : public StoreComponent {
+  public:
+    Blobs(const Environment& with, queue::Queue& queue);
+
+    [[nodiscard]] const store::BlobStore& store() const { return *store_; }
+    [[nodiscard]] const ingest::haystack::BlobWriter& writer() const { return *writer_; }
+
+    [[nodiscard]] Status apply(const queue::Record& record, const void* decoded) override;
+    void add_status(api::StatusFacts& out) const override;
+
+  private:
+    [[nodiscard]] Result<store::Store*> open_store(const std::string& directory) override;
+
+    std::unique_ptr<ingest::haystack::BlobWriter> writer_;
+    std::unique_ptr<store::BlobStore> store_;
+};
+
+}  // namespace belfry::datapath

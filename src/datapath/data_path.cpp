@@ -1,0 +1,77 @@
+#include "datapath/data_path.h"
+
+#include "datapath/wal_status.h"
+
+namespace belfry::datapath {
+
+DataPath::DataPath(const Environment& with, std::unique_ptr<queue::Queue> wal, store::MetricStoreConfig metric_store)
+    : wal_(std::move(wal)),
+      metrics_(with, *wal_, std::move(metric_store)),
+      traces_(with, *wal_),
+      logs_(with, *wal_, metrics_.sink("logs")),
+      blobs_(with, *wal_) {}
+
+DataPath::~DataPath() {
+    stop();
+}
+
+Result<std::unique_ptr<DataPath>> DataPath::open(const Environment& with,
+                                                 std::unique_ptr<queue::Queue> wal,
+                                                 store::MetricStoreConfig metric_store) {
+    std::unique_ptr<DataPath> path(new DataPath(with, std::move(wal), std::move(metric_store)));
+    for (StoreComponent* store : path->stores_)
+        TRY(store->open());
+    TRY(path->open_span_metrics(with));
+    return path;
+}
+
+Status DataPath::open_span_metrics(const Environment& with) {
+    // Every node counts, and the leader writes.
+    const auto sink = [&leadership = with.leadership, write = metrics_.sink("trend")](const ingest::WireBatch& batch) {
+        return leadership.leads_now() ? write(batch) : Result<ingest::WriteOutcome>(ingest::WriteOutcome());
+    };
+    span_metrics_ = TRY(trend::TrendRunner::open({.queue = *wal_,
+                                                  .files = with.files,
+                                                  .clock = with.clock,
+                                                  .path = with.data.span_metrics(),
+                                                  .config = {},
+                                                  .sink = sink,
+                                                  .replicated = !with.leadership.alone()})
+                            .context("open the span metrics"));
+    return {};
+}
+
+void DataPath::start() {
+    metrics_.seed_dictionary();
+    span_metrics_->start();
+    is_started_ = true;
+}
+
+void DataPath::add_status(api::StatusFacts& out) const {
+    const auto wal_row = static_cast<ptrdiff_t>(out.stores.size());
+    add_wal_status(*wal_, out);  // first, because the stores add their errors to its consumers
+    for (const StoreComponent* store : stores_)
+        store->add_status(out);
+    std::rotate(out.stores.begin() + wal_row, out.stores.begin() + wal_row + 1, out.stores.end());
+}
+
+// The metric store comes last, so that it has the samples that the others have produced.
+Status DataPath::snapshot(const Layout& target, bool with_head) {
+    TRY(span_metrics_->copy_to(target.span_metrics()).context("snapshot of the span metrics"));
+    for (auto store = stores_.rbegin(); store != stores_.rend(); ++store)
+        TRY((*store)->snapshot(target, with_head));
+    return {};
+}
+
+void DataPath::stop() {
+    if (std::exchange(is_stopped_, true)) return;
+    if (span_metrics_) span_metrics_->stop();
+    if (is_started_) logs_.write_counts();
+    for (auto store = stores_.rbegin(); store != stores_.rend(); ++store)
+        (*store)->stop();
+    logs_.close_tails();
+    wal_->housekeep_now();
+    wal_->close();
+}
+
+}  // namespace belfry::datapath

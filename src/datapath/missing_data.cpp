@@ -1,0 +1,48 @@
+#include "datapath/missing_data.h"
+
+#include "base/log.h"
+
+namespace belfry::datapath {
+namespace {
+
+uint64_t first_record(const Entry& row, const queue::Queue& wal) {
+    return wal.begin_offset(static_cast<uint32_t>(row.topic));
+}
+
+}  // namespace
+
+Status check_not_lost(FileSystem& files, const Layout& data, const Entry& row, const queue::Queue& wal) {
+    const std::string file = data.essential_file(row);
+    if (files.exists(file)) return {};
+    if (row.has_marker) {
+        if (!files.exists(data.created_marker(row))) return {};
+        return make_error(Code::invalid,
+                          "{} is missing, and with it {}. Mount its disk, put the file back, restore a backup, or "
+                          "delete {} to start without that data",
+                          file, row.holds, data.created_marker(row));
+    }
+    const uint64_t begin = first_record(row, wal);
+    if (begin == 0) return {};
+    return make_error(Code::invalid,
+                      "{} is missing, and with it {}: the WAL starts at record {} of {}. Put the file back, restore a "
+                      "backup, or also move the WAL directory away to start without that data",
+                      file, row.holds, begin, to_string(row.topic));
+}
+
+Status mark_created(
+    FileSystem& files, const Layout& data, const Entry& row, const queue::Queue& wal, uint64_t stored_offset) {
+    if (!row.has_marker || files.exists(data.created_marker(row))) return {};
+    if (const uint64_t begin = first_record(row, wal); stored_offset == 0 && begin > 0)
+        log_warn("app", "starting with an empty store; the WAL no longer has its earlier records",
+                 {{"store", data.path_of(row)}, {"first_record", begin}});
+    return write_file_atomically(files, data.created_marker(row), "");
+}
+
+Status check_snapshot_is_complete(FileSystem& files, const Layout& snapshot) {
+    for (const Entry& row : ENTRIES)
+        if (row.in_backup && row.scope == Entry::Scope::replicated && !files.exists(snapshot.essential_file(row)))
+            return make_error(Code::unavailable, "the snapshot lacks {}", row.name);
+    return {};
+}
+
+}  // namespace belfry::datapath

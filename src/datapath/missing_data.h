@@ -1,0 +1,21 @@
+#pragma once
+
+#include "base/file.h"
+#include "base/result.h"
+#include "datapath/layout.h"
+#include "queue/queue.h"
+
+namespace belfry::datapath {
+
+/// Fails if a store or a database is missing that held data which the WAL no longer has, because an empty one must not replace it
+/// silently. Call it before opening that entry.
+[[nodiscard]] Status check_not_lost(FileSystem& files, const Layout& data, const Entry& row, const queue::Queue& wal);
+
+/// Writes the marker of an entry that has one. Call it once the entry is open; it holds the records below `stored_offset`.
+[[nodiscard]] Status mark_created(
+    FileSystem& files, const Layout& data, const Entry& row, const queue::Queue& wal, uint64_t stored_offset);
+
+/// Fails if a snapshot lacks replicated data that belongs in a backup.
+[[nodiscard]] Status check_snapshot_is_complete(FileSystem& files, const Layout& snapshot);
+
+}  // namespace belfry::datapath

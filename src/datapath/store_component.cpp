@@ -1,0 +1,140 @@
+#include "datapath/store_component.h"
+
+#include "base/ascii.h"
+#include "base/byte_size.h"
+#include "base/duration.h"
+#include "base/log.h"
+#include "base/plural.h"
+#include "datapath/missing_data.h"
+
+namespace belfry::datapath {
+namespace {
+
+constexpr int64_t STOP_WAIT_MS = 10'000;  // for the consumer to apply what is in the WAL
+constexpr int64_t DELETION_WAIT_MS = 60'000;
+constexpr int64_t SCRUB_INTERVAL_MS = 24 * 3'600'000LL;
+constexpr uint64_t SCRUB_BYTES_PER_S = 4ULL << 20;  // 337 GiB a day
+constexpr uint64_t SCRUB_STEP_BYTES = 256ULL << 10;
+
+std::string describe_troubles(const store::StoreStatus& status) {
+    std::string out;
+    for (const store::StoreTrouble& t : status.troubles)
+        out += fmt::format("{}{} failed {}, retrying: {}", out.empty() ? "" : "; ", t.work, plural(t.attempts, "time"),
+                           t.error);
+    return out;
+}
+
+std::string describe_corruption(const store::StoreStatus& status) {
+    if (status.corrupt_files.empty()) return "";
+    const size_t others = status.corrupt_files.size() - 1;
+    return fmt::format(", {} in {}{}", plural(status.corrupt_blocks, "corrupt block"), status.corrupt_files.front(),
+                       others == 0 ? "" : " and " + plural(others, "more file"));
+}
+
+}  // namespace
+
+Status StoreComponent::open() {
+    const Layout& data = environment_.data;
+    TRY(check_not_lost(environment_.files, data, entry(), wal_));
+    base_ = TRY(open_store(data.path_of(entry())));
+    TRY(mark_created(environment_.files, data, entry(), wal_, base_->covered_offset()));
+    consumer_ =
+        std::make_unique<consumer::TopicConsumer>(wal_, static_cast<uint32_t>(entry().topic), description_.decoder);
+    consumer_->add_stage(*this);
+    TRY(consumer_->start().context("start the consumer of the {}", description_.store));
+    is_running_ = true;
+    return {};
+}
+
+void StoreComponent::maintain() {
+    if (Status done = base_->maintain(); !done.ok())
+        log_warn("app", fmt::format("{} maintenance failed; will retry", description_.store),
+                 {{"error", done.error().message}});
+}
+
+void StoreComponent::scrub_if_due() {
+    if (environment_.clock.monotonic_ms() < next_scrub_ms_) return;
+    next_scrub_ms_ = environment_.clock.monotonic_ms() + SCRUB_INTERVAL_MS;
+    uint64_t owed_bytes = 0;
+    // One short sleep per call, so that shutdown does not wait. A large value is paid for during the following calls.
+    const auto throttle = [&](uint64_t bytes) {
+        if ((owed_bytes += bytes) < SCRUB_STEP_BYTES) return;
+        const uint64_t paid_bytes = std::min(owed_bytes, 4 * SCRUB_STEP_BYTES);
+        owed_bytes -= paid_bytes;
+        std::this_thread::sleep_for(std::chrono::microseconds(paid_bytes * 1'000'000 / SCRUB_BYTES_PER_S));
+    };
+    if (Status done = base_->scrub(throttle); !done.ok())
+        log_warn("app", fmt::format("cannot scrub all files of the {}", description_.store),
+                 {{"error", done.error().message}});
+}
+
+void StoreComponent::cancel() {
+    if (base_ != nullptr) base_->stop();
+}
+
+void StoreComponent::stop() {
+    cancel();
+    if (!std::exchange(is_running_, false)) return;
+    consumer_->settle(STOP_WAIT_MS);  // does not wait for a deletion whose rewrite was canceled
+    if (Status done = consumer_->flush(); !done.ok())
+        log_warn("app", fmt::format("cannot flush the {}; its data remains in the WAL", description_.store),
+                 {{"error", done.error().message}});
+    consumer_->stop();
+}
+
+Status StoreComponent::snapshot(const Layout& target, bool with_head) {
+    return base_->snapshot(target.path_of(entry()), with_head).context("snapshot of the {}", description_.store);
+}
+
+Status StoreComponent::wait_for_deletion(uint64_t offset) const {
+    if (consumer_->wait_applied(offset + 1, DELETION_WAIT_MS)) return {};
+    for (const consumer::StageStatus& stage : consumer_->status())
+        if (stage.state == consumer::StageState::retrying)
+            return make_error(Code::try_again, "the deletion is recorded, but {} is blocked: {}", stage.name,
+                              stage.error);
+    return make_error(Code::timeout, "the deletion is recorded and will be applied, but did not finish within {} ms",
+                      DELETION_WAIT_MS);
+}
+
+void StoreComponent::add_store_status(const store::StoreStatus& status,
+                                      const Usage& usage,
+                                      api::StatusFacts& out) const {
+    const std::string section(description_.section);
+    std::string kept = format_duration_ms(usage.retention_ms);
+    if (usage.retention_bytes > 0) kept += " or " + format_size(static_cast<double>(usage.retention_bytes));
+    std::string detail = plural(usage.head_items, description_.item) + " in memory";
+    if (usage.retention_rules > 0) detail += ", " + plural(usage.retention_rules, section + ".retention rule");
+    if (status.files_past_retention > 0)
+        detail += fmt::format(", {} deleted", plural(status.files_past_retention, "expired file"));
+    if (status.bytes_past_size > 0)
+        detail += fmt::format(", {} bytes deleted by {}.retention_bytes", status.bytes_past_size, section);
+    out.stores.push_back(
+        {.id = section,
+         .title = std::string(description_.title),
+         .bytes = status.disk_bytes,
+         .bytes_per_day = status.bytes_per_day > 0 ? std::optional(status.bytes_per_day) : std::nullopt,
+         .kept = std::move(kept),
+         .files = status.files.size(),
+         .series = usage.series,
+         .samples = usage.stored_items + usage.head_items,
+         .detail = detail + usage.detail + describe_corruption(status),
+         .damaged = status.quarantined_files + status.corrupt_blocks});
+    for (api::ConsumerFacts& reader : out.consumers)
+        if (reader.id == name()) reader.error = describe_troubles(status);
+    if (!status.work.empty())
+        out.work.push_back({.title = status.work, .done_ratio = status.work_done_ratio, .left_ms = std::nullopt});
+    out.memory.parts.push_back({.title = lower(description_.title) + ": not yet flushed", .bytes = usage.head_bytes});
+    if (usage.retention_bytes > 0)
+        add_limit(out, section + ".retention_bytes", usage.retention_bytes, status.disk_bytes, "bytes");
+    add_limit(out, section + ".head_bytes_max", usage.head_bytes_max, usage.head_bytes, "bytes");
+}
+
+void StoreComponent::add_limit(
+    api::StatusFacts& out, std::string key, uint64_t value, uint64_t used, std::string unit) {
+    out.limits.push_back({.key = std::move(key),
+                          .value = static_cast<double>(value),
+                          .used = static_cast<double>(used),
+                          .unit = std::move(unit)});
+}
+
+}  // namespace belfry::datapath

@@ -1,0 +1,103 @@
+#pragma once
+
+#include "api/belfry/status_sources.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "config/config.h"
+#include "consumer/topic_consumer.h"
+#include "datapath/layout.h"
+#include "raft/leadership.h"
+#include "store/shelf/store.h"
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+namespace belfry::datapath {
+
+/// What the parts of one data path use. All of it outlives them.
+struct Environment {
+    FileSystem& files;
+    Clock& clock;
+    const config::Config& config;
+    const Layout& data;
+    const cluster::Leadership& leadership;
+};
+
+/// A store and the consumer that builds it from a topic of the WAL: startup, maintenance, scrubbing, status, snapshots and
+/// shutdown. Each signal derives from it and adds its writer, its queries and `apply`. It starts no thread except the consumer's;
+/// its owner calls `maintain` and `scrub_if_due`, and calls `stop` before destroying it.
+class StoreComponent : public consumer::Stage {
+  public:
+    [[nodiscard]] Status open();
+    /// Flushes, compacts and applies retention if any of that is due. Call it about once a second.
+    void maintain();
+    /// Verifies all files once a day, at a limited rate. Blocks until it is done or `cancel` is called.
+    void scrub_if_due();
+    /// Ends running maintenance and scrubbing for good.
+    void cancel();
+    /// Flushes what was acknowledged and stops the consumer. Also after `open` has failed.
+    void stop();
+
+    [[nodiscard]] const Entry& entry() const { return description_.entry; }
+    [[nodiscard]] consumer::TopicConsumer& topic_consumer() const { return *consumer_; }
+    [[nodiscard]] store::StoreStatus store_status() const { return base_->store_status(); }
+    /// Before a read: waits briefly until the store has applied what was acknowledged.
+    void settle() const { consumer_->settle(SETTLE_MS); }
+    [[nodiscard]] Status snapshot(const Layout& target, bool with_head);
+    virtual void add_status(api::StatusFacts& out) const = 0;
+
+    [[nodiscard]] std::string_view name() const final { return description_.consumer; }
+    [[nodiscard]] uint64_t stored_offset() const final { return base_->covered_offset(); }
+    [[nodiscard]] Status flush() final { return base_->seal(); }
+
+  protected:
+    struct Description {
+        Entry entry;
+        std::string_view consumer;  // its name in the WAL
+        std::string_view store;     // for messages: "trace store"
+        std::string_view section;   // of the configuration; also its ID on the status page
+        std::string_view title;     // on the status page
+        std::string_view item;      // "span"
+        consumer::Decoder decoder = nullptr;
+    };
+    /// The figures of the status page that are not in `store::StoreStatus`.
+    struct Usage {
+        int64_t retention_ms = 0;
+        uint64_t retention_bytes = 0;
+        size_t retention_rules = 0;
+        uint64_t head_bytes_max = 0;
+        uint64_t head_bytes = 0;
+        uint64_t head_items = 0;
+        uint64_t stored_items = 0;
+        uint64_t series = 0;
+        std::string detail;  // each clause begins with ", "
+    };
+
+    StoreComponent(const Environment& environment, queue::Queue& wal, const Description& description)
+        : environment_(environment), wal_(wal), description_(description) {}
+
+    /// Creates the writer and opens the store, which the derived class owns.
+    [[nodiscard]] virtual Result<store::Store*> open_store(const std::string& directory) = 0;
+
+    [[nodiscard]] const Environment& environment() const { return environment_; }
+    [[nodiscard]] queue::Queue& wal() const { return wal_; }
+    /// Returns when no query sees what the deletion record at this offset deletes.
+    [[nodiscard]] Status wait_for_deletion(uint64_t offset) const;
+    /// Adds the store's row, its background work, its memory and its limits.
+    void add_store_status(const store::StoreStatus& status, const Usage& usage, api::StatusFacts& out) const;
+    static void add_limit(api::StatusFacts& out, std::string key, uint64_t value, uint64_t used, std::string unit);
+
+  private:
+    static constexpr int64_t SETTLE_MS = 1'000;
+
+    const Environment environment_;
+    queue::Queue& wal_;
+    const Description description_;
+    store::Store* base_ = nullptr;
+    std::unique_ptr<consumer::TopicConsumer> consumer_;
+    bool is_running_ = false;
+    int64_t next_scrub_ms_ = 0;  // monotonic
+};
+
+}  // namespace belfry::datapath

@@ -1,0 +1,53 @@
+#include "datapath/wal_status.h"
+
+namespace belfry::datapath {
+namespace {
+
+constexpr int64_t BEHIND_MS = 2'000;  // the lag from which a consumer is shown as behind
+
+std::string title_of(std::string_view consumer) {
+    std::string out(consumer);
+    std::replace(out.begin(), out.end(), '_', ' ');
+    return out;
+}
+
+}  // namespace
+
+void add_wal_status(const queue::Queue& wal, api::StatusFacts& out) {
+    const queue::QueueStatus q = wal.snapshot();
+    out.log = {.oldest_waiting_ms = q.oldest_waiting_ms,
+               .bytes = q.log_bytes,
+               .appended_bytes_total = q.appended_bytes_total,
+               .syncs_total = q.syncs_total,
+               .sync_p50_ms = q.sync_p50_ms,
+               .sync_p99_ms = q.sync_p99_ms};
+    out.read_from_memory_total = q.read_from_ring_total;
+    out.read_from_disk_total = q.read_from_log_total;
+    for (const queue::ConsumerStatus& c : q.consumers) {
+        out.consumers.push_back(
+            {.id = c.name,
+             .title = title_of(c.name),
+             .topic = c.topic,
+             .position = c.position,
+             .end = c.end,
+             .lag_ms = c.lag_ms,
+             .state = c.lag_ms >= BEHIND_MS ? api::ConsumerState::behind : api::ConsumerState::in_step,
+             .error = ""});
+    }
+    out.stores.push_back({.id = "log",
+                          .title = "Write-ahead log",
+                          .bytes = q.log_bytes,
+                          .bytes_per_day = std::nullopt,
+                          .kept = "until flushed",
+                          .files = q.log_segments,
+                          .series = 0,
+                          .samples = 0,
+                          .detail = fmt::format("{} of {} bytes written", q.log_used_bytes, q.log_bytes),
+                          .damaged = q.quarantined.size()});
+    out.disk.guard = q.disk_guard == queue::DiskGuard::full  ? api::DiskGuard::full
+                     : q.disk_guard == queue::DiskGuard::low ? api::DiskGuard::low
+                                                             : api::DiskGuard::ok;
+    out.memory.parts.push_back({.title = "WAL: buffers", .bytes = q.ring_bytes + q.pending_bytes});
+}
+
+}  // namespace belfry::datapath
