@@ -7,9 +7,11 @@
 #include "app/greeting.h"
 #include "app/memory.h"
 #include "app/node_name.h"
+#include "base/corruption.h"
 #include "base/log.h"
 #include "base/number.h"
 #include "base/version.h"
+#include "cluster/copy/damage.h"
 #include "cluster/replicated_log.h"
 #include "cluster/shared_settings.h"
 #include "cluster/startup.h"
@@ -124,14 +126,17 @@ Result<std::unique_ptr<App>> App::start(const config::Loaded& loaded, Clock& clo
                                                                              .host_name = node_name(),
                                                                              .stopped = stop_is_pending})
                                                           .prepare());
+    forget_corruption_below(data->path());  // a repair may have replaced the files
     config::Loaded in_effect = loaded;
     if (cluster) TRY(cluster::use_agreed_settings(in_effect, cluster->file.settings));
     std::unique_ptr<App> app(new App);
     app->running_ = std::make_unique<Running>(fit_to_memory(in_effect, memory_limit_bytes()), clock, *std::move(data),
                                               std::move(cluster));
     const Status opened = app->running_->open();
-    if (!opened.ok() && opened.error().code == Code::damaged && app->running_->cluster)
-        TRY(cluster::request_resync(node_context(app->running_->shared), false));
+    if (!opened.ok() && opened.error().code == Code::damaged && app->running_->cluster) {
+        const auto damaged = cluster::damaged_parts({.reported = corruption_below(app->running_->data.path())});
+        TRY(cluster::request_resync(node_context(app->running_->shared), cluster::includes_topics(damaged)));
+    }
     TRY(Status(opened));
     return app;
 }

@@ -35,6 +35,11 @@ std::vector<CorruptFile> corruption_below(const std::string& directory) {
     return out;
 }
 
+void forget_corruption(const std::string& path) {
+    const std::lock_guard lock(corruption_mutex);
+    corruption_by_path.erase(path);
+}
+
 void forget_corruption_below(const std::string& directory) {
     const std::string prefix = directory + "/";
     const std::lock_guard lock(corruption_mutex);

@@ -28,6 +28,7 @@ struct CorruptFile {
 void report_corruption(const std::string& path, std::string_view problem);
 /// Sorted by name.
 [[nodiscard]] std::vector<CorruptFile> corruption_below(const std::string& directory);
+void forget_corruption(const std::string& path);
 void forget_corruption_below(const std::string& directory);
 
 }  // namespace belfry

@@ -1,6 +1,7 @@
 #include "cluster/node.h"
 
 #include "base/log.h"
+#include "cluster/copy/damage.h"
 #include "cluster/replicated_log.h"
 #include "cluster/shared_settings.h"
 
@@ -76,7 +77,10 @@ StoreRepair::Parts Node::repair_parts() {
             .log_bytes_max = context_.config.queue.log_bytes_max / 2,
             .ends = [this] { return progress_.ends(); },
             .restart = [this] { context_.node.parts->restart(); },
-            .resync = [this] { start_resync(context_, false, "this node has corrupt data"); }};
+            .resync =
+                [this] {
+                    start_resync(context_, includes_topics(snapshots_->find_damage()), "this node has corrupt data");
+                }};
 }
 
 void Node::tick_membership() {

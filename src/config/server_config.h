@@ -22,7 +22,8 @@ struct ServerConfig {
     std::string ca_file;                       // whom outgoing TLS trusts; "" = the machine's CAs
     std::string web_dir;                       // "" = the files inside the binary
     int64_t retention_ms = 90 * 86'400'000LL;  // of every store without a rule of its own
-    bool allow_open = false;                   // listen beyond loopback without TLS or without login
+    int64_t scrub_interval_ms = 86'400'000;
+    bool allow_open = false;  // listen beyond loopback without TLS or without login
     std::string log_level = "info";
     std::string log_format = "logfmt";
 };

@@ -37,6 +37,8 @@ Keys<ServerConfig> server_keys() {
         duration_key(
             "server.retention", {HOUR, 1000 * YEAR}, &ServerConfig::retention_ms,
             "Retention period for metrics, logs and traces. Older data is deleted, and rejected at ingestion."),
+        duration_key("server.scrub_interval", {SECOND, 1000 * YEAR}, &ServerConfig::scrub_interval_ms,
+                     "How often the background scrubber verifies the checksums of all stored data."),
         switch_key("server.allow_open", &ServerConfig::allow_open,
                    "Allow listening on non-loopback addresses without TLS or API keys. Anyone who can reach the port "
                    "can read all traffic on it."),

@@ -12,9 +12,6 @@ namespace {
 
 constexpr int64_t STOP_WAIT_MS = 10'000;  // for the consumer to apply what is in the WAL
 constexpr int64_t DELETION_WAIT_MS = 60'000;
-constexpr int64_t SCRUB_INTERVAL_MS = 24 * 3'600'000LL;
-constexpr uint64_t SCRUB_BYTES_PER_S = 4ULL << 20;  // 337 GiB a day
-constexpr uint64_t SCRUB_STEP_BYTES = 256ULL << 10;
 
 std::string describe_troubles(const store::StoreStatus& status) {
     std::string out;
@@ -53,16 +50,8 @@ void StoreComponent::maintain() {
 }
 
 void StoreComponent::scrub_if_due() {
-    if (environment_.clock.monotonic_ms() < next_scrub_ms_) return;
-    next_scrub_ms_ = environment_.clock.monotonic_ms() + SCRUB_INTERVAL_MS;
-    uint64_t owed_bytes = 0;
-    // One short sleep per call, so that shutdown does not wait. A large value is paid for during the following calls.
-    const auto throttle = [&](uint64_t bytes) {
-        if ((owed_bytes += bytes) < SCRUB_STEP_BYTES) return;
-        const uint64_t paid_bytes = std::min(owed_bytes, 4 * SCRUB_STEP_BYTES);
-        owed_bytes -= paid_bytes;
-        std::this_thread::sleep_for(std::chrono::microseconds(paid_bytes * 1'000'000 / SCRUB_BYTES_PER_S));
-    };
+    if (!scrub_schedule_.begin_if_due()) return;
+    const auto throttle = [this](uint64_t bytes) { scrub_schedule_.throttle(bytes); };
     if (Status done = base_->scrub(throttle); !done.ok())
         log_warn("app", fmt::format("cannot scrub all files of the {}", description_.store),
                  {{"error", done.error().message}});

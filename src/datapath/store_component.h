@@ -6,6 +6,7 @@
 #include "config/config.h"
 #include "consumer/topic_consumer.h"
 #include "datapath/layout.h"
+#include "datapath/scrub_schedule.h"
 #include "raft/leadership.h"
 #include "store/shelf/store.h"
 
@@ -32,7 +33,7 @@ class StoreComponent : public consumer::Stage {
     [[nodiscard]] Status open();
     /// Flushes, compacts and applies retention if any of that is due. Call it about once a second.
     void maintain();
-    /// Verifies all files once a day, at a limited rate. Blocks until it is done or `cancel` is called.
+    /// Verifies all files every `server.scrub_interval`, at a limited rate. Blocks until it is done or `cancel` is called.
     void scrub_if_due();
     /// Ends running maintenance and scrubbing for good.
     void cancel();
@@ -97,7 +98,7 @@ class StoreComponent : public consumer::Stage {
     store::Store* base_ = nullptr;
     std::unique_ptr<consumer::TopicConsumer> consumer_;
     bool is_running_ = false;
-    int64_t next_scrub_ms_ = 0;  // monotonic
+    ScrubSchedule scrub_schedule_{environment_.clock, environment_.config.server.scrub_interval_ms};
 };
 
 }  // namespace belfry::datapath

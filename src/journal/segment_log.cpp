@@ -96,6 +96,8 @@ Status SegmentLog::Impl::load(Segment& segment,
     segment.index = std::move(scan.index);
     last_term = std::max(last_term, scan.last_term);
     table_out = std::move(scan.table);
+    if (!scan_it)  // otherwise every start scans it
+        (void)write_file_atomically(files, segment.index_path(), segment.index.encode(segment.header, table_out)).ok();
     return {};
 }
 

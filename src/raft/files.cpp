@@ -77,7 +77,7 @@ Result<RaftFiles> RaftFiles::open(FileSystem& files, std::string directory) {
     RaftFiles out(files, std::move(directory));
     const std::string path = start_path(out.directory_);
     const std::string start = TRY(read_file(files, path, 64 << 10));
-    if (start.size() < START_BYTES || !is_good(start, START_MAGIC))
+    if (!verify_start(start).ok())
         return make_error(Code::corrupt, "{} is corrupt: this replica of the log must be rebuilt", path);
     if (get_le<uint32_t>(&start[8]) != VERSION)
         return make_error(Code::invalid, "{} has format version {}, but this release reads {}", path,
@@ -110,6 +110,19 @@ Result<RaftFiles::Vote> RaftFiles::read_vote(FileSystem& files, const std::strin
         return make_error(Code::corrupt,
                           "{} is missing or corrupt: this node may have voted, so it must rejoin as a new node", path);
     return out;
+}
+
+Status RaftFiles::verify_start(std::string_view bytes) {
+    if (bytes.size() < START_BYTES || !is_good(bytes, START_MAGIC))
+        return make_error(Code::damaged, "checksum mismatch");
+    return {};
+}
+
+Status RaftFiles::verify_vote(std::string_view bytes) {
+    for (const uint64_t at : {uint64_t{0}, SLOT_STEP})
+        if (bytes.size() < at + SLOT_BYTES || !is_good(bytes.substr(at, SLOT_BYTES), VOTE_MAGIC))
+            return make_error(Code::damaged, "checksum mismatch in the copy of the vote at byte {}", at);
+    return {};
 }
 
 Status RaftFiles::save_vote(uint32_t term, NodeId vote) {

@@ -28,6 +28,9 @@ class RaftFiles {
     };
     /// Needs no `raft-start`. `corrupt`: the vote is missing or unreadable, so this node ID must not vote again.
     [[nodiscard]] static Result<Vote> read_vote(FileSystem& files, const std::string& directory);
+    /// These check the content of the two files. `damaged` also if only one slot of the vote is corrupt.
+    [[nodiscard]] static Status verify_start(std::string_view bytes);
+    [[nodiscard]] static Status verify_vote(std::string_view bytes);
     /// The log belongs to one node alone then.
     [[nodiscard]] static Status remove(FileSystem& files, const std::string& directory);
 

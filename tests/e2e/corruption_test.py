@@ -9,6 +9,7 @@ import tempfile
 import time
 import urllib.parse
 
+from cluster_test import wait
 from harness import BINARY, Server, check
 from logs_test import QUIET, push
 
@@ -113,6 +114,29 @@ def test_queries_warn_about_corrupt_blocks_and_verify_and_backup_report_them():
             check(made.returncode == 1 and "logs/seal-" in made.stderr, made)
             verified = belfry("verify", f"{scratch}/{name}")
             check(verified.returncode == 1 and verified.stdout.count(".mdb: ") == 3, verified)
+
+
+def test_a_backup_and_the_scrubber_report_corrupt_topics():
+    with Server(env=QUIET) as server, tempfile.TemporaryDirectory() as scratch:
+        server.request("POST", "/api/v1/belfry/queue/topics/t/records", json.dumps({"value": "needle"}))
+        check(belfry("backup", scratch + "/intact", "--data", server.data).returncode == 0, "an intact backup")
+        segment, block_map = (f"topics/{1:020}.{suffix}" for suffix in ("seg", "map"))
+        for name, offset in ((segment, lambda content: content.index(b"needle")), (block_map, lambda _: 4)):
+            with open(f"{server.data}/{name}", "r+b") as file:
+                content = file.read()
+                file.seek(offset(content))
+                file.write(bytes([content[offset(content)] ^ 1]))
+        made = belfry("backup", scratch + "/copy", "--data", server.data)
+        check(made.returncode == 1 and segment in made.stderr and block_map not in made.stderr, made)
+        check(not os.path.exists(f"{scratch}/copy/{block_map}"), "the backup has the corrupt index")
+        check(belfry("verify", scratch + "/copy").stdout.count(segment) == 1, "the copy")
+        server.stop()
+        server.flags += ["--set", "server.scrub_interval=1s"]
+        server.start()
+        wait(
+            "the scrubber finds it",
+            lambda: f"{segment} was found corrupt" in belfry("status", "--data", server.data).stdout,
+        )
 
 
 def test_a_backup_repairs_what_it_can_and_has_the_files_of_the_node():

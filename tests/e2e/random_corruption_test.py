@@ -135,6 +135,10 @@ def read_everything(server):
     }
 
 
+def status_sentence(server):
+    return call(server, "GET", API + "status")["judgement"]["sentence"]
+
+
 def differences(found, expected):
     return [query for query in expected if found[query] != expected[query]]
 
@@ -210,11 +214,13 @@ class SingleNode:
             status = server.process.wait(5)
             check(status in (1, 2), f"exit status {status}")
             refusals = [line for line in server.output if line.startswith("belfry: ")]
-            check(refusals and all(part in refusals[0] for part in name.split("/")), "the refusal does not name the file")
+            check(
+                refusals and all(part in refusals[0] for part in name.split("/")), "the refusal does not name the file"
+            )
             check(is_found, "verify missed it")
             return "refused to start"
         found = read_everything(server)
-        status = json.dumps(call(server, "GET", API + "status")["sentence"])
+        status = status_sentence(server)
         check(server.process.poll() is None, "the server ended")
         wrong = differences(found, self.expected[case])
         if not wrong:
@@ -280,7 +286,7 @@ class ThreeNodes(Cluster):
     def check_repaired(self, node, kind, name):
         if REPLACED.fullmatch(kind):
             wait(f"{name} is repaired", lambda: f"{name}: " not in belfry("verify", node.data).stdout)
-        wait("no node is damaged", lambda: "has corrupt data" not in call(node, "GET", API + "status")["sentence"])
+        wait("no node is damaged", lambda: "has corrupt data" not in status_sentence(node))
         self.lead(node)  # only the leader reads topics and alarms from its own files
         for each in self.nodes:
             self.wait_complete(each)

@@ -20,12 +20,16 @@ using datapath::CHECKSUMS_HEADER;
 ArchiveSource::ArchiveSource(FileSystem& file_system,
                              std::string directory,
                              std::vector<std::string> files,
-                             int64_t time_s)
+                             int64_t time_s,
+                             std::string corrupt_files)
     : file_system_(file_system),
+      corrupt_files_(std::move(corrupt_files)),
       directory_(std::move(directory)),
       files_(std::move(files)),
       time_s_(time_s),
-      checksums_(CHECKSUMS_HEADER) {}
+      checksums_(CHECKSUMS_HEADER) {
+    if (!corrupt_files_.empty()) files_.emplace_back(CORRUPT_FILES);
+}
 
 Status ArchiveSource::open_next() {
     const std::string name = files_[at_];
@@ -36,9 +40,10 @@ Status ArchiveSource::open_next() {
             log_error("app", "copying a corrupt file", {{"file", name}, {"error", found.describe()}});
             if (corrupt_files_.empty()) files_.emplace_back(CORRUPT_FILES);
             corrupt_files_ += fmt::format("{}: {}\n", name, found.describe());
-            TRY(write_file_atomically(file_system_, fmt::format("{}/{}", directory_, CORRUPT_FILES), corrupt_files_));
         }
     }
+    if (name == CORRUPT_FILES && !corrupt_files_.empty())
+        TRY(write_file_atomically(file_system_, path, corrupt_files_));
     file_ = TRY(file_system_.open(path, OpenMode::read));
     size_ = TRY(file_->size());
     offset_ = 0;

@@ -19,7 +19,7 @@ namespace belfry::app {
 // A backup is a directory with the entries of a data directory that are `in_backup` (datapath/layout.h), or the same as a tar
 // stream. It also has:
 //
-//   corrupt-files.txt                  only if store files were corrupt beyond repair: a line for each
+//   corrupt-files.txt                  only if files were corrupt beyond repair: a line for each
 //   checksums                          the last one; see datapath/snapshot_files.h
 //
 // The log is not in it: the stores hold all that it held, and its topics go on at their positions.
@@ -33,8 +33,13 @@ using datapath::remove_tree;
 /// store file before it reads it, and adds `corrupt-files.txt` to the directory if it must. One thread at a time.
 class ArchiveSource {
   public:
-    /// `files` as given by `files_below`. `time_s` stands in the headers.
-    ArchiveSource(FileSystem& file_system, std::string directory, std::vector<std::string> files, int64_t time_s);
+    /// `files` as given by `files_below`. `time_s` stands in the headers. `corrupt_files` has the lines for the files outside
+    /// the stores.
+    ArchiveSource(FileSystem& file_system,
+                  std::string directory,
+                  std::vector<std::string> files,
+                  int64_t time_s,
+                  std::string corrupt_files = "");
     /// Appends the next part; false: that was the last one.
     [[nodiscard]] Result<bool> next(std::string& out);
     /// What `checksums` holds, once all files were read.

@@ -1,6 +1,7 @@
 #include "app/backup/snapshots.h"
 
 #include "base/log.h"
+#include "datapath/file_checks.h"
 
 namespace belfry::app {
 namespace {
@@ -47,6 +48,22 @@ Status Snapshots::copy_to(const std::string& directory, bool with_head, bool for
     return parts_.copy_to(directory, with_head);
 }
 
+Result<std::unique_ptr<ArchiveSource>> Snapshots::open_source(const std::string& directory, int64_t time_s) const {
+    const datapath::Layout copy(directory);
+    std::string corrupt_files;
+    for (const std::string& name : TRY(datapath::checked_files(parts_.files, copy))) {
+        const std::string problem = TRY(datapath::find_corruption(parts_.files, copy, name, nullptr));
+        if (problem.empty()) continue;
+        report_corruption(parts_.data + "/" + name, problem);
+        if (datapath::impact_of(name) == datapath::Impact::derived)
+            TRY(parts_.files.remove(directory + "/" + name));
+        else
+            corrupt_files += fmt::format("{}: {}\n", name, problem);
+    }
+    return std::make_unique<ArchiveSource>(parts_.files, directory, TRY(files_below(parts_.files, directory)), time_s,
+                                           std::move(corrupt_files));
+}
+
 Result<std::string> Snapshots::make(bool with_head, bool for_restore) {
     const std::lock_guard lock(mutex_);
     const std::string name = new_name();
@@ -54,11 +71,11 @@ Result<std::string> Snapshots::make(bool with_head, bool for_restore) {
     auto work = [&]() -> Status {
         TRY(copy_to(making, with_head, for_restore));
         // read once to verify the files and compute the checksums
-        ArchiveSource source(parts_.files, making, TRY(files_below(parts_.files, making)), 0);
+        const std::unique_ptr<ArchiveSource> source = TRY(open_source(making, 0));
         std::string part;
-        while (TRY(source.next(part)))
+        while (TRY(source->next(part)))
             part.clear();
-        TRY(write_file_atomically(parts_.files, making + "/" + std::string(CHECKSUMS), source.checksums()));
+        TRY(write_file_atomically(parts_.files, making + "/" + std::string(CHECKSUMS), source->checksums()));
         TRY(parts_.files.rename(making, parts_.directory + "/" + name));
         return parts_.files.sync_dir(parts_.directory);
     };
@@ -108,9 +125,7 @@ Result<std::function<Result<bool>(std::string& out)>> Snapshots::stream() {
         stream.reset(new Stream{parts_.files, parts_.directory + "/" + std::string(FOR_BACKUP) + new_name(), nullptr});
     }
     TRY(copy_to(stream->directory, true, true).context("create a backup"));
-    stream->source = std::make_unique<ArchiveSource>(parts_.files, stream->directory,
-                                                     TRY(files_below(parts_.files, stream->directory)),
-                                                     parts_.clock.now_ms() / 1000);
+    stream->source = TRY(open_source(stream->directory, parts_.clock.now_ms() / 1000));
     return std::function<Result<bool>(std::string&)>([stream](std::string& out) { return stream->source->next(out); });
 }
 

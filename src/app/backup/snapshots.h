@@ -22,6 +22,7 @@ class Snapshots {
         FileSystem& files;
         Clock& clock;
         std::string directory;
+        std::string data;  // the data directory, under which corrupt files are reported
         /// Writes the files of all stores into a directory that it makes; without `with_head` only what is in files.
         std::function<Status(const std::string& directory, bool with_head)> copy_to;
         /// Adds the files that belong to this node alone, before `copy_to`. May be empty.
@@ -48,6 +49,9 @@ class Snapshots {
   private:
     [[nodiscard]] std::string new_name();
     [[nodiscard]] Status copy_to(const std::string& directory, bool with_head, bool for_restore) const;
+    /// Verifies the files outside the stores; the source verifies the others.
+    [[nodiscard]] Result<std::unique_ptr<ArchiveSource>> open_source(const std::string& directory,
+                                                                     int64_t time_s) const;
     const Parts parts_;
     std::mutex mutex_;  // one at a time; guards serial_
     uint64_t serial_ = 0;

@@ -1,5 +1,6 @@
 #include "app/backup/verification.h"
 
+#include "datapath/file_checks.h"
 #include "datapath/layout.h"
 #include "store/blob/blob_file.h"
 #include "store/log/log_file.h"
@@ -52,6 +53,24 @@ Status verify_store(FileSystem& files, const std::string& directory, const Store
     return {};
 }
 
+Status verify_other_files(FileSystem& files, const datapath::Layout& data, Verification& out) {
+    for (const std::string& name : TRY(datapath::checked_files(files, data))) {
+        if (datapath::find_entry(name)->kind == datapath::Entry::Kind::store) continue;  // `verify_store` reads it
+        const std::string problem = TRY(datapath::find_corruption(files, data, name, nullptr));
+        if (!problem.empty()) out.problems.push_back(fmt::format("{}: {}", name, problem));
+        const Result<uint64_t> bytes = files.disk_usage(data.path() + "/" + name);  // it may be gone by now
+        ++out.files;
+        out.bytes += bytes.ok() ? *bytes : 0;
+    }
+    for (const datapath::Entry& row : {datapath::entry::WAL, datapath::entry::TOPICS}) {
+        if (!files.exists(data.path_of(row))) continue;
+        for (const std::string& name : TRY(files.list(data.path_of(row))))
+            if (name.ends_with(".bad"))
+                out.problems.push_back(fmt::format("{}/{}: data was lost to earlier corruption", row.name, name));
+    }
+    return {};
+}
+
 }  // namespace
 
 kv::CheckValues value_check_of(std::string_view name) {
@@ -62,7 +81,7 @@ kv::CheckValues value_check_of(std::string_view name) {
     return nullptr;
 }
 
-Result<Verification> verify_stores(FileSystem& files, const std::string& directory) {
+Result<Verification> verify_directory(FileSystem& files, const std::string& directory) {
     const datapath::Layout data(directory);
     Verification out;
     bool has_store = false;
@@ -76,6 +95,7 @@ Result<Verification> verify_stores(FileSystem& files, const std::string& directo
         }
     }
     if (!has_store) return make_error(Code::invalid, "{} is neither a data directory nor a backup", directory);
+    TRY(verify_other_files(files, data, out));
     return out;
 }
 

@@ -20,8 +20,8 @@ struct Verification {
     std::vector<std::string> problems;  // "file: what is wrong"
 };
 
-/// Verifies the manifests and files of the metric, trace, log and blob stores in a data directory or a backup. Changes nothing,
-/// and a server may be running on it. `invalid` if the directory has no store.
-[[nodiscard]] Result<Verification> verify_stores(FileSystem& files, const std::string& directory);
+/// Verifies all files of a data directory or a backup. Changes nothing, and a server may be running on it. `invalid` if
+/// the directory has no store.
+[[nodiscard]] Result<Verification> verify_directory(FileSystem& files, const std::string& directory);
 
 }  // namespace belfry::app

@@ -29,13 +29,13 @@ Result<Verification> verify_path(FileSystem& files, const std::string& path, std
         if (!file) return errno_error("open " + path, errno);
         return verify_archive(files, [&](ArchiveTarget& check) { return read_archive(file.get(), check); });
     }
-    Verification stores = TRY(verify_stores(files, path));
+    Verification own = TRY(verify_directory(files, path));
     // A restored directory keeps its checksum list, which is outdated once a server has run on it.
     if (!files.exists(fmt::format("{}/{}", path, CHECKSUMS)) ||
         files.exists(datapath::Layout(path).path_of(datapath::entry::LOCK)))
-        return stores;
+        return own;
     Verification out = verify_archive(files, [&](ArchiveTarget& check) { return read_archive(files, path, check); });
-    for (std::string& problem : stores.problems)
+    for (std::string& problem : own.problems)
         if (std::find(out.problems.begin(), out.problems.end(), problem) == out.problems.end())
             out.problems.push_back(std::move(problem));
     return out;

@@ -12,6 +12,7 @@
 #include "app/components/demo.h"
 #include "app/components/demo_topic.h"
 #include "app/components/forwarding.h"
+#include "app/components/integrity.h"
 #include "app/components/kafka.h"
 #include "app/components/known_time.h"
 #include "app/components/log_ports.h"
@@ -96,6 +97,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     TRY(all.open<LogPortComponent>(shared, logs));
 
     // the status page and housekeeping of all
+    TRY(all.open<IntegrityComponent>(shared));
     TRY(all.open<OwnPagesComponent>(shared, all, OwnPagesComponent::Uses{catalog, identity, collectors}));
     return &front_door;
 }

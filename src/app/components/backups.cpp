@@ -9,6 +9,7 @@ Status BackupComponent::open() {
         .files = shared_.files,
         .clock = shared_.clock,
         .directory = shared_.data.snapshots(),
+        .data = shared_.data.path(),
         .copy_to = [this](const std::string& directory, bool with_head) -> Status {
             TRY(all_.copy_to(shared_.files, {.directory = directory, .with_head = with_head}));
             return datapath::check_snapshot_is_complete(shared_.files, datapath::Layout(directory));

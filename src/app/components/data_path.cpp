@@ -11,7 +11,6 @@ namespace {
 constexpr int64_t CLUSTER_RETENTION_MS = 3'600'000;
 constexpr int64_t MAINTAIN_MS = 500;
 constexpr int64_t LOG_COUNTS_MS = 1'000;
-constexpr int64_t FIRST_SCRUB_MS = 10 * 60'000LL;
 
 }  // namespace
 
@@ -41,9 +40,10 @@ Status DataPathComponent::open() {
 
 Status DataPathComponent::listen() {
     path_->wal().start_retention();
+    const int64_t scrub_poll_ms = datapath::ScrubSchedule::poll_ms(shared_.config.server.scrub_interval_ms);
     for (datapath::StoreComponent* store : path_->stores()) {
         threads_.emplace_back(std::string(store->entry().name), MAINTAIN_MS, [store] { store->maintain(); });
-        threads_.emplace_back("scrubber", FIRST_SCRUB_MS, [store] { store->scrub_if_due(); });
+        threads_.emplace_back("scrubber", scrub_poll_ms, [store] { store->scrub_if_due(); });
     }
     return {};
 }

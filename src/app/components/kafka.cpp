@@ -75,7 +75,10 @@ Status KafkaComponent::open() {
 
 Status KafkaComponent::open_compactor() {
     kafka::Compactor::Parts parts{.broker = *broker_, .files = shared_.files, .directory = shared_.data.topics()};
-    if (shared_.cluster != nullptr) parts.log_kept_ms = AWAY_MS;
+    if (shared_.cluster != nullptr) {
+        parts.log_kept_ms = AWAY_MS;
+        parts.on_corruption = OnCorruption::fail;
+    }
     auto opened = kafka::Compactor::open(std::move(parts));
     // the others have all that was in it
     if (!opened.ok() && opened.error().code == Code::damaged && shared_.cluster != nullptr)

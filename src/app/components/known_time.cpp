@@ -1,5 +1,6 @@
 #include "app/components/known_time.h"
 
+#include "base/checksummed_file.h"
 #include "base/log.h"
 
 namespace belfry::app {
@@ -12,7 +13,7 @@ constexpr uint64_t BYTES_MAX = 200;
 
 std::string read_known_time(FileSystem& files, const DataDir& data) {
     if (!files.exists(data.clock())) return "";
-    Result<std::string> text = read_file(files, data.clock(), BYTES_MAX);
+    Result<std::string> text = read_checksummed_file(files, data.clock(), BYTES_MAX, TextFormat::text);
     if (text.ok()) return *std::move(text);
     log_warn("app", "cannot read the saved clock state; trusting the system clock", {{"error", text.error().message}});
     return "";
@@ -23,7 +24,8 @@ void KnownTimeComponent::every_minute() {
 }
 
 void KnownTimeComponent::save() {
-    if (Status done = write_file_atomically(shared_.files, shared_.data.clock(), clock_.save()); !done.ok())
+    if (Status done = write_checksummed_file(shared_.files, shared_.data.clock(), clock_.save(), TextFormat::text);
+        !done.ok())
         log_warn("app", "cannot save the clock state", {{"error", done.error().message}});
 }
 

@@ -1,14 +1,12 @@
 #include "cluster/copy/damage.h"
 
 #include "catalog/database.h"
+#include "datapath/file_checks.h"
 
 #include <set>
 
 namespace belfry::cluster {
 namespace {
-
-// A consumer keeps only the text of its error. These are SQLite's messages for SQLITE_CORRUPT and SQLITE_NOTADB.
-constexpr std::string_view SQLITE_CORRUPTION[] = {"database disk image is malformed", "file is not a database"};
 
 Status check_database(const std::string& path) {
     catalog::Database database = TRY(catalog::Database::open(path));
@@ -27,6 +25,10 @@ bool is_replaceable_store(std::string_view part) {
     return std::ranges::count(datapath::entries_of(datapath::Entry::Kind::store), part, &datapath::Entry::name) > 0;
 }
 
+bool includes_topics(const std::vector<std::string>& parts) {
+    return std::ranges::count(parts, datapath::entry::TOPICS.name) > 0;
+}
+
 std::vector<std::string> damaged_parts(const DamageEvidence& evidence) {
     std::set<std::string> parts;
     for (const auto& [directory, status] : evidence.stores)
@@ -34,9 +36,9 @@ std::vector<std::string> damaged_parts(const DamageEvidence& evidence) {
     const std::string lines = "\n" + evidence.corrupt_files;
     for (const datapath::Entry& row : datapath::entries_of(datapath::Entry::Kind::store))
         if (lines.find(fmt::format("\n{}/", row.name)) != std::string::npos) parts.emplace(row.name);
-    for (const std::string& error : evidence.consumer_errors)
-        for (const std::string_view message : SQLITE_CORRUPTION)
-            if (error.find(message) != std::string::npos) parts.emplace(DATABASES);
+    for (const CorruptFile& file : evidence.reported)
+        if (datapath::impact_of(file.name) == datapath::Impact::data_loss)
+            parts.emplace(datapath::find_entry(file.name)->name);
     return {parts.begin(), parts.end()};
 }
 
@@ -53,7 +55,8 @@ Status check_essential_files(FileSystem& files, const datapath::Layout& data) {
         if (Status checked = check_database(path); !checked.ok() && checked.error().code == Code::damaged)
             return std::move(checked).context("{}", path);
     }
-    return {};
+    const auto key = datapath::find_corruption(files, data, std::string(datapath::entry::TOKEN_KEY.name), nullptr);
+    return key.ok() && !key->empty() ? make_error(Code::damaged, "{}: {}", data.token_key(), *key) : Status();
 }
 
 Status check_copy_loses_nothing(FileSystem& files,

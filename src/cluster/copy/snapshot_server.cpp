@@ -1,5 +1,6 @@
 #include "cluster/copy/snapshot_server.h"
 
+#include "base/checksummed_file.h"
 #include "base/log.h"
 #include "cluster/copy/damage.h"
 #include "datapath/snapshot_files.h"
@@ -53,10 +54,7 @@ std::vector<std::string> SnapshotServer::find_damage() const {
     DamageEvidence evidence;
     for (const datapath::StoreComponent* store : server_.data_path.stores())
         evidence.stores.emplace_back(store->entry().name, store->store_status());
-    server_.for_each_consumer([&](consumer::TopicConsumer& reader, bool) {
-        for (const consumer::StageStatus& stage : reader.status())
-            evidence.consumer_errors.push_back(stage.error);
-    });
+    evidence.reported = corruption_below(context_.data.path());
     const std::lock_guard lock(mutex_);
     evidence.corrupt_files = corrupt_files_;
     return damaged_parts(evidence);
@@ -123,6 +121,8 @@ Result<CopyOffer> SnapshotServer::make_full_copy(std::shared_ptr<const void>& ho
         wal.keep_from(start.index), topics.keep_from(topics.copy_start().index));
     TRY(save_positions_again(server_.data_path.wal()));
     const std::string key = TRY(read_file(context_.files, context_.data.token_key(), KEY_BYTES_MAX));
+    if (const auto checked = strip_checksum(key, TextFormat::text); !checked.ok())
+        report_corruption(context_.data.token_key(), checked.error().message);  // the snapshot is then refused
     const std::string name = TRY(make_intact_snapshot(""));
     const datapath::Layout snapshot = snapshot_named(name);
     // Without the windows, a new node that soon leads would evaluate threshold alarms late.

@@ -1,6 +1,6 @@
 #include "cluster/membership/node_file.h"
 
-#include "base/hash.h"
+#include "base/checksummed_file.h"
 #include "base/json.h"
 #include "base/log.h"
 
@@ -8,7 +8,6 @@ namespace belfry::cluster {
 namespace {
 
 constexpr uint64_t FILE_BYTES_MAX = 1 << 20;
-constexpr std::string_view CHECKSUM_FIELD = R"(,"crc32c":)";  // the last one; covers the text before it
 
 Result<NodeId> node_of(const JsonView& json) {
     const int64_t node = json.int_or("node", 0);
@@ -31,15 +30,13 @@ std::string encode_node_file(const NodeFile& file) {
     out.end_array().key("settings").begin_object();
     for (const auto& [key, value] : file.settings)
         out.field(key, value);
-    const uint32_t crc = crc32c(out.end_object().text());
-    out.field("crc32c", crc).end_object();
-    return out.take();
+    return add_checksum(out.end_object().end_object().text(), TextFormat::json);
 }
 
 Result<NodeFile> decode_node_file(std::string_view text) {
-    const JsonView json = TRY(JsonView::parse(text));
-    if (json.has("crc32c") && json.int_or("crc32c", -1) != crc32c(text.substr(0, text.rfind(CHECKSUM_FIELD))))
-        return make_error(Code::corrupt, "checksum mismatch");
+    const Result<std::string> content = strip_checksum(text, TextFormat::json);
+    if (!content.ok()) return make_error(Code::corrupt, "{}", content.error().message);
+    const JsonView json = TRY(JsonView::parse(*content));
     const NodeId self = TRY(node_of(json));
     NodeFile out{.cluster = json.string_or("cluster", ""), .node = self, .name = json.string_or("name", "")};
     if (out.cluster.empty()) return make_error(Code::corrupt, "the cluster ID is missing");
@@ -58,10 +55,16 @@ Result<NodeFile> decode_node_file(std::string_view text) {
 Result<std::optional<NodeFile>> read_node_file(FileSystem& files, const std::string& path) {
     if (!files.exists(path)) return std::optional<NodeFile>();
     Result<NodeFile> file = decode_node_file(TRY(read_file(files, path, FILE_BYTES_MAX))).context("{}", path);
-    if (!file.ok() && files.exists(spare_of(path))) {
+    if (!files.exists(spare_of(path))) return std::optional(TRY(std::move(file)));
+    const Result<NodeFile> spare =
+        decode_node_file(TRY(read_file(files, spare_of(path), FILE_BYTES_MAX))).context("{}", spare_of(path));
+    if (!file.ok()) {
         log_warn("cluster", "restoring a corrupt file from its spare copy", {{"error", file.error().message}});
-        file = decode_node_file(TRY(read_file(files, spare_of(path), FILE_BYTES_MAX))).context("{}", spare_of(path));
+        file = spare;
         if (file.ok()) TRY(write_node_file(files, path, *file));
+    } else if (!spare.ok()) {
+        log_warn("cluster", "replacing a corrupt spare copy", {{"error", spare.error().message}});
+        TRY(write_node_file(files, path, *file));
     }
     return std::optional(TRY(std::move(file)));
 }

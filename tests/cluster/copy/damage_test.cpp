@@ -13,14 +13,18 @@ namespace {
 using Parts = std::vector<std::string>;
 
 TEST_CASE("only corruption that a node cannot repair by itself is damage") {
-    DamageEvidence evidence{.stores = {{"logs", {}}, {"metrics", {}}}, .consumer_errors = {"", "disk full"}};
+    DamageEvidence evidence{.stores = {{"logs", {}}, {"metrics", {}}},
+                            .reported = {{"clock", ""}, {"topics/1.map", ""}, {"log/raft-vote", ""}}};
     evidence.stores[0].second.corrupt_blocks = 1;  // not verified yet
     CHECK(damaged_parts(evidence).empty());
     evidence.stores[0].second.unrepairable_files = 1;
     evidence.stores[1].second.quarantined_files = 1;
     CHECK(damaged_parts(evidence) == Parts{"logs", "metrics"});
     CHECK(damaged_parts({.corrupt_files = "traces/a.mdb: page 3\nblobs/b.mdb: page 4\n"}) == Parts{"blobs", "traces"});
-    CHECK(damaged_parts({.consumer_errors = {"record 7: database disk image is malformed"}}) == Parts{"SQLite"});
+    const Parts others = damaged_parts({.reported = {{"log/1.seg", ""}, {"alarms.sqlite-wal", ""}}});
+    CHECK(others == Parts{"alarms.sqlite", "log"});
+    CHECK_FALSE(includes_topics(others));
+    CHECK(includes_topics(damaged_parts({.reported = {{"topics/compacted-3-0", ""}}})));
 }
 
 TEST_CASE("a copy is refused if it has lost data that the local store has not") {
@@ -69,7 +73,7 @@ TEST_CASE("a node with a corrupt database resyncs once the leader is healthy") {
     all.leadership.leader = 1;
     all.facts[1].health = NodeHealth{.damaged = {"logs"}};
     all.facts[2].health = NodeHealth();
-    all.facts[3].health = NodeHealth{.damaged = {std::string(DATABASES)}};
+    all.facts[3].health = NodeHealth{.damaged = {"catalog.sqlite"}};
     repair.tick(all);
     CHECK(resyncs == 0);
     all.leadership.leader = 2;
