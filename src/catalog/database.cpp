@@ -36,12 +36,13 @@ Code code_of(int result) {
     }
 }
 
-/// The connection's last error. Corruption is also reported under `path`.
+/// The connection's last error. Corruption names the file, and is also reported.
 Error last_error(sqlite3* db, const std::string& path, std::string_view what) {
     const int result = sqlite3_extended_errcode(db);
     const char* const message = result == SQLITE_IOERR_DATA ? "page checksum mismatch" : sqlite3_errmsg(db);
-    if (code_of(result) == Code::damaged) report_corruption(path, message);
-    return make_error(code_of(result), "{}: {}", what, message);
+    if (code_of(result) != Code::damaged) return make_error(code_of(result), "{}: {}", what, message);
+    report_corruption(path, message);
+    return make_error(Code::damaged, "{}: {}", path.substr(path.rfind('/') + 1), message);
 }
 
 /// SQLite would silently drop the transactions from a corrupt frame on.

@@ -1,6 +1,7 @@
 #include "store/shelf/manifest.h"
 
 #include "base/bytes.h"
+#include "base/checksummed_file.h"
 #include "base/hash.h"
 
 // "BFYMAN02" | covered offset | next seq | next head id
@@ -131,7 +132,13 @@ Result<Manifest::Rest> Manifest::decode_general(std::string_view bytes) {
     const bool is_01 = bytes.starts_with(MAGIC_01);
     const bool is_03 = bytes.starts_with(MAGIC_03);
     const bool is_known = is_01 || is_03 || bytes.starts_with(MAGIC);
-    if (bytes.starts_with(MAGIC_ANY) && !is_known)
+    // The checksum covers the version, so a corrupt one does not pass for a newer release's.
+    const auto was_written_as = [&](std::string_view magic) {
+        return bytes.size() > magic.size() &&
+               check_trailing_crc(std::string(magic).append(bytes.substr(magic.size()))).ok();
+    };
+    if (bytes.starts_with(MAGIC_ANY) && !is_known && !was_written_as(MAGIC) && !was_written_as(MAGIC_01) &&
+        !was_written_as(MAGIC_03))
         return make_error(Code::invalid, "written by a newer version of Belfry ({}): run that version",
                           bytes.substr(0, MAGIC.size()));
     if (bytes.size() < MAGIC.size() + 4 || !is_known) return bad_manifest();

@@ -2,6 +2,7 @@
 // snapshots. A new store is a row of SUBJECTS.
 #include "base/settled_clock.h"
 #include "store/shelf/subjects.h"
+#include "support/flip_byte.h"
 #include "support/temp_dir.h"
 #include "support/watched_files.h"
 
@@ -327,6 +328,8 @@ TEST_CASE("a damaged manifest and one of a newer program stop the start and stay
             CHECK(files_of(dir.path()) == before);
             return opened.error();
         };
+        tests::flip_byte(dir.file("manifest"), 7, 4);  // version 02 becomes 06
+        CHECK(refusal().code == Code::damaged);
         std::filesystem::resize_file(dir.file("manifest"), 20);
         CHECK(refusal().code == Code::damaged);
         std::ofstream(dir.file("manifest")) << "BFYMAN07 and whatever follows";
