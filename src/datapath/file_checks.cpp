@@ -116,7 +116,7 @@ std::optional<Impact> impact_of(std::string_view name) {
 Result<std::vector<std::string>> checked_files(FileSystem& files, const Layout& data) {
     std::vector<std::string> out;
     for (const std::string& name : TRY(files.list(data.path()))) {
-        const std::string path = data.path() + "/" + name;
+        const std::string path = data.file(name);
         const Entry* const row = find_entry(name);
         if (row == nullptr || row->scope == Entry::Scope::rebuilt || !files.exists(path + "/.")) {
             out.push_back(name);
@@ -135,7 +135,7 @@ Result<std::string> find_corruption(FileSystem& files,
                                     const ReadPace& pace) {
     const FileKind* const kind = kind_of(name);
     if (kind == nullptr) return std::string();
-    const std::string path = data.path() + "/" + name;
+    const std::string path = data.file(name);
     for (int attempt = 0;; ++attempt) {
         const Status checked = kind->check(files, path, pace);
         if (checked.ok() || !files.exists(path)) return std::string();

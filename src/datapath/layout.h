@@ -129,6 +129,8 @@ class Layout {
 
     [[nodiscard]] const std::string& path() const { return path_; }
     [[nodiscard]] std::string path_of(const Entry& row) const { return path_ + "/" + std::string(row.name); }
+    /// For a relative name that was listed or reported, and that `find_entry` knows.
+    [[nodiscard]] std::string file(const std::string& name) const { return path_ + "/" + name; }
     /// The file whose absence means that a store or a database is gone.
     [[nodiscard]] std::string essential_file(const Entry& row) const;
     [[nodiscard]] std::string created_marker(const Entry& row) const { return path_of(row) + ".created"; }

@@ -58,7 +58,7 @@ Status verify_other_files(FileSystem& files, const datapath::Layout& data, Verif
         if (datapath::find_entry(name)->kind == datapath::Entry::Kind::store) continue;  // `verify_store` reads it
         const std::string problem = TRY(datapath::find_corruption(files, data, name, nullptr));
         if (!problem.empty()) out.problems.push_back(fmt::format("{}: {}", name, problem));
-        const Result<uint64_t> bytes = files.disk_usage(data.path() + "/" + name);  // it may be gone by now
+        const Result<uint64_t> bytes = files.disk_usage(data.file(name));  // it may be gone by now
         ++out.files;
         out.bytes += bytes.ok() ? *bytes : 0;
     }

@@ -33,7 +33,7 @@ Status IntegrityComponent::scrub_file(const std::string& name) {
         return {};
     };
     const std::string problem = TRY(datapath::find_corruption(shared_.files, shared_.data, name, pace));
-    const std::string path = shared_.data.path() + "/" + name;
+    const std::string path = shared_.data.file(name);
     const std::optional<Impact> impact = datapath::impact_of(name);
     if (problem.empty()) {
         // The file may have been rewritten without the lost data, which a cluster node must still fetch.
@@ -46,7 +46,7 @@ Status IntegrityComponent::scrub_file(const std::string& name) {
 
 void IntegrityComponent::add_status(api::StatusFacts& out) const {
     for (const CorruptFile& file : corruption_below(shared_.data.path())) {
-        if (!shared_.files.exists(shared_.data.path() + "/" + file.name)) continue;
+        if (!shared_.files.exists(shared_.data.file(file.name))) continue;
         const bool loses_data = datapath::impact_of(file.name) == Impact::data_loss;
         out.problems.push_back(
             {loses_data, fmt::format("{} was found corrupt ({}); {}.", file.name, file.problem,
