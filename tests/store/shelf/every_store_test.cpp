@@ -330,6 +330,7 @@ TEST_CASE("a damaged manifest and one of a newer program stop the start and stay
         };
         tests::flip_byte(dir.file("manifest"), 7, 4);  // version 02 becomes 06
         CHECK(refusal().code == Code::damaged);
+        tests::flip_byte(dir.file("manifest"), 7, 4);
         std::filesystem::resize_file(dir.file("manifest"), 20);
         CHECK(refusal().code == Code::damaged);
         std::ofstream(dir.file("manifest")) << "BFYMAN07 and whatever follows";
