@@ -65,16 +65,16 @@ int read_verified(sqlite3_file* file, void* out, int count, sqlite3_int64 offset
 }
 
 int write_checksummed(sqlite3_file* file, const void* bytes, int count, sqlite3_int64 offset) {
-    constexpr auto write = delegate<&sqlite3_io_methods::xWrite, int, const void*, int, sqlite3_int64>;
+    constexpr auto write_inner = delegate<&sqlite3_io_methods::xWrite, int, const void*, int, sqlite3_int64>;
     if (shim_of(file).is_wal) {
         shim_of(file).has_unsynced_frames = true;
-        return write(file, bytes, count, offset);
+        return write_inner(file, bytes, count, offset);
     }
     if (count != WHOLE_PAGE || offset % WHOLE_PAGE != 0) return SQLITE_IOERR_WRITE;
     char page[SQLITE_PAGE_BYTES];
     std::memcpy(page, bytes, sizeof page);
     set_page_checksum(page, static_cast<uint64_t>(offset / WHOLE_PAGE) + 1);
-    return write(file, page, count, offset);
+    return write_inner(file, page, count, offset);
 }
 
 int sync_file(sqlite3_file* file, int flags) {
