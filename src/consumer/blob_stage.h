@@ -12,6 +12,8 @@ class BlobStage final : public Stage {
     explicit BlobStage(store::BlobStore& store) : store_(store) {}  // outlives this
 
     [[nodiscard]] std::string_view name() const override { return "blob_store"; }
+    /// Most records of its topic are spans, and the store merges its small files.
+    [[nodiscard]] bool saves_cheaply() const override { return true; }
     [[nodiscard]] uint64_t stored_offset() const override { return store_.covered_offset(); }
     [[nodiscard]] Status apply(const queue::Record& record, const void* decoded) override;
     [[nodiscard]] Status flush() override { return store_.seal(); }

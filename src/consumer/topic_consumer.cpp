@@ -227,7 +227,8 @@ Status TopicConsumer::start() {
                                                    .policy = slot->stage.policy(),
                                                    .position = slot->next,
                                                    .keep_bytes = KEEP_BYTES,
-                                                   .keep_ms = KEEP_MS}));
+                                                   .keep_ms = KEEP_MS,
+                                                   .saves_cheaply = slot->stage.saves_cheaply()}));
     }
     m.decoder = std::make_unique<SharedDecoder>(m.decode, m.slots.size() > 1 ? SHARED_BYTES_MAX : 0);
     for (const auto& slot : m.slots)

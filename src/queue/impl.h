@@ -128,9 +128,10 @@ struct Queue::Impl {
     bool retention_on = false;
     bool tidy_wanted = false;
     bool stored_moved = false;
-    bool has_news = false;    // of a log that several nodes share
-    bool follows = false;     // another node's queue appends
-    uint64_t news_count = 0;  // times that such were taken
+    std::optional<int64_t> pinned_since_ms;  // monotonic; see `request_early_flushes`
+    bool has_news = false;                   // of a log that several nodes share
+    bool follows = false;                    // another node's queue appends
+    uint64_t news_count = 0;                 // times that such were taken
     uint64_t epoch;
     uint64_t refused = 0;  // this and the next four: since start
     uint64_t appended_records = 0;
@@ -218,12 +219,20 @@ struct Queue::Impl {
     void check_disk();
     void measure_log();
     [[nodiscard]] ProducerLimit find_producer_limit() const;  // under the lock
-    enum class Cheap { count, are_asked };
+    enum class Cheap { count, are_asked, all_are_asked };
     /// Does anybody need this part of the log, or a retention keep it? `newer_bytes`: it has so many, with those behind it.
-    /// Consumers that save cheaply need none when they are asked to. Under the lock.
+    /// Consumers that save cheaply need none when they are asked to; with `all_are_asked`, no `must` consumer does. Under the lock.
     [[nodiscard]] bool is_kept(const journal::LogPart& part, uint64_t newer_bytes, Cheap cheap) const;
     void mark_flushes(const std::vector<journal::LogPart>& parts);
     void retire(const std::vector<journal::LogPart>& parts);
+
+    // early_flush.cpp, on the writer's thread
+    void request_early_flushes(const std::vector<journal::LogPart>& parts);
+    /// By partition ID: an estimate of the WAL bytes that a store has yet to flush.
+    [[nodiscard]] std::vector<uint64_t> unflushed_bytes() const;
+    /// The consumers whose flush would release far more of the WAL than it writes. Under the lock.
+    [[nodiscard]] std::vector<ConsumerState*> pinning_consumers(const std::vector<journal::LogPart>& parts,
+                                                                const std::vector<uint64_t>& unflushed) const;
 };
 
 }  // namespace belfry::queue

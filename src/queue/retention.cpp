@@ -87,7 +87,8 @@ bool Queue::Impl::is_kept(const LogPart& part, uint64_t newer_bytes, Cheap cheap
         for (const auto& consumer : partition.consumers) {
             if (consumer->stored >= end) continue;
             const ConsumerOptions& wants = consumer->options;
-            if (wants.policy == ConsumerPolicy::must && (cheap == Cheap::count || !wants.saves_cheaply)) return true;
+            const bool is_asked = cheap == Cheap::all_are_asked || (cheap == Cheap::are_asked && wants.saves_cheaply);
+            if (wants.policy == ConsumerPolicy::must && !is_asked) return true;
             // half: appends must not be refused for what only a laggard needs
             if (wants.policy == ConsumerPolicy::may_lag && !low &&
                 newer_bytes <= std::min(wants.keep_bytes, config.log_bytes_max / 2) &&
@@ -184,6 +185,7 @@ void Queue::Impl::housekeep() {
     }
     const std::vector<LogPart> parts = log->parts();
     mark_flushes(parts);
+    if (config.own_topics) request_early_flushes(parts);
     retire(parts);
     measure_log();
 }

@@ -484,6 +484,46 @@ TEST_CASE_TEMPLATE("who saves cheaply is asked to when nobody else needs the log
     CHECK_FALSE(store->flush_wanted());
 }
 
+TEST_CASE("a store with a few unflushed records does not pin the WAL that another store has flushed") {
+    Bench b;
+    size_t metric_records = 1;
+    bool is_asked = false;
+    SUBCASE("it is asked to flush") {
+        is_asked = true;
+    }
+    SUBCASE("unless much of the WAL is its own") {
+        metric_records = 20;
+    }
+    SUBCASE("or a setting retains the WAL anyway") {
+        b.config.retention_ms = 3'600'000;
+    }
+    const auto q = b.open();
+    const auto metrics = consume(*q, Topic::metrics, 0);
+    const auto logs = consume(*q, Topic::logs, 0);
+    q->start_retention();
+    for (size_t i = 0; i < metric_records; ++i)
+        put(*q, Topic::metrics, std::string(5000, 'x'));
+    for (int i = 0; i < 40; ++i)
+        put(*q, Topic::logs, std::string(5000, 'x'));
+    const auto is_asked_after = [&](int64_t delay_ms) {
+        q->housekeep_now();
+        b.clock.advance_ms(delay_ms);
+        q->housekeep_now();
+        return metrics->flush_wanted();
+    };
+    CHECK_FALSE(is_asked_after(60'000));  // nothing has been flushed
+    logs->stored_up_to(40);
+    CHECK_FALSE(is_asked_after(29'000));
+    CHECK(is_asked_after(1'000) == is_asked);
+    CHECK_FALSE(logs->flush_wanted());
+    CHECK(q->snapshot().log_used_bytes > 200'000);
+    if (!is_asked) return;
+    metrics->stored_up_to(metric_records);
+    put(*q, Topic::metrics, "x");
+    CHECK_FALSE(is_asked_after(60'000));
+    CHECK(q->snapshot().log_used_bytes < b.journal.segment_bytes);
+}
+
 TEST_CASE("a full disk refuses writers before the file system does") {
     Bench b;
     b.files.set_capacity_bytes(4 << 20);

@@ -137,6 +137,9 @@ class Lifecycle : public Api {
 
   private:
     static constexpr int64_t CHECKPOINT_MS = 100;  // how often a compaction looks whether a flush is due
+    // The WAL can request a flush twice a minute, and a query reads every flushed file in its range.
+    static constexpr uint64_t SMALL_FLUSH_BYTES = 1ULL << 20;
+    static constexpr size_t SMALL_FLUSHES_MAX = 128;
 
     /// A head that takes no more writes. Readers see it until its file is published.
     struct Frozen {
@@ -304,12 +307,14 @@ template <typename Api, typename View, typename Head>
 bool Lifecycle<Api, View, Head>::wants_compaction() {
     uint64_t bytes = 0;
     uint64_t items = 0;
+    size_t small_files = 0;
     for (const std::shared_ptr<const View> seen = shelf_.view(); const FileEntry& file : seen->manifest.files) {
         bytes += file.kind == FileKind::seal ? file.bytes : 0;
         items += file.kind == FileKind::seal ? file.items : 0;
+        small_files += file.kind == FileKind::seal && file.bytes < SMALL_FLUSH_BYTES ? 1 : 0;
     }
     return bytes > 0 && (clock_.monotonic_ms() - last_compaction_ms_ >= cycle_.compaction_interval_ms ||
-                         bytes > part_bytes_max() || is_compaction_due(items));
+                         bytes > part_bytes_max() || small_files >= SMALL_FLUSHES_MAX || is_compaction_due(items));
 }
 
 template <typename Api, typename View, typename Head>

@@ -483,6 +483,23 @@ TEST_CASE("a store that was stopped begins nothing by itself, and seals when it 
     });
 }
 
+TEST_CASE("many small flushed files are compacted before the compaction interval has passed") {
+    const TempDir dir;
+    ManualClock clock(NOW_MS);
+    tests::MetricSubject subject(13);
+    const auto store = open_store(subject, clock, {.directory = dir.path()});
+    const auto flushed_files = [&] {
+        return std::ranges::count(store->store_status().files, store::FileKind::seal, &store::FileEntry::kind);
+    };
+    for (int flushes = 1; flushes <= 128; ++flushes) {
+        write(subject, clock, 1);
+        subject.replay(*store);
+        REQUIRE(store->maintain().ok());
+        REQUIRE(flushed_files() == flushes % 128);
+    }
+    subject.check(*store);
+}
+
 TEST_CASE("a compaction lets a flush go first, and what was flushed meanwhile stays") {
     for_every_store([](const SubjectRow& row) {
         const TempDir dir;
