@@ -1,91 +1,195 @@
-// 400 days of ingestion, retention and restarts on the injected clock.
-#include "store/shelf/subjects.h"
+// 400 days of ingestion, retention, deletion and restarts on the injected clock.
+#include "store/shelf/item_stores.h"
 #include "support/temp_dir.h"
 
 #include <doctest/doctest.h>
+#include <malloc.h>
 
 #include <filesystem>
+#include <fstream>
+
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+extern "C" size_t __sanitizer_get_current_allocated_bytes();  // NOLINT
+#endif
 
 using namespace belfry;
-using belfry::tests::Subject;
+using belfry::tests::Item;
+using belfry::tests::ItemStore;
 
 namespace {
 
 constexpr int64_t START_MS = 1'790'000'000'000;
-constexpr int64_t RETENTION_DAYS = 30;
-constexpr int64_t PERIOD_DAYS = 20;  // between two comparisons
-constexpr size_t PERIODS = 20;
+constexpr int64_t DAYS = 400;
+constexpr int64_t RETENTION_MS = 30 * store::DAY_MS;
+constexpr int64_t EXPIRY_DELAY_MS = 3 * store::DAY_MS;  // retention deletes whole files
+constexpr int64_t CHECK_DAYS = 10;
+constexpr size_t ITEMS_PER_DAY = 12;
+constexpr uint64_t GROUPS = 8;
 
-Subject::Items items_of(Subject& subject, const store::Store& store) {
-    Subject::Items out;
-    REQUIRE(subject.read(store, {}, out).ok());
-    return out;
+uint64_t heap_bytes() {
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+    return __sanitizer_get_current_allocated_bytes();
+#else
+    // glibc counts the chunks in its per-thread cache as allocated. This fills the cache, so that it adds a constant.
+    for (size_t bytes = 24; bytes <= 1'032; bytes += 16)
+        (void)std::vector<std::vector<char>>(8, std::vector<char>(bytes));
+    const auto heap = ::mallinfo2();
+    return heap.uordblks + heap.hblkhd;
+#endif
 }
 
-Subject::Items without(const Subject::Items& items, const Subject::Items& others) {
-    Subject::Items out;
-    std::ranges::set_difference(items, others, std::inserter(out, out.end()));
-    return out;
+uint64_t entries_of(const std::string& directory) {
+    return static_cast<uint64_t>(std::distance(std::filesystem::directory_iterator(directory), {}));
 }
 
-size_t entries_of(const std::string& directory) {
-    return static_cast<size_t>(std::distance(std::filesystem::directory_iterator(directory), {}));
+uint64_t bytes_read_by_this_thread() {
+    std::ifstream io("/proc/thread-self/io");
+    std::string name;
+    uint64_t bytes = 0;
+    io >> name >> bytes;
+    REQUIRE(name == "rchar:");
+    return bytes;
 }
 
-/// The reference is a second store with the same input that never flushes, restarts or expires anything.
-void run_for_400_days(const tests::SubjectRow& row) {
-    const tests::TempDir dir;
-    ManualClock clock(START_MS);
-    const auto subject = row.make(7);
-    const auto twin = row.make(7);
-    const Subject::Options options{.directory = dir.file("store"), .keep_ms = RETENTION_DAYS * store::DAY_MS};
-    auto store = subject->open(real_file_system(), clock, options).value();
-    const auto reference =
-        twin->open(real_file_system(), clock, {.directory = dir.file("reference"), .keep_ms = 1'000 * store::DAY_MS})
-            .value();
-    std::vector<Subject::Items> written(3);  // by the end of each period
-    std::vector<size_t> files;
-    std::vector<size_t> descriptors;
-    std::mt19937_64 random(7);
-    for (size_t period = 0; period < PERIODS; ++period) {
-        CAPTURE(period);
-        for (int64_t day = 0; day < PERIOD_DAYS; ++day) {
-            clock.advance_ms(store::DAY_MS);
-            subject->write(clock.now_ms());
-            twin->write(clock.now_ms());
-            subject->replay(*store);
-            if (random() % 7 == 0) {  // without a flush, as after kill -9
-                store = nullptr;
-                store = subject->open(real_file_system(), clock, options).value();
-                subject->replay(*store);
-            }
-            REQUIRE(store->maintain().ok());
+/// One store, its WAL, and the reference model: a plain set of the items that were written and not deleted.
+class LongRun {
+  public:
+    explicit LongRun(const ItemStore& kind) : kind_(kind), store_(open(dir_.file("store"))) {}
+
+    void live_one_day(bool may_restart) {
+        clock_.advance_ms(store::DAY_MS);
+        if (random_() % 15 == 0) erase(any_group());
+        ingest();
+        replay();
+        if (may_restart && random_() % 7 == 0) {
+            if (random_() % 2 == 0) REQUIRE(store_->seal().ok());  // a clean shutdown; otherwise kill -9
+            store_ = nullptr;
+            store_ = open(dir_.file("store"));
+            replay();
+            clock_.advance_ms(1'000);  // the flush interval
         }
-        twin->replay(*reference);
-        written.push_back(items_of(*twin, *reference));
-        const auto newest = [&](size_t periods) {
-            return without(written.back(), written[written.size() - 1 - periods]);
-        };
-        const Subject::Items held = items_of(*subject, *store);
-        REQUIRE(!newest(1).empty());
-        REQUIRE_MESSAGE(without(newest(1), held).empty(), "data within the retention period is missing");
-        REQUIRE_MESSAGE(without(held, newest(3)).empty(), "expired, duplicate or unknown data is returned");
-        files.push_back(entries_of(options.directory));
-        descriptors.push_back(entries_of("/proc/self/fd"));
+        REQUIRE(store_->maintain().ok());
+        wal_.erase(wal_.begin(), wal_.lower_bound(store_->covered_offset()));
+        REQUIRE_MESSAGE(wal_.size() <= 2 * ITEMS_PER_DAY, "a start-up would replay ever more records");
+        model_.erase(model_.begin(), model_.lower_bound({clock_.now_ms() - RETENTION_MS - EXPIRY_DELAY_MS}));
     }
-    for (const std::vector<size_t>& counts : {files, descriptors}) {
-        const auto middle = counts.begin() + PERIODS / 2;
-        CHECK(*std::max_element(middle, counts.end()) <= *std::max_element(counts.begin(), middle) * 5 / 4);
+
+    void compare_with_model() const {
+        std::multiset<Item> held;
+        REQUIRE(kind_.read(*store_, held).ok());
+        const auto retained = model_.lower_bound({clock_.now_ms() - RETENTION_MS});
+        REQUIRE(retained != model_.end());
+        REQUIRE_MESSAGE(std::includes(held.begin(), held.end(), retained, model_.end()),
+                        "data within the retention period is missing");
+        REQUIRE_MESSAGE(std::ranges::includes(model_, held),
+                        "expired, deleted, duplicate or unknown data is returned; the oldest is "
+                            << (clock_.now_ms() - held.begin()->time_ms) / store::DAY_MS << " days old");
     }
+
+    /// Start-up work is measured on a snapshot, so that the store keeps running.
+    [[nodiscard]] std::map<std::string, uint64_t> measure() {
+        const store::StoreStatus status = store_->store_status();
+        std::map<std::string, uint64_t> out{{"files", entries_of(dir_.file("store"))},
+                                            {"disk bytes", status.disk_bytes},
+                                            {"descriptors", entries_of("/proc/self/fd")}};
+        const tests::TempDir copy;
+        REQUIRE(store_->snapshot(copy.file("store"), false).ok());
+        const uint64_t read_before = bytes_read_by_this_thread();
+        const auto started = open(copy.file("store"));
+        out["bytes read at start-up"] = bytes_read_by_this_thread() - read_before;
+        return out;
+    }
+
+  private:
+    struct Record {
+        std::vector<Item> items;
+        std::string erased_group;  // if there are no items
+    };
+
+    std::unique_ptr<store::Store> open(const std::string& directory) {
+        return kind_.opener(0)
+            ->open(real_file_system(), clock_, {.directory = directory, .keep_ms = RETENTION_MS})
+            .value();
+    }
+
+    std::string any_group() { return {static_cast<char>('a' + random_() % GROUPS)}; }
+
+    void erase(const std::string& group) {
+        std::erase_if(model_, [&](const Item& item) { return item.group == group; });
+        wal_[end_offset_++].erased_group = group;
+    }
+
+    void ingest() {
+        for (size_t i = 0; i < ITEMS_PER_DAY; ++i) {
+            const int64_t late_ms = i > 0 && random_() % 24 == 0 ? store::DAY_MS : 0;
+            const auto unique_ms = static_cast<int64_t>(++last_id_ % 1'000);
+            const Item item{clock_.now_ms() - late_ms - unique_ms, last_id_, any_group()};
+            if (i % kind_.items_per_record_max == 0) ++end_offset_;
+            wal_[end_offset_ - 1].items.push_back(item);
+            model_.insert(item);
+        }
+    }
+
+    void replay() {
+        for (auto at = wal_.lower_bound(store_->applied_offset()); at != wal_.end(); ++at) {
+            const auto& [offset, record] = *at;
+            const Status applied = record.items.empty() ? kind_.erase(*store_, record.erased_group, offset)
+                                                        : kind_.write(*store_, record.items, offset);
+            REQUIRE_MESSAGE(applied.ok(), (applied.ok() ? "" : applied.error().message));
+        }
+    }
+
+    const ItemStore& kind_;  // a constant
+    const tests::TempDir dir_;
+    ManualClock clock_{START_MS};
+    std::mt19937_64 random_{7};
+    std::unique_ptr<store::Store> store_;
+    std::map<uint64_t, Record> wal_;  // by offset
+    uint64_t end_offset_ = 0;
+    uint64_t last_id_ = 0;
+    std::set<Item> model_;
+};
+
+/// A quarter above the peak of the first 100 days is tolerated. Linear growth would triple the value.
+void check_levels_off(const std::string& what, const std::vector<uint64_t>& values) {
+    const auto settled = values.begin() + 100 / CHECK_DAYS;
+    CAPTURE(what);
+    std::string all;
+    for (const uint64_t value : values)
+        all += fmt::format(" {}", value);
+    CAPTURE(all);
+    CHECK(*std::max_element(settled, values.end()) <= *std::max_element(values.begin(), settled) * 5 / 4);
+}
+
+void run_for_400_days(const ItemStore& kind) {
+    std::map<std::string, std::vector<uint64_t>> history;
+    std::vector<uint64_t> heap;
+    auto run = std::make_unique<LongRun>(kind);
+    for (int64_t day = 1; day <= DAYS; ++day) {
+        CAPTURE(day);
+        const bool may_restart = day <= 60 || day > 300;  // a restart would hide a leak in the days between
+        run->live_one_day(may_restart);
+        if (day % CHECK_DAYS != 0) continue;
+        run->compare_with_model();
+        for (const auto& [what, value] : run->measure())
+            history[what].push_back(value);
+        heap.push_back(heap_bytes());
+    }
+    // What outlives the run belongs to the rest of the process, unless it has grown during the run.
+    run = nullptr;
+    const uint64_t others_bytes = std::min(heap_bytes(), std::ranges::min(heap));
+    for (const uint64_t bytes : heap)
+        history["heap bytes"].push_back(bytes - others_bytes);
+    for (const auto& [what, values] : history)
+        check_levels_off(what, values);
 }
 
 }  // namespace
 
-TEST_CASE("for 400 days, a store keeps its retention period, and its files and descriptors level off") {
-    for (const tests::SubjectRow& row : tests::SUBJECTS) {
-        const std::string name = row.name;
-        if (name == "a diary") continue;  // its compaction rewrites every file
+TEST_CASE("for 400 days, every store matches the model, and its memory, files, descriptors and start-up level off") {
+    for (const ItemStore& kind : tests::item_stores::ALL) {
+        const std::string name = kind.name;
         CAPTURE(name);
-        run_for_400_days(row);
+        run_for_400_days(kind);
     }
 }
