@@ -82,6 +82,25 @@ browser-test: release web test-deps $(NODE_CLIENTS)
 torture: release test-deps tests/clients/otel-metrics/node_modules/.package-lock.json
 	@BELFRY=build/release/belfry python3 tests/torture/run.py --seconds $(or $(S),600) $(call report,torture)
 
+# The release that the rolling upgrade starts from. Today's build rules compile it several times faster than its own.
+OLD_RELEASE := 9baf215d
+OLD_TREE := build/release-$(OLD_RELEASE)
+BELFRY_OLD ?= $(OLD_TREE)/build/dev/belfry
+$(OLD_TREE)/build/dev/belfry: | dev-deps $(RDKAFKA) web/node_modules/.package-lock.json
+	@git cat-file -e $(OLD_RELEASE) 2>/dev/null || { echo "The upgrade test needs commit $(OLD_RELEASE): run git fetch --unshallow," \
+	  "or set BELFRY_OLD to a binary of that release." >&2; exit 1; }
+	@rm -rf $(OLD_TREE) && mkdir -p $(OLD_TREE)/build
+	@git archive $(OLD_RELEASE) src main.cpp web config tests/support | tar x -C $(OLD_TREE)
+	@cp -a --parents Makefile config/build config/package build/*.stamp $(TP) web/node_modules $(OLD_TREE)
+	@touch $(OLD_TREE)/web/node_modules/.package-lock.json
+	@MAKEFLAGS= WERROR= make --no-print-directory -C $(OLD_TREE) dev
+
+## runbook-test: the slow cluster tests (as root), such as a rolling upgrade; BELFRY_OLD=path skips building the old release
+.PHONY: runbook-test
+runbook-test: release test-deps $(BELFRY_OLD)
+	@BELFRY=build/release/belfry BELFRY_OLD=$(BELFRY_OLD) python3 tests/e2e/run.py \
+	  cluster_upgrade_test cluster_hosts_test cluster_outage_test $(call report,runbook)
+
 ## any-node: the single-node end-to-end tests and the browser tests against three nodes, each request at another node
 .PHONY: any-node
 any-node: release web test-deps $(PROXIES) $(NODE_CLIENTS)

@@ -1,9 +1,12 @@
 """The runbooks of docs/cluster.md: one command line, new addresses and disks, removal, retention, and health checks."""
 import concurrent.futures
 import contextlib
+import json
 import os
+import re
 import shutil
 import socket
+import sqlite3
 import subprocess
 import time
 
@@ -103,6 +106,20 @@ def test_a_cluster_survives_a_change_of_all_addresses():
         wait("the addresses are recorded", lambda: {n["address"] for n in cluster.report()["nodes"]} == addresses)
 
 
+def test_a_node_returns_at_a_new_address():
+    with Cluster(3) as cluster:
+        moved, second, _ = cluster.nodes  # the others know only its old address, in --join too
+        moved.stop()
+        write(second, "meanwhile")
+        address = f"127.0.0.1:{free_ports(1)[0]}"
+        moved.flags[moved.flags.index("--listen") + 1] = address
+        moved.start(START_S)
+        wait_writable(cluster.nodes)
+        wait("it has caught up", lambda: has(moved, "meanwhile"))
+        wait("the address is recorded", lambda: cluster.report(second)["nodes"][0]["address"] == address)
+        wait_members(cluster, [1, 2, 3], second)
+
+
 def test_a_wiped_founder_waits_for_its_cluster_and_replaces_its_former_self():
     with cluster_with_one_join_list() as cluster:
         cluster_id = cluster.report()["cluster"]
@@ -176,6 +193,31 @@ def test_a_node_without_a_quorum_fails_the_probe_and_warns_of_stale_results():
         check("may be stale" in headers["warning"], headers)
         _, body, headers = third.request("GET", "/api/v1/belfry/dashboards")
         check(b"stale" not in body and "may be stale" in headers["warning"], body)
+
+
+@contextlib.contextmanager
+def lagging(node, leader):
+    """Keeps the node reachable, but unable to apply a new definition."""
+    with contextlib.closing(sqlite3.connect(f"{node.data}/catalog.sqlite", isolation_level=None, timeout=60)) as lock:
+        lock.execute("BEGIN IMMEDIATE")
+        body = json.dumps({"name": "new", "expression": "max(cpu) > 5"})
+        headers = {**leader.admin(), "Content-Type": "application/json"}
+        path = "/api/v1/belfry/alarm-definitions"
+        wait("the definition is saved", lambda: leader.request("POST", path, body, headers)[0] in (201, 409))
+        yield
+
+
+def test_a_lagging_node_is_reported_and_fails_the_probe():
+    with Cluster(3) as cluster:
+        first, _, third = cluster.nodes
+        with lagging(third, first):
+            wait("the probe fails", lambda: third.request("GET", "/-/writable")[0] == 503)
+            wait("it is counted", lambda: first.counter("belfry_cluster_lagging_nodes") == 1)
+            for words in ((), ("cluster",)):
+                code, text = status_of(first, *words)
+                check(code == 0 and re.search(r"Node 3 .*has been behind the leader", text), f"{code}: {text}")
+        wait_writable(cluster.nodes)
+        wait("it has recovered", lambda: first.counter("belfry_cluster_lagging_nodes") == 0)
 
 
 def test_statsd_counts_of_all_nodes_add_up():

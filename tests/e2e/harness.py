@@ -50,6 +50,7 @@ class Server:
     """One belfry process; `data` survives `kill()` and `start()`."""
 
     command = "serve"
+    launcher = None  # the words that start the program, if not [BINARY]
 
     def __init__(self, *flags, env=None, data=None):
         self.own_dir = None if data else tempfile.mkdtemp(prefix="belfry-e2e-")
@@ -76,7 +77,7 @@ class Server:
         self.output = []
         self.port = None
         self.process = subprocess.Popen(
-            [BINARY, self.command, "--data", self.data, *listen, *self.flags],
+            [*(self.launcher or [BINARY]), self.command, "--data", self.data, *listen, *self.flags],
             env=self.env,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,

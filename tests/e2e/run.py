@@ -18,6 +18,11 @@ LONG = (
     "mixed_load_test",
 )  # started first, so that they do not end last
 BUILDS = ("package_test",)  # needs what `make package-test` builds
+RUNBOOKS = (
+    "cluster_upgrade_test",
+    "cluster_hosts_test",
+    "cluster_outage_test",
+)  # run only by name: `make runbook-test`
 # What `--any-node` leaves out: modules and tests that are not about what a server answers.
 ONE_SERVER = {
     "cluster_test": "starts clusters itself",
@@ -69,7 +74,7 @@ def main():
     jobs = []
     for path in sorted(glob.glob(os.path.join(HERE, "*_test.py"))):
         module_name = os.path.basename(path)[:-3]
-        if module_name in left_out:
+        if module_name in left_out or (module_name in RUNBOOKS and not a.names):
             continue
         for name in [n for n in vars(importlib.import_module(module_name)) if n.startswith("test_")]:
             if name not in left_out and (not a.names or module_name in a.names or name in a.names):

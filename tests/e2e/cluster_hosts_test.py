@@ -1,0 +1,143 @@
+"""Runbooks that need control over the hosts: DNS names and small disks. They need root, for private namespaces."""
+import base64
+import concurrent.futures
+import contextlib
+import ctypes
+import glob
+import os
+import sys
+import time
+
+from cluster_operations_test import START_S, has, start_together, wait_logged, wait_members, wait_writable, write
+from cluster_test import QUIET, Cluster, status_of, wait
+from harness import BINARY, Server, check
+from logs_test import lines_of, push
+
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "torture"))
+from hosts import Hosts, address, run
+
+CLONE_NEWNS = 0x20000
+NAMES = ("a.belfry.test", "b.belfry.test", "c.belfry.test")
+DISK_BYTES = 48 << 20
+
+
+@contextlib.contextmanager
+def mounted(*words):
+    """A mount that only this process and its children see."""
+    check(ctypes.CDLL(None).unshare(CLONE_NEWNS) == 0, "cannot create a mount namespace: run this test as root")
+    run("mount", "--make-rprivate", "/")
+    run("mount", *words)
+    try:
+        yield
+    finally:
+        run("umount", "--lazy", words[-1])
+
+
+class HostedNode(Server):
+    """A server in a network namespace of its own, which the test reaches at that namespace's loopback address."""
+
+    def move_to(self, hosts, host):
+        hosts.add(host)
+        self.host, self.namespace = host, f"/run/netns/{hosts.space(host)}"
+        self.launcher = hosts.command(host, BINARY)
+
+    def connection(self, timeout=30):
+        connection = super().connection(timeout)
+
+        def connect():
+            with open(self.namespace) as namespace:
+                check(ctypes.CDLL(None).setns(namespace.fileno(), 0) == 0, "cannot enter the network namespace")
+            connection.connect()
+
+        with concurrent.futures.ThreadPoolExecutor(1) as thread:
+            thread.submit(connect).result()
+        return connection
+
+
+def test_nodes_with_one_command_line_follow_their_dns_names():
+    cluster = Cluster(0)
+    secret, hosts_file = f"{cluster.dir}/secret", f"{cluster.dir}/hosts"
+    flags = ["--listen", "0.0.0.0:2353", "--cluster-secret-file", secret]
+    flags += ["--join", ",".join(f"{name}:2353" for name in NAMES)]
+    cluster.nodes = [HostedNode(*flags, env=QUIET, data=f"{cluster.dir}/{name}") for name in NAMES]
+    for path, text in ((secret, "s" * 32), (hosts_file, "")):
+        with open(path, "w") as f:
+            f.write(text)
+
+    def start_at(places):
+        """Starts nodes at new IP addresses, and updates their names."""
+        for node, host in places.items():
+            node.move_to(hosts, host)
+        with open(hosts_file, "w") as f:
+            f.writelines(f"{address(node.host)} {name}\n" for node, name in zip(cluster.nodes, NAMES))
+        start_together(list(places))
+        wait_members(cluster, [1, 2, 3])
+        listed = {node["address"] for node in cluster.report()["nodes"]}
+        check(listed == {f"{name}:2353" for name in NAMES}, f"members are recorded as {listed}")
+
+    with contextlib.ExitStack() as cleanup:
+        cleanup.enter_context(mounted("--bind", hosts_file, "/etc/hosts"))
+        hosts = Hosts()
+        cleanup.callback(hosts.remove)
+        cleanup.push(cluster)
+        first, second, third = cluster.nodes
+        start_at({first: 1, second: 2, third: 3})
+        write(first, "created")
+        second.kill()
+        write(first, "one_moves")
+        start_at({second: 12})
+        for node in cluster.nodes:
+            node.kill()
+        start_at({first: 3, second: 1, third: 23})  # two of them get the former address of another node
+        write(third, "all_moved")
+        for node in cluster.nodes:
+            wait("it has all samples", lambda: all(has(node, name) for name in ("created", "one_moves", "all_moved")))
+
+
+def test_a_node_catches_up_on_a_disk_that_is_over_half_full():
+    env = {
+        "BELFRY_JOURNAL__SEGMENT_BYTES": "1MiB",
+        "BELFRY_JOURNAL__SPARE_SEGMENTS_MAX": "0",
+        "BELFRY_QUEUE__RETENTION_BYTES": "0",
+        "BELFRY_QUEUE__DISK_RESERVE_BYTES": "1MiB",
+        "BELFRY_ALARMS__WINDOWS_INTERVAL": "1s",
+        **{f"BELFRY_{store}__SEAL_INTERVAL": "1s" for store in ("METRIC", "LOGS")},
+    }
+    cluster = Cluster(3, env=env)
+    first, _, third = cluster.nodes
+    sent = []
+
+    def add_lines():
+        """About 3 MiB that do not compress."""
+        for _ in range(12):
+            lines = [[str(time.time_ns()), base64.b64encode(os.urandom(4096)).decode()] for _ in range(64)]
+            wait("the lines are accepted", lambda: push(first, {"app": "noise"}, lines)[0] == 204)
+            sent.extend(text for _, text in lines)
+
+    def segments(node):
+        return set(glob.glob(f"{node.data}/log/*.seg"))
+
+    def store_bytes():
+        return sum(map(os.path.getsize, glob.glob(f"{third.data}/logs/*.mdb")))
+
+    os.mkdir(third.data)
+    with mounted("-t", "tmpfs", "-o", f"size={DISK_BYTES},mode=700", "tmpfs", third.data), cluster:
+        # The first node served the copies at the start, and retains its WAL for ten minutes after a copy.
+        cluster.command(first, "cluster", "move-leader", "2")
+        while store_bytes() <= DISK_BYTES / 2:
+            add_lines()
+            wait("the WAL is trimmed", lambda: len(segments(third)) <= 2)
+        third.stop()
+        write(first, "meanwhile")
+        leader = cluster.leader()
+        missed = segments(leader)
+        add_lines()
+        wait("the WAL no longer has what the node missed", lambda: not segments(leader) & missed)
+        third.start(START_S)
+        wait_logged(third, "deleting local data to make space")
+        wait_logged(third, "replaced the stores")
+        wait_writable([third])
+        wait_members(cluster, [1, 2, 3])
+        wait("it has the sample", lambda: has(third, "meanwhile"))
+        check(sorted(text for _, text in lines_of(third, '{app="noise"}')) == sorted(sent), "the log lines differ")
+        wait("it is healthy", lambda: status_of(third)[1].startswith("All accepted data is stored"))
