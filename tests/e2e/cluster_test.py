@@ -11,7 +11,7 @@ import threading
 import time
 
 import releases_test
-from harness import BINARY, Server, check
+from harness import BINARY, Server, check, check_data_layout
 from logs_test import lines_of
 from ports import free_ports
 
@@ -55,8 +55,8 @@ class Cluster:
                 node.start(wait_s=60)
             wait("all nodes vote", lambda: self.report()["voters"] == len(self.nodes))
             wait("the first node accepts writes", lambda: self.nodes[0].request("GET", "/-/writable")[0] == 200)
-        except BaseException:
-            self.__exit__()
+        except BaseException as failure:
+            self.__exit__(failure)
             raise
         return self
 
@@ -66,7 +66,11 @@ class Cluster:
                 print(f"{node.data}, exit status {node.process.poll()}:", *node.output[-40:], sep="\n")
             if node.process and node.process.poll() is None:
                 node.kill()
-        shutil.rmtree(self.dir, ignore_errors=True)
+        try:
+            for node in [] if failure else self.nodes:
+                check_data_layout(node.data)
+        finally:
+            shutil.rmtree(self.dir, ignore_errors=True)
 
     def alive(self):
         return [n for n in self.nodes if n.process and n.process.poll() is None and n.port]

@@ -46,6 +46,17 @@ NO_PORTS = {
 }
 
 
+def check_data_layout(data):
+    """Every path in a data directory needs a row in the table that backups and node copies follow."""
+    if BINARY.endswith(".py") or not os.path.isdir(data):  # three_nodes.py keeps its nodes' directories there
+        return
+    with open(os.path.join(os.path.dirname(__file__), "../../src/datapath/layout.h")) as f:
+        rows = re.findall(r'(?:\.name = |view\()"([^"]+)"', f.read())
+    for name in os.listdir(data):
+        row = re.sub(r"(\.created|\.spare|-wal|-shm|-journal)?(\.tmp)?$", "", name)
+        check(row in rows, f"{name} is in the data directory, but has no row in datapath/layout.h")
+
+
 class Server:
     """One belfry process; `data` survives `kill()` and `start()`."""
 
@@ -65,9 +76,14 @@ class Server:
     def __enter__(self):
         return self.start()
 
-    def __exit__(self, *_):
+    def __exit__(self, failure=None, *_):
         self.stop()
-        if self.own_dir:
+        if not self.own_dir:
+            return
+        try:
+            if not failure and self.command == "serve":
+                check_data_layout(self.data)
+        finally:
             shutil.rmtree(self.own_dir, ignore_errors=True)
 
     def start(self, wait_s=START_S):
