@@ -82,7 +82,7 @@ browser-test: release web test-deps $(NODE_CLIENTS)
 torture: release test-deps tests/clients/otel-metrics/node_modules/.package-lock.json
 	@BELFRY=build/release/belfry python3 tests/torture/run.py --seconds $(or $(S),600) $(call report,torture)
 
-# The release that the rolling upgrade starts from. Today's build rules compile it several times faster than its own.
+# The release that the rolling upgrade starts from. It is compiled without optimization, by the current build rules.
 OLD_RELEASE := 9baf215d
 OLD_TREE := build/release-$(OLD_RELEASE)
 BELFRY_OLD ?= $(OLD_TREE)/build/dev/belfry

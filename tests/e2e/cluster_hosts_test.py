@@ -122,17 +122,18 @@ def test_a_node_catches_up_on_a_disk_that_is_over_half_full():
 
     os.mkdir(third.data)
     with mounted("-t", "tmpfs", "-o", f"size={DISK_BYTES},mode=700", "tmpfs", third.data), cluster:
-        # The first node served the copies at the start, and retains its WAL for ten minutes after a copy.
-        cluster.command(first, "cluster", "move-leader", "2")
         while store_bytes() <= DISK_BYTES / 2:
             add_lines()
             wait("the WAL is trimmed", lambda: len(segments(third)) <= 2)
         third.stop()
         write(first, "meanwhile")
-        leader = cluster.leader()
-        missed = segments(leader)
+        others = cluster.alive()
+        missed = set.union(*map(segments, others))
         add_lines()
-        wait("the WAL no longer has what the node missed", lambda: not segments(leader) & missed)
+        for node in others:  # a running node has the newest records in memory, and retains its WAL after serving a copy
+            node.stop()
+        start_together(others)
+        wait("no WAL has what the node missed", lambda: not any(segments(node) & missed for node in others))
         third.start(START_S)
         wait_logged(third, "deleting local data to make space")
         wait_logged(third, "replaced the stores")

@@ -220,6 +220,16 @@ def test_a_lagging_node_is_reported_and_fails_the_probe():
         wait("it has recovered", lambda: first.counter("belfry_cluster_lagging_nodes") == 0)
 
 
+def test_a_kafka_port_on_loopback_is_not_reported_as_closed():
+    env = {"BELFRY_KAFKA__LISTEN": f"127.0.0.1:{free_ports(1)[0]}", "BELFRY_CLUSTER__ADDRESS": "node.invalid:2353"}
+    with Cluster(1, env=env) as cluster:
+        node = cluster.nodes[0]
+        node.stop()
+        wait_logged(node, "msg=stopping")  # after the start-up message
+        check(not any("could not open" in line for line in node.output), node.output)
+        wait_logged(node, "kafka.listen is a loopback address")
+
+
 def test_statsd_counts_of_all_nodes_add_up():
     env = {"BELFRY_STATSD__LISTEN": "127.0.0.1:0", "BELFRY_STATSD__FLUSH_INTERVAL": "200ms"}
     with Cluster(3, env=env) as cluster:

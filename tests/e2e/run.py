@@ -18,11 +18,8 @@ LONG = (
     "mixed_load_test",
 )  # started first, so that they do not end last
 BUILDS = ("package_test",)  # needs what `make package-test` builds
-RUNBOOKS = (
-    "cluster_upgrade_test",
-    "cluster_hosts_test",
-    "cluster_outage_test",
-)  # run only by name: `make runbook-test`
+# Slow, so they run only by name: `make runbook-test`.
+RUNBOOKS = ("cluster_upgrade_test", "cluster_hosts_test", "cluster_outage_test")
 # What `--any-node` leaves out: modules and tests that are not about what a server answers.
 ONE_SERVER = {
     "cluster_test": "starts clusters itself",

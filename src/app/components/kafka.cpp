@@ -135,6 +135,10 @@ Status KafkaComponent::listen() {
         server_ = *std::move(server);
     else
         not_open_ = fmt::format("{} (kafka.listen)", server.error().message);
+    if (server_ && shared_.cluster != nullptr && cluster::greeting_of(*shared_.cluster, shared_.config).kafka.empty())
+        log_warn("kafka",
+                 "kafka.listen is a loopback address; remote clients cannot connect while this node is the leader",
+                 {{"address", shared_.config.kafka.listen}});
     return {};
 }
 
@@ -226,12 +230,6 @@ void KafkaComponent::follow() {
 std::vector<std::string> KafkaComponent::not_open() const {
     std::vector<std::string> out;
     if (!not_open_.empty()) out.push_back(not_open_);
-    if (shared_.cluster != nullptr && !shared_.config.kafka.listen.empty() &&
-        cluster::greeting_of(*shared_.cluster, shared_.config).kafka.empty())
-        out.push_back(
-            fmt::format("the Kafka listener {} is bound to loopback: remote clients cannot reach it when this node is "
-                        "the leader (kafka.listen)",
-                        shared_.config.kafka.listen));
     return out;
 }
 
