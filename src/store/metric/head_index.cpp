@@ -312,9 +312,8 @@ std::shared_ptr<const HeadIndex::Order> HeadIndex::order() const {
     }
     std::sort(next->sorted.begin() + middle, next->sorted.end(), by_labels);
     std::inplace_merge(next->sorted.begin(), next->sorted.begin() + middle, next->sorted.end(), by_labels);
-    next->rank.assign(next_slot_, 0);
     for (size_t i = 0; i < next->sorted.size(); i++)
-        next->rank[next->sorted[i]] = static_cast<uint32_t>(i);
+        next->rank.at(next->sorted[i]) = static_cast<uint32_t>(i);
     order_ = next;
     return next;
 }
@@ -327,7 +326,7 @@ void HeadIndex::sort_by_labels(std::vector<Slot>& slots) const {
     const auto by = order();
     std::vector<uint32_t> ranks(slots.size());
     for (size_t i = 0; i < slots.size(); i++)
-        ranks[i] = by->rank[slots[i]];
+        ranks[i] = *by->rank.find(slots[i]);
     if (slots.size() * 8 > by->sorted.size()) {
         std::vector<bool> chosen(by->sorted.size());
         for (const uint32_t r : ranks)

@@ -136,7 +136,7 @@ class HeadIndex : public PostingSource {
     struct Order {
         uint64_t version = 0;
         std::vector<Slot> sorted;
-        std::vector<uint32_t> rank;  // by slot
+        PagedArray<uint32_t, 256> rank;  // by slot; paged, because slots are never reused
     };
 
     [[nodiscard]] const Entry& entry(Slot slot) const { return *entries_.find(slot); }

@@ -14,7 +14,7 @@ struct Item {
     friend auto operator<=>(const Item&, const Item&) = default;
 };
 
-/// Translates items for one store. Items with an odd ID have a series, a service or a stream of their own.
+/// Translates items for one store. Most items have a series, a service or a stream of their own.
 struct ItemStore {
     const char* name;
     std::unique_ptr<Subject> (*opener)(uint64_t seed);
@@ -28,8 +28,12 @@ namespace item_stores {
 
 inline constexpr int64_t NS_PER_MS = 1'000'000;
 
+inline bool is_long_lived(const Item& item) {
+    return item.group == "a";
+}
+
 inline std::string source_of(const Item& item) {
-    return item.id % 2 == 0 ? "stable" : fmt::format("pod-{}", item.id);
+    return is_long_lived(item) ? "stable" : fmt::format("pod-{}", item.id);
 }
 
 inline model::Matchers matchers_of(const std::string& group) {
@@ -37,12 +41,10 @@ inline model::Matchers matchers_of(const std::string& group) {
 }
 
 inline Status write_samples(store::Store& store, const std::vector<Item>& items, uint64_t offset) {
-    static constexpr model::HeadId FIRST_POD_ID = 256;  // stable series are numbered by the letter of their group
     model::MetricBatch batch;
     batch.series_day = store::day_of(std::ranges::max(items).time_ms);
     for (const Item& item : items) {
-        const auto id = static_cast<model::HeadId>(item.id % 2 == 0 ? static_cast<uint8_t>(item.group.front())
-                                                                    : FIRST_POD_ID + item.id);
+        const model::HeadId id = is_long_lived(item) ? 1 : 1 + item.id;
         if (std::ranges::count(batch.ids, id) == 0)
             batch.add_series(id,
                              model::Labels{{"__name__", "m"}, {"group", item.group}, {"pod", source_of(item)}}.bytes());

@@ -1,18 +1,15 @@
 // 400 days of ingestion, retention, deletion and restarts on the injected clock.
 #include "store/shelf/item_stores.h"
+#include "support/heap_bytes.h"
 #include "support/temp_dir.h"
 
 #include <doctest/doctest.h>
-#include <malloc.h>
 
 #include <filesystem>
 #include <fstream>
 
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-extern "C" size_t __sanitizer_get_current_allocated_bytes();  // NOLINT
-#endif
-
 using namespace belfry;
+using belfry::tests::heap_bytes;
 using belfry::tests::Item;
 using belfry::tests::ItemStore;
 
@@ -25,18 +22,6 @@ constexpr int64_t EXPIRY_DELAY_MS = 3 * store::DAY_MS;  // retention deletes who
 constexpr int64_t CHECK_DAYS = 10;
 constexpr size_t ITEMS_PER_DAY = 12;
 constexpr uint64_t GROUPS = 8;
-
-uint64_t heap_bytes() {
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-    return __sanitizer_get_current_allocated_bytes();
-#else
-    // glibc counts the chunks in its per-thread cache as allocated. This fills the cache, so that it adds a constant.
-    for (size_t bytes = 24; bytes <= 1'032; bytes += 16)
-        (void)std::vector<std::vector<char>>(8, std::vector<char>(bytes));
-    const auto heap = ::mallinfo2();
-    return heap.uordblks + heap.hblkhd;
-#endif
-}
 
 uint64_t entries_of(const std::string& directory) {
     return static_cast<uint64_t>(std::distance(std::filesystem::directory_iterator(directory), {}));
