@@ -1,4 +1,5 @@
 // 400 days of ingestion, retention, deletion and restarts on the injected clock.
+#include "base/log.h"
 #include "store/shelf/item_stores.h"
 #include "support/heap_bytes.h"
 #include "support/temp_dir.h"
@@ -35,6 +36,12 @@ uint64_t bytes_read_by_this_thread() {
     REQUIRE(name == "rchar:");
     return bytes;
 }
+
+/// Retention logs a line a day, and the buffer of recent lines would look like a leak until it is full.
+struct OnlyWarnings {
+    OnlyWarnings() { set_log_level(LogLevel::warn); }
+    ~OnlyWarnings() { set_log_level(LogLevel::info); }
+};
 
 /// One store, its WAL, and the reference model: a plain set of the items that were written and not deleted.
 class LongRun {
@@ -172,6 +179,7 @@ void run_for_400_days(const ItemStore& kind) {
 }  // namespace
 
 TEST_CASE("for 400 days, every store matches the model, and its memory, files, descriptors and start-up level off") {
+    const OnlyWarnings quiet;
     for (const ItemStore& kind : tests::item_stores::ALL) {
         const std::string name = kind.name;
         CAPTURE(name);
