@@ -100,10 +100,23 @@ Result<uint32_t> PartIndex::lower_bound(uint32_t name, std::string_view text) co
 }
 
 Status PartIndex::for_each_value(std::string_view name, const std::function<void(std::string_view)>& visit) const {
+    return for_each_posting_list(name, [&](std::string_view value, const ReadSeries&) {
+        visit(value);
+        return Status();
+    });
+}
+
+Status PartIndex::for_each_posting_list(
+    std::string_view name, const std::function<Status(std::string_view value, const ReadSeries& series)>& visit) const {
     const auto n = find_name(name);
     if (!n) return {};
-    for (uint32_t v = 1; v <= part_.meta.names[*n].values; v++)
-        visit(TRY(symbol(part_.first_symbols[*n] + v)));
+    uint32_t number = 0;
+    const ReadSeries series = [&]() -> Result<const Ids*> {
+        TRY(read_postings(number));
+        return &ids_;
+    };
+    for (number = part_.first_symbols[*n] + 1; number < part_.first_symbols[*n + 1]; number++)
+        TRY(visit(TRY(symbol(number)), series));
     return {};
 }
 
@@ -167,13 +180,18 @@ Result<std::string_view> PartIndex::value(uint32_t id, std::string_view name) {
 
 // ---------------------------------------------------------------- postings
 
-Status PartIndex::add_postings(uint32_t symbol, IdUnion& out) const {
+Status PartIndex::read_postings(uint32_t symbol) const {
     pieces_.clear();
     ids_.clear();
     TRY(post_.records(symbol, pieces_));
     for (const std::string_view piece : pieces_) {
         TRY(decode_posting_piece(piece, static_cast<uint32_t>(part_.meta.series), ids_).context("{}", part_.name));
     }
+    return {};
+}
+
+Status PartIndex::add_postings(uint32_t symbol, IdUnion& out) const {
+    TRY(read_postings(symbol));
     out.add(ids_);
     return {};
 }

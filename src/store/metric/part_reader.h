@@ -57,6 +57,11 @@ class PartIndex : public PostingSource {
     /// Every value of the name, ascending.
     [[nodiscard]] Status for_each_value(std::string_view name,
                                         const std::function<void(std::string_view)>& visit) const;
+    /// The same, with a function that reads the series of the value. They are valid until the next value.
+    using ReadSeries = std::function<Result<const Ids*>()>;
+    [[nodiscard]] Status for_each_posting_list(
+        std::string_view name,
+        const std::function<Status(std::string_view value, const ReadSeries& series)>& visit) const;
 
     [[nodiscard]] Status all(IdUnion& out) const override;
     [[nodiscard]] Status with_name(std::string_view name, IdUnion& out) const override;
@@ -78,6 +83,8 @@ class PartIndex : public PostingSource {
     [[nodiscard]] Result<std::string_view> symbol(uint32_t number) const;
     /// The first value of the name (1..values, values + 1: none) that is not below `text`.
     [[nodiscard]] Result<uint32_t> lower_bound(uint32_t name, std::string_view text) const;
+    /// Into `ids_`.
+    [[nodiscard]] Status read_postings(uint32_t symbol) const;
     [[nodiscard]] Status add_postings(uint32_t symbol, IdUnion& out) const;
 
     const MetricFile& part_;  // outlives this

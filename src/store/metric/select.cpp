@@ -33,8 +33,10 @@ class SeriesInRange {
         found_.clear();
         return reader_.read_newest(id, range_, false, found_, counts_);
     }
-    [[nodiscard]] Result<bool> has_any(const Ids& ids) {
-        for (const uint32_t id : ids)
+    [[nodiscard]] Result<bool> has_any(const PartIndex::ReadSeries& series) {
+        if (all_) return true;
+        const Ids* ids = TRY(series());
+        for (const uint32_t id : *ids)
             if (TRY(has(id))) return true;
         return false;
     }
@@ -176,6 +178,24 @@ class TextSet {
     std::unordered_set<std::string_view> texts_;
 };
 
+/// Adds the values of a part's label that have a sample in the range to `values`, which stays sorted and distinct.
+Status merge_values(const PartIndex& index,
+                    std::string_view name,
+                    SeriesInRange& in_range,
+                    std::vector<std::string>& values) {
+    const size_t known = values.size();
+    size_t at = 0;
+    Status done =
+        index.for_each_posting_list(name, [&](std::string_view value, const PartIndex::ReadSeries& series) -> Status {
+            while (at < known && values[at] < value)
+                ++at;
+            if ((at == known || values[at] != value) && TRY(in_range.has_any(series))) values.emplace_back(value);
+            return {};
+        });
+    std::inplace_merge(values.begin(), values.begin() + static_cast<ptrdiff_t>(known), values.end());
+    return done;
+}
+
 /// The ids that any of the selectors accepts; without selectors all of the tenant.
 Result<Ids> find_in_scope(const PostingSource& source, const MetricScope& scope) {
     if (scope.selectors.empty()) return find_series(source, scope.tenant, {});
@@ -237,7 +257,8 @@ Result<std::vector<std::string>> MetricStoreImpl::label_names(const MetricScope&
 }
 
 Result<std::vector<std::string>> MetricStoreImpl::label_values(const MetricScope& scope, std::string_view name) const {
-    TextSet values;
+    std::vector<std::string> listed;  // from the indexes that list exactly the values in scope; sorted
+    TextSet values;                   // from the series of the others
     if (name == model::TENANT_LABEL) return std::vector<std::string>();
     std::shared_ptr<const MetricView> seen;
     const bool whole_tenant = scope.selectors.empty() && scope.tenant == model::DEFAULT_TENANT;
@@ -245,8 +266,9 @@ Result<std::vector<std::string>> MetricStoreImpl::label_values(const MetricScope
         const std::shared_lock lock(index_.mutex());
         seen = shelf_.view();
         if (whole_tenant && !index_.has_tenants()) {
-            for (const std::string_view value : values_in_range(*seen, name, scope.range))
-                values.add(value);
+            std::vector<std::string_view> in_head = values_in_range(*seen, name, scope.range);
+            std::ranges::sort(in_head);
+            listed.assign(in_head.begin(), in_head.end());
         } else {
             for (const Slot slot : TRY(slots_in_scope(*seen, scope))) {
                 const std::string_view value = index_.value(slot, name);
@@ -258,28 +280,21 @@ Result<std::vector<std::string>> MetricStoreImpl::label_values(const MetricScope
     TRY(for_each_part(
         *seen, scope, [&](const MetricFile& part, PartIndex& index, const ReadContext& context) -> Status {
             SeriesInRange in_range(part, scope.range, context);
-            if (whole_tenant && !index.has_tenants() && !hidden.hides_series(part)) {
-                std::vector<std::string> unknown;
-                TRY(index.for_each_value(name, [&](std::string_view value) {
-                    if (is_inside(part, scope.range))
-                        values.add(value);
-                    else if (!values.has(value))
-                        unknown.emplace_back(value);
-                }));
-                for (const std::string& value : unknown) {
-                    IdUnion with;
-                    TRY(index.with_value(name, value, with));
-                    if (TRY(in_range.has_any(with.take()))) values.add(value);
-                }
-                return {};
-            }
+            if (whole_tenant && !index.has_tenants() && !hidden.hides_series(part))
+                return merge_values(index, name, in_range, listed);
             for (const uint32_t id : TRY(hidden.visible(part, index, scope.tenant, TRY(find_in_scope(index, scope))))) {
                 const std::string_view value = TRY(index.value(id, name));
                 if (!value.empty() && !values.has(value) && TRY(in_range.has(id))) values.add(value);
             }
             return {};
         }));
-    return values.sorted(scope.limit);
+    std::vector<std::string> out = values.sorted(scope.limit);
+    const auto middle =
+        out.insert(out.end(), std::make_move_iterator(listed.begin()), std::make_move_iterator(listed.end()));
+    std::inplace_merge(out.begin(), middle, out.end());
+    out.erase(std::unique(out.begin(), out.end()), out.end());
+    if (scope.limit != 0 && out.size() > scope.limit) out.resize(scope.limit);
+    return out;
 }
 
 // Mostly the first series of a value is in range, so those are looked up together.
