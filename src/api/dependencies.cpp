@@ -1,5 +1,6 @@
 #include "api/dependencies.h"
 
+#include "api/query_context.h"
 #include "base/number.h"
 #include "model/span_text.h"
 #include "query/promql/engine.h"
@@ -9,7 +10,7 @@ namespace {
 
 using Found = std::map<std::pair<std::string, std::string>, Dependency>;
 
-Result<Found> counted(const TraceApiParts& parts, std::string_view tenant, RangeNs range, query::Budget& budget) {
+Result<Found> counted(const TraceApiParts& parts, RangeNs range, query::Context& context) {
     constexpr int64_t MS_NS = 1'000'000;
     const int64_t to_ms = std::min((range.to_ns - 1) / MS_NS, parts.clock.now_ms());
     const int64_t length_ms = to_ms - std::max<int64_t>(range.from_ns / MS_NS, 0);
@@ -22,7 +23,7 @@ Result<Found> counted(const TraceApiParts& parts, std::string_view tenant, Range
         const std::string text = fmt::format(
             "sum by (client, server) (increase(traces_service_graph_{}{{client!=\"user\"}}[{}ms] anchored))", metric,
             length_ms);
-        const promql::QueryResult sums = TRY(parts.metrics->run_instant(text, to_ms, {.tenant = tenant}, budget));
+        const promql::QueryResult sums = TRY(parts.metrics->run_instant(text, to_ms, {}, context));
         for (const query::ResultSeries& series : sums.series) {
             const std::string client(series.labels.get("client"));
             const std::string server(series.labels.get("server"));
@@ -34,10 +35,10 @@ Result<Found> counted(const TraceApiParts& parts, std::string_view tenant, Range
     return out;
 }
 
-Result<Found> read(const TraceApiParts& parts, std::string_view tenant, RangeNs range, query::Budget& budget) {
+Result<Found> read(const TraceApiParts& parts, RangeNs range, query::Context& context) {
     Found found;
     const query::TraceScan scan{range.from_ns, range.to_ns, {}};
-    TRY(parts.source.scan(tenant, scan, budget, [&](const model::SpanBatch& trace) {
+    TRY(parts.source.scan(context, scan, [&](const model::SpanBatch& trace) {
         const traceql::TraceTree tree(trace);
         for (uint32_t i = 0; i < trace.spans.size(); ++i) {
             if (tree.parent(i) == traceql::TraceTree::NONE) continue;
@@ -60,10 +61,9 @@ Result<Found> read(const TraceApiParts& parts, std::string_view tenant, RangeNs 
 }  // namespace
 
 Result<std::vector<Dependency>> dependencies(const TraceApiParts& parts, const http::Request& request, RangeNs range) {
-    query::Budget budget(parts.limits, parts.clock);
-    budget.cancel_with(request.disconnected);
-    Found found = TRY(counted(parts, request.identity.tenant, range, budget));
-    if (found.empty()) found = TRY(read(parts, request.identity.tenant, range, budget));
+    query::Context context = query_context(request, parts.limits, parts.clock);
+    Found found = TRY(counted(parts, range, context));
+    if (found.empty()) found = TRY(read(parts, range, context));
     std::vector<Dependency> out;
     for (auto& [names, one] : found) {
         one.parent = names.first;

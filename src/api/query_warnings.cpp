@@ -1,8 +1,8 @@
 #include "api/query_warnings.h"
 
 #include "base/json.h"
+#include "base/warnings.h"
 #include "codec/protobuf.h"
-#include "query/warnings.h"
 
 // Warnings are rare, so they are inserted into the finished body, and no handler has to know about them.
 
@@ -106,9 +106,10 @@ void add_query_warnings(http::Router& router) {
     router.wrap_handlers([](const http::Route& route) -> http::Handler {
         if (route.access != http::Access::read) return route.handler;
         return [handler = route.handler, pattern = route.pattern](const http::Request& request) {
-            const query::WarningScope scope;
-            http::Response response = handler(request);
-            put_warnings(pattern, scope.warnings().finish(), response);
+            http::Request collecting = request;
+            collecting.warnings = std::make_shared<Warnings>();
+            http::Response response = handler(collecting);
+            put_warnings(pattern, collecting.warnings->finish(), response);
             return response;
         };
     });

@@ -8,7 +8,7 @@
 
 namespace belfry::api {
 
-/// Makes every route that reads telemetry report the warnings of its queries (query/warnings.h). After all routes are added.
+/// Makes every route that reads telemetry report the warnings of its queries (api/query_context.h). After all routes are added.
 void add_query_warnings(http::Router& router);
 
 /// Puts warnings into a `Warning` header, and into the body where the API of the route with this pattern has a field for them.

@@ -1,5 +1,6 @@
 #include "api/span_filter.h"
 
+#include "api/query_context.h"
 #include "base/ascii.h"
 #include "base/number.h"
 #include "query/literal.h"
@@ -50,10 +51,13 @@ std::string tag_condition(std::string_view key, std::string_view value) {
 
 }  // namespace
 
-IsEventKey event_keys_of(const query::TraceSource& source, std::string_view tenant) {
+IsEventKey event_keys_of(const TraceApiParts& parts, const http::Request& request) {
     using Keys = Result<std::vector<query::TraceSource::Seen>>;
-    return [&source, tenant, keys = std::make_shared<std::optional<Keys>>()](std::string_view key) {
-        if (!*keys) keys->emplace(source.keys(tenant, query::AttributeScope::event, INT64_MIN, INT64_MAX));
+    return [&parts, &request, keys = std::make_shared<std::optional<Keys>>()](std::string_view key) {
+        if (!*keys) {
+            query::Context context = query_context(request, parts.limits, parts.clock);
+            keys->emplace(parts.source.keys(context, query::AttributeScope::event, INT64_MIN, INT64_MAX));
+        }
         const Keys& known = **keys;
         return !known.ok() ||
                std::any_of(known->begin(), known->end(), [&](const auto& one) { return one.name == key; });

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "api/trace_api.h"
 #include "base/result.h"
-#include "query/trace_source.h"
 
 #include <cstdint>
 #include <functional>
@@ -14,7 +14,7 @@ namespace belfry::api {
 /// Whether span events have an attribute with that key. Empty: they may.
 using IsEventKey = std::function<bool(std::string_view key)>;
 /// Reads the keys when it is first called. Both arguments outlive the result.
-[[nodiscard]] IsEventKey event_keys_of(const query::TraceSource& source, std::string_view tenant);
+[[nodiscard]] IsEventKey event_keys_of(const TraceApiParts& parts, const http::Request& request);
 
 /// Builds the TraceQL of searches that other systems write as parameters: one span must meet all conditions.
 class SpanFilter {

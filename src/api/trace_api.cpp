@@ -1,9 +1,10 @@
 #include "api/trace_api.h"
 
-#include "api/belfry/span_groups.h"
-#include "api/belfry/traces.h"
+#include "api/belfry/traces/routes.h"
+#include "api/belfry/traces/span_groups.h"
 #include "api/haystack/trace_reader.h"
 #include "api/jaeger/jaeger_api.h"
+#include "api/query_context.h"
 #include "api/tempo/tempo_api.h"
 #include "api/trace_archive.h"
 #include "api/zipkin/zipkin_api.h"
@@ -37,16 +38,15 @@ void add_trace_apis(http::Router& router, const TraceApiParts& parts) {
 
 Status with_trace(const TraceApiParts& parts, const http::Request& request, std::string_view id, const UseTrace& use) {
     const model::TraceId wanted = TRY(model::parse_trace_id(id));
-    query::Budget budget(parts.limits, parts.clock);
-    budget.cancel_with(request.disconnected);
+    query::Context context = query_context(request, parts.limits, parts.clock);
     const Error missing = make_error(Code::not_found, "trace {} not found", id);
     Status used = missing;
-    TRY(parts.source.find(request.identity.tenant, wanted, budget, [&](const model::SpanBatch& trace) {
-        if (!trace.spans.empty()) used = use(trace, budget);
+    TRY(parts.source.find(context, wanted, [&](const model::SpanBatch& trace) {
+        if (!trace.spans.empty()) used = use(trace, context);
     }));
     if (used || used.error().code != Code::not_found || parts.archive == nullptr) return used;
     used = parts.archive->find(request.identity.tenant, wanted,
-                               [&](const model::SpanBatch& trace) { return use(trace, budget); });
+                               [&](const model::SpanBatch& trace) { return use(trace, context); });
     return !used && used.error().code == Code::not_found ? missing : used;
 }
 
@@ -56,17 +56,15 @@ Status newest_traces(const TraceApiParts& parts,
                      const std::string& answer,
                      const UseMatch& use) {
     const traceql::Query query = TRY(traceql::parse(wanted.query));
-    query::Budget budget(parts.limits, parts.clock);
-    budget.cancel_with(request.disconnected);
+    query::Context context = query_context(request, parts.limits, parts.clock);
     size_t count = 0;
     size_t charged_bytes = 0;
     Status charged;
-    TRY(traceql::search(parts.source, request.identity.tenant, query,
-                        {wanted.range.from_ns, wanted.range.to_ns, wanted.needs}, budget,
+    TRY(traceql::search(parts.source, query, {wanted.range.from_ns, wanted.range.to_ns, wanted.needs}, context,
                         [&](const traceql::Match& match) {
                             use(match, query);
                             const size_t bytes = answer.size();
-                            charged = budget.charge_memory(bytes - std::exchange(charged_bytes, bytes));
+                            charged = context.charge_memory(bytes - std::exchange(charged_bytes, bytes));
                             return charged.ok() && ++count < wanted.limit;
                         }));
     return charged;

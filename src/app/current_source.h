@@ -14,39 +14,34 @@ class CurrentSource final : public query::MetricSource {
     CurrentSource(const query::MetricSource& source, std::function<void()> catch_up)
         : source_(source), catch_up_(std::move(catch_up)) {}
 
-    [[nodiscard]] Result<std::unique_ptr<query::SeriesSet>> select(std::string_view tenant,
+    [[nodiscard]] Result<std::unique_ptr<query::SeriesSet>> select(query::Context& context,
                                                                    const model::Matchers& matchers,
-                                                                   model::TimeRange range,
-                                                                   query::Budget& budget) const override {
-        budget.once(catch_up_);
-        return source_.select(tenant, matchers, range, budget);
+                                                                   model::TimeRange range) const override {
+        context.once(catch_up_);
+        return source_.select(context, matchers, range);
     }
-    [[nodiscard]] Result<std::unique_ptr<query::SeriesSet>> select_for(std::string_view tenant,
+    [[nodiscard]] Result<std::unique_ptr<query::SeriesSet>> select_for(query::Context& context,
                                                                        const model::Matchers& matchers,
                                                                        model::TimeRange range,
-                                                                       const model::SelectHints& hints,
-                                                                       query::Budget& budget) const override {
-        budget.once(catch_up_);
-        return source_.select_for(tenant, matchers, range, hints, budget);
+                                                                       const model::SelectHints& hints) const override {
+        context.once(catch_up_);
+        return source_.select_for(context, matchers, range, hints);
     }
-    [[nodiscard]] Result<std::vector<std::string>> label_names(std::string_view tenant,
-                                                               const query::LabelQuery& query,
-                                                               query::Budget& budget) const override {
-        budget.once(catch_up_);
-        return source_.label_names(tenant, query, budget);
+    [[nodiscard]] Result<std::vector<std::string>> label_names(query::Context& context,
+                                                               const query::LabelQuery& query) const override {
+        context.once(catch_up_);
+        return source_.label_names(context, query);
     }
-    [[nodiscard]] Result<std::vector<std::string>> label_values(std::string_view tenant,
+    [[nodiscard]] Result<std::vector<std::string>> label_values(query::Context& context,
                                                                 std::string_view name,
-                                                                const query::LabelQuery& query,
-                                                                query::Budget& budget) const override {
-        budget.once(catch_up_);
-        return source_.label_values(tenant, name, query, budget);
+                                                                const query::LabelQuery& query) const override {
+        context.once(catch_up_);
+        return source_.label_values(context, name, query);
     }
-    [[nodiscard]] Result<std::vector<model::Labels>> series(std::string_view tenant,
-                                                            const query::LabelQuery& query,
-                                                            query::Budget& budget) const override {
-        budget.once(catch_up_);
-        return source_.series(tenant, query, budget);
+    [[nodiscard]] Result<std::vector<model::Labels>> series(query::Context& context,
+                                                            const query::LabelQuery& query) const override {
+        context.once(catch_up_);
+        return source_.series(context, query);
     }
 
   private:

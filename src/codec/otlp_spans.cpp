@@ -34,14 +34,14 @@ class Decoder {
         ProtoReader fields(bytes);
         while (fields.next())
             if (fields.field() == 1) TRY(resource_spans(fields.bytes()));
-        return judge(fields, "ExportTraceServiceRequest");
+        return check_decoded(fields, "ExportTraceServiceRequest");
     }
 
   private:
     static constexpr size_t ATTRIBUTE_BYTES = 32;
     static constexpr size_t FIRST_ATTRIBUTES_MAX = 65'536;
 
-    static Status judge(const ProtoReader& fields, std::string_view message) {
+    static Status check_decoded(const ProtoReader& fields, std::string_view message) {
         if (fields.ok()) return {};
         return make_error(Code::invalid, "malformed {} message", message);
     }
@@ -84,7 +84,7 @@ class Decoder {
                     ProtoReader resource(fields.bytes());
                     while (resource.next())
                         if (resource.field() == 1) TRY(attribute(resource.bytes(), rows));
-                    TRY(judge(resource, "Resource"));
+                    TRY(check_decoded(resource, "Resource"));
                     out_.resources[index].attributes = rows;
                     break;
                 }
@@ -93,7 +93,7 @@ class Decoder {
                 default: break;
             }
         }
-        return judge(fields, "ResourceSpans");
+        return check_decoded(fields, "ResourceSpans");
     }
 
     Status scope_spans(std::string_view bytes, uint32_t resource) {
@@ -109,7 +109,7 @@ class Decoder {
                 default: break;
             }
         }
-        return judge(fields, "ScopeSpans");
+        return check_decoded(fields, "ScopeSpans");
     }
 
     Status scope(std::string_view bytes, model::SpanScope& to) {
@@ -123,7 +123,7 @@ class Decoder {
                 default: break;
             }
         }
-        return judge(fields, "InstrumentationScope");
+        return check_decoded(fields, "InstrumentationScope");
     }
 
     Status span(std::string_view bytes, uint32_t scope) {
@@ -159,7 +159,7 @@ class Decoder {
                 default: break;
             }
         }
-        TRY(judge(fields, "Span"));
+        TRY(check_decoded(fields, "Span"));
         if (lists != nullptr) TRY(events_and_links({lists, bytes.data() + bytes.size()}, to));
         if (!ids_fit_) to.span_id = {};  // validation rejects this span alone, so such an ID never reaches the WAL
         return {};
@@ -177,7 +177,7 @@ class Decoder {
             if (fields.field() == 2) to.status_message = fields.bytes();
             if (fields.field() == 3) to.status = known(fields.uint64(), model::SpanStatus::error);
         }
-        return judge(fields, "Status");
+        return check_decoded(fields, "Status");
     }
 
     Status events_and_links(std::string_view bytes, model::Span& to) {
@@ -193,7 +193,7 @@ class Decoder {
                 ++to.links.count;
             }
         }
-        return judge(fields, "Span");
+        return check_decoded(fields, "Span");
     }
 
     Status event(std::string_view bytes) {
@@ -209,7 +209,7 @@ class Decoder {
                 default: break;
             }
         }
-        return judge(fields, "Event");
+        return check_decoded(fields, "Event");
     }
 
     Status link(std::string_view bytes) {
@@ -227,7 +227,7 @@ class Decoder {
                 default: break;
             }
         }
-        return judge(fields, "Link");
+        return check_decoded(fields, "Link");
     }
 
     SpanBatch& out_;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "base/warnings.h"
 
 #include <any>
 #include <atomic>
@@ -60,6 +61,7 @@ struct Request {
     Identity identity;
     std::map<std::string, std::string, std::less<>> path_params;  // of the route: ":name" -> value
     std::shared_ptr<std::atomic<bool>> disconnected;              // set when the client goes away; may be null
+    std::shared_ptr<Warnings> warnings;                           // null when the response cannot carry any
 
     /// Which piece of a long body this is (`RouteOptions::long_body`); of all others the one and only.
     struct Block {

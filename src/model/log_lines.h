@@ -61,7 +61,7 @@ struct LogLine {
     std::span<const Label> metadata;
 };
 
-class LineJudge;
+class LinePredicate;
 
 /// Which lines a reader wants: those of streams that match, in [from_ns, to_ns).
 struct LogScan {
@@ -83,9 +83,9 @@ struct LogScan {
     /// What who counts lines looks at in `LogColumns`; of the other lists nothing may be filled in.
     bool with_text_bytes = true;
     bool with_levels = true;
-    bool with_samples = false;  // needs a judge
+    bool with_samples = false;  // needs a predicate
     /// Leaves out lines, if not null. Others may still come, but not where lines are counted. Outlives this.
-    const LineJudge* judge = nullptr;
+    const LinePredicate* predicate = nullptr;
     /// Calls `part` with each number below `parts`, on several threads at once. Null: one thread reads. Outlives this.
     using RunParts = std::function<void(size_t parts, const std::function<void(size_t)>& part)>;
     const RunParts* run_parts = nullptr;
@@ -99,7 +99,7 @@ struct LogExtent {
     uint64_t lines = 0;
     uint64_t text_bytes = 0;
 };
-/// The number that a judge reads from a line, and a hash that identifies the line's series.
+/// The number that a predicate reads from a line, and a hash that identifies the line's series.
 struct LogSample {
     double value = 0;
     uint64_t series = 0;
@@ -109,7 +109,7 @@ struct LogColumns {
     std::vector<int64_t> times_ns;
     std::vector<int64_t> text_bytes;
     std::vector<std::string_view> levels;  // detected_level; "": none
-    std::vector<uint32_t> groups;          // in `group_labels`; empty: no judge told lines apart
+    std::vector<uint32_t> groups;          // in `group_labels`; empty: no predicate told lines apart
     std::vector<std::string> group_labels;
     std::vector<LogSample> samples;
 };

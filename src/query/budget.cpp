@@ -2,15 +2,14 @@
 
 namespace belfry::query {
 
-Budget::Budget(const BudgetLimits& limits, const Clock& clock)
-    : limits_(limits), clock_(clock), start_ms_(clock.monotonic_ms()) {}
+Budget::Budget(const BudgetLimits& limits, const Clock& clock, std::shared_ptr<const std::atomic<bool>> cancel_flag)
+    : limits_(limits), clock_(clock), start_ms_(clock.monotonic_ms()), cancel_flag_(std::move(cancel_flag)) {}
 
-Status Budget::charge_samples(uint64_t count) {
+Status Budget::charge_read(uint64_t count, std::string_view unit) {
     const uint64_t used = samples_.fetch_add(count, std::memory_order_relaxed) + count;
     if (limits_.samples_max != 0 && used > limits_.samples_max) {
-        return make_error(Code::exhausted,
-                          "the query reads more than {} samples. Use a shorter time range or add a filter",
-                          limits_.samples_max);
+        return make_error(Code::exhausted, "the query reads more than {} {}. Use a shorter time range or add a filter",
+                          limits_.samples_max, unit);
     }
     return check();
 }

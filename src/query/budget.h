@@ -2,13 +2,11 @@
 
 #include "base/clock.h"
 #include "base/result.h"
-#include "query/warnings.h"
 
 #include <atomic>
 #include <cstdint>
-#include <functional>
 #include <memory>
-#include <mutex>
+#include <string_view>
 
 namespace belfry::query {
 
@@ -33,7 +31,7 @@ class MemoryPool {
 
 /// Limits of one query. 0 = no limit.
 struct BudgetLimits {
-    uint64_t samples_max = 50'000'000;       // samples read
+    uint64_t samples_max = 50'000'000;       // samples, log lines or spans read
     uint64_t series_max = 1'000'000;         // series selected
     uint64_t memory_bytes_max = 2ULL << 30;  // estimate of what results and buffers hold
     int64_t wall_ms_max = 120'000;
@@ -46,23 +44,23 @@ struct BudgetLimits {
 /// the next charge fail. What was charged for memory is given back at the end.
 class Budget {
   public:
-    Budget(const BudgetLimits& limits, const Clock& clock);
+    /// The query is canceled when `cancel_flag`, which may be null, becomes true.
+    Budget(const BudgetLimits& limits, const Clock& clock, std::shared_ptr<const std::atomic<bool>> cancel_flag = {});
     ~Budget();
     Budget(const Budget&) = delete;
     Budget& operator=(const Budget&) = delete;
 
-    [[nodiscard]] Status charge_samples(uint64_t count);
+    /// Samples, log lines and spans share one counter and the limit `samples_max`. The error names what was read.
+    [[nodiscard]] Status charge_samples(uint64_t count) { return charge_read(count, "samples"); }
+    [[nodiscard]] Status charge_log_lines(uint64_t count) { return charge_read(count, "log lines"); }
+    [[nodiscard]] Status charge_spans(uint64_t count) { return charge_read(count, "spans"); }
     [[nodiscard]] Status charge_series(uint64_t count);
     [[nodiscard]] Status charge_memory(uint64_t bytes);
     void release_memory(uint64_t bytes);
-    /// Runs `work` the first time it is called for this query; other threads of the query wait for that.
-    void once(const std::function<void()>& work) { std::call_once(once_, work); }
     /// For loops without charges: time and cancellation only.
     [[nodiscard]] Status check() const;
     /// The client went away or the server stops. Any thread.
     void cancel() { cancelled_.store(true, std::memory_order_relaxed); }
-    /// Cancels when the flag (a request's `disconnected`; may be null) becomes true. Before the query starts.
-    void cancel_with(std::shared_ptr<const std::atomic<bool>> flag) { cancel_flag_ = std::move(flag); }
     void count_bytes_read(uint64_t bytes) { bytes_read_.fetch_add(bytes, std::memory_order_relaxed); }
 
     [[nodiscard]] uint64_t samples() const { return samples_.load(std::memory_order_relaxed); }
@@ -70,21 +68,19 @@ class Budget {
     [[nodiscard]] uint64_t bytes_read() const { return bytes_read_.load(std::memory_order_relaxed); }
     [[nodiscard]] int64_t elapsed_ms() const { return clock_.monotonic_ms() - start_ms_; }
     [[nodiscard]] const BudgetLimits& limits() const { return limits_; }
-    /// Those of the request during which the query was created; null if there was none.
-    [[nodiscard]] const std::shared_ptr<Warnings>& warnings() const { return warnings_; }
 
   private:
+    [[nodiscard]] Status charge_read(uint64_t count, std::string_view unit);
+
     const BudgetLimits limits_;
     const Clock& clock_;  // outlives this
     const int64_t start_ms_;
-    const std::shared_ptr<Warnings> warnings_ = WarningScope::current();
     std::atomic<uint64_t> samples_{0};
     std::atomic<uint64_t> series_{0};
     std::atomic<uint64_t> memory_bytes_{0};
-    std::once_flag once_;
     std::atomic<uint64_t> bytes_read_{0};
     std::atomic<bool> cancelled_{false};
-    std::shared_ptr<const std::atomic<bool>> cancel_flag_;
+    const std::shared_ptr<const std::atomic<bool>> cancel_flag_;
 };
 
 }  // namespace belfry::query

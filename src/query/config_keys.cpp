@@ -9,7 +9,7 @@ using namespace schema;
 Keys<BudgetLimits> query_keys() {
     return {
         count_key("query.samples_max", "samples", {0, 1'000'000'000'000}, &BudgetLimits::samples_max,
-                  "Maximum number of samples that a query may read. 0 disables the limit."),
+                  "Maximum number of samples, log lines or spans that a query may read. 0 disables the limit."),
         count_key("query.series_max", "series", {0, 1'000'000'000}, &BudgetLimits::series_max,
                   "Maximum number of series that a query may select. 0 disables the limit."),
         bytes_key("query.memory_bytes_max", {0, 1024 * GIB}, &BudgetLimits::memory_bytes_max,

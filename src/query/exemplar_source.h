@@ -4,7 +4,7 @@
 #include "model/exemplar.h"
 #include "model/matcher.h"
 #include "model/sample.h"
-#include "query/budget.h"
+#include "query/context.h"
 
 #include <string_view>
 #include <vector>
@@ -23,10 +23,9 @@ class ExemplarSource {
     virtual ~ExemplarSource() = default;
     /// Exemplars inside `range` of the series that all matchers accept, series in order of their labels; series without
     /// one are left out.
-    [[nodiscard]] virtual Result<std::vector<SeriesExemplars>> query(std::string_view tenant,
+    [[nodiscard]] virtual Result<std::vector<SeriesExemplars>> query(Context& context,
                                                                      const model::Matchers& matchers,
-                                                                     model::TimeRange range,
-                                                                     Budget& budget) const = 0;
+                                                                     model::TimeRange range) const = 0;
 };
 
 }  // namespace belfry::query

@@ -18,21 +18,10 @@ class LogStoreSource final : public LogSource {
     LogStoreSource(const store::LogStore& store, std::function<void()> catch_up)
         : store_(store), catch_up_(std::move(catch_up)) {}
 
-    [[nodiscard]] Status scan(std::string_view tenant,
-                              const LogScan& scan,
-                              LogOrder order,
-                              Budget& budget,
-                              const Visit& visit) const override;
-    [[nodiscard]] Status measure(std::string_view tenant,
-                                 const LogScan& scan,
-                                 Budget& budget,
-                                 const VisitExtent& visit) const override;
-    [[nodiscard]] Result<std::vector<model::Labels>> streams(std::string_view tenant,
-                                                             const LogScan& scan,
-                                                             Budget& budget) const override;
-    [[nodiscard]] Result<std::vector<LogVolume>> volumes(std::string_view tenant,
-                                                         const LogScan& scan,
-                                                         Budget& budget) const override;
+    [[nodiscard]] Status scan(Context& context, const LogScan& scan, LogOrder order, const Visit& visit) const override;
+    [[nodiscard]] Status measure(Context& context, const LogScan& scan, const VisitExtent& visit) const override;
+    [[nodiscard]] Result<std::vector<model::Labels>> streams(Context& context, const LogScan& scan) const override;
+    [[nodiscard]] Result<std::vector<LogVolume>> volumes(Context& context, const LogScan& scan) const override;
 
   private:
     const store::LogStore& store_;

@@ -16,12 +16,11 @@ Result<bool> SeriesSet::read_records(size_t, model::TimeRange, model::SampleReco
     return false;
 }
 
-Result<std::unique_ptr<SeriesSet>> MetricSource::select_for(std::string_view tenant,
+Result<std::unique_ptr<SeriesSet>> MetricSource::select_for(Context& context,
                                                             const model::Matchers& matchers,
                                                             model::TimeRange range,
-                                                            const model::SelectHints&,
-                                                            Budget& budget) const {
-    return select(tenant, matchers, range, budget);
+                                                            const model::SelectHints&) const {
+    return select(context, matchers, range);
 }
 
 }  // namespace belfry::query

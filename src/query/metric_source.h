@@ -5,7 +5,7 @@
 #include "model/matcher.h"
 #include "model/sample.h"
 #include "model/sample_record.h"
-#include "query/budget.h"
+#include "query/context.h"
 
 #include <cstdint>
 #include <memory>
@@ -52,31 +52,26 @@ struct LabelQuery {
     size_t limit = 0;                        // 0 = all
 };
 
-/// What query engines read metrics from; one per tenant and store. Any thread.
+/// What query engines read metrics from. Any thread.
 class MetricSource {
   public:
     virtual ~MetricSource() = default;
-    [[nodiscard]] virtual Result<std::unique_ptr<SeriesSet>> select(std::string_view tenant,
+    [[nodiscard]] virtual Result<std::unique_ptr<SeriesSet>> select(Context& context,
                                                                     const model::Matchers& matchers,
-                                                                    model::TimeRange range,
-                                                                    Budget& budget) const = 0;
+                                                                    model::TimeRange range) const = 0;
     /// The same for a reader that says what it wants the samples for: `read` may then give those of records.
-    [[nodiscard]] virtual Result<std::unique_ptr<SeriesSet>> select_for(std::string_view tenant,
+    [[nodiscard]] virtual Result<std::unique_ptr<SeriesSet>> select_for(Context& context,
                                                                         const model::Matchers& matchers,
                                                                         model::TimeRange range,
-                                                                        const model::SelectHints& hints,
-                                                                        Budget& budget) const;
-    [[nodiscard]] virtual Result<std::vector<std::string>> label_names(std::string_view tenant,
-                                                                       const LabelQuery& query,
-                                                                       Budget& budget) const = 0;
-    [[nodiscard]] virtual Result<std::vector<std::string>> label_values(std::string_view tenant,
+                                                                        const model::SelectHints& hints) const;
+    [[nodiscard]] virtual Result<std::vector<std::string>> label_names(Context& context,
+                                                                       const LabelQuery& query) const = 0;
+    [[nodiscard]] virtual Result<std::vector<std::string>> label_values(Context& context,
                                                                         std::string_view name,
-                                                                        const LabelQuery& query,
-                                                                        Budget& budget) const = 0;
+                                                                        const LabelQuery& query) const = 0;
     /// Distinct label sets, sorted.
-    [[nodiscard]] virtual Result<std::vector<model::Labels>> series(std::string_view tenant,
-                                                                    const LabelQuery& query,
-                                                                    Budget& budget) const = 0;
+    [[nodiscard]] virtual Result<std::vector<model::Labels>> series(Context& context,
+                                                                    const LabelQuery& query) const = 0;
 };
 
 }  // namespace belfry::query

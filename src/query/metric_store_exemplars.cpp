@@ -4,19 +4,18 @@
 
 namespace belfry::query {
 
-Result<std::vector<SeriesExemplars>> MetricStoreExemplars::query(std::string_view tenant,
+Result<std::vector<SeriesExemplars>> MetricStoreExemplars::query(Context& context,
                                                                  const model::Matchers& matchers,
-                                                                 model::TimeRange range,
-                                                                 Budget& budget) const {
-    TRY(budget.check());
+                                                                 model::TimeRange range) const {
+    TRY(context.check());
     catch_up_();
     auto found =
-        TRY(store_.exemplars(tenant, matchers, range, budget.limits().series_max, context_of(budget.warnings())));
-    TRY(budget.charge_series(found.size()));
+        TRY(store_.exemplars(context.tenant(), matchers, range, context.limits().series_max, read_context(context)));
+    TRY(context.charge_series(found.size()));
     std::vector<SeriesExemplars> out;
     out.reserve(found.size());
     for (store::SeriesExemplars& series : found) {
-        TRY(budget.charge_samples(series.exemplars.size()));
+        TRY(context.charge_samples(series.exemplars.size()));
         out.push_back({std::move(series.series), std::move(series.exemplars)});
     }
     return out;

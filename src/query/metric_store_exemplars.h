@@ -14,10 +14,9 @@ class MetricStoreExemplars final : public ExemplarSource {
     MetricStoreExemplars(const store::MetricStore& store, std::function<void()> catch_up)
         : store_(store), catch_up_(std::move(catch_up)) {}
 
-    [[nodiscard]] Result<std::vector<SeriesExemplars>> query(std::string_view tenant,
+    [[nodiscard]] Result<std::vector<SeriesExemplars>> query(Context& context,
                                                              const model::Matchers& matchers,
-                                                             model::TimeRange range,
-                                                             Budget& budget) const override;
+                                                             model::TimeRange range) const override;
 
   private:
     const store::MetricStore& store_;

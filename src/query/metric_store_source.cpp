@@ -56,59 +56,52 @@ class StoreSeriesSet final : public SeriesSet {
     std::vector<SelectedSeries> series_;
 };
 
-store::MetricScope scope_of(std::string_view tenant, const LabelQuery& query, const Budget& budget) {
-    return {.tenant = tenant,
+store::MetricScope scope_of(Context& context, const LabelQuery& query) {
+    return {.tenant = context.tenant(),
             .range = query.range,
             .selectors = query.selectors,
             .limit = query.limit,
-            .series_max = budget.limits().series_max,
-            .context = context_of(budget.warnings())};
+            .series_max = context.limits().series_max,
+            .context = read_context(context)};
 }
 
 }  // namespace
 
-Result<std::unique_ptr<SeriesSet>> MetricStoreSource::select(std::string_view tenant,
+Result<std::unique_ptr<SeriesSet>> MetricStoreSource::select(Context& context,
                                                              const model::Matchers& matchers,
-                                                             model::TimeRange range,
-                                                             Budget& budget) const {
-    return select_for(tenant, matchers, range, {}, budget);
+                                                             model::TimeRange range) const {
+    return select_for(context, matchers, range, {});
 }
 
-Result<std::unique_ptr<SeriesSet>> MetricStoreSource::select_for(std::string_view tenant,
+Result<std::unique_ptr<SeriesSet>> MetricStoreSource::select_for(Context& context,
                                                                  const model::Matchers& matchers,
                                                                  model::TimeRange range,
-                                                                 const model::SelectHints& hints,
-                                                                 Budget& budget) const {
-    TRY(budget.check());
+                                                                 const model::SelectHints& hints) const {
+    TRY(context.check());
     auto selection =
-        TRY(store_.select(tenant, matchers, range, budget.limits().series_max, context_of(budget.warnings())));
+        TRY(store_.select(context.tenant(), matchers, range, context.limits().series_max, read_context(context)));
     selection->set_hints(hints);
-    TRY(budget.charge_series(selection->series().size()));
-    TRY(budget.charge_memory(selection->memory_bytes()));
+    TRY(context.charge_series(selection->series().size()));
+    TRY(context.charge_memory(selection->memory_bytes()));
     return std::unique_ptr<SeriesSet>(std::make_unique<StoreSeriesSet>(std::move(selection)));
 }
 
-Result<std::vector<std::string>> MetricStoreSource::label_names(std::string_view tenant,
-                                                                const LabelQuery& query,
-                                                                Budget& budget) const {
-    TRY(budget.check());
-    return store_.label_names(scope_of(tenant, query, budget));
+Result<std::vector<std::string>> MetricStoreSource::label_names(Context& context, const LabelQuery& query) const {
+    TRY(context.check());
+    return store_.label_names(scope_of(context, query));
 }
 
-Result<std::vector<std::string>> MetricStoreSource::label_values(std::string_view tenant,
+Result<std::vector<std::string>> MetricStoreSource::label_values(Context& context,
                                                                  std::string_view name,
-                                                                 const LabelQuery& query,
-                                                                 Budget& budget) const {
-    TRY(budget.check());
-    return store_.label_values(scope_of(tenant, query, budget), name);
+                                                                 const LabelQuery& query) const {
+    TRY(context.check());
+    return store_.label_values(scope_of(context, query), name);
 }
 
-Result<std::vector<model::Labels>> MetricStoreSource::series(std::string_view tenant,
-                                                             const LabelQuery& query,
-                                                             Budget& budget) const {
-    TRY(budget.check());
-    auto found = TRY(store_.series(scope_of(tenant, query, budget)));
-    TRY(budget.charge_series(found.size()));
+Result<std::vector<model::Labels>> MetricStoreSource::series(Context& context, const LabelQuery& query) const {
+    TRY(context.check());
+    auto found = TRY(store_.series(scope_of(context, query)));
+    TRY(context.charge_series(found.size()));
     return found;
 }
 

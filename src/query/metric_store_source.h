@@ -13,25 +13,19 @@ class MetricStoreSource : public MetricSource {
   public:
     explicit MetricStoreSource(const store::MetricStore& store) : store_(store) {}
 
-    [[nodiscard]] Result<std::unique_ptr<SeriesSet>> select(std::string_view tenant,
+    [[nodiscard]] Result<std::unique_ptr<SeriesSet>> select(Context& context,
                                                             const model::Matchers& matchers,
-                                                            model::TimeRange range,
-                                                            Budget& budget) const override;
-    [[nodiscard]] Result<std::unique_ptr<SeriesSet>> select_for(std::string_view tenant,
+                                                            model::TimeRange range) const override;
+    [[nodiscard]] Result<std::unique_ptr<SeriesSet>> select_for(Context& context,
                                                                 const model::Matchers& matchers,
                                                                 model::TimeRange range,
-                                                                const model::SelectHints& hints,
-                                                                Budget& budget) const override;
-    [[nodiscard]] Result<std::vector<std::string>> label_names(std::string_view tenant,
-                                                               const LabelQuery& query,
-                                                               Budget& budget) const override;
-    [[nodiscard]] Result<std::vector<std::string>> label_values(std::string_view tenant,
+                                                                const model::SelectHints& hints) const override;
+    [[nodiscard]] Result<std::vector<std::string>> label_names(Context& context,
+                                                               const LabelQuery& query) const override;
+    [[nodiscard]] Result<std::vector<std::string>> label_values(Context& context,
                                                                 std::string_view name,
-                                                                const LabelQuery& query,
-                                                                Budget& budget) const override;
-    [[nodiscard]] Result<std::vector<model::Labels>> series(std::string_view tenant,
-                                                            const LabelQuery& query,
-                                                            Budget& budget) const override;
+                                                                const LabelQuery& query) const override;
+    [[nodiscard]] Result<std::vector<model::Labels>> series(Context& context, const LabelQuery& query) const override;
 
   private:
     const store::MetricStore& store_;  // outlives this

@@ -255,11 +255,10 @@ class Grouper {
 }  // namespace
 
 Result<std::vector<SpanGroup>> group_spans(const TraceSource& source,
-                                           std::string_view tenant,
                                            const GroupQuery& query,
-                                           Budget& budget,
+                                           Context& context,
                                            const LogSource* logs) {
-    Grouper groups(query, budget);
+    Grouper groups(query, context);
     TraceScan scan{.from_ns = query.from_ns, .to_ns = query.to_ns, .conditions = {}};
     SpanCondition& has = scan.conditions.emplace_back();
     if (query.by == SpanGrouping::outside) {
@@ -280,7 +279,7 @@ Result<std::vector<SpanGroup>> group_spans(const TraceSource& source,
     for (size_t key = 0; key < std::max<size_t>(1, keys.size()); ++key) {
         if (!keys.empty()) scan.conditions[0].key = keys[key];
         Status added;
-        TRY(source.scan(tenant, scan, budget, [&](const SpanBatch& trace) {
+        TRY(source.scan(context, scan, [&](const SpanBatch& trace) {
             added = groups.add(trace, key);
             return added.ok();
         }));
@@ -289,7 +288,7 @@ Result<std::vector<SpanGroup>> group_spans(const TraceSource& source,
     if (logs == nullptr || query.by != SpanGrouping::exceptions) return groups.take();
     Status added;
     const LogScan lines{.from_ns = query.from_ns, .to_ns = query.to_ns, .levels = {"warn", "error", "fatal"}};
-    TRY(logs->scan(tenant, lines, LogOrder::any, budget, [&](const LogLine& line) {
+    TRY(logs->scan(context, lines, LogOrder::any, [&](const LogLine& line) {
         added = groups.add_line(line);
         return added.ok();
     }));

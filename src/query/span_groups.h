@@ -1,7 +1,7 @@
 #pragma once
 
 #include "base/result.h"
-#include "query/budget.h"
+#include "query/context.h"
 #include "query/log_source.h"
 #include "query/quantile_sketch.h"
 #include "query/trace_source.h"
@@ -47,9 +47,8 @@ struct GroupQuery {
 /// All groups of the range, those with most spans first. Newer programs tell exceptions by lines of logs: with `logs` these
 /// count, too, and one that is told both ways counts once.
 [[nodiscard]] Result<std::vector<SpanGroup>> group_spans(const TraceSource& source,
-                                                         std::string_view tenant,
                                                          const GroupQuery& query,
-                                                         Budget& budget,
+                                                         Context& context,
                                                          const LogSource* logs = nullptr);
 
 }  // namespace belfry::query

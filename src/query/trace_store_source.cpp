@@ -8,15 +8,21 @@ namespace {
 
 using Counts = store::TraceStore::Counts;
 
+constexpr uint64_t NAME_OVERHEAD_BYTES = 96;  // a map node, or a list entry and its JSON
+
 store::TraceStore::Meter meter_of(Budget& budget) {
     return [&budget](uint64_t spans, uint64_t bytes) {
         budget.count_bytes_read(bytes);
-        return budget.charge_samples(spans);
+        return budget.charge_spans(spans);
     };
 }
 
-/// The most frequent first.
-std::vector<TraceSource::Seen> sorted(const Counts& counts) {
+/// The most frequent first. Charges the list to `budget`.
+Result<std::vector<TraceSource::Seen>> sorted(const Counts& counts, Budget& budget) {
+    uint64_t bytes = 0;
+    for (const auto& [name, spans] : counts)
+        bytes += NAME_OVERHEAD_BYTES + name.size();
+    TRY(budget.charge_memory(bytes));
     std::vector<TraceSource::Seen> out;
     for (const auto& [name, spans] : counts)
         out.push_back({name, spans});
@@ -54,83 +60,91 @@ class ValueCounter {
         }
     }
     [[nodiscard]] const Counts& counts() const { return counts_; }
+    [[nodiscard]] uint64_t memory_bytes() const { return memory_bytes_; }
 
   private:
     void add(const model::SpanBatch& trace, model::Rows rows) {
         for (const model::Attribute& a : trace.attributes_of(rows)) {
             if (a.key != key_) continue;
-            if (std::string text = text_of(a.value); !text.empty()) ++counts_[std::move(text)];
+            std::string text = text_of(a.value);
+            if (text.empty()) continue;
+            const auto [counted, is_new] = counts_.try_emplace(std::move(text));
+            if (is_new) memory_bytes_ += NAME_OVERHEAD_BYTES + counted->first.size();
+            ++counted->second;
         }
     }
 
     const AttributeScope scope_;
     const std::string_view key_;
     Counts counts_;
+    uint64_t memory_bytes_ = 0;
 };
 
 }  // namespace
 
-Status TraceStoreSource::find(std::string_view tenant,
-                              const model::TraceId& id,
-                              Budget& budget,
-                              const Visit& visit) const {
+Status TraceStoreSource::find(Context& context, const model::TraceId& id, const Visit& visit) const {
+    TRY(context.check());
     catch_up_();
-    return store_.find(tenant, id, meter_of(budget), visit, context_of(budget));
+    return store_.find(context.tenant(), id, meter_of(context), visit, read_context(context));
 }
 
-Status TraceStoreSource::scan(std::string_view tenant,
-                              const TraceScan& scan,
-                              Budget& budget,
-                              const VisitNext& visit) const {
+Status TraceStoreSource::scan(Context& context, const TraceScan& scan, const VisitNext& visit) const {
+    TRY(context.check());
     catch_up_();
     Status checked;
     const auto check_and_visit = [&](const model::SpanBatch& trace) {
-        checked = budget.check();  // the newest spans are in memory and cost no reading
+        checked = context.check();  // the newest spans are in memory and cost no reading
         return checked.ok() && visit(trace);
     };
-    TRY(store_.scan(tenant, scan, meter_of(budget), check_and_visit, context_of(budget)));
+    TRY(store_.scan(context.tenant(), scan, meter_of(context), check_and_visit, read_context(context)));
     return checked;
 }
 
-Result<std::vector<TraceSource::Seen>> TraceStoreSource::services(std::string_view tenant,
+Result<std::vector<TraceSource::Seen>> TraceStoreSource::services(Context& context,
                                                                   int64_t from_ns,
                                                                   int64_t to_ns) const {
+    TRY(context.check());
     catch_up_();
-    return sorted(TRY(store_.services(tenant, from_ns, to_ns, context_of_request())));
+    return sorted(TRY(store_.services(context.tenant(), from_ns, to_ns, read_context(context))), context);
 }
 
-Result<std::vector<TraceSource::Seen>> TraceStoreSource::operations(std::string_view tenant,
+Result<std::vector<TraceSource::Seen>> TraceStoreSource::operations(Context& context,
                                                                     std::string_view service,
                                                                     int64_t from_ns,
                                                                     int64_t to_ns) const {
+    TRY(context.check());
     catch_up_();
-    return sorted(TRY(store_.operations(tenant, service, from_ns, to_ns, context_of_request())));
+    return sorted(TRY(store_.operations(context.tenant(), service, from_ns, to_ns, read_context(context))), context);
 }
 
-Result<std::vector<TraceSource::Seen>> TraceStoreSource::keys(std::string_view tenant,
+Result<std::vector<TraceSource::Seen>> TraceStoreSource::keys(Context& context,
                                                               AttributeScope scope,
                                                               int64_t from_ns,
                                                               int64_t to_ns) const {
+    TRY(context.check());
     catch_up_();
-    return sorted(TRY(store_.keys(tenant, scope, from_ns, to_ns, context_of_request())));
+    return sorted(TRY(store_.keys(context.tenant(), scope, from_ns, to_ns, read_context(context))), context);
 }
 
 Result<std::vector<TraceSource::Seen>> TraceStoreSource::values(
-    std::string_view tenant, AttributeScope scope, std::string_view key, int64_t from_ns, int64_t to_ns) const {
-    catch_up_();
-    TraceScan scan{.from_ns = from_ns, .to_ns = to_ns};
-    SpanCondition& has_key = scan.conditions.emplace_back();
+    Context& context, AttributeScope scope, std::string_view key, int64_t from_ns, int64_t to_ns) const {
+    TraceScan with_key{.from_ns = from_ns, .to_ns = to_ns};
+    SpanCondition& has_key = with_key.conditions.emplace_back();
     has_key.scope = scope;
     has_key.key = key;
     has_key.op = SpanOperator::exists;
-    ValueCounter values(scope, key);
+    ValueCounter counter(scope, key);
+    const store::ReadContext reading = read_context(context);
+    store::HeldMemory memory(reading);
+    Status charged;
     size_t traces = 0;
-    const auto count = [&](const model::SpanBatch& trace) {
-        values.add(trace);
-        return ++traces < VALUES_TRACES_MAX;
-    };
-    TRY(store_.scan(tenant, scan, nullptr, count, context_of_request()));
-    return sorted(values.counts());
+    TRY(scan(context, with_key, [&](const model::SpanBatch& trace) {
+        counter.add(trace);
+        charged = memory.grow_to(counter.memory_bytes());
+        return charged.ok() && ++traces < VALUES_TRACES_MAX;
+    }));
+    TRY(std::move(charged));
+    return sorted(counter.counts(), context);
 }
 
 }  // namespace belfry::query

@@ -21,30 +21,19 @@ class TraceStoreSource final : public TraceSource {
     TraceStoreSource(const store::TraceStore& store, std::function<void()> catch_up)
         : store_(store), catch_up_(std::move(catch_up)) {}
 
-    [[nodiscard]] Status find(std::string_view tenant,
-                              const model::TraceId& id,
-                              Budget& budget,
-                              const Visit& visit) const override;
-    [[nodiscard]] Status scan(std::string_view tenant,
-                              const TraceScan& scan,
-                              Budget& budget,
-                              const VisitNext& visit) const override;
-    [[nodiscard]] Result<std::vector<Seen>> services(std::string_view tenant,
-                                                     int64_t from_ns,
-                                                     int64_t to_ns) const override;
-    [[nodiscard]] Result<std::vector<Seen>> operations(std::string_view tenant,
+    [[nodiscard]] Status find(Context& context, const model::TraceId& id, const Visit& visit) const override;
+    [[nodiscard]] Status scan(Context& context, const TraceScan& scan, const VisitNext& visit) const override;
+    [[nodiscard]] Result<std::vector<Seen>> services(Context& context, int64_t from_ns, int64_t to_ns) const override;
+    [[nodiscard]] Result<std::vector<Seen>> operations(Context& context,
                                                        std::string_view service,
                                                        int64_t from_ns,
                                                        int64_t to_ns) const override;
-    [[nodiscard]] Result<std::vector<Seen>> keys(std::string_view tenant,
+    [[nodiscard]] Result<std::vector<Seen>> keys(Context& context,
                                                  AttributeScope scope,
                                                  int64_t from_ns,
                                                  int64_t to_ns) const override;
-    [[nodiscard]] Result<std::vector<Seen>> values(std::string_view tenant,
-                                                   AttributeScope scope,
-                                                   std::string_view key,
-                                                   int64_t from_ns,
-                                                   int64_t to_ns) const override;
+    [[nodiscard]] Result<std::vector<Seen>> values(
+        Context& context, AttributeScope scope, std::string_view key, int64_t from_ns, int64_t to_ns) const override;
 
   private:
     const store::TraceStore& store_;

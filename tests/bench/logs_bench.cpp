@@ -90,19 +90,18 @@ void run_queries(const store::LogStore& store) {
         const auto parsed = logql::parse(wanted.query);
         check(parsed ? Status() : Status(parsed.error()));
         measure(wanted.query, [&]() -> size_t {
-            query::Budget budget({.memory_bytes_max = 1 << 30}, system_clock());
+            query::Context context("default", {.memory_bytes_max = 1 << 30}, system_clock());
             size_t rows = 0;
             if (const logql::LineQuery* lines = parsed->lines()) {
-                const logql::LineRequest request{"default", START_MS * MS_NS, (START_MS + HOUR_MS) * MS_NS,
-                                                 wanted.limit};
-                check(logql::find_lines(source, *lines, request, budget, [&](const logql::Entry&) { ++rows; }));
+                const logql::LineRequest request{START_MS * MS_NS, (START_MS + HOUR_MS) * MS_NS, wanted.limit};
+                check(logql::find_lines(source, *lines, request, context, [&](const logql::Entry&) { ++rows; }));
                 return rows;
             }
-            query::Workspace space(budget, workers);
+            query::Workspace space(context, workers);
             query::Grid grid{.start_ms = START_MS + HOUR_MS};
             if (wanted.step_ms != 0)
                 grid = {START_MS + wanted.step_ms, wanted.step_ms, static_cast<size_t>(HOUR_MS / wanted.step_ms)};
-            const auto answer = logql::run(source, *parsed->series(), {"default", grid, wanted.step_ms == 0}, space);
+            const auto answer = logql::run(source, *parsed->series(), {grid, wanted.step_ms == 0}, space);
             check(answer ? Status() : Status(answer.error()));
             return answer->series.size();
         });

@@ -61,10 +61,10 @@ void measure(const promql::Engine& engine, std::string_view name, std::string_vi
     uint64_t samples = 0;
     size_t series = 0;
     for (int round = 0; round < ROUNDS; round++) {
-        query::Budget budget({}, system_clock());
+        query::Context context("default", {}, system_clock());
         const auto t0 = Time::now();
-        const auto result = range.step_ms == 0 ? engine.run_instant(text, range.end_ms, {}, budget)
-                                               : engine.run_range(text, range, {}, budget);
+        const auto result = range.step_ms == 0 ? engine.run_instant(text, range.end_ms, {}, context)
+                                               : engine.run_range(text, range, {}, context);
         ms.push_back(std::chrono::duration<double, std::milli>(Time::now() - t0).count());
         if (!result.ok()) {
             std::printf("promql %s: %s\n", std::string(name).c_str(), result.error().message.c_str());

@@ -97,13 +97,12 @@ int main(int argc, char** argv) {
         const auto query = traceql::parse(text);
         const auto search = [&](std::string_view what, size_t limit, const model::SpanNeeds& needs) {
             measure(fmt::format("{}, {}", text, what), [&] {
-                query::Budget budget(no_limits, system_clock());
+                query::Context context("default", no_limits, system_clock());
                 size_t traces = 0;
-                check(traceql::search(source, "default", *query, {0, INT64_MAX, needs}, budget,
-                                      [&](const traceql::Match& match) {
-                                          (void)match.trace.duration_ns();
-                                          return ++traces < limit;
-                                      }));
+                check(traceql::search(source, *query, {0, INT64_MAX, needs}, context, [&](const traceql::Match& match) {
+                    (void)match.trace.duration_ns();
+                    return ++traces < limit;
+                }));
                 return traces;
             });
         };
@@ -124,9 +123,9 @@ int main(int argc, char** argv) {
           "{ nestedSetParent < 0 } | rate()"}) {
         const auto query = traceql::parse_series(text);
         measure(text, [&] {
-            query::Budget budget(no_limits, system_clock());
-            query::Workspace space(budget, alone);
-            const auto answer = traceql::run(source, *query, {"default", minutes, 100}, space);
+            query::Context context("default", no_limits, system_clock());
+            query::Workspace space(context, alone);
+            const auto answer = traceql::run(source, *query, {minutes, 100}, space);
             check(answer ? Status() : answer.error());
             return answer->series.size();
         });

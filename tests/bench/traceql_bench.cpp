@@ -17,19 +17,17 @@ class Traces final : public query::TraceSource {
         for (size_t i = 0; i < count; ++i)
             traces_.push_back(shop_.make(10, static_cast<int64_t>(i) * 3'600'000'000));
     }
-    Status find(std::string_view, const model::TraceId&, query::Budget&, const Visit&) const override { return {}; }
-    Status scan(std::string_view, const query::TraceScan&, query::Budget&, const VisitNext& visit) const override {
+    Status find(query::Context&, const model::TraceId&, const Visit&) const override { return {}; }
+    Status scan(query::Context&, const query::TraceScan&, const VisitNext& visit) const override {
         for (const model::SpanBatch& trace : traces_)
             if (!visit(trace)) break;
         return {};
     }
     using Names = Result<std::vector<Seen>>;
-    Names services(std::string_view, int64_t, int64_t) const override { return std::vector<Seen>(); }
-    Names operations(std::string_view, std::string_view, int64_t, int64_t) const override {
-        return std::vector<Seen>();
-    }
-    Names keys(std::string_view, query::AttributeScope, int64_t, int64_t) const override { return std::vector<Seen>(); }
-    Names values(std::string_view, query::AttributeScope, std::string_view, int64_t, int64_t) const override {
+    Names services(query::Context&, int64_t, int64_t) const override { return std::vector<Seen>(); }
+    Names operations(query::Context&, std::string_view, int64_t, int64_t) const override { return std::vector<Seen>(); }
+    Names keys(query::Context&, query::AttributeScope, int64_t, int64_t) const override { return std::vector<Seen>(); }
+    Names values(query::Context&, query::AttributeScope, std::string_view, int64_t, int64_t) const override {
         return std::vector<Seen>();
     }
     [[nodiscard]] size_t spans() const {
@@ -56,10 +54,10 @@ int main() {
           "{} | quantile_over_time(duration, 0.5, 0.99) by(resource.service.name, name)",
           "({ status = error } | rate()) / ({} | rate())", "{} | compare({ status = error })"}) {
         const auto query = traceql::parse_series(text);
-        query::Budget budget({}, system_clock());
-        query::Workspace space(budget, alone);
+        query::Context context("default", {}, system_clock());
+        query::Workspace space(context, alone);
         const int64_t start_ns = thread_cpu_ns();
-        const auto answer = traceql::run(traces, *query, {"default", hour, 100}, space);
+        const auto answer = traceql::run(traces, *query, {hour, 100}, space);
         const auto ns = static_cast<double>(thread_cpu_ns() - start_ns);
         std::printf("%-78s %8.1f ns/span %6zu series\n", std::string(text).c_str(),
                     ns / static_cast<double>(traces.spans()), answer ? answer->series.size() : 0);

@@ -90,6 +90,8 @@ def test_queries_warn_about_corrupt_blocks_and_verify_and_backup_report_them():
             server, "/api/metrics/query_range", q="{} | count_over_time() by (span:id)", step="60s", **RANGE
         )
         check(code == 200 and json.loads(body)["status"] == "PARTIAL", body[-300:])
+        code, body, _ = get(server, "/api/v1/belfry/traces/attributes/service.name/values", **RANGE)
+        check(code == 200 and "corrupt block" in json.loads(body)["warnings"][0], body[-300:])
         code, body, warning = get(server, "/api/v2/traces/" + "1" * 32)
         check(code == 404 and "corrupt block" in warning, (code, warning))
         answer = json.loads(get(server, "/api/v1/query", query="count_over_time(m[1h])", limit=1)[1])

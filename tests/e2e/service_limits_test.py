@@ -36,7 +36,7 @@ def test_a_service_that_sends_too_much_harms_no_other():
         loud = post("loud", 500)
         check(int(loud["rejectedSpans"]) == 400 and "span.limits" in loud["errorMessage"], f"refused: {loud}")
         check(post("quiet", 5000) == {}, "others are taken whole")
-        check(post("many", 5000) == {}, "thinning is no error")
+        check(post("many", 5000) == {}, "sampling is no error")
         check(server.counter("belfry_ingest_spans_refused_total", reason="over_limit") == 400, "counted by reason")
         left_out = server.counter("belfry_ingest_spans_left_out_total")
         check(4000 < left_out < 4900, f"left out: {left_out}")

@@ -31,20 +31,20 @@ void write_and_read(std::string_view texts, bool in_columns) {
 }
 
 /// Looks at all values of all lines.
-class Reader final : public model::LineJudge::ByParts {
+class Reader final : public model::LinePredicate::ByParts {
   public:
     bool begin(model::LabelsView /*stream*/,
                std::span<const std::string_view> /*names*/,
                std::span<const model::FixedText> /*texts*/) override {
         return true;
     }
-    std::optional<model::LineJudge::Verdict> of_all() const override { return std::nullopt; }
+    std::optional<model::LinePredicate::Verdict> of_all() const override { return std::nullopt; }
     std::span<const std::string> groups() const override { return {}; }
-    model::LineJudge::Verdict judge(model::LineParts& line) override {
+    model::LinePredicate::Verdict evaluate(model::LineParts& line) override {
         value_.clear();
         for (size_t i = 0; i + 1 < line.texts().size(); ++i)
             line.append_value(i, value_);
-        return {model::LineJudge::Verdict::unknown};
+        return {model::LinePredicate::Verdict::unknown};
     }
 
   private:
@@ -65,7 +65,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* input, size_t size) {
     model::LogColumns columns;
     static_cast<void>(store::read_line_columns(bytes, {}, columns));
     Reader reader;
-    static_cast<void>(store::judge_lines(bytes, {}, reader));
+    static_cast<void>(store::evaluate_lines(bytes, {}, reader));
     static_cast<void>(store::may_have_letters(bytes, store::words_of("took").letters));
     const model::LogScan with_text{.contained = {"took=1"}, .with_text_bytes = false};
     static_cast<void>(store::read_line_columns(bytes, with_text, columns));

@@ -12,8 +12,7 @@ namespace {
 /// A line of JSON, one of logfmt, and one of neither, whatever is asked for.
 class ThreeLines final : public query::LogSource {
   public:
-    Status scan(
-        std::string_view, const query::LogScan&, query::LogOrder, query::Budget&, const Visit& visit) const override {
+    Status scan(query::Context&, const query::LogScan&, query::LogOrder, const Visit& visit) const override {
         static constexpr std::string_view TEXTS[] = {R"({"a":{"b":1},"level":"error","x":"2s","t":[1,"\ud83d\ude00"]})",
                                                      R"(level=info took=1.5ms size=20MB msg="a \"b\"" 10.0.0.1)",
                                                      "\xff plain {\x1B[31m"};
@@ -24,15 +23,11 @@ class ThreeLines final : public query::LogSource {
             if (!visit({STREAM, ++time_ns, text, metadata})) break;
         return {};
     }
-    Status measure(std::string_view, const query::LogScan&, query::Budget&, const VisitExtent&) const override {
-        return {};
-    }
-    Result<std::vector<model::Labels>> streams(std::string_view, const query::LogScan&, query::Budget&) const override {
+    Status measure(query::Context&, const query::LogScan&, const VisitExtent&) const override { return {}; }
+    Result<std::vector<model::Labels>> streams(query::Context&, const query::LogScan&) const override {
         return std::vector<model::Labels>();
     }
-    Result<std::vector<query::LogVolume>> volumes(std::string_view,
-                                                  const query::LogScan&,
-                                                  query::Budget&) const override {
+    Result<std::vector<query::LogVolume>> volumes(query::Context&, const query::LogScan&) const override {
         return std::vector<query::LogVolume>();
     }
 };
@@ -50,15 +45,15 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* bytes, size_t count) {
         INVARIANT(again.error().message.find("more than") != std::string::npos, "what was printed parses");
 
     static query::Workers workers(0);
-    query::Budget budget({.memory_bytes_max = 64 << 20}, system_clock());
+    query::Context context("default", {.memory_bytes_max = 64 << 20}, system_clock());
     if (const logql::LineQuery* lines = query->lines()) {
         std::string labels;
-        static_cast<void>(logql::find_lines(ThreeLines(), *lines, {"default", 0, 10}, budget,
+        static_cast<void>(logql::find_lines(ThreeLines(), *lines, {0, 10}, context,
                                             [&](const logql::Entry& entry) { entry.append_labels(labels); }));
         return 0;
     }
-    query::Workspace space(budget, workers);
-    const logql::SeriesRequest request{"default", {.start_ms = 1, .step_ms = 1, .count = 2}, false};
+    query::Workspace space(context, workers);
+    const logql::SeriesRequest request{{.start_ms = 1, .step_ms = 1, .count = 2}, false};
     static_cast<void>(logql::run(ThreeLines(), *query->series(), request, space));
     return 0;
 }

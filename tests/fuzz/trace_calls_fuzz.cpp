@@ -9,19 +9,17 @@ namespace {
 
 class NoTraces final : public query::TraceSource {
   public:
-    Status find(std::string_view, const model::TraceId&, query::Budget&, const Visit&) const override { return {}; }
-    Status scan(std::string_view, const query::TraceScan&, query::Budget&, const VisitNext&) const override {
-        return {};
-    }
-    Result<std::vector<Seen>> services(std::string_view, int64_t, int64_t) const override { return names(); }
-    Result<std::vector<Seen>> operations(std::string_view, std::string_view, int64_t, int64_t) const override {
+    Status find(query::Context&, const model::TraceId&, const Visit&) const override { return {}; }
+    Status scan(query::Context&, const query::TraceScan&, const VisitNext&) const override { return {}; }
+    Result<std::vector<Seen>> services(query::Context&, int64_t, int64_t) const override { return names(); }
+    Result<std::vector<Seen>> operations(query::Context&, std::string_view, int64_t, int64_t) const override {
         return names();
     }
-    Result<std::vector<Seen>> keys(std::string_view, query::AttributeScope, int64_t, int64_t) const override {
+    Result<std::vector<Seen>> keys(query::Context&, query::AttributeScope, int64_t, int64_t) const override {
         return names();
     }
     Result<std::vector<Seen>> values(
-        std::string_view, query::AttributeScope, std::string_view, int64_t, int64_t) const override {
+        query::Context&, query::AttributeScope, std::string_view, int64_t, int64_t) const override {
         return names();
     }
 

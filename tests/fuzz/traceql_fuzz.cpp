@@ -49,18 +49,16 @@ const model::SpanBatch& trace() {
 /// Has that trace alone.
 class OneTrace final : public query::TraceSource {
   public:
-    Status find(std::string_view, const model::TraceId&, query::Budget&, const Visit&) const override { return {}; }
-    Status scan(std::string_view, const query::TraceScan&, query::Budget&, const VisitNext& visit) const override {
+    Status find(query::Context&, const model::TraceId&, const Visit&) const override { return {}; }
+    Status scan(query::Context&, const query::TraceScan&, const VisitNext& visit) const override {
         visit(trace());
         return {};
     }
     using Names = Result<std::vector<Seen>>;
-    Names services(std::string_view, int64_t, int64_t) const override { return std::vector<Seen>(); }
-    Names operations(std::string_view, std::string_view, int64_t, int64_t) const override {
-        return std::vector<Seen>();
-    }
-    Names keys(std::string_view, query::AttributeScope, int64_t, int64_t) const override { return std::vector<Seen>(); }
-    Names values(std::string_view, query::AttributeScope, std::string_view, int64_t, int64_t) const override {
+    Names services(query::Context&, int64_t, int64_t) const override { return std::vector<Seen>(); }
+    Names operations(query::Context&, std::string_view, int64_t, int64_t) const override { return std::vector<Seen>(); }
+    Names keys(query::Context&, query::AttributeScope, int64_t, int64_t) const override { return std::vector<Seen>(); }
+    Names values(query::Context&, query::AttributeScope, std::string_view, int64_t, int64_t) const override {
         return std::vector<Seen>();
     }
 };
@@ -82,10 +80,10 @@ void run_series(std::string_view text) {
     if (!query) return;
     check_print(*query, traceql::parse_series);
     static query::Workers workers(0);
-    query::Budget budget({.memory_bytes_max = 64 << 20}, system_clock());
-    query::Workspace space(budget, workers);
+    query::Context context("default", {.memory_bytes_max = 64 << 20}, system_clock());
+    query::Workspace space(context, workers);
     const query::Windows windows{.grid = {.start_ms = 1, .step_ms = 10, .count = 2}, .reference = {}, .range_ms = 10};
-    const auto answer = traceql::run(OneTrace(), *query, {"default", windows, 5}, space);
+    const auto answer = traceql::run(OneTrace(), *query, {windows, 5}, space);
     if (answer) INVARIANT(answer->exemplars.size() == answer->series.size(), "each series has a list of exemplars");
 }
 

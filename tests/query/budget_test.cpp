@@ -35,9 +35,9 @@ TEST_CASE("a query waits once for what was acknowledged before, however many sel
     int waits = 0;
     const app::CurrentSource source(stored, [&] { ++waits; });
     for (int queries = 1; queries <= 2; ++queries) {
-        query::Budget budget({}, clock);
+        query::Context context("default", {}, clock);
         for (int i = 0; i < 5; ++i)
-            (void)source.select("default", {}, {0, 1'000}, budget);
+            (void)source.select(context, {}, {0, 1'000});
         CHECK(waits == queries);
     }
 }

@@ -80,10 +80,10 @@ struct Fixture {
     }
     promql::QueryResult ask(const query::MetricSource& source, std::string_view text, promql::QueryRange range) {
         const promql::Engine engine(source, workers);
-        query::Budget budget({}, system_clock());
-        auto out = engine.run_range(text, range, {}, budget);
+        query::Context context("default", {}, system_clock());
+        auto out = engine.run_range(text, range, {}, context);
         REQUIRE_MESSAGE(out.ok(), (out.ok() ? "" : out.error().message));
-        samples_read = budget.samples();
+        samples_read = context.samples();
         return std::move(*out);
     }
     void compare(std::string_view text, promql::QueryRange range, bool exact = true) {

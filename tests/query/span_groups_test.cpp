@@ -16,8 +16,8 @@ namespace {
 std::vector<std::string> groups(const TraceSource& source, GroupQuery query, const LogSource* logs = nullptr) {
     if (query.to_ns == 0) query.to_ns = INT64_MAX;
     const ManualClock clock(0);
-    Budget budget({}, clock);
-    const auto found = group_spans(source, "default", query, budget, logs);
+    Context context("default", {}, clock);
+    const auto found = group_spans(source, query, context, logs);
     REQUIRE_MESSAGE(found.ok(), (found.ok() ? "" : found.error().message));
     std::vector<std::string> out;
     for (const SpanGroup& g : *found)
@@ -62,8 +62,8 @@ TEST_CASE("exceptions of logs count, and those that are told both ways count onc
     std::string trace;
     std::string span;
     const ManualClock clock(0);
-    Budget budget({}, clock);
-    const auto found = group_spans(traces, "default", {.to_ns = INT64_MAX}, budget);
+    Context context("default", {}, clock);
+    const auto found = group_spans(traces, {.to_ns = INT64_MAX}, context);
     trace = model::hex_of(found.value().at(0).trace_id);
     span = model::hex_of(found.value().at(0).span_id);
     test::MemoryLogs logs;
@@ -106,8 +106,8 @@ TEST_CASE("databases are found by the names of all versions of the conventions, 
           Rows{"shop|postgresql|shop|SELECT * FROM t2 WHERE a = $1 LIMIT # 100/0", "shop|mysql||INSERT a 1/0",
                "shop|redis||GET a 1/1"});
     const ManualClock clock(0);
-    Budget budget({}, clock);
-    const auto found = group_spans(traces, "default", {.by = SpanGrouping::databases, .to_ns = INT64_MAX}, budget);
+    Context context("default", {}, clock);
+    const auto found = group_spans(traces, {.by = SpanGrouping::databases, .to_ns = INT64_MAX}, context);
     const SpanGroup& group = found.value().at(0);
     CHECK(group.durations.quantile(0.5) == doctest::Approx(50e6).epsilon(0.04));
     CHECK(group.durations.quantile(0.99) == doctest::Approx(99e6).epsilon(0.04));

@@ -209,7 +209,7 @@ class Player {
     }
 
     std::string evaluate(std::string_view text, const Expected& expected) {
-        logql::SeriesRequest request{.tenant = model::DEFAULT_TENANT};
+        logql::SeriesRequest request;
         constexpr int64_t MS_NS = 1'000'000;
         request.instant = take_word(text) == "instant";
         (void)take_word(text);  // at, from
@@ -221,8 +221,8 @@ class Player {
             request.grid.step_ms = time_ns(take_word(text)) / MS_NS;
             request.grid.count = static_cast<size_t>((end_ms - request.grid.start_ms) / request.grid.step_ms) + 1;
         }
-        query::Budget budget({}, system_clock());
-        query::Workspace space(budget, workers_);
+        query::Context context("default", {}, system_clock());
+        query::Workspace space(context, workers_);
         auto query = logql::parse(text);
         if (!query) return check_error(expected, query.error());
         if (!query->series()) return "a query for lines";

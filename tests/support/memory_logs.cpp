@@ -1,6 +1,6 @@
 #include "support/memory_logs.h"
 
-#include "model/line_judge.h"
+#include "model/line_predicate.h"
 
 #include <map>
 #include <set>
@@ -26,19 +26,18 @@ std::vector<const NewLine*> MemoryLogs::select(std::string_view tenant,
     return out;
 }
 
-Status MemoryLogs::scan(std::string_view tenant,
+Status MemoryLogs::scan(query::Context& context,
                         const query::LogScan& scan,
                         query::LogOrder order,
-                        query::Budget& budget,
                         const Visit& visit) const {
-    std::vector<const NewLine*> lines = select(tenant, scan);
+    std::vector<const NewLine*> lines = select(context.tenant(), scan);
     if (order != query::LogOrder::any)
         std::stable_sort(lines.begin(), lines.end(),
                          [](const NewLine* a, const NewLine* b) { return a->time_ns < b->time_ns; });
     if (order == query::LogOrder::newest_first) std::reverse(lines.begin(), lines.end());
     std::vector<model::Label> metadata;
     for (const NewLine* line : lines) {
-        TRY(budget.check());
+        TRY(context.check());
         metadata.clear();
         for (const auto& [name, value] : line->metadata)
             metadata.push_back({name, value});
@@ -47,18 +46,15 @@ Status MemoryLogs::scan(std::string_view tenant,
     return {};
 }
 
-Status MemoryLogs::measure(std::string_view tenant,
-                           const query::LogScan& scan,
-                           query::Budget& /*budget*/,
-                           const VisitExtent& visit) const {
-    std::map<std::string, std::vector<std::pair<const NewLine*, model::LineJudge::Reading>>> streams;
-    for (const NewLine* line : select(tenant, scan, true)) {
+Status MemoryLogs::measure(query::Context& context, const query::LogScan& scan, const VisitExtent& visit) const {
+    std::map<std::string, std::vector<std::pair<const NewLine*, model::LinePredicate::Reading>>> streams;
+    for (const NewLine* line : select(context.tenant(), scan, true)) {
         std::vector<model::Label> metadata;
         for (const auto& [name, value] : line->metadata)
             metadata.push_back({name, value});
-        model::LineJudge::Reading reading;
-        const bool is_wanted = scan.judge == nullptr ||
-                               TRY(scan.judge->wants({line->stream, line->time_ns, line->text, metadata}, reading));
+        model::LinePredicate::Reading reading;
+        const bool is_wanted = scan.predicate == nullptr ||
+                               TRY(scan.predicate->wants({line->stream, line->time_ns, line->text, metadata}, reading));
         if (is_wanted) streams[line->stream.bytes()].emplace_back(line, reading);
     }
     for (auto& [labels, lines] : streams) {
@@ -87,21 +83,17 @@ Status MemoryLogs::measure(std::string_view tenant,
     return {};
 }
 
-Result<std::vector<model::Labels>> MemoryLogs::streams(std::string_view tenant,
-                                                       const query::LogScan& scan,
-                                                       query::Budget& /*budget*/) const {
+Result<std::vector<model::Labels>> MemoryLogs::streams(query::Context& context, const query::LogScan& scan) const {
     std::set<std::string> seen;
     std::vector<model::Labels> out;
-    for (const NewLine* line : select(tenant, scan))
+    for (const NewLine* line : select(context.tenant(), scan))
         if (seen.insert(line->stream.bytes()).second) out.push_back(line->stream);
     return out;
 }
 
-Result<std::vector<query::LogVolume>> MemoryLogs::volumes(std::string_view tenant,
-                                                          const query::LogScan& scan,
-                                                          query::Budget& /*budget*/) const {
+Result<std::vector<query::LogVolume>> MemoryLogs::volumes(query::Context& context, const query::LogScan& scan) const {
     std::map<std::string, query::LogVolume> sums;
-    for (const NewLine* line : select(tenant, scan)) {
+    for (const NewLine* line : select(context.tenant(), scan)) {
         query::LogVolume& sum = sums[line->stream.bytes()];
         sum.stream = line->stream;
         sum.blocks = 1;

@@ -25,21 +25,17 @@ class MemoryLogs : public query::LogSource {
     void add(NewLine line) { lines_.push_back(std::move(line)); }
     void clear() { lines_.clear(); }
 
-    [[nodiscard]] Status scan(std::string_view tenant,
+    [[nodiscard]] Status scan(query::Context& context,
                               const query::LogScan& scan,
                               query::LogOrder order,
-                              query::Budget& budget,
                               const Visit& visit) const override;
-    [[nodiscard]] Status measure(std::string_view tenant,
+    [[nodiscard]] Status measure(query::Context& context,
                                  const query::LogScan& scan,
-                                 query::Budget& budget,
                                  const VisitExtent& visit) const override;
-    [[nodiscard]] Result<std::vector<model::Labels>> streams(std::string_view tenant,
-                                                             const query::LogScan& scan,
-                                                             query::Budget& budget) const override;
-    [[nodiscard]] Result<std::vector<query::LogVolume>> volumes(std::string_view tenant,
-                                                                const query::LogScan& scan,
-                                                                query::Budget& budget) const override;
+    [[nodiscard]] Result<std::vector<model::Labels>> streams(query::Context& context,
+                                                             const query::LogScan& scan) const override;
+    [[nodiscard]] Result<std::vector<query::LogVolume>> volumes(query::Context& context,
+                                                                const query::LogScan& scan) const override;
 
   private:
     [[nodiscard]] std::vector<const NewLine*> select(std::string_view tenant,

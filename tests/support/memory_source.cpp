@@ -82,10 +82,9 @@ void MemorySource::add(const model::Labels& labels, model::SampleColumns samples
     series_[labels] = std::move(samples);
 }
 
-Result<std::unique_ptr<query::SeriesSet>> MemorySource::select(std::string_view,
+Result<std::unique_ptr<query::SeriesSet>> MemorySource::select(query::Context& context,
                                                                const model::Matchers& matchers,
-                                                               model::TimeRange range,
-                                                               query::Budget& budget) const {
+                                                               model::TimeRange range) const {
     auto set = std::make_unique<MemorySet>();
     uint64_t count = 0;
     for (const auto& [labels, samples] : series_) {
@@ -95,13 +94,11 @@ Result<std::unique_ptr<query::SeriesSet>> MemorySource::select(std::string_view,
         set->add(labels, samples);
         count++;
     }
-    TRY(budget.charge_series(count));
+    TRY(context.charge_series(count));
     return std::unique_ptr<query::SeriesSet>(std::move(set));
 }
 
-Result<std::vector<model::Labels>> MemorySource::series(std::string_view,
-                                                        const query::LabelQuery& query,
-                                                        query::Budget&) const {
+Result<std::vector<model::Labels>> MemorySource::series(query::Context&, const query::LabelQuery& query) const {
     std::vector<model::Labels> out;
     for (const auto& [labels, samples] : series_) {
         const auto from = std::lower_bound(samples.times_ms.begin(), samples.times_ms.end(), query.range.from_ms);
@@ -116,22 +113,20 @@ Result<std::vector<model::Labels>> MemorySource::series(std::string_view,
     return out;
 }
 
-Result<std::vector<std::string>> MemorySource::label_names(std::string_view tenant,
-                                                           const query::LabelQuery& query,
-                                                           query::Budget& budget) const {
+Result<std::vector<std::string>> MemorySource::label_names(query::Context& context,
+                                                           const query::LabelQuery& query) const {
     std::set<std::string> names;
-    for (const model::Labels& labels : TRY(series(tenant, query, budget)))
+    for (const model::Labels& labels : TRY(series(context, query)))
         for (const model::Label& label : labels.view())
             names.emplace(label.name);
     return std::vector<std::string>(names.begin(), names.end());
 }
 
-Result<std::vector<std::string>> MemorySource::label_values(std::string_view tenant,
+Result<std::vector<std::string>> MemorySource::label_values(query::Context& context,
                                                             std::string_view name,
-                                                            const query::LabelQuery& query,
-                                                            query::Budget& budget) const {
+                                                            const query::LabelQuery& query) const {
     std::set<std::string> values;
-    for (const model::Labels& labels : TRY(series(tenant, query, budget)))
+    for (const model::Labels& labels : TRY(series(context, query)))
         if (const std::string_view value = labels.get(name); !value.empty()) values.emplace(value);
     return std::vector<std::string>(values.begin(), values.end());
 }

@@ -20,20 +20,16 @@ class MemorySource : public query::MetricSource {
     void add(const model::Labels& labels, model::SampleColumns samples);
     void clear() { series_.clear(); }
 
-    [[nodiscard]] Result<std::unique_ptr<query::SeriesSet>> select(std::string_view tenant,
+    [[nodiscard]] Result<std::unique_ptr<query::SeriesSet>> select(query::Context& context,
                                                                    const model::Matchers& matchers,
-                                                                   model::TimeRange range,
-                                                                   query::Budget& budget) const override;
-    [[nodiscard]] Result<std::vector<std::string>> label_names(std::string_view tenant,
-                                                               const query::LabelQuery& query,
-                                                               query::Budget& budget) const override;
-    [[nodiscard]] Result<std::vector<std::string>> label_values(std::string_view tenant,
+                                                                   model::TimeRange range) const override;
+    [[nodiscard]] Result<std::vector<std::string>> label_names(query::Context& context,
+                                                               const query::LabelQuery& query) const override;
+    [[nodiscard]] Result<std::vector<std::string>> label_values(query::Context& context,
                                                                 std::string_view name,
-                                                                const query::LabelQuery& query,
-                                                                query::Budget& budget) const override;
-    [[nodiscard]] Result<std::vector<model::Labels>> series(std::string_view tenant,
-                                                            const query::LabelQuery& query,
-                                                            query::Budget& budget) const override;
+                                                                const query::LabelQuery& query) const override;
+    [[nodiscard]] Result<std::vector<model::Labels>> series(query::Context& context,
+                                                            const query::LabelQuery& query) const override;
 
   private:
     struct ByLabels {

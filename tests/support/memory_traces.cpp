@@ -195,13 +195,10 @@ const Attributes& attributes_of(const NewSpan& span, query::AttributeScope scope
 
 }  // namespace
 
-Status MemoryTraces::find(std::string_view tenant,
-                          const model::TraceId& id,
-                          query::Budget& budget,
-                          const Visit& visit) const {
-    TRY(budget.check());
+Status MemoryTraces::find(query::Context& context, const model::TraceId& id, const Visit& visit) const {
+    TRY(context.check());
     for (const auto& [number, spans] : traces_) {
-        if (id_of<16>(number) != id || tenant != "default") continue;
+        if (id_of<16>(number) != id || context.tenant() != "default") continue;
         Trace sorted = spans;
         visit(build(sorted)->batch);
         return {};
@@ -210,11 +207,8 @@ Status MemoryTraces::find(std::string_view tenant,
     return {};
 }
 
-Status MemoryTraces::scan(std::string_view tenant,
-                          const query::TraceScan& scan,
-                          query::Budget& budget,
-                          const VisitNext& visit) const {
-    if (tenant != "default") return {};
+Status MemoryTraces::scan(query::Context& context, const query::TraceScan& scan, const VisitNext& visit) const {
+    if (context.tenant() != "default") return {};
     std::vector<Trace> found;
     for (const auto& [number, spans] : traces_)
         if (std::any_of(spans.begin(), spans.end(),
@@ -227,7 +221,7 @@ Status MemoryTraces::scan(std::string_view tenant,
         return a->batch.spans[0].start_ns > b->batch.spans[0].start_ns;
     });
     for (const auto& one : built) {
-        TRY(budget.charge_samples(one->batch.spans.size()));
+        TRY(context.charge_spans(one->batch.spans.size()));
         if (uses_conditions && !meets(one->batch, scan.conditions)) continue;
         if (!visit(one->batch)) break;
     }
@@ -251,26 +245,26 @@ std::vector<MemoryTraces::Seen> MemoryTraces::count(
     return out;
 }
 
-Result<std::vector<MemoryTraces::Seen>> MemoryTraces::services(std::string_view tenant,
+Result<std::vector<MemoryTraces::Seen>> MemoryTraces::services(query::Context& context,
                                                                int64_t from_ns,
                                                                int64_t to_ns) const {
-    return count(tenant, from_ns, to_ns, [](const NewSpan& span, const See& see) { see(span.service); });
+    return count(context.tenant(), from_ns, to_ns, [](const NewSpan& span, const See& see) { see(span.service); });
 }
 
-Result<std::vector<MemoryTraces::Seen>> MemoryTraces::operations(std::string_view tenant,
+Result<std::vector<MemoryTraces::Seen>> MemoryTraces::operations(query::Context& context,
                                                                  std::string_view service,
                                                                  int64_t from_ns,
                                                                  int64_t to_ns) const {
-    return count(tenant, from_ns, to_ns, [&](const NewSpan& span, const See& see) {
+    return count(context.tenant(), from_ns, to_ns, [&](const NewSpan& span, const See& see) {
         if (service.empty() || span.service == service) see(span.name);
     });
 }
 
-Result<std::vector<MemoryTraces::Seen>> MemoryTraces::keys(std::string_view tenant,
+Result<std::vector<MemoryTraces::Seen>> MemoryTraces::keys(query::Context& context,
                                                            query::AttributeScope scope,
                                                            int64_t from_ns,
                                                            int64_t to_ns) const {
-    return count(tenant, from_ns, to_ns, [&](const NewSpan& span, const See& see) {
+    return count(context.tenant(), from_ns, to_ns, [&](const NewSpan& span, const See& see) {
         if (scope == query::AttributeScope::event) {
             for (const NewEvent& event : span.events)
                 for (const auto& [key, value] : event.attributes)
@@ -284,8 +278,8 @@ Result<std::vector<MemoryTraces::Seen>> MemoryTraces::keys(std::string_view tena
 }
 
 Result<std::vector<MemoryTraces::Seen>> MemoryTraces::values(
-    std::string_view tenant, query::AttributeScope scope, std::string_view key, int64_t from_ns, int64_t to_ns) const {
-    return count(tenant, from_ns, to_ns, [&](const NewSpan& span, const See& see) {
+    query::Context& context, query::AttributeScope scope, std::string_view key, int64_t from_ns, int64_t to_ns) const {
+    return count(context.tenant(), from_ns, to_ns, [&](const NewSpan& span, const See& see) {
         if (scope == query::AttributeScope::resource && key == "service.name") see(span.service);
         for (const auto& [name, value] : attributes_of(span, scope))
             if (name == key) see(text_of(value));

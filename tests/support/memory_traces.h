@@ -52,26 +52,22 @@ class MemoryTraces : public query::TraceSource {
 
     void add(NewSpan span) { traces_[span.trace].push_back(std::move(span)); }
 
-    [[nodiscard]] Status find(std::string_view tenant,
-                              const model::TraceId& id,
-                              query::Budget& budget,
-                              const Visit& visit) const override;
-    [[nodiscard]] Status scan(std::string_view tenant,
+    [[nodiscard]] Status find(query::Context& context, const model::TraceId& id, const Visit& visit) const override;
+    [[nodiscard]] Status scan(query::Context& context,
                               const query::TraceScan& scan,
-                              query::Budget& budget,
                               const VisitNext& visit) const override;
-    [[nodiscard]] Result<std::vector<Seen>> services(std::string_view tenant,
+    [[nodiscard]] Result<std::vector<Seen>> services(query::Context& context,
                                                      int64_t from_ns,
                                                      int64_t to_ns) const override;
-    [[nodiscard]] Result<std::vector<Seen>> operations(std::string_view tenant,
+    [[nodiscard]] Result<std::vector<Seen>> operations(query::Context& context,
                                                        std::string_view service,
                                                        int64_t from_ns,
                                                        int64_t to_ns) const override;
-    [[nodiscard]] Result<std::vector<Seen>> keys(std::string_view tenant,
+    [[nodiscard]] Result<std::vector<Seen>> keys(query::Context& context,
                                                  query::AttributeScope scope,
                                                  int64_t from_ns,
                                                  int64_t to_ns) const override;
-    [[nodiscard]] Result<std::vector<Seen>> values(std::string_view tenant,
+    [[nodiscard]] Result<std::vector<Seen>> values(query::Context& context,
                                                    query::AttributeScope scope,
                                                    std::string_view key,
                                                    int64_t from_ns,

@@ -225,10 +225,10 @@ class Player {
     }
 
     Result<QueryResult> query(const std::string& expr, int64_t start, int64_t end, int64_t step) {
-        query::Budget budget({}, system_clock());
+        query::Context context("default", {}, system_clock());
         const promql::Engine engine(source_, workers_);
-        if (step == 0) return engine.run_instant(expr, start, {}, budget);
-        return engine.run_range(expr, {start, end, step}, {}, budget);
+        if (step == 0) return engine.run_instant(expr, start, {}, context);
+        return engine.run_range(expr, {start, end, step}, {}, context);
     }
 
     void evaluate(const Eval& eval) {

@@ -19,6 +19,7 @@ ROOMS = [
     ["trend"],  # a consumer that writes samples by the way in
     ["api", "ingest"],
     ["alarm", "consumer", "forward", "notify"],  # forward: a consumer of the queue that speaks HTTP to others
+    ["query/analysis"],  # computations over the results of TraceQL
     ["query/promql", "query/pxl", "query/logql", "query/traceql"],
     ["query/vector"],  # what all of them calculate with
     ["query"],

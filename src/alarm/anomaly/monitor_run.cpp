@@ -43,7 +43,6 @@ std::vector<GridRow> grid_rows(const promql::QueryResult& result, int64_t start_
 
 promql::QueryOptions options_of(const Monitor& monitor) {
     promql::QueryOptions out;
-    out.tenant = monitor.tenant;
     out.default_step_ms = monitor.step_ms;
     return out;
 }
@@ -60,7 +59,7 @@ Result<MonitorPreview> preview_monitor(const promql::Engine& engine,
                                        const Monitor& monitor,
                                        model::TimeRange range,
                                        size_t series_max,
-                                       query::Budget& budget) {
+                                       query::Context& context) {
     const int64_t step_ms = monitor.step_ms;
     const int64_t steps = (range.to_ms - range.from_ms) / step_ms;
     if (steps < 1 || steps > TRAINING_STEPS_MAX)
@@ -72,17 +71,17 @@ Result<MonitorPreview> preview_monitor(const promql::Engine& engine,
     if (training > 0) {
         const auto trained = TRY(engine.run_range(
             monitor.query, {.start_ms = start_ms, .end_ms = range.from_ms - step_ms, .step_ms = step_ms},
-            options_of(monitor), budget));
+            options_of(monitor), context));
         for (GridRow& row : grid_rows(trained, start_ms, step_ms, static_cast<size_t>(training)))
             before.emplace(row.labels.bytes(), std::move(row.values));
     }
     const auto shown = TRY(engine.run_range(
         monitor.query, {.start_ms = range.from_ms, .end_ms = range.from_ms + steps * step_ms, .step_ms = step_ms},
-        options_of(monitor), budget));
+        options_of(monitor), context));
     MonitorPreview out;
     for (const GridRow& row : grid_rows(shown, range.from_ms, step_ms, count)) {
         if (++out.series_count > series_max) continue;
-        TRY(budget.check());
+        TRY(context.check());
         const History history = without_front(before[row.labels.bytes()]);
         MonitorPreview::Series& series = out.series.emplace_back();
         series.labels = row.labels;
@@ -123,23 +122,23 @@ int64_t MonitorRun::next_due_ms(int64_t now_ms) const {
 void MonitorRun::stop() {
     stopped_.store(true);
     const std::lock_guard lock(view_mutex_);
-    if (budget_) budget_->cancel();
+    if (context_) context_->cancel();
 }
 
 template <typename Ask>
-Result<promql::QueryResult> MonitorRun::with_budget(const Ask& ask) {
+Result<promql::QueryResult> MonitorRun::with_context(const Ask& ask) {
     query::BudgetLimits limits = parts_.limits;
     limits.wall_ms_max =
         limits.wall_ms_max == 0 ? parts_.wall_ms_max : std::min(limits.wall_ms_max, parts_.wall_ms_max);
-    query::Budget budget(limits, parts_.clock);
+    query::Context context(monitor_->tenant, limits, parts_.clock);
     {
         const std::lock_guard lock(view_mutex_);
-        budget_ = &budget;
+        context_ = &context;
     }
-    if (stopped_.load()) budget.cancel();
-    Result<promql::QueryResult> out = ask(budget);
+    if (stopped_.load()) context.cancel();
+    Result<promql::QueryResult> out = ask(context);
     const std::lock_guard lock(view_mutex_);
-    budget_ = nullptr;
+    context_ = nullptr;
     return out;
 }
 
@@ -150,10 +149,10 @@ Status MonitorRun::train(int64_t at_ms) {
     std::map<std::string, History> histories;
     if (steps > 0) {
         const int64_t start_ms = at_ms - steps * step_ms;
-        const promql::QueryResult result = TRY(with_budget([&](query::Budget& budget) {
+        const promql::QueryResult result = TRY(with_context([&](query::Context& context) {
             return parts_.engine.run_range(monitor_->query,
                                            {.start_ms = start_ms, .end_ms = at_ms - step_ms, .step_ms = step_ms},
-                                           options_of(*monitor_), budget);
+                                           options_of(*monitor_), context);
         }));
         for (GridRow& row : grid_rows(result, start_ms, step_ms, static_cast<size_t>(steps)))
             histories.emplace(row.labels.bytes(), without_front(row.values));
@@ -231,8 +230,8 @@ Status MonitorRun::write(int64_t at_ms, std::vector<RuleSample> samples) {
 }
 
 Status MonitorRun::judge_all(int64_t at_ms) {
-    const promql::QueryResult result = TRY(with_budget([&](query::Budget& budget) {
-        return parts_.engine.run_instant(monitor_->query, at_ms, options_of(*monitor_), budget);
+    const promql::QueryResult result = TRY(with_context([&](query::Context& context) {
+        return parts_.engine.run_instant(monitor_->query, at_ms, options_of(*monitor_), context);
     }));
     if (result.series.size() > parts_.config.series_max)
         return make_error(Code::exhausted, "{} series, more than the limit of {} (anomaly.series_max)",

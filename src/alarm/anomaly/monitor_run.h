@@ -68,7 +68,7 @@ struct MonitorPreview {
                                                      const Monitor& monitor,
                                                      model::TimeRange range,
                                                      size_t series_max,
-                                                     query::Budget& budget);
+                                                     query::Context& context);
 
 /// One monitor on the schedule. What it knows of a series it learned from stored history, so a restart forgets nothing.
 class MonitorRun final : public Turn {
@@ -101,7 +101,7 @@ class MonitorRun final : public Turn {
     [[nodiscard]] Status write(int64_t at_ms, std::vector<RuleSample> samples);
     void add_samples(const State& state, int64_t at_ms, std::vector<RuleSample>& out) const;
     template <typename Ask>
-    [[nodiscard]] Result<promql::QueryResult> with_budget(const Ask& ask);
+    [[nodiscard]] Result<promql::QueryResult> with_context(const Ask& ask);
     void publish();
 
     const MonitorParts& parts_;
@@ -117,9 +117,9 @@ class MonitorRun final : public Turn {
     uint64_t missed_ = 0;
     double counted_ = 0;
     std::atomic<bool> stopped_{false};
-    mutable std::mutex view_mutex_;  // guards view_ and budget_
+    mutable std::mutex view_mutex_;  // guards view_ and context_
     std::shared_ptr<const MonitorView> view_;
-    query::Budget* budget_ = nullptr;
+    query::Context* context_ = nullptr;
 };
 
 }  // namespace belfry::alarm

@@ -16,12 +16,12 @@ int64_t BacktestRun::total_ms() const {
     return out;
 }
 
-Result<Backtest> backtest(const BacktestParts& parts, const BacktestRequest& request, query::Budget& budget) {
+Result<Backtest> backtest(const BacktestParts& parts, const BacktestRequest& request, query::Context& context) {
     if (request.range.from_ms >= request.range.to_ms) return make_error(Code::invalid, "from_ms must be before to_ms");
     if (request.also.size() > BACKTEST_THRESHOLDS_MAX)
         return make_error(Code::invalid, "the field also accepts at most {} thresholds", BACKTEST_THRESHOLDS_MAX);
-    return request.definition.language == catalog::AlarmLanguage::monasca ? backtest_threshold(parts, request, budget)
-                                                                          : backtest_query(parts, request, budget);
+    return request.definition.language == catalog::AlarmLanguage::monasca ? backtest_threshold(parts, request, context)
+                                                                          : backtest_query(parts, request, context);
 }
 
 }  // namespace belfry::alarm

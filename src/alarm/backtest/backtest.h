@@ -63,14 +63,14 @@ struct BacktestParts {
 /// `invalid` for what is wrong with the request. What passes the budget ends the play early: not `complete`.
 [[nodiscard]] Result<Backtest> backtest(const BacktestParts& parts,
                                         const BacktestRequest& request,
-                                        query::Budget& budget);
+                                        query::Context& context);
 
 // One a language.
 [[nodiscard]] Result<Backtest> backtest_query(const BacktestParts& parts,
                                               const BacktestRequest& request,
-                                              query::Budget& budget);
+                                              query::Context& context);
 [[nodiscard]] Result<Backtest> backtest_threshold(const BacktestParts& parts,
                                                   const BacktestRequest& request,
-                                                  query::Budget& budget);
+                                                  query::Context& context);
 
 }  // namespace belfry::alarm

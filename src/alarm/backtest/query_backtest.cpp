@@ -43,7 +43,7 @@ std::string reason_of(const Condition& condition, double threshold, AlarmState s
 
 }  // namespace
 
-Result<Backtest> backtest_query(const BacktestParts& parts, const BacktestRequest& request, query::Budget& budget) {
+Result<Backtest> backtest_query(const BacktestParts& parts, const BacktestRequest& request, query::Context& context) {
     const catalog::AlarmDefinition& definition = request.definition;
     TRY(check_query_definition(definition));
     const Condition condition = TRY(read_condition(definition.expression, definition.language));
@@ -66,11 +66,10 @@ Result<Backtest> backtest_query(const BacktestParts& parts, const BacktestReques
     for (int64_t start_ms = first_ms; start_ms < request.range.to_ms; start_ms += CHUNK_STEPS * step_ms) {
         const int64_t steps = std::min(CHUNK_STEPS, (request.range.to_ms - 1 - start_ms) / step_ms + 1);
         promql::QueryOptions options;
-        options.tenant = definition.tenant;
         options.default_step_ms = step_ms;
         auto result = ask({parts.engine, parts.traces, parts.lines}, condition,
                           {.start_ms = start_ms, .end_ms = start_ms + (steps - 1) * step_ms, .step_ms = step_ms},
-                          options, budget);
+                          options, context);
         if (!result.ok()) {
             const Code code = result.error().code;
             if (code != Code::exhausted && code != Code::timeout) return std::move(result).error();
@@ -97,7 +96,7 @@ Result<Backtest> backtest_query(const BacktestParts& parts, const BacktestReques
                 played.push_back(&run.alarms[key]);
             for (size_t i = 0; i < count; ++i) {
                 if (i % 256 == 0)
-                    if (Status in_budget = budget.check(); !in_budget.ok()) {
+                    if (Status in_budget = context.check(); !in_budget.ok()) {
                         out.complete = false;
                         out.why = in_budget.error().message;
                     }

@@ -73,23 +73,22 @@ Result<model::Matchers> matchers_of(const SubExpression& sub) {
 
 /// Samples of all comparisons in a range, by time; heads are given to series as they are met.
 Status read_points(const query::MetricSource& source,
-                   std::string_view tenant,
                    const AlarmExpression& expression,
                    model::TimeRange range,
                    std::map<std::string, model::HeadId>& heads,
                    std::vector<Point>& out,
-                   query::Budget& budget) {
+                   query::Context& context) {
     out.clear();
     std::set<model::HeadId> read;
     model::SampleColumns samples;
     for (const SubExpression& sub : expression.subs) {
-        const auto set = TRY(source.select(tenant, TRY(matchers_of(sub)), range, budget));
+        const auto set = TRY(source.select(context, TRY(matchers_of(sub)), range));
         for (size_t i = 0; i < set->series().size(); ++i) {
             const std::string labels(set->series()[i].labels.bytes());
             const model::HeadId head = heads.try_emplace(labels, heads.size() + 1).first->second;
             if (!read.insert(head).second) continue;  // of another comparison, too
-            TRY(set->read(i, range, samples, budget));
-            TRY(budget.charge_memory(samples.size() * sizeof(Point)));
+            TRY(set->read(i, range, samples, context));
+            TRY(context.charge_memory(samples.size() * sizeof(Point)));
             for (size_t k = 0; k < samples.size(); ++k)
                 if (!std::isnan(samples.values[k]))
                     out.push_back({.time_ms = samples.times_ms[k], .head = head, .value = samples.values[k]});
@@ -102,7 +101,9 @@ Status read_points(const query::MetricSource& source,
 
 }  // namespace
 
-Result<Backtest> backtest_threshold(const BacktestParts& parts, const BacktestRequest& request, query::Budget& budget) {
+Result<Backtest> backtest_threshold(const BacktestParts& parts,
+                                    const BacktestRequest& request,
+                                    query::Context& context) {
     const ThresholdConfig& config = parts.threshold;
     const AlarmExpression expression = TRY(parse_alarm_expression(request.definition.expression, config.limits));
     if (expression.subs.size() != 1 && !request.also.empty())
@@ -140,8 +141,8 @@ Result<Backtest> backtest_threshold(const BacktestParts& parts, const BacktestRe
     };
     for (int64_t from_ms = start_ms; from_ms < request.range.to_ms && out.complete; from_ms += CHUNK_MS) {
         const int64_t to_ms = std::min(from_ms + CHUNK_MS, request.range.to_ms);
-        const Status done = read_points(parts.source, request.definition.tenant, expression,
-                                        {.from_ms = from_ms, .to_ms = to_ms}, heads, points, budget);
+        const Status done =
+            read_points(parts.source, expression, {.from_ms = from_ms, .to_ms = to_ms}, heads, points, context);
         if (!done.ok()) {
             if (done.error().code != Code::exhausted && done.error().code != Code::timeout) return done.error();
             give_up(done.error().message);
@@ -175,9 +176,9 @@ Result<Backtest> backtest_threshold(const BacktestParts& parts, const BacktestRe
             }
             played_to_ms = now_ms;
             if (now_ms % 60'000 == 0)
-                if (const Status in_budget = budget.check(); !in_budget.ok()) give_up(in_budget.error().message);
+                if (const Status in_budget = context.check(); !in_budget.ok()) give_up(in_budget.error().message);
         }
-        budget.release_memory(points.size() * sizeof(Point));
+        context.release_memory(points.size() * sizeof(Point));
     }
     out.series = heads.size();
     for (const auto& run : runs) {

@@ -11,14 +11,14 @@ Result<promql::QueryResult> ask_spans(const query::TraceSource& traces,
                                       const Condition& condition,
                                       const promql::QueryRange& times,
                                       const promql::QueryOptions& options,
-                                      query::Budget& budget) {
+                                      query::Context& context) {
     const query::Windows windows{
         .grid = TRY(query::grid_of({times.start_ms - SPANS_LATE_MS, times.end_ms - SPANS_LATE_MS, times.step_ms})),
         .reference = {},
         .range_ms = options.default_step_ms};
     query::Workers alone(0);  // spans are read by one thread
-    query::Workspace space(budget, alone);
-    traceql::SeriesAnswer answer = TRY(traceql::run(traces, *condition.spans, {options.tenant, windows, 0}, space));
+    query::Workspace space(context, alone);
+    traceql::SeriesAnswer answer = TRY(traceql::run(traces, *condition.spans, {windows, 0}, space));
     promql::QueryResult out;
     out.kind = times.start_ms == times.end_ms ? promql::QueryResult::Kind::vector : promql::QueryResult::Kind::matrix;
     for (query::ResultSeries& series : answer.series) {
@@ -38,15 +38,14 @@ Result<promql::QueryResult> ask_spans(const query::TraceSource& traces,
 Result<promql::QueryResult> ask_lines(const query::LogSource* lines,
                                       const logql::Query& query,
                                       const promql::QueryRange& times,
-                                      const promql::QueryOptions& options,
-                                      query::Budget& budget) {
+                                      query::Context& context) {
     using Kind = promql::QueryResult::Kind;
     if (lines == nullptr) return make_error(Code::unavailable, "log storage is not enabled");
     const bool instant = times.start_ms == times.end_ms;
     const query::Grid grid = TRY(query::grid_of(times));
     query::Workers alone(0);  // lines are read by one thread
-    query::Workspace space(budget, alone);
-    logql::SeriesAnswer answer = TRY(logql::run(*lines, *query.series(), {options.tenant, grid, instant}, space));
+    query::Workspace space(context, alone);
+    logql::SeriesAnswer answer = TRY(logql::run(*lines, *query.series(), {grid, instant}, space));
     promql::QueryResult out;
     out.kind = instant ? Kind::vector : Kind::matrix;
     out.time_ms = times.end_ms;
@@ -69,15 +68,15 @@ Result<promql::QueryResult> ask(const Asked& asked,
                                 const Condition& condition,
                                 const promql::QueryRange& times,
                                 const promql::QueryOptions& options,
-                                query::Budget& budget) {
+                                query::Context& context) {
     if (condition.spans) {
         if (asked.traces == nullptr) return make_error(Code::unavailable, "trace storage is not enabled");
-        return ask_spans(*asked.traces, condition, times, options, budget);
+        return ask_spans(*asked.traces, condition, times, options, context);
     }
-    if (condition.lines) return ask_lines(asked.lines, *condition.lines, times, options, budget);
+    if (condition.lines) return ask_lines(asked.lines, *condition.lines, times, context);
     if (times.start_ms == times.end_ms)
-        return asked.engine.run_instant(condition.asked(), condition.asked_text(), times.end_ms, options, budget);
-    return asked.engine.run_range(condition.asked(), condition.asked_text(), times, options, budget);
+        return asked.engine.run_instant(condition.asked(), condition.asked_text(), times.end_ms, options, context);
+    return asked.engine.run_range(condition.asked(), condition.asked_text(), times, options, context);
 }
 
 }  // namespace belfry::alarm

@@ -21,14 +21,13 @@ struct Asked {
                                               const Condition& condition,
                                               const promql::QueryRange& times,
                                               const promql::QueryOptions& options,
-                                              query::Budget& budget);
+                                              query::Context& context);
 inline constexpr int64_t SPANS_LATE_MS = 15'000;
 
 /// The same of a query in LogQL that gives series or a number.
 [[nodiscard]] Result<promql::QueryResult> ask_lines(const query::LogSource* lines,
                                                     const logql::Query& query,
                                                     const promql::QueryRange& times,
-                                                    const promql::QueryOptions& options,
-                                                    query::Budget& budget);
+                                                    query::Context& context);
 
 }  // namespace belfry::alarm

@@ -111,42 +111,41 @@ int64_t GroupRun::next_due_ms(int64_t now_ms) const {
 }
 
 Result<promql::QueryResult> GroupRun::ask(const promql::Expr& expr, std::string_view text, int64_t time_ms) {
-    return with_budget([&](const promql::QueryOptions& options, query::Budget& budget) {
-        return parts_.engine.run_instant(expr, text, time_ms, options, budget);
+    return with_context([&](const promql::QueryOptions& options, query::Context& context) {
+        return parts_.engine.run_instant(expr, text, time_ms, options, context);
     });
 }
 
 Result<promql::QueryResult> GroupRun::ask(const Rule& rule, int64_t time_ms) {
     if (rule.expr) return ask(*rule.expr, rule.expr_text, time_ms);
-    return with_budget([&](const promql::QueryOptions& options, query::Budget& budget) {
-        return ask_lines(parts_.lines, *rule.lines, {time_ms, time_ms, interval_ms_}, options, budget);
+    return with_context([&](const promql::QueryOptions&, query::Context& context) {
+        return ask_lines(parts_.lines, *rule.lines, {time_ms, time_ms, interval_ms_}, context);
     });
 }
 
-Result<promql::QueryResult> GroupRun::with_budget(
-    const std::function<Result<promql::QueryResult>(const promql::QueryOptions&, query::Budget&)>& run) {
+Result<promql::QueryResult> GroupRun::with_context(
+    const std::function<Result<promql::QueryResult>(const promql::QueryOptions&, query::Context&)>& run) {
     query::BudgetLimits limits = parts_.limits;
     limits.wall_ms_max =
         limits.wall_ms_max == 0 ? parts_.config.wall_ms_max : std::min(limits.wall_ms_max, parts_.config.wall_ms_max);
-    query::Budget budget(limits, parts_.clock);
+    query::Context context(parts_.config.tenant, limits, parts_.clock);
     {
         const std::lock_guard lock(view_mutex_);
-        budget_ = &budget;
+        context_ = &context;
     }
-    if (stopped_.load()) budget.cancel();
+    if (stopped_.load()) context.cancel();
     promql::QueryOptions options;
-    options.tenant = parts_.config.tenant;
     options.default_step_ms = parts_.config.interval_ms;
-    auto result = run(options, budget);
+    auto result = run(options, context);
     const std::lock_guard lock(view_mutex_);
-    budget_ = nullptr;
+    context_ = nullptr;
     return result;
 }
 
 void GroupRun::stop() {
     stopped_.store(true);
     const std::lock_guard lock(view_mutex_);
-    if (budget_) budget_->cancel();
+    if (context_) context_->cancel();
 }
 
 Status GroupRun::record(RuleRun& run,
@@ -379,7 +378,7 @@ void GroupRun::end_series(int64_t at_ms) {
 }
 
 Result<std::vector<StoredForState>> GroupRun::stored_states(const Rule& rule, int64_t at_ms) {
-    query::Budget budget(parts_.limits, parts_.clock);
+    query::Context context(parts_.config.tenant, parts_.limits, parts_.clock);
     model::Matchers matchers;
     matchers.push_back(TRY(model::Matcher::make(model::Matcher::Op::equal, std::string(model::METRIC_NAME),
                                                 std::string(FOR_STATE_METRIC))));
@@ -390,11 +389,11 @@ Result<std::vector<StoredForState>> GroupRun::stored_states(const Rule& rule, in
         matchers.push_back(TRY(model::Matcher::make(model::Matcher::Op::equal, name, value)));
     }
     const model::TimeRange range{.from_ms = at_ms - parts_.config.outage_ms, .to_ms = at_ms + 1};
-    const auto set = TRY(parts_.source.select(parts_.config.tenant, matchers, range, budget));
+    const auto set = TRY(parts_.source.select(context, matchers, range));
     std::vector<StoredForState> out;
     model::SampleColumns samples;
     for (size_t i = 0; i < set->series().size(); ++i) {
-        TRY(set->read_newest(i, range, true, samples, budget));
+        TRY(set->read_newest(i, range, true, samples, context));
         if (samples.empty() || model::is_stale(samples.values.back()) || !std::isfinite(samples.values.back()))
             continue;
         model::LabelsBuilder labels(set->series()[i].labels);

@@ -109,8 +109,8 @@ class GroupRun final : public Turn {
                                 std::vector<RuleSample>& samples) const;
     [[nodiscard]] Result<promql::QueryResult> ask(const promql::Expr& expr, std::string_view text, int64_t time_ms);
     [[nodiscard]] Result<promql::QueryResult> ask(const Rule& rule, int64_t time_ms);
-    [[nodiscard]] Result<promql::QueryResult> with_budget(
-        const std::function<Result<promql::QueryResult>(const promql::QueryOptions&, query::Budget&)>& run);
+    [[nodiscard]] Result<promql::QueryResult> with_context(
+        const std::function<Result<promql::QueryResult>(const promql::QueryOptions&, query::Context&)>& run);
     void flush(Pending& pending, int64_t at_ms);
     void restore(int64_t at_ms);
     [[nodiscard]] Result<std::vector<StoredForState>> stored_states(const Rule& rule, int64_t at_ms);
@@ -137,9 +137,9 @@ class GroupRun final : public Turn {
     double firing_counted_ = 0;
     std::unique_ptr<Gauges> gauges_;
     std::atomic<bool> stopped_{false};
-    mutable std::mutex view_mutex_;  // guards view_ and budget_
+    mutable std::mutex view_mutex_;  // guards view_ and context_
     std::shared_ptr<const GroupView> view_;
-    query::Budget* budget_ = nullptr;  // of the running evaluation
+    query::Context* context_ = nullptr;  // of the running evaluation
 };
 
 }  // namespace belfry::alarm

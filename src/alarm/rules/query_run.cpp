@@ -142,38 +142,37 @@ void QueryRun::count_missed(uint64_t count) {
 void QueryRun::stop() {
     stopped_.store(true);
     const std::lock_guard lock(view_mutex_);
-    if (budget_) budget_->cancel();
+    if (context_) context_->cancel();
 }
 
 Result<promql::QueryResult> QueryRun::ask(const promql::Expr& expr, std::string_view text, int64_t time_ms) {
-    return with_budget([&](const promql::QueryOptions& options, query::Budget& budget) {
-        return parts_.engine.run_instant(expr, text, time_ms, options, budget);
+    return with_context([&](const promql::QueryOptions& options, query::Context& context) {
+        return parts_.engine.run_instant(expr, text, time_ms, options, context);
     });
 }
 
 Result<promql::QueryResult> QueryRun::ask_condition(const promql::QueryRange& times) {
-    return with_budget([&](const promql::QueryOptions& options, query::Budget& budget) {
-        return alarm::ask({parts_.engine, parts_.traces, parts_.lines}, *condition_, times, options, budget);
+    return with_context([&](const promql::QueryOptions& options, query::Context& context) {
+        return alarm::ask({parts_.engine, parts_.traces, parts_.lines}, *condition_, times, options, context);
     });
 }
 
-Result<promql::QueryResult> QueryRun::with_budget(
-    const std::function<Result<promql::QueryResult>(const promql::QueryOptions&, query::Budget&)>& run) {
+Result<promql::QueryResult> QueryRun::with_context(
+    const std::function<Result<promql::QueryResult>(const promql::QueryOptions&, query::Context&)>& run) {
     query::BudgetLimits limits = parts_.limits;
     const int64_t wall_ms = parts_.rules.wall_ms_max;
     limits.wall_ms_max = limits.wall_ms_max == 0 ? wall_ms : std::min(limits.wall_ms_max, wall_ms);
-    query::Budget budget(limits, parts_.clock);
+    query::Context context(definition_->tenant, limits, parts_.clock);
     {
         const std::lock_guard lock(view_mutex_);
-        budget_ = &budget;
+        context_ = &context;
     }
-    if (stopped_.load()) budget.cancel();
+    if (stopped_.load()) context.cancel();
     promql::QueryOptions options;
-    options.tenant = definition_->tenant;
     options.default_step_ms = interval_ms_;
-    auto result = run(options, budget);
+    auto result = run(options, context);
     const std::lock_guard lock(view_mutex_);
-    budget_ = nullptr;
+    context_ = nullptr;
     return result;
 }
 
@@ -302,7 +301,6 @@ std::string QueryRun::reason_of(const Entry& entry) const {
 model::Alarm QueryRun::alarm_of(const std::string& id, const Entry& entry, int64_t at_ms) {
     model::Alarm out;
     out.id = id;
-    out.tenant = definition_->tenant;
     out.source = model::AlarmSource::query;
     out.definition_id = definition_->id;
     out.name = definition_->name;

@@ -113,8 +113,8 @@ class QueryRun final : public Turn {
     };
     [[nodiscard]] Result<promql::QueryResult> ask(const promql::Expr& expr, std::string_view text, int64_t time_ms);
     [[nodiscard]] Result<promql::QueryResult> ask_condition(const promql::QueryRange& times);
-    [[nodiscard]] Result<promql::QueryResult> with_budget(
-        const std::function<Result<promql::QueryResult>(const promql::QueryOptions&, query::Budget&)>& run);
+    [[nodiscard]] Result<promql::QueryResult> with_context(
+        const std::function<Result<promql::QueryResult>(const promql::QueryOptions&, query::Context&)>& run);
     [[nodiscard]] Status see(int64_t at_ms);
     void look_back(int64_t at_ms);
     void tell(int64_t at_ms);
@@ -141,9 +141,9 @@ class QueryRun final : public Turn {
     uint64_t missed_ = 0;
     double counted_ = 0;
     std::atomic<bool> stopped_{false};
-    mutable std::mutex view_mutex_;  // guards view_ and budget_
+    mutable std::mutex view_mutex_;  // guards view_ and context_
     std::shared_ptr<const QueryView> view_;
-    query::Budget* budget_ = nullptr;  // of the running evaluation
+    query::Context* context_ = nullptr;  // of the running evaluation
 };
 
 }  // namespace belfry::alarm

@@ -75,7 +75,7 @@ Result<std::vector<RuleSample>> TransformEngine::compute(const std::string& tena
                                                          const TransformSpecs& specs,
                                                          const TransformSpec& spec,
                                                          int64_t hour_ms) const {
-    query::Budget budget(parts_.limits, parts_.clock);
+    query::Context context(tenant, parts_.limits, parts_.clock);
     const model::TimeRange hour{hour_ms, hour_ms + HOUR_MS};
     std::vector<TransformInput> inputs;
     for (const PreTransformSpec& input : specs.inputs) {
@@ -84,14 +84,14 @@ Result<std::vector<RuleSample>> TransformEngine::compute(const std::string& tena
         model::Matchers matchers;
         matchers.push_back(
             TRY(model::Matcher::make(model::Matcher::Op::equal, std::string(model::METRIC_NAME), input.event_type)));
-        const auto set = TRY(parts_.source.select(tenant, matchers, hour, budget));
+        const auto set = TRY(parts_.source.select(context, matchers, hour));
         for (size_t i = 0; i < set->series().size(); ++i) {
             TransformInput one;
             one.spec = &input;
-            TRY(set->read(i, hour, one.samples, budget));
+            TRY(set->read(i, hour, one.samples, context));
             if (one.samples.empty()) continue;
             one.labels = model::Labels(set->series()[i].labels);
-            TRY(budget.charge_memory(one.labels.bytes().size() + one.samples.size() * 16));
+            TRY(context.charge_memory(one.labels.bytes().size() + one.samples.size() * 16));
             inputs.push_back(std::move(one));
         }
     }

@@ -4,6 +4,7 @@
 #include "api/belfry/alarm_json.h"
 #include "api/belfry/alarm_routes.h"
 #include "api/belfry/alarm_words.h"
+#include "api/query_context.h"
 #include "base/number.h"
 #include "codec/alarm_record.h"
 #include "http/route_table.h"
@@ -35,25 +36,22 @@ class Asking {
   public:
     Asking(const AlarmApiParts& parts, const http::Request& request)
         : parts_(parts),
-          tenant_(request.identity.tenant),
+
           now_ms_(parts.clock.now_ms()),
-          budget_(parts.limits, parts.clock) {
-        budget_.cancel_with(request.disconnected);
-    }
+          context_(query_context(request, parts.limits, parts.clock)) {}
     Result<promql::QueryResult> run(const std::string& text) {
-        return parts_.engine.run_instant(text, now_ms_, {.tenant = tenant_}, budget_);
+        return parts_.engine.run_instant(text, now_ms_, {}, context_);
     }
     Result<promql::QueryResult> run(const alarm::Condition& condition) {
-        const promql::QueryOptions options{.tenant = tenant_};
+        const promql::QueryOptions options;
         return alarm::ask({parts_.engine, parts_.traces, parts_.lines}, condition,
-                          {now_ms_, now_ms_, options.default_step_ms}, options, budget_);
+                          {now_ms_, now_ms_, options.default_step_ms}, options, context_);
     }
 
   private:
     const AlarmApiParts& parts_;
-    const std::string tenant_;
     const int64_t now_ms_;
-    query::Budget budget_;
+    query::Context context_;
 };
 
 double value_of(const promql::ResultSeries& series) {

@@ -1,5 +1,6 @@
 #include "api/belfry/anomaly.h"
 
+#include "api/query_context.h"
 #include "base/json.h"
 #include "catalog/alarm_log.h"
 #include "http/route_table.h"
@@ -179,10 +180,9 @@ http::Response preview(const AnomalyApi& api, const http::Request& request) {
     monitor->tenant = request.identity.tenant;
     const int64_t to_ms = body->int_or("to_ms", api.clock.now_ms());
     const int64_t from_ms = body->int_or("from_ms", to_ms - PREVIEW_MS);
-    query::Budget budget(api.limits, api.clock);
-    budget.cancel_with(request.disconnected);
+    query::Context context = query_context(request, api.limits, api.clock);
     const auto made =
-        alarm::preview_monitor(api.engine, *monitor, {.from_ms = from_ms, .to_ms = to_ms}, PREVIEW_SERIES_MAX, budget);
+        alarm::preview_monitor(api.engine, *monitor, {.from_ms = from_ms, .to_ms = to_ms}, PREVIEW_SERIES_MAX, context);
     if (!made.ok()) return http::error_response(made.error());
     JsonWriter json;
     json.begin_object().field("from_ms", from_ms).field("to_ms", to_ms).field("step_ms", monitor->step_ms);

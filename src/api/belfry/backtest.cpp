@@ -1,5 +1,6 @@
 #include "api/belfry/backtest.h"
 
+#include "api/query_context.h"
 #include "base/json.h"
 #include "http/route_table.h"
 
@@ -68,9 +69,8 @@ http::Response play(const BacktestApi& api, const http::Request& request) {
     auto wish = read_request(request);
     if (!wish.ok()) return http::error_response(wish.error());
     wish->range.to_ms = std::min(wish->range.to_ms, api.clock.now_ms());
-    query::Budget budget(api.limits, api.clock);
-    budget.cancel_with(request.disconnected);
-    const auto done = alarm::backtest(api.parts, *wish, budget);
+    query::Context context = query_context(request, api.limits, api.clock);
+    const auto done = alarm::backtest(api.parts, *wish, context);
     if (!done.ok()) return http::error_response(done.error());
     JsonWriter json;
     json.begin_object().field("from_ms", done->range.from_ms).field("to_ms", done->range.to_ms);

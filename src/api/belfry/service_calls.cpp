@@ -134,7 +134,7 @@ void CallCount::write(JsonWriter& json, model::TimeRange range) const {
 }
 
 Status TrendReader::evaluate(const std::string& text, const Use& use) const {
-    const promql::QueryResult found = TRY(engine_.run_instant(text, range_.to_ms, {.tenant = tenant_}, budget_));
+    const promql::QueryResult found = TRY(engine_.run_instant(text, range_.to_ms, {}, context_));
     for (const query::ResultSeries& series : found.series)
         use(series.labels, series.samples.values.at(0));
     return {};
@@ -170,7 +170,7 @@ Status TrendReader::fine_durations(std::string_view metric,
                                    Counts& out) const {
     const std::string text = fmt::format("sum by ({}) (sum_over_time({}{{{}}}[{}ms]))", label_list(by), metric,
                                          matchers, range_.to_ms - range_.from_ms);
-    const auto found = engine_.run_instant(text, range_.to_ms, {.tenant = tenant_}, fine_budget_);
+    const auto found = engine_.run_instant(text, range_.to_ms, {}, fine_context_);
     if (!found) return found.error().code == Code::exhausted ? Status() : Status(found.error());
     for (const query::ResultSeries& series : found->series) {
         const auto count = out.find(key_of(series.labels, by));

@@ -3,7 +3,7 @@
 #include "base/json.h"
 #include "http/message.h"
 #include "model/sample.h"
-#include "query/budget.h"
+#include "query/context.h"
 #include "query/promql/engine.h"
 
 #include <cmath>
@@ -39,13 +39,12 @@ struct CallCount {
 /// What trends have counted (docs/services.md), read for one request.
 class TrendReader {
   public:
-    /// `fine_budget` is for the fine buckets. When they exceed it, percentiles come from the coarse buckets.
+    /// `fine_context` is for the fine buckets. When they exceed its budget, percentiles come from the coarse buckets.
     TrendReader(const promql::Engine& engine,
-                std::string_view tenant,
                 model::TimeRange range,
-                query::Budget& budget,
-                query::Budget& fine_budget)
-        : engine_(engine), tenant_(tenant), range_(range), budget_(budget), fine_budget_(fine_budget) {}
+                query::Context& context,
+                query::Context& fine_context)
+        : engine_(engine), range_(range), context_(context), fine_context_(fine_context) {}
 
     /// The values of labels, in the order in which they were asked for.
     using Key = std::vector<std::string>;
@@ -76,10 +75,9 @@ class TrendReader {
                                   Counts& out) const;
 
     const promql::Engine& engine_;  // these outlive this
-    const std::string_view tenant_;
     const model::TimeRange range_;
-    query::Budget& budget_;
-    query::Budget& fine_budget_;
+    query::Context& context_;
+    query::Context& fine_context_;
 };
 
 }  // namespace belfry::api

@@ -2,6 +2,7 @@
 
 #include "api/belfry/service_calls.h"
 #include "api/prometheus/params.h"
+#include "api/query_context.h"
 #include "base/json.h"
 #include "http/route_table.h"
 
@@ -13,7 +14,7 @@ using Handle = Answer (*)(const http::Request& request, const TrendReader& trend
 
 constexpr int64_t RANGE_MS_DEFAULT = 3'600'000;
 
-/// What a service was asked: the spans that answer somebody. A program without such spans is judged by its own work, and
+/// What a service was asked: the spans that answer somebody. A program without such spans is measured by its own work, and
 /// one that only calls others by its calls.
 class Asked {
   public:
@@ -135,11 +136,9 @@ Result<model::TimeRange> range_of(const http::Request& request, const Clock& clo
 auto with_trends(Handle handle) {
     return [handle](const ServiceApi& api, const http::Request& request) -> Result<http::Response> {
         const model::TimeRange range = TRY(range_of(request, api.clock));
-        query::Budget budget(api.limits, api.clock);
-        budget.cancel_with(request.disconnected);
-        query::Budget fine_budget(api.limits, api.clock);
-        fine_budget.cancel_with(request.disconnected);
-        const TrendReader trends(api.engine, request.identity.tenant, range, budget, fine_budget);
+        query::Context context = query_context(request, api.limits, api.clock);
+        query::Context fine_context = query_context(request, api.limits, api.clock);
+        const TrendReader trends(api.engine, range, context, fine_context);
         return http::json_response(TRY(handle(request, trends, range)));
     };
 }

@@ -1,5 +1,6 @@
 #include "api/haystack/blobs.h"
 
+#include "api/query_context.h"
 #include "base/text.h"
 #include "base/utf8.h"
 #include "codec/protobuf.h"
@@ -49,13 +50,13 @@ std::string without_parent(std::string_view key) {
 }
 
 Answer one(const BlobParts& parts, const http::Request& request) {
+    query::Context context = query_context(request, parts.traces.limits, parts.traces.clock);
     http::Response out;
-    TRY(parts.blobs.find(request.identity.tenant, without_parent(request.path_params.at("key")),
-                         [&](const BlobRecord& blob) -> Status {
-                             out.body = TRY(codec::blob_content(blob));
-                             out.content_type = safe_type(blob.metadata_of("content-type"), out.body);
-                             return {};
-                         }));
+    TRY(parts.blobs.find(context, without_parent(request.path_params.at("key")), [&](const BlobRecord& blob) -> Status {
+        out.body = TRY(codec::blob_content(blob));
+        out.content_type = safe_type(blob.metadata_of("content-type"), out.body);
+        return {};
+    }));
     out.set_header("Content-Security-Policy", "default-src 'none'; sandbox");
     if (out.content_type == "application/octet-stream") out.set_header("Content-Disposition", "attachment");
     return out;
@@ -119,7 +120,6 @@ Result<std::string> describe(const BlobRecord& blob, const model::SpanId& span_i
 
 Answer list(const BlobParts& parts, const http::Request& request) {
     const Wanted wanted = TRY(wanted_of(request));
-    const std::string& tenant = request.identity.tenant;
     std::map<std::string, Shown> shown;  // by key
     uint64_t more = 0;
     const auto show = [&](const BlobRecord& blob, const model::SpanId& span_id) -> Status {
@@ -133,18 +133,17 @@ Answer list(const BlobParts& parts, const http::Request& request) {
         return {};
     };
     std::map<std::string, model::SpanId> keys;  // that spans name
-    query::Budget budget(parts.traces.limits, parts.traces.clock);
-    budget.cancel_with(request.disconnected);
-    TRY(parts.traces.source.find(tenant, wanted.trace_id, budget, [&](const model::SpanBatch& trace) {
+    query::Context context = query_context(request, parts.traces.limits, parts.traces.clock);
+    TRY(parts.traces.source.find(context, wanted.trace_id, [&](const model::SpanBatch& trace) {
         for (const model::Span& span : trace.spans)
             add_keys(trace, span, keys);
     }));
     for (const auto& [key, span_id] : keys) {
         const Status found =
-            parts.blobs.find(tenant, key, [&, id = span_id](const BlobRecord& blob) { return show(blob, id); });
+            parts.blobs.find(context, key, [&, id = span_id](const BlobRecord& blob) { return show(blob, id); });
         if (!found && found.error().code != Code::not_found) return found.error();
     }
-    TRY(parts.blobs.of_trace(tenant, wanted.trace_id, [&](const BlobRecord& blob) -> Status {
+    TRY(parts.blobs.of_trace(context, wanted.trace_id, [&](const BlobRecord& blob) -> Status {
         return keys.contains(std::string(blob.key)) ? Status() : show(blob, blob.span_id);
     }));
     std::vector<const Shown*> by_time;
@@ -172,23 +171,23 @@ std::string wanted_key(std::string_view message) {
 
 /// BlobReadResponse: 1 blob   2 code (0 success, 1 unknown error)   3 error_message; Blob as in codec/blob_record.h.
 http::GrpcReply read(const BlobParts& parts, const http::Request& request, std::string_view message) {
+    query::Context context = query_context(request, parts.traces.limits, parts.traces.clock);
     http::GrpcReply out;
     codec::ProtoWriter answer(out.body);
-    const Status found =
-        parts.blobs.find(request.identity.tenant, wanted_key(message), [&](const BlobRecord& blob) -> Status {
-            std::string encoded;
-            codec::ProtoWriter writer(encoded);
-            writer.bytes(1, blob.key);
-            for (const auto& [key, value] : blob.metadata) {
-                std::string pair;
-                codec::ProtoWriter(pair).bytes(1, key);
-                codec::ProtoWriter(pair).bytes(2, value);
-                writer.bytes(2, pair);
-            }
-            writer.bytes(3, TRY(codec::blob_content(blob)));
-            answer.bytes(1, encoded);
-            return {};
-        });
+    const Status found = parts.blobs.find(context, wanted_key(message), [&](const BlobRecord& blob) -> Status {
+        std::string encoded;
+        codec::ProtoWriter writer(encoded);
+        writer.bytes(1, blob.key);
+        for (const auto& [key, value] : blob.metadata) {
+            std::string pair;
+            codec::ProtoWriter(pair).bytes(1, key);
+            codec::ProtoWriter(pair).bytes(2, value);
+            writer.bytes(2, pair);
+        }
+        writer.bytes(3, TRY(codec::blob_content(blob)));
+        answer.bytes(1, encoded);
+        return {};
+    });
     if (found.ok()) return out;
     answer.varint(2, 1);
     answer.bytes(3, found.error().message);
@@ -197,15 +196,15 @@ http::GrpcReply read(const BlobParts& parts, const http::Request& request, std::
 
 /// FormattedBlobReadResponse: 1 data, which is empty when there is no such blob.
 http::GrpcReply read_as_string(const BlobParts& parts, const http::Request& request, std::string_view message) {
+    query::Context context = query_context(request, parts.traces.limits, parts.traces.clock);
     http::GrpcReply out;
-    const Status found =
-        parts.blobs.find(request.identity.tenant, wanted_key(message), [&](const BlobRecord& blob) -> Status {
-            const std::string content = TRY(codec::blob_content(blob));
-            if (!is_utf8(content))
-                return make_error(Code::invalid, "{} is not UTF-8 text: fetch it with the read method", blob.key);
-            codec::ProtoWriter(out.body).bytes(1, content);
-            return {};
-        });
+    const Status found = parts.blobs.find(context, wanted_key(message), [&](const BlobRecord& blob) -> Status {
+        const std::string content = TRY(codec::blob_content(blob));
+        if (!is_utf8(content))
+            return make_error(Code::invalid, "{} is not UTF-8 text: fetch it with the read method", blob.key);
+        codec::ProtoWriter(out.body).bytes(1, content);
+        return {};
+    });
     if (found.ok() || found.error().code == Code::not_found) return out;
     return http::GrpcReply::refuse(http::grpc_code(found.error()), found.error().message);
 }

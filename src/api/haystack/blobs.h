@@ -1,23 +1,13 @@
 #pragma once
 
 #include "api/trace_api.h"
-#include "codec/blob_record.h"
-
-#include <functional>
-#include <string_view>
+#include "query/blob_source.h"
 
 namespace belfry::api {
 
-/// Where blobs are read from; see store/blob/blob_store.h, which both functions are of. Any thread.
-struct BlobSource {
-    using Visit = std::function<Status(const codec::BlobRecord& blob)>;
-    std::function<Status(std::string_view tenant, std::string_view key, const Visit& visit)> find;
-    std::function<Status(std::string_view tenant, const model::TraceId& trace_id, const Visit& visit)> of_trace;
-};
-
 struct BlobParts {
     TraceApiParts traces;
-    BlobSource blobs;
+    query::BlobSource blobs;
 };
 
 /// GET /api/v1/belfry/blobs/KEY, GET /api/v1/belfry/blobs?trace=ID&span=ID: what a trace or a span has, with the begin of each

@@ -1,5 +1,6 @@
 #include "api/haystack/trace_reader.h"
 
+#include "api/query_context.h"
 #include "api/span_filter.h"
 #include "base/ascii.h"
 #include "codec/protobuf.h"
@@ -42,15 +43,13 @@ Status for_each_match(const TraceApiParts& parts,
                       const Matched& use) {
     const api::RangeNs range = TRY(range_of(search));
     const traceql::Query query = TRY(traceql::parse(search.query));
-    query::Budget budget(parts.limits, parts.clock);
-    budget.cancel_with(request.disconnected);
+    query::Context context = api::query_context(request, parts.limits, parts.clock);
     Status used;
-    TRY(traceql::search(parts.source, request.identity.tenant, query, {range.from_ns, range.to_ns}, budget,
-                        [&](const traceql::Match& match) {
-                            const Result<bool> more = use(match, budget);
-                            if (!more) used = more.error();
-                            return more.ok() && *more;
-                        }));
+    TRY(traceql::search(parts.source, query, {range.from_ns, range.to_ns}, context, [&](const traceql::Match& match) {
+        const Result<bool> more = use(match, context);
+        if (!more) used = more.error();
+        return more.ok() && *more;
+    }));
     return used;
 }
 
@@ -106,15 +105,17 @@ Result<std::vector<TraceCount>> count_traces(const TraceApiParts& parts,
 
 Result<KnownNames> known_names(const TraceApiParts& parts, const http::Request& request) {
     KnownNames out;
-    out.services = TRY(parts.source.services(request.identity.tenant, INT64_MIN, INT64_MAX));
-    out.operations = TRY(parts.source.operations(request.identity.tenant, "", INT64_MIN, INT64_MAX));
+    query::Context context = api::query_context(request, parts.limits, parts.clock);
+    out.services = TRY(parts.source.services(context, INT64_MIN, INT64_MAX));
+    out.operations = TRY(parts.source.operations(context, "", INT64_MIN, INT64_MAX));
     return out;
 }
 
 Result<std::vector<std::string>> field_names(const TraceApiParts& parts, const http::Request& request) {
     std::set<std::string> names = {"error"};  // a status here, a tag there
+    query::Context context = api::query_context(request, parts.limits, parts.clock);
     for (const AttributeScope scope : {AttributeScope::span, AttributeScope::resource})
-        for (auto& one : TRY(parts.source.keys(request.identity.tenant, scope, INT64_MIN, INT64_MAX)))
+        for (auto& one : TRY(parts.source.keys(context, scope, INT64_MIN, INT64_MAX)))
             if (one.name != "service.name") names.insert(std::move(one.name));
     return std::vector<std::string>(names.begin(), names.end());
 }
@@ -123,7 +124,7 @@ Result<std::vector<std::string>> field_values(const TraceApiParts& parts,
                                               const http::Request& request,
                                               std::string_view field,
                                               std::string_view service) {
-    const std::string& tenant = request.identity.tenant;
+    query::Context context = api::query_context(request, parts.limits, parts.clock);
     std::vector<std::string> out;
     const auto take = [&](std::vector<query::TraceSource::Seen> seen) {
         for (auto& one : seen)
@@ -132,14 +133,15 @@ Result<std::vector<std::string>> field_values(const TraceApiParts& parts,
         out.erase(std::unique(out.begin(), out.end()), out.end());
     };
     if (equals_ignoring_case(field, "serviceName"))
-        take(TRY(parts.source.services(tenant, INT64_MIN, INT64_MAX)));
+        take(TRY(parts.source.services(context, INT64_MIN, INT64_MAX)));
     else if (equals_ignoring_case(field, "operationName"))
-        for (const std::string& one : api::spellings(TRY(parts.source.services(tenant, INT64_MIN, INT64_MAX)), service))
-            take(TRY(parts.source.operations(tenant, one, INT64_MIN, INT64_MAX)));
+        for (const std::string& one :
+             api::spellings(TRY(parts.source.services(context, INT64_MIN, INT64_MAX)), service))
+            take(TRY(parts.source.operations(context, one, INT64_MIN, INT64_MAX)));
     else if (field == "error")
         out = {"false", "true"};
     else
-        take(TRY(parts.source.values(tenant, AttributeScope::any, field, INT64_MIN, INT64_MAX)));
+        take(TRY(parts.source.values(context, AttributeScope::any, field, INT64_MIN, INT64_MAX)));
     return out;
 }
 

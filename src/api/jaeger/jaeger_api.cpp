@@ -9,6 +9,7 @@
 #include "api/jaeger/third_version.h"
 #include "api/jaeger/trace_json.h"
 #include "api/jaeger/transform.h"
+#include "api/query_context.h"
 #include "api/span_filter.h"
 #include "api/trace_archive.h"
 #include "base/number.h"
@@ -35,12 +36,13 @@ Answer names(const std::vector<query::TraceSource::Seen>& seen) {
 }
 
 Answer services(const TraceApiParts& parts, const http::Request& request) {
-    return names(TRY(parts.source.services(request.identity.tenant, INT64_MIN, INT64_MAX)));
+    query::Context context = query_context(request, parts.limits, parts.clock);
+    return names(TRY(parts.source.services(context, INT64_MIN, INT64_MAX)));
 }
 
 Answer operations_of_service(const TraceApiParts& parts, const http::Request& request) {
-    return names(
-        TRY(parts.source.operations(request.identity.tenant, request.path_params.at("service"), INT64_MIN, INT64_MAX)));
+    query::Context context = query_context(request, parts.limits, parts.clock);
+    return names(TRY(parts.source.operations(context, request.path_params.at("service"), INT64_MIN, INT64_MAX)));
 }
 
 Answer operations(const TraceApiParts& parts, const http::Request& request) {
@@ -77,7 +79,7 @@ Result<RangeNs> range_of(const TraceApiParts& parts, const http::Request& reques
 }
 
 Result<std::string> query_of(const TraceApiParts& parts, const http::Request& request) {
-    const IsEventKey is_event_key = event_keys_of(parts.source, request.identity.tenant);
+    const IsEventKey is_event_key = event_keys_of(parts, request);
     SpanFilter filter;
     const std::string service = request.param("service").value_or("");
     if (service.empty()) return make_error(Code::invalid, "parameter 'service' is required");

@@ -1,5 +1,6 @@
 #include "api/jaeger/operations.h"
 
+#include "api/query_context.h"
 #include "api/span_filter.h"
 #include "model/span_text.h"
 
@@ -23,7 +24,8 @@ Result<std::vector<Operation>> operations_of(const api::TraceApiParts& parts,
                           }
                       }));
     std::vector<Operation> out;
-    for (const auto& seen : TRY(parts.source.operations(request.identity.tenant, service, INT64_MIN, INT64_MAX))) {
+    query::Context context = api::query_context(request, parts.limits, parts.clock);
+    for (const auto& seen : TRY(parts.source.operations(context, service, INT64_MIN, INT64_MAX))) {
         const auto found = kinds.find(seen.name);
         if (found == kinds.end()) {
             if (kind.empty()) out.push_back({seen.name, ""});

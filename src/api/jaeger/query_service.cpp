@@ -5,6 +5,7 @@
 #include "api/jaeger/search.h"
 #include "api/jaeger/summary.h"
 #include "api/jaeger/trace_proto.h"
+#include "api/query_context.h"
 #include "api/unique_span_ids.h"
 #include "codec/otlp_spans.h"
 #include "codec/protobuf.h"
@@ -100,8 +101,7 @@ Answer get_trace(const TraceApiParts& parts, const http::Request& request, std::
 /// FindTracesRequest: 1 query.
 template <AppendTrace append>
 Answer find_traces(const TraceApiParts& parts, const http::Request& request, std::string_view message) {
-    const Search wanted =
-        TRY(search_message(TRY(bytes_field(message, 1)), api::event_keys_of(parts.source, request.identity.tenant)));
+    const Search wanted = TRY(search_message(TRY(bytes_field(message, 1)), api::event_keys_of(parts, request)));
     std::string stream;
     TRY(newest_traces(
         parts, request, {wanted.query, wanted.range, wanted.depth}, stream,
@@ -111,8 +111,7 @@ Answer find_traces(const TraceApiParts& parts, const http::Request& request, std
 
 /// FindTraceSummariesRequest: 1 query. FindTraceSummariesResponse: 1 summaries*.
 Answer find_summaries(const TraceApiParts& parts, const http::Request& request, std::string_view message) {
-    const Search wanted =
-        TRY(search_message(TRY(bytes_field(message, 1)), api::event_keys_of(parts.source, request.identity.tenant)));
+    const Search wanted = TRY(search_message(TRY(bytes_field(message, 1)), api::event_keys_of(parts, request)));
     std::string stream;
     std::string part;
     TRY(newest_traces(parts, request, {wanted.query, wanted.range, wanted.depth}, stream,
@@ -129,7 +128,8 @@ Answer find_summaries(const TraceApiParts& parts, const http::Request& request, 
 /// GetServicesResponse: 1 services*.
 Answer get_services(const TraceApiParts& parts, const http::Request& request, std::string_view) {
     GrpcReply out;
-    for (const auto& one : TRY(parts.source.services(request.identity.tenant, INT64_MIN, INT64_MAX)))
+    query::Context context = api::query_context(request, parts.limits, parts.clock);
+    for (const auto& one : TRY(parts.source.services(context, INT64_MIN, INT64_MAX)))
         ProtoWriter(out.body).bytes(1, one.name);
     return out;
 }

@@ -1,6 +1,7 @@
 #include "api/jaeger/service_metrics.h"
 
 #include "api/jaeger/envelope.h"
+#include "api/query_context.h"
 #include "base/number.h"
 #include "notify/notice.h"
 #include "query/promql/engine.h"
@@ -104,9 +105,8 @@ Answer answer(const TraceApiParts& parts,
               std::string_view subject,
               std::string_view help) {
     if (parts.metrics == nullptr) return make_error(Code::unavailable, "span metrics are disabled");
-    query::Budget budget(parts.limits, parts.clock);
-    budget.cancel_with(request.disconnected);
-    const auto found = TRY(parts.metrics->run_range(query, asked.range, {.tenant = request.identity.tenant}, budget));
+    query::Context context = api::query_context(request, parts.limits, parts.clock);
+    const auto found = TRY(parts.metrics->run_range(query, asked.range, {}, context));
     JsonWriter json;
     json.begin_object()
         .field("name", fmt::format("service_{}{}", asked.operations ? "operation_" : "", subject))

@@ -5,6 +5,7 @@
 #include "api/jaeger/search.h"
 #include "api/jaeger/summary.h"
 #include "api/otlp_json.h"
+#include "api/query_context.h"
 #include "api/unique_span_ids.h"
 #include "http/route_table.h"
 
@@ -32,7 +33,8 @@ http::Response or_error(Answer answer) {
 Answer services(const TraceApiParts& parts, const http::Request& request) {
     JsonWriter json;
     json.begin_object().key("services").begin_array();
-    for (const auto& one : TRY(parts.source.services(request.identity.tenant, INT64_MIN, INT64_MAX)))
+    query::Context context = api::query_context(request, parts.limits, parts.clock);
+    for (const auto& one : TRY(parts.source.services(context, INT64_MIN, INT64_MAX)))
         json.string(one.name);
     json.end_array().end_object();
     return http::json_response(json.take());
@@ -69,7 +71,7 @@ Answer trace_by_id(const TraceApiParts& parts, const http::Request& request) {
 }
 
 Answer search(const TraceApiParts& parts, const http::Request& request) {
-    const Search wanted = TRY(search_params(request, api::event_keys_of(parts.source, request.identity.tenant)));
+    const Search wanted = TRY(search_params(request, api::event_keys_of(parts, request)));
     bool found = false;
     JsonWriter json;
     json.begin_object().key("result").begin_object().key("resourceSpans").begin_array();
@@ -84,7 +86,7 @@ Answer search(const TraceApiParts& parts, const http::Request& request) {
 }
 
 Answer summaries(const TraceApiParts& parts, const http::Request& request) {
-    const Search wanted = TRY(search_params(request, api::event_keys_of(parts.source, request.identity.tenant)));
+    const Search wanted = TRY(search_params(request, api::event_keys_of(parts, request)));
     JsonWriter json;
     json.begin_object().key("summaries").begin_array();
     TRY(newest_traces(

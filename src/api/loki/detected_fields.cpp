@@ -1,5 +1,6 @@
 #include "api/loki/handlers.h"
 #include "api/loki/log_params.h"
+#include "api/query_context.h"
 #include "base/json.h"
 #include "base/number.h"
 #include "query/logql/json_keys.h"
@@ -111,10 +112,10 @@ Result<FieldFinder> find_fields(const LokiParts& parts, const http::Request& req
     const auto lines = text.empty() ? std::optional(LINES_DEFAULT) : parse_uint(text);
     if (!lines || *lines == 0 || *lines > LINES_MAX)
         return make_error(Code::invalid, "line_limit must be a number from 1 to {}", LINES_MAX);
-    query::Budget budget(parts.limits, parts.clock);
+    query::Context context = api::query_context(request, parts.limits, parts.clock);
     FieldFinder finder = TRY(FieldFinder::make());
-    const logql::LineRequest wanted{request.identity.tenant, range.from_ns, range.to_ns, *lines};
-    TRY(logql::keep_lines(parts.source, *query.lines(), wanted, budget,
+    const logql::LineRequest wanted{range.from_ns, range.to_ns, *lines};
+    TRY(logql::keep_lines(parts.source, *query.lines(), wanted, context,
                           [&](const logql::Entry& entry) { return finder.add(entry); }));
     return finder;
 }

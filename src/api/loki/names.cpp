@@ -1,6 +1,7 @@
 #include "api/loki/handlers.h"
 #include "api/loki/log_params.h"
 #include "api/prometheus/render.h"
+#include "api/query_context.h"
 #include "base/json.h"
 #include "query/logql/parser.h"
 
@@ -15,13 +16,13 @@ Result<std::vector<model::Labels>> streams_of(const LokiParts& parts,
                                               const http::Request& request,
                                               std::vector<model::Matchers> selectors) {
     const RangeNs range = TRY(range_of(request, parts.clock, 6 * HOUR_NS));
-    query::Budget budget(parts.limits, parts.clock);
+    query::Context context = api::query_context(request, parts.limits, parts.clock);
     if (selectors.empty()) selectors.emplace_back();
     std::set<std::string> seen;
     std::vector<model::Labels> out;
     for (model::Matchers& selector : selectors) {
         const query::LogScan scan{range.from_ns, range.to_ns, std::move(selector), {}};
-        for (model::Labels& stream : TRY(parts.source.streams(request.identity.tenant, scan, budget)))
+        for (model::Labels& stream : TRY(parts.source.streams(context, scan)))
             if (seen.insert(stream.bytes()).second) out.push_back(std::move(stream));
     }
     return out;

@@ -1,5 +1,6 @@
 #include "api/loki/handlers.h"
 #include "api/loki/log_params.h"
+#include "api/query_context.h"
 #include "base/json.h"
 #include "query/logql/found_patterns.h"
 #include "query/logql/parser.h"
@@ -22,13 +23,12 @@ Answer patterns(const LokiParts& parts, const http::Request& request) {
     const uint64_t limit = TRY(limit_of(request, PATTERNS_DEFAULT, LINES_MAX));
     const int64_t step_ns = std::max(TRY(grid_of(request, range)).step_ms * MS_NS, SECOND_NS);
 
-    query::Budget budget(parts.limits, parts.clock);
-    budget.cancel_with(request.disconnected);
+    query::Context context = api::query_context(request, parts.limits, parts.clock);
     logql::FoundPatterns found(step_ns);
     uint64_t lines = 0;
     int64_t oldest_ns = range.to_ns;
-    const logql::LineRequest wanted{request.identity.tenant, range.from_ns, range.to_ns, LINES_READ};
-    TRY(logql::find_lines(parts.source, *query.lines(), wanted, budget, [&](const logql::Entry& entry) {
+    const logql::LineRequest wanted{range.from_ns, range.to_ns, LINES_READ};
+    TRY(logql::find_lines(parts.source, *query.lines(), wanted, context, [&](const logql::Entry& entry) {
         found.add(entry);
         oldest_ns = entry.time_ns();
         ++lines;

@@ -2,6 +2,7 @@
 #include "api/loki/line_streams.h"
 #include "api/loki/log_params.h"
 #include "api/prometheus/render.h"
+#include "api/query_context.h"
 #include "base/json.h"
 #include "base/number.h"
 #include "query/logql/parser.h"
@@ -30,15 +31,13 @@ void append_stats(std::string& out, const query::Budget& budget, uint64_t return
 
 Answer answer_lines(const LokiParts& parts, const http::Request& request, const logql::LineQuery& query) {
     const RangeNs range = TRY(range_of(request, parts.clock));
-    query::Budget budget(parts.limits, parts.clock);
-    budget.cancel_with(request.disconnected);
+    query::Context context = api::query_context(request, parts.limits, parts.clock);
     const uint64_t limit = TRY(limit_of(request, LINES_DEFAULT, LINES_MAX));
     const query::LogOrder order = TRY(order_of(request));
     const int64_t interval_ns = TRY(length_of(request, "interval"));
     const std::optional<uint64_t> skip = parse_uint(request.param("skip").value_or("0"));
     if (!skip) return make_error(Code::invalid, "skip must be a number of lines");
-    const logql::LineRequest wanted{.tenant = request.identity.tenant,
-                                    .from_ns = range.from_ns,
+    const logql::LineRequest wanted{.from_ns = range.from_ns,
                                     .to_ns = range.to_ns,
                                     .limit = limit,
                                     .order = order,
@@ -46,13 +45,13 @@ Answer answer_lines(const LokiParts& parts, const http::Request& request, const 
                                     .skip = *skip};
     const bool categorized = wants_categories(request);
     LineStreams streams(categorized);
-    TRY(logql::keep_lines(parts.source, query, wanted, budget,
+    TRY(logql::keep_lines(parts.source, query, wanted, context,
                           [&](const logql::Entry& entry) { return RESPONSE_COPIES * streams.add(entry); }));
     std::string out = "{\"resultType\":\"streams\",";
     if (categorized) out += "\"encodingFlags\":[\"categorize-labels\"],";
     out += "\"result\":";
     streams.append(out);
-    append_stats(out += ',', budget, streams.lines());
+    append_stats(out += ',', context, streams.lines());
     return success(out += '}');
 }
 
@@ -61,21 +60,17 @@ class ShiftedLogs final : public query::LogSource {
   public:
     ShiftedLogs(const query::LogSource& source, int64_t shift_ns) : source_(source), shift_ns_(shift_ns) {}
 
-    Status scan(std::string_view tenant,
+    Status scan(query::Context& context,
                 const query::LogScan& lines,
                 query::LogOrder order,
-                query::Budget& budget,
                 const Visit& visit) const override {
-        return source_.scan(tenant, shifted(lines), order, budget, [&](query::LogLine line) {
+        return source_.scan(context, shifted(lines), order, [&](query::LogLine line) {
             line.time_ns -= shift_ns_;
             return visit(line);
         });
     }
-    Status measure(std::string_view tenant,
-                   const query::LogScan& lines,
-                   query::Budget& budget,
-                   const VisitExtent& visit) const override {
-        return source_.measure(tenant, shifted(lines), budget, [&](model::LogExtent extent, const ReadColumns& read) {
+    Status measure(query::Context& context, const query::LogScan& lines, const VisitExtent& visit) const override {
+        return source_.measure(context, shifted(lines), [&](model::LogExtent extent, const ReadColumns& read) {
             extent.begin_ns -= shift_ns_;
             extent.end_ns -= shift_ns_;
             return visit(extent, [&](model::LogColumns& out) -> Status {
@@ -86,15 +81,11 @@ class ShiftedLogs final : public query::LogSource {
             });
         });
     }
-    Result<std::vector<model::Labels>> streams(std::string_view tenant,
-                                               const query::LogScan& lines,
-                                               query::Budget& budget) const override {
-        return source_.streams(tenant, shifted(lines), budget);
+    Result<std::vector<model::Labels>> streams(query::Context& context, const query::LogScan& lines) const override {
+        return source_.streams(context, shifted(lines));
     }
-    Result<std::vector<query::LogVolume>> volumes(std::string_view tenant,
-                                                  const query::LogScan& lines,
-                                                  query::Budget& budget) const override {
-        return source_.volumes(tenant, shifted(lines), budget);
+    Result<std::vector<query::LogVolume>> volumes(query::Context& context, const query::LogScan& lines) const override {
+        return source_.volumes(context, shifted(lines));
     }
 
   private:
@@ -114,10 +105,9 @@ Answer answer_series(const LokiParts& parts,
                      const logql::Series& query,
                      const query::Grid& grid,
                      bool instant) {
-    query::Budget budget(parts.limits, parts.clock);
-    budget.cancel_with(request.disconnected);
-    query::Workspace space(budget, parts.workers);
-    logql::SeriesAnswer answer = TRY(logql::run(source, query, {request.identity.tenant, grid, instant}, space));
+    query::Context context = api::query_context(request, parts.limits, parts.clock);
+    query::Workspace space(context, parts.workers);
+    logql::SeriesAnswer answer = TRY(logql::run(source, query, {grid, instant}, space));
     promql::QueryResult result;
     result.time_ms = grid.start_ms;
     result.kind = instant ? promql::QueryResult::Kind::vector : promql::QueryResult::Kind::matrix;
@@ -135,7 +125,7 @@ Answer answer_series(const LokiParts& parts,
     }
     std::string out;
     api::append_result(out, result, 0);
-    append_stats(out += ',', budget, result.series.size());
+    append_stats(out += ',', context, result.series.size());
     return success(out += '}');
 }
 

@@ -2,6 +2,7 @@
 #include "api/loki/handlers.h"
 #include "api/loki/log_params.h"
 #include "api/loki/tails.h"
+#include "api/query_context.h"
 #include "base/number.h"
 #include "query/logql/parser.h"
 #include "query/logql/search.h"
@@ -28,15 +29,12 @@ Result<std::vector<LineJson>> earlier_lines(const LokiParts& parts,
                                             const logql::LineQuery& query) {
     const RangeNs range = TRY(range_of(request, parts.clock));
     const uint64_t limit = TRY(limit_of(request, EARLIER_DEFAULT, EARLIER_MAX));
-    const logql::LineRequest wanted{.tenant = request.identity.tenant,
-                                    .from_ns = range.from_ns,
-                                    .to_ns = range.to_ns,
-                                    .limit = limit,
-                                    .order = query::LogOrder::newest_first};
-    query::Budget budget(parts.limits, parts.clock);
+    const logql::LineRequest wanted{
+        .from_ns = range.from_ns, .to_ns = range.to_ns, .limit = limit, .order = query::LogOrder::newest_first};
+    query::Context context = api::query_context(request, parts.limits, parts.clock);
     LineStreams writer(wants_categories(request));
     std::vector<LineJson> out;
-    TRY(logql::keep_lines(parts.source, query, wanted, budget, [&](const logql::Entry& entry) {
+    TRY(logql::keep_lines(parts.source, query, wanted, context, [&](const logql::Entry& entry) {
         LineJson& line = out.emplace_back();
         writer.write(entry, line);
         return (RESPONSE_COPIES + 1) * (line.labels.size() + line.value.size());

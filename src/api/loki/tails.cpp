@@ -13,6 +13,17 @@ size_t bytes_of(const LineJson& line) {
     return line.labels.size() + line.value.size() + LINE_OVERHEAD_BYTES;
 }
 
+size_t bytes_of(const model::LogLines& lines) {
+    size_t bytes = 0;
+    for (const model::LogLines::Stream& stream : lines.streams)
+        bytes += sizeof(stream) + stream.labels.size();
+    for (const model::LogLines::Line& line : lines.lines)
+        bytes += sizeof(line) + line.text.size();
+    for (const model::Label& label : lines.metadata)
+        bytes += sizeof(label) + label.name.size() + label.value.size();
+    return bytes;
+}
+
 bool matches(const model::Matchers& matchers, model::LabelsView stream) {
     return std::all_of(matchers.begin(), matchers.end(),
                        [&](const model::Matcher& m) { return m.matches(stream.get(m.name())); });
@@ -139,13 +150,21 @@ Status Tails::add(std::shared_ptr<Tail> tail) {
                           tails_.size() + 1, TAILS_MAX);
     tails_.push_back(std::move(tail));
     count_ = tails_.size();
-    (void)batches_.try_push(
-        std::make_shared<const model::LogLines>());  // wakes the thread, which waits without any tail
+    (void)enqueue(std::make_shared<const model::LogLines>());  // wakes the thread, which waits without any tail
     return {};
 }
 
+bool Tails::enqueue(const std::shared_ptr<const model::LogLines>& lines) {
+    const size_t bytes = bytes_of(*lines);
+    const size_t queued_bytes = queued_bytes_.fetch_add(bytes);
+    const bool fits = queued_bytes == 0 || queued_bytes + bytes <= QUEUED_BYTES_MAX;
+    if (fits && batches_.try_push({lines, bytes})) return true;
+    queued_bytes_ -= bytes;
+    return false;
+}
+
 void Tails::put(const std::shared_ptr<const model::LogLines>& lines) {
-    if (count_ == 0 || lines->lines.empty() || batches_.try_push(lines)) return;
+    if (count_ == 0 || lines->lines.empty() || enqueue(lines)) return;
     const std::lock_guard lock(mutex_);
     int64_t& time_ns = missed_[lines->tenant];
     time_ns = std::max(time_ns, lines->lines.back().time_ns);
@@ -155,6 +174,7 @@ void Tails::run() {
     int64_t sent_ms = clock_.monotonic_ms();
     while (!batches_.closed()) {
         const auto next = count_ == 0 ? batches_.pop() : batches_.pop_for(TURN_MS);
+        if (next) queued_bytes_ -= next->bytes;
         const int64_t now_ms = clock_.monotonic_ms();
         std::vector<std::shared_ptr<Tail>> tails;
         std::map<std::string, int64_t> missed;
@@ -170,7 +190,7 @@ void Tails::run() {
         if (sends) sent_ms = now_ms;
         for (const auto& tail : tails) {
             if (const auto lost = missed.find(tail->tenant()); lost != missed.end()) tail->miss(lost->second);
-            if (next && (*next)->tenant == tail->tenant()) tail->take(**next, now_ms);
+            if (next && next->lines->tenant == tail->tenant()) tail->take(*next->lines, now_ms);
             if (sends) tail->send(now_ms);
         }
     }

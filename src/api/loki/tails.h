@@ -97,14 +97,23 @@ class Tails {
 
     static constexpr size_t TAILS_MAX = 100;
     static constexpr size_t BATCHES_MAX = 256;  // that wait; beyond it clients are told that they miss some
-    static constexpr int64_t TURN_MS = 200;     // within which a line is on its way
+    /// Of the batches that wait, with the same consequence. A larger batch is accepted when none waits.
+    static constexpr size_t QUEUED_BYTES_MAX = 32 << 20;
+    static constexpr int64_t TURN_MS = 200;  // within which a line is on its way
 
   private:
+    struct Batch {
+        std::shared_ptr<const model::LogLines> lines;
+        size_t bytes = 0;
+    };
+    /// False: the queue is full.
+    [[nodiscard]] bool enqueue(const std::shared_ptr<const model::LogLines>& lines);
     void run();
 
     const Clock& clock_;
     std::atomic<size_t> count_ = 0;
-    BoundedQueue<std::shared_ptr<const model::LogLines>> batches_{BATCHES_MAX};
+    BoundedQueue<Batch> batches_{BATCHES_MAX};
+    std::atomic<size_t> queued_bytes_ = 0;
     std::mutex mutex_;  // guards tails_ and missed_
     std::vector<std::shared_ptr<Tail>> tails_;
     std::map<std::string, int64_t> missed_;  // tenant -> time of the last line

@@ -1,6 +1,7 @@
 #include "api/loki/handlers.h"
 #include "api/loki/log_params.h"
 #include "api/prometheus/render.h"
+#include "api/query_context.h"
 #include "base/json.h"
 #include "query/logql/parser.h"
 
@@ -12,14 +13,14 @@ namespace {
 constexpr uint64_t SERIES_DEFAULT = 100;
 constexpr uint64_t SERIES_MAX = 10'000;
 
-/// `budget` is that of the request, however many ranges it asks for.
+/// `context` is that of the request, however many ranges it asks for.
 Result<std::vector<query::LogVolume>> volumes_of(const LokiParts& parts,
                                                  const http::Request& request,
                                                  const RangeNs& range,
-                                                 query::Budget& budget) {
+                                                 query::Context& context) {
     model::Matchers streams = TRY(selector_of(request));
     const query::LogScan scan{range.from_ns, range.to_ns, std::move(streams), {}};
-    return parts.source.volumes(request.identity.tenant, scan, budget);
+    return parts.source.volumes(context, scan);
 }
 
 /// The labels by which volumes are summed up: `targetLabels`, else those that the selector names.
@@ -74,8 +75,8 @@ void append_metric(std::string& out, const std::string& labels, bool by_name) {
 
 Answer index_stats(const LokiParts& parts, const http::Request& request) {
     const RangeNs range = TRY(range_of(request, parts.clock));
-    query::Budget budget(parts.limits, parts.clock);
-    const std::vector<query::LogVolume> volumes = TRY(volumes_of(parts, request, range, budget));
+    query::Context context = api::query_context(request, parts.limits, parts.clock);
+    const std::vector<query::LogVolume> volumes = TRY(volumes_of(parts, request, range, context));
     uint64_t lines = 0;
     uint64_t bytes = 0;
     uint64_t blocks = 0;
@@ -99,8 +100,8 @@ Answer volume(const LokiParts& parts, const http::Request& request) {
     const Target target = TRY(target_of(request));
     const uint64_t limit = TRY(limit_of(request, SERIES_DEFAULT, SERIES_MAX));
     std::vector<std::pair<uint64_t, std::string>> sorted;
-    query::Budget budget(parts.limits, parts.clock);
-    for (const auto& [labels, bytes] : sum_up(TRY(volumes_of(parts, request, range, budget)), target))
+    query::Context context = api::query_context(request, parts.limits, parts.clock);
+    for (const auto& [labels, bytes] : sum_up(TRY(volumes_of(parts, request, range, context)), target))
         if (!labels.empty()) sorted.emplace_back(bytes, labels);
     std::stable_sort(sorted.begin(), sorted.end(), [](const auto& a, const auto& b) { return a.first > b.first; });
     sorted.resize(std::min<size_t>(sorted.size(), limit));
@@ -121,16 +122,17 @@ Answer volume_range(const LokiParts& parts, const http::Request& request) {
     constexpr int64_t MS_NS = 1'000'000;
     std::map<std::string, std::vector<std::pair<int64_t, uint64_t>>> all;
     std::map<std::string, uint64_t> totals;
-    query::Budget budget(parts.limits, parts.clock);
-    budget.cancel_with(request.disconnected);
+    query::Context context = api::query_context(request, parts.limits, parts.clock);
     for (size_t i = 0; i < grid.count; ++i) {
         const RangeNs step{grid.at(i) * MS_NS, std::min((grid.at(i) + grid.step_ms) * MS_NS, range.to_ns)};
         if (step.from_ns >= step.to_ns) continue;
-        for (const auto& [labels, bytes] : sum_up(TRY(volumes_of(parts, request, step, budget)), target)) {
+        const std::vector<query::LogVolume> volumes = TRY(volumes_of(parts, request, step, context));
+        for (const auto& [labels, bytes] : sum_up(volumes, target)) {
             if (labels.empty()) continue;
             all[labels].emplace_back(grid.at(i), bytes);
             totals[labels] += bytes;
         }
+        context.release_memory(query::memory_bytes_of(volumes));
     }
     std::vector<std::pair<uint64_t, std::string>> sorted;
     for (const auto& [labels, bytes] : totals)

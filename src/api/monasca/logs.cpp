@@ -3,6 +3,7 @@
 #include "api/monasca/monasca_api.h"
 #include "api/monasca/page.h"
 #include "api/monasca/params.h"
+#include "api/query_context.h"
 #include "codec/alarm_record.h"
 
 namespace belfry::api::monasca {
@@ -40,13 +41,11 @@ Result<http::Response> lines(const LogParts& parts, const http::Request& request
                               .contained = {},
                               .contained_in_any_case = {}};
     if (scan.to_ns <= scan.from_ns) return make_error(Code::invalid, "start_time must be before end_time");
-    query::Budget budget(parts.limits, parts.clock);
-    budget.cancel_with(request.disconnected);
+    query::Context context = query_context(request, parts.limits, parts.clock);
     std::vector<Line> found;
     size_t passed = 0;
     bool more = false;
-    TRY(parts.source.scan(request.identity.tenant, scan,
-                          newest_first ? query::LogOrder::newest_first : query::LogOrder::oldest_first, budget,
+    TRY(parts.source.scan(context, scan, newest_first ? query::LogOrder::newest_first : query::LogOrder::oldest_first,
                           [&](const query::LogLine& line) {
                               if (passed++ < offset) return true;
                               more = found.size() == limit;

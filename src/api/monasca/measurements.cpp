@@ -1,6 +1,7 @@
 #include "api/monasca/metric_groups.h"
 #include "api/monasca/monasca_api.h"
 #include "api/monasca/page.h"
+#include "api/query_context.h"
 #include "http/titled_error.h"
 
 #include <map>
@@ -51,10 +52,9 @@ class ValueMetas {
   public:
     [[nodiscard]] static Result<ValueMetas> read(const query::ExemplarSource& source,
                                                  const MetricQuestion& question,
-                                                 query::Budget& budget) {
+                                                 query::Context& context) {
         ValueMetas out;
-        for (query::SeriesExemplars& one :
-             TRY(source.query(question.tenant, question.matchers, question.range, budget))) {
+        for (query::SeriesExemplars& one : TRY(source.query(context, question.matchers, question.range))) {
             for (const model::Exemplar& exemplar : one.exemplars) {
                 const std::string_view meta = exemplar.labels.get(model::VALUE_META);
                 if (!meta.empty()) out.metas_[one.series.bytes()].emplace(exemplar.time_ms, meta);
@@ -83,12 +83,10 @@ MonascaApi::Answer MonascaApi::measurements(const http::Request& request) const 
     MetricQuestion question = TRY(read_question(request, parts_.clock.now_ms()));
     if (question.range.from_ms >= question.range.to_ms)
         return http::titled_error(400, "start_time must be before end_time");
-    question.tenant = *tenant;
-    query::Budget budget(parts_.limits, parts_.clock);
-    budget.cancel_with(request.disconnected);
-    const auto set = TRY(parts_.metrics.select(*tenant, question.matchers, question.range, budget));
-    const std::vector<MetricGroup> groups = TRY(groups_of(question, *set, budget));
-    const ValueMetas metas = TRY(ValueMetas::read(parts_.exemplars, question, budget));
+    query::Context context = query_context(request, parts_.limits, parts_.clock, *tenant);
+    const auto set = TRY(parts_.metrics.select(context, question.matchers, question.range));
+    const std::vector<MetricGroup> groups = TRY(groups_of(question, *set, context));
+    const ValueMetas metas = TRY(ValueMetas::read(parts_.exemplars, question, context));
 
     JsonWriter elements;
     std::optional<std::string> next;
@@ -102,7 +100,7 @@ MonascaApi::Answer MonascaApi::measurements(const http::Request& request) const 
             skip = question.offset_rows;
             range.from_ms = std::max(range.from_ms, skip > 0 ? *question.offset_ms : *question.offset_ms + 1);
         }
-        const std::vector<Row> rows = TRY(read_rows(*set, group, range, question.limit - given + skip, budget));
+        const std::vector<Row> rows = TRY(read_rows(*set, group, range, question.limit - given + skip, context));
         if (rows.size() <= skip) continue;
         if (given == question.limit) {
             next = fmt::format("{}_{}", group.id, question.range.from_ms - 1);

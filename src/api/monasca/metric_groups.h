@@ -16,7 +16,6 @@ namespace belfry::api::monasca {
 
 /// What measurements and statistics ask of: the parameters they share.
 struct MetricQuestion {
-    std::string tenant;
     std::string name;
     DimensionFilter filter;
     model::Matchers matchers;

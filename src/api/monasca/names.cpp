@@ -2,6 +2,7 @@
 #include "api/monasca/monasca_api.h"
 #include "api/monasca/page.h"
 #include "api/monasca/params.h"
+#include "api/query_context.h"
 #include "http/titled_error.h"
 
 namespace belfry::api::monasca {
@@ -27,9 +28,8 @@ MonascaApi::Answer MonascaApi::metrics(const http::Request& request) const {
     query::LabelQuery query{.range = range, .selectors = {}, .limit = 0};
     auto matchers = TRY(matchers_of(TRY(metric_name_param(request)), TRY(dimension_param(request, "dimensions"))));
     if (!matchers.empty()) query.selectors.push_back(std::move(matchers));
-    query::Budget budget(parts_.limits, parts_.clock);
-    budget.cancel_with(request.disconnected);
-    const std::vector<model::Labels> series = TRY(parts_.metrics.series(*tenant, query, budget));
+    query::Context context = query_context(request, parts_.limits, parts_.clock, *tenant);
+    const std::vector<model::Labels> series = TRY(parts_.metrics.series(context, query));
     size_t begin = 0;
     if (const auto offset = request.query.get("offset"); offset && !offset->empty()) {
         while (begin < series.size() && metric_id(series[begin].get(model::METRIC_NAME), series[begin]) != *offset)
@@ -78,9 +78,8 @@ MonascaApi::Answer MonascaApi::names(const http::Request& request) const {
     query::LabelQuery query{.range = model::ALL_TIMES, .selectors = {}, .limit = 0};
     auto matchers = TRY(matchers_of("", TRY(dimension_param(request, "dimensions"))));
     if (!matchers.empty()) query.selectors.push_back(std::move(matchers));
-    query::Budget budget(parts_.limits, parts_.clock);
-    budget.cancel_with(request.disconnected);
-    return sorted_list(request, TRY(parts_.metrics.label_values(*tenant, model::METRIC_NAME, query, budget)), "name");
+    query::Context context = query_context(request, parts_.limits, parts_.clock, *tenant);
+    return sorted_list(request, TRY(parts_.metrics.label_values(context, model::METRIC_NAME, query)), "name");
 }
 
 MonascaApi::Answer MonascaApi::dimension_names(const http::Request& request) const {
@@ -89,9 +88,8 @@ MonascaApi::Answer MonascaApi::dimension_names(const http::Request& request) con
     query::LabelQuery query{.range = TRY(optional_range(request)), .selectors = {}, .limit = 0};
     auto matchers = TRY(matchers_of(request.query.get("metric_name").value_or(""), {}));
     if (!matchers.empty()) query.selectors.push_back(std::move(matchers));
-    query::Budget budget(parts_.limits, parts_.clock);
-    budget.cancel_with(request.disconnected);
-    auto names = TRY(parts_.metrics.label_names(*tenant, query, budget));
+    query::Context context = query_context(request, parts_.limits, parts_.clock, *tenant);
+    auto names = TRY(parts_.metrics.label_names(context, query));
     std::erase(names, model::METRIC_NAME);
     return sorted_list(request, std::move(names), "dimension_name");
 }
@@ -103,9 +101,8 @@ MonascaApi::Answer MonascaApi::dimension_values(const http::Request& request) co
     query::LabelQuery query{.range = TRY(optional_range(request)), .selectors = {}, .limit = 0};
     auto matchers = TRY(matchers_of(request.query.get("metric_name").value_or(""), {}));
     if (!matchers.empty()) query.selectors.push_back(std::move(matchers));
-    query::Budget budget(parts_.limits, parts_.clock);
-    budget.cancel_with(request.disconnected);
-    return sorted_list(request, TRY(parts_.metrics.label_values(*tenant, dimension, query, budget)), "dimension_value");
+    query::Context context = query_context(request, parts_.limits, parts_.clock, *tenant);
+    return sorted_list(request, TRY(parts_.metrics.label_values(context, dimension, query)), "dimension_value");
 }
 
 }  // namespace belfry::api::monasca

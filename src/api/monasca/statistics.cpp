@@ -2,6 +2,7 @@
 #include "api/monasca/metric_groups.h"
 #include "api/monasca/monasca_api.h"
 #include "api/monasca/page.h"
+#include "api/query_context.h"
 #include "base/ascii.h"
 #include "base/number.h"
 #include "http/titled_error.h"
@@ -95,11 +96,9 @@ MonascaApi::Answer MonascaApi::statistics(const http::Request& request) const {
     const int64_t period_ms = TRY(period_param_ms(request));
     if (question.range.from_ms >= question.range.to_ms)
         return http::titled_error(400, "start_time must be before end_time");
-    question.tenant = *tenant;
-    query::Budget budget(parts_.limits, parts_.clock);
-    budget.cancel_with(request.disconnected);
-    const auto set = TRY(parts_.metrics.select(*tenant, question.matchers, question.range, budget));
-    const std::vector<MetricGroup> groups = TRY(groups_of(question, *set, budget));
+    query::Context context = query_context(request, parts_.limits, parts_.clock, *tenant);
+    const auto set = TRY(parts_.metrics.select(context, question.matchers, question.range));
+    const std::vector<MetricGroup> groups = TRY(groups_of(question, *set, context));
 
     JsonWriter elements;
     std::optional<std::string> next;
@@ -116,7 +115,7 @@ MonascaApi::Answer MonascaApi::statistics(const http::Request& request) const {
             for (const size_t series : groups[g].series)
                 wanted.emplace_back(series, range);
         }
-        std::vector<Buckets> computed = TRY(compute(*set, wanted, period_ms, parts_.workers, budget));
+        std::vector<Buckets> computed = TRY(compute(*set, wanted, period_ms, parts_.workers, context));
         auto at = computed.begin();
         for (size_t k = first; k < g && !next; k++) {
             const MetricGroup& group = groups[k];

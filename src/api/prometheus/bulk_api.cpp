@@ -2,6 +2,7 @@
 
 #include "api/prometheus/api_style.h"
 #include "api/prometheus/bulk_stats.h"
+#include "api/query_context.h"
 
 namespace belfry::api {
 
@@ -26,13 +27,12 @@ void BulkApi::add_routes(http::Router& router) {
     http::add_routes(router, this, rows, PROMETHEUS_STYLE);
 }
 
-std::shared_ptr<query::Budget> BulkApi::budget(const http::Request& request) const {
+std::shared_ptr<query::Context> BulkApi::shared_context(const http::Request& request) const {
     query::BudgetLimits limits = options_.limits;
     limits.samples_max = 0;
     limits.wall_ms_max = options_.config.wall_ms_max;
-    auto out = std::make_shared<query::Budget>(limits, clock_);
-    out->cancel_with(request.disconnected);
-    return out;
+    // make_shared would have to move the context.
+    return std::shared_ptr<query::Context>(new query::Context(query_context(request, limits, clock_)));
 }
 
 Result<model::Labels> parse_external_labels(const std::vector<std::string>& lines) {

@@ -5,7 +5,7 @@
 #include "api/prometheus/remote_read_message.h"
 #include "base/clock.h"
 #include "http/router.h"
-#include "query/budget.h"
+#include "query/context.h"
 #include "query/metric_source.h"
 
 #include <cstdint>
@@ -45,8 +45,8 @@ class BulkApi {
     // export_json_lines.cpp
     [[nodiscard]] Answer export_json_lines(const http::Request& request) const;
 
-    /// A budget that lives as long as the answer.
-    [[nodiscard]] std::shared_ptr<query::Budget> budget(const http::Request& request) const;
+    /// A context that lives as long as the response.
+    [[nodiscard]] std::shared_ptr<query::Context> shared_context(const http::Request& request) const;
 
     const query::MetricSource& source_;
     MetricAdmin& admin_;

@@ -2,6 +2,7 @@
 #include "api/prometheus/params.h"
 #include "api/prometheus/prometheus_api.h"
 #include "api/prometheus/render.h"
+#include "api/query_context.h"
 #include "base/number.h"
 #include "query/promql/parser.h"
 
@@ -36,13 +37,12 @@ PrometheusApi::Answer PrometheusApi::query_exemplars(const http::Request& reques
     if (!expr) return invalid_parameter("query", expr.error());
     std::vector<const model::Matchers*> selectors;
     add_selectors(**expr, selectors);
-    query::Budget budget(options_.limits, clock_);
-    budget.cancel_with(request.disconnected);
+    query::Context context = query_context(request, options_.limits, clock_);
     // Two selectors of a query may choose the same series: it has the same exemplars in both.
     std::map<model::Labels, std::vector<model::Exemplar>, ByLabels> found;
     for (const model::Matchers* matchers : selectors) {
         if (options_.exemplars == nullptr) break;
-        for (auto& one : TRY(options_.exemplars->query(request.identity.tenant, *matchers, range, budget)))
+        for (auto& one : TRY(options_.exemplars->query(context, *matchers, range)))
             found.insert_or_assign(std::move(one.series), std::move(one.exemplars));
     }
     std::string out;

@@ -2,6 +2,7 @@
 // language.
 #include "api/prometheus/params.h"
 #include "api/prometheus/prometheus_api.h"
+#include "api/query_context.h"
 #include "base/json.h"
 #include "query/promql/function_docs.h"
 
@@ -32,9 +33,8 @@ PrometheusApi::Answer PrometheusApi::explore_labels(const http::Request& request
     query::LabelQuery labels;
     labels.range = TRY(range_params(request));
     labels.selectors = TRY(match_params(request));
-    query::Budget budget(options_.limits, clock_);
-    budget.cancel_with(request.disconnected);
-    const auto rows = TRY(source_.series(request.identity.tenant, labels, budget));
+    query::Context context = query_context(request, options_.limits, clock_);
+    const auto rows = TRY(source_.series(context, labels));
 
     std::map<std::string_view, std::unordered_map<std::string_view, uint64_t>> counts;  // views into `rows`
     for (const auto& row : rows) {

@@ -107,9 +107,9 @@ BulkApi::Answer BulkApi::export_json_lines(const http::Request& request) const {
     if (selectors.empty()) return make_error(Code::invalid, "no match[] parameter provided");
     const model::TimeRange range = TRY(range_params(request));
     const size_t line_samples = TRY(line_samples_param(request));
-    const auto spent = budget(request);
-    auto rows = TRY(SelectedRows::select(source_, request.identity.tenant, selectors, range, *spent));
-    auto answer = std::make_shared<JsonLines>(std::move(rows), options_.external_labels, range, line_samples, spent);
+    const auto context = shared_context(request);
+    auto rows = TRY(SelectedRows::select(source_, selectors, range, *context));
+    auto answer = std::make_shared<JsonLines>(std::move(rows), options_.external_labels, range, line_samples, context);
     return http::long_response("application/stream+json; charset=utf-8",
                                [answer](std::string& out) { return (*answer)(out); });
 }

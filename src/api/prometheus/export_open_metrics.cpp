@@ -111,13 +111,13 @@ BulkApi::Answer BulkApi::export_open_metrics(const http::Request& request) const
     const auto selectors = TRY(match_params(request));
     if (selectors.empty()) return make_error(Code::invalid, "no match[] parameter provided");
     const model::TimeRange range = TRY(range_params(request));
-    const auto spent = budget(request);
-    auto rows = TRY(SelectedRows::select(source_, request.identity.tenant, selectors, range, *spent));
+    const auto context = shared_context(request);
+    auto rows = TRY(SelectedRows::select(source_, selectors, range, *context));
     Metadata metadata;
     for (auto& row : admin_.metadata(request.identity.tenant, "", 0))
         metadata.try_emplace(row.name, row);
     auto answer =
-        std::make_shared<Export>(std::move(rows), std::move(metadata), options_.external_labels, range, spent);
+        std::make_shared<Export>(std::move(rows), std::move(metadata), options_.external_labels, range, context);
     return http::long_response("application/openmetrics-text; version=1.0.0; charset=utf-8",
                                [answer](std::string& out) { return (*answer)(out); });
 }

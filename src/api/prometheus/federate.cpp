@@ -80,10 +80,10 @@ BulkApi::Answer BulkApi::federate(const http::Request& request) const {
     const auto selectors = TRY(match_params(request));
     const int64_t now_ms = clock_.now_ms();
     const model::TimeRange range{now_ms - options_.lookback_ms + 1, now_ms + 1};
-    const auto spent = budget(request);
-    auto rows = TRY(SelectedRows::select(source_, request.identity.tenant, selectors, range, *spent));
+    const auto context = shared_context(request);
+    auto rows = TRY(SelectedRows::select(source_, selectors, range, *context));
     const ExpositionChoice choice = choose_exposition(request.header("accept"));
-    auto answer = std::make_shared<Federation>(std::move(rows), choice, options_.external_labels, range, spent);
+    auto answer = std::make_shared<Federation>(std::move(rows), choice, options_.external_labels, range, context);
     return http::long_response(choice.content_type(), [answer](std::string& out) { return (*answer)(out); });
 }
 

@@ -3,6 +3,7 @@
 #include "api/prometheus/parse_tree.h"
 #include "api/prometheus/prometheus_api.h"
 #include "api/prometheus/render.h"
+#include "api/query_context.h"
 #include "base/json.h"
 #include "query/promql/literal.h"
 #include "query/promql/parser.h"
@@ -70,12 +71,10 @@ http::Response answer(promql::QueryResult result, const Common& common) {
 PrometheusApi::Answer PrometheusApi::query(const http::Request& request) const {
     const int64_t time_ms = TRY(time_param(request, "time", clock_.now_ms()));
     const Common common = TRY(common_params(request));
-    query::Budget budget(limits_for(common.timeout_ms), clock_);
-    budget.cancel_with(request.disconnected);
-    const promql::QueryOptions options{.tenant = request.identity.tenant,
-                                       .lookback_ms = common.lookback_ms.value_or(options_.lookback_ms),
+    query::Context context = query_context(request, limits_for(common.timeout_ms), clock_);
+    const promql::QueryOptions options{.lookback_ms = common.lookback_ms.value_or(options_.lookback_ms),
                                        .default_step_ms = options_.default_step_ms};
-    auto result = engine_.run_instant(*common.expr, common.text, time_ms, options, budget);
+    auto result = engine_.run_instant(*common.expr, common.text, time_ms, options, context);
     if (!result && result.error().code == Code::invalid) return invalid_parameter("query", result.error());
     return answer(TRY(std::move(result)), common);
 }
@@ -112,12 +111,10 @@ PrometheusApi::Answer PrometheusApi::query_range(const http::Request& request) c
             "instant Vector",
             promql::describe(type));
     }
-    query::Budget budget(limits_for(common.timeout_ms), clock_);
-    budget.cancel_with(request.disconnected);
-    const promql::QueryOptions options{.tenant = request.identity.tenant,
-                                       .lookback_ms = common.lookback_ms.value_or(options_.lookback_ms),
+    query::Context context = query_context(request, limits_for(common.timeout_ms), clock_);
+    const promql::QueryOptions options{.lookback_ms = common.lookback_ms.value_or(options_.lookback_ms),
                                        .default_step_ms = options_.default_step_ms};
-    auto result = engine_.run_range(*common.expr, common.text, range, options, budget);
+    auto result = engine_.run_range(*common.expr, common.text, range, options, context);
     if (!result && result.error().code == Code::invalid) return invalid_parameter("query", result.error());
     return answer(TRY(std::move(result)), common);
 }

@@ -31,10 +31,9 @@ class ChunkStream {
   public:
     struct Parts {
         const query::MetricSource& source;  // outlives this
-        std::string tenant;
         std::vector<ReadQuery> queries;
         model::Labels external;
-        std::shared_ptr<query::Budget> budget;
+        std::shared_ptr<query::Context> context;
     };
     explicit ChunkStream(Parts parts) : parts_(std::move(parts)) {}
 
@@ -42,11 +41,11 @@ class ChunkStream {
     Result<bool> operator()(std::string& out) {
         const size_t enough = out.size() + http::BODY_PART_BYTES;
         while (out.size() < enough) {
-            TRY(parts_.budget->check());
+            TRY(parts_.context->check());
             if (!set_) {
                 if (query_ == parts_.queries.size()) return false;
                 const ReadQuery& query = parts_.queries[query_];
-                set_ = TRY(parts_.source.select(parts_.tenant, query.matchers, query.range, *parts_.budget));
+                set_ = TRY(parts_.source.select(*parts_.context, query.matchers, query.range));
                 series_ = 0;
             } else if (series_ == set_->series().size()) {
                 set_.reset();
@@ -65,7 +64,7 @@ class ChunkStream {
         const ReadQuery& query = parts_.queries[query_];
         samples_.clear();
         if (!query.labels_only) {
-            TRY(set_->read(series_, query.range, samples_, *parts_.budget));
+            TRY(set_->read(series_, query.range, samples_, *parts_.context));
             if (samples_.empty()) return {};
             sent_.add(samples_.size());
         }
@@ -134,17 +133,16 @@ BulkApi::Answer BulkApi::remote_read(const http::Request& request) const {
 
 BulkApi::Answer BulkApi::read_streamed(const http::Request& request, ReadRequest read) const {
     auto stream = std::make_shared<ChunkStream>(ChunkStream::Parts{.source = source_,
-                                                                   .tenant = request.identity.tenant,
                                                                    .queries = std::move(read.queries),
                                                                    .external = options_.external_labels,
-                                                                   .budget = budget(request)});
+                                                                   .context = shared_context(request)});
     return http::long_response("application/x-streamed-protobuf; proto=prometheus.ChunkedReadResponse",
                                [stream](std::string& out) { return (*stream)(out); });
 }
 
 /// One snappy block can only be made whole, so this form has limits of its own.
 BulkApi::Answer BulkApi::read_whole(const http::Request& request, const ReadRequest& read) const {
-    const auto spent = budget(request);
+    const auto context = shared_context(request);
     std::string response;
     std::string result;
     std::string one;
@@ -152,12 +150,12 @@ BulkApi::Answer BulkApi::read_whole(const http::Request& request, const ReadRequ
     uint64_t sample_count = 0;
     for (const ReadQuery& query : read.queries) {
         result.clear();
-        const auto set = TRY(source_.select(request.identity.tenant, query.matchers, query.range, *spent));
+        const auto set = TRY(source_.select(*context, query.matchers, query.range));
         for (size_t i = 0; i < set->series().size(); ++i) {
             one.clear();
             samples.clear();
             if (!query.labels_only) {
-                TRY(set->read(i, query.range, samples, *spent));
+                TRY(set->read(i, query.range, samples, *context));
                 if (samples.empty()) continue;
             }
             sample_count += samples.size();

@@ -3,15 +3,14 @@
 namespace belfry::api {
 
 Result<SelectedRows> SelectedRows::select(const query::MetricSource& source,
-                                          std::string_view tenant,
                                           const std::vector<model::Matchers>& selectors,
                                           model::TimeRange range,
-                                          query::Budget& budget) {
+                                          query::Context& context) {
     SelectedRows out;
     for (const model::Matchers& matchers : selectors) {
-        auto set = TRY(source.select(tenant, matchers, range, budget));
+        auto set = TRY(source.select(context, matchers, range));
         const auto series = set->series();
-        TRY(budget.charge_memory(series.size() * sizeof(Row)));
+        TRY(context.charge_memory(series.size() * sizeof(Row)));
         for (size_t i = 0; i < series.size(); ++i) {
             out.rows_.push_back({.name = series[i].labels.metric_name(),
                                  .labels = series[i].labels,

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "base/result.h"
-#include "query/budget.h"
+#include "query/context.h"
 #include "query/metric_source.h"
 
 #include <cstdint>
@@ -23,10 +23,9 @@ class SelectedRows {
     };
 
     [[nodiscard]] static Result<SelectedRows> select(const query::MetricSource& source,
-                                                     std::string_view tenant,
                                                      const std::vector<model::Matchers>& selectors,
                                                      model::TimeRange range,
-                                                     query::Budget& budget);
+                                                     query::Context& context);
     [[nodiscard]] const std::vector<Row>& rows() const { return rows_; }
     [[nodiscard]] const query::SeriesSet& set(const Row& row) const { return *sets_[row.set]; }
 

@@ -2,6 +2,7 @@
 #include "api/prometheus/params.h"
 #include "api/prometheus/prometheus_api.h"
 #include "api/prometheus/render.h"
+#include "api/query_context.h"
 #include "base/json.h"
 #include "base/utf8.h"
 #include "query/promql/literal.h"
@@ -46,9 +47,8 @@ Result<size_t> count_param(const http::Request& request, std::string_view name) 
 
 PrometheusApi::Answer PrometheusApi::labels(const http::Request& request) const {
     const Scope scope = TRY(scope_params(request));
-    query::Budget budget(options_.limits, clock_);
-    budget.cancel_with(request.disconnected);
-    auto names = TRY(source_.label_names(request.identity.tenant, scope.labels, budget));
+    query::Context context = query_context(request, options_.limits, clock_);
+    auto names = TRY(source_.label_names(context, scope.labels));
     const Notes notes = cut(names, scope.limit);
     std::string out;
     begin_success(out);
@@ -61,9 +61,8 @@ PrometheusApi::Answer PrometheusApi::label_values(const http::Request& request) 
     const std::string name = unescape_label_name(segment == request.path_params.end() ? "" : segment->second);
     if (name.empty() || !is_utf8(name)) return make_error(Code::invalid, "invalid label name: {}", promql::quote(name));
     const Scope scope = TRY(scope_params(request));
-    query::Budget budget(options_.limits, clock_);
-    budget.cancel_with(request.disconnected);
-    auto values = TRY(source_.label_values(request.identity.tenant, name, scope.labels, budget));
+    query::Context context = query_context(request, options_.limits, clock_);
+    auto values = TRY(source_.label_values(context, name, scope.labels));
     const Notes notes = cut(values, scope.limit);
     std::string out;
     begin_success(out);
@@ -74,9 +73,8 @@ PrometheusApi::Answer PrometheusApi::label_values(const http::Request& request) 
 PrometheusApi::Answer PrometheusApi::series(const http::Request& request) const {
     if (request.params("match[]").empty()) return make_error(Code::invalid, "no match[] parameter provided");
     const Scope scope = TRY(scope_params(request));
-    query::Budget budget(options_.limits, clock_);
-    budget.cancel_with(request.disconnected);
-    auto rows = TRY(source_.series(request.identity.tenant, scope.labels, budget));
+    query::Context context = query_context(request, options_.limits, clock_);
+    auto rows = TRY(source_.series(context, scope.labels));
     const Notes notes = cut(rows, scope.limit);
     std::string out;
     begin_success(out);

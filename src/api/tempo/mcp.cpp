@@ -1,6 +1,7 @@
 #include "api/tempo/mcp.h"
 
 #include "api/otlp_json.h"
+#include "api/query_context.h"
 #include "api/tempo/metrics.h"
 #include "api/tempo/search.h"
 #include "api/tempo/tag_values.h"
@@ -144,9 +145,7 @@ Result<std::string> run(const TraceApiParts& parts,
                         const http::Request& request,
                         const Tool& tool,
                         const JsonView& given) {
-    http::Request asked;
-    asked.identity = request.identity;
-    asked.disconnected = request.disconnected;
+    http::Request asked = api::subrequest_of(request);
     for (const Argument& argument : tool.arguments) {
         const std::string value = given.string_or(argument.name, "");
         if (value.empty() && argument.required) return make_error(Code::invalid, "{} is missing", argument.name);

@@ -1,6 +1,7 @@
 #include "api/tempo/metrics.h"
 
 #include "api/otlp_json.h"
+#include "api/query_context.h"
 #include "base/number.h"
 #include "base/rfc3339.h"
 #include "model/span_text.h"
@@ -152,18 +153,16 @@ Result<http::Response> answer_with(const TraceApiParts& parts,
     if (text.empty()) text = request.param("query").value_or("");  // as Prometheus' clients call it
     const traceql::SeriesQuery query = TRY(traceql::parse_series(text));
     const size_t exemplars_max = with_exemplars ? TRY(exemplars_of(request, query)) : 0;
-    query::Budget budget(parts.limits, parts.clock);
-    budget.cancel_with(request.disconnected);
+    query::Context context = api::query_context(request, parts.limits, parts.clock);
     query::Workers alone(0);  // spans are read by one thread, and what is left to calculate is little
-    query::Workspace space(budget, alone);
-    const auto answer =
-        TRY(traceql::run(parts.source, query, {request.identity.tenant, windows, exemplars_max}, space));
+    query::Workspace space(context, alone);
+    const auto answer = TRY(traceql::run(parts.source, query, {windows, exemplars_max}, space));
     JsonWriter json;
     json.begin_object().key("series").begin_array();
     for (size_t i = 0; i < answer.series.size(); ++i)
         write(json, answer, i);
     json.end_array();
-    write_cost(json, answer, budget);
+    write_cost(json, answer, context);
     json.end_object();
     return http::json_response(json.take());
 }

@@ -1,5 +1,6 @@
 #include "api/tempo/streaming.h"
 
+#include "api/query_context.h"
 #include "api/tempo/messages.h"
 #include "codec/protobuf.h"
 #include "http/grpc.h"
@@ -107,9 +108,7 @@ Result<http::GrpcReply> call(const Method& method,
                              const TraceApiParts& parts,
                              const http::Request& request,
                              std::string_view message) {
-    http::Request asked;
-    asked.identity = request.identity;
-    asked.disconnected = request.disconnected;
+    http::Request asked = api::subrequest_of(request);
     TRY(read(message, method.request, asked));
     if (method.request[0].param == "tag" && !asked.path_params.contains("tag"))
         return make_error(Code::invalid, "tagName is missing");

@@ -1,5 +1,6 @@
 #include "api/tempo/tag_values.h"
 
+#include "api/query_context.h"
 #include "api/tempo/search.h"
 #include "query/traceql/lexer.h"
 #include "query/traceql/parser.h"
@@ -76,14 +77,14 @@ Counts words_of(Intrinsic intrinsic) {
 /// What the store knows without reading spans.
 Result<Counts> known_values(const TraceApiParts& parts, const http::Request& request, bool names) {
     const RangeNs range = TRY(range_of(request));
-    const std::string& tenant = request.identity.tenant;
+    query::Context context = api::query_context(request, parts.limits, parts.clock);
     Counts out;
-    for (const auto& service : TRY(parts.source.services(tenant, range.from_ns, range.to_ns))) {
+    for (const auto& service : TRY(parts.source.services(context, range.from_ns, range.to_ns))) {
         if (!names) {
             out[{"string", service.name}] = service.spans;
             continue;
         }
-        for (const auto& seen : TRY(parts.source.operations(tenant, service.name, range.from_ns, range.to_ns)))
+        for (const auto& seen : TRY(parts.source.operations(context, service.name, range.from_ns, range.to_ns)))
             out[{"string", seen.name}] += seen.spans;
     }
     return out;

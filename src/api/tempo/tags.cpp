@@ -1,5 +1,6 @@
 #include "api/tempo/tags.h"
 
+#include "api/query_context.h"
 #include "api/tempo/search.h"
 #include "api/tempo/tag_values.h"
 #include "base/json.h"
@@ -72,6 +73,7 @@ Result<std::vector<Tags>> tags_of(const TraceApiParts& parts, const http::Reques
     Keys found;
     if (!conditions.empty()) found = TRY(found_keys(parts, request, range, conditions));
     std::vector<Tags> out;
+    query::Context context = api::query_context(request, parts.limits, parts.clock);
     for (const Scope& scope : SCOPES) {
         if (!all && wanted != scope.name) continue;
         Tags& tags = out.emplace_back(Tags{scope.name, {}});
@@ -79,7 +81,7 @@ Result<std::vector<Tags>> tags_of(const TraceApiParts& parts, const http::Reques
             tags.names.assign(found[scope.scope].begin(), found[scope.scope].end());
             continue;
         }
-        for (auto& seen : TRY(parts.source.keys(request.identity.tenant, scope.scope, range.from_ns, range.to_ns)))
+        for (auto& seen : TRY(parts.source.keys(context, scope.scope, range.from_ns, range.to_ns)))
             tags.names.push_back(std::move(seen.name));
     }
     if (request.param("limit") != "0") {  // for each scope; 0 is no limit

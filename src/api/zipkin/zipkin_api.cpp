@@ -1,6 +1,7 @@
 #include "api/zipkin/zipkin_api.h"
 
 #include "api/dependencies.h"
+#include "api/query_context.h"
 #include "api/span_filter.h"
 #include "api/zipkin/span_json.h"
 #include "base/ascii.h"
@@ -31,22 +32,24 @@ Answer names(const std::vector<query::TraceSource::Seen>& seen) {
 }
 
 Answer services(const TraceApiParts& parts, const http::Request& request) {
-    return names(TRY(parts.source.services(request.identity.tenant, INT64_MIN, INT64_MAX)));
+    query::Context context = query_context(request, parts.limits, parts.clock);
+    return names(TRY(parts.source.services(context, INT64_MIN, INT64_MAX)));
 }
 
 /// Of the service in any spelling; of all services for "".
 Result<std::vector<query::TraceSource::Seen>> operations_of(const TraceApiParts& parts,
-                                                            const std::string& tenant,
+                                                            query::Context& context,
                                                             const std::string& service) {
     std::vector<query::TraceSource::Seen> out;
-    for (const std::string& one : spellings(TRY(parts.source.services(tenant, INT64_MIN, INT64_MAX)), service))
-        for (auto& operation : TRY(parts.source.operations(tenant, one, INT64_MIN, INT64_MAX)))
+    for (const std::string& one : spellings(TRY(parts.source.services(context, INT64_MIN, INT64_MAX)), service))
+        for (auto& operation : TRY(parts.source.operations(context, one, INT64_MIN, INT64_MAX)))
             out.push_back(std::move(operation));
     return out;
 }
 
 Answer span_names(const TraceApiParts& parts, const http::Request& request) {
-    return names(TRY(operations_of(parts, request.identity.tenant, request.param("serviceName").value_or(""))));
+    query::Context context = query_context(request, parts.limits, parts.clock);
+    return names(TRY(operations_of(parts, context, request.param("serviceName").value_or(""))));
 }
 
 /// Whom a service called lately.
@@ -60,13 +63,14 @@ Answer remote_services(const TraceApiParts& parts, const http::Request& request)
 }
 
 Answer keys(const TraceApiParts& parts, const http::Request& request) {
-    return names(TRY(parts.source.keys(request.identity.tenant, query::AttributeScope::span, INT64_MIN, INT64_MAX)));
+    query::Context context = query_context(request, parts.limits, parts.clock);
+    return names(TRY(parts.source.keys(context, query::AttributeScope::span, INT64_MIN, INT64_MAX)));
 }
 
 Answer values(const TraceApiParts& parts, const http::Request& request) {
     const std::string key = request.param("key").value_or("");
-    return names(
-        TRY(parts.source.values(request.identity.tenant, query::AttributeScope::span, key, INT64_MIN, INT64_MAX)));
+    query::Context context = query_context(request, parts.limits, parts.clock);
+    return names(TRY(parts.source.values(context, query::AttributeScope::span, key, INT64_MIN, INT64_MAX)));
 }
 
 /// `error and http.method=GET`: a filter for each term.
@@ -96,16 +100,16 @@ Result<std::string> query_of(const TraceApiParts& parts, const http::Request& re
         std::string text = request.param(name).value_or("");
         return text == "all" ? std::string() : text;  // what older pages send for no choice
     };
-    const std::string& tenant = request.identity.tenant;
+    query::Context context = query_context(request, parts.limits, parts.clock);
     const std::string service = param("serviceName");
     const std::string remote = param("remoteServiceName");
     std::vector<query::TraceSource::Seen> known;
-    if (!service.empty() || !remote.empty()) known = TRY(parts.source.services(tenant, INT64_MIN, INT64_MAX));
+    if (!service.empty() || !remote.empty()) known = TRY(parts.source.services(context, INT64_MIN, INT64_MAX));
     SpanFilter of_service;
     if (!service.empty()) of_service.add(is_one_of("resource.service.name", spellings(known, service)));
     std::vector<std::string> filters;
     if (const std::string name = param("spanName"); !name.empty()) {
-        const auto wanted = spellings(TRY(operations_of(parts, tenant, service)), name);
+        const auto wanted = spellings(TRY(operations_of(parts, context, service)), name);
         filters.push_back(SpanFilter(of_service).add(is_one_of("name", wanted)).query());
     }
     add_annotation_query(param("annotationQuery"), of_service, filters);

@@ -4,7 +4,7 @@
 #include "app/components/kept.h"
 #include "base/number.h"
 #include "ingest/haystack/blobs.h"
-#include "query/store_reads.h"
+#include "query/blob_source.h"
 
 namespace belfry::app {
 namespace {
@@ -41,16 +41,7 @@ void BlobComponent::add_routes(http::Router& router) {
     const auto settle = [this] { consumer_->settle(SETTLE_MS, stage_.get()); };
     api::add_blob_routes(
         router, {.traces = {.source = traces_.source(), .clock = shared_.clock, .limits = shared_.config.query},
-                 .blobs = {.find =
-                               [this, settle](std::string_view tenant, std::string_view key, const auto& visit) {
-                                   settle();
-                                   return store_->find(tenant, key, visit, query::context_of_request());
-                               },
-                           .of_trace =
-                               [this, settle](std::string_view tenant, const model::TraceId& id, const auto& visit) {
-                                   settle();
-                                   return store_->of_trace(tenant, id, visit, query::context_of_request());
-                               }}});
+                 .blobs = query::blob_source_of(*store_, settle)});
 }
 
 Status BlobComponent::listen() {

@@ -11,7 +11,7 @@
 
 namespace belfry::ingest::files {
 
-/// A log of which a file may be a rotated version, judging by its name.
+/// A log of which a file may be a rotated version, based on its name.
 struct RotationOrigin {
     std::string log;
     /// 0 if only rotation produces such names. Otherwise the name may also be another program's (`web-2.log` next to

@@ -11,7 +11,7 @@ namespace {
 
 constexpr int64_t MS_NS = 1'000'000;
 
-/// Judges by the start of the file, so that the answer does not depend on how it is read. Reading the start of a compressed
+/// Decides by the start of the file, so that the answer does not depend on how it is read. Reading the start of a compressed
 /// file again would restart decompression, so its first piece decides.
 bool is_syslog_file(FollowedFile& file, std::string_view piece, LineClock& clock, int64_t now_ns) {
     if (file.is_syslog) return *file.is_syslog;

@@ -5,12 +5,12 @@
 namespace belfry::ingest {
 namespace {
 
-http::Response text_answer(const WriteAnswer& judged) {
+http::Response text_answer(const WriteAnswer& answer) {
     http::Response out;
-    out.status = judged.status;
+    out.status = answer.status;
     out.content_type = "text/plain; charset=utf-8";
-    out.body = judged.message;
-    if (!judged.retry_after_s.empty()) out.set_header("Retry-After", judged.retry_after_s);
+    out.body = answer.message;
+    if (!answer.retry_after_s.empty()) out.set_header("Retry-After", answer.retry_after_s);
     return out;
 }
 

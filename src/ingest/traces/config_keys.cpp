@@ -95,7 +95,7 @@ Result<ServiceLimit> read_limit(const RawTable& table) {
             out.bytes_per_s = TRY(as_bytes(raw, 1, MOST).context("bytes"));
         } else if (name == "beyond") {
             const std::string word = TRY(as_choice(raw, {BEYOND, BEYOND + std::size(BEYOND)}).context("beyond"));
-            out.beyond = word == BEYOND[0] ? ServiceLimit::Beyond::refuse : ServiceLimit::Beyond::thin;
+            out.beyond = word == BEYOND[0] ? ServiceLimit::Beyond::refuse : ServiceLimit::Beyond::sample;
         } else {
             return make_error(Code::invalid, "unknown field in span.limits: {}", name);
         }

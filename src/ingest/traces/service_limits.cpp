@@ -53,11 +53,11 @@ ServiceLimits::Service& ServiceLimits::service_of(std::string_view tenant, std::
     return out;
 }
 
-ServiceLimits::Verdict ServiceLimits::judge(
+ServiceLimits::Verdict ServiceLimits::evaluate(
     const ServiceLimit& limit, Usage& usage, const model::Span& span, uint64_t bytes, int64_t now_s) {
     usage.spans.came.add(now_s, 1);
     usage.bytes.came.add(now_s, bytes);
-    if (limit.beyond == ServiceLimit::Beyond::thin) {
+    if (limit.beyond == ServiceLimit::Beyond::sample) {
         const double most = std::max(share(usage.spans.came.sum(now_s), limit.spans_per_s),
                                      share(usage.bytes.came.sum(now_s), limit.bytes_per_s));
         return most > 1 && place_of(span.trace_id) * most >= 1 ? Verdict::leave_out : Verdict::take;
@@ -70,7 +70,7 @@ ServiceLimits::Verdict ServiceLimits::judge(
     return Verdict::take;
 }
 
-std::vector<ServiceLimits::Verdict> ServiceLimits::judge(std::string_view tenant, const model::SpanBatch& batch) {
+std::vector<ServiceLimits::Verdict> ServiceLimits::evaluate(std::string_view tenant, const model::SpanBatch& batch) {
     std::vector<Verdict> out;
     if (empty()) return out;
     const int64_t now_s = clock_.monotonic_ms() / 1'000;
@@ -90,8 +90,8 @@ std::vector<ServiceLimits::Verdict> ServiceLimits::judge(std::string_view tenant
             const int64_t end_s = std::max(span.start_ns, span.end_ns) / 1'000'000'000;
             const bool is_late = end_s > 0 && end_s < late_before_s;
             service->late_end_s = is_late ? end_s : 0;
-            verdict =
-                judge(*service->limit, is_late ? service->late : service->live, span, bytes, is_late ? end_s : now_s);
+            verdict = evaluate(*service->limit, is_late ? service->late : service->live, span, bytes,
+                               is_late ? end_s : now_s);
         }
         all_taken &= verdict == Verdict::take;
         out.push_back(verdict);

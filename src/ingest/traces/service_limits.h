@@ -28,7 +28,7 @@ class ServiceLimits {
 
     enum class Verdict : uint8_t { take, refuse, leave_out };
     /// One for each span, which are counted as taken then; none when all are.
-    [[nodiscard]] std::vector<Verdict> judge(std::string_view tenant, const model::SpanBatch& batch);
+    [[nodiscard]] std::vector<Verdict> evaluate(std::string_view tenant, const model::SpanBatch& batch);
 
     struct Load {
         std::string service;
@@ -73,7 +73,7 @@ class ServiceLimits {
     using Key = std::pair<std::string, std::string>;  // tenant, service
 
     [[nodiscard]] Service& service_of(std::string_view tenant, std::string_view name, int64_t now_s);
-    [[nodiscard]] static Verdict judge(
+    [[nodiscard]] static Verdict evaluate(
         const ServiceLimit& limit, Usage& usage, const model::Span& span, uint64_t bytes, int64_t now_s);
 
     const Clock& clock_;

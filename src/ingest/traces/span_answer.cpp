@@ -53,9 +53,9 @@ Error report_request(Error error, ReceiverStats& stats) {
 
 http::Response answer_spans(const Status& stored) {
     if (stored.ok()) return http::empty_response(202);
-    const WriteAnswer judged = answer_of(stored.error());
-    http::Response out = text_answer(judged.status, judged.message);
-    if (!judged.retry_after_s.empty()) out.set_header("Retry-After", judged.retry_after_s);
+    const WriteAnswer answer = answer_of(stored.error());
+    http::Response out = text_answer(answer.status, answer.message);
+    if (!answer.retry_after_s.empty()) out.set_header("Retry-After", answer.retry_after_s);
     return out;
 }
 

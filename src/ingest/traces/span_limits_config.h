@@ -10,7 +10,7 @@ namespace belfry::ingest {
 struct ServiceLimit {
     enum class Beyond : uint8_t {
         refuse,  // what is too much
-        thin,    // whole traces are left out, so that the others are complete
+        sample,  // "thin" in the configuration: whole traces are left out, so that the others are complete
     };
     std::string service;       // "": every service that no rule names, each for itself
     std::string tenant;        // "": of all

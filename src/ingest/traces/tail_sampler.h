@@ -17,7 +17,7 @@ struct TailSamplingConfig {
     int64_t window_ms = 600'000;  // how long counts and durations are remembered
 };
 
-/// The first stage of tail sampling (`trace.keep_ratio`); store/trace/thinning.h is the second. Of the traces of each root
+/// The first stage of tail sampling (`trace.keep_ratio`); store/trace/sampling.h is the second. Of the traces of each root
 /// service and operation it selects the first `keep_least`, the slowest percent and a share chosen by trace ID, and flags the
 /// roots of all others as `SPAN_SAMPLED_OUT`. Its statistics are not durable: after a restart it keeps a few more. Any thread.
 class TailSampler {

@@ -89,7 +89,7 @@ SpanOutcome SpanWriter::check(std::string_view tenant, model::SpanBatch& batch, 
     SpanOutcome outcome;
     const SpanTimes times{.oldest_ns = ns_of_ms(clock_.settled_ms() - config_.retention_ms),
                           .newest_ns = (clock_.now_ms() + config_.future_ms_max) * NS_PER_MS};
-    const std::vector<ServiceLimits::Verdict> verdicts = limits_.judge(tenant, batch);
+    const std::vector<ServiceLimits::Verdict> verdicts = limits_.evaluate(tenant, batch);
     const auto has = [&](size_t i, ServiceLimits::Verdict verdict) {
         return !verdicts.empty() && verdicts[i] == verdict;
     };

@@ -10,21 +10,21 @@
 
 namespace belfry::logql {
 
-/// The labels `names` (sorted) of a line, from its stream, its level and the group that a judge gave it.
+/// The labels `names` (sorted) of a line, from its stream, its level and the group that a predicate gave it.
 [[nodiscard]] std::string series_labels(std::span<const std::string> names,
                                         model::LabelsView stream,
                                         std::string_view level,
                                         std::string_view group);
 
 /// Counts lines that a source gives in numbers, without looking at them: by labels of their stream, by their level, and by what
-/// a judge tells them apart.
+/// a predicate tells them apart.
 class ColumnCounter {
   public:
     struct Wanted {
         std::vector<std::string> labels;  // of the series, sorted
         std::vector<std::string> levels;  // all of which a line has that is counted
         bool with_bytes = false;
-        bool with_groups = false;  // a judge gives some
+        bool with_groups = false;  // a predicate gives some
     };
     /// All outlive this.
     ColumnCounter(const query::Windows& windows, Wanted wanted, LineCounts& counts);

@@ -15,11 +15,10 @@ constexpr size_t ID_BYTES = 32;  // a longer value is no likelier to stay distin
 }  // namespace
 
 Result<std::string> find_distinct_label(const query::LogSource& source,
-                                        std::string_view tenant,
                                         const query::LogScan& scan,
                                         const Pipeline& pipeline,
                                         std::string_view except,
-                                        query::Budget& budget) {
+                                        query::Context& context) {
     struct Values {
         std::set<uint64_t> hashes;
         size_t bytes = 0;
@@ -31,7 +30,7 @@ Result<std::string> find_distinct_label(const query::LogSource& source,
     std::vector<Entry::Label> labels;
     // Without line filters, which could make this read the whole range on one thread.
     const query::LogScan unfiltered{.from_ns = scan.from_ns, .to_ns = scan.to_ns, .streams = scan.streams};
-    TRY(source.scan(tenant, unfiltered, query::LogOrder::any, budget, [&](const query::LogLine& line) {
+    TRY(source.scan(context, unfiltered, query::LogOrder::any, [&](const query::LogLine& line) {
         entry.begin(line);
         if (!pipeline.run(entry)) return ++seen < SAMPLED_LINES;
         entry.labels(labels);

@@ -30,7 +30,7 @@ void FieldReader::begin(std::span<const model::FixedText> texts) {
     }
 }
 
-FieldReader::Verdict FieldReader::judge(model::LineParts& line) {
+FieldReader::Verdict FieldReader::evaluate(model::LineParts& line) {
     const std::span<const uint32_t> texts = line.texts();
     Verdict verdict = missing_;
     Begin begin;
@@ -46,7 +46,7 @@ FieldReader::Verdict FieldReader::judge(model::LineParts& line) {
         if (step.is_literal)
             verdict = step.verdict;
         else if (step.value.end >= 0)
-            verdict = judge_value(line, begin, i, static_cast<size_t>(step.value.end));
+            verdict = evaluate_value(line, begin, i, static_cast<size_t>(step.value.end));
         else if (step.value.begin >= 0)
             begin = {i, static_cast<size_t>(step.value.begin)};
         const FieldScanner::State& after = *states_[state];
@@ -83,7 +83,7 @@ const FieldReader::Outcome& FieldReader::scan(uint32_t state, uint32_t text) {
     return steps_[state][number] = out;
 }
 
-FieldReader::Verdict FieldReader::judge_value(model::LineParts& line, const Begin& begin, size_t text, size_t end) {
+FieldReader::Verdict FieldReader::evaluate_value(model::LineParts& line, const Begin& begin, size_t text, size_t end) {
     const model::FixedText& first = texts_[line.texts()[begin.text]];
     const bool is_number = text == begin.text + 1 && end == 0 && begin.at == first.text.size() &&
                            first.next == model::FixedText::Next::number;

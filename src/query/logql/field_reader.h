@@ -1,6 +1,6 @@
 #pragma once
 
-#include "model/line_judge.h"
+#include "model/line_predicate.h"
 #include "query/logql/field_scanner.h"
 
 #include <cstdint>
@@ -18,7 +18,7 @@ namespace belfry::logql {
 /// What the value of a field says of its line.
 class Meaning {
   public:
-    using Verdict = model::LineJudge::Verdict;
+    using Verdict = model::LinePredicate::Verdict;
 
     Meaning() = default;
     virtual ~Meaning() = default;
@@ -45,7 +45,7 @@ class FieldReader {
 
     /// `texts` of the next block, which outlive its lines.
     void begin(std::span<const model::FixedText> texts);
-    [[nodiscard]] Verdict judge(model::LineParts& line);
+    [[nodiscard]] Verdict evaluate(model::LineParts& line);
 
   private:
     static constexpr size_t KEPT_MAX = 8'192;  // texts and values, from block to block
@@ -76,7 +76,7 @@ class FieldReader {
         return number < known.size() && known[number].state != UNKNOWN ? known[number] : scan(state, text);
     }
     [[nodiscard]] const Outcome& scan(uint32_t state, uint32_t text);
-    [[nodiscard]] Verdict judge_value(model::LineParts& line, const Begin& begin, size_t text, size_t end);
+    [[nodiscard]] Verdict evaluate_value(model::LineParts& line, const Begin& begin, size_t text, size_t end);
 
     const std::unique_ptr<const FieldScanner> scanner_;
     Meaning& meaning_;

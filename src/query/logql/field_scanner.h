@@ -1,6 +1,6 @@
 #pragma once
 
-#include "model/line_judge.h"
+#include "model/line_predicate.h"
 
 #include <compare>
 #include <cstdint>

@@ -2,7 +2,7 @@
 
 #include "query/logql/column_counter.h"
 #include "query/logql/distinct_label.h"
-#include "query/logql/sample_judge.h"
+#include "query/logql/sample_predicate.h"
 #include "query/logql/unwrapped_rows.h"
 #include "query/vector/over_time.h"
 
@@ -46,7 +46,7 @@ class RangeRun {
             grouping_.only = by_names_;
     }
 
-    Result<RowsPtr> run(const query::LogSource& source, std::string_view tenant) {
+    Result<RowsPtr> run(const query::LogSource& source) {
         const Pipeline pipeline = TRY(Pipeline::make(range_.lines.stages, wanted_labels()));
         query::LogScan scan;
         scan.from_ns = windows_.start_ms(0) * MS_NS + 1;
@@ -57,18 +57,18 @@ class RangeRun {
             space_.workers().run(parts, part);
         };
         scan.run_parts = &run_parts;
-        const auto judge = TRY(FieldJudge::make(range_.lines.stages, pipeline));
-        if (judge && judge->decides() && hashes_series_) {
+        const auto predicate = TRY(FieldPredicate::make(range_.lines.stages, pipeline));
+        if (predicate && predicate->decides() && hashes_series_) {
             std::string label =
-                TRY(find_distinct_label(source, tenant, scan, pipeline, range_.unwrap->label, space_.budget()));
-            if (judge->identify_by(label) && TRY(has_columns(source, tenant, scan, pipeline, *judge)))
+                TRY(find_distinct_label(source, scan, pipeline, range_.unwrap->label, space_.context()));
+            if (predicate->identify_by(label) && TRY(has_columns(source, scan, pipeline, *predicate)))
                 grouping_.distinct_label = std::move(label);
-        } else if (judge && judge->decides() && TRY(has_columns(source, tenant, scan, pipeline, *judge)) &&
+        } else if (predicate && predicate->decides() && TRY(has_columns(source, scan, pipeline, *predicate)) &&
                    !range_.unwrap) {
-            if (judge->is_needed()) scan.judge = judge.get();
-            return count_columns(source, tenant, scan, pipeline);
+            if (predicate->is_needed()) scan.predicate = predicate.get();
+            return count_columns(source, scan, pipeline);
         }
-        return read_samples(source, tenant, scan, pipeline, judge.get());
+        return read_samples(source, scan, pipeline, predicate.get());
     }
 
   private:
@@ -96,23 +96,22 @@ class RangeRun {
                (range.function <= RangeFunction::bytes_rate || range.function == RangeFunction::sum_over_time);
     }
 
-    /// Can lines be counted or unwrapped without putting them together? Then the judge is set up for it. The labels of series are
-    /// those of their streams, one that the judge tells, and, for counts, the level.
+    /// Can lines be counted or unwrapped without putting them together? Then the predicate is set up for it. The labels of series are
+    /// those of their streams, one that the predicate tells, and, for counts, the level.
     Result<bool> has_columns(const query::LogSource& source,
-                             std::string_view tenant,
                              const query::LogScan& scan,
                              const Pipeline& pipeline,
-                             FieldJudge& judge) const {
+                             FieldPredicate& predicate) const {
         if (range_.unwrap && (is_absent() || !pipeline.levels().empty())) return false;
         if (is_absent()) return pipeline.levels().empty();
         if (by_ == nullptr || by_->without) return false;
         const bool by_level = std::binary_search(by_names_.begin(), by_names_.end(), model::LEVEL_LABEL);
         if (range_.unwrap && by_level) return false;
         const auto group_by = [&](const std::string& label) {
-            return judge.group_by(label, by_level) && (!range_.unwrap || judge.unwrap(*range_.unwrap));
+            return predicate.group_by(label, by_level) && (!range_.unwrap || predicate.unwrap(*range_.unwrap));
         };
         if (by_names_.size() == (by_level ? 1 : 0) && pipeline.levels().empty()) return group_by("");
-        const std::vector<model::Labels> streams = TRY(source.streams(tenant, scan, space_.budget()));
+        const std::vector<model::Labels> streams = TRY(source.streams(space_.context(), scan));
         const auto have_all = [&](const std::string& name) {
             return std::all_of(streams.begin(), streams.end(),
                                [&](const model::Labels& stream) { return !stream.get(name).empty(); });
@@ -125,34 +124,30 @@ class RangeRun {
         return others.size() <= 1 && group_by(others.empty() ? "" : others.front());
     }
 
-    Result<RowsPtr> count_columns(const query::LogSource& source,
-                                  std::string_view tenant,
-                                  query::LogScan& scan,
-                                  const Pipeline& pipeline) {
+    Result<RowsPtr> count_columns(const query::LogSource& source, query::LogScan& scan, const Pipeline& pipeline) {
         LineCounts counts(windows_, space_);
         ColumnCounter counter(windows_,
                               {.labels = is_absent() ? std::vector<std::string>() : by_names_,
                                .levels = pipeline.levels(),
                                .with_bytes = counts_bytes(),
-                               .with_groups = scan.judge != nullptr},
+                               .with_groups = scan.predicate != nullptr},
                               counts);
         scan.with_levels = counter.with_levels();
         scan.with_text_bytes = counts_bytes();
-        TRY(source.measure(tenant, scan, space_.budget(), [&](const model::LogExtent& extent, const auto& read) {
+        TRY(source.measure(space_.context(), scan, [&](const model::LogExtent& extent, const auto& read) {
             return counter.add(extent, read);
         }));
         return counted(counts);
     }
 
     Result<RowsPtr> read_samples(const query::LogSource& source,
-                                 std::string_view tenant,
                                  query::LogScan& scan,
                                  const Pipeline& pipeline,
-                                 const FieldJudge* fields) {
+                                 const FieldPredicate* fields) {
         const std::vector<Stage> none;
         const Pipeline after_unwrap = TRY(Pipeline::make(range_.unwrap ? range_.unwrap->filters : none));
-        const SampleJudge judge(range_, pipeline, after_unwrap, grouping_, fields);
-        scan.judge = &judge;
+        const SamplePredicate predicate(range_, pipeline, after_unwrap, grouping_, fields);
+        scan.predicate = &predicate;
         scan.with_samples = true;
         scan.with_levels = scan.with_text_bytes = false;
         LineCounts counts(windows_, space_);
@@ -170,10 +165,10 @@ class RangeRun {
                                counts_bytes() ? static_cast<uint64_t>(columns.samples[i].value) : 0));
             return {};
         };
-        TRY(source.measure(tenant, scan, space_.budget(), add));
+        TRY(source.measure(space_.context(), scan, add));
         if (!grouping_.distinct_label.empty()) {
             grouping_.shared_hashes = TRY(unwrapped->take_shared());
-            if (!grouping_.shared_hashes.empty()) TRY(source.measure(tenant, scan, space_.budget(), add));
+            if (!grouping_.shared_hashes.empty()) TRY(source.measure(space_.context(), scan, add));
         }
         return measures() ? measured(std::move(unwrapped)) : counted(counts);
     }
@@ -225,18 +220,17 @@ class RangeRun {
     const bool hashes_series_;  // series have the labels of their group, and are told apart by a hash of all labels
     const query::GroupBy* const by_;     // the labels that series have; null: all
     std::vector<std::string> by_names_;  // sorted; without `without`
-    SampleJudge::Grouping grouping_;
+    SamplePredicate::Grouping grouping_;
 };
 
 }  // namespace
 
 Result<RowsPtr> range_rows(const query::LogSource& source,
                            const RangeAggregation& range,
-                           std::string_view tenant,
                            const query::Grid& grid,
                            const OuterAggregation* outer,
                            query::Workspace& space) {
-    return RangeRun(range, grid, outer, space).run(source, tenant);
+    return RangeRun(range, grid, outer, space).run(source);
 }
 
 }  // namespace belfry::logql

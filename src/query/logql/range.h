@@ -18,7 +18,6 @@ struct OuterAggregation {
 /// their group, and may be merged where that does not change its result.
 [[nodiscard]] Result<query::RowsPtr> range_rows(const query::LogSource& source,
                                                 const RangeAggregation& range,
-                                                std::string_view tenant,
                                                 const query::Grid& grid,
                                                 const OuterAggregation* outer,
                                                 query::Workspace& space);

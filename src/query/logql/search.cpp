@@ -1,15 +1,15 @@
 #include "query/logql/search.h"
 
-#include "query/logql/field_judge.h"
+#include "query/logql/field_predicate.h"
 
 namespace belfry::logql {
 
 Status find_lines(const query::LogSource& source,
                   const LineQuery& query,
                   const LineRequest& request,
-                  query::Budget& budget,
+                  query::Context& context,
                   const VisitEntry& visit) {
-    return keep_lines(source, query, request, budget, [&](const Entry& entry) -> uint64_t {
+    return keep_lines(source, query, request, context, [&](const Entry& entry) -> uint64_t {
         visit(entry);
         return 0;
     });
@@ -18,7 +18,7 @@ Status find_lines(const query::LogSource& source,
 Status keep_lines(const query::LogSource& source,
                   const LineQuery& query,
                   const LineRequest& request,
-                  query::Budget& budget,
+                  query::Context& context,
                   const KeepEntry& keep) {
     const Pipeline pipeline = TRY(Pipeline::make(query.stages));
     // Most lines are left out for one or two of their fields; the others are made only of lines that stay.
@@ -29,13 +29,13 @@ Status keep_lines(const query::LogSource& source,
     if (request.limit == 0) return {};
     query::LogScan scan{.from_ns = request.from_ns, .to_ns = request.to_ns, .streams = query.streams};
     pipeline.narrow(scan);
-    const auto judge = TRY(FieldJudge::make(query.stages, pipeline));
-    if (judge && judge->leaves_out()) scan.judge = judge.get();
+    const auto predicate = TRY(FieldPredicate::make(query.stages, pipeline));
+    if (predicate && predicate->leaves_out()) scan.predicate = predicate.get();
     Entry entry;
     uint64_t found = 0;
     int64_t last_ns = 0;  // of those that were found
     Status charged;
-    TRY(source.scan(request.tenant, scan, request.order, budget, [&](const query::LogLine& line) {
+    TRY(source.scan(context, scan, request.order, [&](const query::LogLine& line) {
         entry.begin(line);
         if (has_conditions) {
             if (!conditions.run(entry)) return true;
@@ -45,7 +45,7 @@ Status keep_lines(const query::LogSource& source,
         if (found > 0 && std::abs(line.time_ns - last_ns) < request.interval_ns) return true;
         last_ns = line.time_ns;
         if (++found <= request.skip) return true;
-        if (const uint64_t bytes = keep(entry); bytes > 0) charged = budget.charge_memory(bytes);
+        if (const uint64_t bytes = keep(entry); bytes > 0) charged = context.charge_memory(bytes);
         return charged.ok() && found - request.skip < request.limit;
     }));
     return charged;

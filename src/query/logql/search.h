@@ -11,7 +11,6 @@
 namespace belfry::logql {
 
 struct LineRequest {
-    std::string_view tenant;
     int64_t from_ns = 0;  // [from_ns, to_ns)
     int64_t to_ns = 0;
     uint64_t limit = 100;
@@ -25,7 +24,7 @@ using VisitEntry = std::function<void(const Entry& entry)>;
 [[nodiscard]] Status find_lines(const query::LogSource& source,
                                 const LineQuery& query,
                                 const LineRequest& request,
-                                query::Budget& budget,
+                                query::Context& context,
                                 const VisitEntry& visit);
 
 /// The same for callers that keep something of each line: `keep` returns how many bytes, which count against the budget.
@@ -33,7 +32,7 @@ using KeepEntry = std::function<uint64_t(const Entry& entry)>;
 [[nodiscard]] Status keep_lines(const query::LogSource& source,
                                 const LineQuery& query,
                                 const LineRequest& request,
-                                query::Budget& budget,
+                                query::Context& context,
                                 const KeepEntry& keep);
 
 }  // namespace belfry::logql

@@ -98,8 +98,7 @@ class Run {
                 return of_rows(std::move(out));
             }
             case Series::Kind::range:
-                return of_rows(
-                    TRY(range_rows(source_, *series.range, request_.tenant, request_.grid, nullptr, space_)));
+                return of_rows(TRY(range_rows(source_, *series.range, request_.grid, nullptr, space_)));
             case Series::Kind::aggregation: return of_rows(TRY(aggregate(series)));
             case Series::Kind::binary: return binary(series);
             case Series::Kind::label_replace: break;
@@ -129,9 +128,8 @@ class Run {
         const query::GroupBy by = series.by.value_or(query::GroupBy{});
         const bool groups_range = series.left->kind == Series::Kind::range && !sorts(series) && series.count == 0;
         const OuterAggregation outer{series.function, by};
-        RowsPtr rows =
-            groups_range ? TRY(range_rows(source_, *series.left->range, request_.tenant, request_.grid, &outer, space_))
-                         : TRY(rows_of(*series.left));
+        RowsPtr rows = groups_range ? TRY(range_rows(source_, *series.left->range, request_.grid, &outer, space_))
+                                    : TRY(rows_of(*series.left));
         if (sorts(series)) {
             if (!request_.instant) return rows;
             auto table = TRY(query::materialise(space_, std::move(rows)));

@@ -12,7 +12,6 @@
 namespace belfry::logql {
 
 struct SeriesRequest {
-    std::string_view tenant;
     query::Grid grid;
     bool instant = false;  // one time alone: its answer has an order
 };

@@ -93,11 +93,11 @@ Result<QueryResult> run(const query::MetricSource& source,
                         std::string_view text,
                         const Plan& plan,
                         const QueryOptions& options,
-                        query::Budget& budget) {
+                        query::Context& context) {
     ExprPtr tree = clone(expr);
     TRY(resolve_durations(*tree, {.step_ms = plan.step_ms, .range_ms = plan.end_ms - plan.grid.start_ms}, text));
     tree = prepare(std::move(tree), plan.grid.start_ms, plan.end_ms);
-    Exec exec(budget, workers,
+    Exec exec(context, workers,
               {.source = source,
                .options = options,
                .query_grid = plan.grid,
@@ -107,7 +107,7 @@ Result<QueryResult> run(const query::MetricSource& source,
     TRY(answer(exec, *tree, plan, result));
     result.warnings = exec.annotations().warnings(LANGUAGE, text);
     result.infos = exec.annotations().infos(LANGUAGE, text);
-    result.stats = query::stats_of(budget);
+    result.stats = query::stats_of(context);
     return result;
 }
 
@@ -117,35 +117,35 @@ Result<QueryResult> Engine::run_instant(const Expr& expr,
                                         std::string_view text,
                                         int64_t time_ms,
                                         const QueryOptions& options,
-                                        query::Budget& budget) const {
+                                        query::Context& context) const {
     return run(source_, workers_, expr, text, {.grid = {time_ms, 1, 1}, .end_ms = time_ms, .step_ms = 0}, options,
-               budget);
+               context);
 }
 
 Result<QueryResult> Engine::run_range(const Expr& expr,
                                       std::string_view text,
                                       QueryRange range,
                                       const QueryOptions& options,
-                                      query::Budget& budget) const {
+                                      query::Context& context) const {
     const Grid grid = TRY(query::grid_of(range));
     return run(source_, workers_, expr, text, {.grid = grid, .end_ms = range.end_ms, .step_ms = range.step_ms}, options,
-               budget);
+               context);
 }
 
 Result<QueryResult> Engine::run_instant(std::string_view text,
                                         int64_t time_ms,
                                         const QueryOptions& options,
-                                        query::Budget& budget) const {
+                                        query::Context& context) const {
     const ExprPtr expr = TRY(parse(text));
-    return run_instant(*expr, text, time_ms, options, budget);
+    return run_instant(*expr, text, time_ms, options, context);
 }
 
 Result<QueryResult> Engine::run_range(std::string_view text,
                                       QueryRange range,
                                       const QueryOptions& options,
-                                      query::Budget& budget) const {
+                                      query::Context& context) const {
     const ExprPtr expr = TRY(parse(text));
-    return run_range(*expr, text, range, options, budget);
+    return run_range(*expr, text, range, options, context);
 }
 
 }  // namespace belfry::promql

@@ -2,7 +2,7 @@
 
 #include "base/result.h"
 #include "model/labels.h"
-#include "query/budget.h"
+#include "query/context.h"
 #include "query/metric_source.h"
 #include "query/vector/answer.h"
 #include "query/vector/grid.h"
@@ -29,7 +29,6 @@ using query::STEPS_MAX;
 inline constexpr int64_t LOOKBACK_MS_DEFAULT = 300'000;
 
 struct QueryOptions {
-    std::string_view tenant = model::DEFAULT_TENANT;
     int64_t lookback_ms = LOOKBACK_MS_DEFAULT;
     /// What `step()` and a subquery without a step use in an instant query (Prometheus: the global evaluation interval).
     int64_t default_step_ms = 60'000;
@@ -59,23 +58,23 @@ class Engine {
     [[nodiscard]] Result<QueryResult> run_instant(std::string_view text,
                                                   int64_t time_ms,
                                                   const QueryOptions& options,
-                                                  query::Budget& budget) const;
+                                                  query::Context& context) const;
     [[nodiscard]] Result<QueryResult> run_range(std::string_view text,
                                                 QueryRange range,
                                                 const QueryOptions& options,
-                                                query::Budget& budget) const;
+                                                query::Context& context) const;
 
     /// The same on a parsed and checked expression. `text` is what it was parsed from (annotations quote positions in it).
     [[nodiscard]] Result<QueryResult> run_instant(const Expr& expr,
                                                   std::string_view text,
                                                   int64_t time_ms,
                                                   const QueryOptions& options,
-                                                  query::Budget& budget) const;
+                                                  query::Context& context) const;
     [[nodiscard]] Result<QueryResult> run_range(const Expr& expr,
                                                 std::string_view text,
                                                 QueryRange range,
                                                 const QueryOptions& options,
-                                                query::Budget& budget) const;
+                                                query::Context& context) const;
 
   private:
     const query::MetricSource& source_;

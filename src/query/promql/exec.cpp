@@ -9,7 +9,7 @@ Result<std::shared_ptr<const query::SeriesSet>> Exec::select(const model::Matche
                                                              int64_t to_ms,
                                                              const model::SelectHints& hints) {
     std::shared_ptr<const query::SeriesSet> set =
-        TRY(setup_.source.select_for(setup_.options.tenant, matchers, {from_ms, to_ms + 1}, hints, budget()));
+        TRY(setup_.source.select_for(context(), matchers, {from_ms, to_ms + 1}, hints));
     sets_.push_back(set);
     return set;
 }

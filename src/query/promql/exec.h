@@ -48,8 +48,8 @@ class Exec : public query::Workspace {
         int64_t query_end_ms = 0;   // as asked: at or after the last time of the grid
         int64_t query_step_ms = 0;  // what step() says; 0 for instant queries
     };
-    Exec(query::Budget& budget, query::Workers& workers, const Setup& setup)
-        : Workspace(budget, workers), setup_(setup) {}
+    Exec(query::Context& context, query::Workers& workers, const Setup& setup)
+        : Workspace(context, workers), setup_(setup) {}
 
     /// A value for every time of the grid.
     [[nodiscard]] Result<std::vector<double>> scalar(const Expr& expr, const Grid& grid);

@@ -40,10 +40,9 @@ model::SpanNeeds only_services() {
 }
 
 Status search(const query::TraceSource& source,
-              std::string_view tenant,
               const Query& query,
               const SearchRange& range,
-              query::Budget& budget,
+              query::Context& context,
               const VisitMatch& visit) {
     Needs needs{.of_spans = range.needs, .whole_traces = true};
     add_needs(query, needs);
@@ -53,10 +52,10 @@ Status search(const query::TraceSource& source,
                                 .needs = std::move(needs.of_spans),
                                 .one_span_meets_all = asks_for_single_spans(query)};
     Status failed;
-    TRY(source.scan(tenant, scan, budget, [&](const model::SpanBatch& batch) {
+    TRY(source.scan(context, scan, [&](const model::SpanBatch& batch) {
         if (batch.spans.empty()) return true;
         TraceView trace(batch);
-        auto sets = run(query, trace, budget);
+        auto sets = run(query, trace, context);
         if (!sets) {
             failed = std::move(sets).error();
             return false;

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "query/budget.h"
+#include "query/context.h"
 #include "query/trace_source.h"
 #include "query/traceql/exec.h"
 
@@ -29,10 +29,9 @@ using VisitMatch = std::function<bool(Match match)>;
 
 /// Traces that match, newest first, until `visit` returns false.
 [[nodiscard]] Status search(const query::TraceSource& source,
-                            std::string_view tenant,
                             const Query& query,
                             const SearchRange& range,
-                            query::Budget& budget,
+                            query::Context& context,
                             const VisitMatch& visit);
 
 /// What an answer shows of each span: what select() names, and the attributes that the query asks about. Each once; they

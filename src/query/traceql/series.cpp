@@ -48,7 +48,7 @@ class Run {
         const query::TraceScan scan{ns_of(windows.start_ms(0)), ns_of(windows.grid.end_ms()) + 1, common_conditions(),
                                     needs.of_spans, needs.whole_traces};
         Status failed;
-        TRY(source.scan(request_.tenant, scan, space_.budget(), [&](const model::SpanBatch& batch) {
+        TRY(source.scan(space_.context(), scan, [&](const model::SpanBatch& batch) {
             if (batch.spans.empty()) return true;
             out.traces += traces_of(batch);
             failed = add(batch);

@@ -13,7 +13,6 @@
 namespace belfry::traceql {
 
 struct SeriesRequest {
-    std::string_view tenant;
     /// A sample for each of these: of the spans that begin in its window. rate() is by the second of a window.
     query::Windows windows;
     size_t exemplars_max = 0;

@@ -378,10 +378,10 @@ Status read_line_columns(std::string_view bytes, const model::LogScan& wanted, m
     return {};
 }
 
-Result<std::vector<model::LineJudge::Verdict>> judge_lines(std::string_view bytes,
-                                                           model::LabelsView stream,
-                                                           model::LineJudge::ByParts& judge) {
-    using Verdicts = std::vector<model::LineJudge::Verdict>;
+Result<std::vector<model::LinePredicate::Verdict>> evaluate_lines(std::string_view bytes,
+                                                                  model::LabelsView stream,
+                                                                  model::LinePredicate::ByParts& predicate) {
+    using Verdicts = std::vector<model::LinePredicate::Verdict>;
     ByteReader reader(bytes);
     const Head head = TRY(read_head(reader));
     if (!head.in_columns) return Verdicts();
@@ -402,7 +402,7 @@ Result<std::vector<model::LineJudge::Verdict>> judge_lines(std::string_view byte
     TextReader columns(head.text_bytes);
     ByteReader columns_reader(texts);
     TRY(columns.read_lazily(columns_reader, head.lines));
-    return TRY(columns.judge(judge, stream, names, times, out)) ? std::move(out) : Verdicts();
+    return TRY(columns.evaluate(predicate, stream, names, times, out)) ? std::move(out) : Verdicts();
 }
 
 Status read_line_block(std::string_view bytes, model::LogLines& out, TextSelection selection) {

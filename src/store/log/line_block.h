@@ -2,7 +2,7 @@
 
 #include "base/result.h"
 #include "codec/zstd_frames.h"
-#include "model/line_judge.h"
+#include "model/line_predicate.h"
 #include "store/log/text_columns.h"
 #include "store/log/words.h"
 
@@ -95,9 +95,8 @@ class LineBlockWriter {
 };
 
 /// What is said of each line by its parts; nothing when whole lines have to be seen.
-[[nodiscard]] Result<std::vector<model::LineJudge::Verdict>> judge_lines(std::string_view bytes,
-                                                                         model::LabelsView stream,
-                                                                         model::LineJudge::ByParts& judge);
+[[nodiscard]] Result<std::vector<model::LinePredicate::Verdict>> evaluate_lines(
+    std::string_view bytes, model::LabelsView stream, model::LinePredicate::ByParts& predicate);
 /// Leaves out the rows where `kept` has 0.
 void keep_rows(std::span<const uint8_t> kept, model::LogColumns& out);
 /// Replaces `out`, which gets one stream without labels. `bytes` are those behind the CRC.

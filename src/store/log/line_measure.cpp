@@ -38,17 +38,17 @@ Status LineScan::read_columns(const Part& part, size_t turn, model::LogColumns& 
 Status LineScan::read_block(const Part& part, size_t turn, model::LogColumns& out) const {
     const std::string_view bytes = TRY(bytes_of(part));
     if (bytes.empty()) return read_columns(part, part.pieces, out);
-    if (scan_.judge != nullptr || !part.erased.empty())
-        TRY(read_judged(part, bytes, turn, out));
+    if (scan_.predicate != nullptr || !part.erased.empty())
+        TRY(read_filtered(part, bytes, turn, out));
     else
         TRY(read_line_columns(bytes, scan_, out).context("{}", name_of(part)));
     return meter_ ? meter_(part.lines, bytes.size()) : Status();
 }
 
 // Only what cannot be said by parts is put together.
-Status LineScan::read_judged(const Part& part, std::string_view bytes, size_t turn, model::LogColumns& out) const {
-    const std::vector<Verdict> verdicts = TRY(judge(part, bytes, turn));
-    const bool has_groups = scan_.judge != nullptr && by_parts_[turn];
+Status LineScan::read_filtered(const Part& part, std::string_view bytes, size_t turn, model::LogColumns& out) const {
+    const std::vector<Verdict> verdicts = TRY(evaluate(part, bytes, turn));
+    const bool has_groups = scan_.predicate != nullptr && by_parts_[turn];
     out = {};
     if (std::all_of(verdicts.begin(), verdicts.end(), is_unwanted)) return {};
     const std::span<const std::string> groups = has_groups ? by_parts_[turn]->groups() : std::span<std::string>();
@@ -75,7 +75,7 @@ Status LineScan::read_judged(const Part& part, std::string_view bytes, size_t tu
     std::vector<uint32_t> kept_groups;
     std::vector<uint8_t> kept(verdicts.size());
     std::vector<model::LogSample> samples;
-    model::LineJudge::Reading reading;
+    model::LinePredicate::Reading reading;
     kept_groups.reserve(verdicts.size());
     if (scan_.with_samples) samples.reserve(verdicts.size());
     for (size_t i = 0; i < verdicts.size(); ++i) {
@@ -87,10 +87,10 @@ Status LineScan::read_judged(const Part& part, std::string_view bytes, size_t tu
             if (!is_wanted(part, line, from_ns))
                 verdict = {};
             else if (verdict.kind == Verdict::unknown)
-                verdict =
-                    TRY(scan_.judge->wants({part.stream, line.time_ns, line.text, lines.metadata_of(line)}, reading))
-                        ? Verdict{Verdict::wanted, numbers.of(reading.group)}
-                        : Verdict();
+                verdict = TRY(scan_.predicate->wants({part.stream, line.time_ns, line.text, lines.metadata_of(line)},
+                                                     reading))
+                              ? Verdict{Verdict::wanted, numbers.of(reading.group)}
+                              : Verdict();
         }
         if (is_unwanted(verdict)) continue;
         kept[i] = 1;
@@ -116,16 +116,16 @@ Status LineScan::read_columns(const Part& part, std::span<const LogEpoch::Piece>
     std::vector<Row> rows;
     std::vector<std::string> group_labels;
     GroupNumbers numbers(group_labels);
-    model::LineJudge::Reading reading;
+    model::LinePredicate::Reading reading;
     for (const LogEpoch::Piece& piece : pieces)
         for (const model::LogLines::Line& line : piece.lines()) {
             if (!is_wanted(part, line, from_ns)) continue;
-            const bool is_judged =
-                scan_.judge == nullptr ||
-                TRY(scan_.judge->wants({part.stream, line.time_ns, line.text, piece.request->metadata_of(line)},
-                                       reading));
-            if (!is_judged) continue;
-            const uint32_t number = scan_.judge == nullptr ? 0 : numbers.of(reading.group);
+            const bool is_accepted =
+                scan_.predicate == nullptr ||
+                TRY(scan_.predicate->wants({part.stream, line.time_ns, line.text, piece.request->metadata_of(line)},
+                                           reading));
+            if (!is_accepted) continue;
+            const uint32_t number = scan_.predicate == nullptr ? 0 : numbers.of(reading.group);
             Row& row = rows.emplace_back(
                 Row{line.time_ns, static_cast<int64_t>(line.text.size()), {}, number, reading.sample});
             if (!scan_.with_levels) continue;
@@ -139,7 +139,7 @@ Status LineScan::read_columns(const Part& part, std::span<const LogEpoch::Piece>
         out.times_ns.push_back(row.time_ns);
         out.text_bytes.push_back(row.text_bytes);
         out.levels.push_back(row.level);
-        if (scan_.judge != nullptr) out.groups.push_back(row.group);
+        if (scan_.predicate != nullptr) out.groups.push_back(row.group);
         if (scan_.with_samples) out.samples.push_back(row.sample);
     }
     out.group_labels = std::move(group_labels);
@@ -165,7 +165,7 @@ Status LineScan::measure_periods(const Part& part,
 
 bool LineScan::is_known(const Part& part) const {
     return part.summary != nullptr && part.begin_ns >= std::max(scan_.from_ns, kept_from_(part.stream)) &&
-           part.end_ns < scan_.to_ns && part.erased.empty() && scan_.contained.empty() && scan_.judge == nullptr;
+           part.end_ns < scan_.to_ns && part.erased.empty() && scan_.contained.empty() && scan_.predicate == nullptr;
 }
 
 Status LineScan::read_round(std::span<const Part> parts, std::span<model::LogColumns> out) const {

@@ -17,9 +17,9 @@ LineScan::LineScan(const LogView& sources,
       meter_(meter),
       context_(context),
       memory_(context),
-      by_parts_(scan.judge ? PARTS_A_ROUND / PARTS_A_TURN : 0) {
+      by_parts_(scan.predicate ? PARTS_A_ROUND / PARTS_A_TURN : 0) {
     for (auto& one : by_parts_)
-        one = scan.judge->by_parts();
+        one = scan.predicate->by_parts();
     for (const std::string& text : scan.contained) {
         WantedWords words = words_of(text);
         wanted_.words.insert(wanted_.words.end(), words.words.begin(), words.words.end());
@@ -170,10 +170,10 @@ Result<std::string_view> LineScan::bytes_of(const Part& part) {
     return part.block ? std::string_view(part.block->bytes).substr(sizeof(uint32_t)) : std::string_view();
 }
 
-Result<std::vector<LineScan::Verdict>> LineScan::judge(const Part& part, std::string_view bytes, size_t turn) const {
-    if (scan_.judge == nullptr) return std::vector<Verdict>(part.lines, {Verdict::wanted});
+Result<std::vector<LineScan::Verdict>> LineScan::evaluate(const Part& part, std::string_view bytes, size_t turn) const {
+    if (scan_.predicate == nullptr) return std::vector<Verdict>(part.lines, {Verdict::wanted});
     std::vector<Verdict> out;
-    if (by_parts_[turn]) out = TRY(judge_lines(bytes, part.stream, *by_parts_[turn]).context("{}", name_of(part)));
+    if (by_parts_[turn]) out = TRY(evaluate_lines(bytes, part.stream, *by_parts_[turn]).context("{}", name_of(part)));
     if (out.empty()) out.assign(part.lines, {Verdict::unknown});
     return out;
 }
@@ -192,15 +192,15 @@ Status LineScan::skip(const Part& part, const Error& error) const {
 Status LineScan::decode(Part& part, std::string_view bytes, int64_t from_ns) {
     OpenLines& open = *part.open;
     std::vector<Verdict> verdicts;
-    if (scan_.judge != nullptr) {
-        verdicts = TRY(judge(part, bytes, 0));
+    if (scan_.predicate != nullptr) {
+        verdicts = TRY(evaluate(part, bytes, 0));
         if (std::all_of(verdicts.begin(), verdicts.end(), is_unwanted)) return {};
     }
     TRY(read_line_block(bytes, open.block, selection_of(verdicts)).context("{}", name_of(part)));
     for (size_t i = 0; i < open.block.lines.size(); ++i) {
         const model::LogLines::Line& line = open.block.lines[i];
-        const bool is_judged = verdicts.empty() || !is_unwanted(verdicts[i]);
-        if (is_judged && is_wanted(part, line, from_ns)) open.lines.push_back({&open.block, &line});
+        const bool is_accepted = verdicts.empty() || !is_unwanted(verdicts[i]);
+        if (is_accepted && is_wanted(part, line, from_ns)) open.lines.push_back({&open.block, &line});
     }
     return {};
 }

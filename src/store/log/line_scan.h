@@ -82,13 +82,13 @@ class LineScan {
     /// Cuts the open blocks down to their next lines, so that they take half of the buffer together.
     void shrink_open_parts();
 
-    // Parts are read in turns, each by one thread with a judge of its own, which knows texts from the parts before.
+    // Parts are read in turns, each by one thread with a predicate of its own, which knows texts from the parts before.
     static constexpr size_t PARTS_A_TURN = 8;
     static constexpr size_t PARTS_A_ROUND = 8 * PARTS_A_TURN;  // at once
-    using Verdict = model::LineJudge::Verdict;
+    using Verdict = model::LinePredicate::Verdict;
     [[nodiscard]] static bool is_unwanted(const Verdict& verdict) { return verdict.kind == Verdict::unwanted; }
-    /// What the judge says of each line of a block.
-    [[nodiscard]] Result<std::vector<Verdict>> judge(const Part& part, std::string_view bytes, size_t turn) const;
+    /// What the predicate says of each line of a block.
+    [[nodiscard]] Result<std::vector<Verdict>> evaluate(const Part& part, std::string_view bytes, size_t turn) const;
     [[nodiscard]] TextSelection selection_of(std::span<const Verdict> verdicts) const;
 
     // line_measure.cpp
@@ -102,10 +102,10 @@ class LineScan {
     /// The wanted lines in numbers; some may lie out of the range.
     [[nodiscard]] Status read_columns(const Part& part, size_t turn, model::LogColumns& out) const;
     [[nodiscard]] Status read_block(const Part& part, size_t turn, model::LogColumns& out) const;
-    [[nodiscard]] Status read_judged(const Part& part,
-                                     std::string_view bytes,
-                                     size_t turn,
-                                     model::LogColumns& out) const;
+    [[nodiscard]] Status read_filtered(const Part& part,
+                                       std::string_view bytes,
+                                       size_t turn,
+                                       model::LogColumns& out) const;
     [[nodiscard]] Status read_columns(const Part& part,
                                       std::span<const LogEpoch::Piece> pieces,
                                       model::LogColumns& out) const;
@@ -124,9 +124,9 @@ class LineScan {
     const LogStore::Meter& meter_;
     const ReadContext& context_;
     HeldMemory memory_;
-    uint64_t open_bytes_ = 0;                                           // of the parts that are open
-    uint64_t shrunk_bytes_ = 0;                                         // what the last shrinking left of that
-    std::vector<std::unique_ptr<model::LineJudge::ByParts>> by_parts_;  // by turn; empty: there is no judge
+    uint64_t open_bytes_ = 0;                                               // of the parts that are open
+    uint64_t shrunk_bytes_ = 0;                                             // what the last shrinking left of that
+    std::vector<std::unique_ptr<model::LinePredicate::ByParts>> by_parts_;  // by turn; empty: there is no predicate
     WantedWords wanted_;
     std::vector<WantedField> fields_;
     std::vector<Part> parts_;  // as they were received

@@ -2,7 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
-#include "model/line_judge.h"
+#include "model/line_predicate.h"
 #include "store/log/text_values.h"
 
 #include <cstdint>
@@ -24,7 +24,7 @@ class TextReader {
                               std::span<model::LogLines::Line> lines,
                               std::span<const uint8_t> selected);
 
-    /// Enough for `search` and `judge`: values are read when they are asked for. `reader` outlives this.
+    /// Enough for `search` and `evaluate`: values are read when they are asked for. `reader` outlives this.
     [[nodiscard]] Status read_lazily(ByteReader& reader, size_t texts);
     /// Sets to 0 what stands for texts without `wanted`. False: putting them together is faster.
     [[nodiscard]] Result<bool> search(std::string_view wanted,
@@ -36,15 +36,15 @@ class TextReader {
                                             std::span<const int64_t> times_ns,
                                             std::span<uint8_t> found);
     /// False: it has to see whole lines. `names`: labels that lines have beside those of their stream.
-    [[nodiscard]] Result<bool> judge(model::LineJudge::ByParts& judge,
-                                     model::LabelsView stream,
-                                     std::span<const std::string_view> names,
-                                     std::span<const int64_t> times_ns,
-                                     std::span<model::LineJudge::Verdict> out);
+    [[nodiscard]] Result<bool> evaluate(model::LinePredicate::ByParts& predicate,
+                                        model::LabelsView stream,
+                                        std::span<const std::string_view> names,
+                                        std::span<const int64_t> times_ns,
+                                        std::span<model::LinePredicate::Verdict> out);
 
   private:
     static constexpr size_t VALUE_BYTES_MAX = 80;  // of all but words
-    class Parts;                                   // text_judge.cpp
+    class Parts;                                   // text_predicate.cpp
     struct Fixed {
         const char* text = nullptr;
         uint32_t size = 0;

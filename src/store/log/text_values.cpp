@@ -151,7 +151,7 @@ bool ValueFinder::find_word(const char* run, const char* run_end, TextValue& out
         digits += in_digits ? 1 : 0;
         letters += (c & ALPHANUMERIC & ~DIGIT) != 0 ? 1 : 0;
     }
-    judged_ = p;
+    examined_ = p;
     int changes = 0;
     bool run_has_letters = false;
     for (const char* c = run; c != run_end; ++c) {
@@ -215,7 +215,7 @@ bool ValueFinder::next(TextValue& out) {
     if (length <= HEX_DIGITS_MAX && ((length >= HEX_DIGITS_LEAST && (is_upper || classes == (DIGIT | LOWER_HEX))) ||
                                      (length >= LONG_NUMBER && classes == DIGIT)))
         return found(TextValue::hex, static_cast<uint8_t>(length | (is_upper ? HEX_UPPER : 0)), run, run_end);
-    if (digit >= judged_ && find_word(run, run_end, out)) {
+    if (digit >= examined_ && find_word(run, run_end, out)) {
         position_ = out.end;
         return true;
     }

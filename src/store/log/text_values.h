@@ -48,7 +48,7 @@ struct TimeForm {
 class ValueFinder {
   public:
     explicit ValueFinder(std::string_view text)
-        : position_(text.data()), end_(text.data() + text.size()), judged_(position_) {}
+        : position_(text.data()), end_(text.data() + text.size()), examined_(position_) {}
 
     /// False: there are no more.
     [[nodiscard]] bool next(TextValue& out);
@@ -58,7 +58,7 @@ class ValueFinder {
 
     const char* position_;  // behind the last value
     const char* const end_;
-    const char* judged_;  // what lies before is no word as a whole
+    const char* examined_;  // what lies before is no word as a whole
     bool after_date_ = false;
 };
 

@@ -1,9 +1,9 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "store/shelf/folding.h"
+#include "store/trace/sampling.h"
 #include "store/trace/stats.h"
 #include "store/trace/store_impl.h"
-#include "store/trace/thinning.h"
 
 #include <numeric>
 

@@ -1,6 +1,6 @@
+#include "store/trace/sampling.h"
 #include "store/trace/stats.h"
 #include "store/trace/store_impl.h"
-#include "store/trace/thinning.h"
 
 #include <numeric>
 
@@ -23,7 +23,7 @@ Result<FileEntry> TraceStoreImpl::write_head(const SpanEpoch& head, uint64_t seq
     for (const auto& [tenant, rows] : head.tenants) {
         const SpanTable& table = rows.table();
         if (const TraceStoreConfig& config = options_.config; config.keep_ratio < 1) {
-            traces = thinned(table, SamplingRule(config, std::min<int64_t>(head.newest_ns, now_ms * MS_NS)));
+            traces = sampled_traces(table, SamplingRule(config, std::min<int64_t>(head.newest_ns, now_ms * MS_NS)));
             trace_stats::traces_left_out.add(table.traces.size() - traces.size());
         } else {
             traces.resize(table.traces.size());

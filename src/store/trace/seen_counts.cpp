@@ -10,25 +10,30 @@ namespace {
 
 constexpr int LEVEL = 3;
 constexpr uint64_t BYTES_MAX = 256ULL << 20;
+constexpr uint64_t MAP_NODE_BYTES = 112;
 
 }  // namespace
 
 void SeenCounts::add_operation(std::string_view service, std::string_view name, uint64_t spans) {
     const auto key = std::pair(std::string(service), std::string(name));
     const auto it = operations_.find(key);
-    if (it != operations_.end())
+    if (it != operations_.end()) {
         it->second += spans;
-    else if (operations_.size() < NAMES_MAX)
+    } else if (operations_.size() < NAMES_MAX) {
         operations_.emplace(key, spans);
+        memory_bytes_ += MAP_NODE_BYTES + service.size() + name.size();
+    }
 }
 
 void SeenCounts::add_key(Owner owner, std::string_view key, uint64_t spans) {
     const auto place = std::pair(owner, std::string(key));
     const auto it = keys_.find(place);
-    if (it != keys_.end())
+    if (it != keys_.end()) {
         it->second += spans;
-    else if (keys_.size() < NAMES_MAX)
+    } else if (keys_.size() < NAMES_MAX) {
         keys_.emplace(place, spans);
+        memory_bytes_ += MAP_NODE_BYTES + key.size();
+    }
 }
 
 void SeenCounts::add(const SeenCounts& other) {

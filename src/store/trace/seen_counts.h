@@ -26,6 +26,8 @@ class SeenCounts {
         return operations_;
     }
     [[nodiscard]] const std::map<std::pair<Owner, std::string>, uint64_t>& keys() const { return keys_; }
+    /// An estimate.
+    [[nodiscard]] uint64_t memory_bytes() const { return memory_bytes_; }
 
     [[nodiscard]] std::string encode() const;
     [[nodiscard]] static Result<SeenCounts> decode(std::string_view bytes);
@@ -36,6 +38,7 @@ class SeenCounts {
 
     std::map<std::pair<std::string, std::string>, uint64_t> operations_;
     std::map<std::pair<Owner, std::string>, uint64_t> keys_;
+    uint64_t memory_bytes_ = 0;
 };
 
 }  // namespace belfry::store

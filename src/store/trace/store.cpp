@@ -189,18 +189,25 @@ Result<SeenCounts> TraceStoreImpl::seen(std::string_view tenant,
     const ReadContext context = observed(caller);
     TRY(report_losses(context, v->manifest, from_ns, to_ns));
     SeenCounts out;
+    // Every file is charged anew, which also ends a query that was canceled.
+    const auto add = [&](const SeenCounts& names) -> Status {
+        HeldMemory memory(context);
+        TRY(memory.grow_to(out.memory_bytes() + names.memory_bytes()));
+        out.add(names);
+        return {};
+    };
     for (const auto& file : v->files) {
         const auto place = file->find_tenant(tenant);
         if (!place) continue;
         const TraceFile::Tenant& of = file->tenants()[*place];
         if (!is_in({of.begin_ns, of.end_ns}, from_ns, to_ns)) continue;
         if (const Result<SeenCounts> names = file->seen(*place))
-            out.add(*names);
+            TRY(add(*names));
         else
             TRY(context.skip(file->name(), fmt::format("tenant {} names", *place), names.error()));
     }
     for (const auto& epoch : v->epochs)
-        if (is_in({epoch->oldest_ns, epoch->newest_ns}, from_ns, to_ns)) out.add(head_counts(*epoch, tenant));
+        if (is_in({epoch->oldest_ns, epoch->newest_ns}, from_ns, to_ns)) TRY(add(head_counts(*epoch, tenant)));
     return out;
 }
 

@@ -22,7 +22,7 @@ struct TraceStoreConfig {
     uint64_t retention_bytes = 0;
     /// The first that names a trace's service and tenant decides.
     std::vector<TraceRetentionRule> retention_rules;
-    /// The share of ordinary traces that tail sampling keeps (thinning.h).
+    /// The share of ordinary traces that tail sampling keeps (sampling.h).
     double keep_ratio = 1;
     /// It keeps at least so many traces of each root operation per `seal_interval_ms`.
     uint64_t keep_least = 100;

@@ -151,9 +151,9 @@ TEST_CASE("more series than allowed are an error that names the key") {
 TEST_CASE("a preview gives bands over what is stored") {
     World w;
     w.source.add(model::Labels{{"__name__", "x"}, {"host", "a"}}, START_MS - 30 * MINUTE, 500);
-    query::Budget budget({}, w.clock);
+    query::Context context("default", {}, w.clock);
     auto preview = preview_monitor(w.engine, monitor(R"({"query":"x","step_ms":60000,"training_ms":30000000})"),
-                                   {.from_ms = START_MS - 60 * MINUTE, .to_ms = START_MS}, 1, budget);
+                                   {.from_ms = START_MS - 60 * MINUTE, .to_ms = START_MS}, 1, context);
     REQUIRE(preview.ok());
     CHECK(preview->series_count == 2);
     REQUIRE(preview->series.size() == 1);

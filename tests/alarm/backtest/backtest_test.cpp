@@ -18,12 +18,12 @@ struct World {
         source.add(model::Labels{{"__name__", "load"}, {"hostname", host}}, START_MS + minute * MINUTE + 5'000, value);
     }
     Result<Backtest> run(const catalog::AlarmDefinition& definition, int64_t minutes, std::vector<double> also = {}) {
-        query::Budget budget(limits, clock);
+        query::Context context("default", limits, clock);
         return backtest({.engine = engine, .source = source, .threshold = {}},
                         {.definition = definition,
                          .range = {.from_ms = START_MS, .to_ms = START_MS + minutes * MINUTE},
                          .also = std::move(also)},
-                        budget);
+                        context);
     }
     ManualClock clock{START_MS};
     test::MemorySource source;

@@ -27,8 +27,8 @@ std::string rings(const test::MemorySource& source, std::string_view key, std::s
         if (entry.key != key) continue;
         query::Workers workers{0};
         const promql::Engine engine{source, workers};
-        query::Budget budget({}, system_clock());
-        const auto result = engine.run_instant(entry.expression, NOW_MS, {}, budget).value();
+        query::Context context("default", {}, system_clock());
+        const auto result = engine.run_instant(entry.expression, NOW_MS, {}, context).value();
         std::string out;
         for (const auto& series : result.series)
             out += std::string(series.labels.get(label)) + ";";

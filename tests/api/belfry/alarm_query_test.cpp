@@ -47,8 +47,8 @@ TEST_CASE("the query of an alarm returns its series alone, with the value that t
     query::Workers workers{0};
     const promql::Engine engine{source, workers};
     const auto run = [&](std::string_view text) {
-        query::Budget budget({}, system_clock());
-        return engine.run_instant(text, AT_MS, {}, budget).value();
+        query::Context context("default", {}, system_clock());
+        return engine.run_instant(text, AT_MS, {}, context).value();
     };
     for (const char* text :
          {"-x * 2", "x / y", "x / scalar(sum(x))", "sum by (host) (x)", "sum without (host) (x)", "topk(2, x)",

@@ -17,7 +17,7 @@ struct Fixture : tests::TraceFixture {
                     .start_ms = 9'000,
                     .attributes = {{"request-blob", std::string("shop_pay_5_request")},
                                    {"Blob-RESPONSE", std::string("/getBlob/shop/RESPONSE/ef/null/5")}}});
-        const auto visit_all = [this](const auto& wanted, const api::BlobSource::Visit& visit) -> Status {
+        const auto visit_all = [this](const auto& wanted, const query::BlobSource::Visit& visit) -> Status {
             for (const auto& [key, bytes] : records) {
                 const codec::BlobRecord blob = TRY(codec::read_blob_record(bytes));
                 if (wanted(blob)) TRY(visit(blob));
@@ -26,13 +26,13 @@ struct Fixture : tests::TraceFixture {
         };
         api::add_blob_routes(
             router, {.traces = {traces, clock, {}},
-                     .blobs = {.find = [=, this](std::string_view, std::string_view key, const auto& visit) -> Status {
+                     .blobs = {.find = [=, this](query::Context&, std::string_view key, const auto& visit) -> Status {
                                    if (!records.contains(std::string(key)))
                                        return make_error(Code::not_found, "there is no blob {}", key);
                                    return visit_all([&](const auto& blob) { return blob.key == key; }, visit);
                                },
                                .of_trace =
-                                   [=](std::string_view, const model::TraceId& id, const auto& visit) {
+                                   [=](query::Context&, const model::TraceId& id, const auto& visit) {
                                        return visit_all([&](const auto& blob) { return blob.trace_id == id; }, visit);
                                    }}});
     }

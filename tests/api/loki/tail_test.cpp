@@ -8,6 +8,8 @@
 
 #include <doctest/doctest.h>
 
+#include <future>
+
 namespace belfry::loki {
 namespace {
 
@@ -84,6 +86,36 @@ TEST_CASE("lines that cannot wait for a slow client are told to be missing") {
     CHECK(frame->bytes == R"({"streams":[{"stream":{"app":"a"},"values":[["6","short"]]}],)"
                           R"("dropped_entries":[{"labels":{"app":"a"},"timestamp":"5"}]})");
     CHECK(frames.empty());
+}
+
+TEST_CASE("the lines that wait for the live tail are limited by size, and clients are told of the gap") {
+    struct StalledClock : ManualClock {
+        StalledClock() : ManualClock(0) {}
+        int64_t monotonic_ns() const override {
+            resumed.wait();
+            return 0;
+        }
+        std::promise<void> resume;
+        std::shared_future<void> resumed = resume.get_future().share();
+    } clock;
+    const auto socket = std::make_shared<http::WebSocket>();
+    const auto tail = Tail::make({.tenant = "default", .query = logql::parse(R"({app="b"})").value()}, socket).value();
+    tail->begin({});
+    Tails tails(clock);
+    CHECK(tails.add(tail).ok());
+    const std::string half(Tails::QUEUED_BYTES_MAX / 2, 'x');
+    const auto queued = lines({{{{"app", "a"}}, 1, half}});
+    const auto dropped = lines({{{{"app", "a"}}, 2, half}});
+    for (const auto& batch : {queued, dropped, lines({{{{"app", "b"}}, 3, "small"}})})
+        tails.put(batch);
+    CHECK(queued.use_count() == 2);
+    CHECK(dropped.use_count() == 1);
+    clock.resume.set_value();
+    std::string frames;
+    for (bool closes = false; frames.empty(); frames = socket->take(&closes))
+        std::this_thread::yield();
+    CHECK(tests::take_server_frame(frames)->bytes == R"({"streams":[{"stream":{"app":"b"},"values":[["3","small"]]}],)"
+                                                     R"("dropped_entries":[{"labels":{},"timestamp":"2"}]})");
 }
 
 TEST_CASE("with a delay lines of several senders come in the order of their times") {

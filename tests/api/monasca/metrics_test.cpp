@@ -12,10 +12,9 @@ constexpr int64_t T0 = 1'795'348'800'000;  // 2026-11-22T12:00:00Z
 
 struct NoExemplars : query::ExemplarSource {
     std::vector<query::SeriesExemplars> rows;
-    Result<std::vector<query::SeriesExemplars>> query(std::string_view,
+    Result<std::vector<query::SeriesExemplars>> query(query::Context&,
                                                       const model::Matchers&,
-                                                      model::TimeRange,
-                                                      query::Budget&) const override {
+                                                      model::TimeRange) const override {
         return rows;
     }
 };

@@ -42,27 +42,23 @@ class FakeAdmin : public MetricAdmin {
 /// One memory source a tenant.
 class TenantSource : public query::MetricSource {
   public:
-    [[nodiscard]] Result<std::unique_ptr<query::SeriesSet>> select(std::string_view tenant,
+    [[nodiscard]] Result<std::unique_ptr<query::SeriesSet>> select(query::Context& context,
                                                                    const model::Matchers& matchers,
-                                                                   model::TimeRange range,
-                                                                   query::Budget& budget) const override {
-        return of(tenant).select(tenant, matchers, range, budget);
+                                                                   model::TimeRange range) const override {
+        return of(context.tenant()).select(context, matchers, range);
     }
-    [[nodiscard]] Result<std::vector<std::string>> label_names(std::string_view tenant,
-                                                               const query::LabelQuery& query,
-                                                               query::Budget& budget) const override {
-        return of(tenant).label_names(tenant, query, budget);
+    [[nodiscard]] Result<std::vector<std::string>> label_names(query::Context& context,
+                                                               const query::LabelQuery& query) const override {
+        return of(context.tenant()).label_names(context, query);
     }
-    [[nodiscard]] Result<std::vector<std::string>> label_values(std::string_view tenant,
+    [[nodiscard]] Result<std::vector<std::string>> label_values(query::Context& context,
                                                                 std::string_view name,
-                                                                const query::LabelQuery& query,
-                                                                query::Budget& budget) const override {
-        return of(tenant).label_values(tenant, name, query, budget);
+                                                                const query::LabelQuery& query) const override {
+        return of(context.tenant()).label_values(context, name, query);
     }
-    [[nodiscard]] Result<std::vector<model::Labels>> series(std::string_view tenant,
-                                                            const query::LabelQuery& query,
-                                                            query::Budget& budget) const override {
-        return of(tenant).series(tenant, query, budget);
+    [[nodiscard]] Result<std::vector<model::Labels>> series(query::Context& context,
+                                                            const query::LabelQuery& query) const override {
+        return of(context.tenant()).series(context, query);
     }
     std::map<std::string, test::MemorySource, std::less<>> tenants;
 
@@ -76,10 +72,9 @@ class TenantSource : public query::MetricSource {
 
 class FakeExemplars : public query::ExemplarSource {
   public:
-    [[nodiscard]] Result<std::vector<query::SeriesExemplars>> query(std::string_view,
+    [[nodiscard]] Result<std::vector<query::SeriesExemplars>> query(query::Context&,
                                                                     const model::Matchers&,
-                                                                    model::TimeRange,
-                                                                    query::Budget&) const override {
+                                                                    model::TimeRange) const override {
         return std::vector<query::SeriesExemplars>{
             {model::Labels{{"__name__", "up"}},
              {{500, 0.25, model::Labels{{"trace_id", "a\"b"}}}, {1'000, std::numeric_limits<double>::infinity(), {}}}}};

@@ -32,7 +32,7 @@ struct Fixture {
             span.name = "0123456789";
             span.end_ns = end_ns;
         }
-        const auto verdicts = limits.judge(tenant, batch);
+        const auto verdicts = limits.evaluate(tenant, batch);
         size_t out = 0;
         for (size_t i = 0; i < count; ++i) {
             const bool is_taken = verdicts.empty() || verdicts[i] == ServiceLimits::Verdict::take;
@@ -74,8 +74,8 @@ TEST_CASE("bytes are limited as OpenTelemetry's protocol has them") {
     CHECK(taken < 500);  // a span takes some 40 bytes
 }
 
-TEST_CASE("thinning leaves out whole traces and comes to the limit") {
-    Fixture f({{.spans_per_s = 300, .beyond = Beyond::thin}});
+TEST_CASE("sampling leaves out whole traces and comes to the limit") {
+    Fixture f({{.spans_per_s = 300, .beyond = Beyond::sample}});
     size_t taken = 0;
     for (int second = 0; second < 60; ++second) {
         const size_t now = f.send("a", 3'000, 3);
@@ -106,7 +106,7 @@ TEST_CASE("services without number share one rate past the limit of them") {
 }
 
 TEST_CASE("a backlog is limited by the rate at which its spans ended") {
-    for (const Beyond beyond : {Beyond::refuse, Beyond::thin}) {
+    for (const Beyond beyond : {Beyond::refuse, Beyond::sample}) {
         Fixture f({{.spans_per_s = 100, .beyond = beyond}});
         size_t taken = 0;
         for (int64_t age_s = 600; age_s >= 0; --age_s) {

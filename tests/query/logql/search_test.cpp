@@ -32,9 +32,9 @@ Found find(std::string_view text, uint64_t limit = 100, query::LogOrder order = 
     Found out;
     const auto query = logql::parse(text);
     REQUIRE_MESSAGE(query.ok(), query.error().message);
-    query::Budget budget({}, system_clock());
-    const logql::LineRequest request{"default", 0, 10 * SECOND_NS, limit, order};
-    REQUIRE(logql::find_lines(shop(), *query->lines(), request, budget, [&](const logql::Entry& entry) {
+    query::Context context("default", {}, system_clock());
+    const logql::LineRequest request{0, 10 * SECOND_NS, limit, order};
+    REQUIRE(logql::find_lines(shop(), *query->lines(), request, context, [&](const logql::Entry& entry) {
         out.texts.emplace_back(entry.text());
         std::vector<logql::Entry::Label> labels;
         entry.labels(labels);
@@ -124,10 +124,10 @@ TEST_CASE("a field is found however it is written, and where it comes from") {
     const auto count = [&](std::string_view text) {
         const auto query = logql::parse(text);
         REQUIRE_MESSAGE(query.ok(), query.error().message);
-        query::Budget budget({}, system_clock());
+        query::Context context("default", {}, system_clock());
         size_t out = 0;
-        const logql::LineRequest request{"default", 0, 10 * SECOND_NS, 100, query::LogOrder::newest_first};
-        REQUIRE(logql::find_lines(logs, *query->lines(), request, budget, [&](const logql::Entry&) { ++out; }));
+        const logql::LineRequest request{0, 10 * SECOND_NS, 100, query::LogOrder::newest_first};
+        REQUIRE(logql::find_lines(logs, *query->lines(), request, context, [&](const logql::Entry&) { ++out; }));
         return out;
     };
     CHECK(count(R"({} | json | user="ann")") == 3);
@@ -151,10 +151,10 @@ TEST_CASE("a condition behind json leaves out what it would at its place") {
     logs.add({web, 6 * SECOND_NS, R"({"a":{"n":90},"n":20})", {}});
     const auto query = logql::parse("{} | json | n > 10");
     REQUIRE(query.ok());
-    query::Budget budget({}, system_clock());
+    query::Context context("default", {}, system_clock());
     std::string found;
-    const logql::LineRequest request{"default", 0, 10 * SECOND_NS, 100, query::LogOrder::oldest_first};
-    REQUIRE(logql::find_lines(logs, *query->lines(), request, budget, [&](const logql::Entry& entry) {
+    const logql::LineRequest request{0, 10 * SECOND_NS, 100, query::LogOrder::oldest_first};
+    REQUIRE(logql::find_lines(logs, *query->lines(), request, context, [&](const logql::Entry& entry) {
         found += fmt::format("{} {} {}; ", entry.time_ns() / SECOND_NS, entry.get("n"), entry.error());
     }));
     CHECK(found == "2 50 JSONParserErr; 3 many LabelFilterErr; 4 many JSONParserErr; 5 70 ; 6 20 ; ");

@@ -27,22 +27,21 @@ constexpr int64_t MINUTE_NS = 60'000'000'000;
 std::string answer(const query::LogSource& source, const char* text) {
     const auto parsed = logql::parse(text);
     REQUIRE_MESSAGE(parsed.ok(), text);
-    query::Budget budget({.memory_bytes_max = 1 << 30}, system_clock());
+    query::Context context("default", {.memory_bytes_max = 1 << 30}, system_clock());
     std::string out;
     if (const logql::LineQuery* lines = parsed->lines()) {
-        const logql::LineRequest request{"default", BEGIN_MS * 1'000'000, BEGIN_MS * 1'000'000 + 10 * MINUTE_NS,
-                                         10'000};
+        const logql::LineRequest request{BEGIN_MS * 1'000'000, BEGIN_MS * 1'000'000 + 10 * MINUTE_NS, 10'000};
         std::set<std::string> found;  // of equal times any may come first
-        const Status done = logql::find_lines(source, *lines, request, budget,
+        const Status done = logql::find_lines(source, *lines, request, context,
                                               [&](const logql::Entry& entry) { found.emplace(entry.text()); });
         for (const std::string& line : found)
             out += line + '\n';
         return done.ok() ? out : done.error().message;
     }
     query::Workers workers(2);
-    query::Workspace space(budget, workers);
+    query::Workspace space(context, workers);
     const query::Grid grid{BEGIN_MS + 90'000, 90'000, 5};
-    const auto found = logql::run(source, *parsed->series(), {"default", grid, false}, space);
+    const auto found = logql::run(source, *parsed->series(), {grid, false}, space);
     if (!found) return found.error().message;
     for (const query::ResultSeries& series : found->series) {
         out += series.labels.to_string();
@@ -55,17 +54,17 @@ std::string answer(const query::LogSource& source, const char* text) {
 
 test::LogqlAnswer answer(const query::LogSource& source, const logql::Query& query, const test::LogqlTimes& times) {
     test::LogqlAnswer out;
-    query::Budget budget({.memory_bytes_max = 1 << 30}, system_clock());
+    query::Context context("default", {.memory_bytes_max = 1 << 30}, system_clock());
     if (const logql::LineQuery* lines = query.lines()) {
-        const logql::LineRequest request{"default", times.from_ns, times.to_ns, times.limit, times.order};
-        out.failed = !logql::find_lines(source, *lines, request, budget, [&](const logql::Entry& entry) {
+        const logql::LineRequest request{times.from_ns, times.to_ns, times.limit, times.order};
+        out.failed = !logql::find_lines(source, *lines, request, context, [&](const logql::Entry& entry) {
                           out.lines.push_back(test::shown(entry));
                       }).ok();
         return out;
     }
     static query::Workers workers(1);
-    query::Workspace space(budget, workers);
-    const auto found = logql::run(source, *query.series(), {"default", times.grid, false}, space);
+    query::Workspace space(context, workers);
+    const auto found = logql::run(source, *query.series(), {times.grid, false}, space);
     out.failed = !found.ok();
     if (out.failed) return out;
     for (const query::ResultSeries& series : found->series) {

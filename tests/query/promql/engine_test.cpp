@@ -27,8 +27,8 @@ struct Fixture {
         }
     }
     Result<promql::QueryResult> range(std::string_view text, query::BudgetLimits limits = {}) {
-        query::Budget budget(limits, system_clock());
-        return engine.run_range(text, {600'000, 3'000'000, 60'000}, {}, budget);
+        query::Context context("default", limits, system_clock());
+        return engine.run_range(text, {600'000, 3'000'000, 60'000}, {}, context);
     }
 };
 
@@ -42,20 +42,20 @@ TEST_CASE("a query past its budget is refused, whatever the number of threads") 
     CHECK(samples.error().code == Code::exhausted);
     CHECK(f.range("x", {.series_max = 10}).error().code == Code::exhausted);
     CHECK(f.range("x", {.memory_bytes_max = 1000}).error().code == Code::exhausted);
-    query::Budget budget({}, system_clock());
-    budget.cancel();
-    CHECK(f.engine.run_instant("sum(x)", 1000, {}, budget).error().code == Code::unavailable);
+    query::Context context("default", {}, system_clock());
+    context.cancel();
+    CHECK(f.engine.run_instant("sum(x)", 1000, {}, context).error().code == Code::unavailable);
 }
 
 TEST_CASE("a range query of too many steps, a bad step and a subquery without end are refused") {
     Fixture f;
-    query::Budget budget({}, system_clock());
-    CHECK(f.engine.run_range("x", {0, 12'000'000, 1'000}, {}, budget).error().code == Code::invalid);
-    CHECK(f.engine.run_range("x", {0, 1000, 0}, {}, budget).error().code == Code::invalid);
-    CHECK(f.engine.run_range("x", {INT64_MIN, INT64_MAX, 1000}, {}, budget).error().code == Code::invalid);
-    CHECK(f.engine.run_range("x[5m]", {0, 1000, 1000}, {}, budget).error().code == Code::invalid);
-    CHECK(f.engine.run_instant("count_over_time(vector(1)[100y:1ms])", 0, {}, budget).error().code == Code::exhausted);
-    CHECK(f.engine.run_instant("sum(", 0, {}, budget).error().code == Code::invalid);
+    query::Context context("default", {}, system_clock());
+    CHECK(f.engine.run_range("x", {0, 12'000'000, 1'000}, {}, context).error().code == Code::invalid);
+    CHECK(f.engine.run_range("x", {0, 1000, 0}, {}, context).error().code == Code::invalid);
+    CHECK(f.engine.run_range("x", {INT64_MIN, INT64_MAX, 1000}, {}, context).error().code == Code::invalid);
+    CHECK(f.engine.run_range("x[5m]", {0, 1000, 1000}, {}, context).error().code == Code::invalid);
+    CHECK(f.engine.run_instant("count_over_time(vector(1)[100y:1ms])", 0, {}, context).error().code == Code::exhausted);
+    CHECK(f.engine.run_instant("sum(", 0, {}, context).error().code == Code::invalid);
 }
 
 TEST_CASE("the answer does not depend on the number of threads") {
@@ -64,8 +64,8 @@ TEST_CASE("the answer does not depend on the number of threads") {
     query::Workers four(3);
     for (const std::string_view text : {"sum by (group) (rate(x[5m]))", "avg(x)", "stddev(x)", "topk(3, x)",
                                         "max by (group) (max_over_time(x[10m]))"}) {
-        query::Budget a({}, system_clock());
-        query::Budget b({}, system_clock());
+        query::Context a("default", {}, system_clock());
+        query::Context b("default", {}, system_clock());
         const auto one = Engine(f.source, alone).run_range(text, {600'000, 3'000'000, 60'000}, {}, a);
         const auto many = Engine(f.source, four).run_range(text, {600'000, 3'000'000, 60'000}, {}, b);
         REQUIRE(one.ok());

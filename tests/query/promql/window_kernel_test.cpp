@@ -89,8 +89,8 @@ TEST_CASE("sliding window functions equal the plain definition on random series,
                                        static_cast<int64_t>(rng() % 50'000) + 100 * step_ms + 50'000, step_ms};
         for (const auto& [name, reduce] : functions) {
             const std::string text = fmt::format("{}(x[{}ms])", name, range_ms);
-            query::Budget budget({}, system_clock());
-            const auto result = promql::Engine(source, workers).run_range(text, range, {}, budget);
+            query::Context context("default", {}, system_clock());
+            const auto result = promql::Engine(source, workers).run_range(text, range, {}, context);
             REQUIRE(result.ok());
             std::map<int64_t, double> got;
             for (const auto& series : result->series)

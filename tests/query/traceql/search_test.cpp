@@ -19,9 +19,9 @@ constexpr int64_t DAY_NS = 86'400'000'000'000;
 std::string found(const MemoryTraces& traces, std::string_view text) {
     const auto query = parse(text);
     if (!query) return query.error().message;
-    query::Budget budget({}, system_clock());
+    query::Context context("default", {}, system_clock());
     std::string out;
-    const Status done = search(traces, "default", *query, {0, DAY_NS}, budget, [&](const Match& match) {
+    const Status done = search(traces, *query, {0, DAY_NS}, context, [&](const Match& match) {
         if (!out.empty()) out += ' ';
         out += std::to_string(match.trace.batch().spans[0].trace_id.back());
         for (const SetOfSpans& set : match.sets) {
@@ -294,9 +294,9 @@ TEST_CASE("a set says what by() and aggregates found") {
     MemoryTraces traces = shop();
     const auto query = parse("{ } | by(resource.service.name) | count() > 1 | avg(duration) > 1ms");
     REQUIRE(query.ok());
-    query::Budget budget({}, system_clock());
+    query::Context context("default", {}, system_clock());
     std::string out;
-    REQUIRE(search(traces, "default", *query, {0, DAY_NS}, budget, [&](const Match& match) {
+    REQUIRE(search(traces, *query, {0, DAY_NS}, context, [&](const Match& match) {
                 for (const SetOfSpans& set : match.sets)
                     for (const auto& [name, value] : set.attributes) {
                         out += name + "=";
@@ -362,14 +362,14 @@ TEST_CASE("a search ends when its budget does, and when nobody wants more") {
     MemoryTraces traces = shop();
     const auto query = parse("{ }");
     REQUIRE(query.ok());
-    query::Budget cancelled({}, system_clock());
+    query::Context cancelled("default", {}, system_clock());
     cancelled.cancel();
     const auto ignore = [](const Match&) { return true; };
-    CHECK_FALSE(search(traces, "default", *query, {0, DAY_NS}, cancelled, ignore).ok());
-    query::Budget budget({}, system_clock());
+    CHECK_FALSE(search(traces, *query, {0, DAY_NS}, cancelled, ignore).ok());
+    query::Context context("default", {}, system_clock());
     int seen = 0;
     const auto count = [&](const Match&) { return ++seen > 1; };
-    CHECK(search(traces, "default", *query, {0, DAY_NS}, budget, count).ok());
+    CHECK(search(traces, *query, {0, DAY_NS}, context, count).ok());
     CHECK(seen == 1);
 }
 

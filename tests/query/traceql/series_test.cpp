@@ -30,10 +30,10 @@ struct Fixture {
 
     Result<SeriesAnswer> ask(std::string_view text) {
         const SeriesQuery query = TRY(parse_series(text));
-        query::Budget budget(limits, system_clock());
+        query::Context context("default", limits, system_clock());
         query::Workers workers(0);
-        query::Workspace space(budget, workers);
-        return run(traces, query, {"default", windows, exemplars_max}, space);
+        query::Workspace space(context, workers);
+        return run(traces, query, {windows, exemplars_max}, space);
     }
 
     /// `{a=1} 5@10 6@20`, a line a series.

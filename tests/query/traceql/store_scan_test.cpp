@@ -20,25 +20,17 @@ class WholeTraces final : public query::TraceSource {
   public:
     explicit WholeTraces(const query::TraceSource& source) : source_(source) {}
 
-    Status find(std::string_view tenant,
-                const model::TraceId& id,
-                query::Budget& budget,
-                const Visit& visit) const override {
-        return source_.find(tenant, id, budget, visit);
+    Status find(query::Context& context, const model::TraceId& id, const Visit& visit) const override {
+        return source_.find(context, id, visit);
     }
-    Status scan(std::string_view tenant,
-                const query::TraceScan& scan,
-                query::Budget& budget,
-                const VisitNext& visit) const override {
-        return source_.scan(tenant, {.from_ns = scan.from_ns, .to_ns = scan.to_ns}, budget, visit);
+    Status scan(query::Context& context, const query::TraceScan& scan, const VisitNext& visit) const override {
+        return source_.scan(context, {.from_ns = scan.from_ns, .to_ns = scan.to_ns}, visit);
     }
     using Names = Result<std::vector<Seen>>;
-    Names services(std::string_view, int64_t, int64_t) const override { return std::vector<Seen>(); }
-    Names operations(std::string_view, std::string_view, int64_t, int64_t) const override {
-        return std::vector<Seen>();
-    }
-    Names keys(std::string_view, query::AttributeScope, int64_t, int64_t) const override { return std::vector<Seen>(); }
-    Names values(std::string_view, query::AttributeScope, std::string_view, int64_t, int64_t) const override {
+    Names services(query::Context&, int64_t, int64_t) const override { return std::vector<Seen>(); }
+    Names operations(query::Context&, std::string_view, int64_t, int64_t) const override { return std::vector<Seen>(); }
+    Names keys(query::Context&, query::AttributeScope, int64_t, int64_t) const override { return std::vector<Seen>(); }
+    Names values(query::Context&, query::AttributeScope, std::string_view, int64_t, int64_t) const override {
         return std::vector<Seen>();
     }
 
@@ -78,12 +70,12 @@ constexpr std::string_view SEARCHES[] = {
 std::string answer_of(const query::TraceSource& source, std::string_view text) {
     const auto query = parse_series(text);
     REQUIRE_MESSAGE(query.ok(), text);
-    query::Budget budget({}, system_clock());
+    query::Context context("default", {}, system_clock());
     query::Workers alone(0);
-    query::Workspace space(budget, alone);
+    query::Workspace space(context, alone);
     const query::Windows windows{
         .grid = {.start_ms = NOW_MS, .step_ms = 30'000, .count = 12}, .reference = {}, .range_ms = 60'000};
-    const auto answer = run(source, *query, {"default", windows, 0}, space);
+    const auto answer = run(source, *query, {windows, 0}, space);
     REQUIRE_MESSAGE(answer.ok(), text);
     std::string out;
     for (const query::ResultSeries& series : answer->series) {
@@ -99,15 +91,14 @@ std::string answer_of(const query::TraceSource& source, std::string_view text) {
 std::string found_by(const query::TraceSource& source, std::string_view text) {
     const auto query = parse(text);
     REQUIRE_MESSAGE(query.ok(), text);
-    query::Budget budget({}, system_clock());
+    query::Context context("default", {}, system_clock());
     std::string out;
-    const Status done =
-        search(source, "default", *query, {NOW_MS * 1'000'000, INT64_MAX}, budget, [&](const Match& match) {
-            for (const SetOfSpans& set : match.sets)
-                for (const uint32_t span : set.spans)
-                    out += "\n" + tests::describe(match.trace.batch(), match.trace.batch().spans[span]);
-            return true;
-        });
+    const Status done = search(source, *query, {NOW_MS * 1'000'000, INT64_MAX}, context, [&](const Match& match) {
+        for (const SetOfSpans& set : match.sets)
+            for (const uint32_t span : set.spans)
+                out += "\n" + tests::describe(match.trace.batch(), match.trace.batch().spans[span]);
+        return true;
+    });
     REQUIRE(done.ok());
     return out;
 }

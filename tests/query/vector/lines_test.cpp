@@ -54,8 +54,8 @@ class LineRows : public RangeRows {
 struct Fixture {
     std::vector<Line> lines;
     Workers workers{1};
-    Budget budget{{}, system_clock()};
-    Workspace space{budget, workers};
+    Context context{"default", {}, system_clock()};
+    Workspace space{context, workers};
     Windows minutes{.grid = grid_of({.start_ms = MINUTE, .end_ms = 3 * MINUTE, .step_ms = MINUTE}).value(),
                     .range_ms = MINUTE};
 
@@ -109,7 +109,7 @@ TEST_CASE("the share of errors is a ratio of two sums") {
     const auto answer = answer_of(f.space, std::move(percent));
     REQUIRE(answer.ok());
     CHECK(show(*answer) == "{app=\"shop\"} 33.33333333333333@1 33.33333333333333@2\n");
-    CHECK(stats_of(f.budget).samples == 8 + 24 + 36);
+    CHECK(stats_of(f.context).samples == 8 + 24 + 36);
 }
 
 TEST_CASE("annotations name the language and the place in its text") {
@@ -124,7 +124,7 @@ TEST_CASE("annotations name the language and the place in its text") {
 
 TEST_CASE("a budget ends a query of the kernel") {
     Fixture f;
-    Budget small({.samples_max = 20}, system_clock());
+    Context small("default", {.samples_max = 20}, system_clock());
     Workspace space(small, f.workers);
     RowsPtr counts =
         over_windows({.run = count_over_time}, std::make_unique<LineRows>(space, f.minutes, f.lines, ""), {}, {});
