@@ -44,12 +44,8 @@ std::vector<int64_t> clock_moves_ns(const model::SpanBatch& trace) {
         }
         const int64_t caller_start_ns = caller.start_ns + caller_moved_ns;
         const int64_t room_ns = duration_ns_of(caller) - duration_ns_of(span);
-        // A client that timed out, or that took less time than its server, did not wait for it.
-        const bool waits = caller.kind == model::SpanKind::client && span.kind == model::SpanKind::server &&
-                           caller.status != model::SpanStatus::error && room_ns >= 0;
         const int64_t early_ns = caller_start_ns - span.start_ns;
-        const int64_t late_ns = waits ? -early_ns - room_ns : 0;
-        if (std::max(early_ns, late_ns) <= ROUNDING_NS) continue;
+        if (early_ns <= ROUNDING_NS) continue;
         out[i] = early_ns + std::max<int64_t>(room_ns, 0) / 2;
         any = true;
     }

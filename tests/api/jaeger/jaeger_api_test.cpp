@@ -36,7 +36,7 @@ TEST_CASE("a trace has tags, logs and references as Jaeger's pages read them") {
           R"({"data":null,"total":0,"limit":0,"offset":0,"errors":[{"code":404,"msg":"trace 99 not found"}]})");
 }
 
-TEST_CASE("a span whose clock is off is moved into its caller, unless the trace is asked for raw") {
+TEST_CASE("a span that starts before its caller is moved into it, unless the trace is asked for raw") {
     TraceFixture f;
     using model::SpanKind;
     f.traces.add({.trace = 0xef,
@@ -50,11 +50,18 @@ TEST_CASE("a span whose clock is off is moved into its caller, unless the trace 
                   .id = 2,
                   .parent = 1,
                   .name = "answer",
-                  .start_ms = 3'000,
+                  .start_ms = 1'000,
                   .duration_ms = 40,
                   .kind = SpanKind::server,
                   .events = {{"half", 20}}});
-    f.traces.add({.trace = 0xef, .id = 3, .parent = 2, .name = "below", .start_ms = 3'010, .duration_ms = 5});
+    f.traces.add({.trace = 0xef, .id = 3, .parent = 2, .name = "below", .start_ms = 1'010, .duration_ms = 5});
+    f.traces.add({.trace = 0xef,
+                  .id = 4,
+                  .parent = 1,
+                  .name = "late",
+                  .start_ms = 6'600,
+                  .duration_ms = 40,
+                  .kind = SpanKind::server});
     const auto span = [&](const tests::Parameters& params, const std::string& name) {
         const JsonView spans = JsonView::parse(f.get("/api/traces/ef", params).body)->get("data").at(0).get("spans");
         for (size_t i = 0; i < spans.size(); ++i)
@@ -66,7 +73,9 @@ TEST_CASE("a span whose clock is off is moved into its caller, unless the trace 
     CHECK(span({}, "answer").get("logs").at(0).int_or("timestamp", 0) == 2'050'000);
     CHECK(span({}, "answer").get("warnings").size() == 1);
     CHECK(span({}, "below").int_or("startTime", 0) == 2'040'000);
-    CHECK(span({{"raw", "true"}}, "answer").int_or("startTime", 0) == 3'000'000);
+    CHECK(span({}, "late").int_or("startTime", 0) == 6'600'000);  // the client may have timed out
+    CHECK(span({}, "late").get("warnings").is_null());
+    CHECK(span({{"raw", "true"}}, "answer").int_or("startTime", 0) == 1'000'000);
     CHECK(span({{"raw", "true"}}, "answer").get("warnings").is_null());
     CHECK(f.get("/api/traces/ef", {{"raw", "x"}}).status == 400);
 }
