@@ -113,7 +113,12 @@ void SpanOrder::settle() {
     std::sort(keys.begin(), keys.end(), by_start);
 }
 
-bool SpanOrder::settle(const SpanTable& table) {
+bool SpanOrder::settle(const SpanTable& table, const SpanTable::Trace& trace) {
+    keys.clear();
+    for (uint32_t at = trace.first; at != SpanTable::NONE; at = table.spans[at].next) {
+        const SpanTable::Span& span = table.spans[at];
+        keys.push_back({number_of(span.span_id), span.start_ns, at, span.kind});
+    }
     constexpr size_t COMPARED_MAX = 64;  // a trace with more spans of one ID is left to the reader
     bool has_parts = false;
     if (sort_by_id(keys)) {

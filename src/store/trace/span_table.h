@@ -161,9 +161,9 @@ class SpanOrder {
 
     /// Orders `keys`, keeping only the first of those with one span ID and kind.
     void settle();
-    /// Orders `keys`, whose places are spans of `table`, and removes exact duplicates only. True when parts of one span
+    /// Replaces `keys` by the spans of `trace`, in order and without exact duplicates. True when parts of one span
     /// remain: the trace must then be stored as `joined`, so that it is read through `TraceBuilder::finish`.
-    [[nodiscard]] bool settle(const SpanTable& table);
+    [[nodiscard]] bool settle(const SpanTable& table, const SpanTable::Trace& trace);
 };
 
 /// Puts a trace together from the tables that have spans of it. One thread.

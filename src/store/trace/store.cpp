@@ -2,12 +2,23 @@
 #include "store/trace/stats.h"
 #include "store/trace/store_impl.h"
 
-#include <numeric>
-
 namespace belfry::store {
 namespace {
 
 constexpr int64_t MS_NS = 1'000'000;
+
+/// The spans from index `first` on, except for exact duplicates of earlier spans, which a flush drops too.
+std::vector<uint32_t> distinct_spans_from(const SpanTable& table, size_t first) {
+    std::vector<uint32_t> out;
+    SpanOrder order;
+    for (const SpanTable::Trace& trace : table.traces) {
+        if (trace.last < first) continue;
+        (void)order.settle(table, trace);
+        for (const SpanOrder::Key& key : order.keys)
+            if (key.place >= first) out.push_back(key.place);
+    }
+    return out;
+}
 
 bool is_root(const model::Span& s) {
     return s.parent_id == model::SpanId{};
@@ -174,10 +185,9 @@ SeenCounts TraceStoreImpl::head_counts(const SpanEpoch& epoch, std::string_view 
     const auto rows = epoch.tenants.find(tenant);
     if (rows == epoch.tenants.end()) return {};
     SpanEpoch::Counted& counted = epoch.counted[rows->first];
-    std::vector<uint32_t> added(rows->second.table().spans.size() - counted.spans);
-    std::iota(added.begin(), added.end(), static_cast<uint32_t>(counted.spans));
-    if (!added.empty()) counted.names.add(rows->second.table(), added);
-    counted.spans += added.size();
+    const SpanTable& table = rows->second.table();
+    if (counted.spans < table.spans.size()) counted.names.add(table, distinct_spans_from(table, counted.spans));
+    counted.spans = table.spans.size();
     return counted.names;
 }
 

@@ -240,13 +240,7 @@ Status TraceFileWriter::add(const SpanTable& table,
         if (i + AHEAD < traces.size()) __builtin_prefetch(&table.spans[table.traces[traces[i + AHEAD]].first]);
         const uint32_t place = traces[i];
         const SpanTable::Trace& trace = table.traces[place];
-        order_.keys.clear();
-        for (uint32_t at = trace.first; at != SpanTable::NONE; at = table.spans[at].next) {
-            const SpanTable::Span& s = table.spans[at];
-            order_.keys.push_back(
-                {get_le<uint64_t>(reinterpret_cast<const char*>(s.span_id.data())), s.start_ns, at, s.kind});
-        }
-        const bool has_parts = order_.settle(table);
+        const bool has_parts = order_.settle(table, trace);
         pieces_.push_back({place, 0});
         for (const SpanOrder::Key& key : order_.keys) {
             if (pieces_.back().count == PIECE_SPANS_MAX || text_bytes_ >= BLOCK_TEXT_BYTES) {

@@ -273,6 +273,27 @@ TEST_CASE("services, operations and keys are those of the tenant, in files and i
     }
 }
 
+TEST_CASE("name lists count a retried span once") {
+    const TempDir dir;
+    ManualClock clock(NOW_MS);
+    ShopSpans shop(3);
+    const auto store = open_store(dir, clock);
+    const model::SpanBatch& batch = shop.make(500, clock.now_ns());
+    const auto counted = [&] {
+        return store->keys("default", model::AttributeScope::span, 0, INT64_MAX)->at("user.id");
+    };
+    for (uint64_t offset = 0; offset < 3; ++offset) {
+        REQUIRE(store->apply("default", batch, offset).ok());
+        CHECK(counted() == 500);
+    }
+    REQUIRE(store->seal().ok());
+    CHECK(counted() == 500);
+    REQUIRE(store->apply("default", batch, 3).ok());
+    REQUIRE(store->seal().ok());
+    REQUIRE(store->compact().ok());
+    CHECK(counted() == 500);
+}
+
 // tests/golden/trace_store: a store of version 1, and all that it says.
 TEST_CASE("the golden trace store opens and says what it ever said") {
     const std::string golden = "tests/golden/trace_store";
