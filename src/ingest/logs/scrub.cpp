@@ -57,13 +57,23 @@ class LineBatch {
         text = now;
         return true;
     }
+    bool take(model::Label& label, const model::Attribute& now) {
+        const bool is_renamed = label.name.data() != now.key.data();
+        if (is_renamed) {
+            std::string& name = lines_.texts.emplace_back(now.key);
+            std::replace_if(
+                name.begin(), name.end(), [](char c) { return c == '[' || c == ']'; }, '_');  // not valid in LogQL
+            label.name = name;
+        }
+        return take(label.value, now.value.text) || is_renamed;
+    }
     bool take_labels(model::LogLines::Stream& stream, model::Rows rows) {
         bool out = false;
         std::vector<model::Label> labels;
         const auto clean = batch_.attributes_of(rows);
         for (const model::Label& label : model::LabelsView(stream.labels)) {
             labels.push_back(label);
-            out = take(labels.back().value, clean[labels.size()].value.text) || out;
+            out = take(labels.back(), clean[labels.size()]) || out;
         }
         if (out) stream.labels = lines_.texts.emplace_back(model::Labels::from(std::move(labels)).bytes());
         return out;
@@ -72,7 +82,7 @@ class LineBatch {
         const auto clean = batch_.attributes_of(rows);
         bool out = take(line.text, clean[0].value.text);
         for (uint32_t i = 0; i < line.metadata_count; ++i)
-            out = take(lines_.metadata[line.metadata_begin + i].value, clean[i + 1].value.text) || out;
+            out = take(lines_.metadata[line.metadata_begin + i], clean[i + 1]) || out;
         return out;
     }
 

@@ -3,6 +3,10 @@
 #include "codec/otlp_value.h"
 #include "ingest/traces/encoded_secrets.h"
 #include "ingest/traces/stats.h"
+#include "model/log_lines.h"
+
+#include <unordered_map>
+#include <unordered_set>
 
 namespace belfry::ingest {
 namespace {
@@ -296,11 +300,31 @@ class SpanRules::Run {
             value = {.kind = as_it_is ? value.kind : ValueKind::text, .text = texts_.emplace_back(std::move(*clean))};
             found(place, attribute.key);
         }
+        scrub_keys(rows, place);  // last, because the rules for values depend on the original keys
+    }
+
+    /// Keys that become equal are numbered: `[mail]`, `[mail]_2`.
+    void scrub_keys(Rows rows, const Place& place) {
+        std::unordered_map<std::string, size_t> uses;
+        for (uint32_t i = 0; i < rows.count; ++i) {
+            std::string_view& key = batch_.attributes[rows.begin + i].key;
+            if (clean_keys_.contains(key) || rules_.kept(place, key)) continue;
+            std::optional<std::string> clean = rules_.scrub(key);
+            if (!clean) {
+                clean_keys_.insert(key);
+                continue;
+            }
+            if (const size_t use = ++uses[*clean]; use > 1) *clean += fmt::format("_{}", use);
+            key = texts_.emplace_back(std::move(*clean));
+            found(place, key);
+        }
     }
 
     const SpanRules& rules_;
     SpanBatch& batch_;
     std::deque<std::string>& texts_;
+    /// Searched once per batch. It starts with the keys that Belfry interprets, which are never redacted.
+    std::unordered_set<std::string_view> clean_keys_ = {"", "service.name", "service_name", model::LEVEL_LABEL};
     bool changed_ = false;
 };
 

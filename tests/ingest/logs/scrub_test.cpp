@@ -99,6 +99,11 @@ TEST_CASE("secrets in the labels of a source are replaced, too") {
     CHECK(model::LabelsView(all->streams[1].labels) == model::Labels{{"app", "shop"}, {"service_name", "shop"}}.view());
 }
 
+TEST_CASE("secrets in the names of fields are redacted, and the names stay valid and distinct") {
+    CHECK(scrubbed({.secret_patterns = {"ORD\\d+"}}, {{"paid", {{"ORD17", "a"}, {"ORD18", "b"}, {"total", "c"}}}}) ==
+          Texts{"paid _secret_=a _secret__2=b total=c"});
+}
+
 TEST_CASE("without rules lines stay, and so do those of an exception") {
     CHECK(scrubbed({}, {{"ann@shop.example password=x"}}) == Texts{"ann@shop.example password=x"});
     CHECK(scrubbed({.secrets = {"mail", "token"}, .secrets_kept = {{.service = "shop"}}},

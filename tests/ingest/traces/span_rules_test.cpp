@@ -1,4 +1,5 @@
 #include "ingest/traces/span_rules.h"
+#include "model/span_text.h"
 
 #include "codec/otlp_value.h"
 #include "ingest/traces/span_builder.h"
@@ -183,5 +184,16 @@ TEST_CASE("a dropped attribute is removed everywhere, but the resource keeps its
 
 TEST_CASE("the redaction counter's labels contain no secrets") {
     const Changed got({.secrets = {"mail", "token"}}, span_with({{"of ann@example.org[password]", "fig"}}));
-    CHECK(span_secret_places.at({"shop", "of [mail][password]"}).value() == 1);
+    CHECK(span_secret_places.at({"shop", "of [mail][password]"}).value() == 2);  // the value and the name
+}
+
+TEST_CASE("secrets in attribute names are redacted, and the names stay distinct") {
+    const TaggedSpan span = span_with(
+        {{"ann@shop.example", "a"}, {"bob@shop.example", "b"}, {"4111111111111111.password", "c"}, {"total", "d"}});
+    CHECK(Changed({.secrets = {"card", "mail", "token"}}, span).attributes() ==
+          Texts{"[mail]=a", "[mail]_2=b", "[card].password=[token]", "total=d"});
+    const Changed exempt({.secrets = {"mail"}, .secrets_kept = {{.service = "shop"}}}, span);
+    CHECK(exempt.attributes()[0] == "ann@shop.example=a");
+    const Changed broad({.secret_patterns = {"name"}}, span);
+    CHECK(service_of(broad.batch, broad.span()) == "shop");
 }
