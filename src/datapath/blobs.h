@@ -17,6 +17,8 @@ class Blobs final : public StoreComponent {
     [[nodiscard]] const store::BlobStore& store() const { return *store_; }
     [[nodiscard]] const ingest::haystack::BlobWriter& writer() const { return *writer_; }
 
+    /// Most records of its topic are spans, and the store merges its small files.
+    [[nodiscard]] bool saves_cheaply() const override { return true; }
     [[nodiscard]] Status apply(const queue::Record& record, const void* decoded) override;
     void add_status(api::StatusFacts& out) const override;
 

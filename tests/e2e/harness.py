@@ -46,10 +46,22 @@ NO_PORTS = {
 }
 
 
+def check_data_layout(data):
+    """Every path in a data directory needs a row in the table that backups and node copies follow."""
+    if BINARY.endswith(".py") or not os.path.isdir(data):  # three_nodes.py keeps its nodes' directories there
+        return
+    with open(os.path.join(os.path.dirname(__file__), "../../src/datapath/layout.h")) as f:
+        rows = re.findall(r'(?:\.name = |view\()"([^"]+)"', f.read())
+    for name in os.listdir(data):
+        row = re.sub(r"(\.created|\.spare|-wal|-shm|-journal)?(\.tmp)?$", "", name)
+        check(row in rows, f"{name} is in the data directory, but has no row in datapath/layout.h")
+
+
 class Server:
     """One belfry process; `data` survives `kill()` and `start()`."""
 
     command = "serve"
+    launcher = None  # the words that start the program, if not [BINARY]
 
     def __init__(self, *flags, env=None, data=None):
         self.own_dir = None if data else tempfile.mkdtemp(prefix="belfry-e2e-")
@@ -65,9 +77,14 @@ class Server:
     def __enter__(self):
         return self.start()
 
-    def __exit__(self, *_):
+    def __exit__(self, failure=None, *_):
         self.stop()
-        if self.own_dir:
+        if not self.own_dir:
+            return
+        try:
+            if not failure and self.command == "serve":
+                check_data_layout(self.data)
+        finally:
             shutil.rmtree(self.own_dir, ignore_errors=True)
 
     def start(self, wait_s=START_S):
@@ -76,7 +93,7 @@ class Server:
         self.output = []
         self.port = None
         self.process = subprocess.Popen(
-            [BINARY, self.command, "--data", self.data, *listen, *self.flags],
+            [*(self.launcher or [BINARY]), self.command, "--data", self.data, *listen, *self.flags],
             env=self.env,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,

@@ -2,7 +2,7 @@
 
 #include "api/haystack/blobs.h"
 #include "ingest/haystack/blobs.h"
-#include "query/store_reads.h"
+#include "query/blob_source.h"
 
 namespace belfry::app {
 
@@ -20,16 +20,7 @@ void BlobApiComponent::add_routes(http::Router& router) {
         shared_.config.blob_store.blob_bytes_max);
     api::add_blob_routes(
         router, {.traces = {.source = traces_.source(), .clock = shared_.clock, .limits = shared_.config.query},
-                 .blobs = {.find =
-                               [this](std::string_view tenant, std::string_view key, const auto& visit) {
-                                   blobs_.settle();
-                                   return blobs_.store().find(tenant, key, visit, query::context_of_request());
-                               },
-                           .of_trace =
-                               [this](std::string_view tenant, const model::TraceId& id, const auto& visit) {
-                                   blobs_.settle();
-                                   return blobs_.store().of_trace(tenant, id, visit, query::context_of_request());
-                               }}});
+                 .blobs = query::blob_source_of(blobs_.store(), [this] { blobs_.settle(); })});
 }
 
 }  // namespace belfry::app
