@@ -99,7 +99,7 @@ Result<queue::Ticket> Broker::append(std::string record) {
     queue::Append append;
     append.topic = *changes_topic_;
     append.expected_epoch = epoch_;
-    append.admission = queue::Admission::metadata;
+    append.admission = changes_topics(record) ? queue::Admission::cleanup : queue::Admission::metadata;
     append.payload = std::move(record);
     return queue_.append(std::move(append));
 }

@@ -104,8 +104,9 @@ struct Queue::Impl {
     std::shared_ptr<journal::Log> log;  // null when closed; readers hold their own
     journal::SharedLog* const shared;   // the same, when several nodes have it; else null
     std::thread writer;
-    Gather gather;             // the writer's own
-    std::mutex reclaim_mutex;  // held during a step of `reclaim`
+    Gather gather;                 // the writer's own
+    uint64_t unchecked_bytes = 0;  // the writer's own: committed since `check_disk`
+    std::mutex reclaim_mutex;      // held during a step of `reclaim`
 
     mutable std::mutex mutex;               // guards all below
     std::condition_variable work;           // for the writer

@@ -14,6 +14,7 @@ constexpr char PARTITION_MARK = '/';
 constexpr std::string_view GROUPS_PARTITION = "/groups";  // no topic's
 constexpr uint32_t NO_TOPIC = UINT32_MAX;
 constexpr uint64_t METADATA_RESERVE_DIVISOR = 4;  // metadata leaves a quarter of disk_reserve_bytes free
+constexpr uint64_t DISK_CHECK_DIVISOR = 16;  // the disk is checked after this fraction of its free space was written
 
 std::pair<std::string_view, uint32_t> topic_and_number(std::string_view partition) {
     const size_t mark = partition.rfind(PARTITION_MARK);
@@ -331,7 +332,8 @@ Status Queue::Impl::check_global(uint64_t more_bytes, Admission admission) const
     if (failed) return make_error(Code::unavailable, "the WAL has failed; restart to recover");
     if (follows) return make_error(Code::unavailable, "this node is not the leader: send writes to the leader");
     const bool uses_reserve =
-        admission == Admission::metadata && disk.free_bytes >= config.disk_reserve_bytes / METADATA_RESERVE_DIVISOR;
+        admission == Admission::cleanup ||
+        (admission == Admission::metadata && disk.free_bytes >= config.disk_reserve_bytes / METADATA_RESERVE_DIVISOR);
     if (disk_guard == DiskGuard::full && !uses_reserve) {
         refused_disk.add();
         return make_error(Code::try_again, "the disk is full ({} bytes free): free space or shorten retention",
@@ -531,7 +533,9 @@ void Queue::Impl::run() {
             command();
         const int64_t now_ms = clock.monotonic_ms();
         const auto tick_at_ms = log->next_tick_ms();
-        if (tidy || now_ms >= next_housekeeping_ms) {
+        // A burst can fill the disk between two periodic checks.
+        const bool is_disk_stale = unchecked_bytes > disk.free_bytes / DISK_CHECK_DIVISOR;
+        if (tidy || is_disk_stale || now_ms >= next_housekeeping_ms) {
             housekeep();
             next_housekeeping_ms = now_ms + config.housekeeping_ms;
         } else if (tick_at_ms && now_ms >= *tick_at_ms && !log->tick().ok()) {
@@ -584,6 +588,7 @@ void Queue::Impl::commit_group(Ticket::Group& group) {
     commits.add();
     append_records.add(group.records.size());
     append_bytes.add(group.bytes);
+    unchecked_bytes += group.bytes;
 
     std::vector<std::pair<uint32_t, std::shared_ptr<Record>>> records;  // with their places
     records.reserve(group.records.size());

@@ -62,7 +62,8 @@ using RecordPtr = std::shared_ptr<const Record>;
 enum class Admission {
     normal,
     producer,  // also rejected at a `ProducerLimit`
-    metadata,  // still accepted on a full disk, which deleting a topic or shortening its retention has to free
+    metadata,  // may use most of the disk reserve, so that consumers can commit on a full disk
+    cleanup,   // may use all of the disk reserve, because deleting a topic or shortening its retention frees space
 };
 
 struct Append {

@@ -18,6 +18,7 @@ uint64_t bytes_of(const std::vector<LogPart>& parts) {
 }  // namespace
 
 void Queue::Impl::check_disk() {
+    unchecked_bytes = 0;
     const auto space = log->space();
     if (!space.ok()) return;  // counted nowhere: the next append says more
     const double used = space->used_ratio();

@@ -94,6 +94,22 @@ TEST_CASE("disk pressure deletes no topic records, and a full disk rejects produ
     CHECK(b.queue->snapshot().log_used_bytes < 1 << 20);
 }
 
+TEST_CASE("a topic can be deleted when the disk reserve is used up, and frees its space") {
+    KafkaBroker b;
+    b.fill("a", 2 << 20);
+    b.settings.disk_reserve_bytes = 1ULL << 50;
+    b.restart(true);
+    b.queue->start_retention();
+    b.queue->housekeep_now();
+    CHECK(
+        !b.broker->save_offsets({"default", "g"}, {{{b.topic("a")->info.id, 0}, {.offset = 1, .metadata = ""}}}).ok());
+    REQUIRE(b.broker->remove_topic("default", "a").ok());
+    b.queue->housekeep_now();
+    b.broker->tick();
+    b.queue->housekeep_now();
+    CHECK(b.queue->snapshot().log_used_bytes < 1 << 20);
+}
+
 TEST_CASE("a topic that exceeds the log's partition limit is not saved, and does not prevent a start") {
     tests::FaultyFileSystem files(1);
     ManualClock clock{1'700'000'000'000};

@@ -500,6 +500,20 @@ TEST_CASE("a full disk refuses writers before the file system does") {
     put(*q, Topic::metrics, "x");
 }
 
+TEST_CASE("a burst between two periodic disk checks does not use up the disk reserve") {
+    Bench b;
+    b.files.set_capacity_bytes(4 << 20);
+    b.config.disk_reserve_bytes = 1 << 20;
+    const auto q = b.open();
+    q->housekeep_now();
+    while (true) {
+        const auto ticket = q->append(Topic::metrics, std::string(16 << 10, 'x'));
+        if (!ticket.ok()) break;
+        REQUIRE(ticket->wait().ok());
+    }
+    CHECK(b.files.space("/log").value().free_bytes > b.config.disk_reserve_bytes * 3 / 4);
+}
+
 TEST_CASE("a write that fails refuses its records and those accepted behind it") {
     Bench b;
     const auto q = b.open();
