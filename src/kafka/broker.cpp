@@ -159,12 +159,17 @@ Status Broker::save_partitions() {
     return record.empty() ? Status() : write_out();
 }
 
+bool Broker::needs_checkpoint(uint64_t written) const {
+    if (unsaved_bytes_ > 0 || written != saved_at_bytes_) return true;
+    // At the size limit, even an unchanged checkpoint has to move, or it keeps a segment of deleted records.
+    return queue_.log_use().limit == queue::ProducerLimit::size && place_ && place_->flush_wanted();
+}
+
 Status Broker::save_all() {
     const uint64_t written = written_bytes_;  // before the partitions say how far they are
-    // At the size limit, even an unchanged checkpoint has to move, or it keeps a segment of deleted records.
-    if (queue_.log_use().limit != queue::ProducerLimit::size || !place_ || !place_->flush_wanted()) {
+    {
         const std::lock_guard lock(mutex_);
-        if (unsaved_bytes_ == 0 && written == saved_at_bytes_) return {};
+        if (!needs_checkpoint(written)) return {};
     }
     forget_older();
     const uint64_t from = queue_.end_offset(*changes_topic_);
@@ -198,12 +203,10 @@ void Broker::tick() {
     report_producer_limit();
     if (const Status applied = apply_retention(); !applied.ok())
         log_warn("kafka", "could not apply topic retention; retrying", {{"error", applied.error().message}});
-    const bool is_full = queue_.log_use().limit == queue::ProducerLimit::size;
     {
         const std::lock_guard lock(mutex_);
-        const bool is_due =
-            save_now_ || unsaved_bytes_ > CHANGES_BYTES || written_bytes_ > saved_at_bytes_ + RECORDS_BYTES ||
-            ((unsaved_bytes_ > 0 || written_bytes_ > saved_at_bytes_ || is_full) && place_->flush_wanted());
+        const bool is_due = save_now_ || unsaved_bytes_ > CHANGES_BYTES ||
+                            written_bytes_ > saved_at_bytes_ + RECORDS_BYTES || place_->flush_wanted();
         if (!is_due) return;
     }
     const Status saved = save_all();

@@ -133,6 +133,9 @@ class Broker {
     [[nodiscard]] Status write(const Change& change);
     /// Into the topic of changes. Under the lock.
     [[nodiscard]] Result<queue::Ticket> append(std::string record);
+    /// `written`: a recent value of `written_bytes_`. Under the lock.
+    [[nodiscard]] bool needs_checkpoint(uint64_t written) const;
+    /// Writes a checkpoint, if one is needed.
     [[nodiscard]] Status save_all();
     /// What the partitions know, in records of their own: of many producers it is much.
     [[nodiscard]] Status save_partitions();
