@@ -10,6 +10,20 @@ constexpr int8_t BROKER_RESOURCE = 4;
 
 enum class Operation : int8_t { set, remove, append, subtract };
 
+/// Belfry's configuration under Kafka's names. Some clients read these defaults before they create a topic.
+std::vector<TopicSetting> broker_settings(const KafkaConfig& config) {
+    const auto setting = [](std::string name, SettingType type, const auto& value) {
+        return TopicSetting{std::move(name), fmt::format("{}", value), true, type};
+    };
+    return {setting("auto.create.topics.enable", SettingType::boolean, config.makes_topics),
+            setting("default.replication.factor", SettingType::int32, 1),
+            setting("log.cleanup.policy", SettingType::list, "delete"),
+            setting("log.retention.ms", SettingType::int64, config.retention_ms),
+            setting("message.max.bytes", SettingType::int32, config.record_bytes_max),
+            setting("num.partitions", SettingType::int32, config.partitions),
+            setting("offsets.retention.minutes", SettingType::int32, config.offsets_retention_ms / 60'000)};
+}
+
 }  // namespace
 
 void answer_describe_configs(Service& service, Call& call) {
@@ -37,6 +51,9 @@ void answer_describe_configs(Service& service, Call& call) {
         const bool known = topic || r.type == BROKER_RESOURCE;
         std::vector<TopicSetting> settings;
         if (topic) settings = settings_of(topic->info, service.broker.config());
+        // The empty name stands for dynamic cluster-wide settings, of which there are none.
+        if (r.type == BROKER_RESOURCE && may_look && !r.name.empty())
+            settings = broker_settings(service.broker.config());
         std::erase_if(settings, [&](const TopicSetting& s) {
             return !r.keys.empty() && std::find(r.keys.begin(), r.keys.end(), s.name) == r.keys.end();
         });
@@ -50,7 +67,7 @@ void answer_describe_configs(Service& service, Call& call) {
                 out.i8(s.is_default ? 5 : 1);
             out.boolean(false);
             if (call.version >= 1) out.begin_list(0);
-            if (call.version >= 3) out.i8(s.type).text_or_null(std::nullopt);
+            if (call.version >= 3) out.i8(static_cast<int8_t>(s.type)).text_or_null(std::nullopt);
             out.end_struct();
         }
         out.end_struct();

@@ -126,8 +126,8 @@ Result<std::string> canonical_value(std::string_view name, std::string_view text
     return joined(items);
 }
 
-int8_t type_of(const Definition& setting) {
-    enum Type : int8_t { boolean = 1, string = 2, int32 = 3, int64 = 5, float64 = 6, list = 7 };
+SettingType type_of(const Definition& setting) {
+    using enum SettingType;
     switch (setting.kind) {
         case Kind::number: return setting.most <= INT32_MAX || setting.name == BATCH_BYTES ? int32 : int64;
         case Kind::ratio: return float64;

@@ -14,11 +14,14 @@ namespace belfry::kafka {
 /// Letters, digits, '.', '_' and '-', at most 249.
 [[nodiscard]] bool is_topic_name(std::string_view name);
 
+/// As DescribeConfigs numbers them.
+enum class SettingType : int8_t { unknown = 0, boolean = 1, string = 2, int32 = 3, int64 = 5, float64 = 6, list = 7 };
+
 struct TopicSetting {
     std::string name;  // Kafka's
     std::string value;
     bool is_default = false;
-    int8_t type = 0;  // as DescribeConfigs numbers them
+    SettingType type = SettingType::unknown;
 };
 /// All settings that a topic has.
 [[nodiscard]] std::vector<TopicSetting> settings_of(const TopicInfo& topic, const KafkaConfig& config);

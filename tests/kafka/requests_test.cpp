@@ -626,6 +626,19 @@ TEST_CASE("settings are stored in canonical form, and list settings can be appen
     CHECK(describe({"retention.ms"}).ends_with("\x05\xff\xff"));
 }
 
+TEST_CASE("a broker describes the defaults that clients read before they create a topic") {
+    Requests r;
+    const auto describe = [&](std::string_view broker) {
+        return r.ask(DESCRIBE_CONFIGS, 1, [&](ResponseWriter& to) {
+            to.begin_list(1).i8(4).text(broker).begin_list(1).text("num.partitions").boolean(false);
+        });
+    };
+    std::string setting;
+    ResponseWriter(setting, false).begin_list(1).text("num.partitions").text("1");
+    CHECK(describe("1").find(setting) != std::string::npos);
+    CHECK(describe("").find("num.partitions") == std::string::npos);
+}
+
 TEST_CASE("during a rebalance a group shows no metadata, and protects only the offsets of its subscriptions") {
     Requests r;
     r.rights.edits = true;
