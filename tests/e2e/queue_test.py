@@ -224,6 +224,8 @@ def test_requests_with_fields_that_would_be_ignored_are_rejected():
     with Server(env=QUIET) as server:
         for fields in {"config": {"retention.ms": "-1"}}, {"settings": "retention.ms=-1"}, {"partitions": "4"}:
             ask(server, "POST", "topics", {"name": "a", **fields}, 400)
+        twice = server.request("POST", ROOT + "topics", b'{"name": "a", "partitions": 4, "partitions": 1}')
+        check(twice[0] == 400 and b"duplicate field" in twice[1], f"a duplicate field: {twice}")
         ask(server, "POST", "topics", {"name": "a", "partitions": 2, "settings": None})
         for body in {"timeout_ms": "900"}, {"timeout": 900}, {"on_open": True}:
             ask(server, "POST", "transactions/t", body, 400)

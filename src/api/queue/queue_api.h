@@ -45,9 +45,6 @@ void add_written_rows(http::RouteTable<QueueApiParts>& rows);
                                                              const std::vector<std::string>& topics);
 /// The topic names of a list of positions.
 [[nodiscard]] std::vector<std::string> topics_in(const JsonView& positions);
-enum class FieldType { string, integer, object };
-/// Rejects an unknown field, or one of another type, which would otherwise leave a default in effect. Null means absent.
-[[nodiscard]] Status check_body(const JsonView& body, const std::map<std::string_view, FieldType>& fields);
 /// A number among the parameters of a request.
 [[nodiscard]] Result<uint64_t> number_param(const http::Request& request, std::string_view name, uint64_t fallback);
 /// The topic that the path names.

@@ -21,6 +21,8 @@ void write_bytes(JsonWriter& json, std::string_view name, std::optional<std::str
         json.field(std::string(name) + "_base64", encode_base64(*bytes));
 }
 
+constexpr std::string_view VALUE_HINT = ": a record's content belongs in \"value\"";
+
 using logql::JsonCursor;
 using Kind = JsonCursor::Kind;
 
@@ -67,14 +69,25 @@ RawJson field_of(const Members& fields, std::string_view name) {
     return at == fields.end() ? RawJson() : at->second;
 }
 
-/// Rejects the fields that would otherwise be dropped.
-Status check_fields(const Members& fields, std::initializer_list<std::string_view> known) {
+Status check_type(const JsonField& field, const RawJson& value) {
+    if (value.kind == Kind::null) return {};
+    if (field.type == FieldType::string && value.kind != Kind::text)
+        return make_error(Code::invalid, "{} must be a string", field.name);
+    if (field.type == FieldType::integer && (value.kind != Kind::number || !parse_int(value.text)))
+        return make_error(Code::invalid, "{} must be an integer", field.name);
+    if (field.type == FieldType::object && value.kind != Kind::object)
+        return make_error(Code::invalid, "{} must be an object", field.name);
+    return {};
+}
+
+/// Rejects the fields that would otherwise be dropped. `hint` follows the error for an unknown field.
+Status check_fields(const Members& fields, std::initializer_list<JsonField> known, std::string_view hint = "") {
     for (auto field = fields.begin(); field != fields.end(); ++field) {
-        if (std::ranges::find(known, field->first) == known.end())
-            return make_error(Code::invalid, "unknown field \"{}\": a record's content belongs in \"value\"",
-                              field->first);
+        const auto* const found = std::ranges::find(known, field->first, &JsonField::name);
+        if (found == known.end()) return make_error(Code::invalid, "unknown field \"{}\"{}", field->first, hint);
         if (std::ranges::find(fields.begin(), field, field->first, &Members::value_type::first) != field)
             return make_error(Code::invalid, "duplicate field \"{}\"", field->first);
+        TRY(check_type(*found, field->second));
     }
     return {};
 }
@@ -89,12 +102,10 @@ Result<std::optional<std::string>> bytes_of(const Members& fields, const std::st
     return out;
 }
 
-Result<std::optional<int64_t>> integer_of(const Members& fields, std::string_view name) {
+/// Of a field that `check_fields` has checked.
+std::optional<int64_t> integer_of(const Members& fields, std::string_view name) {
     const RawJson json = field_of(fields, name);
-    if (json.kind == Kind::null) return std::optional<int64_t>();
-    const std::optional<int64_t> out = json.kind == Kind::number ? parse_int(json.text) : std::nullopt;
-    if (!out) return make_error(Code::invalid, "{} must be an integer", name);
-    return out;
+    return json.kind == Kind::null ? std::nullopt : parse_int(json.text);
 }
 
 /// {"trace": "a"}, or as in responses: [{"name": "trace", "value": "a"}].
@@ -111,7 +122,7 @@ Status read_headers(const RawJson& json, NewRecord& out) {
         }
         if (header.kind != Kind::object) return invalid();
         const Members fields = members_of(header);
-        TRY(check_fields(fields, {"name", "value", "value_base64"}).context("headers"));
+        TRY(check_fields(fields, {{"name"}, {"value"}, {"value_base64"}}).context("headers"));
         const RawJson own_name = field_of(fields, "name");
         if (own_name.kind != Kind::text) return invalid();
         std::optional<std::string> value = TRY(bytes_of(fields, "value"));
@@ -126,12 +137,20 @@ Result<NewRecord> read_record(const RawJson& json, int64_t now_ms) {
     const Members fields = members_of(json);
     // A fetched record can be produced again as it is. It gets a new offset.
     TRY(check_fields(fields,
-                     {"key", "key_base64", "value", "value_base64", "headers", "partition", "time_ms", "offset"}));
+                     {{"key"},
+                      {"key_base64"},
+                      {"value"},
+                      {"value_base64"},
+                      {"headers"},
+                      {"partition", FieldType::integer},
+                      {"time_ms", FieldType::integer},
+                      {"offset"}},
+                     VALUE_HINT));
     NewRecord out;
     out.key = TRY(bytes_of(fields, "key"));
     out.value = TRY(bytes_of(fields, "value"));
-    out.time_ms = TRY(integer_of(fields, "time_ms")).value_or(now_ms);
-    const std::optional<int64_t> partition = TRY(integer_of(fields, "partition"));
+    out.time_ms = integer_of(fields, "time_ms").value_or(now_ms);
+    const std::optional<int64_t> partition = integer_of(fields, "partition");
     if (partition) {
         if (*partition < 0) return make_error(Code::invalid, "partition must not be negative");
         out.partition = static_cast<uint32_t>(std::min<int64_t>(*partition, UINT32_MAX));
@@ -146,11 +165,18 @@ Result<RawJson> records_in(const RawJson& body) {
     const Members fields = members_of(body);
     const RawJson records = field_of(fields, "records");
     if (records.kind == Kind::null) return body;
-    TRY(check_fields(fields, {"records", "next", "truncated"}));
+    TRY(check_fields(fields, {{"records"}, {"next"}, {"truncated"}}, VALUE_HINT));
     return records;
 }
 
 }  // namespace
+
+Result<JsonView> parse_body(std::string_view body, std::initializer_list<JsonField> fields) {
+    const RawJson json = TRY(parse_raw(body));
+    if (json.kind != Kind::object) return make_error(Code::invalid, "the body must be a JSON object");
+    TRY(check_fields(members_of(json), fields));
+    return JsonView::parse(body);
+}
 
 void write_record(JsonWriter& json, uint32_t partition, const kafka::BatchRecord& record, Base64 base64) {
     json.begin_object()

@@ -20,6 +20,15 @@ struct NewRecord {
     std::optional<uint32_t> partition;
 };
 
+enum class FieldType { any, string, integer, object };
+struct JsonField {
+    std::string_view name;
+    FieldType type = FieldType::any;
+};
+/// Rejects an unknown or duplicate field, or one of another type, which would otherwise leave a default in effect. Null means
+/// absent.
+[[nodiscard]] Result<JsonView> parse_body(std::string_view body, std::initializer_list<JsonField> fields);
+
 /// As programs and the page read it; bytes that are no text in base64.
 enum class Base64 { if_binary, always };
 void write_record(JsonWriter& json,

@@ -162,23 +162,6 @@ Result<http::Response> subscribe(const QueueApiParts& parts, const http::Request
 
 }  // namespace
 
-Status check_body(const JsonView& body, const std::map<std::string_view, FieldType>& fields) {
-    if (!body.is_object()) return make_error(Code::invalid, "the body must be a JSON object");
-    for (const std::string& name : body.keys()) {
-        const auto field = fields.find(name);
-        if (field == fields.end()) return make_error(Code::invalid, "unknown field \"{}\"", name);
-        const JsonView value = body.get(name);
-        if (value.is_null()) continue;
-        if (field->second == FieldType::string && !value.is_string())
-            return make_error(Code::invalid, "{} must be a string", name);
-        if (field->second == FieldType::integer && !value.as_int())
-            return make_error(Code::invalid, "{} must be an integer", name);
-        if (field->second == FieldType::object && !value.is_object())
-            return make_error(Code::invalid, "{} must be an object", name);
-    }
-    return {};
-}
-
 Result<uint64_t> number_param(const http::Request& request, std::string_view name, uint64_t fallback) {
     const auto text = request.param(name);
     if (!text) return fallback;

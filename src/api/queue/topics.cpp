@@ -1,4 +1,5 @@
 #include "api/queue/queue_api.h"
+#include "api/queue/record_json.h"
 #include "base/json.h"
 #include "kafka/topic_settings.h"
 
@@ -47,8 +48,8 @@ std::map<std::string, std::string, std::less<>> settings_from(const JsonView& js
 }
 
 Result<http::Response> make(const QueueApiParts& parts, const http::Request& request) {
-    const JsonView json = TRY(JsonView::parse(request.body));
-    TRY(check_body(json,
+    const JsonView json = TRY(
+        parse_body(request.body,
                    {{"name", FieldType::string}, {"partitions", FieldType::integer}, {"settings", FieldType::object}}));
     const int64_t partitions = json.int_or("partitions", parts.broker.config().partitions);
     if (partitions < 1 || partitions > UINT32_MAX) return make_error(Code::invalid, "partitions must be at least 1");

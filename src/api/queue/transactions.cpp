@@ -62,9 +62,9 @@ Transactions::Begun try_open(const QueueApiParts& parts,
 }
 
 Result<http::Response> open(const QueueApiParts& parts, const http::Request& request) {
-    const JsonView json = TRY(JsonView::parse(request.body.empty() ? "{}" : request.body));
+    const JsonView json = TRY(parse_body(request.body.empty() ? "{}" : request.body,
+                                         {{"on_open", FieldType::string}, {"timeout_ms", FieldType::integer}}));
     const kafka::TransactionKey key{request.identity.tenant, request.path_params.at("id")};
-    TRY(check_body(json, {{"on_open", FieldType::string}, {"timeout_ms", FieldType::integer}}));
     const std::string on_open = json.string_or("on_open", "queue");
     if (on_open != "queue" && on_open != "commit" && on_open != "cancel" && on_open != "error")
         return make_error(Code::invalid, "on_open must be queue, commit, cancel or error, not {}", on_open);
