@@ -29,12 +29,30 @@ size_t examined_bytes(const kafka::BatchRecord& record) {
     return RECORD_OVERHEAD_BYTES + record.key.value_or("").size() + record.value.value_or("").size();
 }
 
+/// What the search for the newest records has read, so that the response need not read it again.
+struct LookBack {
+    struct Rendered {
+        uint64_t offset = 0;
+        std::string json;
+    };
+    size_t& read_bytes;  // of all partitions
+    uint32_t partition = 0;
+    size_t room_bytes = 0;        // for `first`
+    std::vector<Rendered> first;  // the first records of the search's first step
+
+    void keep(const kafka::BatchRecord& record) {
+        if (room_bytes == 0) return;
+        JsonWriter json;
+        write_record(json, partition, record);
+        room_bytes -= std::min(room_bytes, json.text().size());
+        first.push_back({static_cast<uint64_t>(record.offset), json.take()});
+    }
+};
+
 /// The offset of the last `count` records. Markers, aborted transactions and compaction leave offsets without a record,
 /// so it searches backwards in growing steps. Once `read_bytes` is at its limit, it takes each offset for a record.
-Result<uint64_t> begin_of_newest(const kafka::Partition& partition,
-                                 uint64_t count,
-                                 bool committed,
-                                 size_t& read_bytes) {
+Result<uint64_t> begin_of_newest(const kafka::Partition& partition, uint64_t count, bool committed, LookBack& back) {
+    size_t& read_bytes = back.read_bytes;
     uint64_t to = committed ? partition.stable_end() : partition.end();
     const uint64_t lowest = std::max(partition.begin(), to - std::min(to, LOOK_BACK_OFFSETS_MAX));
     for (uint64_t step = count; count > 0 && to > lowest && read_bytes < SEARCH_BYTES_MAX; step *= 2) {
@@ -42,11 +60,13 @@ Result<uint64_t> begin_of_newest(const kafka::Partition& partition,
         std::deque<uint64_t> last;
         TRY(kafka::read_records(partition, {.from = from, .to = to, .only_committed = committed},
                                 [&](const kafka::BatchRecord& record) {
+                                    back.keep(record);
                                     last.push_back(static_cast<uint64_t>(record.offset));
                                     if (last.size() > count) last.pop_front();
                                     read_bytes += examined_bytes(record);
                                     return read_bytes < SEARCH_BYTES_MAX;
                                 }));
+        back.room_bytes = 0;
         if (read_bytes >= SEARCH_BYTES_MAX) break;
         count -= last.size();
         to = count == 0 ? last.front() : from;
@@ -55,11 +75,8 @@ Result<uint64_t> begin_of_newest(const kafka::Partition& partition,
 }
 
 /// Where to begin: `offset`, `time_ms`, or `from` = oldest or newest, which is `limit` records before the end.
-Result<uint64_t> begin_of(const http::Request& request,
-                          const kafka::Partition& partition,
-                          uint64_t limit,
-                          bool committed,
-                          size_t& read_bytes) {
+Result<uint64_t> begin_of(
+    const http::Request& request, const kafka::Partition& partition, uint64_t limit, bool committed, LookBack& back) {
     if (request.param("offset")) return number_param(request, "offset", 0);
     if (request.param("time_ms")) {
         const auto time_ms =
@@ -70,7 +87,7 @@ Result<uint64_t> begin_of(const http::Request& request,
     const std::string from = request.param("from").value_or(is_search ? "oldest" : "newest");
     if (from == "oldest") return partition.begin();
     if (from != "newest") return make_error(Code::invalid, "from must be oldest or newest, not {}", from);
-    return begin_of_newest(partition, limit, committed, read_bytes);
+    return begin_of_newest(partition, limit, committed, back);
 }
 
 Result<http::Response> read(const QueueApiParts& parts, const http::Request& request) {
@@ -92,11 +109,19 @@ Result<http::Response> read(const QueueApiParts& parts, const http::Request& req
         const kafka::Partition& partition = *topic->partitions[i];
         uint64_t left = only == UINT64_MAX || only == i ? limit : 0;
         size_t exhausted = SEARCH_BYTES_MAX;  // partitions that were not asked for are not read
-        const uint64_t from =
-            TRY(begin_of(request, partition, limit, committed, left > 0 ? looked_back_bytes : exhausted));
-        uint64_t at = from;
+        LookBack back{.read_bytes = left > 0 ? looked_back_bytes : exhausted,
+                      .partition = i,
+                      .room_bytes = search.empty() && !is_full() ? ANSWER_BYTES_MAX - json.text().size() : 0,
+                      .first = {}};
+        uint64_t at = TRY(begin_of(request, partition, limit, committed, back));
+        if (!back.first.empty() && back.first.front().offset != at) back.first.clear();  // the search went further back
+        for (const LookBack::Rendered& record : back.first) {
+            json.raw(record.json);
+            at = record.offset + 1;
+            --left;
+        }
         if (left > 0 && !is_full())
-            at = TRY(kafka::read_records(partition, {.from = from, .only_committed = committed},
+            at = TRY(kafka::read_records(partition, {.from = at, .only_committed = committed},
                                          [&](const kafka::BatchRecord& record) {
                                              if (!search.empty()) searched_bytes += examined_bytes(record);
                                              if (search.empty() || contains_text(record, search)) {
@@ -156,7 +181,8 @@ Result<http::Response> subscribe(const QueueApiParts& parts, const http::Request
          .partitions = std::move(partitions)},
         [&](const kafka::Partition& partition) {
             size_t read_bytes = 0;
-            return begin_of(request, partition, 0, true, read_bytes);
+            LookBack back{.read_bytes = read_bytes, .first = {}};
+            return begin_of(request, partition, 0, true, back);
         });
 }
 
