@@ -64,6 +64,13 @@ def _(step, kafka, belfry):
             one["ConfigSource"] = 5
 
 
+@intended("surrounding spaces", "CreateTopics")
+def _(step, kafka, belfry):
+    for one in structs(kafka):
+        if isinstance(one.get("Value"), str):
+            one["Value"] = ",".join(item.strip() for item in one["Value"].split(","))
+
+
 @intended("no log start offset", "Produce")
 def _(step, kafka, belfry):
     drop("LogStartOffset RecordErrors", kafka, belfry, when=lambda one: one.get("ErrorCode"))
