@@ -442,6 +442,19 @@ def test_forwarding_resumes_after_the_external_broker_restarts():
             broker.start()
 
 
+def test_forwarding_keeps_an_epoch_timestamp_and_resumes_after_the_destination_topic_is_deleted():
+    broker, address = external_broker()
+    with broker, forwarding(address, ("orders", "copy")) as server:
+        ask(broker, "POST", "topics", {"name": "copy", "partitions": 2})
+        ask(server, "POST", "topics/orders/records", {"value": "a", "time_ms": 0})
+        eventually("the record is forwarded", lambda: values(broker, "copy") == ["a"])
+        check(ask(broker, "GET", "topics/copy/records")["records"][0]["time_ms"] == 1, "the timestamp was replaced")
+        check(broker.request("DELETE", ROOT + "topics/copy", headers=broker.admin())[0] == 204, "it is deleted")
+        ask(server, "POST", "topics/orders/records", {"value": "b"})
+        eventually("the topic is created again", lambda: broker.request("GET", ROOT + "topics/copy")[0] == 200)
+        eventually("forwarding resumes before the transaction times out", lambda: "b" in values(broker, "copy"))
+
+
 def test_shutdown_does_not_wait_for_an_unreachable_external_broker():
     broker, address = external_broker()
     bridges = ("--set", 'kafka.ingest=[{topic = "air", as = "influx", brokers = "%s"}]' % address)

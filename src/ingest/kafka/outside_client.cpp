@@ -9,7 +9,8 @@ namespace {
 
 constexpr uint64_t PROPERTIES_BYTES_MAX = 1ULL << 20;
 constexpr size_t ERROR_BYTES = 512;
-constexpr int WARNING = 4;  // of syslog
+constexpr int DESCRIBE_MS = 2'000;  // the longest delay of a shutdown
+constexpr int WARNING = 4;          // of syslog
 
 LogLimiter client_log;
 
@@ -65,6 +66,29 @@ Result<Client> open_client(rd_kafka_type_t type,
     if (!out) return make_error(Code::invalid, "{}: {}", outside.brokers, why);
     (void)conf.release();  // the client's now
     return out;
+}
+
+Result<std::string> topic_id_of(rd_kafka_t* client, const char* topic) {
+    const EventQueue replies(rd_kafka_queue_new(client));
+    rd_kafka_TopicCollection_t* const topics = rd_kafka_TopicCollection_of_topic_names(&topic, 1);
+    rd_kafka_DescribeTopics(client, topics, nullptr, replies.get());
+    rd_kafka_TopicCollection_destroy(topics);
+    const std::unique_ptr<rd_kafka_event_t, decltype(&rd_kafka_event_destroy)> reply(
+        rd_kafka_queue_poll(replies.get(), DESCRIBE_MS), rd_kafka_event_destroy);
+    if (!reply) return make_error(Code::try_again, "the external broker does not respond");
+    if (rd_kafka_event_error(reply.get()) != RD_KAFKA_RESP_ERR_NO_ERROR)
+        return make_error(Code::try_again, "{}", rd_kafka_event_error_string(reply.get()));
+    size_t count = 0;
+    const auto** found =
+        rd_kafka_DescribeTopics_result_topics(rd_kafka_event_DescribeTopics_result(reply.get()), &count);
+    if (count != 1) return std::string();
+    if (const rd_kafka_error_t* const error = rd_kafka_TopicDescription_error(found[0])) {
+        const bool is_missing = rd_kafka_error_code(error) == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART;
+        return make_error(is_missing ? Code::not_found : Code::try_again, "{}", rd_kafka_error_string(error));
+    }
+    const rd_kafka_Uuid_t* const id = rd_kafka_TopicDescription_topic_id(found[0]);
+    const bool is_zero = rd_kafka_Uuid_most_significant_bits(id) == 0 && rd_kafka_Uuid_least_significant_bits(id) == 0;
+    return std::string(is_zero ? "" : rd_kafka_Uuid_base64str(id));
 }
 
 }  // namespace belfry::ingest::kafka

@@ -43,4 +43,7 @@ using Settings = std::vector<std::pair<std::string, std::string>>;  // librdkafk
                                          const Settings& defaults = {},
                                          const std::function<void(rd_kafka_conf_t&)>& prepare = nullptr);
 
+/// Empty if the broker has no topic IDs. `not_found`: the topic does not exist.
+[[nodiscard]] Result<std::string> topic_id_of(rd_kafka_t* client, const char* topic);
+
 }  // namespace belfry::ingest::kafka

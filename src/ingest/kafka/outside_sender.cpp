@@ -23,10 +23,11 @@ using belfry::kafka::TopicPtr;
 constexpr size_t RECORDS = 10'000;  // of one transaction
 constexpr size_t SINGLES = 100;     // of one transaction, while each record has a batch of its own
 constexpr size_t BYTES = 4UL << 20;
-constexpr int64_t WAIT_MS = 200;               // for more records
-constexpr int ANSWER_MS = 30'000;              // of the outside broker
-constexpr int ATTEMPT_MS = 5'000;              // of a request that cannot be resumed: the longest delay of a shutdown
-constexpr size_t POSITIONS_BYTES_MAX = 4'000;  // that a broker takes beside an offset
+constexpr int64_t WAIT_MS = 200;                 // for more records
+constexpr int ANSWER_MS = 30'000;                // of the outside broker
+constexpr int ATTEMPT_MS = 5'000;                // of a request that cannot be resumed: the longest delay of a shutdown
+constexpr int64_t TOPIC_CHECK_MS = 5 * WAIT_MS;  // while messages are not delivered
+constexpr size_t POSITIONS_BYTES_MAX = 4'000;    // that a broker takes beside an offset
 constexpr int64_t FIRST_PAUSE_MS = 500;
 constexpr int64_t PAUSE_MS_MAX = 30'000;
 
@@ -247,7 +248,8 @@ Status OutsideSender::produce(rd_kafka_t* producer, const BatchRecord& record, M
     fields[1].vtype = RD_KAFKA_VTYPE_MSGFLAGS;
     fields[1].u.i = RD_KAFKA_MSG_F_COPY | RD_KAFKA_MSG_F_BLOCK;
     fields[2].vtype = RD_KAFKA_VTYPE_TIMESTAMP;
-    fields[2].u.i64 = record.timestamp_ms;
+    fields[2].u.i64 =
+        record.timestamp_ms == 0 ? 1 : record.timestamp_ms;  // librdkafka replaces 0 with the current time
     fields[3].vtype = RD_KAFKA_VTYPE_VALUE;
     fields[4].vtype = RD_KAFKA_VTYPE_KEY;
     fields[5].vtype = RD_KAFKA_VTYPE_HEADERS;
@@ -288,12 +290,25 @@ Status OutsideSender::produce_pieces(rd_kafka_t* producer,
     return {};
 }
 
+// librdkafka would keep the messages for a deleted topic until the transaction times out.
+Status OutsideSender::check_destination(rd_kafka_t* producer) {
+    const Result<std::string> id = topic_id_of(producer, outlet_.topic.c_str());
+    if (destination_id_ && (id.ok() ? *id != *destination_id_ : id.error().code == Code::not_found))
+        return make_error(Code::unavailable, "topic {} was deleted on the external broker", outlet_.topic);
+    if (id.ok()) destination_id_ = *id;
+    return {};
+}
+
 Status OutsideSender::flush(rd_kafka_t* producer) {
     const auto has_failed = [](const Outgoing& one) { return one.error != RD_KAFKA_RESP_ERR_NO_ERROR; };
     // Every message is delivered or fails within the transaction timeout.
-    while (rd_kafka_flush(producer, WAIT_MS) != RD_KAFKA_RESP_ERR_NO_ERROR &&
-           std::ranges::none_of(outgoing_, has_failed))
+    for (int64_t waited_ms = WAIT_MS;
+         rd_kafka_flush(producer, WAIT_MS) != RD_KAFKA_RESP_ERR_NO_ERROR && std::ranges::none_of(outgoing_, has_failed);
+         waited_ms += WAIT_MS) {
         if (stopping_) return make_error(Code::unavailable, "the server is shutting down");
+        if (waited_ms % TOPIC_CHECK_MS == 0) TRY(check_destination(producer));
+    }
+    if (!destination_id_) TRY(check_destination(producer));
     bool rejected = false;
     bool shared_a_batch = false;
     const bool were_single = singles_left_ > 0;
@@ -426,6 +441,8 @@ Status OutsideSender::send_all() {
     const Client producer = TRY(open_producer());
     TRY(await(stopping_, WAIT_MS, "begin",
               [&](int timeout_ms) { return rd_kafka_init_transactions(producer.get(), timeout_ms); }));
+    destination_id_.reset();
+    TRY(check_destination(producer.get()));
     Positions positions = TRY(read_positions());
     const bool sends_singles = singles_left_ > 0;
     while (!stopping_ && sends_singles == (singles_left_ > 0)) {

@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -69,6 +70,8 @@ class OutsideSender {
                                         const belfry::kafka::Topic& topic,
                                         size_t partition,
                                         belfry::kafka::BatchRecord record);
+    /// Fails if the destination topic was deleted since this producer first saw it.
+    [[nodiscard]] Status check_destination(rd_kafka_t* producer);
     /// Waits for the transaction's messages. `too_large`: some were rejected, and the next attempt avoids that.
     [[nodiscard]] Status flush(rd_kafka_t* producer);
     void report_skipped();
@@ -84,7 +87,8 @@ class OutsideSender {
     size_t batch_bytes_ = 0;         // the producer's batch.size; halved when a batch is too large for the broker
     std::deque<Outgoing> outgoing_;  // of the open transaction; delivery reports point into it
     std::map<MessageId, rd_kafka_resp_err_t> rejected_;  // when sent alone
-    size_t singles_left_ = 0;  // messages that get a batch each, to find an invalid one among them
+    size_t singles_left_ = 0;                    // messages that get a batch each, to find an invalid one among them
+    std::optional<std::string> destination_id_;  // nothing: this producer has not seen the topic yet
     bool is_failing_ = false;
     std::atomic<bool> stopping_{false};
     std::thread thread_;
