@@ -431,6 +431,28 @@ def test_bridges_count_the_records_that_expired_before_they_were_read():
         eventually("the rest is forwarded", lambda: values(broker, "copy") == ["air temperature=3"])
 
 
+def test_ingestion_counts_the_records_that_expired_on_the_external_broker():
+    broker, address = external_broker()
+    feeds = '[{topic = "air", as = "influx", brokers = "%s"}]' % address
+
+    def produce(rooms):
+        for room in rooms:
+            ask(broker, "POST", "topics/air/records", {"value": f"air,room={room} t=1"})
+        eventually("all but the last record expire", lambda: len(values(broker, "air")) == 1)
+
+    with broker:
+        ask(broker, "POST", "topics", {"name": "air", "settings": {"retention.bytes": "1"}})
+        produce("ab")
+        with Server("--set", "kafka.ingest=" + feeds, env=QUIET) as server:
+            counted = lambda: server.counter("belfry_kafka_bridge_expired_offsets_total", bridge="ingest", topic="air")
+            eventually("it commits", lambda: any(g["positions"] for g in ask(broker, "GET", "groups")["groups"]))
+            check(not counted(), "a new group has missed nothing")
+            server.stop()
+            produce("cdef")
+            server.start()
+            eventually("three records are counted", lambda: counted() == 3)
+
+
 def test_forwarding_resumes_after_the_external_broker_restarts():
     broker, address = external_broker()
     with broker, forwarding(address, ("orders", "copy")) as server:

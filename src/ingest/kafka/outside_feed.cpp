@@ -2,10 +2,9 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "ingest/kafka/expired_records.h"
 
 #include <pthread.h>
-
-#include <map>
 
 namespace belfry::ingest::kafka {
 namespace {
@@ -47,7 +46,29 @@ OutsideFeed::~OutsideFeed() {
     if (thread_.joinable()) thread_.join();
 }
 
-Places OutsideFeed::take(RecordIntake& to) const {
+// Compaction and transactions leave gaps too, but not below the partition's start offset.
+void OutsideFeed::count_expired(int32_t partition, int64_t offset) {
+    const int64_t expected = std::exchange(next_offsets_[partition], offset + 1);
+    if (offset <= expected) return;
+    int64_t start = 0;
+    int64_t end = 0;
+    // As of the last fetch response. This sends no request.
+    (void)rd_kafka_get_watermark_offsets(client_.get(), intake_.topic.c_str(), partition, &start, &end);
+    if (start <= expected) return;
+    // An earlier run, or another member of the group, may have consumed the gap.
+    const Places committed(rd_kafka_topic_partition_list_new(1));
+    rd_kafka_topic_partition_list_add(committed.get(), intake_.topic.c_str(), partition);
+    (void)rd_kafka_committed(client_.get(), committed.get(), COMMIT_WAIT_MS);
+    const int64_t from = std::max(expected, committed->elems[0].offset);
+    if (from == 0 && committed->elems[0].offset < 0) return;  // a new group has missed nothing
+    report_expired({.bridge = "ingest",
+                    .topic = intake_.topic,
+                    .partition = static_cast<uint64_t>(partition),
+                    .from = static_cast<uint64_t>(from),
+                    .to = static_cast<uint64_t>(std::min(start, offset))});
+}
+
+Places OutsideFeed::take(RecordIntake& to) {
     std::map<int32_t, int64_t> next;
     bool more = true;
     for (int wait_ms = WAIT_MS; more; wait_ms = 0) {
@@ -61,6 +82,7 @@ Places OutsideFeed::take(RecordIntake& to) const {
                     {{"topic", intake_.topic}, {"error", rd_kafka_message_errstr(message.get())}, {"more", others}});
             break;
         }
+        count_expired(message->partition, message->offset);
         const auto* const value = static_cast<const char*>(message->payload);
         more = to.add(value == nullptr ? std::nullopt : std::optional(std::string_view(value, message->len)));
         next[message->partition] = message->offset + 1;

@@ -4,6 +4,7 @@
 #include "ingest/kafka/record_intake.h"
 
 #include <atomic>
+#include <map>
 #include <memory>
 #include <thread>
 
@@ -36,13 +37,16 @@ class OutsideFeed {
     void rewind_if_recreated(std::string id);
     void commit(const rd_kafka_topic_partition_list_t& offsets) const;
     /// Waits a moment for the first record, and takes those that are there.
-    [[nodiscard]] Places take(RecordIntake& to) const;
+    [[nodiscard]] Places take(RecordIntake& to);
+    /// Reports the offsets before this record that were deleted before the group consumed them.
+    void count_expired(int32_t partition, int64_t offset);
 
     const belfry::kafka::TopicIntake& intake_;
     const RecordIntake::Send& send_;
     const Client client_;
     const Failing failing_;
-    std::string topic_id_;  // empty: not known
+    std::string topic_id_;                     // empty: not known
+    std::map<int32_t, int64_t> next_offsets_;  // by partition
     std::atomic<bool> stopping_{false};
     std::thread thread_;
 };
