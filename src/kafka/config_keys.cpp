@@ -16,7 +16,7 @@ std::vector<std::string> format_names() {
     return out;
 }
 
-bool read_outside(std::string_view name, const std::string& value, OutsideBroker& out) {
+bool read_external(std::string_view name, const std::string& value, ExternalBroker& out) {
     if (name == "brokers")
         out.brokers = value;
     else if (name == "properties")
@@ -26,7 +26,7 @@ bool read_outside(std::string_view name, const std::string& value, OutsideBroker
     return true;
 }
 
-void write_outside(const OutsideBroker& one, RawTable& out) {
+void write_external(const ExternalBroker& one, RawTable& out) {
     if (!one.brokers.empty()) out.emplace_back("brokers", one.brokers);
     if (!one.properties.empty()) out.emplace_back("properties", one.properties);
 }
@@ -40,7 +40,7 @@ Result<TopicIntake> read_intake(const RawTable& table) {
             out.as = TRY(as_choice(RawValue(value), format_names()).context("as"));
         else if (name == "tenant")
             out.tenant = value;
-        else if (!read_outside(name, value, out.outside))
+        else if (!read_external(name, value, out.external))
             return make_error(Code::invalid, "unknown field in kafka.ingest: {}", name);
     }
     if (out.topic.empty() || out.as.empty())
@@ -50,7 +50,7 @@ Result<TopicIntake> read_intake(const RawTable& table) {
 
 RawTable write_intake(const TopicIntake& one) {
     RawTable out = {{"topic", one.topic}, {"as", one.as}, {"tenant", one.tenant}};
-    write_outside(one.outside, out);
+    write_external(one.external, out);
     return out;
 }
 
@@ -63,10 +63,10 @@ Result<TopicOutlet> read_outlet(const RawTable& table) {
             out.topic = value;
         else if (name == "tenant")
             out.tenant = value;
-        else if (!read_outside(name, value, out.outside))
+        else if (!read_external(name, value, out.external))
             return make_error(Code::invalid, "unknown field in kafka.send: {}", name);
     }
-    if (out.from.empty() || out.outside.brokers.empty())
+    if (out.from.empty() || out.external.brokers.empty())
         return make_error(Code::invalid, "kafka.send requires the fields 'from' and 'brokers'");
     if (out.topic.empty()) out.topic = out.from;
     return out;
@@ -74,7 +74,7 @@ Result<TopicOutlet> read_outlet(const RawTable& table) {
 
 RawTable write_outlet(const TopicOutlet& one) {
     RawTable out = {{"from", one.from}, {"topic", one.topic}, {"tenant", one.tenant}};
-    write_outside(one.outside, out);
+    write_external(one.external, out);
     return out;
 }
 

@@ -85,7 +85,7 @@ bool is_own_group(const GroupKey& key) {
 
 bool is_ingestion_offset(const KafkaConfig& config, const GroupKey& group, std::string_view topic) {
     return group.group == INGESTION_GROUP && std::ranges::any_of(config.ingest, [&](const TopicIntake& intake) {
-               return intake.outside.brokers.empty() && intake.tenant == group.tenant && intake.topic == topic;
+               return intake.external.brokers.empty() && intake.tenant == group.tenant && intake.topic == topic;
            });
 }
 

@@ -6,8 +6,8 @@
 
 namespace belfry::kafka {
 
-/// Brokers of somebody else's.
-struct OutsideBroker {
+/// An external Kafka cluster.
+struct ExternalBroker {
     std::string brokers;     // "host:port,host:port"; "": none, but Belfry itself
     std::string properties;  // a file with the client's settings, a name=value a line; "": none
 };
@@ -17,7 +17,7 @@ struct TopicIntake {
     std::string topic;
     std::string as;  // their format
     std::string tenant = "default";
-    OutsideBroker outside;
+    ExternalBroker external;
 };
 
 /// A topic of Belfry whose records are sent on.
@@ -25,7 +25,7 @@ struct TopicOutlet {
     std::string from;
     std::string topic;  // there
     std::string tenant = "default";
-    OutsideBroker outside;
+    ExternalBroker external;
 };
 
 struct KafkaConfig {

@@ -109,7 +109,7 @@ def test_franz_go(server):
     run(f"{SDKS}/go/kafka", server.kafka)
 
 
-def test_an_outside_kafka_gives_records_and_gets_alarms_once(_):
+def test_an_external_kafka_gives_records_and_gets_alarms_once(_):
     port = free_port()
     outside = f"127.0.0.1:{port}"
     with tempfile.TemporaryDirectory() as data:
@@ -141,7 +141,7 @@ def test_an_outside_kafka_gives_records_and_gets_alarms_once(_):
             broker.wait()
 
 
-def test_bridges_authenticate_to_an_outside_kafka_with_scram(_):
+def test_bridges_authenticate_to_an_external_kafka_with_scram(_):
     port, scram_port = free_port(), free_port()
     with tempfile.TemporaryDirectory() as data:
         broker = start_kafka(f"{SDKS}/kafka", data, port, scram=(scram_port, "bridge", "s3cret"))

@@ -56,7 +56,7 @@ THIRD_PARTY = {
     "sqlite3.h": ["catalog"],
     "raft.h": ["raft"],
     "raft/": ["raft"],
-    "librdkafka/": ["ingest/kafka", "tests/ingest/kafka"],
+    "librdkafka/": ["kafka/client"],
     "nghttp2/": ["http", "tests/support"],
     "CLI/": ["config/flag_tree.h"],
     "toml++/": ["config/toml.cpp"],

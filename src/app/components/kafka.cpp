@@ -56,7 +56,7 @@ Status KafkaComponent::open() {
                                       uses_.catalog.catalog().instance_id()});
     service_->disk_space = [this] { return shared_.files.space(shared_.data.path()); };
     TRY(open_sign_in());
-    TRY(check_outside());
+    TRY(check_external());
     TRY(open_compactor());
     if (node == nullptr) return {};
     service_->cluster = [this] { return cluster::kafka_brokers(node_context(shared_)); };
@@ -161,15 +161,15 @@ http::Response KafkaComponent::take_in(const http::Request& request) const {
     return match.route->handler(request);
 }
 
-Status KafkaComponent::check_outside() const {
-    const auto check = [](const kafka::OutsideBroker& outside) -> Status {
-        if (!outside.brokers.empty()) (void)TRY(ingest::kafka::open_client(RD_KAFKA_PRODUCER, outside, {}));
+Status KafkaComponent::check_external() const {
+    const auto check = [](const kafka::ExternalBroker& external) -> Status {
+        if (!external.brokers.empty()) (void)TRY(kafka::open_client(RD_KAFKA_PRODUCER, external, {}));
         return {};
     };
     for (const kafka::TopicIntake& intake : shared_.config.kafka.ingest)
-        TRY(check(intake.outside).context("kafka.ingest"));
+        TRY(check(intake.external).context("kafka.ingest"));
     for (const kafka::TopicOutlet& outlet : shared_.config.kafka.send)
-        TRY(check(outlet.outside).context("kafka.send"));
+        TRY(check(outlet.external).context("kafka.send"));
     return {};
 }
 
@@ -189,16 +189,15 @@ void KafkaComponent::lead() {
     };
     const std::string& installation = uses_.catalog.catalog().instance_id();
     for (const kafka::TopicIntake& intake : shared_.config.kafka.ingest) {
-        if (intake.outside.brokers.empty()) continue;
+        if (intake.external.brokers.empty()) continue;
         const auto failing = report_as(&intake, "kafka.ingest cannot consume " + intake.topic);
-        keep(outside_feeds_, ingest::kafka::OutsideFeed::open(intake, send_, installation, failing), intake.topic);
+        keep(external_feeds_, ingest::kafka::ExternalFeed::open(intake, send_, installation, failing), intake.topic);
     }
     for (const kafka::TopicOutlet& outlet : shared_.config.kafka.send) {
-        const ingest::kafka::OutsideSender::Reports reports{
+        const forward::ExternalSender::Reports reports{
             .skipped = [this](const std::string& message) { note_skipped(message); },
             .failing = report_as(&outlet, "kafka.send cannot forward " + outlet.from)};
-        keep(outside_senders_, ingest::kafka::OutsideSender::open(*broker_, outlet, installation, reports),
-             outlet.topic);
+        keep(external_senders_, forward::ExternalSender::open(*broker_, outlet, installation, reports), outlet.topic);
     }
 }
 
@@ -217,8 +216,8 @@ void KafkaComponent::add_status(api::StatusFacts& out) const {
 }
 
 void KafkaComponent::follow() {
-    outside_feeds_.clear();
-    outside_senders_.clear();
+    external_feeds_.clear();
+    external_senders_.clear();
     const std::lock_guard lock(bridge_status_mutex_);
     bridge_problems_.clear();
 }

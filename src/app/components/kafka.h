@@ -11,9 +11,9 @@
 #include "app/periodic.h"
 #include "cluster/broker_leadership.h"
 #include "datapath/metrics.h"
+#include "forward/kafka/external_sender.h"
 #include "http/tls_server.h"
-#include "ingest/kafka/outside_feed.h"
-#include "ingest/kafka/outside_sender.h"
+#include "ingest/kafka/external_feed.h"
 #include "ingest/kafka/topic_feed.h"
 #include "kafka/compactor.h"
 #include "kafka/group_admin.h"
@@ -48,7 +48,7 @@ class KafkaComponent final : public Component {
     [[nodiscard]] Status listen() override;
     void start() override;
     void ready() override;
-    /// What is exchanged with outside brokers, once in a cluster.
+    /// What is exchanged with external brokers, once in a cluster.
     void lead() override;
     void follow() override;
     [[nodiscard]] std::vector<std::string> not_open() const override;
@@ -59,8 +59,8 @@ class KafkaComponent final : public Component {
 
   private:
     [[nodiscard]] Status open_sign_in();
-    /// Settings of outside brokers that cannot work.
-    [[nodiscard]] Status check_outside() const;
+    /// Settings of external brokers that cannot work.
+    [[nodiscard]] Status check_external() const;
     /// As if it had come to the HTTP port.
     [[nodiscard]] http::Response take_in(const http::Request& request) const;
     [[nodiscard]] Status open_compactor();
@@ -92,8 +92,8 @@ class KafkaComponent final : public Component {
     mutable std::mutex bridge_status_mutex_;              // guards skipped_ and bridge_problems_
     std::map<const void*, std::string> bridge_problems_;  // by configuration entry
     api::RefusalFacts skipped_{.receiver = "kafka.send", .reason = "rejected"};
-    std::vector<std::unique_ptr<ingest::kafka::OutsideFeed>> outside_feeds_;
-    std::vector<std::unique_ptr<ingest::kafka::OutsideSender>> outside_senders_;
+    std::vector<std::unique_ptr<ingest::kafka::ExternalFeed>> external_feeds_;
+    std::vector<std::unique_ptr<forward::ExternalSender>> external_senders_;
     std::unique_ptr<ingest::kafka::TopicFeeds> feeds_;
     std::unique_ptr<kafka::Server> server_;  // null while its port is not open
     std::string not_open_;

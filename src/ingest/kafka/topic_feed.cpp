@@ -1,7 +1,7 @@
 #include "ingest/kafka/topic_feed.h"
 
 #include "base/log.h"
-#include "ingest/kafka/expired_records.h"
+#include "kafka/expired_records.h"
 #include "kafka/record_reader.h"
 
 #include <pthread.h>
@@ -35,7 +35,7 @@ void TopicFeeds::start() {
             queue::Watch watch;
             for (const TopicIntake& intake : topics_) {
                 const TopicPtr topic = broker_.find(intake.tenant, intake.topic);
-                if (!topic || !intake.outside.brokers.empty()) continue;
+                if (!topic || !intake.external.brokers.empty()) continue;
                 for (const auto& partition : topic->partitions)
                     partition->add_to(watch);
             }
@@ -64,7 +64,8 @@ bool TopicFeeds::take(const TopicIntake& intake, const belfry::kafka::Topic& top
     const Status done = broker_.save_offsets(
         group, {{key, {.offset = static_cast<int64_t>(*read), .metadata = "", .time_ms = broker_.clock().now_ms()}}});
     if (done.ok())
-        report_expired({.bridge = "ingest", .topic = intake.topic, .partition = partition, .from = from, .to = begin});
+        belfry::kafka::report_expired(
+            {.bridge = "ingest", .topic = intake.topic, .partition = partition, .from = from, .to = begin});
     return done.ok();
 }
 
@@ -72,7 +73,7 @@ bool TopicFeeds::take_once() {
     bool came = false;
     if (!broker_.leads()) return came;  // another node does it
     for (const TopicIntake& intake : topics_) {
-        if (!intake.outside.brokers.empty()) continue;
+        if (!intake.external.brokers.empty()) continue;
         const TopicPtr topic = broker_.find(intake.tenant, intake.topic);
         if (!topic) continue;
         for (uint32_t i = 0; i < topic->partitions.size() && !stopping_; ++i)

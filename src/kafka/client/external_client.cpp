@@ -1,10 +1,10 @@
-#include "ingest/kafka/outside_client.h"
+#include "kafka/client/external_client.h"
 
 #include "base/ascii.h"
 #include "base/file.h"
 #include "base/log.h"
 
-namespace belfry::ingest::kafka {
+namespace belfry::kafka {
 namespace {
 
 constexpr uint64_t PROPERTIES_BYTES_MAX = 1ULL << 20;
@@ -47,23 +47,23 @@ Status read_properties(rd_kafka_conf_t& conf, const std::string& path) {
 
 }  // namespace
 
-Result<Client> open_client(rd_kafka_type_t type,
-                           const belfry::kafka::OutsideBroker& outside,
-                           const Settings& settings,
-                           const Settings& defaults,
-                           const std::function<void(rd_kafka_conf_t&)>& prepare) {
+Result<ExternalClient> open_client(rd_kafka_type_t type,
+                                   const ExternalBroker& external,
+                                   const ClientSettings& settings,
+                                   const ClientSettings& defaults,
+                                   const std::function<void(rd_kafka_conf_t&)>& prepare) {
     std::unique_ptr<rd_kafka_conf_t, decltype(&rd_kafka_conf_destroy)> conf(rd_kafka_conf_new(), rd_kafka_conf_destroy);
     rd_kafka_conf_set_log_cb(conf.get(), log_line);
     if (prepare) prepare(*conf);
     for (const auto& [name, value] : defaults)
         TRY(set(*conf, name, value));
-    if (!outside.properties.empty()) TRY(read_properties(*conf, outside.properties));
-    TRY(set(*conf, "bootstrap.servers", outside.brokers));
+    if (!external.properties.empty()) TRY(read_properties(*conf, external.properties));
+    TRY(set(*conf, "bootstrap.servers", external.brokers));
     for (const auto& [name, value] : settings)
         TRY(set(*conf, name, value));
     char why[ERROR_BYTES];
-    Client out(rd_kafka_new(type, conf.get(), why, sizeof why));
-    if (!out) return make_error(Code::invalid, "{}: {}", outside.brokers, why);
+    ExternalClient out(rd_kafka_new(type, conf.get(), why, sizeof why));
+    if (!out) return make_error(Code::invalid, "{}: {}", external.brokers, why);
     (void)conf.release();  // the client's now
     return out;
 }
@@ -91,4 +91,4 @@ Result<std::string> topic_id_of(rd_kafka_t* client, const char* topic) {
     return std::string(is_zero ? "" : rd_kafka_Uuid_base64str(id));
 }
 
-}  // namespace belfry::ingest::kafka
+}  // namespace belfry::kafka

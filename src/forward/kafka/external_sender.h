@@ -1,7 +1,7 @@
 #pragma once
 
-#include "ingest/kafka/outside_client.h"
 #include "kafka/broker.h"
+#include "kafka/client/external_client.h"
 
 #include <atomic>
 #include <deque>
@@ -13,12 +13,12 @@
 #include <thread>
 #include <vector>
 
-namespace belfry::ingest::kafka {
+namespace belfry::forward {
 
-/// Sends the records of a topic on to an outside Kafka, each once: how far it is stands there, too, as the position of a group,
+/// Sends the records of a topic on to an external Kafka, each once: how far it is stands there, too, as the position of a group,
 /// and is committed in one transaction with the records. A record that is too large for that Kafka is split if it is Belfry's
 /// own. Any other record that it rejects for its size or content is skipped, counted and logged.
-class OutsideSender {
+class ExternalSender {
   public:
     /// Called on the sender's thread.
     struct Reports {
@@ -27,13 +27,13 @@ class OutsideSender {
     };
     /// The broker and `outlet` outlive it. `installation` tells this Belfry from others that write there. What the topic has
     /// is sent first.
-    [[nodiscard]] static Result<std::unique_ptr<OutsideSender>> open(belfry::kafka::Broker& broker,
-                                                                     const belfry::kafka::TopicOutlet& outlet,
-                                                                     std::string_view installation,
-                                                                     Reports reports);
-    ~OutsideSender();
-    OutsideSender(const OutsideSender&) = delete;
-    OutsideSender& operator=(const OutsideSender&) = delete;
+    [[nodiscard]] static Result<std::unique_ptr<ExternalSender>> open(kafka::Broker& broker,
+                                                                      const kafka::TopicOutlet& outlet,
+                                                                      std::string_view installation,
+                                                                      Reports reports);
+    ~ExternalSender();
+    ExternalSender(const ExternalSender&) = delete;
+    ExternalSender& operator=(const ExternalSender&) = delete;
 
   private:
     using Positions = std::vector<uint64_t>;  // by partition of the topic here
@@ -50,36 +50,33 @@ class OutsideSender {
         rd_kafka_resp_err_t error = RD_KAFKA_RESP_ERR_NO_ERROR;  // of its delivery
     };
 
-    OutsideSender(belfry::kafka::Broker& broker,
-                  const belfry::kafka::TopicOutlet& outlet,
-                  std::string id,
-                  Reports reports)
+    ExternalSender(kafka::Broker& broker, const kafka::TopicOutlet& outlet, std::string id, Reports reports)
         : broker_(broker), outlet_(outlet), id_(std::move(id)), reports_(std::move(reports)) {}
-    [[nodiscard]] Result<Client> open_producer();
+    [[nodiscard]] Result<kafka::ExternalClient> open_producer();
     void run();
     /// Returns at shutdown, when the producer needs other settings, or with an error, which `run` retries.
     [[nodiscard]] Status send_all();
     /// Also sets `topic_id_`.
     [[nodiscard]] Result<Positions> read_positions();
     /// Resets positions that belong to an earlier topic of the same name. False: this node's copy of the topic may be behind.
-    [[nodiscard]] bool adopt(const belfry::kafka::Topic& topic, Positions& positions);
+    [[nodiscard]] bool adopt(const kafka::Topic& topic, Positions& positions);
     /// One transaction; false when there is nothing to send.
-    [[nodiscard]] Result<bool> send_some(rd_kafka_t* producer, const belfry::kafka::Topic& topic, Positions& positions);
-    [[nodiscard]] Status produce(rd_kafka_t* producer, const belfry::kafka::BatchRecord& record, MessageId id);
+    [[nodiscard]] Result<bool> send_some(rd_kafka_t* producer, const kafka::Topic& topic, Positions& positions);
+    [[nodiscard]] Status produce(rd_kafka_t* producer, const kafka::BatchRecord& record, MessageId id);
     [[nodiscard]] Status produce_pieces(rd_kafka_t* producer,
-                                        const belfry::kafka::Topic& topic,
+                                        const kafka::Topic& topic,
                                         size_t partition,
-                                        belfry::kafka::BatchRecord record);
+                                        kafka::BatchRecord record);
     /// Fails if the destination topic was deleted since this producer first saw it.
     [[nodiscard]] Status check_destination(rd_kafka_t* producer);
     /// Waits for the transaction's messages. `too_large`: some were rejected, and the next attempt avoids that.
     [[nodiscard]] Status flush(rd_kafka_t* producer);
     void report_skipped();
     [[nodiscard]] Status commit(rd_kafka_t* producer, const Positions& positions) const;
-    void keep_log(const belfry::kafka::Topic& topic, const Positions& positions);
+    void keep_log(const kafka::Topic& topic, const Positions& positions);
 
-    belfry::kafka::Broker& broker_;
-    const belfry::kafka::TopicOutlet& outlet_;
+    kafka::Broker& broker_;
+    const kafka::TopicOutlet& outlet_;
     const std::string id_;                                  // of its transactions and of the group
     std::vector<std::unique_ptr<queue::Consumer>> places_;  // in a log that is short
     const Reports reports_;
@@ -94,4 +91,4 @@ class OutsideSender {
     std::thread thread_;
 };
 
-}  // namespace belfry::ingest::kafka
+}  // namespace belfry::forward

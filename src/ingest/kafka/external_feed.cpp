@@ -1,13 +1,18 @@
-#include "ingest/kafka/outside_feed.h"
+#include "ingest/kafka/external_feed.h"
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "ingest/kafka/expired_records.h"
+#include "kafka/expired_records.h"
 
 #include <pthread.h>
 
 namespace belfry::ingest::kafka {
 namespace {
+
+using belfry::kafka::EventQueue;
+using belfry::kafka::ExternalClient;
+using belfry::kafka::ExternalMessage;
+using belfry::kafka::PartitionList;
 
 constexpr int WAIT_MS = 200;
 constexpr int COMMIT_WAIT_MS = 2'000;  // the longest delay of a shutdown
@@ -18,36 +23,37 @@ LogLimiter error_log;
 
 }  // namespace
 
-Result<std::unique_ptr<OutsideFeed>> OutsideFeed::open(const belfry::kafka::TopicIntake& intake,
-                                                       const RecordIntake::Send& send,
-                                                       std::string_view installation,
-                                                       Failing failing) {
-    Client client = TRY(open_client(RD_KAFKA_CONSUMER, intake.outside, {{"enable.auto.commit", "false"}},
-                                    {{"client.id", "belfry"},
-                                     {"group.id", "belfry"},
-                                     {"group.instance.id", fmt::format("belfry-{}-{}", installation, intake.topic)},
-                                     {"auto.offset.reset", "earliest"},
-                                     {"isolation.level", "read_committed"}}));
+Result<std::unique_ptr<ExternalFeed>> ExternalFeed::open(const belfry::kafka::TopicIntake& intake,
+                                                         const RecordIntake::Send& send,
+                                                         std::string_view installation,
+                                                         Failing failing) {
+    ExternalClient client =
+        TRY(belfry::kafka::open_client(RD_KAFKA_CONSUMER, intake.external, {{"enable.auto.commit", "false"}},
+                                       {{"client.id", "belfry"},
+                                        {"group.id", "belfry"},
+                                        {"group.instance.id", fmt::format("belfry-{}-{}", installation, intake.topic)},
+                                        {"auto.offset.reset", "earliest"},
+                                        {"isolation.level", "read_committed"}}));
     (void)rd_kafka_poll_set_consumer(client.get());
-    const Places topics(rd_kafka_topic_partition_list_new(1));
+    const PartitionList topics(rd_kafka_topic_partition_list_new(1));
     rd_kafka_topic_partition_list_add(topics.get(), intake.topic.c_str(), RD_KAFKA_PARTITION_UA);
     if (const auto error = rd_kafka_subscribe(client.get(), topics.get()); error != RD_KAFKA_RESP_ERR_NO_ERROR)
         return make_error(Code::invalid, "{}: {}", intake.topic, rd_kafka_err2str(error));
-    std::unique_ptr<OutsideFeed> out(new OutsideFeed(intake, send, std::move(client), std::move(failing)));
+    std::unique_ptr<ExternalFeed> out(new ExternalFeed(intake, send, std::move(client), std::move(failing)));
     out->thread_ = std::thread([feed = out.get()] {
-        ::pthread_setname_np(::pthread_self(), "outside-feed");
+        ::pthread_setname_np(::pthread_self(), "kafka-ingest");
         feed->run();
     });
     return out;
 }
 
-OutsideFeed::~OutsideFeed() {
+ExternalFeed::~ExternalFeed() {
     stopping_ = true;
     if (thread_.joinable()) thread_.join();
 }
 
 // Compaction and transactions leave gaps too, but not below the partition's start offset.
-void OutsideFeed::count_expired(int32_t partition, int64_t offset) {
+void ExternalFeed::count_expired(int32_t partition, int64_t offset) {
     const int64_t expected = std::exchange(next_offsets_[partition], offset + 1);
     if (offset <= expected) return;
     int64_t start = 0;
@@ -56,23 +62,23 @@ void OutsideFeed::count_expired(int32_t partition, int64_t offset) {
     (void)rd_kafka_get_watermark_offsets(client_.get(), intake_.topic.c_str(), partition, &start, &end);
     if (start <= expected) return;
     // An earlier run, or another member of the group, may have consumed the gap.
-    const Places committed(rd_kafka_topic_partition_list_new(1));
+    const PartitionList committed(rd_kafka_topic_partition_list_new(1));
     rd_kafka_topic_partition_list_add(committed.get(), intake_.topic.c_str(), partition);
     (void)rd_kafka_committed(client_.get(), committed.get(), COMMIT_WAIT_MS);
     const int64_t from = std::max(expected, committed->elems[0].offset);
     if (from == 0 && committed->elems[0].offset < 0) return;  // a new group has missed nothing
-    report_expired({.bridge = "ingest",
-                    .topic = intake_.topic,
-                    .partition = static_cast<uint64_t>(partition),
-                    .from = static_cast<uint64_t>(from),
-                    .to = static_cast<uint64_t>(std::min(start, offset))});
+    belfry::kafka::report_expired({.bridge = "ingest",
+                                   .topic = intake_.topic,
+                                   .partition = static_cast<uint64_t>(partition),
+                                   .from = static_cast<uint64_t>(from),
+                                   .to = static_cast<uint64_t>(std::min(start, offset))});
 }
 
-Places OutsideFeed::take(RecordIntake& to) {
+PartitionList ExternalFeed::take(RecordIntake& to) {
     std::map<int32_t, int64_t> next;
     bool more = true;
     for (int wait_ms = WAIT_MS; more; wait_ms = 0) {
-        const Message message(rd_kafka_consumer_poll(client_.get(), wait_ms));
+        const ExternalMessage message(rd_kafka_consumer_poll(client_.get(), wait_ms));
         if (!message) break;
         if (message->err != RD_KAFKA_RESP_ERR_NO_ERROR) {
             uint64_t others = 0;
@@ -87,14 +93,14 @@ Places OutsideFeed::take(RecordIntake& to) {
         more = to.add(value == nullptr ? std::nullopt : std::optional(std::string_view(value, message->len)));
         next[message->partition] = message->offset + 1;
     }
-    Places out(rd_kafka_topic_partition_list_new(static_cast<int>(next.size())));
+    PartitionList out(rd_kafka_topic_partition_list_new(static_cast<int>(next.size())));
     for (const auto& [partition, offset] : next)
         rd_kafka_topic_partition_list_add(out.get(), intake_.topic.c_str(), partition)->offset = offset;
     return out;
 }
 
 // The next commit makes up for one that fails.
-void OutsideFeed::commit(const rd_kafka_topic_partition_list_t& offsets) const {
+void ExternalFeed::commit(const rd_kafka_topic_partition_list_t& offsets) const {
     const EventQueue replies(rd_kafka_queue_new(client_.get()));
     if (rd_kafka_commit_queue(client_.get(), &offsets, replies.get(), nullptr, nullptr) != RD_KAFKA_RESP_ERR_NO_ERROR)
         return;
@@ -105,12 +111,12 @@ void OutsideFeed::commit(const rd_kafka_topic_partition_list_t& offsets) const {
     if (reply != nullptr) rd_kafka_event_destroy(reply);
 }
 
-void OutsideFeed::rewind_if_recreated(std::string id) {
+void ExternalFeed::rewind_if_recreated(std::string id) {
     if (id.empty() || id == topic_id_) return;
     if (!topic_id_.empty()) {
         rd_kafka_topic_partition_list_t* assigned = nullptr;
         if (rd_kafka_assignment(client_.get(), &assigned) != RD_KAFKA_RESP_ERR_NO_ERROR) return;
-        const Places partitions(assigned);
+        const PartitionList partitions(assigned);
         for (int i = 0; i < partitions->cnt; ++i)
             partitions->elems[i].offset = RD_KAFKA_OFFSET_BEGINNING;
         if (rd_kafka_error_t* const error = rd_kafka_seek_partitions(client_.get(), assigned, COMMIT_WAIT_MS))
@@ -120,16 +126,16 @@ void OutsideFeed::rewind_if_recreated(std::string id) {
     topic_id_ = std::move(id);
 }
 
-void OutsideFeed::run() {
+void ExternalFeed::run() {
     RecordIntake records(intake_, send_);
     for (int64_t check_ms = 0; !stopping_;) {
         if (system_clock().monotonic_ms() >= check_ms) {
-            Result<std::string> id = topic_id_of(client_.get(), intake_.topic.c_str());
+            Result<std::string> id = belfry::kafka::topic_id_of(client_.get(), intake_.topic.c_str());
             if (failing_) failing_(id.ok() ? "" : id.error().message);
             if (id.ok()) rewind_if_recreated(*std::move(id));
             check_ms = system_clock().monotonic_ms() + TOPIC_CHECK_MS;
         }
-        const Places done = take(records);
+        const PartitionList done = take(records);
         if (done->cnt == 0) continue;
         while (!records.send()) {
             if (stopping_) return;  // they come again after the next start

@@ -1,11 +1,11 @@
-#include "ingest/kafka/outside_sender.h"
+#include "forward/kafka/external_sender.h"
 
 #include "base/backoff.h"
 #include "base/counter.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "base/number.h"
-#include "ingest/kafka/expired_records.h"
+#include "kafka/expired_records.h"
 #include "kafka/record_reader.h"
 
 #include <pthread.h>
@@ -14,17 +14,17 @@
 #include <cstring>
 #include <numeric>
 
-namespace belfry::ingest::kafka {
+namespace belfry::forward {
 namespace {
 
-using belfry::kafka::BatchRecord;
-using belfry::kafka::TopicPtr;
+using kafka::BatchRecord;
+using kafka::TopicPtr;
 
 constexpr size_t RECORDS = 10'000;  // of one transaction
 constexpr size_t SINGLES = 100;     // of one transaction, while each record has a batch of its own
 constexpr size_t BYTES = 4UL << 20;
 constexpr int64_t WAIT_MS = 200;                 // for more records
-constexpr int ANSWER_MS = 30'000;                // of the outside broker
+constexpr int ANSWER_MS = 30'000;                // of the external broker
 constexpr int ATTEMPT_MS = 5'000;                // of a request that cannot be resumed: the longest delay of a shutdown
 constexpr int64_t TOPIC_CHECK_MS = 5 * WAIT_MS;  // while messages are not delivered
 constexpr size_t POSITIONS_BYTES_MAX = 4'000;    // that a broker takes beside an offset
@@ -91,7 +91,7 @@ std::vector<std::string> split_spans(std::string_view text, size_t bytes_max) {
 
 size_t size_of(const BatchRecord& record) {
     size_t out = record.key.value_or("").size() + record.value.value_or("").size();
-    for (const belfry::kafka::RecordHeader& header : record.headers)
+    for (const kafka::RecordHeader& header : record.headers)
         out += header.name.size() + header.value.value_or("").size();
     return out;
 }
@@ -107,7 +107,7 @@ bool is_too_large(rd_kafka_resp_err_t error) {
     return error == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE || error == RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE;
 }
 
-/// Such as a timestamp outside the topic's limits, or a missing key in a compacted topic.
+/// Such as a timestamp external the topic's limits, or a missing key in a compacted topic.
 bool is_invalid(rd_kafka_resp_err_t error) {
     return error == RD_KAFKA_RESP_ERR_INVALID_RECORD || error == RD_KAFKA_RESP_ERR_INVALID_TIMESTAMP;
 }
@@ -135,44 +135,46 @@ Status await(const std::atomic<bool>& stopping,
 
 }  // namespace
 
-Result<Client> OutsideSender::open_producer() {
-    Settings settings = {{"transactional.id", id_}, {"delivery.report.only.error", "true"}};
+Result<kafka::ExternalClient> ExternalSender::open_producer() {
+    kafka::ClientSettings settings = {{"transactional.id", id_}, {"delivery.report.only.error", "true"}};
     if (batch_bytes_ != 0) settings.emplace_back("batch.size", std::to_string(batch_bytes_));
     if (singles_left_ > 0) settings.emplace_back("batch.num.messages", "1");
-    const Settings defaults = {{"client.id", "belfry"},
-                               {"linger.ms", "5"},
-                               {"message.max.bytes", "1000000000"},  // librdkafka's maximum: the broker decides
-                               {"partitioner", "murmur2_random"}};   // as Java's clients choose
-    Client out = TRY(open_client(RD_KAFKA_PRODUCER, outlet_.outside, settings, defaults, [](rd_kafka_conf_t& conf) {
-        rd_kafka_conf_set_dr_msg_cb(&conf, [](rd_kafka_t*, const rd_kafka_message_t* message, void*) {
-            static_cast<Outgoing*>(message->_private)->error = message->err;
-        });
-    }));
+    const kafka::ClientSettings defaults = {
+        {"client.id", "belfry"},
+        {"linger.ms", "5"},
+        {"message.max.bytes", "1000000000"},  // librdkafka's maximum: the broker decides
+        {"partitioner", "murmur2_random"}};   // as Java's clients choose
+    kafka::ExternalClient out =
+        TRY(kafka::open_client(RD_KAFKA_PRODUCER, outlet_.external, settings, defaults, [](rd_kafka_conf_t& conf) {
+            rd_kafka_conf_set_dr_msg_cb(&conf, [](rd_kafka_t*, const rd_kafka_message_t* message, void*) {
+                static_cast<Outgoing*>(message->_private)->error = message->err;
+            });
+        }));
     batch_bytes_ = std::min(number_setting(out.get(), "batch.size"), number_setting(out.get(), "message.max.bytes"));
     return out;
 }
 
-Result<std::unique_ptr<OutsideSender>> OutsideSender::open(belfry::kafka::Broker& broker,
-                                                           const belfry::kafka::TopicOutlet& outlet,
-                                                           std::string_view installation,
-                                                           Reports reports) {
-    std::unique_ptr<OutsideSender> out(new OutsideSender(
+Result<std::unique_ptr<ExternalSender>> ExternalSender::open(kafka::Broker& broker,
+                                                             const kafka::TopicOutlet& outlet,
+                                                             std::string_view installation,
+                                                             Reports reports) {
+    std::unique_ptr<ExternalSender> out(new ExternalSender(
         broker, outlet, fmt::format("belfry-{}-{}-{}-{}", installation, outlet.tenant, outlet.from, outlet.topic),
         std::move(reports)));
     (void)TRY(out->open_producer());  // a wrong setting shows at once
     out->thread_ = std::thread([sender = out.get()] {
-        ::pthread_setname_np(::pthread_self(), "outside-sender");
+        ::pthread_setname_np(::pthread_self(), "kafka-send");
         sender->run();
     });
     return out;
 }
 
-OutsideSender::~OutsideSender() {
+ExternalSender::~ExternalSender() {
     stopping_ = true;
     if (thread_.joinable()) thread_.join();
 }
 
-void OutsideSender::run() {
+void ExternalSender::run() {
     Backoff pause(FIRST_PAUSE_MS, PAUSE_MS_MAX);
     while (!stopping_) {
         const Status done = send_all();
@@ -193,9 +195,10 @@ void OutsideSender::run() {
 
 // "12,0,7": by partition. It stands beside an offset of the topic's first partition there.
 // That offset is the sum of the positions plus the ID of the source topic.
-Result<OutsideSender::Positions> OutsideSender::read_positions() {
-    const Client reader = TRY(open_client(RD_KAFKA_CONSUMER, outlet_.outside, {{"group.id", id_}}));
-    const Places asked(rd_kafka_topic_partition_list_new(1));
+Result<ExternalSender::Positions> ExternalSender::read_positions() {
+    const kafka::ExternalClient reader =
+        TRY(kafka::open_client(RD_KAFKA_CONSUMER, outlet_.external, {{"group.id", id_}}));
+    const kafka::PartitionList asked(rd_kafka_topic_partition_list_new(1));
     rd_kafka_topic_partition_list_add(asked.get(), outlet_.topic.c_str(), 0);
     TRY(await(stopping_, ATTEMPT_MS, "fetch the committed offset", [&](int timeout_ms) {
         const rd_kafka_resp_err_t error = rd_kafka_committed(reader.get(), asked.get(), timeout_ms);
@@ -218,7 +221,7 @@ Result<OutsideSender::Positions> OutsideSender::read_positions() {
     return out;
 }
 
-bool OutsideSender::adopt(const belfry::kafka::Topic& topic, Positions& positions) {
+bool ExternalSender::adopt(const kafka::Topic& topic, Positions& positions) {
     if (topic.is_own) return true;
     bool is_past_end = positions.size() > topic.partitions.size();
     for (size_t i = 0; i < positions.size() && !is_past_end; ++i)
@@ -233,11 +236,11 @@ bool OutsideSender::adopt(const belfry::kafka::Topic& topic, Positions& position
     return true;
 }
 
-Status OutsideSender::produce(rd_kafka_t* producer, const BatchRecord& record, MessageId id) {
+Status ExternalSender::produce(rd_kafka_t* producer, const BatchRecord& record, MessageId id) {
     Outgoing& outgoing = outgoing_.emplace_back(Outgoing{.id = id, .bytes = size_of(record)});
     if (rejected_.contains(id)) return {};
     rd_kafka_headers_t* headers = rd_kafka_headers_new(record.headers.size());
-    for (const belfry::kafka::RecordHeader& header : record.headers)
+    for (const kafka::RecordHeader& header : record.headers)
         rd_kafka_header_add(headers, header.name.data(), static_cast<ssize_t>(header.name.size()),
                             header.value ? header.value->data() : nullptr,
                             header.value ? static_cast<ssize_t>(header.value->size()) : 0);
@@ -274,10 +277,10 @@ Status OutsideSender::produce(rd_kafka_t* producer, const BatchRecord& record, M
     return status_of(error, "produce a record");
 }
 
-Status OutsideSender::produce_pieces(rd_kafka_t* producer,
-                                     const belfry::kafka::Topic& topic,
-                                     size_t partition,
-                                     BatchRecord record) {
+Status ExternalSender::produce_pieces(rd_kafka_t* producer,
+                                      const kafka::Topic& topic,
+                                      size_t partition,
+                                      BatchRecord record) {
     const size_t piece_bytes = batch_bytes_ / 10 * 9;  // leaves room for the framing
     MessageId id{.partition = partition, .offset = record.offset};
     if (!topic.is_own || !record.value || record.value->size() <= piece_bytes) return produce(producer, record, id);
@@ -291,15 +294,15 @@ Status OutsideSender::produce_pieces(rd_kafka_t* producer,
 }
 
 // librdkafka would keep the messages for a deleted topic until the transaction times out.
-Status OutsideSender::check_destination(rd_kafka_t* producer) {
-    const Result<std::string> id = topic_id_of(producer, outlet_.topic.c_str());
+Status ExternalSender::check_destination(rd_kafka_t* producer) {
+    const Result<std::string> id = kafka::topic_id_of(producer, outlet_.topic.c_str());
     if (destination_id_ && (id.ok() ? *id != *destination_id_ : id.error().code == Code::not_found))
         return make_error(Code::unavailable, "topic {} was deleted on the external broker", outlet_.topic);
     if (id.ok()) destination_id_ = *id;
     return {};
 }
 
-Status OutsideSender::flush(rd_kafka_t* producer) {
+Status ExternalSender::flush(rd_kafka_t* producer) {
     const auto has_failed = [](const Outgoing& one) { return one.error != RD_KAFKA_RESP_ERR_NO_ERROR; };
     // Every message is delivered or fails within the transaction timeout.
     for (int64_t waited_ms = WAIT_MS;
@@ -338,7 +341,7 @@ Status OutsideSender::flush(rd_kafka_t* producer) {
 }
 
 /// After a commit.
-void OutsideSender::report_skipped() {
+void ExternalSender::report_skipped() {
     static LogLimiter limiter;
     for (const Outgoing& one : outgoing_) {
         const auto rejected = rejected_.extract(one.id);
@@ -361,7 +364,7 @@ void OutsideSender::report_skipped() {
     }
 }
 
-Status OutsideSender::commit(rd_kafka_t* producer, const Positions& positions) const {
+Status ExternalSender::commit(rd_kafka_t* producer, const Positions& positions) const {
     std::string text;
     uint64_t sum = 0;
     for (const uint64_t position : positions) {
@@ -371,7 +374,7 @@ Status OutsideSender::commit(rd_kafka_t* producer, const Positions& positions) c
     if (text.size() > POSITIONS_BYTES_MAX)
         return make_error(Code::exhausted, "{} has too many partitions to store their offsets on the external broker",
                           outlet_.from);
-    const Places places(rd_kafka_topic_partition_list_new(1));
+    const kafka::PartitionList places(rd_kafka_topic_partition_list_new(1));
     rd_kafka_topic_partition_t* const place = rd_kafka_topic_partition_list_add(places.get(), outlet_.topic.c_str(), 0);
     place->offset = static_cast<int64_t>(sum + topic_id_);
     place->metadata = std::malloc(text.size());  // librdkafka frees it
@@ -388,7 +391,7 @@ Status OutsideSender::commit(rd_kafka_t* producer, const Positions& positions) c
 }
 
 /// Own topics lie in a log that keeps them for its stores only.
-void OutsideSender::keep_log(const belfry::kafka::Topic& topic, const Positions& positions) {
+void ExternalSender::keep_log(const kafka::Topic& topic, const Positions& positions) {
     if (&topic.partitions[0]->queue() == &broker_.queue()) return;
     if (places_.empty()) {
         auto place = topic.partitions[0]->add_reader("sends " + outlet_.from, positions[0]);
@@ -400,32 +403,31 @@ void OutsideSender::keep_log(const belfry::kafka::Topic& topic, const Positions&
     }
 }
 
-Result<bool> OutsideSender::send_some(rd_kafka_t* producer, const belfry::kafka::Topic& topic, Positions& positions) {
+Result<bool> ExternalSender::send_some(rd_kafka_t* producer, const kafka::Topic& topic, Positions& positions) {
     Positions next = positions;
     const size_t records_max = singles_left_ > 0 ? SINGLES : RECORDS;
     size_t records = 0;
     size_t bytes = 0;
     Status sent;
     outgoing_.clear();
-    std::vector<ExpiredRecords> expired;
+    std::vector<kafka::ExpiredRecords> expired;
     for (size_t i = 0; i < next.size() && sent.ok(); ++i) {
         // A built-in topic holds no records for a sender that has not started yet.
         if (const uint64_t begin = topic.partitions[i]->begin(); begin > next[i] && (next[i] > 0 || !topic.is_own))
             expired.push_back({.bridge = "send", .topic = outlet_.from, .partition = i, .from = next[i], .to = begin});
-        next[i] =
-            TRY(belfry::kafka::read_records(*topic.partitions[i], {.from = next[i]}, [&](const BatchRecord& record) {
-                if (records == 0) sent = status_of(rd_kafka_begin_transaction(producer), "begin a transaction");
-                if (sent.ok()) sent = produce_pieces(producer, topic, i, record);
-                bytes += record.value ? record.value->size() : 0;
-                return sent.ok() && ++records < records_max && bytes < BYTES;
-            }));
+        next[i] = TRY(kafka::read_records(*topic.partitions[i], {.from = next[i]}, [&](const BatchRecord& record) {
+            if (records == 0) sent = status_of(rd_kafka_begin_transaction(producer), "begin a transaction");
+            if (sent.ok()) sent = produce_pieces(producer, topic, i, record);
+            bytes += record.value ? record.value->size() : 0;
+            return sent.ok() && ++records < records_max && bytes < BYTES;
+        }));
     }
     // A rejected batch also makes later calls fail, and `flush` tells why.
     if (records > 0) TRY(flush(producer));
     if (sent.ok() && records > 0) sent = commit(producer, next);
     TRY(std::move(sent));
-    for (const ExpiredRecords& one : expired)
-        report_expired(one);
+    for (const kafka::ExpiredRecords& one : expired)
+        kafka::report_expired(one);
     const size_t rejected = rejected_.size();
     report_skipped();
     const size_t delivered = outgoing_.size() - (rejected - rejected_.size());
@@ -437,8 +439,8 @@ Result<bool> OutsideSender::send_some(rd_kafka_t* producer, const belfry::kafka:
 }
 
 // What a transaction had done before an error is cancelled when the next producer of its name begins.
-Status OutsideSender::send_all() {
-    const Client producer = TRY(open_producer());
+Status ExternalSender::send_all() {
+    const kafka::ExternalClient producer = TRY(open_producer());
     TRY(await(stopping_, WAIT_MS, "begin",
               [&](int timeout_ms) { return rd_kafka_init_transactions(producer.get(), timeout_ms); }));
     destination_id_.reset();
@@ -462,4 +464,4 @@ Status OutsideSender::send_all() {
     return {};
 }
 
-}  // namespace belfry::ingest::kafka
+}  // namespace belfry::forward

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-namespace belfry::ingest::kafka {
+namespace belfry::kafka {
 
 // librdkafka with our errors. Its handles close connections when they go, which takes a moment.
 
@@ -19,31 +19,31 @@ struct ClientCloser {
     // Closing a consumer would wait for an unreachable broker. Offsets are committed by then, and a static member stays in its group.
     void operator()(rd_kafka_t* client) const { rd_kafka_destroy_flags(client, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE); }
 };
-using Client = std::unique_ptr<rd_kafka_t, ClientCloser>;
+using ExternalClient = std::unique_ptr<rd_kafka_t, ClientCloser>;
 struct MessageCloser {
     void operator()(rd_kafka_message_t* message) const { rd_kafka_message_destroy(message); }
 };
-using Message = std::unique_ptr<rd_kafka_message_t, MessageCloser>;
-struct PlacesCloser {
+using ExternalMessage = std::unique_ptr<rd_kafka_message_t, MessageCloser>;
+struct PartitionListCloser {
     void operator()(rd_kafka_topic_partition_list_t* list) const { rd_kafka_topic_partition_list_destroy(list); }
 };
-using Places = std::unique_ptr<rd_kafka_topic_partition_list_t, PlacesCloser>;
+using PartitionList = std::unique_ptr<rd_kafka_topic_partition_list_t, PartitionListCloser>;
 struct EventQueueCloser {
     void operator()(rd_kafka_queue_t* queue) const { rd_kafka_queue_destroy(queue); }
 };
 using EventQueue = std::unique_ptr<rd_kafka_queue_t, EventQueueCloser>;
 
-using Settings = std::vector<std::pair<std::string, std::string>>;  // librdkafka's
+using ClientSettings = std::vector<std::pair<std::string, std::string>>;  // librdkafka's
 
-/// The file `outside.properties` overrides `defaults`, and `settings` override both. `prepare` may add callbacks. Connects by
+/// The file `external.properties` overrides `defaults`, and `settings` override both. `prepare` may add callbacks. Connects by
 /// itself, later. `invalid` names a setting that is wrong.
-[[nodiscard]] Result<Client> open_client(rd_kafka_type_t type,
-                                         const belfry::kafka::OutsideBroker& outside,
-                                         const Settings& settings,
-                                         const Settings& defaults = {},
-                                         const std::function<void(rd_kafka_conf_t&)>& prepare = nullptr);
+[[nodiscard]] Result<ExternalClient> open_client(rd_kafka_type_t type,
+                                                 const ExternalBroker& external,
+                                                 const ClientSettings& settings,
+                                                 const ClientSettings& defaults = {},
+                                                 const std::function<void(rd_kafka_conf_t&)>& prepare = nullptr);
 
 /// Empty if the broker has no topic IDs. `not_found`: the topic does not exist.
 [[nodiscard]] Result<std::string> topic_id_of(rd_kafka_t* client, const char* topic);
 
-}  // namespace belfry::ingest::kafka
+}  // namespace belfry::kafka

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string_view>
 
-namespace belfry::ingest::kafka {
+namespace belfry::kafka {
 
 /// Offsets [from, to) that retention or a deletion removed before a bridge read them.
 struct ExpiredRecords {
@@ -16,4 +16,4 @@ struct ExpiredRecords {
 /// Counts and logs them, unless the range is empty.
 void report_expired(const ExpiredRecords& expired);
 
-}  // namespace belfry::ingest::kafka
+}  // namespace belfry::kafka

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "ingest/kafka/outside_client.h"
 #include "ingest/kafka/record_intake.h"
+#include "kafka/client/external_client.h"
 
 #include <atomic>
 #include <map>
@@ -10,40 +10,40 @@
 
 namespace belfry::ingest::kafka {
 
-/// Takes in the records of an outside Kafka's topic, each at least once. Its place is the position of its consumer group
+/// Takes in the records of an external Kafka's topic, each at least once. Its place is the position of its consumer group
 /// there (`belfry`, unless the properties set `group.id`), which it saves when the records are stored here.
-class OutsideFeed {
+class ExternalFeed {
   public:
     /// Called on the feed's thread, every few seconds. "": the topic is available.
     using Failing = std::function<void(const std::string& error)>;
     /// `send` and the intake outlive it. `installation` tells this Belfry from others, so that it has its partitions back at once
     /// after a restart.
-    [[nodiscard]] static Result<std::unique_ptr<OutsideFeed>> open(const belfry::kafka::TopicIntake& intake,
-                                                                   const RecordIntake::Send& send,
-                                                                   std::string_view installation,
-                                                                   Failing failing = nullptr);
-    ~OutsideFeed();
-    OutsideFeed(const OutsideFeed&) = delete;
-    OutsideFeed& operator=(const OutsideFeed&) = delete;
+    [[nodiscard]] static Result<std::unique_ptr<ExternalFeed>> open(const belfry::kafka::TopicIntake& intake,
+                                                                    const RecordIntake::Send& send,
+                                                                    std::string_view installation,
+                                                                    Failing failing = nullptr);
+    ~ExternalFeed();
+    ExternalFeed(const ExternalFeed&) = delete;
+    ExternalFeed& operator=(const ExternalFeed&) = delete;
 
   private:
-    OutsideFeed(const belfry::kafka::TopicIntake& intake,
-                const RecordIntake::Send& send,
-                Client client,
-                Failing failing)
+    ExternalFeed(const belfry::kafka::TopicIntake& intake,
+                 const RecordIntake::Send& send,
+                 belfry::kafka::ExternalClient client,
+                 Failing failing)
         : intake_(intake), send_(send), client_(std::move(client)), failing_(std::move(failing)) {}
     void run();
     /// The client would otherwise continue in a recreated topic at the offsets of the old one.
     void rewind_if_recreated(std::string id);
     void commit(const rd_kafka_topic_partition_list_t& offsets) const;
     /// Waits a moment for the first record, and takes those that are there.
-    [[nodiscard]] Places take(RecordIntake& to);
+    [[nodiscard]] belfry::kafka::PartitionList take(RecordIntake& to);
     /// Reports the offsets before this record that were deleted before the group consumed them.
     void count_expired(int32_t partition, int64_t offset);
 
     const belfry::kafka::TopicIntake& intake_;
     const RecordIntake::Send& send_;
-    const Client client_;
+    const belfry::kafka::ExternalClient client_;
     const Failing failing_;
     std::string topic_id_;                     // empty: not known
     std::map<int32_t, int64_t> next_offsets_;  // by partition

@@ -1,9 +1,9 @@
-#include "ingest/kafka/expired_records.h"
+#include "kafka/expired_records.h"
 
 #include "base/counter.h"
 #include "base/log.h"
 
-namespace belfry::ingest::kafka {
+namespace belfry::kafka {
 namespace {
 
 CounterFamily expired_offsets{"belfry_kafka_bridge_expired_offsets_total",
@@ -27,4 +27,4 @@ void report_expired(const ExpiredRecords& expired) {
                   {"suppressed", suppressed}});
 }
 
-}  // namespace belfry::ingest::kafka
+}  // namespace belfry::kafka

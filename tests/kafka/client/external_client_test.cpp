@@ -1,0 +1,23 @@
+#include "kafka/client/external_client.h"
+
+#include "base/file.h"
+#include "support/temp_dir.h"
+
+#include <doctest/doctest.h>
+
+using namespace belfry;
+
+TEST_CASE("settings of an external broker come from a file, and a wrong one is named") {
+    const tests::TempDir dir;
+    const std::string path = dir.file("client.properties");
+    const auto open = [&](std::string_view text) {
+        CHECK(write_file_atomically(real_file_system(), path, text).ok());
+        return kafka::open_client(RD_KAFKA_PRODUCER, {.brokers = "127.0.0.1:1", .properties = path},
+                                  {{"log_level", "0"}});
+    };
+    CHECK(
+        open("# ours\n security.protocol = SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.username=a\nsasl.password=b=c\n")
+            .ok());
+    CHECK(open("no.such.thing=1\n").error().message.find("client.properties:1: no.such.thing") != std::string::npos);
+    CHECK(open("\nword\n").error().message.find(":2: expected name=value") != std::string::npos);
+}
