@@ -63,6 +63,13 @@ void AlarmTopicStage::add_topic(kafka::Broker& broker) {
         {.name = std::string(TOPIC), .queue = &broker.queue(), .topic = std::string(QUEUE_TOPIC), .show = show});
 }
 
+void AlarmTopicStage::hold_uncopied(const kafka::Broker& broker, queue::Queue& wal) {
+    const kafka::Broker::Offsets saved = broker.offsets_of(GROUP);
+    const auto at = saved.find(PLACE);
+    wal.hold_for_failover(static_cast<uint32_t>(queue::Topic::transitions), std::string(TOPIC),
+                          {.from = at == saved.end() ? 0 : static_cast<uint64_t>(at->second.offset)});
+}
+
 Status AlarmTopicStage::look() {
     topic_ = TRY(broker_.queue().open_topic(QUEUE_TOPIC));
     broker_.queue().keep_topic(topic_, keep_ms_);
@@ -117,8 +124,9 @@ Status AlarmTopicStage::end_of_batch() {
         is_known_ = false;  // what was not written is copied again
         return at.error();
     }
+    // Also saved when nothing was copied, because the other nodes keep the WAL from this offset on.
+    if (tickets.empty() && next_ <= stored_) return {};
     stored_ = std::max(stored_.load(), next_);
-    if (tickets.empty()) return {};
     return broker_.save_offsets(GROUP,
                                 {{PLACE, {.offset = static_cast<int64_t>(next_), .metadata = "", .time_ms = 0}}});
 }

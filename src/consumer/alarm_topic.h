@@ -23,6 +23,8 @@ class AlarmTopicStage final : public Stage {
 
     /// Shows the copies to clients of that broker.
     static void add_topic(kafka::Broker& broker);
+    /// Makes the WAL keep the transitions that the leader has not copied yet, in case this node takes over.
+    static void hold_uncopied(const kafka::Broker& broker, queue::Queue& wal);
     /// The broker outlives it. Copies are kept for `keep_ms`. In a cluster only the leader has such a stage; it waits until the
     /// broker leads, too.
     [[nodiscard]] static Result<std::unique_ptr<AlarmTopicStage>> open(kafka::Broker& broker, int64_t keep_ms);

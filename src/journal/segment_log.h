@@ -112,7 +112,8 @@ class SegmentLog final : public Log {
     [[nodiscard]] Status sync();
     /// Any thread, as the next two.
     [[nodiscard]] CommittedEnd committed_end() const;
-    [[nodiscard]] uint64_t begin_index() const;  // of the oldest block
+    [[nodiscard]] uint64_t begin_index() const;        // of the oldest block
+    [[nodiscard]] uint32_t term_before_begin() const;  // of the block before the oldest; 0: unknown
     /// Blocks of all partitions, in their order, committed or not; flags with the log's own. Nothing of what
     /// is read may be cut off meanwhile. `not_found`: forgotten, or not there yet.
     [[nodiscard]] Result<LogSlice> read_blocks(const ReadBlocks& from) const;

@@ -119,6 +119,11 @@ CommittedEnd SegmentLog::committed_end() const {
     return out;
 }
 
+uint32_t SegmentLog::term_before_begin() const {
+    const std::shared_lock lock(impl_->mutex);
+    return impl_->segments.front()->header.term;
+}
+
 uint64_t SegmentLog::begin_index() const {
     const std::shared_lock lock(impl_->mutex);
     return impl_->segments.front()->header.first_index;

@@ -25,6 +25,9 @@ class SharedLog : public Log {
     /// After a commit that failed: of the blocks that it was for, those below are committed all the same. Another leader had
     /// them when this one lost its place. `follow` gives them.
     [[nodiscard]] virtual uint64_t kept_below() const = 0;
+    /// Every member has stored the blocks below this index, as far as this node knows. It falls when that is no longer known,
+    /// as after a failover or a join. Any thread; it does not wait.
+    [[nodiscard]] virtual uint64_t replicated_below() const = 0;
 };
 
 }  // namespace belfry::journal

@@ -226,6 +226,22 @@ void Broker::add_own_topic(OwnTopic topic) {
     own_.push_back(std::move(topic));
 }
 
+void Broker::hold_own_topics() const {
+    const std::lock_guard lock(mutex_);
+    for (uint32_t i = 0; i < own_.size(); ++i) {
+        const OwnTopic& own = own_[i];
+        if (own.queue == &queue_) continue;  // it has a retention time
+        // The offset of `kafka.send` is on the external broker, and only the leader knows it.
+        const bool is_sent = std::ranges::find(config_.send, own.name, &TopicOutlet::from) != config_.send.end();
+        uint64_t from = is_sent ? 0 : UINT64_MAX;
+        for (const auto& [group, offsets] : state_.offsets)
+            if (const auto at = offsets.find({OWN_TOPIC_ID + i, 0}); at != offsets.end())
+                from = std::min(from, static_cast<uint64_t>(at->second.offset));
+        if (const Result<uint32_t> number = own.queue->open_topic(own.topic); number.ok())
+            own.queue->hold_for_failover(*number, own.name, {.from = from});
+    }
+}
+
 TopicPtr Broker::find_own(std::string_view tenant, std::string_view name) const {
     const auto own = std::ranges::find(own_, name, &OwnTopic::name);
     if (own == own_.end()) return nullptr;

@@ -63,6 +63,8 @@ class Broker {
 
     /// A topic of Belfry's own, which every tenant has from then on. A user's of the same name hides it.
     void add_own_topic(OwnTopic topic);
+    /// Makes their queues keep what consumer groups and `kafka.send` have not read yet, in case this node becomes the leader.
+    void hold_own_topics() const;
     [[nodiscard]] TopicPtr find(std::string_view tenant, std::string_view name) const;
     [[nodiscard]] std::vector<TopicPtr> topics(std::string_view tenant) const;
     /// Of all tenants, but for Belfry's own.

@@ -22,8 +22,7 @@ class Compactor {
         Broker& broker;         // outlives this
         FileSystem& files;      // outlives this
         std::string directory;  // of the log
-        /// What was compacted stays in the log so long, for who reads that alone: nodes of a cluster that were away, and a start,
-        /// which learns from it what producers have sent lately.
+        /// What was compacted stays in the log so long, because a start learns from it what producers have sent lately.
         int64_t log_kept_ms = 300'000;
     };
     /// Gives partitions the files that they have.

@@ -31,7 +31,7 @@ Keys<QueueConfig> queue_keys() {
         duration_key("queue.retention", {0, 1000 * YEAR}, &QueueConfig::retention_ms,
                      "How long WAL records are retained after all stores have flushed them."),
         bytes_key("queue.retention_bytes", {0, 1024 * GIB}, &QueueConfig::retention_bytes,
-                  "Maximum WAL size retained by queue.retention."),
+                  "Maximum WAL size retained by queue.retention, and for lagging nodes of a cluster."),
         duration_key("queue.topic_retention", {MINUTE, 1000 * YEAR}, &QueueConfig::topic_retention_ms,
                      "Has no effect: kafka.retention sets the retention of user topics."),
         ratio_key("queue.disk_low_ratio", {0, 1}, &QueueConfig::disk_low_ratio,

@@ -75,6 +75,7 @@ struct PartitionState {
     Expiry expiry = Expiry::by_time;
     std::vector<std::shared_ptr<ConsumerState>> consumers;
     std::vector<Watch*> watches;
+    std::map<std::string, FailoverHold> holds;  // by name
 
     void wake_watches() const {
         for (Watch* const watch : watches)
@@ -213,6 +214,10 @@ struct Queue::Impl {
     [[nodiscard]] bool needs_space() const;
     /// The index below which parts may be archived.
     [[nodiscard]] uint64_t archivable_below(const std::vector<journal::LogPart>& parts, bool asks_to_save);
+
+    // cluster_holds.cpp
+    /// Does a lagging replica or the next leader need this part? `newer_bytes` as for `is_kept`. Under the lock.
+    [[nodiscard]] bool is_held_for_cluster(const journal::LogPart& part, uint64_t newer_bytes) const;
 
     // retention.cpp, on the writer's thread
     void housekeep();

@@ -38,7 +38,8 @@ struct QueueConfig {
     uint64_t disk_reserve_bytes = 64ULL << 20;      // free; appends are refused below this whatever the ratio
     uint64_t trim_bytes = 1ULL << 20;               // an open segment that nobody needs is dropped above this size
     int64_t housekeeping_ms = 1'000;
-    int64_t catch_up_ms = 0;  // newer segments, up to retention_bytes, are not archived: lagging replicas read them
+    /// In a cluster, segments that a lagging replica or the next leader needs stay this long, up to `retention_bytes`.
+    int64_t catch_up_ms = 3'600'000;
 };
 
 /// A record as consumers see it. `decoded` is what the producer built anyway (see `Append`); null after a replay.
@@ -229,6 +230,12 @@ enum class Expiry {
     by_release,  // the owner, through `release_below`
 };
 
+/// Records that whichever node leads next may read. Unlike a consumer, a hold exists on every node.
+struct FailoverHold {
+    uint64_t from = 0;                 // offset
+    uint64_t keep_bytes = UINT64_MAX;  // only segments within this many bytes of the log's end
+};
+
 struct PartitionAddress {
     uint32_t topic = 0;
     uint32_t partition = 0;
@@ -296,6 +303,9 @@ class Queue {
     void keep_topic(uint32_t topic, int64_t keep_ms);
     /// The same for one partition. It overrides `keep_topic`.
     void keep_partition(uint32_t topic, uint32_t partition, int64_t keep_ms, Expiry expiry);
+    /// Adds or replaces the hold of that name on a topic's first partition, within the limits of `catch_up_ms`. The saved
+    /// positions of groups act as holds too. A single node ignores both.
+    void hold_for_failover(uint32_t topic, std::string name, FailoverHold hold);
     /// Replaces the set of partitions whose tenant exceeds its share of the size limit.
     void reject_producers(std::set<journal::PartitionId> partitions);
     /// As of the last housekeeping.

@@ -67,15 +67,13 @@ bool Queue::Impl::needs_space() const {
 }
 
 uint64_t Queue::Impl::archivable_below(const std::vector<journal::LogPart>& parts, bool asks_to_save) {
-    const int64_t now_ms = clock.settled_ms();
     const std::lock_guard lock(mutex);
     uint64_t newer_bytes = 0;
     for (const journal::LogPart& part : parts)
         newer_bytes += part.used_bytes;
     uint64_t below = 0;
     for (const journal::LogPart& part : parts) {
-        bool stays = !part.archived && !needs_space() && config.catch_up_ms > 0 &&
-                     newer_bytes <= config.retention_bytes && part.newest_ms > now_ms - config.catch_up_ms;
+        bool stays = is_held_for_cluster(part, newer_bytes);
         for (const auto& [id, end] : part.end_offsets) {
             const auto at = places.find(id);
             if (part.archived || at == places.end() || at->second == groups_place) continue;

@@ -79,6 +79,7 @@ LogUse Queue::log_use() const {
 
 bool Queue::Impl::is_kept(const LogPart& part, uint64_t newer_bytes, Cheap cheap) const {
     if (part.archived) return false;
+    if (is_held_for_cluster(part, newer_bytes)) return true;
     const int64_t now_ms = clock.settled_ms();
     const bool low = disk_guard != DiskGuard::ok;
     for (const auto& [id, end] : part.end_offsets) {

@@ -325,6 +325,7 @@ void RaftCore::Impl::deliver(NodeId from, RaftMessage& message) {
             // libraft never learns of it: a copy is made while there is no core.
             if (message.term >= core.current_term) host.needs_copy(from);
             return;
+        case Kind::replicated: return;
     }
     if (message.kind == Kind::vote)
         answer_as_voter(raw);

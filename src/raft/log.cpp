@@ -170,6 +170,13 @@ Result<std::unique_ptr<RaftLog>> RaftLog::open(
                 memory.entries.back().members = TRY(decode_members(block.body));
         }
     }
+    // A member that has exactly the deleted entries needs the term of the last of them to continue without a resync.
+    if (const uint32_t before = log->term_before_begin(); before != 0 && memory.first_index == log->begin_index() &&
+                                                          memory.first_index > 2 && memory.first_index <= start.index &&
+                                                          before <= memory.entries.front().term) {
+        --memory.first_index;
+        memory.entries.insert(memory.entries.begin(), {.term = before, .flags = journal::BARRIER_BLOCK, .members = {}});
+    }
     auto impl = std::make_unique<Impl>(files, clock, transport, std::move(config), std::move(on_fatal), std::move(log),
                                        std::move(files_of_raft));
     impl->start(std::move(memory));
@@ -320,6 +327,14 @@ std::vector<PeerState> RaftLog::peers() const {
                            .needs_copy = impl_->sending[peer.node].needs_copy});
     });
     return out;
+}
+
+bool RaftLog::is_in_sync(NodeId node) const {
+    constexpr int64_t SILENT_MS = 250;      // a node responds every 50 ms
+    constexpr uint64_t BEHIND_MAX = 1'000;  // blocks
+    return std::ranges::any_of(peers(), [&](const PeerState& peer) {
+        return peer.node == node && peer.silent_ms < SILENT_MS && peer.stored_below + BEHIND_MAX >= tail();
+    });
 }
 
 LogStart RaftLog::copy_start() const {

@@ -99,6 +99,8 @@ class RaftLog final : public journal::SharedLog {
     /// 0: to the one that has most. Returns when another node leads.
     [[nodiscard]] Status move_leadership(NodeId to = 0);
     [[nodiscard]] std::vector<PeerState> peers() const;
+    /// This node leads, and that member responds and lacks only the blocks that may be in flight.
+    [[nodiscard]] bool is_in_sync(NodeId node) const;
 
     /// Where a copy can begin now. Note it before the stores are copied: they may be ahead of it, never behind.
     [[nodiscard]] LogStart copy_start() const;
@@ -138,6 +140,7 @@ class RaftLog final : public journal::SharedLog {
     Result<journal::LogSlice> follow() override;
     void on_news(std::function<void()> wake) override;
     uint64_t kept_below() const override;
+    uint64_t replicated_below() const override;
 
   private:
     struct Impl;

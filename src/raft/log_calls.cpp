@@ -90,6 +90,10 @@ uint64_t RaftLog::kept_below() const {
     return std::min(impl_->lost_from, impl_->log->high_watermark());
 }
 
+uint64_t RaftLog::replicated_below() const {
+    return impl_->replicated_below;
+}
+
 Status RaftLog::cut_from(uint64_t index) {
     return make_error(Code::invalid,
                       "cannot truncate at block {}: truncation of a replicated log is decided by consensus", index);

@@ -13,6 +13,7 @@ constexpr size_t PIECE_BYTES = 1 << 20;           // of a message, so that heart
 constexpr size_t UNDER_WAY_BYTES_MAX = 16 << 20;  // to one node, not answered yet
 constexpr uint64_t READ_BYTES = 4 << 20;          // for a node that lags, at a time
 constexpr int64_t PAUSE_MS_MAX = 1'000;           // before a node that does not answer gets the same again
+constexpr int64_t REPORT_HEARTBEATS = 4;          // between two reports of `replicated_below` to a node
 
 }  // namespace
 
@@ -36,6 +37,12 @@ void RaftLog::Impl::receive(NodeId from, std::string bytes) {
                      {{"from", from}, {"error", message.error().message}, {"suppressed", suppressed}});
         return;
     }
+    if (message->kind == RaftMessage::Kind::replicated) {
+        if (const RaftRole role = core->role(); role.leader == from && role.term == message->term)
+            replicated_below = message->index;
+        return;
+    }
+    if (message->kind == RaftMessage::Kind::appended && message->accepts_replicated) report_replicated(from);
     Sending& to = sending[from];
     to.pause_ms = to.again_ms = 0;
     const bool refused = message->kind == RaftMessage::Kind::rejected;
@@ -45,6 +52,24 @@ void RaftLog::Impl::receive(NodeId from, std::string bytes) {
         to.under_way.pop_front();
     }
     core->received(from, std::move(message).value());
+}
+
+/// A member that has not responded to this leader counts as having nothing.
+void RaftLog::Impl::update_replicated() {
+    if (!core->role().leads) return;
+    uint64_t index = core->committed_index();
+    for (const RaftCore::Peer& peer : core->peers())
+        index = std::min(index, peer.stored_index);
+    replicated_below = index + 1;
+}
+
+/// Any follower may become the leader, so each has to keep what the slowest member lacks.
+void RaftLog::Impl::report_replicated(NodeId to) {
+    const RaftRole role = core->role();
+    if (!role.leads || now_ms() < sending[to].report_ms) return;
+    sending[to].report_ms = now_ms() + REPORT_HEARTBEATS * config.heartbeat_ms;
+    update_replicated();
+    send(to, {.kind = RaftMessage::Kind::replicated, .term = role.term, .index = replicated_below}, 0);
 }
 
 void RaftLog::Impl::tick() {
@@ -58,6 +83,7 @@ void RaftLog::Impl::tick() {
         }
     }
     core->tick();
+    update_replicated();
     tell_changes();
 }
 

@@ -33,6 +33,7 @@ struct RaftLog::Impl final : RaftCore::Host {
         int64_t pause_ms = 0;         // before the last piece is sent once more; 0: it has answered since
         int64_t again_ms = 0;         // the end of that pause
         BatchPtr older;               // read back from the segments
+        int64_t report_ms = 0;        // when it is sent `replicated_below` next
         bool reads = false;
         bool needs_copy = false;
     };
@@ -48,6 +49,7 @@ struct RaftLog::Impl final : RaftCore::Host {
     std::atomic<int64_t> lease_until_ms{0};
     std::atomic<uint64_t> commit_to{0};    // index that `disk` shall let readers see
     std::atomic<uint64_t> start_index{0};  // of the saved place to begin from
+    std::atomic<uint64_t> replicated_below{0};
     std::atomic<bool> failed{false};
     std::atomic<bool> opens_soon{false};  // it leads, and earlier terms' blocks are still to be seen or followed
     std::atomic<bool> stalled{false};     // `to_store` waits for room on the disk
@@ -102,6 +104,8 @@ struct RaftLog::Impl final : RaftCore::Host {
     // raft thread
     void receive(NodeId from, std::string bytes);
     void tell_changes();
+    void update_replicated();
+    void report_replicated(NodeId to);
     void tick();
     [[nodiscard]] BatchPtr find_entry(NodeId to, uint64_t index);
     void read_older(NodeId to, uint64_t index);

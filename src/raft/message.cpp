@@ -10,6 +10,7 @@ constexpr uint8_t VERSION = 1;
 constexpr uint8_t PRE_VOTE = 1;
 constexpr uint8_t GRANTED = 2;
 constexpr uint8_t BY_ORDER = 4;
+constexpr uint8_t ACCEPTS_REPLICATED = 8;
 constexpr size_t ENTRY_BYTES = 36;
 
 constexpr uint8_t NAMED = 0;
@@ -52,7 +53,7 @@ std::string encode_head(const RaftMessage& message, size_t entry_count) {
     out.push_back(static_cast<char>(VERSION));
     out.push_back(static_cast<char>(message.kind));
     out.push_back(static_cast<char>((message.pre_vote ? PRE_VOTE : 0) | (message.granted ? GRANTED : 0) |
-                                    (message.by_order ? BY_ORDER : 0)));
+                                    (message.by_order ? BY_ORDER : 0) | ACCEPTS_REPLICATED));
     out.push_back('\0');
     put_le<uint32_t>(out, message.term);
     put_le<uint32_t>(out, message.index_term);
@@ -87,7 +88,7 @@ Result<RaftMessage> decode_message(std::string bytes) {
         !in.le(&out.index_term) || !in.le(&out.index) || !in.le(&out.commit) || !in.le(&out.sent_ms) || !in.le(&count))
         return make_error(Code::corrupt, "truncated message ({} bytes)", kept->size());
     if (version != VERSION) return make_error(Code::invalid, "unsupported message version {}", version);
-    if (kind > static_cast<uint8_t>(RaftMessage::Kind::needs_copy))
+    if (kind > static_cast<uint8_t>(RaftMessage::Kind::replicated))
         return make_error(Code::corrupt, "unknown message kind {}", kind);
     if (count > in.left() / ENTRY_BYTES)
         return make_error(Code::corrupt, "{} entries do not fit in {} bytes", count, in.left());
@@ -96,6 +97,7 @@ Result<RaftMessage> decode_message(std::string bytes) {
     out.pre_vote = (flags & PRE_VOTE) != 0;
     out.granted = (flags & GRANTED) != 0;
     out.by_order = (flags & BY_ORDER) != 0;
+    out.accepts_replicated = (flags & ACCEPTS_REPLICATED) != 0;
     out.batch.first_index = out.index + 1;
     out.batch.entries.resize(count);
     out.batch.offsets.resize(count);

@@ -18,7 +18,8 @@ struct EntryBatch {
 
 /// What the nodes of a log say to each other.
 //
-// On the wire, little-endian: u8 version 1 | u8 kind | u8 flags (1 pre_vote, 2 granted, 4 by_order) | u8 0 | u32 term | u32 index_term |
+// On the wire, little-endian: u8 version 1 | u8 kind | u8 flags (1 pre_vote, 2 granted, 4 by_order,
+// 8 accepts_replicated) | u8 0 | u32 term | u32 index_term |
 // u64 index | u64 commit | i64 sent_ms | u32 entry_count | entry_count x
 // (u32 body_bytes | u32 partition | u32 record_count | u32 flags | u32 term | u64 offset | i64 time_ms | body)
 struct RaftMessage {
@@ -30,11 +31,14 @@ struct RaftMessage {
         voted,       //
         stand,       // for election, now: the leader hands on
         needs_copy,  // the leader has nothing so old any more
+        replicated,  // every member has stored all entries below `index`; for `RaftLog`, not for the core
     };
     Kind kind = Kind::append;
     bool pre_vote = false;  // vote, voted: would you?
     bool granted = false;   // voted
     bool by_order = false;  // vote: the leader wants it, so the leader may be deposed
+    /// The sender understands `Kind::replicated`, which older releases reject. `encode_head` always sets it.
+    bool accepts_replicated = false;
     uint32_t term = 0;
     uint32_t index_term = 0;  // of the entry at `index`
     uint64_t index = 0;

@@ -3,6 +3,7 @@ import glob
 import json
 import os
 import subprocess
+import time
 
 from cluster_restore_test import restore
 from cluster_test import QUIET, Cluster, wait
@@ -85,3 +86,35 @@ def test_archives_of_a_cluster_reach_a_lagging_node_and_a_restored_backup():
             check_records(restored, kept)
             ask(restored, "POST", "topics/kept/records", {"value": "after"})
             check_records(restored, kept + ["after"])
+
+
+def topic_bytes(node):
+    status = json.loads(node.request("GET", "/api/v1/belfry/status", headers=node.admin())[1])
+    return next(limit["used"] for limit in status["limits"] if limit["key"] == "kafka.bytes_max")
+
+
+def test_a_cluster_frees_expired_records_unless_a_node_that_is_down_needs_them():
+    kept = []
+    two_segments = 2 << 20
+    with Cluster(3, env={**SMALL, "BELFRY_QUEUE__RETENTION_BYTES": "1GiB"}) as cluster:
+        first, second, lagging = cluster.nodes
+
+        def await_disk_bound():
+            for node in cluster.nodes:
+                bound = 1.5 * 500_000 * len(kept) / 8 + two_segments  # each noise topic keeps its last record
+                wait(f"{node.data} frees the expired records", lambda: topic_bytes(node) < bound)
+
+        write_and_archive(first, cluster.nodes, kept)
+        await_disk_bound()
+        lagging.kill()
+        write_and_archive(first, [], kept)
+        wait("the records expire", lambda: len(ask(first, "GET", "topics/noise8/records")["records"]) == 1)
+        time.sleep(2.5)  # one round of garbage collection
+        for node in first, second:
+            check(topic_bytes(node) > 4_000_000, f"{node.data} has freed records that the third node lacks")
+        cluster.command(first, "cluster", "move-leader", "2")  # a former follower has to serve them
+        lagging.start(wait_s=60)
+        await_disk_bound()
+        cluster.command(cluster.leader(), "cluster", "move-leader", "3")
+        check_records(lagging, kept)
+        check(not any("resyncing" in line for line in lagging.output), "the third node needed a full copy")

@@ -694,6 +694,68 @@ TEST_CASE("a queue whose node follows gives its consumers what the leader's queu
     CHECK(!first->accepting().ok());
 }
 
+TEST_CASE("a follower keeps flushed records only while a replica or the next leader needs them") {
+    tests::RaftNodes nodes;
+    nodes.begin();
+    const auto& log = *nodes.logs[2];
+    ManualClock clock{system_clock().now_ms()};
+    const QueueConfig config{.disk_low_ratio = 1, .disk_reserve_bytes = 0, .trim_bytes = 1 << 10};
+    const auto leader = Queue::open(std::move(nodes.logs[1]), clock, config).value();
+    const auto follower = Queue::open(std::move(nodes.logs[2]), clock, config).value();
+    const auto fill = [&] {
+        for (int i = 0; i < 4; ++i)
+            put(*leader, Topic::metrics, std::string(40 << 10, 'x'));
+        REQUIRE(tests::eventually([&] { return follower->end_offset(0) == leader->end_offset(0); }));
+    };
+    const auto await_replicas = [&] {
+        REQUIRE(tests::eventually([&] { return log.replicated_below() == log.tail(); }));
+    };
+    const auto begin = [&] {
+        follower->start_retention();
+        follower->housekeep_now();
+        return follower->begin_offset(0);
+    };
+    const auto is_trimmed = [&] { return tests::eventually([&] { return begin() == follower->end_offset(0); }); };
+
+    SUBCASE("a replica that is down") {
+        nodes.logs[3].reset();
+        fill();
+        CHECK(begin() == 0);
+        SUBCASE("until it has caught up") {
+            nodes.open(3);
+        }
+        SUBCASE("for a limited time") {
+            clock.advance_ms(2 * config.catch_up_ms);
+        }
+        CHECK(is_trimmed());
+    }
+    SUBCASE("a hold") {
+        follower->hold_for_failover(0, "reader", {.from = 0});
+        fill();
+        await_replicas();
+        CHECK(begin() == 0);
+        follower->hold_for_failover(0, "reader", {.from = 0, .keep_bytes = 1});
+        CHECK(begin() > 0);
+        CHECK(begin() < 4);
+        follower->hold_for_failover(0, "reader", {.from = 4});
+        CHECK(is_trimmed());
+    }
+    SUBCASE("a forwarder on the leader") {
+        fill();
+        REQUIRE(leader->save_position({.group = "forward", .offset = 0}).value().wait().ok());
+        REQUIRE(tests::eventually([&] { return !follower->positions_of("forward").empty(); }));
+        fill();
+        await_replicas();
+        CHECK(begin() == 0);
+        REQUIRE(leader->save_position({.group = "forward", .offset = 8}).value().wait().ok());
+        leader->start_retention();
+        CHECK(tests::eventually([&] {
+            leader->housekeep_now();
+            return begin() == 8;
+        }));
+    }
+}
+
 TEST_CASE("a store that is ahead of a log that nodes share waits for it") {
     tests::RaftNodes nodes;
     nodes.begin();

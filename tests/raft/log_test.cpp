@@ -108,6 +108,50 @@ TEST_CASE("a node does not lead before its queue has taken in what it was given"
     CHECK(eventually([&] { return next.follow()->blocks.empty() && next.leadership().open; }));
 }
 
+TEST_CASE("every node learns what all members have stored, and a member that is down holds that back") {
+    RaftNodes nodes;
+    nodes.begin();
+    const auto id = nodes.logs[1]->open_partition("t").value();
+    put(*nodes.logs[1], id, "a");
+    const uint64_t end = nodes.logs[1]->tail();
+    for (const NodeId node : {1, 2, 3})
+        CHECK(eventually([&] { return nodes.logs[node]->replicated_below() == end; }));
+
+    nodes.logs[3].reset();
+    put(*nodes.logs[1], id, "b");
+    CHECK(eventually([&] { return nodes.logs[2]->high_watermark() > end; }));
+    nodes.let_lead(2);
+    put(*nodes.logs[2], id, "c");
+    for (const NodeId node : {1, 2})
+        CHECK(nodes.logs[node]->replicated_below() <= end);
+
+    nodes.open(3);
+    for (const NodeId node : {1, 2, 3})
+        CHECK(eventually([&] { return nodes.logs[node]->replicated_below() == nodes.logs[2]->tail(); }));
+}
+
+TEST_CASE("a node that has exactly the deleted entries needs no copy after the other nodes restart") {
+    RaftNodes nodes;
+    nodes.begin();
+    const auto id = nodes.logs[1]->open_partition("t").value();
+    put(*nodes.logs[1], id, "a");
+    const uint64_t end = nodes.logs[1]->tail();
+    for (const NodeId node : {1, 2, 3})
+        REQUIRE(eventually(
+            [&] { return nodes.logs[node]->replicated_below() == end && nodes.logs[node]->high_watermark() == end; }));
+    nodes.logs[3].reset();
+    for (const NodeId node : {1, 2}) {
+        REQUIRE(nodes.logs[node]->end_part().ok());
+        REQUIRE(nodes.logs[node]->forget_below(end).ok());
+    }
+    put(*nodes.logs[1], id, "b");
+    nodes.open(2);
+    nodes.open(1);
+    nodes.let_lead(1);
+    nodes.open(3);
+    CHECK(eventually([&] { return all(*nodes.logs[3], id) == std::vector<std::string>{"a", "b"}; }));
+}
+
 TEST_CASE("a node that was away is served from the segments, and told when they do not reach back") {
     RaftNodes nodes;
     nodes.begin();

@@ -16,6 +16,10 @@ TEST_CASE("a message between nodes is read as it was written, and refused when i
     append_entry({.flags = journal::MEMBERS_BLOCK, .term = 9, .body = body}, 4, bytes);
     const RaftMessage read = decode_message(bytes).value();
     CHECK(read.term == 9);
+    CHECK(read.accepts_replicated);
+    std::string older = bytes;
+    older[2] = 0;  // the flags
+    CHECK(!decode_message(older).value().accepts_replicated);
     CHECK(read.index == 100);
     CHECK(read.index_term == 8);
     CHECK(read.commit == 90);

@@ -2,13 +2,16 @@
 
 #include "app/components/cluster.h"
 #include "app/keep_rules.h"
+#include "cluster/forwarding/retry_dedup.h"
 #include "cluster/replicated_log.h"
+#include "ingest/logs/recent_requests.h"
 #include "journal/segment_log.h"
 
 namespace belfry::app {
 namespace {
 
-constexpr int64_t CLUSTER_RETENTION_MS = 3'600'000;
+// After a failover, the new leader looks for retried requests in the WAL, and consumers of the built-in topics reconnect.
+constexpr int64_t FAILOVER_RETENTION_MS = 2 * cluster::RetryDedup::LOOK_BACK_MS;
 constexpr int64_t MAINTAIN_MS = 500;
 constexpr int64_t LOG_COUNTS_MS = 1'000;
 constexpr int64_t FIRST_SCRUB_MS = 10 * 60'000LL;
@@ -20,14 +23,16 @@ Result<std::unique_ptr<queue::Queue>> DataPathComponent::open_wal() const {
     std::unique_ptr<journal::Log> log;
     if (shared_.cluster != nullptr) {
         log = TRY(cluster::open_replicated_wal(node_context(shared_)));
-        // A node that was down briefly catches up from the WAL, and needs no copy of the stores.
-        config.retention_ms = std::max(config.retention_ms, CLUSTER_RETENTION_MS);
+        config.retention_ms = std::max(config.retention_ms, FAILOVER_RETENTION_MS);
     } else {
         journal::JournalConfig journal = shared_.config.journal;
         journal.directory = shared_.data.wal();
         log = TRY(journal::SegmentLog::open(shared_.files, shared_.clock, std::move(journal)));
     }
-    return queue::Queue::open(std::move(log), shared_.clock, config);
+    std::unique_ptr<queue::Queue> wal = TRY(queue::Queue::open(std::move(log), shared_.clock, config));
+    wal->hold_for_failover(static_cast<uint32_t>(queue::Topic::logs), "retry deduplication",
+                           {.from = 0, .keep_bytes = ingest::RecentRequests::CATCH_UP_BYTES_MAX});
+    return wal;
 }
 
 Status DataPathComponent::open() {

@@ -17,8 +17,6 @@
 namespace belfry::app {
 namespace {
 
-constexpr int64_t AWAY_MS = 3'600'000;  // a node that was away for longer copies what is compacted
-
 /// `LeaderProxy` gives the request to the node that leads.
 http::Response answer_not_here() {
     http::Response out = http::error_response(503, "unavailable", "this node is not the leader for topics; try again");
@@ -59,6 +57,7 @@ Status KafkaComponent::open() {
     TRY(check_external());
     TRY(open_compactor());
     if (node == nullptr) return {};
+    hold_wal();
     service_->cluster = [this] { return cluster::kafka_brokers(node_context(shared_)); };
     groups_->follow();
     leadership_ =
@@ -74,9 +73,8 @@ Status KafkaComponent::open() {
 }
 
 Status KafkaComponent::open_compactor() {
-    kafka::Compactor::Parts parts{.broker = *broker_, .files = shared_.files, .directory = shared_.data.topics()};
-    if (shared_.cluster != nullptr) parts.log_kept_ms = AWAY_MS;
-    auto opened = kafka::Compactor::open(std::move(parts));
+    auto opened =
+        kafka::Compactor::open({.broker = *broker_, .files = shared_.files, .directory = shared_.data.topics()});
     // the others have all that was in it
     if (!opened.ok() && opened.error().code == Code::damaged && shared_.cluster != nullptr)
         TRY(cluster::request_resync(node_context(shared_), true));
@@ -243,7 +241,13 @@ void KafkaComponent::every_second() {
     if (server_) server_->tick();
 }
 
+void KafkaComponent::hold_wal() const {
+    broker_->hold_own_topics();
+    consumer::AlarmTopicStage::hold_uncopied(*broker_, uses_.wal);
+}
+
 void KafkaComponent::every_minute() {
+    if (shared_.cluster != nullptr) hold_wal();
     if (const Status done = expiry_->run_once(); !done.ok())
         log_warn("kafka", "could not expire committed offsets; retrying", {{"error", done.error().message}});
 }

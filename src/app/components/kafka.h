@@ -65,6 +65,8 @@ class KafkaComponent final : public Component {
     [[nodiscard]] http::Response take_in(const http::Request& request) const;
     [[nodiscard]] Status open_compactor();
     void add_own_topics();
+    /// Keeps the WAL records that readers of the built-in topics need after a failover.
+    void hold_wal() const;
     void note_skipped(const std::string& message);
 
     Shared& shared_;

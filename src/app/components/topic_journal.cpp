@@ -15,7 +15,6 @@ namespace {
 
 constexpr int64_t MEMBERS_MS = 500;
 constexpr int64_t RECLAIM_MS = 2'000;
-constexpr int64_t CATCH_UP_MS = 3'600'000;  // a node that was away for longer may need a snapshot
 // Segments that are held for lagging nodes take at most a quarter of the limit.
 constexpr uint64_t CATCH_UP_DIVISOR = 4;
 
@@ -36,7 +35,6 @@ Status TopicJournalComponent::open() {
     queue.topic_bytes_max = topic_bytes_max(config);
     queue.retention_bytes = std::min(queue.retention_bytes, queue.topic_bytes_max / CATCH_UP_DIVISOR);
     queue.log_bytes_max = UINT64_MAX;  // metadata and alarm transitions are accepted when producers are not
-    if (shared_.cluster != nullptr) queue.catch_up_ms = CATCH_UP_MS;
     std::unique_ptr<journal::Log> log;
     if (shared_.cluster != nullptr)
         log = TRY(cluster::open_replicated_topics(node_context(shared_)).context("open topics"));

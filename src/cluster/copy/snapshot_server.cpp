@@ -35,7 +35,9 @@ SnapshotServer::SnapshotServer(const NodeContext& context, const LocalServer& se
                [&server](const std::string& name) {
                    if (const Status done = server.remove_snapshot(name); !done.ok())
                        log_warn("cluster", "cannot remove a store copy from disk", {{"error", done.error().message}});
-               }}) {
+               },
+           .is_in_sync =
+               [this](NodeId node) { return context_.wal().is_in_sync(node) && context_.topics().is_in_sync(node); }}) {
     RpcServer& rpc = context.links().rpc_server();
     rpc.set_handler(Call::copy_begin, [this](NodeId from, const std::string&) { return copies_.begin(from); });
     rpc.set_handler(Call::repair_begin, [this](NodeId from, const std::string& bytes) -> Result<std::string> {

@@ -109,7 +109,7 @@ void CopySource::end(NodeId to) {
         const auto copy = copies_.find(to);
         if (copy == copies_.end()) return;
         name = copy->second.name;
-        if (copy->second.hold) holds_.emplace_back(std::move(copy->second.hold), parts_.clock.monotonic_ms());
+        if (copy->second.hold) holds_[to] = {std::move(copy->second.hold), parts_.clock.monotonic_ms()};
         copies_.erase(copy);
     }
     parts_.remove(name);
@@ -118,14 +118,22 @@ void CopySource::end(NodeId to) {
 void CopySource::clean() {
     const int64_t now_ms = parts_.clock.monotonic_ms();
     std::vector<NodeId> unread;
+    std::vector<NodeId> fetched;
     {
         const std::lock_guard lock(mutex_);
-        std::erase_if(holds_, [&](const auto& hold) { return now_ms - hold.second > UNREAD_MS; });
+        std::erase_if(holds_, [&](const auto& one) { return now_ms - one.second.end_ms > UNREAD_MS; });
+        for (const auto& one : holds_)
+            fetched.push_back(one.first);
         for (const auto& [node, copy] : copies_)
             if (now_ms - copy.read_ms > UNREAD_MS) unread.push_back(node);
     }
     for (const NodeId node : unread)
         end(node);
+    for (const NodeId node : fetched) {
+        if (!parts_.is_in_sync(node)) continue;
+        const std::lock_guard lock(mutex_);
+        holds_.erase(node);
+    }
 }
 
 bool CopySource::release_log() {

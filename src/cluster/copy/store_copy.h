@@ -50,6 +50,8 @@ class CopySource {
         /// Notes where the log goes on, keeps it from there as long as `hold` lives, and makes a snapshot.
         std::function<Result<CopyOffer>(std::shared_ptr<const void>& hold)> make;
         std::function<void(const std::string& name)> remove;
+        /// Whether that node has installed its copy and caught up.
+        std::function<bool(NodeId)> is_in_sync;
     };
     explicit CopySource(Parts parts) : parts_(std::move(parts)) {}
     ~CopySource();
@@ -79,8 +81,11 @@ class CopySource {
     const Parts parts_;
     std::mutex mutex_;               // guards copies_
     std::map<NodeId, Copy> copies_;  // one a node
-    /// Of copies that were fetched: the log is kept a while longer, until their node follows it. With the time of the end.
-    std::vector<std::pair<std::shared_ptr<const void>, int64_t>> holds_;
+    struct Fetched {
+        std::shared_ptr<const void> hold;
+        int64_t end_ms = 0;
+    };
+    std::map<NodeId, Fetched> holds_;  // the log is kept until the node has caught up, or for UNREAD_MS
 };
 
 /// Fetches a copy into a directory, which may have a part of it already.

@@ -5,20 +5,9 @@
 namespace belfry::cluster {
 namespace {
 
-constexpr int64_t SILENT_MS = 250;      // a node answers each 50 ms
-constexpr uint64_t BEHIND_MAX = 1'000;  // blocks: as many may be on their way
-
 const RaftMember* find(const RaftMembers& members, NodeId node) {
     const auto at = std::ranges::find(members, node, &RaftMember::node);
     return at == members.end() ? nullptr : &*at;
-}
-
-/// While leadership is offered nothing can be written, and a node that lags or is silent does not take it.
-bool may_take_over(const RaftLog& log, NodeId node) {
-    const std::vector<PeerState> peers = log.peers();
-    return std::ranges::any_of(peers, [&](const PeerState& peer) {
-        return peer.node == node && peer.silent_ms < SILENT_MS && peer.stored_below + BEHIND_MAX >= log.tail();
-    });
 }
 
 }  // namespace
@@ -28,7 +17,8 @@ void TopicMembers::tick() {
     const RaftMembers now = topics_.members();
     const NodeId leader = own_.leadership().leader;
     const RaftMember* const other = leader == self_ ? nullptr : find(now, leader);
-    if (other != nullptr && other->votes && may_take_over(topics_, leader)) {
+    // While leadership is offered nothing can be written, and a node that lags or is silent does not take it.
+    if (other != nullptr && other->votes && topics_.is_in_sync(leader)) {
         (void)topics_.move_leadership(leader);  // if it fails, again with the next tick
         return;
     }

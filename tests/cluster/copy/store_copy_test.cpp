@@ -18,13 +18,15 @@ struct Source {
     ManualClock clock{1'000'000};
     std::vector<std::string> removed;
     int made = 0;
+    bool is_in_sync = false;
     std::weak_ptr<const void> kept;  // the log
     std::string big = std::string(9'000'000, 'b');
     CopySource source{{.files = real_file_system(),
                        .clock = clock,
                        .snapshots = dir.path(),
                        .make = [this](std::shared_ptr<const void>& hold) { return make(hold); },
-                       .remove = [this](const std::string& name) { removed.push_back(name); }}};
+                       .remove = [this](const std::string& name) { removed.push_back(name); },
+                       .is_in_sync = [this](auto) { return is_in_sync; }}};
 
     /// As Snapshots::make does it.
     Result<CopyOffer> make(std::shared_ptr<const void>& hold) {
@@ -124,6 +126,17 @@ TEST_CASE("what was damaged on the way is fetched again, and a damaged source is
     REQUIRE(real_file_system().remove(to.file("in/catalog.sqlite")).ok());
     const Status damaged = CopyTarget(real_file_system(), to.file("in")).fetch(offer.name, line.read());
     CHECK(damaged.error().code == Code::corrupt);
+}
+
+TEST_CASE("the log is kept for a node that has fetched a copy until it has caught up") {
+    Source from;
+    REQUIRE(from.source.begin(7).ok());
+    from.source.end(7);
+    from.source.clean();
+    CHECK(!from.kept.expired());
+    from.is_in_sync = true;
+    from.source.clean();
+    CHECK(from.kept.expired());
 }
 
 TEST_CASE("only files of an offered copy are read, and one that nobody reads is removed") {
