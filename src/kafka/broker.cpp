@@ -99,7 +99,7 @@ Result<queue::Ticket> Broker::append(std::string record) {
     queue::Append append;
     append.topic = *changes_topic_;
     append.expected_epoch = epoch_;
-    append.admission = queue::Admission::metadata;
+    append.admission = changes_topics(record) ? queue::Admission::cleanup : queue::Admission::metadata;
     append.payload = std::move(record);
     return queue_.append(std::move(append));
 }
@@ -159,12 +159,17 @@ Status Broker::save_partitions() {
     return record.empty() ? Status() : write_out();
 }
 
+bool Broker::needs_checkpoint(uint64_t written) const {
+    if (unsaved_bytes_ > 0 || written != saved_at_bytes_) return true;
+    // At the size limit, even an unchanged checkpoint has to move, or it keeps a segment of deleted records.
+    return queue_.log_use().limit == queue::ProducerLimit::size && place_ && place_->flush_wanted();
+}
+
 Status Broker::save_all() {
     const uint64_t written = written_bytes_;  // before the partitions say how far they are
-    // At the size limit, even an unchanged checkpoint has to move, or it keeps a segment of deleted records.
-    if (queue_.log_use().limit != queue::ProducerLimit::size || !place_ || !place_->flush_wanted()) {
+    {
         const std::lock_guard lock(mutex_);
-        if (unsaved_bytes_ == 0 && written == saved_at_bytes_) return {};
+        if (!needs_checkpoint(written)) return {};
     }
     forget_older();
     const uint64_t from = queue_.end_offset(*changes_topic_);
@@ -198,12 +203,10 @@ void Broker::tick() {
     report_producer_limit();
     if (const Status applied = apply_retention(); !applied.ok())
         log_warn("kafka", "could not apply topic retention; retrying", {{"error", applied.error().message}});
-    const bool is_full = queue_.log_use().limit == queue::ProducerLimit::size;
     {
         const std::lock_guard lock(mutex_);
-        const bool is_due =
-            save_now_ || unsaved_bytes_ > CHANGES_BYTES || written_bytes_ > saved_at_bytes_ + RECORDS_BYTES ||
-            ((unsaved_bytes_ > 0 || written_bytes_ > saved_at_bytes_ || is_full) && place_->flush_wanted());
+        const bool is_due = save_now_ || unsaved_bytes_ > CHANGES_BYTES ||
+                            written_bytes_ > saved_at_bytes_ + RECORDS_BYTES || place_->flush_wanted();
         if (!is_due) return;
     }
     const Status saved = save_all();
@@ -221,6 +224,22 @@ TopicPtr Broker::find(std::string_view tenant, std::string_view name) const {
 void Broker::add_own_topic(OwnTopic topic) {
     const std::lock_guard lock(mutex_);
     own_.push_back(std::move(topic));
+}
+
+void Broker::hold_own_topics() const {
+    const std::lock_guard lock(mutex_);
+    for (uint32_t i = 0; i < own_.size(); ++i) {
+        const OwnTopic& own = own_[i];
+        if (own.queue == &queue_) continue;  // it has a retention time
+        // The offset of `kafka.send` is on the external broker, and only the leader knows it.
+        const bool is_sent = std::ranges::find(config_.send, own.name, &TopicOutlet::from) != config_.send.end();
+        uint64_t from = is_sent ? 0 : UINT64_MAX;
+        for (const auto& [group, offsets] : state_.offsets)
+            if (const auto at = offsets.find({OWN_TOPIC_ID + i, 0}); at != offsets.end())
+                from = std::min(from, static_cast<uint64_t>(at->second.offset));
+        if (const Result<uint32_t> number = own.queue->open_topic(own.topic); number.ok())
+            own.queue->hold_for_failover(*number, own.name, {.from = from});
+    }
 }
 
 TopicPtr Broker::find_own(std::string_view tenant, std::string_view name) const {

@@ -75,6 +75,7 @@ struct PartitionState {
     Expiry expiry = Expiry::by_time;
     std::vector<std::shared_ptr<ConsumerState>> consumers;
     std::vector<Watch*> watches;
+    std::map<std::string, FailoverHold> holds;  // by name
 
     void wake_watches() const {
         for (Watch* const watch : watches)
@@ -104,8 +105,9 @@ struct Queue::Impl {
     std::shared_ptr<journal::Log> log;  // null when closed; readers hold their own
     journal::SharedLog* const shared;   // the same, when several nodes have it; else null
     std::thread writer;
-    Gather gather;             // the writer's own
-    std::mutex reclaim_mutex;  // held during a step of `reclaim`
+    Gather gather;                 // the writer's own
+    uint64_t unchecked_bytes = 0;  // the writer's own: committed since `check_disk`
+    std::mutex reclaim_mutex;      // held during a step of `reclaim`
 
     mutable std::mutex mutex;               // guards all below
     std::condition_variable work;           // for the writer
@@ -213,6 +215,10 @@ struct Queue::Impl {
     [[nodiscard]] bool needs_space() const;
     /// The index below which parts may be archived.
     [[nodiscard]] uint64_t archivable_below(const std::vector<journal::LogPart>& parts, bool asks_to_save);
+
+    // cluster_holds.cpp
+    /// Does a lagging replica or the next leader need this part? `newer_bytes` as for `is_kept`. Under the lock.
+    [[nodiscard]] bool is_held_for_cluster(const journal::LogPart& part, uint64_t newer_bytes) const;
 
     // retention.cpp, on the writer's thread
     void housekeep();

@@ -18,6 +18,7 @@ uint64_t bytes_of(const std::vector<LogPart>& parts) {
 }  // namespace
 
 void Queue::Impl::check_disk() {
+    unchecked_bytes = 0;
     const auto space = log->space();
     if (!space.ok()) return;  // counted nowhere: the next append says more
     const double used = space->used_ratio();
@@ -78,6 +79,7 @@ LogUse Queue::log_use() const {
 
 bool Queue::Impl::is_kept(const LogPart& part, uint64_t newer_bytes, Cheap cheap) const {
     if (part.archived) return false;
+    if (is_held_for_cluster(part, newer_bytes)) return true;
     const int64_t now_ms = clock.settled_ms();
     const bool low = disk_guard != DiskGuard::ok;
     for (const auto& [id, end] : part.end_offsets) {

@@ -224,6 +224,8 @@ def test_requests_with_fields_that_would_be_ignored_are_rejected():
     with Server(env=QUIET) as server:
         for fields in {"config": {"retention.ms": "-1"}}, {"settings": "retention.ms=-1"}, {"partitions": "4"}:
             ask(server, "POST", "topics", {"name": "a", **fields}, 400)
+        twice = server.request("POST", ROOT + "topics", b'{"name": "a", "partitions": 4, "partitions": 1}')
+        check(twice[0] == 400 and b"duplicate field" in twice[1], f"a duplicate field: {twice}")
         ask(server, "POST", "topics", {"name": "a", "partitions": 2, "settings": None})
         for body in {"timeout_ms": "900"}, {"timeout": 900}, {"on_open": True}:
             ask(server, "POST", "transactions/t", body, 400)
@@ -429,6 +431,28 @@ def test_bridges_count_the_records_that_expired_before_they_were_read():
         eventually("the rest is forwarded", lambda: values(broker, "copy") == ["air temperature=3"])
 
 
+def test_ingestion_counts_the_records_that_expired_on_the_external_broker():
+    broker, address = external_broker()
+    feeds = '[{topic = "air", as = "influx", brokers = "%s"}]' % address
+
+    def produce(rooms):
+        for room in rooms:
+            ask(broker, "POST", "topics/air/records", {"value": f"air,room={room} t=1"})
+        eventually("all but the last record expire", lambda: len(values(broker, "air")) == 1)
+
+    with broker:
+        ask(broker, "POST", "topics", {"name": "air", "settings": {"retention.bytes": "1"}})
+        produce("ab")
+        with Server("--set", "kafka.ingest=" + feeds, env=QUIET) as server:
+            counted = lambda: server.counter("belfry_kafka_bridge_expired_offsets_total", bridge="ingest", topic="air")
+            eventually("it commits", lambda: any(g["positions"] for g in ask(broker, "GET", "groups")["groups"]))
+            check(not counted(), "a new group has missed nothing")
+            server.stop()
+            produce("cdef")
+            server.start()
+            eventually("three records are counted", lambda: counted() == 3)
+
+
 def test_forwarding_resumes_after_the_external_broker_restarts():
     broker, address = external_broker()
     with broker, forwarding(address, ("orders", "copy")) as server:
@@ -438,6 +462,19 @@ def test_forwarding_resumes_after_the_external_broker_restarts():
             eventually(f"{sent} is forwarded", lambda: values(broker, "copy") == sent)
             broker.kill()
             broker.start()
+
+
+def test_forwarding_keeps_an_epoch_timestamp_and_resumes_after_the_destination_topic_is_deleted():
+    broker, address = external_broker()
+    with broker, forwarding(address, ("orders", "copy")) as server:
+        ask(broker, "POST", "topics", {"name": "copy", "partitions": 2})
+        ask(server, "POST", "topics/orders/records", {"value": "a", "time_ms": 0})
+        eventually("the record is forwarded", lambda: values(broker, "copy") == ["a"])
+        check(ask(broker, "GET", "topics/copy/records")["records"][0]["time_ms"] == 1, "the timestamp was replaced")
+        check(broker.request("DELETE", ROOT + "topics/copy", headers=broker.admin())[0] == 204, "it is deleted")
+        ask(server, "POST", "topics/orders/records", {"value": "b"})
+        eventually("the topic is created again", lambda: broker.request("GET", ROOT + "topics/copy")[0] == 200)
+        eventually("forwarding resumes before the transaction times out", lambda: "b" in values(broker, "copy"))
 
 
 def test_shutdown_does_not_wait_for_an_unreachable_external_broker():

@@ -17,8 +17,6 @@
 namespace belfry::app {
 namespace {
 
-constexpr int64_t AWAY_MS = 3'600'000;  // a node that was away for longer copies what is compacted
-
 /// `LeaderProxy` gives the request to the node that leads.
 http::Response answer_not_here() {
     http::Response out = http::error_response(503, "unavailable", "this node is not the leader for topics; try again");
@@ -56,9 +54,10 @@ Status KafkaComponent::open() {
                                       uses_.catalog.catalog().instance_id()});
     service_->disk_space = [this] { return shared_.files.space(shared_.data.path()); };
     TRY(open_sign_in());
-    TRY(check_outside());
+    TRY(check_external());
     TRY(open_compactor());
     if (node == nullptr) return {};
+    hold_wal();
     service_->cluster = [this] { return cluster::kafka_brokers(node_context(shared_)); };
     groups_->follow();
     leadership_ =
@@ -75,10 +74,7 @@ Status KafkaComponent::open() {
 
 Status KafkaComponent::open_compactor() {
     kafka::Compactor::Parts parts{.broker = *broker_, .files = shared_.files, .directory = shared_.data.topics()};
-    if (shared_.cluster != nullptr) {
-        parts.log_kept_ms = AWAY_MS;
-        parts.on_corruption = OnCorruption::fail;
-    }
+    if (shared_.cluster != nullptr) parts.on_corruption = OnCorruption::fail;
     auto opened = kafka::Compactor::open(std::move(parts));
     // the others have all that was in it
     if (!opened.ok() && opened.error().code == Code::damaged && shared_.cluster != nullptr)
@@ -168,15 +164,15 @@ http::Response KafkaComponent::take_in(const http::Request& request) const {
     return match.route->handler(request);
 }
 
-Status KafkaComponent::check_outside() const {
-    const auto check = [](const kafka::OutsideBroker& outside) -> Status {
-        if (!outside.brokers.empty()) (void)TRY(ingest::kafka::open_client(RD_KAFKA_PRODUCER, outside, {}));
+Status KafkaComponent::check_external() const {
+    const auto check = [](const kafka::ExternalBroker& external) -> Status {
+        if (!external.brokers.empty()) (void)TRY(kafka::open_client(RD_KAFKA_PRODUCER, external, {}));
         return {};
     };
     for (const kafka::TopicIntake& intake : shared_.config.kafka.ingest)
-        TRY(check(intake.outside).context("kafka.ingest"));
+        TRY(check(intake.external).context("kafka.ingest"));
     for (const kafka::TopicOutlet& outlet : shared_.config.kafka.send)
-        TRY(check(outlet.outside).context("kafka.send"));
+        TRY(check(outlet.external).context("kafka.send"));
     return {};
 }
 
@@ -196,16 +192,15 @@ void KafkaComponent::lead() {
     };
     const std::string& installation = uses_.catalog.catalog().instance_id();
     for (const kafka::TopicIntake& intake : shared_.config.kafka.ingest) {
-        if (intake.outside.brokers.empty()) continue;
+        if (intake.external.brokers.empty()) continue;
         const auto failing = report_as(&intake, "kafka.ingest cannot consume " + intake.topic);
-        keep(outside_feeds_, ingest::kafka::OutsideFeed::open(intake, send_, installation, failing), intake.topic);
+        keep(external_feeds_, ingest::kafka::ExternalFeed::open(intake, send_, installation, failing), intake.topic);
     }
     for (const kafka::TopicOutlet& outlet : shared_.config.kafka.send) {
-        const ingest::kafka::OutsideSender::Reports reports{
+        const forward::ExternalSender::Reports reports{
             .skipped = [this](const std::string& message) { note_skipped(message); },
             .failing = report_as(&outlet, "kafka.send cannot forward " + outlet.from)};
-        keep(outside_senders_, ingest::kafka::OutsideSender::open(*broker_, outlet, installation, reports),
-             outlet.topic);
+        keep(external_senders_, forward::ExternalSender::open(*broker_, outlet, installation, reports), outlet.topic);
     }
 }
 
@@ -224,8 +219,8 @@ void KafkaComponent::add_status(api::StatusFacts& out) const {
 }
 
 void KafkaComponent::follow() {
-    outside_feeds_.clear();
-    outside_senders_.clear();
+    external_feeds_.clear();
+    external_senders_.clear();
     const std::lock_guard lock(bridge_status_mutex_);
     bridge_problems_.clear();
 }
@@ -245,7 +240,13 @@ void KafkaComponent::every_second() {
     if (server_) server_->tick();
 }
 
+void KafkaComponent::hold_wal() const {
+    broker_->hold_own_topics();
+    consumer::AlarmTopicStage::hold_uncopied(*broker_, uses_.wal);
+}
+
 void KafkaComponent::every_minute() {
+    if (shared_.cluster != nullptr) hold_wal();
     if (const Status done = expiry_->run_once(); !done.ok())
         log_warn("kafka", "could not expire committed offsets; retrying", {{"error", done.error().message}});
 }

@@ -1,0 +1,94 @@
+#include "kafka/client/external_client.h"
+
+#include "base/ascii.h"
+#include "base/file.h"
+#include "base/log.h"
+
+namespace belfry::kafka {
+namespace {
+
+constexpr uint64_t PROPERTIES_BYTES_MAX = 1ULL << 20;
+constexpr size_t ERROR_BYTES = 512;
+constexpr int DESCRIBE_MS = 2'000;  // the longest delay of a shutdown
+constexpr int WARNING = 4;          // of syslog
+
+LogLimiter client_log;
+
+void log_line(const rd_kafka_t*, int level, const char* facility, const char* text) {
+    uint64_t more = 0;
+    if (level > WARNING || !client_log.allow(&more)) return;
+    log_warn("kafka", "external broker client message", {{"what", facility}, {"text", text}, {"more", more}});
+}
+
+Status set(rd_kafka_conf_t& conf, const std::string& name, const std::string& value) {
+    char why[ERROR_BYTES];
+    if (rd_kafka_conf_set(&conf, name.c_str(), value.c_str(), why, sizeof why) == RD_KAFKA_CONF_OK) return {};
+    return make_error(Code::invalid, "{}: {}", name, why);
+}
+
+Status read_properties(rd_kafka_conf_t& conf, const std::string& path) {
+    const std::string text = TRY(read_file(real_file_system(), path, PROPERTIES_BYTES_MAX));
+    std::string_view left = text;
+    for (size_t line = 1; !left.empty(); ++line) {
+        const size_t end = std::min(left.find('\n'), left.size());
+        std::string_view one = left.substr(0, end);
+        left.remove_prefix(std::min(end + 1, left.size()));
+        if (one.ends_with('\r')) one.remove_suffix(1);
+        one = trim_blanks(one);
+        if (one.empty() || one[0] == '#') continue;
+        const size_t equals = one.find('=');
+        if (equals == std::string_view::npos)
+            return make_error(Code::invalid, "{}:{}: expected name=value", path, line);
+        TRY(set(conf, std::string(trim_blanks(one.substr(0, equals))), std::string(trim_blanks(one.substr(equals + 1))))
+                .context("{}:{}", path, line));
+    }
+    return {};
+}
+
+}  // namespace
+
+Result<ExternalClient> open_client(rd_kafka_type_t type,
+                                   const ExternalBroker& external,
+                                   const ClientSettings& settings,
+                                   const ClientSettings& defaults,
+                                   const std::function<void(rd_kafka_conf_t&)>& prepare) {
+    std::unique_ptr<rd_kafka_conf_t, decltype(&rd_kafka_conf_destroy)> conf(rd_kafka_conf_new(), rd_kafka_conf_destroy);
+    rd_kafka_conf_set_log_cb(conf.get(), log_line);
+    if (prepare) prepare(*conf);
+    for (const auto& [name, value] : defaults)
+        TRY(set(*conf, name, value));
+    if (!external.properties.empty()) TRY(read_properties(*conf, external.properties));
+    TRY(set(*conf, "bootstrap.servers", external.brokers));
+    for (const auto& [name, value] : settings)
+        TRY(set(*conf, name, value));
+    char why[ERROR_BYTES];
+    ExternalClient out(rd_kafka_new(type, conf.get(), why, sizeof why));
+    if (!out) return make_error(Code::invalid, "{}: {}", external.brokers, why);
+    (void)conf.release();  // the client's now
+    return out;
+}
+
+Result<std::string> topic_id_of(rd_kafka_t* client, const char* topic) {
+    const EventQueue replies(rd_kafka_queue_new(client));
+    rd_kafka_TopicCollection_t* const topics = rd_kafka_TopicCollection_of_topic_names(&topic, 1);
+    rd_kafka_DescribeTopics(client, topics, nullptr, replies.get());
+    rd_kafka_TopicCollection_destroy(topics);
+    const std::unique_ptr<rd_kafka_event_t, decltype(&rd_kafka_event_destroy)> reply(
+        rd_kafka_queue_poll(replies.get(), DESCRIBE_MS), rd_kafka_event_destroy);
+    if (!reply) return make_error(Code::try_again, "the external broker does not respond");
+    if (rd_kafka_event_error(reply.get()) != RD_KAFKA_RESP_ERR_NO_ERROR)
+        return make_error(Code::try_again, "{}", rd_kafka_event_error_string(reply.get()));
+    size_t count = 0;
+    const auto** found =
+        rd_kafka_DescribeTopics_result_topics(rd_kafka_event_DescribeTopics_result(reply.get()), &count);
+    if (count != 1) return std::string();
+    if (const rd_kafka_error_t* const error = rd_kafka_TopicDescription_error(found[0])) {
+        const bool is_missing = rd_kafka_error_code(error) == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART;
+        return make_error(is_missing ? Code::not_found : Code::try_again, "{}", rd_kafka_error_string(error));
+    }
+    const rd_kafka_Uuid_t* const id = rd_kafka_TopicDescription_topic_id(found[0]);
+    const bool is_zero = rd_kafka_Uuid_most_significant_bits(id) == 0 && rd_kafka_Uuid_least_significant_bits(id) == 0;
+    return std::string(is_zero ? "" : rd_kafka_Uuid_base64str(id));
+}
+
+}  // namespace belfry::kafka

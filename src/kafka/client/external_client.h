@@ -1,0 +1,49 @@
+#pragma once
+
+#include "base/result.h"
+#include "kafka/kafka_config.h"
+
+#include <librdkafka/rdkafka.h>
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace belfry::kafka {
+
+// librdkafka with our errors. Its handles close connections when they go, which takes a moment.
+
+struct ClientCloser {
+    // Closing a consumer would wait for an unreachable broker. Offsets are committed by then, and a static member stays in its group.
+    void operator()(rd_kafka_t* client) const { rd_kafka_destroy_flags(client, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE); }
+};
+using ExternalClient = std::unique_ptr<rd_kafka_t, ClientCloser>;
+struct MessageCloser {
+    void operator()(rd_kafka_message_t* message) const { rd_kafka_message_destroy(message); }
+};
+using ExternalMessage = std::unique_ptr<rd_kafka_message_t, MessageCloser>;
+struct PartitionListCloser {
+    void operator()(rd_kafka_topic_partition_list_t* list) const { rd_kafka_topic_partition_list_destroy(list); }
+};
+using PartitionList = std::unique_ptr<rd_kafka_topic_partition_list_t, PartitionListCloser>;
+struct EventQueueCloser {
+    void operator()(rd_kafka_queue_t* queue) const { rd_kafka_queue_destroy(queue); }
+};
+using EventQueue = std::unique_ptr<rd_kafka_queue_t, EventQueueCloser>;
+
+using ClientSettings = std::vector<std::pair<std::string, std::string>>;  // librdkafka's
+
+/// The file `external.properties` overrides `defaults`, and `settings` override both. `prepare` may add callbacks. Connects by
+/// itself, later. `invalid` names a setting that is wrong.
+[[nodiscard]] Result<ExternalClient> open_client(rd_kafka_type_t type,
+                                                 const ExternalBroker& external,
+                                                 const ClientSettings& settings,
+                                                 const ClientSettings& defaults = {},
+                                                 const std::function<void(rd_kafka_conf_t&)>& prepare = nullptr);
+
+/// Empty if the broker has no topic IDs. `not_found`: the topic does not exist.
+[[nodiscard]] Result<std::string> topic_id_of(rd_kafka_t* client, const char* topic);
+
+}  // namespace belfry::kafka
