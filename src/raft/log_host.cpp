@@ -276,7 +276,7 @@ void RaftLog::Impl::role_changed(const RaftRole& role) {
     if (role.leads) elections_won.add();
     log_info(
         "cluster",
-        role.leads         ? "this node is the leader"
+        role.leads         ? "this node leads"
         : role.leader != 0 ? "another node is the leader"
                            : "there is no leader",
         {{"log", config.channel == Channel::own_log ? "own" : "topics"}, {"term", role.term}, {"leader", role.leader}});
