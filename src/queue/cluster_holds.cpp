@@ -10,8 +10,8 @@ void Queue::hold_for_failover(uint32_t topic, std::string name, FailoverHold hol
 }
 
 bool Queue::Impl::is_held_for_cluster(const journal::LogPart& part, uint64_t newer_bytes) const {
-    if (shared == nullptr || part.archived || needs_space() || newer_bytes > config.retention_bytes ||
-        part.newest_ms <= clock.settled_ms() - config.catch_up_ms)
+    if (shared == nullptr || config.catch_up_ms == 0 || part.archived || needs_space() ||
+        newer_bytes > config.retention_bytes || part.newest_ms <= clock.settled_ms() - config.catch_up_ms)
         return false;
     if (part.end_index > shared->replicated_below()) return true;
     for (const auto& [id, end] : part.end_offsets) {

@@ -52,6 +52,7 @@ struct BenchOn : Place {
     BenchOn() {
         config.disk_reserve_bytes = 0;
         config.trim_bytes = 8 << 10;
+        config.catch_up_ms = 0;  // retention must not depend on how fast the replicas are
     }
     std::unique_ptr<Queue> open() {
         auto q = Queue::open(this->open_log(clock), clock, config);
@@ -741,6 +742,7 @@ TEST_CASE("a follower keeps flushed records only while a replica or the next lea
     ManualClock clock{system_clock().now_ms()};
     const QueueConfig config{.disk_low_ratio = 1, .disk_reserve_bytes = 0, .trim_bytes = 1 << 10};
     const auto leader = Queue::open(std::move(nodes.logs[1]), clock, config).value();
+    REQUIRE(tests::eventually([&] { return log.partitions().size() > BUILT_IN_TOPIC_COUNT; }));
     const auto follower = Queue::open(std::move(nodes.logs[2]), clock, config).value();
     const auto fill = [&] {
         for (int i = 0; i < 4; ++i)

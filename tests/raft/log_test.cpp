@@ -121,6 +121,7 @@ TEST_CASE("every node learns what all members have stored, and a member that is 
     put(*nodes.logs[1], id, "b");
     CHECK(eventually([&] { return nodes.logs[2]->high_watermark() > end; }));
     nodes.let_lead(2);
+    REQUIRE(eventually([&] { return nodes.logs[2]->leads(); }));
     put(*nodes.logs[2], id, "c");
     for (const NodeId node : {1, 2})
         CHECK(nodes.logs[node]->replicated_below() <= end);

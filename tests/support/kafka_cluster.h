@@ -39,9 +39,10 @@ struct KafkaCluster {
     void start(cluster::NodeId id, std::unique_ptr<cluster::RaftLog> log) {
         Node& node = all[id];
         node.log = log.get();
-        node.queue = queue::Queue::open(std::move(log), system_clock(),
-                                        {.own_topics = false, .disk_reserve_bytes = 0, .trim_bytes = 1 << 10})
-                         .value();
+        node.queue =
+            queue::Queue::open(std::move(log), system_clock(),
+                               {.own_topics = false, .disk_reserve_bytes = 0, .trim_bytes = 1 << 10, .catch_up_ms = 0})
+                .value();
         node.broker = kafka::Broker::open(*node.queue, system_clock(), config, [this](const std::string& change) {
                           return all[leader].broker->change_for_other(change);
                       }).value();
