@@ -39,8 +39,9 @@ class PageReader {
 
     /// What is missing or unreadable reads as zeros. Valid until the next call.
     [[nodiscard]] const char* read(uint64_t number) {
+        const uint64_t offset = (number - 1) * SQLITE_PAGE_BYTES;
         const int result = file_->pMethods->xRead(file_, page_.data(), static_cast<int>(page_.size()),
-                                                  static_cast<sqlite3_int64>((number - 1) * SQLITE_PAGE_BYTES));
+                                                  static_cast<sqlite3_int64>(offset));
         if (result != SQLITE_OK && result != SQLITE_IOERR_SHORT_READ) page_.assign(page_.size(), '\0');
         return page_.data();
     }
