@@ -47,8 +47,7 @@ Result<std::unique_ptr<TrendRunner>> TrendRunner::open(Parts parts) {
     bool found = p.files.exists(p.path);
     if (found) {
         auto bytes = read_file(p.files, p.path, FILE_BYTES_MAX);
-        const auto position =
-            bytes.ok() ? out->engine_.load(*bytes) : Result<TrendEngine::Position>(std::move(bytes).error());
+        const auto position = bytes.ok() ? out->engine_.load(*bytes) : Result<TrendEngine::Position>(bytes.error());
         found = position.ok();
         if (found && p.replicated) {
             out->saved_ = *position;

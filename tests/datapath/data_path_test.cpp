@@ -15,7 +15,7 @@ struct Instance {
     tests::TempDir dir;
     const Layout data{dir.path()};
     config::Config config;
-    const cluster::Leadership leadership;
+    cluster::Leadership leadership;
     std::unique_ptr<DataPath> path;
 
     Status open() {
