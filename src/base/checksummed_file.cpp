@@ -34,6 +34,8 @@ std::string add_checksum(std::string_view content, TextFormat format) {
 
 Result<std::string> strip_checksum(std::string_view bytes, TextFormat format) {
     const bool is_json = format == TextFormat::json;
+    if (bytes.find('\0') != std::string_view::npos)  // a zeroed file would pass as one without a checksum
+        return make_error(Code::damaged, "checksum mismatch");
     const size_t at = find_trailer(bytes, is_json ? JSON_MARKER : TEXT_MARKER);
     if (at == std::string_view::npos) return std::string(bytes);
     std::string content(bytes.substr(0, at));

@@ -89,7 +89,7 @@ Status verify_database(const std::string& path, const ReadPace& pace) {
     const Result<WalContents> wal = scan_wal(real_file_system(), path + "-wal");
     const std::set<uint64_t> replaced = wal.ok() ? wal->pages : std::set<uint64_t>();
     uint64_t pages = TRY(file.page_count());
-    if (pages == 0) return {};
+    if (pages == 0) return make_error(Code::damaged, "the file is empty");
     const char* const first = file.read(1);
     if (lacks_checksums(first)) return replaced.empty() ? file.check_structure() : Status();
     if (has_valid_checksum(first, 1)) pages = std::max<uint64_t>(pages, read_big_endian(first + PAGE_COUNT_AT));

@@ -377,6 +377,8 @@ Status ClusterStart::copy(ClusterNode& node) const {
             if (copied.ok()) return swap_stores(parts_.files, parts_.data);
             why = copied.error().message;
             pauses = std::min(2 * pauses, PAUSES_MAX);
+            // The leader may have a new address. If this call fails too, the next attempt repeats it.
+            if (number != member.node) (void)refresh_members(*links, member.node, node);
             break;
         }
         if (parts_.stopped())

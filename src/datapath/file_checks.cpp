@@ -4,6 +4,7 @@
 #include "base/checksummed_file.h"
 #include "base/hash.h"
 #include "catalog/database_file.h"
+#include "catalog/secret.h"
 #include "catalog/sqlite_wal.h"
 #include "journal/verify.h"
 #include "kafka/compacted_file.h"
@@ -36,6 +37,11 @@ template <TextFormat format>
 Status check_text(std::string_view bytes) {
     TRY(strip_checksum(bytes, format));
     return {};
+}
+
+Status check_token_key(std::string_view bytes) {
+    if (bytes.size() < catalog::SECRET_LETTERS) return make_error(Code::damaged, "the key is truncated");
+    return check_text<TextFormat::text>(bytes);
 }
 
 /// u32 magic | u32 CRC-32C of the rest
@@ -90,7 +96,7 @@ constexpr FileKind FILE_KINDS[] = {
     {"trends/counts", whole_file<check_trailing_crc>, Impact::data_loss},
     {"alarms/windows", whole_file<check_trailing_crc>, Impact::recoverable},
     {"forward/*.position", whole_file<check_trailing_crc>, Impact::recoverable},
-    {"identity.key", whole_file<check_text<TextFormat::text>>, Impact::data_loss},
+    {"identity.key", whole_file<check_token_key>, Impact::data_loss},
     {"clock", whole_file<check_text<TextFormat::text>>, Impact::recoverable},
     {"transform.position", whole_file<check_text<TextFormat::text>>, Impact::recoverable},
     {"log_*.json", whole_file<check_text<TextFormat::json>>, Impact::recoverable},
@@ -124,6 +130,8 @@ Result<std::vector<std::string>> checked_files(FileSystem& files, const Layout& 
         }
         for (const std::string& inner : TRY(files.list(path)))
             out.push_back(name + "/" + inner);
+        for (const std::string& inner : TRY(journal::missing_segments(files, path)))
+            out.push_back(name + "/" + inner);
     }
     std::erase_if(out, [](const std::string& name) { return kind_of(name) == nullptr; });
     return out;
@@ -136,6 +144,7 @@ Result<std::string> find_corruption(FileSystem& files,
     const FileKind* const kind = kind_of(name);
     if (kind == nullptr) return std::string();
     const std::string path = data.file(name);
+    if (journal::is_missing_segment(files, path)) return std::string("missing");
     for (int attempt = 0;; ++attempt) {
         const Status checked = kind->check(files, path, pace);
         if (checked.ok() || !files.exists(path)) return std::string();

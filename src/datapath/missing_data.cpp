@@ -11,9 +11,19 @@ uint64_t first_record(const Entry& row, const queue::Queue& wal) {
 
 }  // namespace
 
+bool has_essential_file(FileSystem& files, const Layout& data, const Entry& row) {
+    const std::string path = data.essential_file(row);
+    if (!files.exists(path)) return false;
+    if (row.kind != Entry::Kind::database) return true;
+    const auto file = files.open(path, OpenMode::read);
+    if (!file.ok()) return true;  // opening the database reports the error
+    const Result<uint64_t> bytes = (*file)->size();
+    return !bytes.ok() || *bytes > 0;
+}
+
 Status check_not_lost(FileSystem& files, const Layout& data, const Entry& row, const queue::Queue& wal) {
     const std::string file = data.essential_file(row);
-    if (files.exists(file)) return {};
+    if (has_essential_file(files, data, row)) return {};
     if (row.has_marker) {
         if (!files.exists(data.created_marker(row))) return {};
         return make_error(Code::invalid,
@@ -24,9 +34,10 @@ Status check_not_lost(FileSystem& files, const Layout& data, const Entry& row, c
     const uint64_t begin = first_record(row, wal);
     if (begin == 0) return {};
     return make_error(Code::invalid,
-                      "{} is missing, and with it {}: the WAL starts at record {} of {}. Put the file back, restore a "
+                      "{} is {}, and with it {}: the WAL starts at record {} of {}. Put the file back, restore a "
                       "backup, or also move the WAL directory away to start without that data",
-                      file, row.holds, begin, to_string(row.topic));
+                      file, files.exists(file) ? "lost (the file is empty)" : "missing", row.holds, begin,
+                      to_string(row.topic));
 }
 
 Status mark_created(

@@ -7,6 +7,9 @@
 
 namespace belfry::datapath {
 
+/// An empty database file does not count, because SQLite would treat it as a new database. The database must not be open.
+[[nodiscard]] bool has_essential_file(FileSystem& files, const Layout& data, const Entry& row);
+
 /// Fails if a store or a database is missing that held data which the WAL no longer has, because an empty one must not replace it
 /// silently. Call it before opening that entry.
 [[nodiscard]] Status check_not_lost(FileSystem& files, const Layout& data, const Entry& row, const queue::Queue& wal);

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "journal/segment_log_impl.h"
 #include "journal/stats.h"
+#include "journal/verify.h"
 
 namespace belfry::journal {
 
@@ -26,6 +27,20 @@ bool is_orphan_map(const std::string& name, const std::vector<std::string>& name
     return name.ends_with(".map") && !has("seg") && !has("arc");
 }
 
+/// A single node continues, and leaves an empty `.bad` file as a record of the loss.
+Status note_missing_segments(FileSystem& files, const JournalConfig& config, RecoveryReport& report) {
+    for (const std::string& name : TRY(missing_segments(files, config.directory))) {
+        const std::string path = config.directory + "/" + name;
+        if (config.shared())
+            return make_error(Code::corrupt, "{} is missing; this replica must be copied again from another node",
+                              path);
+        log_error("journal", "a segment is missing; its records are lost", {{"file", path}});
+        report.quarantined.push_back({path + ".bad", 0, 0, 0, 0, "the segment is missing"});
+        TRY(write_file_atomically(files, path + ".bad", ""));
+    }
+    return {};
+}
+
 }  // namespace
 
 SegmentLog::SegmentLog(FileSystem& files, Clock& clock, JournalConfig config, FatalHook on_fatal)
@@ -38,7 +53,10 @@ Result<std::unique_ptr<SegmentLog>> SegmentLog::open(FileSystem& files,
                                                      JournalConfig config,
                                                      FatalHook on_fatal) {
     auto log = std::unique_ptr<SegmentLog>(new SegmentLog(files, clock, std::move(config), std::move(on_fatal)));
+    // Until recovery is complete, the last loaded segment is not the open one, and a shutdown would truncate it.
+    log->impl_->failed = true;
     TRY(log->impl_->recover(log->recovery_).context("open WAL {}", log->impl_->config.directory));
+    log->impl_->failed = false;
     return log;
 }
 
@@ -66,6 +84,12 @@ Status SegmentLog::Impl::load(Segment& segment,
             if (index.ok() && index->used_bytes <= segment.allocated_bytes) {
                 segment.index = std::move(index).value();
                 return {};
+            }
+            if (index.ok()) {
+                if (config.shared()) return make_error(Code::damaged, "{} is truncated", segment.path);
+                log_error("journal", "a segment is truncated; its last records are lost", {{"file", segment.path}});
+                report.quarantined.push_back({segment.path, segment.allocated_bytes.load(), index->used_bytes, 0, 0,
+                                              "the segment is truncated"});
             }
         }
         log_warn("journal", "index missing or bad, segment scanned", {{"file", segment.path}});
@@ -133,6 +157,7 @@ void SegmentLog::Impl::store_map(Segment& segment) {
 
 Status SegmentLog::Impl::recover(RecoveryReport& report) {
     TRY(files.make_dirs(config.directory));
+    TRY(note_missing_segments(files, config, report));
     std::vector<uint64_t> sequences;
     const std::vector<std::string> names = TRY(files.list(config.directory));
     for (const std::string& name : names) {
@@ -179,6 +204,7 @@ Status SegmentLog::Impl::recover(RecoveryReport& report) {
             log_error("journal", "segment quarantined", {{"file", segment->path}, {"error", loaded.error().message}});
             report.quarantined.push_back(
                 {segment->path + ".bad", 0, segment->allocated_bytes.load(), 0, 0, loaded.error().message});
+            if (files.exists(segment->map_path())) TRY(files.remove(segment->map_path()));
             TRY(files.rename(segment->path, segment->path + ".bad"));
             TRY(files.sync_dir(config.directory));
             continue;
@@ -619,6 +645,13 @@ Status SegmentLog::forget_below(uint64_t index) {
         }
     }
     if (gone.empty()) return {};
+    // These go first, because an index and a map without their segment mean that it was lost.
+    for (const auto& segment : gone)
+        for (const std::string& path : {segment->index_path(), segment->map_path()}) {
+            const Status removed = m.files.remove(path);
+            if (!removed.ok() && removed.error().code != Code::not_found) return removed;
+        }
+    TRY(m.files.sync_dir(m.config.directory));
     for (const auto& segment : gone) {
         // A file that a reader still holds is not reused: the reader would see the blocks of a new segment.
         const bool recycle = m.spares.size() < m.config.spare_segments_max && segment.use_count() == 1 &&
@@ -630,10 +663,6 @@ Status SegmentLog::forget_below(uint64_t index) {
             m.spare_bytes += m.config.segment_bytes;
         } else {
             TRY(m.files.remove(segment->path));
-        }
-        for (const std::string& path : {segment->index_path(), segment->map_path()}) {
-            const Status removed = m.files.remove(path);
-            if (!removed.ok() && removed.error().code != Code::not_found) return removed;
         }
     }
     return m.files.sync_dir(m.config.directory);

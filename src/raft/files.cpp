@@ -119,6 +119,10 @@ Status RaftFiles::verify_start(std::string_view bytes) {
 }
 
 Status RaftFiles::verify_vote(std::string_view bytes) {
+    // Earlier releases leave the second slot blank until the first change.
+    if (bytes.size() == 2 * SLOT_STEP && is_good(bytes.substr(0, SLOT_BYTES), VOTE_MAGIC) &&
+        get_le<uint64_t>(&bytes[8]) == 1 && bytes.find_first_not_of('\0', SLOT_STEP) == std::string_view::npos)
+        return {};
     for (const uint64_t at : {uint64_t{0}, SLOT_STEP})
         if (bytes.size() < at + SLOT_BYTES || !is_good(bytes.substr(at, SLOT_BYTES), VOTE_MAGIC))
             return make_error(Code::damaged, "checksum mismatch in the copy of the vote at byte {}", at);

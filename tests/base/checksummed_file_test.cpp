@@ -60,3 +60,7 @@ TEST_CASE("a corrupt small file is reported for its directory until that is forg
     forget_corruption_below(dir.path());
     CHECK(corruption_below(dir.path()).empty());
 }
+
+TEST_CASE("a zeroed small file is not taken for one without a checksum") {
+    CHECK(strip_checksum(std::string(69, '\0'), TextFormat::text).error().code == Code::damaged);
+}

@@ -106,6 +106,27 @@ def test_a_cluster_survives_a_change_of_all_addresses():
         wait("the addresses are recorded", lambda: {n["address"] for n in cluster.report()["nodes"]} == addresses)
 
 
+def test_a_node_resyncs_from_a_leader_with_a_new_address():
+    with Cluster(3) as cluster:
+        leader, other, absent = cluster.nodes
+        write(leader, "before")
+        absent.stop()
+        os.truncate(f"{absent.data}/identity.key", 0)
+        leader.stop()
+        address = f"127.0.0.1:{free_ports(1)[0]}"
+        leader.flags[leader.flags.index("--listen") + 1] = address
+        leader.start(START_S)
+        wait_writable([leader, other])
+
+        def leads():
+            subprocess.run([BINARY, "cluster", "move-leader", "1", "--data", leader.data], capture_output=True)
+            return cluster.report(other).get("leader") == 1
+
+        wait("the moved node is the leader", leads)
+        absent.start(START_S)
+        wait("it has the data", lambda: has(absent, "before"))
+
+
 def test_a_node_returns_at_a_new_address():
     with Cluster(3) as cluster:
         moved, second, _ = cluster.nodes  # the others know only its old address, in --join too

@@ -9,6 +9,7 @@ import tempfile
 import time
 import urllib.parse
 
+from cluster_restore_test import refused_start
 from cluster_test import wait
 from harness import BINARY, Server, check
 from logs_test import QUIET, push
@@ -161,3 +162,21 @@ def test_a_backup_repairs_what_it_can_and_has_the_files_of_the_node():
         with Server(env=QUIET, data=scratch + "/new") as restored:
             answer = json.loads(get(restored, "/loki/api/v1/query_range", query='{job="j"}', limit=1000)[1])
             check(sum(len(s["values"]) for s in answer["data"]["result"]) == 800 and "warnings" not in answer, "lines")
+
+
+def test_an_empty_catalog_is_not_taken_for_a_new_one():
+    with Server(env=QUIET) as server, tempfile.TemporaryDirectory() as directory:
+        backup, data = f"{directory}/backup", f"{directory}/data"
+        for command in (
+            ["keys", "create", "k", "--scope", "read", "--data", server.data],
+            ["backup", backup, "--data", server.data],
+            ["restore", backup, "--data", data],
+        ):
+            subprocess.run([BINARY, *command], check=True, capture_output=True, timeout=60)
+        restored = Server("--listen", "127.0.0.1:0", env=QUIET, data=data)
+        restored.start()
+        restored.stop()
+        os.truncate(f"{data}/catalog.sqlite", 0)
+        verified = subprocess.run([BINARY, "verify", data], capture_output=True, text=True, timeout=60)
+        check(verified.returncode == 1 and "catalog.sqlite: the file is empty" in verified.stdout, verified)
+        check("the file is empty" in refused_start(restored), "it must not start without its users and keys")

@@ -72,3 +72,44 @@ TEST_CASE("a replica does not cut off a corrupt last block after a clean shutdow
     t.files.flip_bit(t.segment, ThreeBlocks::IN_LAST, 1);
     CHECK(SegmentLog::open(t.files, t.clock, t.config).error().code == Code::corrupt);
 }
+
+TEST_CASE("a journal that fails to open leaves its segments unchanged") {
+    ThreeBlocks t(true);
+    REQUIRE(t.log->end_part().ok());
+    t.log.reset();
+    const std::string before = t.files.content(t.segment);
+    t.files.flip_bit("/verified/" + Segment::file_name(2), 0, 1);
+    CHECK(SegmentLog::open(t.files, t.clock, t.config).error().code == Code::corrupt);
+    CHECK(t.files.content(t.segment) == before);
+}
+
+TEST_CASE("a deleted or truncated segment is reported") {
+    for (const bool is_replica : {false, true})
+        for (const bool is_deleted : {false, true}) {
+            ThreeBlocks t(is_replica);
+            REQUIRE(t.log->end_part().ok());
+            t.log.reset();
+            if (is_deleted)
+                REQUIRE(t.files.remove(t.segment).ok());
+            else
+                t.files.set_content(t.segment, t.files.content(t.segment).substr(0, ThreeBlocks::IN_SECOND));
+            CHECK(is_missing_segment(t.files, t.segment) == is_deleted);
+            const auto log = SegmentLog::open(t.files, t.clock, t.config);
+            if (is_replica)
+                CHECK(log.error().code == Code::corrupt);
+            else
+                CHECK(log.value()->damaged().size() == 1);
+        }
+}
+
+TEST_CASE("a power cut during retention does not look like a missing segment") {
+    for (uint64_t operations = 0; operations < 8; ++operations) {
+        ThreeBlocks t;
+        REQUIRE(t.log->end_part().ok());
+        t.files.die_after_operations(operations);
+        (void)t.log->forget_below(t.log->tail());
+        t.log.reset();
+        t.files.power_cut();
+        CHECK(missing_segments(t.files, t.config.directory).value().empty());
+    }
+}

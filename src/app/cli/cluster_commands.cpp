@@ -66,7 +66,7 @@ Outcome cluster_remove_command(const config::CommandLine& line, const Remote& re
 Outcome cluster_move_leader_command(const config::CommandLine& line, const Remote& remote) {
     const auto done = remote.call("POST", fmt::format("/api/v1/belfry/nodes/{}/lead", line.node));
     if (!done.ok()) return failed(done.error());
-    return {.out = "cluster::Leadership transferred.\n"};
+    return {.out = "Leadership transferred.\n"};
 }
 
 Outcome cluster_dissolve_command(const config::CommandLine& line) {

@@ -3,6 +3,7 @@
 #include "base/corruption.h"
 #include "base/log.h"
 #include "datapath/file_checks.h"
+#include "journal/verify.h"
 
 namespace belfry::app {
 
@@ -46,7 +47,8 @@ Status IntegrityComponent::scrub_file(const std::string& name) {
 
 void IntegrityComponent::add_status(api::StatusFacts& out) const {
     for (const CorruptFile& file : corruption_below(shared_.data.path())) {
-        if (!shared_.files.exists(shared_.data.file(file.name))) continue;
+        const std::string path = shared_.data.file(file.name);
+        if (!shared_.files.exists(path) && !journal::is_missing_segment(shared_.files, path)) continue;
         const bool loses_data = datapath::impact_of(file.name) == Impact::data_loss;
         out.problems.push_back(
             {loses_data, fmt::format("{} was found corrupt ({}); {}.", file.name, file.problem,

@@ -2,6 +2,7 @@
 
 #include "catalog/database.h"
 #include "datapath/file_checks.h"
+#include "datapath/missing_data.h"
 
 #include <set>
 
@@ -43,11 +44,9 @@ std::vector<std::string> damaged_parts(const DamageEvidence& evidence) {
 }
 
 Status check_essential_files(FileSystem& files, const datapath::Layout& data) {
-    std::vector<std::string> required = {data.catalog()};
-    for (const datapath::Entry& row : datapath::entries_of(datapath::Entry::Kind::store))
-        required.push_back(data.essential_file(row));
-    for (const std::string& path : required)
-        if (!files.exists(path)) return make_error(Code::damaged, "{} is missing", path);
+    for (const datapath::Entry& row : datapath::ENTRIES)
+        if (!row.holds.empty() && !datapath::has_essential_file(files, data, row))
+            return make_error(Code::damaged, "{} is missing", data.essential_file(row));
     for (const datapath::Entry& row : datapath::entries_of(datapath::Entry::Kind::database)) {
         const std::string path = data.path_of(row);
         if (!files.exists(path)) continue;
