@@ -32,7 +32,9 @@ Status check_not_lost(FileSystem& files, const Layout& data, const Entry& row, c
                           file, row.holds, data.created_marker(row));
     }
     const uint64_t begin = first_record(row, wal);
-    if (begin == 0) return {};
+    // The WAL of a restored backup starts at 0. The token key shows that an earlier startup has created the catalog.
+    const bool was_emptied = row.name == entry::CATALOG.name && files.exists(file) && files.exists(data.token_key());
+    if (begin == 0 && !was_emptied) return {};
     return make_error(Code::invalid,
                       "{} is {}, and with it {}: the WAL starts at record {} of {}. Put the file back, restore a "
                       "backup, or also move the WAL directory away to start without that data",
