@@ -98,6 +98,11 @@ void Node::stop() {
     snapshots_.reset();
 }
 
+Status Node::move_leadership(NodeId to) const {
+    RaftLog& wal = context_.wal();
+    return to != 0 && to == wal.leadership().leader ? Status() : wal.move_leadership(to);
+}
+
 Status Node::update_node_file(const std::function<void(NodeFile&)>& change) {
     const std::lock_guard lock(file_mutex_);
     change(file_);

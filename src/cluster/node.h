@@ -30,8 +30,8 @@ class Node {
     [[nodiscard]] const NodeStatus& status() const { return status_; }
     [[nodiscard]] LeaderProxy& proxy() { return proxy_; }
     [[nodiscard]] Membership& membership() { return membership_; }
-    /// 0: to the most up-to-date node.
-    [[nodiscard]] Status move_leadership(NodeId to) const { return context_.wal().move_leadership(to); }
+    /// 0: to the most up-to-date node. Succeeds at once if `to` is the leader.
+    [[nodiscard]] Status move_leadership(NodeId to) const;
 
   private:
     [[nodiscard]] Membership::Parts membership_parts();

@@ -231,6 +231,7 @@ def test_what_a_released_version_wrote_becomes_the_first_node_and_a_single_node_
         status = cluster.command(cluster.nodes[1], "cluster", "status")
         check(len(status.splitlines()) == 4 and "leader" in status, status)
         cluster.command(cluster.nodes[1], "cluster", "move-leader", "3")
+        cluster.command(cluster.nodes[1], "cluster", "move-leader", "3")  # it leads already
         check(cluster.leader() is cluster.nodes[2], "node 3 was to lead")
         for node in cluster.nodes:
             check(node.stop() == 0, "\n".join(node.output[-20:]))

@@ -89,7 +89,7 @@ belfry serve --listen 10.0.0.2:2353 --cluster-secret-file ${SECRET} --join 10.0.
 );
 
 const Join = ({ n }: { n: Nodes }) => {
-  const to = n.nodes.find((x) => x.node === n.leader) ?? n.nodes[0];
+  const to = n.nodes.find((x) => x.node === n.leader) ?? n.nodes.find((x) => x.node === n.self);
   if (!to) return null;
   return (
     <section class="panel" aria-labelledby="nj">
