@@ -80,6 +80,22 @@ bool decode(std::string_view bytes, LineBlockSummary& out) {
     return fields.ok();
 }
 
+/// The entries in the order of their keys, each with the first bytes of its key. Those decide most comparisons without a cache miss.
+template <typename Map>
+auto sorted_by_key(const Map& map) {
+    std::vector<std::pair<uint64_t, const typename Map::value_type*>> out;
+    out.reserve(map.size());
+    for (const auto& entry : map) {
+        std::array<char, sizeof(uint64_t)> prefix{};
+        entry.first.copy(prefix.data(), prefix.size());
+        out.emplace_back(__builtin_bswap64(get_le<uint64_t>(prefix.data())), &entry);
+    }
+    std::ranges::sort(out, [](const auto& a, const auto& b) {
+        return a.first != b.first ? a.first < b.first : a.second->first < b.second->first;
+    });
+    return out;
+}
+
 }  // namespace
 
 // ---------------------------------------------------------------- reading
@@ -299,9 +315,9 @@ Status LogFileWriter::end_stream() {
     put_set(letters, incomplete_, blocks_);
     std::string runs;
     put_varint(runs, letters_.size());
-    for (const auto& [run, blocks] : letters_) {
-        put_sized(runs, run);
-        put_set(runs, blocks, blocks_);
+    for (const auto& [prefix, run] : sorted_by_key(letters_)) {
+        put_sized(runs, run->first);
+        put_set(runs, run->second, blocks_);
     }
     put_varint(letters, runs.size());
     std::string frame;
@@ -309,7 +325,7 @@ Status LogFileWriter::end_stream() {
     put_sized(letters, frame);
     TRY(builder_.append(LETTERS, key, with_crc(letters)));
     blocks_ = 0;
-    letters_.clear();
+    letters_ = Letters();  // `clear` would keep the buckets of a large stream, and reset them for each small one
     incomplete_.clear();
     ++totals_.series;
     return {};

@@ -10,10 +10,10 @@
 #include "store/shelf/read_context.h"
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <vector>
 
 namespace belfry::store {
@@ -126,10 +126,11 @@ class LogFileWriter {
     const size_t listed_from_;
     codec::ZstdWriter zstd_{3};
     uint32_t tenants_ = 0;
-    uint32_t streams_ = 0;                                  // of the last tenant, with the one that is being written
-    std::string stream_;                                    // its message so far
-    uint32_t blocks_ = 0;                                   // of it
-    std::map<std::string, std::vector<uint32_t>> letters_;  // blocks that have the run
+    uint32_t streams_ = 0;  // of the last tenant, with the one that is being written
+    std::string stream_;    // its message so far
+    uint32_t blocks_ = 0;   // of it
+    using Letters = std::unordered_map<std::string, std::vector<uint32_t>>;
+    Letters letters_;  // blocks that have the run
     std::vector<uint32_t> incomplete_;
     FileEntry totals_;
 };
