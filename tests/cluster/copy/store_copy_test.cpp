@@ -10,7 +10,6 @@ namespace {
 
 using app::ArchiveSource;
 using datapath::add_to_checksums;
-using datapath::CHECKSUMS;
 using datapath::files_below;
 
 struct Source {
