@@ -22,7 +22,7 @@ class Node {
     void tick_membership();
     void tick_monitor() { status_.monitor().tick(); }
     void tick_repair() { repair_.tick(status_.monitor().cluster()); }
-    /// Serves other nodes no longer. Call it when no tick and no request is running, and before the logs are closed. Writes are
+    /// Stops serving other nodes. Call it when no tick and no request is running, and before the logs are closed. Writes are
     /// still forwarded.
     void stop();
 

@@ -10,7 +10,7 @@
 namespace belfry::datapath {
 
 /// A file or directory at the top of the data directory. Backup, restore, verification, the copy for another node and the check
-/// for missing data all read this table, so new persistent state needs a row here and nowhere else.
+/// for missing data all read this table, so new persistent state needs a row here. Its verification is in file_checks.cpp.
 struct Entry {
     enum class Scope {
         replicated,  // the same on all nodes of a cluster; a resync replaces it

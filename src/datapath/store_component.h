@@ -35,7 +35,7 @@ class StoreComponent : public consumer::Stage {
     void maintain();
     /// Verifies all files every `server.scrub_interval`, at a limited rate. Blocks until it is done or `cancel` is called.
     void scrub_if_due();
-    /// Ends running maintenance and scrubbing for good.
+    /// Permanently cancels maintenance and scrubbing.
     void cancel();
     /// Flushes what was acknowledged and stops the consumer. Also after `open` has failed.
     void stop();

@@ -199,7 +199,7 @@ Result<SeenCounts> TraceStoreImpl::seen(std::string_view tenant,
     const ReadContext context = observed(caller);
     TRY(report_losses(context, v->manifest, from_ns, to_ns));
     SeenCounts out;
-    // Every file is charged anew, which also ends a query that was canceled.
+    // Charging memory for each file also checks whether the query was canceled.
     const auto add = [&](const SeenCounts& names) -> Status {
         HeldMemory memory(context);
         TRY(memory.grow_to(out.memory_bytes() + names.memory_bytes()));
