@@ -105,6 +105,21 @@ export const journeys = [
     await w.done();
   }),
 
+  journey('a key works as soon as the lines are rendered', async ({ browser, server }) => {
+    await filled(server);
+    const w = await watched(browser, server.base);
+    await w.page.addInitScript(() =>
+      new MutationObserver((_, observer) => {
+        if (!document.querySelector('.lg-list button.lg-r')) return;
+        observer.disconnect();
+        dispatchEvent(new KeyboardEvent('keydown', { key: 'j' }));
+      }).observe(document, { childList: true, subtree: true }),
+    );
+    await w.page.goto(server.base + '/logs?w=authorised');
+    await until('a selected line', () => w.page.locator('.lg-r.at').count());
+    await w.done();
+  }),
+
   journey(
     'a brush chooses the time; older lines come when they are scrolled to',
     async ({ browser, server }) => {

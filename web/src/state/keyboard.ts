@@ -1,5 +1,5 @@
 // Carries key presses to whoever answers them: the page's own handlers first, then the frame's.
-import { useEffect, useRef } from 'preact/hooks';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import { signal } from '@preact/signals';
 import { KEYS } from '../keys.ts';
 import { Keys } from '../lib/keymatch.ts';
@@ -14,7 +14,8 @@ export const asTables = signal(false);
 export function useKeys(handlers: Record<string, Handler>): void {
   const latest = useRef(handlers);
   latest.current = handlers;
-  useEffect(() => {
+  // A plain effect runs after the paint, and would lose a key that is pressed before then.
+  useLayoutEffect(() => {
     const mine = Object.keys(handlers).map((id): [string, Handler] => [
       id,
       (e) => latest.current[id]?.(e),
