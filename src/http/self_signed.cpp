@@ -1,3 +1,5 @@
+#include "base/checksummed_file.h"
+#include "base/log.h"
 #include "http/openssl.h"
 #include "http/tls_server.h"
 
@@ -96,15 +98,29 @@ Result<Certificate> make_certificate(EVP_PKEY* key, int64_t now_s) {
     return out;
 }
 
-/// Whole or not at all, and never readable by others than `mode` says.
+/// False if the file is unreadable or its checksum is wrong.
+bool is_intact(const std::string& path) {
+    constexpr uint64_t PEM_BYTES_MAX = 1 << 20;
+    const auto pem = read_checksummed_file(real_file_system(), path, PEM_BYTES_MAX, TextFormat::text);
+    if (!pem.ok() && pem.error().code == Code::damaged)
+        log_warn("http", "replacing the corrupt self-signed certificate", {{"file", path}});
+    return pem.ok();
+}
+
+/// Whole or not at all, and never readable by others than `mode` says. PEM readers ignore the checksum line.
 template <typename Write>
 Status write_file(const std::string& path, mode_t mode, Write write) {
+    const Bio memory(BIO_new(BIO_s_mem()));
+    if (!memory || write(memory.get()) != 1) return tls_error("encode " + path);
+    BUF_MEM* pem = nullptr;
+    BIO_ctrl(memory.get(), BIO_C_GET_BUF_MEM_PTR, 0, static_cast<void*>(&pem));
+    const std::string text = add_checksum({pem->data, pem->length}, TextFormat::text);
     const std::string fresh = path + ".new";
     ::unlink(fresh.c_str());
     const int fd = ::open(fresh.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
     if (fd < 0) return errno_error("create " + fresh, errno);
     std::FILE* file = ::fdopen(fd, "wb");
-    const bool written = write(file) == 1;
+    const bool written = std::fwrite(text.data(), 1, text.size(), file) == text.size();
     if (std::fclose(file) != 0 || !written) return make_error(Code::unavailable, "write {}: incomplete write", fresh);
     if (::rename(fresh.c_str(), path.c_str()) != 0) return errno_error("rename " + fresh, errno);
     return {};
@@ -115,15 +131,16 @@ Status write_file(const std::string& path, mode_t mode, Write write) {
 Result<TlsServer::Files> self_signed(const std::string& directory, Clock& clock) {
     const TlsServer::Files files{.certificate = directory + "/certificate.pem", .key = directory + "/key.pem"};
     const int64_t now_s = clock.now_ms() / 1'000;
-    if (::access(files.key.c_str(), R_OK) == 0 && is_good_for_a_while(files.certificate, now_s)) return files;
+    if (is_intact(files.key) && is_intact(files.certificate) && is_good_for_a_while(files.certificate, now_s))
+        return files;
     if (::mkdir(directory.c_str(), 0700) != 0 && errno != EEXIST) return errno_error("create " + directory, errno);
     const PrivateKey key(EVP_EC_gen("P-256"));
     if (!key) return tls_error("generate a key");
     const Certificate certificate = TRY(make_certificate(key.get(), now_s));
-    TRY(write_file(files.key, 0600, [&](std::FILE* file) {
-        return PEM_write_PrivateKey(file, key.get(), nullptr, nullptr, 0, nullptr, nullptr);
+    TRY(write_file(files.key, 0600, [&](BIO* out) {
+        return PEM_write_bio_PrivateKey(out, key.get(), nullptr, nullptr, 0, nullptr, nullptr);
     }));
-    TRY(write_file(files.certificate, 0644, [&](std::FILE* file) { return PEM_write_X509(file, certificate.get()); }));
+    TRY(write_file(files.certificate, 0644, [&](BIO* out) { return PEM_write_bio_X509(out, certificate.get()); }));
     return files;
 }
 

@@ -1,5 +1,7 @@
 #include "http/tls_server.h"
 
+#include "base/corruption.h"
+#include "base/file.h"
 #include "http/client.h"
 #include "http/openssl.h"
 #include "http/refusal.h"
@@ -127,6 +129,22 @@ TEST_CASE("a certificate is read again when its file changes, and a broken one c
     const std::string second = Handshake(f.port(), "\x02h2").print;
     CHECK_FALSE(second.empty());
     CHECK(second != first);
+}
+
+TEST_CASE("a corrupt self-signed certificate or key is replaced") {
+    const TempDir dir;
+    ManualClock clock(system_clock().now_ms());
+    const auto files = http::self_signed(dir.file("tls"), clock).value();
+    for (const std::string& path : {files.certificate, files.key}) {
+        const std::string before = http::fingerprint(files.certificate).value();
+        std::string pem = read_file(real_file_system(), path, 1 << 20).value();
+        char& letter = pem[pem.rfind("\n-----END") - 6];
+        letter = letter == 'A' ? 'B' : 'A';
+        REQUIRE(write_file_atomically(real_file_system(), path, pem).ok());
+        REQUIRE(http::self_signed(dir.file("tls"), clock).ok());
+        CHECK(http::fingerprint(files.certificate).value() != before);
+    }
+    forget_corruption_below(dir.path());
 }
 
 TEST_CASE("a certificate that is made here is kept until it ends, and its key is for its owner") {
