@@ -6,6 +6,7 @@
 #include "catalog/database_file.h"
 #include "catalog/secret.h"
 #include "catalog/sqlite_wal.h"
+#include "journal/inventory.h"
 #include "journal/verify.h"
 #include "kafka/compacted_file.h"
 #include "raft/files.h"
@@ -87,6 +88,8 @@ constexpr FileKind FILE_KINDS[] = {
     {"*/*.idx", whole_file<check_leading_crc<journal::INDEX_MAGIC>>, Impact::derived},
     {"*/*.map", check_block_map, Impact::derived},
     {"*/clean", whole_file<check_leading_crc<journal::CLEAN_MAGIC>>, Impact::derived},
+    {"*/spare-inventory", whole_file<check_trailing_crc>, Impact::derived},
+    {"*/spare-inventory-compacted", whole_file<check_trailing_crc>, Impact::derived},
     {"*/raft-start", whole_file<cluster::RaftFiles::verify_start>, Impact::data_loss},
     {"*/raft-vote", whole_file<cluster::RaftFiles::verify_vote>, Impact::recoverable},
     {"topics/compacted-*[0-9]", check_compacted, Impact::data_loss},
@@ -97,6 +100,7 @@ constexpr FileKind FILE_KINDS[] = {
     {"alarms/windows", whole_file<check_trailing_crc>, Impact::recoverable},
     {"forward/*.position", whole_file<check_trailing_crc>, Impact::recoverable},
     {"identity.key", whole_file<check_token_key>, Impact::data_loss},
+    {"tls/*.pem", whole_file<check_text<TextFormat::text>>, Impact::recoverable},
     {"clock", whole_file<check_text<TextFormat::text>>, Impact::recoverable},
     {"transform.position", whole_file<check_text<TextFormat::text>>, Impact::recoverable},
     {"log_*.json", whole_file<check_text<TextFormat::json>>, Impact::recoverable},
@@ -130,7 +134,7 @@ Result<std::vector<std::string>> checked_files(FileSystem& files, const Layout& 
         }
         for (const std::string& inner : TRY(files.list(path)))
             out.push_back(name + "/" + inner);
-        for (const std::string& inner : TRY(journal::missing_segments(files, path)))
+        for (const std::string& inner : journal::missing_files(files, path))
             out.push_back(name + "/" + inner);
     }
     std::erase_if(out, [](const std::string& name) { return kind_of(name) == nullptr; });
@@ -144,7 +148,7 @@ Result<std::string> find_corruption(FileSystem& files,
     const FileKind* const kind = kind_of(name);
     if (kind == nullptr) return std::string();
     const std::string path = data.file(name);
-    if (journal::is_missing_segment(files, path)) return std::string("missing");
+    if (journal::is_missing_file(files, path)) return std::string("missing");
     for (int attempt = 0;; ++attempt) {
         const Status checked = kind->check(files, path, pace);
         if (checked.ok() || !files.exists(path)) return std::string();

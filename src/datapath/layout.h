@@ -29,9 +29,9 @@ struct Entry {
     Kind kind = Kind::other;
     bool in_backup = false;
     bool is_secret = false;  // only its owner may read it
-    /// Of an entry that is built from a topic of the WAL. `holds` is for the error that it is missing.
+    /// Of an entry that is built from a topic of the WAL.
     queue::Topic topic = queue::Topic::metrics;
-    std::string_view holds;
+    std::string_view holds;  // for the error that it is missing
     /// Data directories of older releases lack it although their WAL is truncated. `NAME.created` tells that it has existed.
     bool has_marker = false;
 };
@@ -50,7 +50,12 @@ inline constexpr Entry BLOBS = view("blobs", Kind::store, queue::Topic::spans, "
 inline constexpr Entry TRACES = view("traces", Kind::store, queue::Topic::spans, "all spans");
 inline constexpr Entry LOGS = view("logs", Kind::store, queue::Topic::logs, "all log lines", true);
 inline constexpr Entry METRICS = view("metrics", Kind::store, queue::Topic::metrics, "all samples");
-inline constexpr Entry TOPICS{.name = "topics", .scope = Scope::replicated, .kind = Kind::topics, .in_backup = true};
+inline constexpr Entry TOPICS{.name = "topics",
+                              .scope = Scope::replicated,
+                              .kind = Kind::topics,
+                              .in_backup = true,
+                              .holds = "all topics",
+                              .has_marker = true};
 inline constexpr Entry CATALOG =
     view("catalog.sqlite", Kind::database, queue::Topic::definitions, "all users, keys, dashboards and alarms");
 inline constexpr Entry ALARMS = view("alarms.sqlite", Kind::database, queue::Topic::transitions, "the alarm history");

@@ -14,6 +14,10 @@ uint64_t first_record(const Entry& row, const queue::Queue& wal) {
 bool has_essential_file(FileSystem& files, const Layout& data, const Entry& row) {
     const std::string path = data.essential_file(row);
     if (!files.exists(path)) return false;
+    if (row.kind == Entry::Kind::wal || row.kind == Entry::Kind::topics) {
+        const auto names = files.list(path);
+        return !names.ok() || !names->empty();
+    }
     if (row.kind != Entry::Kind::database) return true;
     const auto file = files.open(path, OpenMode::read);
     if (!file.ok()) return true;  // opening the database reports the error
@@ -21,16 +25,23 @@ bool has_essential_file(FileSystem& files, const Layout& data, const Entry& row)
     return !bytes.ok() || *bytes > 0;
 }
 
+Status check_marker(FileSystem& files, const Layout& data, const Entry& row) {
+    if (has_essential_file(files, data, row) || !files.exists(data.created_marker(row))) return {};
+    return make_error(Code::invalid,
+                      "{} is missing, and with it {}. Mount its disk, put the file back, restore a backup, or "
+                      "delete {} to start without that data",
+                      data.essential_file(row), row.holds, data.created_marker(row));
+}
+
+Status write_marker(FileSystem& files, const Layout& data, const Entry& row) {
+    return files.exists(data.created_marker(row)) ? Status()
+                                                  : write_file_atomically(files, data.created_marker(row), "");
+}
+
 Status check_not_lost(FileSystem& files, const Layout& data, const Entry& row, const queue::Queue& wal) {
-    const std::string file = data.essential_file(row);
+    if (row.has_marker) return check_marker(files, data, row);
     if (has_essential_file(files, data, row)) return {};
-    if (row.has_marker) {
-        if (!files.exists(data.created_marker(row))) return {};
-        return make_error(Code::invalid,
-                          "{} is missing, and with it {}. Mount its disk, put the file back, restore a backup, or "
-                          "delete {} to start without that data",
-                          file, row.holds, data.created_marker(row));
-    }
+    const std::string file = data.essential_file(row);
     const uint64_t begin = first_record(row, wal);
     // The WAL of a restored backup starts at 0. The token key shows that an earlier startup has created the catalog.
     const bool was_emptied = row.name == entry::CATALOG.name && files.exists(file) && files.exists(data.token_key());
@@ -48,7 +59,7 @@ Status mark_created(
     if (const uint64_t begin = first_record(row, wal); stored_offset == 0 && begin > 0)
         log_warn("app", "starting with an empty store; the WAL no longer has its earlier records",
                  {{"store", data.path_of(row)}, {"first_record", begin}});
-    return write_file_atomically(files, data.created_marker(row), "");
+    return write_marker(files, data, row);
 }
 
 Status check_snapshot_is_complete(FileSystem& files, const Layout& snapshot) {

@@ -7,8 +7,12 @@
 
 namespace belfry::datapath {
 
-/// An empty database file does not count, because SQLite would treat it as a new database. The database must not be open.
+/// An empty database file or journal directory does not count, because it would be treated as new. A database must not be open.
 [[nodiscard]] bool has_essential_file(FileSystem& files, const Layout& data, const Entry& row);
+
+/// Fails if an entry is missing although its marker exists.
+[[nodiscard]] Status check_marker(FileSystem& files, const Layout& data, const Entry& row);
+[[nodiscard]] Status write_marker(FileSystem& files, const Layout& data, const Entry& row);
 
 /// Fails if a store or a database is missing that held data which the WAL no longer has, because an empty one must not replace it
 /// silently. Call it before opening that entry.

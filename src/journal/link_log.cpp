@@ -1,5 +1,8 @@
 #include "journal/link_log.h"
 
+#include "base/corruption.h"
+#include "journal/inventory.h"
+
 namespace belfry::journal {
 namespace {
 
@@ -8,6 +11,11 @@ constexpr uint64_t LAST_BYTES_MAX = 1ULL << 30;
 }  // namespace
 
 Status link_log(FileSystem& files, const std::string& from, const std::string& to) {
+    if (const std::vector<std::string> missing = missing_files(files, from); !missing.empty()) {
+        const std::string path = from + "/" + missing.front();
+        report_corruption(path, "missing");
+        return make_error(Code::damaged, "{} is missing", path);
+    }
     TRY(files.make_dirs(to));
     std::vector<std::string> names = TRY(files.list(from));
     std::erase_if(names, [](const std::string& name) {

@@ -3,9 +3,10 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "base/log.h"
+#include "base/number.h"
+#include "journal/inventory.h"
 #include "journal/segment_log_impl.h"
 #include "journal/stats.h"
-#include "journal/verify.h"
 
 namespace belfry::journal {
 
@@ -28,17 +29,24 @@ bool is_orphan_map(const std::string& name, const std::vector<std::string>& name
 }
 
 /// A single node continues, and leaves an empty `.bad` file as a record of the loss.
-Status note_missing_segments(FileSystem& files, const JournalConfig& config, RecoveryReport& report) {
-    for (const std::string& name : TRY(missing_segments(files, config.directory))) {
+Status note_missing_files(FileSystem& files, const JournalConfig& config, RecoveryReport& report) {
+    for (const std::string& name : missing_files(files, config.directory)) {
         const std::string path = config.directory + "/" + name;
         if (config.shared())
             return make_error(Code::corrupt, "{} is missing; this replica must be copied again from another node",
                               path);
-        log_error("journal", "a segment is missing; its records are lost", {{"file", path}});
-        report.quarantined.push_back({path + ".bad", 0, 0, 0, 0, "the segment is missing"});
-        TRY(write_file_atomically(files, path + ".bad", ""));
+        log_error("journal", "a file is missing; its records are lost", {{"file", path}});
+        report.quarantined.push_back({path + ".bad", 0, 0, 0, 0, "the file is missing"});
+        if (!files.exists(path + ".bad")) TRY(write_file_atomically(files, path + ".bad", ""));
     }
     return {};
+}
+
+/// Of a file name that is a segment's number followed by `suffix`. 0 for other names and for the archive manifest.
+uint64_t sequence_of(std::string_view name, std::string_view suffix) {
+    constexpr size_t DIGITS = 20;
+    if (name.size() != DIGITS + suffix.size() || !name.ends_with(suffix)) return 0;
+    return parse_uint(name.substr(0, DIGITS)).value_or(0);
 }
 
 }  // namespace
@@ -157,17 +165,16 @@ void SegmentLog::Impl::store_map(Segment& segment) {
 
 Status SegmentLog::Impl::recover(RecoveryReport& report) {
     TRY(files.make_dirs(config.directory));
-    TRY(note_missing_segments(files, config, report));
+    TRY(note_missing_files(files, config, report));
     std::vector<uint64_t> sequences;
+    uint64_t newest = 0;  // including lost segments
     const std::vector<std::string> names = TRY(files.list(config.directory));
     for (const std::string& name : names) {
-        uint64_t sequence = 0;
-        if (name.size() == 24 && name.ends_with(".seg") &&
-            std::from_chars(name.data(), name.data() + 20, sequence).ptr == name.data() + 20) {
-            if (sequence > 0) sequences.push_back(sequence);  // 0 is the archive manifest
-        } else if (name.ends_with(".tmp") || name.starts_with("spare-") || is_orphan_map(name, names)) {
-            TRY(files.remove(path(name)));
-        }
+        const uint64_t sequence = sequence_of(name, ".seg");
+        if (sequence > 0) sequences.push_back(sequence);
+        newest = std::max({newest, sequence, config.shared() ? 0 : sequence_of(name, ".seg.bad")});
+        const bool is_spare = name.starts_with("spare-") && !name.starts_with(SEGMENT_INVENTORY);
+        if (is_spare || name.ends_with(".tmp") || is_orphan_map(name, names)) TRY(files.remove(path(name)));
     }
     bool clean = false;
     if (const auto mark = read_file(files, path(CLEAN_FILE), 4096); mark.ok()) {
@@ -182,10 +189,10 @@ Status SegmentLog::Impl::recover(RecoveryReport& report) {
     TRY(files.sync_dir(config.directory));
     report.clean_shutdown = clean;
     TRY(load_archives(names, report));
-    for (size_t i = 0; i < sequences.size(); ++i) {
+    for (const uint64_t sequence : sequences) {
         auto segment = std::make_shared<Segment>();
-        segment->path = path(Segment::file_name(sequences[i]));
-        const bool last = i + 1 == sequences.size();
+        segment->path = path(Segment::file_name(sequence));
+        const bool last = sequence == newest;
         std::vector<PartitionBase> end_table;
         const bool scans = last && (!clean || config.shared());
         Status loaded = load(*segment, scans, report, end_table);
@@ -214,15 +221,14 @@ Status SegmentLog::Impl::recover(RecoveryReport& report) {
     }
     report.segments = segments.size();
     uint64_t next_index = segments.empty() ? 1 : segments.back()->index.next_index;
-    const bool lost_last =
-        !sequences.empty() && (segments.empty() || segments.back()->header.sequence != sequences.back());
+    const bool lost_last = newest > (segments.empty() ? 0 : segments.back()->header.sequence);
     if (table.empty()) table.push_back({0, 0, ""});
     continue_after_archives();
     next_index = std::max(next_index, archived_below);
     for (const PartitionBase& p : table)
         ids.emplace(p.name, p.id);
     if (lost_last) {
-        // What the quarantined segment held is unknown: go on at offsets that it cannot have reached.
+        // What the lost segment held is unknown: go on at offsets that it cannot have reached.
         for (PartitionBase& p : table)
             p.next_offset += config.segment_bytes;
         next_index += config.segment_bytes;
@@ -235,7 +241,7 @@ Status SegmentLog::Impl::recover(RecoveryReport& report) {
     if (segments.empty() || lost_last) {
         if (lost_last) {
             auto reserve = std::make_shared<Segment>();
-            reserve->header.sequence = sequences.back();
+            reserve->header.sequence = newest;
             segments.push_back(std::move(reserve));
             const Status begun = begin_segment();
             segments.erase(segments.end() - (begun.ok() ? 2 : 1));
@@ -250,6 +256,7 @@ Status SegmentLog::Impl::recover(RecoveryReport& report) {
         // synced.
         if (!clean) TRY(shorten_to(write_at));
     }
+    TRY(save_inventory());
     if (report.torn_bytes_cut > 0 || !report.quarantined.empty() || report.blocks_scanned > 0)
         log_info("journal", "WAL recovered",
                  {{"segments", report.segments},
@@ -341,7 +348,19 @@ Status SegmentLog::Impl::roll(bool full) {
     TRY(close_segment(full));
     TRY(begin_segment());
     store_map(*closed);
-    return {};
+    return save_inventory();
+}
+
+Status SegmentLog::Impl::save_inventory() {
+    const std::lock_guard writing(inventory_mutex);
+    std::vector<std::string> names;
+    {
+        const std::shared_lock lock(mutex);
+        for (const SegmentList* list : {&archives, &segments})
+            for (const auto& file : *list)
+                names.push_back(file->path.substr(config.directory.size() + 1));
+    }
+    return write_inventory(files, path(SEGMENT_INVENTORY), names);
 }
 
 /// Cuts the open segment off. What stood there must not be found behind later blocks by a start after a crash: the next
@@ -645,14 +664,13 @@ Status SegmentLog::forget_below(uint64_t index) {
         }
     }
     if (gone.empty()) return {};
-    // These go first, because an index and a map without their segment mean that it was lost.
-    for (const auto& segment : gone)
+    TRY(m.save_inventory());
+    for (const auto& segment : gone) {
         for (const std::string& path : {segment->index_path(), segment->map_path()}) {
             const Status removed = m.files.remove(path);
             if (!removed.ok() && removed.error().code != Code::not_found) return removed;
         }
-    TRY(m.files.sync_dir(m.config.directory));
-    for (const auto& segment : gone) {
+        if (!m.files.exists(segment->path)) continue;
         // A file that a reader still holds is not reused: the reader would see the blocks of a new segment.
         const bool recycle = m.spares.size() < m.config.spare_segments_max && segment.use_count() == 1 &&
                              segment->allocated_bytes == m.config.segment_bytes;

@@ -232,6 +232,7 @@ Status SegmentLog::Impl::archive(const SegmentList& inputs, const Reclaim& plan)
         if (output) archives.insert(at, output);
         archived_below = std::max(archived_below, to_index);
     }
+    if (output || !replaced.empty()) TRY(save_inventory());
     for (const auto& old : replaced)
         if (!output || old->path != output->path) TRY(remove_archive(files, *old));
     return replaced.empty() ? Status() : files.sync_dir(config.directory);

@@ -26,6 +26,8 @@ struct SegmentLog::Impl {
     std::vector<uint64_t> starts;   // by partition: reclamation has removed blocks below this offset
     std::atomic<bool> has_manifest{false};
 
+    std::mutex inventory_mutex;  // taken before `mutex`; keeps an older inventory from replacing a newer one
+
     // of the appending thread, which also reads `segments` to `last_term` without a lock
     bool remains = false;   // of a failed write may stand behind write_at
     uint64_t write_at = 0;  // in the open segment
@@ -60,6 +62,8 @@ struct SegmentLog::Impl {
     void store_map(Segment& segment);
     Status begin_segment();
     Status roll(bool full);
+    /// Lists `segments` and `archives` (journal/inventory.h).
+    Status save_inventory();
     /// Makes the first `count` loose blocks readable.
     void publish(size_t count);
     Status close_segment(bool full);

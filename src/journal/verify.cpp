@@ -80,22 +80,6 @@ Status verify_segment(FileSystem& files, const std::string& path, const ReadPace
     return scan.index.holes.empty() ? Status() : corrupt_block_at(scan.index.holes.front().from_byte);
 }
 
-bool is_missing_segment(FileSystem& files, const std::string& path) {
-    if (!path.ends_with(".seg") || files.exists(path) || files.exists(path + ".bad")) return false;
-    const std::string stem = path.substr(0, path.size() - 3);
-    return files.exists(stem + "idx") && files.exists(stem + "map");
-}
-
-Result<std::vector<std::string>> missing_segments(FileSystem& files, const std::string& directory) {
-    std::vector<std::string> out;
-    for (const std::string& name : TRY(files.list(directory))) {
-        if (!name.ends_with(".idx")) continue;
-        std::string segment = name.substr(0, name.size() - 3) + "seg";
-        if (is_missing_segment(files, directory + "/" + segment)) out.push_back(std::move(segment));
-    }
-    return out;
-}
-
 Status verify_block_map(FileSystem& files, const std::string& path) {
     // A map of other content is outdated, not corrupt, so it is compared with the content that it names itself.
     char head[24];

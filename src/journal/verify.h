@@ -5,7 +5,6 @@
 #include "base/result.h"
 
 #include <string>
-#include <vector>
 
 namespace belfry::journal {
 
@@ -16,10 +15,5 @@ namespace belfry::journal {
 /// a later block proves that it had been synced.
 [[nodiscard]] Status verify_segment(FileSystem& files, const std::string& path, const ReadPace& pace);
 [[nodiscard]] Status verify_block_map(FileSystem& files, const std::string& path);
-
-/// Whether this segment is gone although its index and its block map remain. Retention deletes those first.
-[[nodiscard]] bool is_missing_segment(FileSystem& files, const std::string& path);
-/// The file names of all such segments.
-[[nodiscard]] Result<std::vector<std::string>> missing_segments(FileSystem& files, const std::string& directory);
 
 }  // namespace belfry::journal

@@ -21,7 +21,7 @@ Error damaged(std::string_view what) {
 
 Status link_compacted(FileSystem& files, const std::string& from, const std::string& to) {
     for (const std::string& name : TRY(files.list(from))) {
-        if (!name.starts_with(COMPACTED_PREFIX) || name.ends_with(".tmp")) continue;
+        if (!name.starts_with(COMPACTED_PREFIX) || name.ends_with(".tmp") || name.ends_with(".bad")) continue;
         Status linked = files.link(from + "/" + name, to + "/" + name);
         if (!linked.ok() && files.exists(from + "/" + name)) return linked;  // else its topic was removed meanwhile
     }

@@ -3,6 +3,7 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "base/number.h"
+#include "journal/inventory.h"
 #include "kafka/record_reader.h"
 #include "kafka/stats.h"
 #include "kafka/topic_settings.h"
@@ -70,6 +71,7 @@ std::string Compactor::path_of(PartitionKey key) const {
 Result<std::unique_ptr<Compactor>> Compactor::open(Parts parts) {
     Broker& broker = parts.broker;
     std::unique_ptr<Compactor> out(new Compactor(std::move(parts)));
+    std::vector<PartitionKey> obsolete;
     for (const std::string& name : TRY(out->files_.list(out->directory_))) {
         if (!name.starts_with(COMPACTED_PREFIX) || name.ends_with(".tmp")) continue;
         PartitionKey key;
@@ -80,10 +82,11 @@ Result<std::unique_ptr<Compactor>> Compactor::open(Parts parts) {
         if (!topic || !number) continue;
         key = {static_cast<uint32_t>(*topic), static_cast<uint32_t>(*number)};
         if (broker.was_removed(key.topic))
-            TRY(out->files_.remove(out->directory_ + "/" + name));
+            obsolete.push_back(key);
         else
             TRY(out->load(key, *(out->places_[key] = broker.compacted_place(key))).context("read {}", name));
     }
+    TRY(out->remove_files(obsolete));
     for (const TopicPtr& topic : broker.all_topics())
         if (topic->info.is_compacted()) TRY(out->keep(*topic));
     return out;
@@ -91,6 +94,21 @@ Result<std::unique_ptr<Compactor>> Compactor::open(Parts parts) {
 
 Status Compactor::load(PartitionKey key, CompactedPlace& place) const {
     place.set_file(TRY(CompactedFile::open(files_, path_of(key), on_corruption_)));
+    return {};
+}
+
+Status Compactor::save_inventory() const {
+    std::vector<std::string> names;
+    for (const auto& [key, place] : places_)
+        if (place->file()) names.push_back(path_of(key).substr(directory_.size() + 1));
+    const std::string path = fmt::format("{}/{}", directory_, journal::COMPACTED_INVENTORY);
+    return names.empty() && !files_.exists(path) ? Status() : journal::write_inventory(files_, path, names);
+}
+
+Status Compactor::remove_files(const std::vector<PartitionKey>& keys) const {
+    TRY(save_inventory());
+    for (const PartitionKey key : keys)
+        if (files_.exists(path_of(key))) TRY(files_.remove(path_of(key)));
     return {};
 }
 
@@ -130,15 +148,17 @@ Status Compactor::run_once(bool all) {
 }
 
 void Compactor::drop_removed() {
+    std::vector<PartitionKey> obsolete;
     std::erase_if(places_, [&](const auto& one) {
         if (!broker_.was_removed(one.first.topic)) return false;
         one.second->set_keeper(nullptr);
         broker_.forget_compacted(one.first);
         deduplicated_.erase(one.first);
-        (void)files_.remove(path_of(one.first)).ok();  // else the next start does
+        obsolete.push_back(one.first);
         return true;
     });
-    resume_retention(broker_);  // it stops when somebody who kept records goes
+    if (!obsolete.empty()) (void)remove_files(obsolete).ok();  // else the next start does
+    resume_retention(broker_);                                 // it stops when somebody who kept records goes
 }
 
 Status Compactor::keep(const Topic& topic) {
@@ -193,7 +213,7 @@ Status Compactor::expire(const Topic& topic, uint32_t number) {
     const int64_t kept_ms = keep_ms(topic.info, broker_.config());
     if (!file || kept_ms == INT64_MAX || file->newest_ms() >= broker_.clock().settled_ms() - kept_ms) return {};
     topic.partitions[number]->compacted().set_file(nullptr);
-    return files_.remove(path_of(key));
+    return remove_files({key});
 }
 
 Status Compactor::compact(const Topic& topic, PartitionKey key, Partition& partition, uint64_t to) {
@@ -253,7 +273,8 @@ Status Compactor::compact(const Topic& topic, PartitionKey key, Partition& parti
     TRY(writer->finish(begin, end));
     compactions.add();
     deduplicated_.insert(key);
-    return load(key, partition.compacted());
+    TRY(load(key, partition.compacted()));
+    return before ? Status() : save_inventory();
 }
 
 }  // namespace belfry::kafka

@@ -49,6 +49,10 @@ class Compactor {
           on_corruption_(parts.on_corruption) {}
     [[nodiscard]] std::string path_of(PartitionKey key) const;
     [[nodiscard]] Status load(PartitionKey key, CompactedPlace& place) const;
+    /// Lists the files of `places_` (journal/inventory.h).
+    [[nodiscard]] Status save_inventory() const;
+    /// `places_` must no longer have these files.
+    [[nodiscard]] Status remove_files(const std::vector<PartitionKey>& keys) const;
     /// Nothing of it leaves the log before it is compacted.
     [[nodiscard]] Status keep(const Topic& topic);
     [[nodiscard]] Status look_at(const Topic& topic, uint32_t number, bool all);

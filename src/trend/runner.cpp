@@ -64,6 +64,8 @@ Result<std::unique_ptr<TrendRunner>> TrendRunner::open(Parts parts) {
             log_error("trend", "cannot read the span metrics checkpoint; counters reset to 0",
                       {{"file", p.path}, {"error", position.error().message}});
         }
+    } else if (end > 0) {
+        log_warn("trend", "the span metrics checkpoint is missing; counters start at 0", {{"file", p.path}});
     }
     if (!found) TRY(write_file_atomically(p.files, p.path, out->engine_.save(out->saved_)).context("write {}", p.path));
     // The log of a restored or new node may begin after `read_from`. Those records are counted, not skipped.

@@ -36,7 +36,9 @@ PARTLY_UNUSED = re.compile(r".*\.(seg|arc|sqlite-wal|sqlite-shm)|.*/raft-vote")
 # A cluster node must get rid of a wrong byte in these. It recovers from the others without its peers.
 REPLACED = re.compile(r".*\.(seg|arc|mdb|sqlite|sqlite-wal|key)|.*/(manifest|compacted-N-N|raft-start|counts)")
 STORE_KINDS = {f"{store}/{name}" for store in ("metrics", "traces", "logs", "blobs") for name in ("manifest", "*.mdb")}
-JOURNAL_KINDS = {f"{log}/{name}" for log in ("log", "topics") for name in ("N.seg", "N.idx", "N.map", "clean")}
+JOURNAL_KINDS = {
+    f"{log}/{name}" for log in ("log", "topics") for name in ("N.seg", "N.idx", "N.map", "clean", "spare-inventory")
+}
 DATABASE_KINDS = {f"{name}.sqlite{suffix}" for name in ("catalog", "alarms", "notify") for suffix in ("", "-wal")}
 OTHER_KINDS = {"topics/N-N.arc", "trends/counts", "alarms/windows", "clock", "identity.key", "log_sources.json"}
 KINDS = STORE_KINDS | JOURNAL_KINDS | DATABASE_KINDS | OTHER_KINDS

@@ -2,10 +2,11 @@
 import glob
 import json
 import os
+import shutil
 import subprocess
 import time
 
-from cluster_restore_test import restore
+from cluster_restore_test import refused_start, restore
 from cluster_test import QUIET, Cluster, wait
 from harness import BINARY, Server, check
 from kafka_cluster_test import ROOT, ask
@@ -64,6 +65,42 @@ def test_archives_of_a_single_node_are_restored_and_copied_to_joining_nodes():
     with cluster:
         for node in cluster.nodes:
             wait(f"the archives are in {node.data}", lambda: archives(node))
+        check_each_node_as_leader(cluster, kept)
+
+
+def delete_archives(node):
+    for path in glob.glob(f"{node.data}/topics/0*-0*"):
+        os.remove(path)
+
+
+def test_a_single_node_reports_deleted_archives_and_refuses_to_start_without_its_topics():
+    def verify():
+        return subprocess.run([BINARY, "verify", alone.data], capture_output=True, text=True, timeout=60)
+
+    with Server(env={**QUIET, **SMALL}) as alone:
+        write_and_archive(alone, [alone], [])
+        alone.stop()
+        check(verify().returncode == 0, verify())
+        delete_archives(alone)
+        check(".arc: missing" in verify().stdout, verify())
+        alone.start()
+        alone.stop()
+        check(any("a file is missing" in line for line in alone.output), alone.output)
+        shutil.rmtree(f"{alone.data}/topics")
+        check("topics: missing" in verify().stdout, verify())
+        check("delete " + alone.data + "/topics.created" in refused_start(alone), "the error names the marker")
+        os.remove(f"{alone.data}/topics.created")
+        alone.start()
+
+
+def test_a_cluster_node_fetches_deleted_archives():
+    kept = []
+    with Cluster(3, env=SMALL) as cluster:
+        write_and_archive(cluster.leader(), cluster.nodes, kept)
+        victim = next(node for node in cluster.nodes if node is not cluster.leader())
+        victim.stop()
+        delete_archives(victim)
+        victim.start(60)
         check_each_node_as_leader(cluster, kept)
 
 

@@ -1,5 +1,7 @@
 #include "journal/verify.h"
 
+#include "journal/inventory.h"
+#include "journal/link_log.h"
 #include "journal/segment.h"
 #include "journal/segment_log.h"
 #include "support/faulty_file.h"
@@ -25,12 +27,25 @@ struct ThreeBlocks {
 
     explicit ThreeBlocks(bool is_replica = false) {
         if (is_replica) config.committed_below = 100;
-        log = SegmentLog::open(files, clock, config).value();
+        log = SegmentLog::open(files, clock, config, [](const Error&) {}).value();
         id = log->open_partition("t").value();
+        for (int i = 0; i < 3; ++i)
+            append();
+    }
+    /// Returns the block's offset.
+    uint64_t append() {
         const std::string body(1'000, 'x');
         const LogEntry entry{.partition = id, .time_ms = 1, .body = body};
-        for (int i = 0; i < 3; ++i)
-            log->commit(log->append({&entry, 1}).value()[0].index).value();
+        const LogPosition position = log->append({&entry, 1}).value()[0];
+        log->commit(position.index).value();
+        return position.offset;
+    }
+    [[nodiscard]] Reclaim plan(uint64_t live_from) const {
+        return {.live_from = {UINT64_MAX, live_from}, .below_index = log->tail(), .urgent = true};
+    }
+    void archive_closed_segments() {
+        REQUIRE(log->reclaim(plan(2)).value() == Reclaimed::some);
+        REQUIRE(log->forget_below(log->tail()).ok());
     }
     ~ThreeBlocks() { forget_corruption_below(config.directory); }
 };
@@ -93,7 +108,7 @@ TEST_CASE("a deleted or truncated segment is reported") {
                 REQUIRE(t.files.remove(t.segment).ok());
             else
                 t.files.set_content(t.segment, t.files.content(t.segment).substr(0, ThreeBlocks::IN_SECOND));
-            CHECK(is_missing_segment(t.files, t.segment) == is_deleted);
+            CHECK(is_missing_file(t.files, t.segment) == is_deleted);
             const auto log = SegmentLog::open(t.files, t.clock, t.config);
             if (is_replica)
                 CHECK(log.error().code == Code::corrupt);
@@ -103,13 +118,54 @@ TEST_CASE("a deleted or truncated segment is reported") {
 }
 
 TEST_CASE("a power cut during retention does not look like a missing segment") {
-    for (uint64_t operations = 0; operations < 8; ++operations) {
+    for (uint64_t operations = 0; operations < 16; ++operations) {
         ThreeBlocks t;
         REQUIRE(t.log->end_part().ok());
         t.files.die_after_operations(operations);
         (void)t.log->forget_below(t.log->tail());
         t.log.reset();
         t.files.power_cut();
-        CHECK(missing_segments(t.files, t.config.directory).value().empty());
+        CHECK(missing_files(t.files, t.config.directory).empty());
+    }
+}
+
+TEST_CASE("any segment or archive that is deleted with its index files is reported, and offsets are not reused") {
+    for (const bool is_replica : {false, true})
+        for (const std::string_view victim : {"-", "00000000000000000002.", "00000000000000000003."}) {
+            CAPTURE(victim);
+            ThreeBlocks t(is_replica);
+            REQUIRE(t.log->end_part().ok());
+            t.archive_closed_segments();
+            t.append();
+            REQUIRE(t.log->end_part().ok());
+            const uint64_t last_offset = t.append();
+            t.log.reset();
+            const std::vector<std::string> names = t.files.list(t.config.directory).value();
+            for (const std::string& name : names)
+                if (name.starts_with("0") && name.find(victim) != std::string::npos)
+                    REQUIRE(t.files.remove("/verified/" + name).ok());
+            CHECK(missing_files(t.files, t.config.directory).size() == 1);
+            CHECK(link_log(t.files, t.config.directory, "/copy").error().code == Code::damaged);
+            auto log = SegmentLog::open(t.files, t.clock, t.config);
+            if (is_replica) {
+                CHECK(log.error().code == Code::corrupt);
+                continue;
+            }
+            t.log = std::move(log).value();
+            CHECK(t.log->damaged().size() == 1);
+            CHECK(t.append() > last_offset);
+            CHECK(missing_files(t.files, t.config.directory).empty());
+        }
+}
+
+TEST_CASE("a power cut during rotation or garbage collection does not look like a missing file") {
+    for (uint64_t operations = 0; operations < 90; ++operations) {
+        ThreeBlocks t;
+        t.files.die_after_operations(operations);
+        if (t.log->end_part().ok() && t.log->reclaim(t.plan(2)).ok() && t.log->forget_below(t.log->tail()).ok())
+            (void)t.log->reclaim(t.plan(3));
+        t.log.reset();
+        t.files.power_cut();
+        CHECK(missing_files(t.files, t.config.directory).empty());
     }
 }

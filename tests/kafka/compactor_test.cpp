@@ -1,5 +1,6 @@
 #include "kafka/compactor.h"
 
+#include "journal/inventory.h"
 #include "kafka/record_reader.h"
 #include "kafka/service.h"
 #include "kafka/transaction_scan.h"
@@ -337,4 +338,18 @@ TEST_CASE("damaged compacted records are told, and not read") {
     CHECK(CompactedFile::open(real_file_system(), path).error().code == Code::damaged);
     CHECK(file->truncate(20).ok());
     CHECK(CompactedFile::open(real_file_system(), path).error().code == Code::damaged);
+}
+
+TEST_CASE("a compacted file is missing if it is deleted, but not if its topic is") {
+    Compacted c;
+    FileSystem& files = real_file_system();
+    c.put({{"x", "1"}});
+    REQUIRE(c.compactor->run_once(true).ok());
+    const TopicPtr topic = c.b.broker->find("default", "a");
+    const std::string name = fmt::format("compacted-{}-0", topic->info.id);
+    REQUIRE(files.remove(c.dir.file(name)).ok());
+    CHECK(journal::missing_files(files, c.dir.path()) == Lines{name});
+    REQUIRE(c.b.broker->remove_topic("default", "a").ok());
+    REQUIRE(c.compactor->run_once(true).ok());
+    CHECK(journal::missing_files(files, c.dir.path()).empty());
 }

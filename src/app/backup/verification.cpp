@@ -2,6 +2,7 @@
 
 #include "datapath/file_checks.h"
 #include "datapath/layout.h"
+#include "datapath/missing_data.h"
 #include "store/blob/blob_file.h"
 #include "store/log/log_file.h"
 #include "store/metric/part_reader.h"
@@ -63,6 +64,8 @@ Status verify_other_files(FileSystem& files, const datapath::Layout& data, Verif
         out.bytes += bytes.ok() ? *bytes : 0;
     }
     for (const datapath::Entry& row : {datapath::entry::WAL, datapath::entry::TOPICS}) {
+        if (!datapath::check_marker(files, data, row).ok())
+            out.problems.push_back(fmt::format("{}: missing", row.name));
         if (!files.exists(data.path_of(row))) continue;
         for (const std::string& name : TRY(files.list(data.path_of(row))))
             if (name.ends_with(".bad"))

@@ -2,8 +2,10 @@
 
 #include "app/components/cluster.h"
 #include "app/keep_rules.h"
+#include "base/log.h"
 #include "cluster/forwarding/retry_dedup.h"
 #include "cluster/replicated_log.h"
+#include "datapath/missing_data.h"
 #include "ingest/logs/recent_requests.h"
 #include "journal/segment_log.h"
 
@@ -26,6 +28,11 @@ Result<std::unique_ptr<queue::Queue>> DataPathComponent::open_wal() const {
     } else {
         journal::JournalConfig journal = shared_.config.journal;
         journal.directory = shared_.data.wal();
+        // Only a directory that a server has used has the topics' marker; a restored backup does not.
+        if (!datapath::has_essential_file(shared_.files, shared_.data, datapath::entry::WAL) &&
+            shared_.files.exists(shared_.data.created_marker(datapath::entry::TOPICS)))
+            log_error("app", "the WAL is missing; data that was not flushed to a store is lost",
+                      {{"directory", journal.directory}});
         log = TRY(journal::SegmentLog::open(shared_.files, shared_.clock, std::move(journal)));
     }
     std::unique_ptr<queue::Queue> wal = TRY(queue::Queue::open(std::move(log), shared_.clock, config));

@@ -3,7 +3,7 @@
 #include "base/corruption.h"
 #include "base/log.h"
 #include "datapath/file_checks.h"
-#include "journal/verify.h"
+#include "journal/inventory.h"
 
 namespace belfry::app {
 
@@ -48,7 +48,7 @@ Status IntegrityComponent::scrub_file(const std::string& name) {
 void IntegrityComponent::add_status(api::StatusFacts& out) const {
     for (const CorruptFile& file : corruption_below(shared_.data.path())) {
         const std::string path = shared_.data.file(file.name);
-        if (!shared_.files.exists(path) && !journal::is_missing_segment(shared_.files, path)) continue;
+        if (!shared_.files.exists(path) && !journal::is_missing_file(shared_.files, path)) continue;
         const bool loses_data = datapath::impact_of(file.name) == Impact::data_loss;
         out.problems.push_back(
             {loses_data, fmt::format("{} was found corrupt ({}); {}.", file.name, file.problem,

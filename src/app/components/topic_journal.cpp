@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "base/number.h"
 #include "cluster/replicated_log.h"
+#include "datapath/missing_data.h"
 #include "journal/link_log.h"
 #include "journal/segment_log.h"
 #include "journal/stats.h"
@@ -36,10 +37,13 @@ Status TopicJournalComponent::open() {
     queue.retention_bytes = std::min(queue.retention_bytes, queue.topic_bytes_max / CATCH_UP_DIVISOR);
     queue.log_bytes_max = UINT64_MAX;  // metadata and alarm transitions are accepted when producers are not
     std::unique_ptr<journal::Log> log;
-    if (shared_.cluster != nullptr)
+    if (shared_.cluster != nullptr) {
         log = TRY(cluster::open_replicated_topics(node_context(shared_)).context("open topics"));
-    else
+    } else {
+        TRY(datapath::check_marker(shared_.files, shared_.data, datapath::entry::TOPICS));
         log = TRY(journal::SegmentLog::open(shared_.files, shared_.clock, journal).context("open topics"));
+        TRY(datapath::write_marker(shared_.files, shared_.data, datapath::entry::TOPICS));
+    }
     queue_ = TRY(queue::Queue::open(std::move(log), shared_.clock, queue).context("open topics"));
     if (shared_.cluster != nullptr)
         members_.emplace(*shared_.cluster->parts->raft, *shared_.cluster->parts->topics, shared_.cluster->file.node);

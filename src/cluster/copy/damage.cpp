@@ -45,7 +45,8 @@ std::vector<std::string> damaged_parts(const DamageEvidence& evidence) {
 
 Status check_essential_files(FileSystem& files, const datapath::Layout& data) {
     for (const datapath::Entry& row : datapath::ENTRIES)
-        if (!row.holds.empty() && !datapath::has_essential_file(files, data, row))
+        if (!row.holds.empty() && row.kind != datapath::Entry::Kind::topics &&
+            !datapath::has_essential_file(files, data, row))
             return make_error(Code::damaged, "{} is missing", data.essential_file(row));
     for (const datapath::Entry& row : datapath::entries_of(datapath::Entry::Kind::database)) {
         const std::string path = data.path_of(row);
