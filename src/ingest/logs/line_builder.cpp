@@ -38,16 +38,6 @@ bool is_plain_name(std::string_view name) {
            std::all_of(name.begin(), name.end(), [](char c) { return is_plain(c, false); });
 }
 
-std::string field_name(std::string_view name) {
-    std::string out = name.empty() || (name[0] >= '0' && name[0] <= '9') ? "_" : "";
-    while (!name.empty()) {
-        const size_t length = model::field_name_character(name);
-        out += length == 0 ? "_" : name.substr(0, length);
-        name.remove_prefix(std::max<size_t>(utf8_length(name), 1));
-    }
-    return out;
-}
-
 bool is_level_label(std::string_view name) {
     return std::any_of(std::begin(LEVEL_LABELS), std::end(LEVEL_LABELS), [&](std::string_view known) {
         return known.size() == name.size() && equals_ignoring_case(known, name);
@@ -62,6 +52,16 @@ std::string_view service_of(const std::vector<model::Label>& labels) {
 }
 
 }  // namespace
+
+std::string field_name(std::string_view name) {
+    std::string out = name.empty() || (name[0] >= '0' && name[0] <= '9') ? "_" : "";
+    while (!name.empty()) {
+        const size_t length = model::field_name_character(name);
+        out += length == 0 ? "_" : name.substr(0, length);
+        name.remove_prefix(std::max<size_t>(utf8_length(name), 1));
+    }
+    return out;
+}
 
 bool is_service_label(std::string_view name) {
     return name == SERVICE_LABEL ||
@@ -95,6 +95,13 @@ void LineBuilder::begin_inferred_stream(std::vector<model::Label> labels) {
     begin_stream(std::move(labels), true);
 }
 
+std::string_view LineBuilder::stored_name(std::string_view original) {
+    if (const auto known = stored_names_.find(original); known != stored_names_.end()) return known->second;
+    const RenamedField field{.original = keep(std::string(original)), .stored = keep(field_name(original))};
+    stored_names_.emplace(field.original, field.stored);
+    return renamed_.emplace_back(field).stored;
+}
+
 void LineBuilder::demote(model::Label& label) {
     stream_fields_.push_back({keep(std::string(label.name)), keep(std::string(label.value))});
     label.value = {};
@@ -110,7 +117,7 @@ void LineBuilder::begin_stream(std::vector<model::Label> labels, bool is_inferre
     std::vector<std::string_view> renamed;
     size_t kept = 0;
     for (model::Label label : labels) {
-        if (!is_plain_name(label.name)) label.name = renamed.emplace_back(keep(field_name(label.name)));
+        if (!is_plain_name(label.name)) label.name = renamed.emplace_back(stored_name(label.name));
         if (is_level_label(label.name)) stream_level_ = level_of_value(label.value);
         if (is_inferred && (is_too_long(label) || (kept >= config_.labels_max && label.name != SERVICE_LABEL)))
             demote(label);
@@ -198,7 +205,8 @@ std::string_view LineBuilder::truncated(std::string_view text) const {
 
 void LineBuilder::add_label(std::string_view name, std::string_view value) {
     if (!is_open_ || value.empty()) return;
-    if (!is_plain_name(name)) name = keep(field_name(name));
+    const std::string_view original = name;
+    if (!is_plain_name(name)) name = stored_name(name);
     const size_t hash = name.size() * 7 + static_cast<size_t>(name.front() & 0x7f) * 3 + (name.back() & 0x7f);
     const uint64_t bit = uint64_t{1} << hash % 64;
     may_repeat_name_ = may_repeat_name_ || (name_bits_ & bit) != 0;
@@ -206,7 +214,8 @@ void LineBuilder::add_label(std::string_view name, std::string_view value) {
     lines_->metadata.push_back({name, truncated(value)});
     if (value.size() <= config_.line_bytes_max) return;
     ++outcome_.cut;
-    add_label(keep(fmt::format("{}_original_bytes", name)), keep(std::to_string(value.size())));
+    // the space is stored as `_`, and lets redaction see where the original name ends
+    add_label(fmt::format("{} original_bytes", original), keep(std::to_string(value.size())));
 }
 
 void LineBuilder::add_priority(uint32_t priority, std::string_view name) {
@@ -244,7 +253,8 @@ void LineBuilder::rename_duplicates(std::vector<model::Label>& labels, size_t be
         do {
             name = fmt::format("{}_{}", label.name, ++first.count);
         } while (firsts.contains(name));
-        label.name = keep(std::move(name));
+        label.name =
+            renamed_.emplace_back(RenamedField{.original = label.name, .stored = keep(std::move(name))}).stored;
     }
     const auto is_dropped = [](const model::Label& label) { return label.value.empty(); };
     labels.erase(std::remove_if(labels.begin() + static_cast<ptrdiff_t>(begin), labels.end(), is_dropped),

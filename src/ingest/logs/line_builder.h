@@ -46,6 +46,15 @@ struct LineOutcome {
     uint64_t duplicates = 0;    // of the accepted lines, those that an earlier attempt of the request had stored
 };
 
+/// A name that LogQL can refer to: "http.route" becomes "http_route".
+[[nodiscard]] std::string field_name(std::string_view name);
+
+/// A field or stream label that is stored under another name than it had.
+struct RenamedField {
+    std::string_view original;
+    std::string_view stored;
+};
+
 /// Collects the lines of a request, whatever the protocol: checks them, brings labels into their form, finds levels. Stores
 /// read the lines after the request was answered, so `keep` must hold all texts that it is given. One thread.
 class LineBuilder {
@@ -108,6 +117,8 @@ class LineBuilder {
     /// The lines that were accepted; afterwards nothing may be added. Others may read them once nobody changes them any more.
     [[nodiscard]] std::shared_ptr<model::LogLines> finish();
     [[nodiscard]] LineOutcome& outcome() { return outcome_; }
+    /// In the order of renaming, for redaction. Valid as long as the lines.
+    [[nodiscard]] std::span<const RenamedField> renamed_fields() const { return renamed_; }
     /// Some lines came without a timestamp.
     [[nodiscard]] bool has_arrival_times() const { return has_arrival_times_; }
     [[nodiscard]] int64_t oldest_ns() const { return times_.oldest_ns; }
@@ -115,6 +126,8 @@ class LineBuilder {
 
   private:
     void begin_stream(std::vector<model::Label> labels, bool is_inferred);
+    /// `field_name(original)`, recorded in `renamed_`.
+    [[nodiscard]] std::string_view stored_name(std::string_view original);
     /// Moves the label's value to `stream_fields_`.
     void demote(model::Label& label);
     void end_line();
@@ -132,6 +145,8 @@ class LineBuilder {
     bool stream_is_bad_ = false;
     std::string stream_level_;
     std::vector<model::Label> stream_fields_;  // added to each line of the stream
+    std::vector<RenamedField> renamed_;
+    std::unordered_map<std::string_view, std::string_view> stored_names_;  // by original name
     bool tolerates_wrong_clocks_ = false;
     bool is_open_ = false;  // the last line may get labels
     LineOutcome outcome_;

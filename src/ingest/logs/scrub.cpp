@@ -2,13 +2,18 @@
 
 #include "model/span.h"
 
+#include <unordered_map>
+
 namespace belfry::ingest {
 namespace {
+
+/// By stored name: the original name, where the rules find more in it.
+using OriginalNames = std::unordered_map<std::string_view, std::string_view>;
 
 /// Lines as spans: their sources are resources, and a line's first attribute is its text.
 class LineBatch {
   public:
-    explicit LineBatch(model::LogLines& lines) : lines_(lines) {
+    LineBatch(model::LogLines& lines, const OriginalNames& originals) : lines_(lines), originals_(originals) {
         for (const model::LogLines::Stream& stream : lines.streams) {
             const model::LabelsView labels(stream.labels);
             model::SpanScope& scope = batch_.scopes.emplace_back();
@@ -16,14 +21,14 @@ class LineBatch {
             batch_.resources.push_back({.attributes = begin_rows()});
             add(batch_.resources.back().attributes, "service.name", labels.get("service_name"));
             for (const model::Label& label : labels)
-                add(batch_.resources.back().attributes, label.name, label.value);
+                add(batch_.resources.back().attributes, key_of(label), label.value);
             for (const model::LogLines::Line& line : lines.lines_of(stream)) {
                 model::Span span;
                 span.scope = scope.resource;
                 span.attributes = begin_rows();
                 add(span.attributes, "", line.text);
                 for (const model::Label& label : lines.metadata_of(line))
-                    add(span.attributes, label.name, label.value);
+                    add(span.attributes, key_of(label), label.value);
                 batch_.spans.push_back(span);
             }
         }
@@ -46,6 +51,10 @@ class LineBatch {
     }
 
   private:
+    [[nodiscard]] std::string_view key_of(const model::Label& label) const {
+        const auto original = originals_.empty() ? originals_.end() : originals_.find(label.name);
+        return original == originals_.end() ? label.name : original->second;
+    }
     [[nodiscard]] model::Rows begin_rows() const { return {static_cast<uint32_t>(batch_.attributes.size()), 0}; }
     void add(model::Rows& rows, std::string_view key, std::string_view text) {
         batch_.attributes.push_back({.key = key, .value = {.kind = model::ValueKind::text, .text = text}});
@@ -58,13 +67,8 @@ class LineBatch {
         return true;
     }
     bool take(model::Label& label, const model::Attribute& now) {
-        const bool is_renamed = label.name.data() != now.key.data();
-        if (is_renamed) {
-            std::string& name = lines_.texts.emplace_back(now.key);
-            std::replace_if(
-                name.begin(), name.end(), [](char c) { return c == '[' || c == ']'; }, '_');  // not valid in LogQL
-            label.name = name;
-        }
+        const bool is_renamed = key_of(label).data() != now.key.data();
+        if (is_renamed) label.name = lines_.texts.emplace_back(field_name(now.key));
         return take(label.value, now.value.text) || is_renamed;
     }
     bool take_labels(model::LogLines::Stream& stream, model::Rows rows) {
@@ -87,8 +91,23 @@ class LineBatch {
     }
 
     model::LogLines& lines_;
+    const OriginalNames& originals_;
     model::SpanBatch batch_;
 };
+
+OriginalNames original_names(const SpanRules& rules, std::span<const RenamedField> renamed) {
+    OriginalNames out;
+    for (const RenamedField& field : renamed) {
+        if (field.stored == SERVICE_LABEL || field.stored == model::LEVEL_LABEL) continue;
+        const auto earlier = out.find(field.original);  // it may have been renamed twice
+        const std::string_view original = earlier == out.end() ? field.original : earlier->second;
+        if (rules.scrub(original))
+            out.insert_or_assign(field.stored, original);
+        else if (rules.names_secret(original) && !rules.names_secret(field.stored))
+            out.emplace(field.stored, original);
+    }
+    return out;
+}
 
 }  // namespace
 
@@ -100,9 +119,10 @@ Result<LineSecrets> LineSecrets::make(SpanRulesConfig config) {
     return out;
 }
 
-uint64_t LineSecrets::apply(model::LogLines& lines) const {
+uint64_t LineSecrets::apply(model::LogLines& lines, std::span<const RenamedField> renamed) const {
     if (!on_) return 0;
-    LineBatch spans(lines);
+    const OriginalNames originals = original_names(rules_, renamed);
+    LineBatch spans(lines, originals);
     return rules_.apply(spans.batch(), lines.texts) ? spans.take_over() : 0;
 }
 

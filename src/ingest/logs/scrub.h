@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "ingest/logs/line_builder.h"
 #include "ingest/traces/span_rules.h"
 #include "model/log_lines.h"
 
@@ -13,8 +14,9 @@ class LineSecrets {
     LineSecrets() = default;  // none are looked for
     [[nodiscard]] static Result<LineSecrets> make(SpanRulesConfig config);
 
-    /// How many lines had some, in their own texts or in their source's labels.
-    uint64_t apply(model::LogLines& lines) const;
+    /// How many lines had some, in their own texts or in their source's labels. The rules see the original names of the
+    /// `renamed` fields.
+    uint64_t apply(model::LogLines& lines, std::span<const RenamedField> renamed = {}) const;
     /// A text that belongs to no service, so no exception applies.
     [[nodiscard]] std::string redact(std::string_view text) const;
 

@@ -92,12 +92,13 @@ class Decoder {
         return out;
     }
 
-    /// A map becomes one field for each entry, as in Loki: `http: {status: 500}` is `http_status`.
+    /// A map becomes one field for each entry, as in Loki: `http: {status: 500}` is stored as `http_status`.
+    /// Keys are joined by a dot, which is a word boundary for redaction.
     void flatten(const model::Attribute& attribute, std::vector<model::Label>& out) {
         if (attribute.value.kind != model::ValueKind::map || attribute.key.size() > FLATTENED_NAME_BYTES_MAX)
             return out.push_back({attribute.key, text_of(attribute.value)});
         for (codec::ValueWalk walk(attribute.value); walk.next();)
-            flatten({to_.keep(fmt::format("{}_{}", attribute.key, walk.element().key)), walk.element().value}, out);
+            flatten({to_.keep(fmt::format("{}.{}", attribute.key, walk.element().key)), walk.element().value}, out);
     }
 
     Status scope_logs(std::string_view message) {

@@ -284,7 +284,7 @@ class SpanRules::Run {
             AttributeValue& value = attribute.value;
             if (value.kind == ValueKind::none || value.kind == ValueKind::boolean) continue;
             if (rules_.kept(place, attribute.key)) continue;
-            if (rules_.secret_names_ && rules_.secret_names_->found_in(attribute.key)) {
+            if (rules_.names_secret(attribute.key)) {
                 count("token");
                 value = {.kind = ValueKind::text, .text = "[token]"};
                 found(place, attribute.key);

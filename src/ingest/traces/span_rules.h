@@ -25,6 +25,10 @@ class SpanRules {
     [[nodiscard]] bool apply(model::SpanBatch& batch, std::deque<std::string>& texts) const;
     /// The redacted text, if it contains a secret, plain or encoded. `name`: of the attribute whose value it is.
     [[nodiscard]] std::optional<std::string> scrub(std::string_view text, std::string_view name = {}) const;
+    /// Whether the whole value of an attribute with this name is redacted.
+    [[nodiscard]] bool names_secret(std::string_view name) const {
+        return secret_names_ && secret_names_->found_in(name);
+    }
 
   private:
     struct Place;

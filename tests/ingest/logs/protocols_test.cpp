@@ -6,8 +6,10 @@
 #include "ingest/fluent/decode.h"
 #include "ingest/gelf/decode.h"
 #include "ingest/journald/map.h"
+#include "ingest/loki/decode.h"
 #include "ingest/otlp/logs.h"
 #include "ingest/syslog/map.h"
+#include "support/memory_log.h"
 #include "support/recorded_lines.h"
 
 #include <doctest/doctest.h>
@@ -141,6 +143,66 @@ TEST_CASE("every protocol that cannot report a rejection: a wrong clock costs no
             REQUIRE(lines.size() == 1);
             CHECK(lines[0].time_ns == NOW_S * SECOND_NS);
         }
+}
+
+TEST_CASE("every protocol: a secret with punctuation in a field name is redacted") {
+    ManualClock clock(NOW_S * 1'000);
+    const auto wal =
+        queue::Queue::open(std::make_unique<tests::MemoryLog>(std::make_shared<tests::MemoryLog::Disk>()), clock, {})
+            .value();
+    const ingest::LogWriter writer(clock, *wal, {}, ingest::LineSecrets::make({.secrets = {"mail", "token"}}).value());
+    for (const std::string name : {"hunter2@shop.example", "glpat-hunter2-0123456789abcdef"}) {
+        const auto check = [&](std::string_view protocol, const std::function<void(ingest::LineBuilder&)>& send) {
+            CAPTURE(protocol);
+            CAPTURE(name);
+            ingest::LineBuilder lines = writer.begin("default");
+            send(lines);
+            const std::string payload = writer.prepare(std::move(lines)).value().record.payload;
+            CHECK(payload.find("kept") != std::string::npos);
+            CHECK(payload.find("hunter2") == std::string::npos);
+        };
+        const std::string member = fmt::format(R"("{}":"kept")", name);
+        const std::string record = fmt::format(R"({{"message":"hello",{0},"users":{{{0}}}}})", member);
+        check("OTLP", [&](ingest::LineBuilder& to) {
+            const std::string pair = key_value(name, message_field(1, "kept"));
+            const std::string map = key_value("users", message_field(6, message_field(1, pair)));
+            CHECK(
+                ingest::otlp::decode_logs(to.keep(otlp_request({}, message_field(6, pair) + message_field(6, map))), to)
+                    .ok());
+        });
+        check("Loki", [&](ingest::LineBuilder& to) {
+            const std::string body =
+                fmt::format(R"({{"streams":[{{"stream":{{{0}}},"values":[["0","hello",{{{0}}}]]}}]}})", member);
+            CHECK(ingest::loki::decode_json(to.keep(body), to).ok());
+        });
+        check("Monasca", [&](ingest::LineBuilder& to) {
+            to.begin_stream({{name, "kept"}});
+            to.add(0, "hello");
+        });
+        check("Elasticsearch, JSON lines and imports", [&](ingest::LineBuilder& to) {
+            CHECK(ingest::elasticsearch::decode_bulk("{\"index\":{}}\n" + record, "", ingest::RecordFields::usual(), to)
+                      .ok());
+        });
+        check("tailed JSON", [&](ingest::LineBuilder& to) { add_tailed(record, to); });
+        check("syslog", [&](ingest::LineBuilder& to) {
+            const std::string message = fmt::format(R"(<13>1 - web app - - [users {}="kept"] hello)", name);
+            ingest::syslog::MessageMapper(Zone{}).add(to.keep(message), "", to.now_ns(), to);
+        });
+        check("GELF", [&](ingest::LineBuilder& to) {
+            const std::string json = fmt::format(R"({{"short_message":"hello","_{}":"kept"}})", name);
+            CHECK(ingest::gelf::decode(json, "", to.now_ns(), to).ok());
+        });
+        check("Fluent", [&](ingest::LineBuilder& to) {
+            const std::string message = "\x93" + msgpack_text("tag") + "\xc0\x82" + msgpack_text("log") +
+                                        msgpack_text("hello") + msgpack_text(name) + msgpack_text("kept");
+            std::string answers;
+            CHECK(ingest::fluent::decode(to.keep(message), {}, to, answers).ok());
+        });
+        check("journal", [&](ingest::LineBuilder& to) {
+            const std::string time_us = std::to_string(NOW_S * 1'000'000);
+            ingest::journald::add({{{"MESSAGE", "hello"}, {name, "kept"}, {"__REALTIME_TIMESTAMP", time_us}}}, to);
+        });
+    }
 }
 
 TEST_CASE("stream labels whose names become equal both keep their values") {

@@ -25,7 +25,7 @@ std::vector<std::string> scrubbed(const SpanRulesConfig& config,
             builder.add_label(label.name, label.value);
     }
     const auto all = builder.finish();
-    const uint64_t count = LineSecrets::make(config).value().apply(*all);
+    const uint64_t count = LineSecrets::make(config).value().apply(*all, builder.renamed_fields());
     if (had != nullptr) *had = count;
     std::vector<std::string> out;
     for (const model::LogLines::Line& line : all->lines) {
@@ -102,6 +102,25 @@ TEST_CASE("secrets in the labels of a source are replaced, too") {
 TEST_CASE("secrets in the names of fields are redacted, and the names stay valid and distinct") {
     CHECK(scrubbed({.secret_patterns = {"ORD\\d+"}}, {{"paid", {{"ORD17", "a"}, {"ORD18", "b"}, {"total", "c"}}}}) ==
           Texts{"paid _secret_=a _secret__2=b total=c"});
+}
+
+TEST_CASE("a log field is redacted by the name that it was sent with") {
+    const std::string large(LogConfig().line_bytes_max + 1, 'x');
+    uint64_t had = 0;
+    const Texts lines =
+        scrubbed({.secrets = {"card", "mail", "token"}, .secret_patterns = {"ORD-\\d+"}},
+                 {{"a", {{"ann@shop.example", "1"}, {"ann@shop.example", "2"}, {"bo@shop.example", "3"}}},
+                  {"b", {{"order.ORD-17.total", "1"}, {"4111-1111-1111-1111", "2"}, {"http.route", "/"}}},
+                  {"c", {{"user[password]", "x"}, {"password", "y"}, {"password", "z"}}},
+                  {"d", {{"ann@shop.example", large}}}},
+                 &had);
+    CHECK(lines.at(0) == "a _mail_=1 _mail__2=2 _mail__3=3");
+    CHECK(lines.at(1) == "b order__secret__total=1 _card_=2 http_route=/");
+    CHECK(lines.at(2) == "c user_password_=[token] password=[token] password_2=[token]");
+    CHECK(lines.at(3).ends_with(fmt::format(" _mail__original_bytes={}", large.size())));
+    CHECK(had == 4);
+    CHECK(scrubbed({.secrets = {"mail"}, .secrets_kept = {{.service = "shop"}}},
+                   {{"a", {{"ann@shop.example", "1"}}}}) == Texts{"a ann_shop_example=1"});
 }
 
 TEST_CASE("without rules lines stay, and so do those of an exception") {
