@@ -23,7 +23,7 @@ Logs::Logs(const Environment& with, queue::Queue& queue, ingest::MetricSink coun
                       .title = "Logs",
                       .item = "line",
                       .decoder = consumer::decoder_for<decode_logs>(with.leadership.alone())}),
-      counts_(std::move(counts)),
+      count_sink_(std::move(counts)),
       tails_(std::make_unique<loki::Tails>(with.clock)) {}
 
 Logs::~Logs() = default;
@@ -31,13 +31,23 @@ Logs::~Logs() = default;
 Result<store::Store*> Logs::open_store(const std::string& directory) {
     const Environment& with = environment();
     writer_ = std::make_unique<ingest::LogWriter>(with.clock, wal(), with.config.logs,
-                                                  TRY(ingest::LineSecrets::make(with.config.span_rules)),
-                                                  with.config.monasca.log_metrics ? &counts_ : nullptr);
+                                                  TRY(ingest::LineSecrets::make(with.config.span_rules)));
     store_ = TRY(store::LogStore::open(with.files, with.clock,
                                        {.directory = directory, .config = with.config.log_store, .crash_point = {}})
                      .context("open the log store"));
     source_ = std::make_unique<query::LogStoreSource>(*store_, [this] { settle(); });
+    if (with.config.monasca.log_metrics) counts_.emplace(count_sink_, wal(), store_->covered_offset());
     return store_.get();
+}
+
+void Logs::write_counts() {
+    if (!counts_) return;
+    settle();
+    counts_->write(environment().leadership.leads_now());
+}
+
+uint64_t Logs::stored_offset() const {
+    return std::min(StoreComponent::stored_offset(), counts_ ? counts_->needed_offset() : UINT64_MAX);
 }
 
 void Logs::close_tails() {
@@ -47,6 +57,7 @@ void Logs::close_tails() {
 Status Logs::apply(const queue::Record& record, const void* decoded) {
     INVARIANT(decoded != nullptr, "records of topic logs come decoded");
     const auto& logs = *static_cast<const codec::DecodedLogs*>(decoded);
+    if (counts_) counts_->add(*logs.lines, record);
     if (!logs.deletion) {
         TRY(store_->apply(logs.lines, record.offset));
         tails_->put(logs.lines);
@@ -58,7 +69,7 @@ Status Logs::apply(const queue::Record& record, const void* decoded) {
 
 Status Logs::erase(std::string_view tenant, const codec::LogDeletion& deletion) {
     const uint64_t offset = TRY(writer_->erase(tenant, deletion));
-    counts_.write();  // so that a deletion of these lines' metrics finds all of them
+    write_counts();  // so that a deletion of these lines' metrics finds all of them
     return wait_for_deletion(offset);
 }
 

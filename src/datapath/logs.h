@@ -1,6 +1,7 @@
 #pragma once
 
 #include "datapath/store_component.h"
+#include "ingest/logs/line_counts.h"
 #include "ingest/logs/writer.h"
 #include "query/log_store_source.h"
 #include "store/log/log_store.h"
@@ -25,18 +26,20 @@ class Logs final : public StoreComponent {
     [[nodiscard]] ingest::LogWriter& writer() { return *writer_; }
     [[nodiscard]] loki::Tails& tails() { return *tails_; }
     /// Writes the counts of new lines as samples. Call it about once a second.
-    void write_counts() { counts_.write(); }
+    void write_counts();
     void close_tails();
     /// Returns when no query sees the lines any more.
     [[nodiscard]] Status erase(std::string_view tenant, const codec::LogDeletion& deletion);
 
+    [[nodiscard]] uint64_t stored_offset() const override;
     [[nodiscard]] Status apply(const queue::Record& record, const void* decoded) override;
     void add_status(api::StatusFacts& out) const override;
 
   private:
     [[nodiscard]] Result<store::Store*> open_store(const std::string& directory) override;
 
-    ingest::LineCounts counts_;
+    const ingest::MetricSink count_sink_;
+    std::optional<ingest::LineCounts> counts_;  // none when monasca.log_metrics is off
     std::unique_ptr<loki::Tails> tails_;
     std::unique_ptr<ingest::LogWriter> writer_;
     std::unique_ptr<store::LogStore> store_;

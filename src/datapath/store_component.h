@@ -49,7 +49,7 @@ class StoreComponent : public consumer::Stage {
     virtual void add_status(api::StatusFacts& out) const = 0;
 
     [[nodiscard]] std::string_view name() const final { return description_.consumer; }
-    [[nodiscard]] uint64_t stored_offset() const final { return base_->covered_offset(); }
+    [[nodiscard]] uint64_t stored_offset() const override { return base_->covered_offset(); }
     [[nodiscard]] Status flush() final { return base_->seal(); }
 
   protected:

@@ -5,6 +5,8 @@
 
 #include <doctest/doctest.h>
 
+#include <filesystem>
+
 namespace belfry::datapath {
 namespace {
 
@@ -31,18 +33,19 @@ struct Instance {
         path->start();
         return {};
     }
-    void write_lines(int count) const {
+    void write_lines(int count, std::string_view text = "paid") const {
         ingest::LineBuilder lines = path->logs().writer().begin(model::DEFAULT_TENANT);
         lines.begin_stream({{"app", "shop"}});
         for (int i = 0; i < count; ++i)
-            lines.add(system_clock().now_ns() - 1'000 - i, "paid");
+            lines.add(system_clock().now_ns() - 1'000 - i, text);
         REQUIRE(path->logs().writer().write(std::move(lines)).ok());
         REQUIRE(path->logs().topic_consumer().catch_up(WAIT_MS));
     }
-    [[nodiscard]] uint64_t stored_lines() const {
+    [[nodiscard]] uint64_t stored_lines() const { return stored("logs"); }
+    [[nodiscard]] uint64_t stored(std::string_view store) const {
         api::StatusFacts status;
         path->add_status(status);
-        return std::ranges::find(status.stores, "logs", &api::StoreFacts::id)->samples;
+        return std::ranges::find(status.stores, store, &api::StoreFacts::id)->samples;
     }
 };
 
@@ -69,6 +72,24 @@ TEST_CASE("the snapshot of a data path opens as another one beside it") {
     copy.write_lines(1);
     CHECK(copy.stored_lines() == 5);
     CHECK(source.stored_lines() == 4);
+}
+
+TEST_CASE("log counters are complete after a crash, whether or not their lines were flushed") {
+    for (const bool is_flushed : {false, true}) {
+        Instance running;
+        REQUIRE(running.open().ok());
+        running.write_lines(3, "ERROR declined");
+        running.path->logs().write_counts();
+        running.write_lines(4, "ERROR declined");
+        if (is_flushed) REQUIRE(running.path->logs().topic_consumer().flush().ok());
+        Instance restarted;
+        std::filesystem::copy(running.dir.path(), restarted.dir.path(), std::filesystem::copy_options::recursive);
+        REQUIRE(restarted.open().ok());
+        restarted.path->logs().write_counts();
+        REQUIRE(restarted.path->metrics().topic_consumer().catch_up(WAIT_MS));
+        CHECK(restarted.stored("metric") == 7);
+        CHECK(restarted.stored_lines() == 7);
+    }
 }
 
 TEST_CASE("a data path whose store is missing does not open, and opens again when it is back") {

@@ -156,3 +156,44 @@ def test_the_next_leader_sends_lines_on_from_where_the_last_one_was():
                 send()
             wait("the others arrive", lambda: len(arrived()) >= len(sent))
             check(arrived() == sorted(sent), f"{len(arrived())} lines, not {len(sent)}")
+
+
+def send_errors(node, batches, lines=50):
+    """Lines with whole seconds, as syslog has them. Returns how many were acknowledged."""
+    for _ in range(batches):
+        values = [[str(int(time.time()) * 10**9), f"ERROR declined {os.urandom(8).hex()}"] for _ in range(lines)]
+        body = json.dumps({"streams": [{"stream": {"app": "till"}, "values": values}]})
+        wait("a push", lambda: node.request("POST", "/loki/api/v1/push", body, JSON)[0] == 204)
+    return batches * lines
+
+
+def check_errors_counted(node, expected):
+    def counted():
+        found = node.query('sum(sum_over_time({"log.error", app="till"}[1h]))', time.time() + 60)
+        return float(found[0]["value"][1]) if found else 0
+
+    wait(f"{expected} errors are counted", lambda: counted() >= expected)
+    check(counted() == expected, f"log.error has {counted()} of {expected} errors")
+
+
+def test_log_counters_are_exact_after_kill_9():
+    with Server(env=QUIET) as server:
+        sent = 0
+        for _ in range(3):
+            sent += send_errors(server, 3)
+            check_errors_counted(server, sent)
+            sent += send_errors(server, 3)
+            server.kill()
+            server.start()
+            check_errors_counted(server, sent)
+
+
+def test_log_counters_are_exact_after_a_failover():
+    with Cluster(3) as cluster:
+        lost = cluster.leader()
+        sent = sum(send_errors(node, 1) for node in cluster.nodes)
+        check_errors_counted(lost, sent)
+        sent += sum(send_errors(node, 1) for node in cluster.nodes)
+        lost.kill()
+        sent += send_errors(cluster.alive()[0], 1)
+        check_errors_counted(cluster.leader(), sent)

@@ -3,6 +3,8 @@
 #include "base/log.h"
 #include "ingest/logs/stats.h"
 
+#include <set>
+
 namespace belfry::ingest {
 namespace {
 
@@ -10,6 +12,10 @@ constexpr std::string_view ERRORS = "log.error";
 constexpr std::string_view WARNINGS = "log.warn";
 constexpr int64_t MS_NS = 1'000'000;
 constexpr std::string_view UNKNOWN = "unknown_service";
+constexpr std::string_view GROUP = "log_counts";
+constexpr auto TOPIC = static_cast<uint32_t>(queue::Topic::logs);
+constexpr int64_t REPLAY_BATCH_MS =
+    1'000;  // the interval of writes, so that a burst takes the milliseconds that it had
 
 LogLimiter write_log;
 
@@ -52,7 +58,32 @@ void LineCounts::UsedTimes::add(int64_t time_ms) {
     if (ranges.size() > RANGES_MAX) ranges.erase(ranges.begin());
 }
 
-void LineCounts::add(const model::LogLines& lines) {
+LineCounts::LineCounts(MetricSink sink, queue::Queue& wal, uint64_t flushed_offset)
+    : sink_(std::move(sink)), wal_(wal), counted_(flushed_offset) {
+    // A WAL that ends before the store must continue at the store's offset.
+    if (const std::optional<uint64_t> saved = saved_offset(); saved && wal_.end_offset(TOPIC) >= flushed_offset)
+        counted_ = std::max(*saved, wal_.begin_offset(TOPIC));
+}
+
+std::optional<uint64_t> LineCounts::saved_offset() const {
+    const std::vector<queue::GroupPosition> saved = wal_.positions_of(GROUP);
+    return saved.empty() ? std::nullopt : std::optional(saved.front().offset);
+}
+
+Status LineCounts::save_offset(uint64_t offset) {
+    const queue::Ticket ticket =
+        TRY(wal_.save_position({.group = std::string(GROUP), .topic = TOPIC, .offset = offset}));
+    (void)TRY(ticket.wait());
+    return {};
+}
+
+void LineCounts::add(const model::LogLines& lines, const queue::Record& record) {
+    if (record.offset < counted_ && std::abs(record.time_ms - replayed_ms_) >= REPLAY_BATCH_MS) {
+        const std::lock_guard one_at_a_time(write_mutex_);
+        write_below(record.offset, false);
+        replayed_ms_ = record.time_ms;
+    }
+    std::vector<Pending> found;
     for (const model::LogLines::Stream& stream : lines.streams) {
         Times errors;
         Times warnings;
@@ -65,39 +96,73 @@ void LineCounts::add(const model::LogLines& lines) {
             }
         }
         for (const auto& [metric, times] : {std::pair(ERRORS, &errors), std::pair(WARNINGS, &warnings)})
-            if (!times->empty()) count({lines.tenant, labels_of(metric, model::LabelsView(stream.labels))}, *times);
+            if (!times->empty())
+                found.push_back({record.offset,
+                                 {lines.tenant, labels_of(metric, model::LabelsView(stream.labels))},
+                                 std::move(*times)});
+    }
+    const std::lock_guard lock(mutex_);
+    if (record.offset < next_offset_) return;  // the consumer retries its batch
+    next_offset_ = record.next_offset();
+    for (Pending& one : found) {
+        const size_t taken = std::min(one.times.size(), WAITING_MAX - waiting_);
+        line_counts_lost.add(one.times.size() - taken);
+        one.times.resize(taken);
+        waiting_ += taken;
+        if (taken > 0) pending_.push_back(std::move(one));
     }
 }
 
-void LineCounts::count(const Key& key, const Times& times) {
-    const std::lock_guard lock(mutex_);
-    const size_t taken = std::min(times.size(), WAITING_MAX - waiting_);
-    line_counts_lost.add(times.size() - taken);
-    if (taken == 0) return;
-    Times& to = lines_[key];
-    to.insert(to.end(), times.begin(), times.begin() + static_cast<ptrdiff_t>(taken));
-    waiting_ += taken;
-}
-
-void LineCounts::write() {
+void LineCounts::write(bool is_leader) {
     const std::lock_guard one_at_a_time(write_mutex_);
     if (++writes_ % REMEMBERED_WRITES == 0)
         std::erase_if(used_, [this](const auto& one) { return writes_ - one.second.last_write > REMEMBERED_WRITES; });
-    Lines lines;
-    {
-        const std::lock_guard lock(mutex_);
-        lines.swap(lines_);
-        waiting_ = 0;
+    const uint64_t before = counted_;
+    std::unique_lock lock(mutex_);
+    const uint64_t end_offset = next_offset_;
+    lock.unlock();
+    counted_ = std::max(before, saved_offset().value_or(0));
+    // a leader of an earlier release, or one without these metrics, saves no offset
+    if (!is_leader && stalled_writes_ >= REMEMBERED_WRITES) counted_ = std::max(counted_.load(), end_offset);
+    write_below(counted_, false);
+    if (is_leader) {
+        write_below(end_offset, true);
+        lock.lock();
+        const uint64_t written = pending_.empty() ? end_offset : std::min(pending_.front().offset, end_offset);
+        lock.unlock();
+        if (written > counted_ && save_offset(written).ok()) counted_ = written;  // else the next write saves it
     }
+    stalled_writes_ = counted_ > before || counted_ >= end_offset ? 0 : stalled_writes_ + 1;
+}
+
+void LineCounts::write_below(uint64_t end_offset, bool sends) {
+    std::vector<Pending> taken;
+    std::unique_lock lock(mutex_);
+    for (; !pending_.empty() && pending_.front().offset < end_offset; pending_.pop_front())
+        taken.push_back(std::move(pending_.front()));
+    lock.unlock();
+    Lines lines;
+    for (const Pending& one : taken) {
+        Times& times = lines[one.key];
+        times.insert(times.end(), one.times.begin(), one.times.end());
+    }
+    std::set<std::string> retried;  // tenants
     for (auto begin = lines.begin(); begin != lines.end();) {
         const auto end =
             std::find_if(begin, lines.end(), [&](const auto& one) { return one.first.first != begin->first.first; });
-        if (!write(begin, end)) std::for_each(begin, end, [this](const auto& one) { count(one.first, one.second); });
+        if (!write(begin, end, sends)) retried.insert(begin->first.first);
         begin = end;
+    }
+    lock.lock();
+    for (auto one = taken.rbegin(); one != taken.rend(); ++one) {
+        if (retried.contains(one->key.first))
+            pending_.push_front(std::move(*one));
+        else
+            waiting_ -= one->times.size();
     }
 }
 
-bool LineCounts::write(Lines::iterator begin, Lines::iterator end) {
+bool LineCounts::write(Lines::iterator begin, Lines::iterator end, bool sends) {
     WireBatch batch;
     batch.decoder = &canonical_label_decoder();
     batch.tenant = begin->first.first;
@@ -122,8 +187,8 @@ bool LineCounts::write(Lines::iterator begin, Lines::iterator end) {
                                       .type = model::MetricType::gauge,
                                       .unit = "",
                                       .help = "Log lines of this level; each line is a sample of value 1"});
-    const Result<WriteOutcome> written = sink_(batch);
-    is_described_ = is_described_ || written.ok();
+    const Result<WriteOutcome> written = sends ? sink_(batch) : Result<WriteOutcome>(WriteOutcome());
+    is_described_ = is_described_ || (sends && written.ok());
     size_t sample = 0;
     auto series = batch.series.begin();
     for (auto one = begin; written.ok() && one != end; ++one, ++series) {

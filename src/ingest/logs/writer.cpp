@@ -95,10 +95,7 @@ Result<LineOutcome> LogWriter::write(LineRecord record) {
             return std::move(outcome);
         }
     }
-    if (outcome.accepted > 0) {
-        outcome.offset = TRY(records_.write(std::move(record.record)));
-        if (counts_ != nullptr) counts_->add(*record.lines);
-    }
+    if (outcome.accepted > 0) outcome.offset = TRY(records_.write(std::move(record.record)));
     lines_accepted.add(outcome.accepted);
     lines_cut.add(outcome.cut);
     for (size_t i = 0; i < LINE_REFUSAL_COUNT; ++i)

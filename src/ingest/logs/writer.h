@@ -4,7 +4,6 @@
 #include "base/result.h"
 #include "codec/log_lines_record.h"
 #include "ingest/logs/line_builder.h"
-#include "ingest/logs/line_counts.h"
 #include "ingest/logs/recent_requests.h"
 #include "ingest/logs/scrub.h"
 #include "ingest/logs/stream_limit.h"
@@ -41,19 +40,13 @@ struct LineRecord {
 /// The one way of lines into the log.
 class LogWriter final : public LogSink {
   public:
-    /// `counts` gets all lines that are accepted; may be null, else outlives this.
-    LogWriter(Clock& clock,
-              queue::Queue& queue,
-              const LogConfig& config,
-              LineSecrets secrets = {},
-              LineCounts* counts = nullptr)
+    LogWriter(Clock& clock, queue::Queue& queue, const LogConfig& config, LineSecrets secrets = {})
         : clock_(clock),
           records_(queue),
           config_(config),
           secrets_(std::move(secrets)),
           streams_(config.streams_max),
-          recent_(clock, queue),
-          counts_(counts) {}
+          recent_(clock, queue) {}
 
     [[nodiscard]] LineBuilder begin(std::string_view tenant) const override;
     [[nodiscard]] Result<LineOutcome> write(LineBuilder lines) override {
@@ -80,7 +73,6 @@ class LogWriter final : public LogSink {
     const LineSecrets secrets_;
     mutable StreamLimit streams_;
     mutable RecentRequests recent_;
-    LineCounts* const counts_;
 };
 
 }  // namespace belfry::ingest
