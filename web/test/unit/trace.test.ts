@@ -130,6 +130,18 @@ test('work that goes on after its caller is no wrong clock', () => {
   assert.equal(t.skew.spans, 0);
   assert.equal(t.tookMs, 50);
 });
+test('a server span that outlasts or follows a client that timed out is not moved', () => {
+  for (const at of [2, 4600]) {
+    const t = arrange(
+      trace([
+        { id: 'a', at: 0, took: 5, kind: 'client' },
+        { id: 'b', parent: 'a', at, took: 10, kind: 'server', service: 1 },
+      ]),
+    );
+    assert.equal(t.skew.spans, 0);
+    assert.deepEqual([...t.at], [0, at]);
+  }
+});
 test('times in 1970 and an empty trace', () => {
   const t = arrange(trace([{ id: 'a', at: 0, took: 1 }], 0));
   assert.equal(t.startMs, 0);

@@ -21,7 +21,7 @@ export interface Trace {
   errors: number;
   /** Spans whose parent is not in the trace, or that are their own ancestor. */
   orphans: readonly number[];
-  /** Spans that began before their caller, or outlasted it, by the clocks of other machines. */
+  /** Spans that began before their caller by the clocks of other machines. */
   skew: Skew;
   /** How many spans lie below calls of a span that are not in this part of the trace; null when all are here. */
   left: Int32Array | null;

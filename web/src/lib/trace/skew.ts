@@ -1,9 +1,9 @@
-// Clocks of different machines. A call cannot begin before its caller, nor can a caller that waits end before the answer; where
-// the times say so, the clocks differ. Pure.
+// Clock skew between hosts. A span that starts before its parent shows that their clocks differ. A late span does not: its
+// caller may have timed out, or not waited. The Jaeger API has the same rule (src/api/jaeger/clock_skew.cpp). Pure.
 import type { Span } from './types.ts';
 
 export interface Skew {
-  /** Spans whose times contradict those of their caller. */
+  /** Spans that start before their parent. */
   spans: number;
   /** The largest difference found. */
   mostMs: number;
@@ -22,7 +22,7 @@ interface Parts {
 const ROUNDING_MS = 0.002;
 
 /**
- * Finds the spans whose times contradict their caller's. `change` moves them into the middle of the caller, and with them all
+ * Finds the spans that start before their caller. `change` moves them into the middle of the caller, and with them all
  * below that was measured by the same clock.
  */
 export function mend({ spans, parent, order, start, length }: Parts, change: boolean): Skew {
@@ -36,10 +36,7 @@ export function mend({ spans, parent, order, start, length }: Parts, change: boo
       start[i]! += moved[i]!;
       continue;
     }
-    const waits = spans[p]!.kind === 'client' && spans[i]!.kind === 'server',
-      early = start[p]! - start[i]!,
-      late = waits ? start[i]! + length[i]! - start[p]! - length[p]! : 0,
-      off = Math.max(early, late);
+    const off = start[p]! - start[i]!;
     if (off <= ROUNDING_MS) continue;
     out.spans++;
     out.mostMs = Math.max(out.mostMs, off);

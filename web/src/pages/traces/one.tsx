@@ -356,7 +356,7 @@ function Warnings({ t, asSent }: { t: Trace; asSent: boolean }) {
       <Ico n="alert" s />
       <span>
         {skew.spans > 0 &&
-          `Clock skew: ${plural(skew.spans, 'span')} ${skew.spans === 1 ? 'is outside its parent span' : 'are outside their parent spans'} by up to ${fmt(skew.mostMs, 'milliseconds')}. `}
+          `Clock skew: ${plural(skew.spans, 'span')} ${skew.spans === 1 ? 'starts before its parent span' : 'start before their parent spans'} by up to ${fmt(skew.mostMs, 'milliseconds')}. `}
         {orphans.length > 0 &&
           `${plural(orphans.length, 'span')} ${orphans.length === 1 ? 'has a missing parent' : 'have missing parents'}. `}
         {asSent ? 'Showing original times.' : skew.spans ? 'Showing adjusted times.' : ''}
