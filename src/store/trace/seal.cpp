@@ -1,3 +1,4 @@
+#include "store/trace/retried_spans.h"
 #include "store/trace/sampling.h"
 #include "store/trace/stats.h"
 #include "store/trace/store_impl.h"
@@ -12,7 +13,7 @@ constexpr int64_t MS_NS = 1'000'000;
 
 }  // namespace
 
-Result<FileEntry> TraceStoreImpl::write_head(const SpanEpoch& head, uint64_t seq, TraceView& /*next*/) {
+Result<FileEntry> TraceStoreImpl::write_head(const SpanEpoch& head, uint64_t seq, TraceView& next) {
     FileEntry entry;
     entry.kind = FileKind::seal;
     entry.seq = seq;
@@ -33,7 +34,7 @@ Result<FileEntry> TraceStoreImpl::write_head(const SpanEpoch& head, uint64_t seq
             return std::pair(table.traces[a].newest_ns, a) < std::pair(table.traces[b].newest_ns, b);
         });
         writer->begin_tenant(tenant);
-        TRY(writer->add(table, rows.texts().hashes(), traces));
+        TRY(writer->add(table, rows.texts().hashes(), traces, retried_spans(head, tenant, 0, {next.files, {}})));
         TRY(writer->end_tenant());
     }
     shelf_.crash_point("seal.before_sync");

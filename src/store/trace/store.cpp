@@ -1,4 +1,5 @@
 #include "base/log.h"
+#include "store/trace/retried_spans.h"
 #include "store/trace/stats.h"
 #include "store/trace/store_impl.h"
 
@@ -179,15 +180,25 @@ bool TraceStoreImpl::is_expired(std::string_view tenant, const model::SpanBatch&
     return rule != rules.end() && trace.spans.back().start_ns / MS_NS < now_ms - rule->keep_ms;
 }
 
-SeenCounts TraceStoreImpl::head_counts(const SpanEpoch& epoch, std::string_view tenant) const {
+SeenCounts TraceStoreImpl::head_counts(const TraceView& v, size_t index, std::string_view tenant) const {
+    const SpanEpoch& epoch = *v.epochs[index];
     const std::lock_guard counted_lock(epoch.counted_mutex);
-    const std::shared_lock lock(epoch.mutex);
+    std::shared_lock lock(epoch.mutex);
     const auto rows = epoch.tenants.find(tenant);
     if (rows == epoch.tenants.end()) return {};
     SpanEpoch::Counted& counted = epoch.counted[rows->first];
     const SpanTable& table = rows->second.table();
-    if (counted.spans < table.spans.size()) counted.names.add(table, distinct_spans_from(table, counted.spans));
-    counted.spans = table.spans.size();
+    const size_t end = table.spans.size();
+    if (counted.spans == end) return counted.names;
+    lock.unlock();  // ingestion goes on while files are read
+    const std::vector<uint32_t> retried = retried_spans(
+        epoch, tenant, counted.spans, {v.files, {v.epochs.begin(), v.epochs.begin() + static_cast<ptrdiff_t>(index)}});
+    lock.lock();
+    std::vector<uint32_t> spans = distinct_spans_from(table, counted.spans);
+    std::erase_if(
+        spans, [&](uint32_t span) { return span >= end || std::binary_search(retried.begin(), retried.end(), span); });
+    counted.names.add(table, spans);
+    counted.spans = end;
     return counted.names;
 }
 
@@ -216,8 +227,9 @@ Result<SeenCounts> TraceStoreImpl::seen(std::string_view tenant,
         else
             TRY(context.skip(file->name(), fmt::format("tenant {} names", *place), names.error()));
     }
-    for (const auto& epoch : v->epochs)
-        if (is_in({epoch->oldest_ns, epoch->newest_ns}, from_ns, to_ns)) TRY(add(head_counts(*epoch, tenant)));
+    for (size_t i = 0; i < v->epochs.size(); ++i)
+        if (is_in({v->epochs[i]->oldest_ns, v->epochs[i]->newest_ns}, from_ns, to_ns))
+            TRY(add(head_counts(*v, i, tenant)));
     return out;
 }
 

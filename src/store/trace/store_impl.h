@@ -78,7 +78,8 @@ class TraceStoreImpl final : public Lifecycle<TraceStore, TraceView, SpanEpoch> 
     [[nodiscard]] Status write_parts(const TraceView& v, const Erased* erased, Compaction& job);
     [[nodiscard]] uint64_t rules_due(int32_t last_day) const;
 
-    [[nodiscard]] SeenCounts head_counts(const SpanEpoch& epoch, std::string_view tenant) const;
+    /// `index`: in `v.epochs`.
+    [[nodiscard]] SeenCounts head_counts(const TraceView& v, size_t index, std::string_view tenant) const;
     [[nodiscard]] Result<SeenCounts> seen(std::string_view tenant,
                                           int64_t from_ns,
                                           int64_t to_ns,

@@ -232,7 +232,8 @@ uint64_t TraceFileWriter::large_text_bytes(const SpanTable& table, const SpanTab
 
 Status TraceFileWriter::add(const SpanTable& table,
                             std::span<const uint64_t> text_hashes,
-                            std::span<const uint32_t> traces) {
+                            std::span<const uint32_t> traces,
+                            std::span<const uint32_t> left_out) {
     const bool has_large = std::any_of(table.texts.begin(), table.texts.end(),
                                        [](std::string_view text) { return text.size() >= LARGE_TEXT_BYTES; });
     constexpr size_t AHEAD = 4;  // while the first span of a trace comes from memory
@@ -241,6 +242,11 @@ Status TraceFileWriter::add(const SpanTable& table,
         const uint32_t place = traces[i];
         const SpanTable::Trace& trace = table.traces[place];
         const bool has_parts = order_.settle(table, trace);
+        if (trace.joined)
+            std::erase_if(order_.keys, [&](const SpanOrder::Key& key) {
+                return std::binary_search(left_out.begin(), left_out.end(), key.place);
+            });
+        if (order_.keys.empty()) continue;
         pieces_.push_back({place, 0});
         for (const SpanOrder::Key& key : order_.keys) {
             if (pieces_.back().count == PIECE_SPANS_MAX || text_bytes_ >= BLOCK_TEXT_BYTES) {

@@ -99,10 +99,11 @@ class TraceFileWriter {
 
     void begin_tenant(std::string_view name);
     /// Traces in the order of their last starts, none of them older than what was added before. The last block is closed at the
-    /// end.
+    /// end. `left_out`: indexes of spans of joined traces, ascending.
     [[nodiscard]] Status add(const SpanTable& table,
                              std::span<const uint64_t> text_hashes,
-                             std::span<const uint32_t> traces);
+                             std::span<const uint32_t> traces,
+                             std::span<const uint32_t> left_out = {});
     [[nodiscard]] Status end_tenant();
     /// The size of the file; fills in what the writer knows of an entry.
     [[nodiscard]] Result<uint64_t> finish(FileEntry& entry);

@@ -64,6 +64,11 @@ class TraceMerge {
     /// An empty batch when there is none; valid until the next call.
     [[nodiscard]] Result<const model::SpanBatch*> find(const model::TraceId& id);
 
+    /// The same with a cache of whole blocks, for many traces that are near each other.
+    [[nodiscard]] Result<const model::SpanBatch*> find_one_of_many(const model::TraceId& id) { return find(id, true); }
+    /// See `TraceBuilder::keep_sampling_flags`.
+    void keep_sampling_flags() { builder_.keep_sampling_flags(); }
+
     /// By the last start of a trace.
     enum class Order : uint8_t { newest_first, oldest_first };
     /// Each trace that meets the scan, until `visit` returns false.

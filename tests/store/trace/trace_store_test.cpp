@@ -288,10 +288,35 @@ TEST_CASE("name lists count a retried span once") {
     }
     REQUIRE(store->seal().ok());
     CHECK(counted() == 500);
-    REQUIRE(store->apply("default", batch, 3).ok());
-    REQUIRE(store->seal().ok());
+    const auto services = store->services("default", 0, INT64_MAX).value();
+    for (uint64_t offset = 3; offset < 5; ++offset) {
+        REQUIRE(store->apply("default", batch, offset).ok());
+        CHECK(store->services("default", 0, INT64_MAX).value() == services);
+        REQUIRE(store->seal().ok());
+        CHECK(store->services("default", 0, INT64_MAX).value() == services);
+        REQUIRE(store->compact().ok());
+        CHECK(counted() == 500);
+    }
+}
+
+TEST_CASE("of a request that is partly a retry of flushed spans, the new spans are stored and counted") {
+    const TempDir dir;
+    ManualClock clock(NOW_MS);
+    auto store = open_store(dir, clock);
+    const auto check = [&](uint64_t spans) {
+        CHECK(store->operations("default", "", 0, INT64_MAX)->at("step") == spans);
+        CHECK(spans_of(*store, {1}) == spans);
+    };
+    for (uint64_t offset = 0; offset < 6; ++offset) {
+        REQUIRE(store->apply("default", plain_spans(3 + offset, {1}, NOW_NS).batch, offset).ok());
+        check(3 + offset);
+        if (offset % 2 == 1) REQUIRE(store->seal().ok());
+        check(3 + offset);
+    }
+    store = open_store(dir, clock);
+    check(8);
     REQUIRE(store->compact().ok());
-    CHECK(counted() == 500);
+    check(8);
 }
 
 // tests/golden/trace_store: a store of version 1, and all that it says.
