@@ -69,7 +69,9 @@ Result<Asked> asked_of(const TraceApiParts& parts, const http::Request& request)
     out.operations = grouped == "true" || grouped == "1";
     out.by = out.operations ? "service, span_name" : "service";
     out.matchers = fmt::format("service=~{}, span_kind=~{}", one_of(services), one_of(kinds));
-    out.window = fmt::format("{}ms", TRY(ms_param(request, "ratePer", RATE_MS)));
+    // An anchored rate is exact over whole sample intervals.
+    const int64_t window_ms = TRY(ms_param(request, "ratePer", RATE_MS));
+    out.window = fmt::format("{}ms", std::max(INTERVAL_MS, window_ms - window_ms % INTERVAL_MS));
     const int64_t end_ms = TRY(ms_param(request, "endTs", parts.clock.now_ms()));
     const int64_t lookback_ms = TRY(ms_param(request, "lookback", LOOKBACK_MS));
     const int64_t step_ms = TRY(ms_param(request, "step", INTERVAL_MS));
@@ -136,18 +138,19 @@ Answer latencies(const TraceApiParts& parts, const http::Request& request) {
     return answer(parts, request, asked, query, "latencies", fmt::format("{:.2f}th quantile latency", *quantile));
 }
 
+// A plain `rate` extrapolates, which overstates new series and late spans.
 Answer call_rates(const TraceApiParts& parts, const http::Request& request) {
     const Asked asked = TRY(asked_of(parts, request));
-    const std::string query = fmt::format("sum by ({}) (rate(traces_spanmetrics_calls_total{{{}}}[{}]))", asked.by,
-                                          asked.matchers, asked.window);
+    const std::string query = fmt::format("sum by ({}) (rate(traces_spanmetrics_calls_total{{{}}}[{}] anchored))",
+                                          asked.by, asked.matchers, asked.window);
     return answer(parts, request, asked, query, "call_rate", "calls/sec");
 }
 
 Answer error_rates(const TraceApiParts& parts, const http::Request& request) {
     const Asked asked = TRY(asked_of(parts, request));
     const auto rate = [&](std::string_view status) {
-        return fmt::format("sum by ({}) (rate(traces_spanmetrics_calls_total{{{}{}}}[{}]))", asked.by, asked.matchers,
-                           status, asked.window);
+        return fmt::format("sum by ({}) (rate(traces_spanmetrics_calls_total{{{}{}}}[{}] anchored))", asked.by,
+                           asked.matchers, status, asked.window);
     };
     const std::string all = rate("");
     const std::string query =

@@ -51,6 +51,30 @@ TEST_CASE("Jaeger's page Monitor gets rates, errors and durations of services") 
     CHECK(JsonView::parse(f.get("/api/metrics/minstep").body)->int_or("data", 0) == 10'000);
 }
 
+TEST_CASE("the call rate of a new series and of late spans is not extrapolated") {
+    constexpr int64_t BASE_MS = tests::CountedShop::BASE_MS;
+    Fixture f;
+    trend::TrendEngine trends({}, [&](const ingest::WireBatch& batch) { return f.shop.keep(batch); });
+    tests::SpanMaker maker;
+    uint64_t id = 0;
+    for (int i = 0; i < 60; ++i) {
+        maker.add({.service = "new", .id = ++id, .start_ms = BASE_MS});
+        maker.add({.service = "late", .id = ++id, .start_ms = BASE_MS - 400'000});
+    }
+    trends.apply("default", maker.take(), BASE_MS + 1'000);
+    for (int64_t ms = 10'000; ms <= 40'000; ms += 10'000)
+        trends.advance(BASE_MS + ms);
+    for (const std::string service : {"new", "late"})
+        for (const int64_t after_ms : {15'000, 26'000, 39'000}) {
+            CAPTURE(service);
+            CAPTURE(after_ms);
+            const http::Response answer =
+                f.get("/api/metrics/calls",
+                      {{"service", service}, {"endTs", std::to_string(BASE_MS + after_ms)}, {"lookback", "10000"}});
+            CHECK(last_value(JsonView::parse(answer.body)->get("metrics").at(0)) == doctest::Approx(60.0 / 600));
+        }
+}
+
 TEST_CASE("operations have a series each, of the kinds that are asked for") {
     const Fixture f;
     const JsonView calls = f.metric("calls", {{"service", "cart"}, {"groupByOperation", "true"}});
