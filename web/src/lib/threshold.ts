@@ -52,6 +52,13 @@ export function fullOf(query: string, unit: Unit): number | null {
 
 const twoDigits = (v: number): number => Number(v.toPrecision(2));
 
+/** File systems differ in size, so no number of free bytes suits them all. Their free share does. */
+export const alarmQueryOf = (query: string): string =>
+  query.replace(
+    /^\s*node_filesystem_(?:avail|free)_bytes(\{[^{}]*\})?\s*$/,
+    '$& / node_filesystem_size_bytes$1',
+  );
+
 /** A starting point for an alarm on a query. `values` are its recent results and may be empty. */
 export function suggestThreshold(query: string, unit: Unit, values: readonly number[]): Threshold {
   if (isHealthFlag(query)) return { op: '<', threshold: 1 };

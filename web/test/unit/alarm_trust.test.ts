@@ -11,6 +11,7 @@ import { HOST_CHARTS, storedQuery } from '../../src/lib/host_shape.ts';
 import { splitCondition } from '../../src/lib/parse/condition.ts';
 import { unitFromQuery } from '../../src/lib/query_unit.ts';
 import {
+  alarmQueryOf,
   parseQuantity,
   quantityText,
   suggestThreshold,
@@ -48,6 +49,18 @@ test('each kind of value has its own direction and threshold', () => {
     ['sum(rate(node_cpu_seconds_total{mode!="idle"}[5m]))', [2.5], '> 3'],
   ] as const)
     assert.equal(suggested(q, [...values]), expected, q);
+});
+
+test('an alarm on free disk space compares each file system with its own size', () => {
+  const q = alarmQueryOf('node_filesystem_avail_bytes{instance="db"}');
+  assert.equal(
+    q,
+    'node_filesystem_avail_bytes{instance="db"} / node_filesystem_size_bytes{instance="db"}',
+  );
+  assert.equal(suggested(q, [0.9, 0.5]), '< 0.1');
+  assert.match(alarmQueryOf('node_filesystem_free_bytes'), /size_bytes$/);
+  for (const other of ['node_filesystem_avail_bytes < 1e9', 'sum(node_filesystem_avail_bytes)', q])
+    assert.equal(alarmQueryOf(other), other);
 });
 
 test('no suggestion and no template is unreachable', () => {

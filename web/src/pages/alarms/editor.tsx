@@ -16,7 +16,7 @@ import { newPart, partsText } from '../../lib/alarm_words.ts';
 import { joinCondition, splitCondition } from '../../lib/parse/condition.ts';
 import { metricsOf, selector } from '../../lib/parse/promql.ts';
 import { parseValue } from '../../lib/series.ts';
-import { suggestThreshold } from '../../lib/threshold.ts';
+import { alarmQueryOf, suggestThreshold } from '../../lib/threshold.ts';
 import { Fault } from '../../parts/empty.tsx';
 import { FormFields, useForm } from '../../parts/field.tsx';
 import { useLeaveGuard } from '../../parts/leave.tsx';
@@ -67,11 +67,11 @@ export function Editor({ id }: { id: string | null; from: string }) {
 
 /** What a chart hands over: its query, its title, the limit a person pointed at. */
 function fromUrl(): { draft: Draft; given: boolean } {
-  const q = param('q'),
+  const limit = param('limit'),
+    q = limit ? param('q') : alarmQueryOf(param('q')),
     d = emptyDraft();
   if (!q) return { draft: d, given: false };
   const c = splitCondition(q),
-    limit = param('limit'),
     suggested = suggestThreshold(q, chartUnit(q), []);
   return {
     given: true,
