@@ -58,7 +58,7 @@ Result<LineRecord> LogWriter::prepare(LineBuilder lines) const {
     std::optional<Hash128> key;  // before redaction, which can make different requests equal
     if (const std::optional<uint64_t> part = lines.retriable_part(); part && !all->lines.empty())
         key = key_of(*all, *part);
-    lines_scrubbed.add(secrets_.apply(*all));
+    lines_scrubbed.add(secrets_.apply(*all, lines.renamed_fields()));
     lines_past_streams.add(streams_.apply(*all, clock_.now_ns()));
     LineRecord out{.record = {}, .lines = all, .outcome = std::move(lines.outcome()), .request_key = key};
     constexpr size_t SAMPLE_BYTES = 200;
@@ -95,10 +95,7 @@ Result<LineOutcome> LogWriter::write(LineRecord record) {
             return std::move(outcome);
         }
     }
-    if (outcome.accepted > 0) {
-        outcome.offset = TRY(records_.write(std::move(record.record)));
-        if (counts_ != nullptr) counts_->add(*record.lines);
-    }
+    if (outcome.accepted > 0) outcome.offset = TRY(records_.write(std::move(record.record)));
     lines_accepted.add(outcome.accepted);
     lines_cut.add(outcome.cut);
     for (size_t i = 0; i < LINE_REFUSAL_COUNT; ++i)
