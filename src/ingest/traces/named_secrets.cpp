@@ -7,7 +7,7 @@ constexpr size_t SCRUBBED_BYTES_MAX = 256ULL << 20;
 
 struct FormText {
     /// WORDS stands for SECRET_WORDS, NAME for names that end with one of them, and for "token". Of the groups only the value is
-    /// left out.
+    /// left out. COLOR stands for terminal escape sequences.
     std::string_view regex;
     std::string_view replacement;
 };
@@ -15,11 +15,19 @@ struct FormText {
 constexpr FormText FORMS[] = {
     {R"re(("NAME"\s*(?::|=>)\s*")(?:[^"\\]|\\.)+)re", "$1[token]"},
     {R"re((\\"NAME\\"\s*:\s*\\")(?:[^"\\]|\\\\(?:\\["\\]|[^"\\]))+)re", "$1[token]"},
-    {R"re(("NAME"\s*:\s*)(?:-?[0-9][\w.+-]*|\[[^\]]*\]))re", R"($1"[token]")"},
-    {R"re(('NAME'\s*:\s*')(?:[^'\\]|\\.)+)re", "$1[token]"},
-    {R"re((cookie ?: ?)(?:[^\s"'\\]|\\[^"']| )+)re", "$1[token]"},
-    {R"re(((?:[\w.-]*WORDS(?: ?: ?| = |\]?=)|\btoken=))VALUE)re", "$1[token]"},
-    {R"re((--[\w-]*WORDS +)(?:"[^"]*"|'[^']*'|[^\s"'-][^\s"']*))re", "$1[token]"},
+    {R"re(("NAME"\s*:\s*\[\]string\{)[^}]+)re", R"($1"[token]")"},  // Go
+    {R"re(("NAME"\s*:\s*)(?:-?[0-9][\w.+-]*|\[[^\]]+\]))re", R"($1"[token]")"},
+    {R"re(((?:'NAME'\s*(?::|=>)|\(b?'NAME',)\s*[bu]?')(?:[^'\\]|\\.)+)re", "$1[token]"},
+    {R"re(('NAME'\s*(?::|=>)\s*")(?:[^"\\]|\\.)+)re", "$1[token]"},
+    {R"re(('NAME'\s*:\s*)\[[^\]]+\])re", "$1'[token]'"},
+    {R"re((cookie ?: ?)(?:="\w[^"]*"|[^\s"'\\]|\\[^"']| )+)re", "$1[token]"},
+    {R"re((authorization ?: ?)[a-z][\w-]* +(?:PARAMETER(?:, *PARAMETER)*|[^\s"',\\\]]+))re", "$1[token]"},
+    {R"re(((?:[\w.-]*WORDSCOLOR(?:\]? *=> *| ?:[ \t]*| += +|\]?=)|\btokenCOLOR=)COLOR)VALUE)re", "$1[token]"},
+    {R"re((WORDS= +)[^\s="']+(\s|$))re", "$1[token]$2"},  // not logfmt's empty value before the next field
+    {R"re(((?m:^) *token: +)VALUE)re", "$1[token]"},      // YAML, but not "Unexpected token: }"
+    {R"re((\btoken: +)[\w.~+/=-]{20,})re", "$1[token]"},
+    {R"re((--(?:[\w-]*WORDS|token) +)(?:"[^"]*"|'[^']*'|[^\s"'-][^\s"']*))re", "$1[token]"},
+    {R"re((\b(?:password|identified(?: with \w+)? by) +')(?:[^']|'')+)re", "$1[token]"},  // SQL
     {R"re(("--?NAME"\s*,\s*")(?:[^"\\-]|\\.)(?:[^"\\]|\\.)*)re", "$1[token]"},
     {R"re(('--?NAME'\s*,\s*')(?:[^'\\-]|\\.)(?:[^'\\]|\\.)*)re", "$1[token]"},
     {R"re((\bpwd ?= ?)(?:\{[^}]*\}|"[^"]*"|'[^']*'|[^\s"'&;/\\][^\s"'&;\\]*))re",
@@ -28,18 +36,23 @@ constexpr FormText FORMS[] = {
     {R"re((\b(?:key|name)=\\?["']NAME\\?["']\s+value=\\?["'])(?:[^"'\\]|\\[^"'])+)re", "$1[token]"},
     {R"re((; ?name="(?:[^"]*WORDS\]?|token)"\r?\n(?:[^\r\n]+\r?\n)*\r?\n)[^\r\n]+)re", "$1[token]"},  // multipart
     {R"re(([?&;](?:(?:x-amz-|x-goog-)?signature|sig)=)[^\s"'&<\\]+)re", "$1[token]"},
-    {R"re((://[^/\s:@"']*:)[^/\s@"']+@)re", "$1[token]@"},
+    {R"re((://[^/\s:@"']*:)[^/\s"']+@)re", "$1[token]@"},
+    {R"re((\w:)[^\s:"']+(@(?:tcp|unix)\())re", "$1[token]$2"},  // Go's MySQL driver
 };
-constexpr std::string_view NAME = R"((?:[\w.-]*WORDS|token))";
+constexpr std::string_view NAME = R"((?:[\w.-]*WORDS|token|(?-i:[Pp]wd)))";
 constexpr std::string_view VALUE =
-    R"re((?:(?:basic|bearer|digest|token|apikey) +)?(?:"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|(?:[^\s"'&,;\\]|\\[^\s"'])+))re";
-constexpr std::string_view HINT = R"(WORDS|\btoken["'\\=>]|[<:]token\s|\bpwd|[?&;-]sig(?:nature)?=|://[^/\s@]*@)";
+    R"re((?:(?:basic|bearer|digest|token|apikey) +)?)re"
+    R"re((?:"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|(?:\[[^\]"\n]*\]|[^\s"'&,;\\]|\\[^\s"'])+))re";
+constexpr std::string_view PARAMETER = R"re([\w-]+=(?:"\w[^"]*"|[^\s"',\\]+))re";
+constexpr std::string_view COLOR = R"((?:(?:\x1b|\\u001b)\[[0-9;]*m)*)";
+constexpr std::string_view HINT =
+    R"(WORDS|\btoken["'\\=>:\x1b]|[<:]token\s|\bpwd|[?&;-]sig(?:nature)?=|://[^/\s@]*@|@(?:tcp|unix)\(|identified )";
 
 /// A regular expression that knows no capitals, with the words filled in.
 Result<model::Pattern> make_pattern(std::string_view regex) {
     std::string out = "(?is)" + std::string(regex);
     constexpr std::pair<std::string_view, std::string_view> MEANINGS[] = {
-        {"NAME", NAME}, {"VALUE", VALUE}, {"WORDS", SECRET_WORDS}};
+        {"NAME", NAME}, {"VALUE", VALUE}, {"PARAMETER", PARAMETER}, {"COLOR", COLOR}, {"WORDS", SECRET_WORDS}};
     for (const auto& [word, meaning] : MEANINGS)
         for (size_t at = out.find(word); at != std::string::npos; at = out.find(word, at + meaning.size()))
             out.replace(at, word.size(), meaning);

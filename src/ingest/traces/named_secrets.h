@@ -12,11 +12,12 @@ namespace belfry::ingest {
 
 /// Regular expression of what names end with whose value is a secret: "password", "x.api_key", "clientSecret".
 inline constexpr std::string_view SECRET_WORDS =
-    R"((?:authorization|cookie|password|passwd|passphrase|secret|(?:api|secret|private|access|account|encryption)[_.-]?key)"
-    R"(|(?:access|refresh|auth|id|session|api|csrf|xsrf|bearer|private|security|deploy|vault)[_.-]?token))";
+    R"((?:authorization|cookie|(?:password|passwd)(?:[_.-]?(?:confirm|confirmation|new|old|repeat|hash|[0-9]))?|passphrase)"
+    R"(|secret|(?:api|secret|private|access|account|encryption)[_.-]?key|[_.-]token|(?-i:[a-z]Token))"
+    R"(|(?:access|refresh|auth|id|session|api|csrf|xsrf|bearer|private|security|deploy|vault)token))";
 
 /// Finds values that stand behind such a name in a text, as programs write them: in JSON (also within a text of JSON), in
-/// dictionaries, URL-encoded and multipart forms, logfmt, headers, command options and argument lists, XML, connection strings, and the
+/// dictionaries, URL-encoded and multipart forms, logfmt, headers, command options and argument lists, XML, SQL, connection strings, and the
 /// credentials and signatures of URLs. Immutable; any
 /// thread.
 class NamedSecrets {

@@ -25,7 +25,8 @@ std::vector<std::string> scrubbed(const SpanRulesConfig& config,
             builder.add_label(label.name, label.value);
     }
     const auto all = builder.finish();
-    const uint64_t count = LineSecrets::make(config).value().apply(*all, builder.renamed_fields());
+    const uint64_t count =
+        LineSecrets::make(config).value().apply(*all, builder.renamed_fields(), limits.line_bytes_max);
     if (had != nullptr) *had = count;
     std::vector<std::string> out;
     for (const model::LogLines::Line& line : all->lines) {
@@ -52,6 +53,25 @@ TEST_CASE("secrets in lines are replaced by the rules that spans have, and lines
                                   "sign in password=[token] user=[mail]", R"({"user":"ann","api_key":"[token]","n":1})",
                                   "level=info access_token=[token] user=ann password=[token]"});
     CHECK(had == 4);
+}
+
+TEST_CASE("truncation leaves no part of a secret") {
+    const size_t limit = LogConfig().line_bytes_max;
+    for (const std::string_view secret : {"ann.berg@shop.example", "4111 1111 1111 1111"}) {
+        const std::string filler(limit - 16, 'x');
+        const std::string text = fmt::format("{} {}", filler, secret);
+        for (const Line& line : {Line{text}, Line{"short", {{"note", text}}}}) {
+            const std::string stored = scrubbed({.secrets = {"card", "mail"}}, {line}).front();
+            CHECK(stored.find(filler) != std::string::npos);
+            CHECK(stored.find(secret.substr(0, 4)) == std::string::npos);
+        }
+    }
+    CHECK(scrubbed({.secrets = {"mail"}}, {{"a b", {{"original_bytes", "9"}}}}) == Texts{"a b original_bytes=9"});
+}
+
+TEST_CASE("an exemption applies to a log field whose name was normalized") {
+    CHECK(scrubbed({.secrets = {"mail"}, .secrets_kept = {{.service = "shop", .attribute = "mail.to"}}},
+                   {{"sent", {{"mail.to", "ann@shop.example"}}}}) == Texts{"sent mail_to=ann@shop.example"});
 }
 
 TEST_CASE("values behind the name of a secret are replaced however a program writes them") {

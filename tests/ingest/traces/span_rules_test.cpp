@@ -155,17 +155,47 @@ TEST_CASE("secrets are found in the forms in which instrumentation sends them") 
         {"form-data; name=\"password\"\r\nContent-Type: text/plain\r\n\r\nfig tree\r\n--b",
          "form-data; name=\"password\"\r\nContent-Type: text/plain\r\n\r\n[token]\r\n--b"},
         {"PRIVATE-TOKEN: kiwi", "PRIVATE-TOKEN: [token]"},
+        {"Authorization: Api-Key kiwi\nHost: a", "Authorization: [token]\nHost: a"},
+        {R"(Authorization: OAuth key="a", signature="b" sent)", "Authorization: [token] sent"},
+        {R"(["Authorization: Negotiate YQ=","b"])", R"(["Authorization: [token]","b"])"},
+        {"map[Authorization:[Basic kiwi] Host:[a]]", "map[Authorization:[token] Host:[a]]"},
+        {R"({"Authorization":[]string{"Token kiwi"}})", R"({"Authorization":[]string{"[token]"}})"},
+        {R"(Cookie: a=b; c="x"; sid=kiwi)", "Cookie: [token]"},
+        {R"({:password=>"kiwi", :a=>1})", "{:password=>[token], :a=>1}"},
+        {R"({"password_confirmation"=>"kiwi"})", R"({"password_confirmation"=>"[token]"})"},
+        {"[password] => kiwi", "[password] => [token]"},
+        {"'password' => 'kiwi'", "'password' => '[token]'"},
+        {"{'password': ['kiwi', 'fig']}", "{'password': '[token]'}"},
+        {R"({'password': "it's"})", R"({'password': "[token]"})"},
+        {"[(b'authorization', b'Token kiwi')]", "[(b'authorization', b'[token]')]"},
+        {"password:   kiwi", "password:   [token]"},
+        {"password= kiwi a", "password= [token] a"},
+        {"\x1b[36mpassword\x1b[0m=\x1b[35mkiwi a", "\x1b[36mpassword\x1b[0m=\x1b[35m[token] a"},
+        {"GITHUB_TOKEN=kiwi slackToken=fig", "GITHUB_TOKEN=[token] slackToken=[token]"},
+        {"auth:\n  token: kiwi", "auth:\n  token: [token]"},
+        {"shop --token kiwi -v", "shop --token [token] -v"},
+        {"postgres://ann:p@ss@db:5432/x", "postgres://ann:[token]@db:5432/x"},
+        {"ann:kiwi@tcp(db:3306)/x", "ann:[token]@tcp(db:3306)/x"},
+        {"ALTER USER ann WITH PASSWORD 'it''s'", "ALTER USER ann WITH PASSWORD '[token]'"},
+        {"CREATE USER ann IDENTIFIED BY 'kiwi'", "CREATE USER ann IDENTIFIED BY '[token]'"},
     };
-    for (const auto& [text, clean] : cases)
+    for (const auto& [text, clean] : cases) {
         CHECK(rules.scrub(text).value_or("unchanged") == clean);
+        CHECK(rules.scrub(clean).value_or(std::string(clean)) == clean);
+    }
     for (const std::string_view text :
-         {"logo@2x.png", "getty@tty1.service", "id 4111111111111111110", "0.4111111111111111", "PWD=/home/ann",
-          "usage: login <password> <host>", "100% of a+b %zz %4", "password=[token]"})
+         {"password= user=ann", "Unexpected token: }", "input_tokens=7", "logo@2x.png", "getty@tty1.service",
+          "id 4111111111111111110", "0.4111111111111111", "PWD=/home/ann", "usage: login <password> <host>",
+          "100% of a+b %zz %4", "password=[token]"})
         CHECK(rules.scrub(text).value_or("unchanged") == "unchanged");
     CHECK(rules.scrub("4111111111111111110", "payment.pan") == "[card]");
     const Changed got({.secrets = {"token"}},
                       span_with({{"auth.token", "a"}, {"http.request.header.private-token", "b"}}));
     CHECK(got.attributes() == Texts{"auth.token=[token]", "http.request.header.private-token=[token]"});
+    for (const char* name : {"user.token", "env.GITLAB_TOKEN", "password.new", "a_password_2", "db.pwd"})
+        CHECK(rules.names_secret(name));
+    for (const char* name : {"env.PWD", "gen_ai.token.type", "k8s.secret.name"})
+        CHECK_FALSE(rules.names_secret(name));
 }
 
 TEST_CASE("a dropped attribute is removed everywhere, but the resource keeps its service name") {
