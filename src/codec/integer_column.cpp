@@ -254,7 +254,7 @@ size_t first_coded(Kind kind) {
 }
 
 // A code that is an escape or whose parameter is too wide for one look at the bits.
-uint64_t get_long_code(BitReader& in, unsigned k) {
+[[gnu::always_inline]] inline uint64_t get_long_code(BitReader& in, unsigned k) {
     const auto zeros = static_cast<unsigned>(std::countl_zero(in.peek()));
     if (zeros < ESCAPE_ZEROS) {
         in.skip(zeros + 1);
@@ -267,7 +267,7 @@ uint64_t get_long_code(BitReader& in, unsigned k) {
 
 // One group of Rice codes. A look at the bits is a load and a byte swap that wait for the position, so as many codes as
 // surely fit are taken from each: what one code waits for is then the count of zeros and a shift.
-void get_rice_group(BitReader& in, unsigned k, int64_t centre, int64_t* r, size_t n) {
+[[gnu::always_inline]] inline void get_rice_codes(BitReader& in, unsigned k, int64_t centre, int64_t* r, size_t n) {
     constexpr unsigned GOOD_BITS = 57;
     constexpr unsigned K_PAIRS = 16;            // with a larger parameter a second code hardly ever fits
     const unsigned longest = ESCAPE_ZEROS + k;  // of a code that is no escape
@@ -308,7 +308,31 @@ void get_rice_group(BitReader& in, unsigned k, int64_t centre, int64_t* r, size_
     }
 }
 
-Status get_group(BitReader& in, int64_t* r, size_t n) {
+// The reader is passed by value, so that it stays in registers: a store to `r` could otherwise change it.
+BitReader get_rice_group(BitReader in, unsigned k, int64_t centre, int64_t* r, size_t n) {
+    get_rice_codes(in, k, centre, r, n);
+    return in;
+}
+
+#if defined(__x86_64__)
+// The same with instructions that count zeros and shift in one cycle.
+[[gnu::target("lzcnt,bmi2")]] BitReader get_rice_group_bmi2(
+    BitReader in, unsigned k, int64_t centre, int64_t* r, size_t n) {
+    get_rice_codes(in, k, centre, r, n);
+    return in;
+}
+#endif
+
+using RiceDecoder = decltype(&get_rice_group);
+
+RiceDecoder choose_rice_decoder() {
+#if defined(__x86_64__)
+    if (__builtin_cpu_supports("lzcnt") && __builtin_cpu_supports("bmi2")) return get_rice_group_bmi2;
+#endif
+    return get_rice_group;
+}
+
+Status get_group(BitReader& in, RiceDecoder decoder, int64_t* r, size_t n) {
     const auto centre_width = static_cast<unsigned>(in.get(7));
     if (centre_width > 64) return make_error(Code::corrupt, "integer column: center of {} bits", centre_width);
     const int64_t centre = unzigzag(in.get(centre_width));
@@ -325,7 +349,58 @@ Status get_group(BitReader& in, int64_t* r, size_t n) {
         }
         return {};
     }
-    get_rice_group(in, k, centre, r, n);
+    in = decoder(in, k, centre, r, n);
+    return {};
+}
+
+Status decode(std::string_view bytes, RiceDecoder decoder, std::span<int64_t> out) {
+    if (out.empty())
+        return bytes.empty() ? Status()
+                             : make_error(Code::corrupt, "integer column: {} bytes in an empty column", bytes.size());
+    const auto torn = [] { return make_error(Code::corrupt, "integer column: truncated header"); };
+    ByteReader reader(bytes);
+    uint8_t raw_kind = 0;
+    if (!reader.le(&raw_kind)) return torn();
+    if (raw_kind > SLOPED) return make_error(Code::corrupt, "integer column: kind {}", raw_kind);
+    const auto kind = static_cast<Kind>(raw_kind);
+    int64_t start = 0;
+    int64_t step = 0;
+    if (kind != ORDER_0 && !reader.zigzag64(&start)) return torn();
+    if ((kind == ORDER_2 || kind == LINE || kind == SLOPED) && !reader.zigzag64(&step)) return torn();
+    if (kind == LINE || kind == CONSTANT) {
+        int64_t value = start;
+        for (int64_t& v : out)
+            v = value, value = add(value, step);
+        return reader.done() ? Status() : make_error(Code::corrupt, "integer column: {} trailing bytes", reader.left());
+    }
+    const size_t first = first_coded(kind);
+    if (first > out.size())
+        return make_error(Code::corrupt, "integer column: order {} of {} values", raw_kind, out.size());
+    if (first > 0) out[0] = start;
+    if (kind == ORDER_2) out[1] = add(start, step);
+    const std::string_view stream = bytes.substr(bytes.size() - reader.left());
+    BitReader in(stream);
+    int64_t value = kind == ORDER_2 ? out[1] : start;
+    for (size_t s = first; s < out.size(); s += GROUP) {
+        const size_t e = std::min(out.size(), s + GROUP);
+        if (Status status = get_group(in, decoder, &out[s], e - s); !status) return status;
+        if (in.overrun())
+            return make_error(Code::corrupt, "integer column: truncated at value {} of {}", s, out.size());
+        if (kind == ORDER_1) {
+            for (size_t i = s; i < e; i++)
+                out[i] = value = add(value, out[i]);
+        } else if (kind == ORDER_2) {
+            for (size_t i = s; i < e; i++) {
+                step = add(step, out[i]);
+                out[i] = value = add(value, step);
+            }
+        } else if (kind == SLOPED) {
+            for (size_t i = s; i < e; i++)
+                out[i] = add(add(out[i], start), mul(step, static_cast<int64_t>(i)));
+        }
+    }
+    if (in.bytes_read() != stream.size())
+        return make_error(Code::corrupt, "integer column: {} trailing bytes", stream.size() - in.bytes_read());
     return {};
 }
 
@@ -368,54 +443,12 @@ void encode_integers(std::span<const int64_t> v, std::string& out, std::span<con
 }
 
 Status decode_integers(std::string_view bytes, std::span<int64_t> out) {
-    if (out.empty())
-        return bytes.empty() ? Status()
-                             : make_error(Code::corrupt, "integer column: {} bytes in an empty column", bytes.size());
-    const auto torn = [] { return make_error(Code::corrupt, "integer column: truncated header"); };
-    ByteReader reader(bytes);
-    uint8_t raw_kind = 0;
-    if (!reader.le(&raw_kind)) return torn();
-    if (raw_kind > SLOPED) return make_error(Code::corrupt, "integer column: kind {}", raw_kind);
-    const auto kind = static_cast<Kind>(raw_kind);
-    int64_t start = 0;
-    int64_t step = 0;
-    if (kind != ORDER_0 && !reader.zigzag64(&start)) return torn();
-    if ((kind == ORDER_2 || kind == LINE || kind == SLOPED) && !reader.zigzag64(&step)) return torn();
-    if (kind == LINE || kind == CONSTANT) {
-        int64_t value = start;
-        for (int64_t& v : out)
-            v = value, value = add(value, step);
-        return reader.done() ? Status() : make_error(Code::corrupt, "integer column: {} trailing bytes", reader.left());
-    }
-    const size_t first = first_coded(kind);
-    if (first > out.size())
-        return make_error(Code::corrupt, "integer column: order {} of {} values", raw_kind, out.size());
-    if (first > 0) out[0] = start;
-    if (kind == ORDER_2) out[1] = add(start, step);
-    const std::string_view stream = bytes.substr(bytes.size() - reader.left());
-    BitReader in(stream);
-    int64_t value = kind == ORDER_2 ? out[1] : start;
-    for (size_t s = first; s < out.size(); s += GROUP) {
-        const size_t e = std::min(out.size(), s + GROUP);
-        if (Status status = get_group(in, &out[s], e - s); !status) return status;
-        if (in.overrun())
-            return make_error(Code::corrupt, "integer column: truncated at value {} of {}", s, out.size());
-        if (kind == ORDER_1) {
-            for (size_t i = s; i < e; i++)
-                out[i] = value = add(value, out[i]);
-        } else if (kind == ORDER_2) {
-            for (size_t i = s; i < e; i++) {
-                step = add(step, out[i]);
-                out[i] = value = add(value, step);
-            }
-        } else if (kind == SLOPED) {
-            for (size_t i = s; i < e; i++)
-                out[i] = add(add(out[i], start), mul(step, static_cast<int64_t>(i)));
-        }
-    }
-    if (in.bytes_read() != stream.size())
-        return make_error(Code::corrupt, "integer column: {} trailing bytes", stream.size() - in.bytes_read());
-    return {};
+    static const RiceDecoder decoder = choose_rice_decoder();
+    return decode(bytes, decoder, out);
+}
+
+Status decode_integers_portable(std::string_view bytes, std::span<int64_t> out) {
+    return decode(bytes, get_rice_group, out);
 }
 
 }  // namespace belfry::codec

@@ -20,5 +20,7 @@ void encode_integers(std::span<const int64_t> integers, std::string& out, std::s
 
 /// Fills `out`, whose size is the column's count. `corrupt` unless `bytes` is exactly one column of that count.
 [[nodiscard]] Status decode_integers(std::string_view bytes, std::span<int64_t> out);
+/// The same without optional CPU instructions, so that tests cover both decoders on one machine.
+[[nodiscard]] Status decode_integers_portable(std::string_view bytes, std::span<int64_t> out);
 
 }  // namespace belfry::codec
