@@ -191,6 +191,7 @@ Result<std::string_view> DenseReader::record(uint32_t number) {
 
 Status IdReader::load(const kv::ReadFile::Entry& entry) {
     loaded_ = false;
+    next_ = 0;
     const Result<Block> block = block_by_id(file_, entry);
     if (!block) return skip_block(file_, entry, context_, block.error());
     block_ = *block;
@@ -218,9 +219,11 @@ Status IdReader::records(uint32_t id, std::vector<std::string_view>& out) {
     for (;;) {
         if (loaded_ && id >= first_ && id <= last_) {
             const uint32_t delta = id - first_;
-            for (size_t i = block_.lower_bound(delta); i < block_.count() && block_.id_delta(i) == delta; i++) {
-                out.push_back(block_.record(i));
-            }
+            const bool is_next = next_ > 0 && next_ < block_.count() && block_.id_delta(next_ - 1) < delta &&
+                                 block_.id_delta(next_) >= delta;
+            if (!is_next) next_ = block_.lower_bound(delta);
+            for (; next_ < block_.count() && block_.id_delta(next_) == delta; next_++)
+                out.push_back(block_.record(next_));
         }
         if (inside || (loaded_ && last_ > id)) return {};
         const auto entry = TRY(cursor_->next());

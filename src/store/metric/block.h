@@ -107,6 +107,7 @@ class IdReader {
     uint32_t first_ = 0;
     uint32_t last_ = 0;
     Block block_;
+    size_t next_ = 0;  // the record behind the last one that was found
     bool loaded_ = false;
 };
 

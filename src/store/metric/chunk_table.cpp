@@ -277,6 +277,25 @@ Status ChunkReader::read_records(
     return {};
 }
 
+Result<bool> ChunkReader::has_sample(uint32_t id, model::TimeRange range) {
+    const auto is_in_range = [&](int64_t time_ms) { return time_ms >= range.from_ms && time_ms < range.to_ms; };
+    records_.clear();
+    TRY(slab_.records(id, records_));
+    for (const std::string_view record : records_) {
+        ByteReader in(record);
+        const uint32_t number = TRY(chunk_head(id, in)).column;
+        if (const Result<ColumnHead> head = column_head(number)) {  // `column` reports corruption
+            if (is_in_range(head->first) || is_in_range(head->last)) return true;
+            if (head->first >= range.to_ms || head->last < range.from_ms) continue;
+        }
+        const TimeColumn times = TRY(column(number, range));
+        if (!times) continue;
+        const auto first = std::lower_bound(times->begin(), times->end(), range.from_ms);
+        if (first != times->end() && *first < range.to_ms) return true;
+    }
+    return false;
+}
+
 Result<bool> ChunkReader::read_newest(
     uint32_t id, model::TimeRange range, bool with_value, model::SampleColumns& out, ReadCounts& counts) {
     records_.clear();

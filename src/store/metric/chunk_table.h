@@ -69,6 +69,8 @@ class ChunkReader {
     /// Replaces `out` by the newest sample of `id` in `range`; false: none, `out` is as it was. Without `with_value` the value is only a stale marker or not.
     [[nodiscard]] Result<bool> read_newest(
         uint32_t id, model::TimeRange range, bool with_value, model::SampleColumns& out, ReadCounts& counts);
+    /// Whether `id` has a sample in `range`. Decodes no values, and timestamps only if a chunk reaches beyond both ends.
+    [[nodiscard]] Result<bool> has_sample(uint32_t id, model::TimeRange range);
     /// Appends the records of `id` that overlap `range`; of a file of this resolution.
     [[nodiscard]] Status read_records(
         uint32_t id, int64_t span_ms, model::TimeRange range, model::SampleRecords& out, ReadCounts& counts);

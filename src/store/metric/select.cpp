@@ -28,13 +28,9 @@ class SeriesInRange {
           range_(range),
           reader_(*file.file, file.number, columns_, context) {}
 
-    [[nodiscard]] Result<bool> has(uint32_t id) {
-        if (all_) return true;
-        found_.clear();
-        return reader_.read_newest(id, range_, false, found_, counts_);
-    }
+    [[nodiscard]] bool has_all() const { return all_; }
+    [[nodiscard]] Result<bool> has(uint32_t id) { return all_ ? Result<bool>(true) : reader_.has_sample(id, range_); }
     [[nodiscard]] Result<bool> has_any(const PartIndex::ReadSeries& series) {
-        if (all_) return true;
         const Ids* ids = TRY(series());
         for (const uint32_t id : *ids)
             if (TRY(has(id))) return true;
@@ -47,8 +43,6 @@ class SeriesInRange {
     const model::TimeRange range_;
     ColumnCache columns_{COLUMNS_BYTES_MAX};
     ChunkReader reader_;
-    model::SampleColumns found_;
-    ReadCounts counts_;
 };
 
 }  // namespace
@@ -159,6 +153,30 @@ Result<std::unique_ptr<MetricSelection>> MetricStoreImpl::select(std::string_vie
 
 namespace {
 
+/// Sorts by the eight bytes behind the common prefix, which decide most comparisons without reading the strings.
+void sort_texts(std::vector<std::string_view>& texts) {
+    if (texts.empty()) return;
+    std::string_view prefix = texts.front();
+    for (const std::string_view text : texts)
+        prefix = {prefix.begin(), std::ranges::mismatch(prefix, text).in1};
+    struct Keyed {
+        uint64_t key = 0;
+        std::string_view text;
+    };
+    std::vector<Keyed> keyed;
+    keyed.reserve(texts.size());
+    for (const std::string_view text : texts) {
+        uint64_t key = 0;
+        for (size_t i = prefix.size(); i < prefix.size() + sizeof key; ++i)
+            key = key << 8 | (i < text.size() ? static_cast<unsigned char>(text[i]) : 0U);
+        keyed.push_back({key, text});
+    }
+    // a merge sort: values arrive in ascending runs, such as host_1 to host_9
+    std::stable_sort(keyed.begin(), keyed.end(),
+                     [](const Keyed& a, const Keyed& b) { return a.key != b.key ? a.key < b.key : a.text < b.text; });
+    std::ranges::transform(keyed, texts.begin(), &Keyed::text);
+}
+
 /// Strings without doubles, sorted at the end.
 class TextSet {
   public:
@@ -168,7 +186,7 @@ class TextSet {
     [[nodiscard]] bool has(std::string_view text) const { return texts_.find(text) != texts_.end(); }
     [[nodiscard]] std::vector<std::string> sorted(size_t limit) const {
         std::vector<std::string_view> views(texts_.begin(), texts_.end());
-        std::sort(views.begin(), views.end());
+        sort_texts(views);
         if (limit != 0 && views.size() > limit) views.resize(limit);
         return {views.begin(), views.end()};
     }
@@ -178,22 +196,62 @@ class TextSet {
     std::unordered_set<std::string_view> texts_;
 };
 
+/// A value of a part's label that no other source has listed.
+struct Candidate {
+    std::string_view value;
+    uint32_t first_series = 0;
+    bool is_in_range = false;
+};
+
+/// Mostly the first series of a value is in range. Those are read in the order of the file, and the others only if needed.
+Status check_candidates(const PartIndex& index,
+                        std::string_view name,
+                        SeriesInRange& in_range,
+                        std::span<Candidate> candidates) {
+    std::vector<Candidate*> by_series;
+    for (Candidate& candidate : candidates)
+        by_series.push_back(&candidate);
+    std::ranges::sort(by_series, {}, [](const Candidate* one) { return one->first_series; });
+    for (Candidate* candidate : by_series)
+        candidate->is_in_range = TRY(in_range.has(candidate->first_series));
+    if (std::ranges::all_of(candidates, &Candidate::is_in_range)) return {};
+    auto next = candidates.begin();
+    return index.for_each_posting_list(name,
+                                       [&](std::string_view value, const PartIndex::ReadSeries& series) -> Status {
+                                           if (next == candidates.end() || next->value != value) return {};
+                                           if (!next->is_in_range) next->is_in_range = TRY(in_range.has_any(series));
+                                           ++next;
+                                           return {};
+                                       });
+}
+
 /// Adds the values of a part's label that have a sample in the range to `values`, which stays sorted and distinct.
+/// After an error, it adds those that it has found.
 Status merge_values(const PartIndex& index,
                     std::string_view name,
                     SeriesInRange& in_range,
                     std::vector<std::string>& values) {
     const size_t known = values.size();
     size_t at = 0;
-    Status done =
+    std::vector<Candidate> candidates;
+    Status listed =
         index.for_each_posting_list(name, [&](std::string_view value, const PartIndex::ReadSeries& series) -> Status {
             while (at < known && values[at] < value)
                 ++at;
-            if ((at == known || values[at] != value) && TRY(in_range.has_any(series))) values.emplace_back(value);
+            if (at < known && values[at] == value) return {};
+            if (in_range.has_all())
+                candidates.push_back({.value = value, .is_in_range = true});
+            else if (const Ids* ids = TRY(series()); !ids->empty())
+                candidates.push_back({.value = value, .first_series = ids->front()});
             return {};
         });
+    Status checked = in_range.has_all() ? Status() : check_candidates(index, name, in_range, candidates);
+    values.reserve(known + candidates.size());
+    for (const Candidate& candidate : candidates)
+        if (candidate.is_in_range) values.emplace_back(candidate.value);
     std::inplace_merge(values.begin(), values.begin() + static_cast<ptrdiff_t>(known), values.end());
-    return done;
+    TRY(std::move(listed));
+    return checked;
 }
 
 /// The ids that any of the selectors accepts; without selectors all of the tenant.
@@ -267,7 +325,7 @@ Result<std::vector<std::string>> MetricStoreImpl::label_values(const MetricScope
         seen = shelf_.view();
         if (whole_tenant && !index_.has_tenants()) {
             std::vector<std::string_view> in_head = values_in_range(*seen, name, scope.range);
-            std::ranges::sort(in_head);
+            sort_texts(in_head);
             listed.assign(in_head.begin(), in_head.end());
         } else {
             for (const Slot slot : TRY(slots_in_scope(*seen, scope))) {
@@ -288,53 +346,60 @@ Result<std::vector<std::string>> MetricStoreImpl::label_values(const MetricScope
             }
             return {};
         }));
-    std::vector<std::string> out = values.sorted(scope.limit);
-    const auto middle =
-        out.insert(out.end(), std::make_move_iterator(listed.begin()), std::make_move_iterator(listed.end()));
-    std::inplace_merge(out.begin(), middle, out.end());
-    out.erase(std::unique(out.begin(), out.end()), out.end());
+    std::vector<std::string> out = std::move(listed);
+    if (std::vector<std::string> others = values.sorted(scope.limit); !others.empty()) {
+        const auto middle =
+            out.insert(out.end(), std::make_move_iterator(others.begin()), std::make_move_iterator(others.end()));
+        std::inplace_merge(out.begin(), middle, out.end());
+        out.erase(std::unique(out.begin(), out.end()), out.end());
+    }
     if (scope.limit != 0 && out.size() > scope.limit) out.resize(scope.limit);
     return out;
 }
 
-// Mostly the first series of a value is in range, so those are looked up together.
+// Mostly the first series of a value is in range. Each round looks at a longer run of the series of all undecided values.
 std::vector<std::string_view> MetricStoreImpl::values_in_range(const MetricView& v,
                                                                std::string_view name,
                                                                model::TimeRange range) const {
+    std::vector<const HeadEpoch*> epochs;
+    for (const auto& epoch : v.epochs)
+        if (epoch->min_time_ms() < range.to_ms && epoch->max_time_ms() >= range.from_ms) epochs.push_back(epoch.get());
+    if (epochs.empty() && v.seals.empty()) return {};
+    struct Undecided {
+        std::string_view value;
+        std::span<const Slot> slots;  // not looked at yet
+    };
+    std::vector<Undecided> undecided;
+    index_.for_each_value(name, [&](std::string_view value, const Ids& slots) { undecided.push_back({value, slots}); });
     std::vector<std::string_view> out;
-    std::vector<std::pair<std::string_view, const Ids*>> open;
-    std::vector<Slot> firsts;
-    index_.for_each_value(name, [&](std::string_view value, const Ids& slots) {
-        if (slots.empty()) return;
-        open.emplace_back(value, &slots);
-        firsts.push_back(slots.front());
-    });
-    std::vector<std::vector<EpochMark>> marks(v.epochs.size());
-    for (size_t e = 0; e < marks.size(); ++e)
-        v.epochs[e]->mark(firsts, range, marks[e]);
-    for (size_t i = 0; i < open.size(); ++i)
-        if (std::ranges::any_of(marks, [&](const auto& of_epoch) { return !of_epoch[i].empty(); }) ||
-            any_in_range(v, *open[i].second, range))
-            out.push_back(open[i].first);
-    return out;
-}
-
-bool MetricStoreImpl::any_in_range(const MetricView& v, const Ids& slots, model::TimeRange range) const {
-    std::vector<Slot> some;
-    std::vector<EpochMark> marks;
-    // mostly the first is; where few are, longer and longer runs cost a lock each
-    for (size_t begin = 0, run = 1; begin < slots.size(); begin += some.size(), run *= 4) {
-        const auto from = slots.begin() + static_cast<ptrdiff_t>(begin);
-        some.assign(from, from + static_cast<ptrdiff_t>(std::min(run, slots.size() - begin)));
-        for (const Slot slot : some) {
-            if (index_.overlaps(slot, range.from_ms, range.to_ms)) return true;
+    std::vector<Slot> slots;
+    std::vector<std::vector<EpochMark>> marks(epochs.size());
+    const auto is_in_range = [&](size_t i) {
+        return std::ranges::any_of(marks, [&](const auto& of_epoch) { return !of_epoch[i].empty(); }) ||
+               (!v.seals.empty() && index_.overlaps(slots[i], range.from_ms, range.to_ms));
+    };
+    for (size_t run = 1; !undecided.empty(); run *= 4) {
+        slots.clear();
+        for (const Undecided& one : undecided)
+            for (const Slot slot : one.slots.first(std::min(run, one.slots.size())))
+                slots.push_back(slot);
+        for (size_t e = 0; e < epochs.size(); ++e)
+            epochs[e]->mark(slots, range, marks[e]);
+        size_t at = 0;
+        size_t kept = 0;
+        for (const Undecided& one : undecided) {
+            const size_t end = at + std::min(run, one.slots.size());
+            while (at < end && !is_in_range(at))
+                ++at;
+            if (at < end)
+                out.push_back(one.value);
+            else if (one.slots.size() > run)
+                undecided[kept++] = {one.value, one.slots.subspan(run)};
+            at = end;
         }
-        for (const auto& epoch : v.epochs) {
-            epoch->mark(some, range, marks);
-            if (std::any_of(marks.begin(), marks.end(), [](const EpochMark& m) { return !m.empty(); })) return true;
-        }
+        undecided.resize(kept);
     }
-    return false;
+    return out;
 }
 
 Result<std::vector<Slot>> MetricStoreImpl::slots_in_scope(const MetricView& v, const MetricScope& scope) const {

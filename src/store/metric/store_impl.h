@@ -81,8 +81,6 @@ class MetricStoreImpl final : public Lifecycle<MetricStore, MetricView, MetricHe
     /// Slots (ascending) with samples in the scope's range; under the index's lock.
     [[nodiscard]] Result<std::vector<Slot>> slots_in_scope(const MetricView& v, const MetricScope& scope) const;
 
-    /// Has any of the slots samples in the range? Under the index's lock.
-    [[nodiscard]] bool any_in_range(const MetricView& v, const Ids& slots, model::TimeRange range) const;
     /// Valid while the index is locked.
     [[nodiscard]] std::vector<std::string_view> values_in_range(const MetricView& v,
                                                                 std::string_view name,
