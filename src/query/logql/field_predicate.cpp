@@ -42,10 +42,11 @@ class Condition final : public Meaning {
         if (!entry_.error().empty()) return {Verdict::unknown};
         return {passes ? Verdict::wanted : Verdict::unwanted};
     }
-    [[nodiscard]] std::optional<Verdict> of_number(uint64_t value) override {
-        if (filter_.kind != LabelFilter::Kind::number) return std::nullopt;
+    [[nodiscard]] bool of_number(uint64_t value, Verdict& out) override {
+        if (filter_.kind != LabelFilter::Kind::number) return false;
         const bool passes = holds(filter_.comparison, static_cast<double>(value), filter_.number);
-        return Verdict{passes ? Verdict::wanted : Verdict::unwanted};
+        out = {passes ? Verdict::wanted : Verdict::unwanted};
+        return true;
     }
 
   private:
@@ -64,9 +65,10 @@ class Sample final : public Meaning {
         const auto sample = sample_of(*value, conversion_);
         return sample ? Verdict{Verdict::wanted, 0, *sample} : Verdict{Verdict::unknown};
     }
-    [[nodiscard]] std::optional<Verdict> of_number(uint64_t value) override {
-        if (conversion_ != Unwrap::Conversion::number) return std::nullopt;
-        return Verdict{Verdict::wanted, 0, static_cast<double>(value)};
+    [[nodiscard]] bool of_number(uint64_t value, Verdict& out) override {
+        if (conversion_ != Unwrap::Conversion::number) return false;
+        out = {Verdict::wanted, 0, static_cast<double>(value)};
+        return true;
     }
 
   private:
@@ -154,16 +156,21 @@ class FieldPredicate::LinesByParts final : public model::LinePredicate::ByParts 
     }
     [[nodiscard]] Verdict evaluate(model::LineParts& line) override {
         Verdict out{Verdict::wanted};
-        if (condition_) out = condition_->evaluate(line);
-        if (out.kind == Verdict::wanted && sample_) out = sample_->evaluate(line);
+        if (condition_) condition_->evaluate(line, out);
+        if (out.kind == Verdict::wanted && sample_) sample_->evaluate(line, out);
         if (out.kind == Verdict::wanted && series_) {
-            const Verdict series = series_->evaluate(line);
-            if (series.kind == Verdict::unknown) return series;
+            Verdict series;
+            series_->evaluate(line, series);
+            if (series.kind == Verdict::unknown) out.kind = Verdict::unknown;
             out.series = series.series;
         }
-        if (out.kind != Verdict::wanted || !group_) return out;
-        const Verdict group = group_->evaluate(line);
-        return {group.kind, has_groups_ ? group.group : 0, out.value, out.series};
+        if (out.kind == Verdict::wanted && group_) {
+            Verdict group;
+            group_->evaluate(line, group);
+            out.kind = group.kind;
+            out.group = has_groups_ ? group.group : 0;
+        }
+        return out;
     }
     [[nodiscard]] std::span<const std::string> groups() const override { return groups_.labels(); }
 

@@ -10,7 +10,8 @@ FieldReader::FieldReader(std::unique_ptr<const FieldScanner> scanner, Meaning& m
 void FieldReader::clear() {
     numbers_.clear();
     states_.clear();
-    steps_.clear();
+    transitions_.clear();
+    literals_.clear();
     state_numbers_.clear();
     meaning_.forget();
     missing_ = meaning_.of(std::nullopt);
@@ -21,7 +22,7 @@ void FieldReader::begin(std::span<const model::FixedText> texts) {
     if (numbers_.size() > KEPT_MAX || meaning_.kept() > KEPT_MAX) clear();
     texts_ = texts;
     numbers_of_.clear();
-    shortcuts_.assign(texts.size(), {});
+    last_.assign(texts.size(), {});
     std::string key;
     for (const model::FixedText& text : texts) {
         key.assign(1, static_cast<char>(text.next));
@@ -30,72 +31,91 @@ void FieldReader::begin(std::span<const model::FixedText> texts) {
     }
 }
 
-FieldReader::Verdict FieldReader::evaluate(model::LineParts& line) {
+void FieldReader::evaluate(model::LineParts& line, Verdict& out) {
     const std::span<const uint32_t> texts = line.texts();
-    Verdict verdict = missing_;
-    Begin begin;
+    Transition* const last = last_.data();
+    out = missing_;
+    Position begin;
+    uint32_t number_end = UNKNOWN;  // the text behind the number that the value begins with
     uint32_t state = 0;
-    for (size_t i = 0; i < texts.size(); ++i) {
-        Shortcut& shortcut = shortcuts_[texts[i]];
-        if (shortcut.from == state) {
-            state = shortcut.to;
-            continue;
+    for (uint32_t i = 0; i < texts.size(); ++i) {
+        Transition& step = last[texts[i]];
+        if (step.from != state) [[unlikely]]
+            step = transition_of(state, texts[i]);
+        state = step.to;
+        if (step.action == Transition::none) continue;
+        if (step.action == Transition::end_value) {
+            const bool is_number = i == number_end && step.at == 0;
+            if (!is_number || !meaning_.of_number(line.number(begin.text), out))
+                out = meaning_.of(read_value(line, begin, {i, step.at}));
+        } else if (step.action == Transition::literal) {
+            out = literals_[step.at];
+        } else if (step.action != Transition::check) {
+            begin = {i, step.at};
+            number_end = step.action == Transition::begin_number ? i + 1 : UNKNOWN;
         }
-        const Outcome& step = next(state, texts[i]);
-        const uint32_t before = std::exchange(state, step.state);
-        if (step.is_literal)
-            verdict = step.verdict;
-        else if (step.value.end >= 0)
-            verdict = evaluate_value(line, begin, i, static_cast<size_t>(step.value.end));
-        else if (step.value.begin >= 0)
-            begin = {i, static_cast<size_t>(step.value.begin)};
-        const FieldScanner::State& after = *states_[state];
-        if (after.mode == FieldScanner::State::failed) return {Verdict::unknown};
-        if (after.found && verdict.kind != Verdict::wanted) return verdict;
-        if (after.mode == FieldScanner::State::done) return verdict;
-        if (step.value.begin < 0 && step.value.end < 0 && after.found == states_[before]->found)
-            shortcut = {before, state};
+        if (step.mode == FieldScanner::State::failed) break;
+        if (step.mode == FieldScanner::State::done || (step.found && out.kind != Verdict::wanted)) return;
     }
-    return {Verdict::unknown};
+    out = {Verdict::unknown};
 }
 
 uint32_t FieldReader::number_of(const FieldScanner::State& state) {
     const auto [found, is_new] = state_numbers_.try_emplace(state, static_cast<uint32_t>(states_.size()));
     if (is_new) {
         states_.push_back(&found->first);
-        steps_.emplace_back();
+        transitions_.emplace_back();
     }
     return found->second;
 }
 
-const FieldReader::Outcome& FieldReader::scan(uint32_t state, uint32_t text) {
+const FieldReader::Transition& FieldReader::transition_of(uint32_t state, uint32_t text) {
     const uint32_t number = numbers_of_[text];
-    FieldScanner::State after = *states_[state];
-    Outcome out;
-    scanner_->read(texts_[text], after, out.value);
-    out.is_literal = out.value.begin >= 0 && out.value.end >= 0;
-    if (out.is_literal) {
-        const auto begin = static_cast<size_t>(out.value.begin);
-        out.verdict = meaning_.of(texts_[text].text.substr(begin, static_cast<size_t>(out.value.end) - begin));
+    if (number >= transitions_[state].size()) transitions_[state].resize(numbers_.size());
+    if (transitions_[state][number].from == UNKNOWN) {
+        const Transition scanned = scan(state, text);  // may add a state
+        transitions_[state][number] = scanned;
     }
-    out.state = number_of(after);
-    if (number >= steps_[state].size()) steps_[state].resize(numbers_.size());
-    return steps_[state][number] = out;
+    return transitions_[state][number];
 }
 
-FieldReader::Verdict FieldReader::evaluate_value(model::LineParts& line, const Begin& begin, size_t text, size_t end) {
-    const model::FixedText& first = texts_[line.texts()[begin.text]];
-    const bool is_number = text == begin.text + 1 && end == 0 && begin.at == first.text.size() &&
-                           first.next == model::FixedText::Next::number;
-    if (is_number)
-        if (const auto verdict = meaning_.of_number(line.number(begin.text))) return *verdict;
-    value_ = first.text.substr(begin.at);
-    for (size_t i = begin.text; i < text; ++i) {
+FieldReader::Transition FieldReader::scan(uint32_t state, uint32_t text) {
+    const model::FixedText& part = texts_[text];
+    FieldScanner::State after = *states_[state];
+    FieldScanner::Value value;
+    scanner_->read(part, after, value);
+    Transition out{.from = state, .to = number_of(after), .mode = after.mode, .found = after.found};
+    const auto begin = static_cast<uint32_t>(value.begin);
+    const auto end = static_cast<uint32_t>(value.end);
+    if (value.begin >= 0 && value.end >= 0) {
+        out.action = Transition::literal;
+        out.at = static_cast<uint32_t>(literals_.size());
+        literals_.push_back(meaning_.of(part.text.substr(begin, end - begin)));
+    } else if (value.end >= 0) {
+        out.action = Transition::end_value;
+        out.at = end;
+    } else if (value.begin >= 0) {
+        const bool is_number = begin == part.text.size() && part.next == model::FixedText::Next::number;
+        out.action = is_number ? Transition::begin_number : Transition::begin_value;
+        out.at = begin;
+    } else if (after.mode != FieldScanner::State::reading || after.found != states_[state]->found) {
+        out.action = Transition::check;
+    }
+    return out;
+}
+
+std::string_view FieldReader::read_value(model::LineParts& line, Position begin, Position end) {
+    const auto append = [this](std::string_view text) {
+        if (!text.empty()) value_ += text;
+    };
+    value_.clear();
+    append(texts_[line.texts()[begin.text]].text.substr(begin.at));
+    for (size_t i = begin.text; i < end.text; ++i) {
         line.append_value(i, value_);
         const std::string_view behind = texts_[line.texts()[i + 1]].text;
-        value_ += i + 1 == text ? behind.substr(0, end) : behind;
+        append(i + 1 == end.text ? behind.substr(0, end.at) : behind);
     }
-    return meaning_.of(value_);
+    return value_;
 }
 
 }  // namespace belfry::logql

@@ -27,8 +27,8 @@ class Meaning {
 
     /// Nothing: the line does not have the field.
     [[nodiscard]] virtual Verdict of(std::optional<std::string_view> value) = 0;
-    /// The same of a number without its text; nothing: that is needed.
-    [[nodiscard]] virtual std::optional<Verdict> of_number(uint64_t /*value*/) { return std::nullopt; }
+    /// The same of a number without its text. False: the text is needed.
+    [[nodiscard]] virtual bool of_number(uint64_t /*value*/, Verdict& /*out*/) { return false; }
     /// How much it keeps from line to line; `forget` ends that.
     [[nodiscard]] virtual size_t kept() const { return 0; }
     virtual void forget() {}
@@ -45,38 +45,40 @@ class FieldReader {
 
     /// `texts` of the next block, which outlive its lines.
     void begin(std::span<const model::FixedText> texts);
-    [[nodiscard]] Verdict evaluate(model::LineParts& line);
+    /// Replaces `out`. Verdicts are written in place, because copying one costs as much as reading a line.
+    void evaluate(model::LineParts& line, Verdict& out);
 
   private:
     static constexpr size_t KEPT_MAX = 8'192;  // texts and values, from block to block
-
-    /// What comes of a text in a state.
-    struct Outcome {
-        uint32_t state = UNKNOWN;
-        bool is_literal = false;  // the field's value stands in the text
-        Verdict verdict;
-        FieldScanner::Value value;
-    };
     static constexpr uint32_t UNKNOWN = ~0U;
-    /// The last step over a text of the block, if it only changed the state. Most steps repeat it.
-    struct Shortcut {
+
+    /// What a text does in a state.
+    struct Transition {
+        enum Action : uint8_t {
+            none,          // nothing but the state changes
+            begin_number,  // the field's value begins with the number behind the text
+            begin_value,
+            end_value,
+            literal,  // the field's value stands in the text
+            check,    // the line may be decided
+        };
         uint32_t from = UNKNOWN;
         uint32_t to = 0;
+        uint32_t at = 0;  // where the value begins or ends in the text; of a literal: its index in `literals_`
+        Action action = none;
+        FieldScanner::State::Mode mode = FieldScanner::State::reading;  // these two: of the state `to`
+        bool found = false;
     };
-    /// Where a value begins.
-    struct Begin {
-        size_t text = 0;
-        size_t at = 0;
+    /// A position in a line.
+    struct Position {
+        uint32_t text = 0;
+        uint32_t at = 0;
     };
     void clear();
     [[nodiscard]] uint32_t number_of(const FieldScanner::State& state);
-    [[nodiscard]] const Outcome& next(uint32_t state, uint32_t text) {
-        const uint32_t number = numbers_of_[text];
-        const std::vector<Outcome>& known = steps_[state];
-        return number < known.size() && known[number].state != UNKNOWN ? known[number] : scan(state, text);
-    }
-    [[nodiscard]] const Outcome& scan(uint32_t state, uint32_t text);
-    [[nodiscard]] Verdict evaluate_value(model::LineParts& line, const Begin& begin, size_t text, size_t end);
+    [[nodiscard]] const Transition& transition_of(uint32_t state, uint32_t text);
+    [[nodiscard]] Transition scan(uint32_t state, uint32_t text);
+    [[nodiscard]] std::string_view read_value(model::LineParts& line, Position begin, Position end);
 
     const std::unique_ptr<const FieldScanner> scanner_;
     Meaning& meaning_;
@@ -85,11 +87,12 @@ class FieldReader {
     std::unordered_map<std::string, uint32_t> numbers_;  // of texts, with what follows them
     std::map<FieldScanner::State, uint32_t> state_numbers_;
     std::vector<const FieldScanner::State*> states_;
-    std::vector<std::vector<Outcome>> steps_;  // by state and text
+    std::vector<std::vector<Transition>> transitions_;  // by state and text
+    std::vector<Verdict> literals_;
 
     std::span<const model::FixedText> texts_;  // of the block
     std::vector<uint32_t> numbers_of_;
-    std::vector<Shortcut> shortcuts_;
+    std::vector<Transition> last_;  // by text: its last transition, which most lines repeat
     std::string value_;
 };
 

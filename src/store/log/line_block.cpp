@@ -385,12 +385,14 @@ Result<std::vector<model::LinePredicate::Verdict>> evaluate_lines(std::string_vi
     ByteReader reader(bytes);
     const Head head = TRY(read_head(reader));
     if (!head.in_columns) return Verdicts();
-    std::vector<int64_t> times;
-    TRY(read_times(reader, head, times));
+    ByteReader times_reader = reader;
+    const TextReader::ReadTimes times = [&](std::vector<int64_t>& out) { return read_times(times_reader, head, out); };
+    std::string_view times_column;
     std::string_view levels;
     std::string_view texts;
     std::string_view metadata;
-    if (!reader.sized(&levels) || !reader.sized(&texts) || !reader.sized(&metadata)) return damaged("truncated");
+    if (!reader.sized(&times_column) || !reader.sized(&levels) || !reader.sized(&texts) || !reader.sized(&metadata))
+        return damaged("truncated");
     std::vector<std::string_view> names;
     if (!metadata.empty()) {
         ByteReader parts(metadata);

@@ -32,8 +32,8 @@ Status read_planes(ByteReader& reader, size_t planes, std::span<int64_t> out) {
     std::string bytes;
     if (Status done = codec::read_zstd_frames(frame, out.size() * planes, bytes); !done)
         return damaged(done.error().message);
-    for (size_t i = 0; i < out.size(); ++i)
-        out[i] = static_cast<unsigned char>(bytes[i]);
+    std::transform(bytes.data(), bytes.data() + out.size(), out.begin(),
+                   [](char byte) { return static_cast<unsigned char>(byte); });
     for (size_t i = 0; planes == 2 && i < out.size(); ++i)
         out[i] |= int64_t{static_cast<unsigned char>(bytes[out.size() + i])} << 8;
     return {};

@@ -1,3 +1,4 @@
+#include "store/log/text_columns.h"
 #include "store/log/text_reader.h"
 
 namespace belfry::store {
@@ -5,60 +6,72 @@ namespace belfry::store {
 /// One line after another, whose values are read when someone looks at them.
 class TextReader::Parts final : public model::LineParts {
   public:
-    explicit Parts(TextReader& reader) : reader_(reader) {
+    /// Both outlive this.
+    Parts(TextReader& reader, const ReadTimes& read_times)
+        : reader_(reader), read_times_(read_times), numbers_after_(reader.fixed_.size()) {
         for (const Column& column : reader.columns_)
             places_.push_back({column.choices.empty() ? nullptr : column.choices.data(),
                                static_cast<uint32_t>(column.count), 0,
                                static_cast<uint32_t>(column.fixed.data() - reader.fixed_.data())});
         for (const Fixed& fixed : reader.fixed_)
             place_after_.push_back(fixed.next);
+        find_prefix();
     }
 
-    /// False: the columns are corrupt.
-    [[nodiscard]] bool next(int64_t time_ns) {
-        time_ns_ = time_ns;
+    /// Lines come in order. False: the columns are corrupt.
+    [[nodiscard]] bool move_to(size_t line) {
+        line_ = line;
+        for (const Choice& choice : prefix_choices_)
+            numbers_[choice.position] = choice.first_text + static_cast<uint32_t>(choice.choices[line]);
         Place* const places = places_.data();
         const uint32_t* const place_after = place_after_.data();
-        uint32_t place = 0;
-        for (size_t count = 0;; grow()) {
+        uint32_t place = place_after[numbers_[prefix_size_ - 1]];
+        for (size_t count = prefix_size_;; grow()) {
             uint32_t* const texts = numbers_.data();
             uint32_t* const rows = rows_.data();
-            for (const size_t room = numbers_.size(); count < room;) {
+            for (const size_t room = numbers_.size(); count < room; ++count) {
+                if (place == 0) {
+                    texts_ = {texts, count};
+                    return true;
+                }
                 Place& from = places[place];
                 const uint32_t i = from.next++;
                 if (i >= from.count) return false;
                 const uint32_t text = from.first_text + (from.choices ? static_cast<uint32_t>(from.choices[i]) : 0);
                 rows[count] = i;
-                texts[count++] = text;
+                texts[count] = text;
                 place = place_after[text];
-                if (place != 0) continue;
-                texts_ = {texts, count};
-                return true;
             }
         }
     }
 
     [[nodiscard]] uint64_t number(size_t i) override {
-        Column& column = column_after(i);
-        return is_read(column) ? static_cast<uint64_t>(column.values[rows_[i + 1]]) : 0;
+        const int64_t*& values = numbers_after_[texts_[i]];
+        if (values == nullptr) [[unlikely]] {
+            Column& column = column_after(i);
+            if (!is_read(column)) return 0;
+            values = column.values.data();
+        }
+        return static_cast<uint64_t>(values[row_after(i)]);
     }
     void append_value(size_t i, std::string& out) override {
         Column& column = column_after(i);
         if (!is_read(column)) return;
         if (column.kind == TextValue::word) {
-            out += reader_.words_[static_cast<size_t>(column.values[rows_[i + 1]])];
+            out += reader_.words_[static_cast<size_t>(column.values[row_after(i)])];
             return;
         }
+        const bool needs_time = column.kind == TextValue::time && (column.form & TIME_OF_LINE) != 0;
         std::array<char, VALUE_BYTES_MAX> value;
-        const char* const end =
-            reader_.put_value(column, rows_[i + 1], time_ns_, value.data(), value.data() + value.size());
+        const char* const end = reader_.put_value(column, row_after(i), needs_time ? time_ns() : 0, value.data(),
+                                                  value.data() + value.size());
         out.append(value.data(), static_cast<size_t>(end - value.data()));
     }
     /// Whether a word of the line is one of those that `marked` has 1 for.
     [[nodiscard]] bool has_word(std::span<const uint8_t> marked) {
         for (size_t i = 0; i + 1 < texts_.size(); ++i)
             if (Column& column = column_after(i); column.kind == TextValue::word && is_read(column) &&
-                                                  marked[static_cast<size_t>(column.values[rows_[i + 1]])] != 0)
+                                                  marked[static_cast<size_t>(column.values[row_after(i)])] != 0)
                 return true;
         return false;
     }
@@ -72,6 +85,36 @@ class TextReader::Parts final : public model::LineParts {
         uint32_t next = 0;
         uint32_t first_text = 0;
     };
+    /// A column of the prefix with several fixed texts behind it.
+    struct Choice {
+        const int64_t* choices = nullptr;
+        uint32_t first_text = 0;
+        uint32_t position = 0;  // in `numbers_`
+    };
+
+    /// The prefix is the columns that all lines begin with, and that no line comes back to. A line's row in them is its number.
+    void find_prefix() {
+        const size_t lines = reader_.columns_[0].count;
+        for (uint32_t place = 0;;) {
+            Place& from = places_[place];
+            if (from.choices != nullptr)
+                prefix_choices_.push_back({from.choices, from.first_text, static_cast<uint32_t>(numbers_.size())});
+            numbers_.push_back(from.first_text);
+            from.next = from.count;
+            const std::span<const Fixed> fixed = reader_.columns_[place].fixed;
+            place = lines == 0 ? 0 : fixed[0].next;
+            const bool all_go_there = std::ranges::all_of(fixed, [&](const Fixed& one) { return one.next == place; });
+            if (place == 0 || !all_go_there || reader_.columns_[place].count != lines || places_[place].next != 0)
+                break;
+        }
+        prefix_size_ = numbers_.size();
+        grow();
+    }
+    [[nodiscard]] size_t row_after(size_t i) const { return i + 1 < prefix_size_ ? line_ : rows_[i + 1]; }
+    [[nodiscard]] int64_t time_ns() {
+        if (times_ns_.empty()) status_ = read_times_(times_ns_);
+        return status_.ok() ? times_ns_[line_] : 0;
+    }
     void grow() {
         numbers_.resize(2 * numbers_.size() + 32);
         rows_.resize(numbers_.size());
@@ -83,18 +126,23 @@ class TextReader::Parts final : public model::LineParts {
     }
 
     TextReader& reader_;
-    std::vector<Place> places_;          // as columns_
-    std::vector<uint32_t> place_after_;  // by fixed text
-    std::vector<uint32_t> numbers_;      // of the line's fixed texts, with room to spare
-    std::vector<uint32_t> rows_;         // for each of them: the row of the value before it, in its column
-    int64_t time_ns_ = 0;
+    const ReadTimes& read_times_;
+    std::vector<Place> places_;                  // as columns_
+    std::vector<uint32_t> place_after_;          // by fixed text
+    std::vector<uint32_t> numbers_;              // of the line's fixed texts, with room to spare
+    std::vector<uint32_t> rows_;                 // for each of them: the row of the value before it, in its column
+    std::vector<const int64_t*> numbers_after_;  // by fixed text: the values of its column, once they are read
+    std::vector<Choice> prefix_choices_;
+    size_t prefix_size_ = 0;  // in fixed texts
+    size_t line_ = 0;
+    std::vector<int64_t> times_ns_;  // empty until a value needs them
     Status status_;
 };
 
 Result<bool> TextReader::evaluate(model::LinePredicate::ByParts& predicate,
                                   model::LabelsView stream,
                                   std::span<const std::string_view> names,
-                                  std::span<const int64_t> times_ns,
+                                  const ReadTimes& read_times,
                                   std::span<model::LinePredicate::Verdict> out) {
     // what a value cannot have in it; all others are digits and what stands between them
     const auto is_special = [](char c) { return static_cast<unsigned char>(c) <= ' ' || c == '\\'; };
@@ -115,15 +163,23 @@ Result<bool> TextReader::evaluate(model::LinePredicate::ByParts& predicate,
         std::fill(out.begin(), out.end(), *all);
         return true;
     }
-    Parts parts(*this);
+    using Verdict = model::LinePredicate::Verdict;
+    Parts parts(*this, read_times);
     for (size_t i = 0; i < out.size(); ++i) {
-        if (!parts.next(times_ns[i])) return make_error(Code::damaged, "text columns: invalid values");
-        if (has_special && parts.has_word(special))
-            out[i] = {model::LinePredicate::Verdict::unknown};
-        else
-            out[i] = predicate.evaluate(parts);
-        if (!parts.status()) return std::move(parts.status()).error();
+        if (!parts.move_to(i)) return make_error(Code::damaged, "text columns: invalid values");
+        if (has_special && parts.has_word(special)) {
+            out[i].kind = Verdict::unknown;
+            continue;
+        }
+        // field by field: a wider copy would stall on the narrow stores that made the verdict
+        const Verdict verdict = predicate.evaluate(parts);
+        out[i].kind = verdict.kind;
+        if (verdict.kind != Verdict::wanted) continue;
+        out[i].group = verdict.group;
+        out[i].value = verdict.value;
+        out[i].series = verdict.series;
     }
+    TRY(std::move(parts.status()));
     return true;
 }
 

@@ -324,6 +324,35 @@ bool TextReader::skip_text() {
     return true;
 }
 
+// Each column's choices are used in order, whichever text uses them. So the positions after many texts do not depend on the
+// order of the steps, and a column can advance for all texts at once.
+bool TextReader::skip_texts(size_t count) {
+    constexpr size_t BULK_MIN = 8;
+    if (count < BULK_MIN) {
+        for (; count > 0; --count)
+            if (!skip_text()) return false;
+        return true;
+    }
+    const auto pass_on = [this](uint32_t place, size_t texts) {
+        if (columns_[place].to_skip == 0) skipping_.push_back(place);
+        columns_[place].to_skip += texts;
+    };
+    skipping_.assign(1, 0);
+    columns_[0].to_skip = count;  // stays above 0, so that the ends of texts do not queue the beginnings again
+    for (size_t at = 0; at < skipping_.size(); ++at) {
+        Column& column = columns_[skipping_[at]];
+        const size_t texts = at == 0 ? count : std::exchange(column.to_skip, 0);
+        if (texts > column.count - column.next) return false;
+        if (column.choices.empty())
+            pass_on(column.fixed[0].next, texts);
+        else
+            for (const int64_t choice : std::span(column.choices).subspan(column.next, texts))
+                pass_on(column.fixed[static_cast<size_t>(choice)].next, 1);
+        column.next += texts;
+    }
+    return true;
+}
+
 Status TextReader::join(std::string& out, std::span<model::LogLines::Line> lines, std::span<const uint8_t> selected) {
     constexpr size_t STEP = 16;
     if (!selected.empty() && std::ranges::count(selected, 0) == std::ssize(selected)) return {};
@@ -332,11 +361,13 @@ Status TextReader::join(std::string& out, std::span<model::LogLines::Line> lines
     out.resize(text_bytes_ + SLACK);
     char* p = out.data();
     const char* const end = p + text_bytes_;
+    size_t skipped = 0;
     for (model::LogLines::Line& line : lines) {
         if (!selected.empty() && selected[static_cast<size_t>(&line - lines.data())] == 0) {
-            if (!skip_text()) return damaged("invalid values");
+            ++skipped;
             continue;
         }
+        if (skipped > 0 && !skip_texts(std::exchange(skipped, 0))) return damaged("invalid values");
         const char* const begin = p;
         for (size_t place = 0;;) {
             Column& column = columns_[place];

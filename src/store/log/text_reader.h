@@ -6,6 +6,7 @@
 #include "store/log/text_values.h"
 
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -35,11 +36,13 @@ class TextReader {
     [[nodiscard]] Status search_in_any_case(std::span<const std::string> alternatives,
                                             std::span<const int64_t> times_ns,
                                             std::span<uint8_t> found);
+    /// Fills in the timestamps of the lines. Called at most once, and only if a value depends on them.
+    using ReadTimes = std::function<Status(std::vector<int64_t>& times_ns)>;
     /// False: it has to see whole lines. `names`: labels that lines have beside those of their stream.
     [[nodiscard]] Result<bool> evaluate(model::LinePredicate::ByParts& predicate,
                                         model::LabelsView stream,
                                         std::span<const std::string_view> names,
-                                        std::span<const int64_t> times_ns,
+                                        const ReadTimes& read_times,
                                         std::span<model::LinePredicate::Verdict> out);
 
   private:
@@ -56,6 +59,7 @@ class TextReader {
         uint8_t form = 0;
         size_t count = 0;
         size_t next = 0;
+        size_t to_skip = 0;  // during `skip_texts`
         std::span<const Fixed> fixed;
         std::vector<int64_t> choices;  // empty: there is but one
         std::vector<int64_t> values;
@@ -78,6 +82,7 @@ class TextReader {
     [[nodiscard]] char* put_value(const Column& column, size_t i, int64_t time_ns, char* out, const char* end) const;
     /// Passes the values of the next text.
     [[nodiscard]] bool skip_text();
+    [[nodiscard]] bool skip_texts(size_t count);
 
     const size_t text_bytes_;
     std::vector<Column> columns_;  // the first one: beginnings
@@ -87,6 +92,7 @@ class TextReader {
     std::string hex_;
     std::string_view unread_hex_;
     std::vector<std::string_view> words_;
+    std::vector<uint32_t> skipping_;  // the queue of `skip_texts`: columns
 };
 
 }  // namespace belfry::store

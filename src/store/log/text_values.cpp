@@ -31,7 +31,7 @@ bool is_alphanumeric(char c) {
     return (class_of(c) & ALPHANUMERIC) != 0;
 }
 bool are_digits(const char* p, size_t count) {
-    return std::all_of(p, p + count, is_digit);
+    return std::all_of(p, p + count, [](char c) { return is_digit(c); });
 }
 int64_t two_digits(const char* p) {
     return (p[0] - '0') * 10 + (p[1] - '0');
@@ -245,15 +245,13 @@ void put_hex(const TextValue& value, std::string& out) {
     const size_t before = out.size();
     out.resize(before + hex_bytes(value.form));
     char* to = out.data() + before;
-    size_t digits = 0;
-    for (const char* p = value.begin; p != value.end; ++p) {
-        if (*p == '-') continue;
-        const auto digit = static_cast<unsigned>((*p & 15) + (*p >= 'A' ? 9 : 0));
-        if (digits++ % 2 == 0)
-            *to = static_cast<char>(digit << 4);
-        else
-            *to = static_cast<char>(static_cast<unsigned char>(*to) | digit), ++to;
+    const auto digit = [](char c) { return (c & 15) + 9 * (c >> 6); };
+    const char* p = value.begin;
+    for (const char* const end = value.end; end - p >= 2; p += 2) {
+        if (*p == '-') ++p;  // the groups of a UUID have even lengths
+        *to++ = static_cast<char>(digit(p[0]) << 4 | digit(p[1]));
     }
+    if (p != value.end) *to = static_cast<char>(digit(*p) << 4);
 }
 
 }  // namespace belfry::store

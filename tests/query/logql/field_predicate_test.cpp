@@ -25,6 +25,14 @@ class FieldLines {
         if (below(12) == 0 && !out.empty()) out[below(out.size())] = "\"\\{}[],:= x0"[below(12)];
         return out;
     }
+    /// Begins like every other line, as the lines of one log statement do.
+    std::string next_alike(bool is_json) {
+        const char* const level = below(3) == 0 ? "error" : "info";
+        const std::string rest = next(is_json);
+        if (!is_json) return fmt::format("request={} level={} status={} {}", below(9'000), level, below(3'000), rest);
+        return fmt::format(R"({{"request":{},"level":"{}","status":{},{})", below(9'000), level, below(3'000),
+                           rest.substr(std::min<size_t>(1, rest.size())));
+    }
     uint64_t below(uint64_t end) { return random_() % end; }
 
   private:
@@ -114,11 +122,11 @@ TEST_CASE("a condition on a field says by the parts of lines what it says of who
         const auto by_parts = (*predicate)->by_parts();
         const bool is_json = std::string_view(text).find("json") != std::string_view::npos;
         size_t decided = 0;
-        for (int round = 0; round < 3; ++round) {
+        for (int round = 0; round < 5; ++round) {
             std::vector<std::string> lines(400);
             size_t bytes = 0;
             for (std::string& line : lines) {
-                line = random.next(is_json);
+                line = round % 2 == 0 ? random.next(is_json) : random.next_alike(is_json);
                 bytes += line.size();
                 writer.add(line, 0);
             }
@@ -127,7 +135,10 @@ TEST_CASE("a condition on a field says by the parts of lines what it says of who
             ByteReader reader(written);
             store::TextReader columns(bytes);
             REQUIRE(columns.read_lazily(reader, lines.size()).ok());
-            const std::vector<int64_t> times(lines.size());
+            const auto times = [&](std::vector<int64_t>& out) {
+                out.assign(lines.size(), 0);
+                return Status();
+            };
             std::vector<Verdict> verdicts(lines.size());
             const auto evaluated = columns.evaluate(*by_parts, {}, {}, times, verdicts);
             REQUIRE((evaluated.ok() && *evaluated));

@@ -1,6 +1,7 @@
 #include "store/log/text_columns.h"
 
 #include "base/ascii.h"
+#include "store/log/text_reader.h"
 #include "support/random_lines.h"
 
 #include <doctest/doctest.h>
@@ -9,6 +10,8 @@ using namespace belfry;
 using belfry::tests::RandomLines;
 
 namespace {
+
+using Verdict = model::LinePredicate::Verdict;
 
 constexpr int64_t NOW_NS = 1'790'000'000'000'000'000;
 constexpr const char* KINDS[] = {"number", "time", "date", "address", "hex", "word"};
@@ -210,4 +213,84 @@ TEST_CASE("texts are searched in their columns as they are one by one") {
         }
     }
     CHECK(answered > 250);
+}
+
+TEST_CASE("selected texts come back however many are skipped between them") {
+    codec::ZstdWriter zstd(1);
+    store::TextWriter writer(zstd);
+    RandomLines random(12);
+    for (const uint64_t one_in : {2, 5, 9, 40, 300, 5'000}) {
+        const Lot lot = random_lot(random, 1'500);
+        const std::string bytes = write(writer, lot);
+        store::TextSelection selection;
+        std::vector<model::LogLines::Line> lines;
+        for (const int64_t time_ns : lot.times) {
+            lines.push_back({.time_ns = time_ns});
+            selection.lines.push_back(random.below(one_in) == 0 ? 1 : 0);
+        }
+        selection.lines.back() = one_in % 2 == 0 ? 1 : 0;
+        std::string texts;
+        ByteReader reader(bytes);
+        REQUIRE(store::read_texts(reader, lot.bytes, texts, lines, selection).ok());
+        for (size_t i = 0; i < lines.size(); ++i)
+            REQUIRE(lines[i].text == (selection.lines[i] != 0 ? lot.texts[i] : ""));
+    }
+}
+
+TEST_CASE("a predicate sees the parts of each line, whether or not all lines begin alike") {
+    /// Joins the parts again.
+    struct Joiner final : model::LinePredicate::ByParts {
+        bool begin(model::LabelsView /*stream*/,
+                   std::span<const std::string_view> /*names*/,
+                   std::span<const model::FixedText> all) override {
+            fixed = all;
+            return true;
+        }
+        [[nodiscard]] std::optional<Verdict> of_all() const override { return std::nullopt; }
+        [[nodiscard]] std::span<const std::string> groups() const override { return {}; }
+        Verdict evaluate(model::LineParts& line) override {
+            std::string& out = joined.emplace_back();
+            for (size_t i = 0; i < line.texts().size(); ++i) {
+                const model::FixedText& part = fixed[line.texts()[i]];
+                out += part.text;
+                const size_t value_begin = out.size();
+                if (part.next != model::FixedText::Next::end) line.append_value(i, out);
+                if (part.next == model::FixedText::Next::number)
+                    REQUIRE(line.number(i) == std::stoull(out.substr(value_begin)));
+            }
+            return {Verdict::wanted, static_cast<uint32_t>(joined.size() - 1)};
+        }
+        std::span<const model::FixedText> fixed;
+        std::vector<std::string> joined;
+    };
+    codec::ZstdWriter zstd(1);
+    store::TextWriter writer(zstd);
+    RandomLines random(13);
+    for (int round = 0; round < 12; ++round) {
+        Lot lot = random_lot(random, 400);
+        for (size_t i = 0; i < lot.texts.size() && round % 4 != 0; ++i) {
+            const int64_t second = lot.times[i] / 1'000'000'000 % 86'400;
+            std::string prefix = fmt::format("{:02}:{:02}:{:02} {} request_id={} duration={} ", second / 3'600,
+                                             second / 60 % 60, second % 60, random.below(3) == 0 ? "warn" : "info",
+                                             random.below(9'000), random.below(900));
+            if (round % 4 == 2 && random.below(50) == 0) prefix += prefix;  // comes back to a column
+            if (round % 4 == 3 && random.below(50) == 0) prefix.resize(random.below(prefix.size()));
+            lot.texts[i].insert(0, prefix);
+            lot.bytes += prefix.size();
+        }
+        const std::string bytes = write(writer, lot);
+        ByteReader reader(bytes);
+        store::TextReader columns(lot.bytes);
+        REQUIRE(columns.read_lazily(reader, lot.texts.size()).ok());
+        const auto times = [&](std::vector<int64_t>& out) {
+            out = lot.times;
+            return Status();
+        };
+        Joiner joiner;
+        std::vector<Verdict> verdicts(lot.texts.size());
+        REQUIRE(columns.evaluate(joiner, {}, {}, times, verdicts).value());
+        CHECK(joiner.joined.size() > verdicts.size() / 2);
+        for (size_t i = 0; i < verdicts.size(); ++i)
+            if (verdicts[i].kind != Verdict::unknown) REQUIRE(joiner.joined[verdicts[i].group] == lot.texts[i]);
+    }
 }
