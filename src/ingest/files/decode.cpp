@@ -63,6 +63,29 @@ bool closes(std::string_view line) {
     return line.find_first_not_of("]}), \r") == std::string_view::npos;
 }
 
+/// Without indentation and the line ending, which Docker stores escaped.
+std::string_view bare_line(std::string_view line) {
+    for (const std::string_view ending : {"\\n", "\\r", "\r"})
+        if (line.ends_with(ending)) line.remove_suffix(ending.size());
+    line.remove_prefix(std::min(line.find_first_not_of(" \t"), line.size()));
+    return line.substr(0, line.find_last_not_of(' ') + 1);
+}
+
+/// Redaction recognizes a PEM private key by its first line, so the whole key must be one record.
+bool begins_private_key(std::string_view line) {
+    line = bare_line(line);
+    if (!line.ends_with("PRIVATE KEY-----")) return false;
+    const size_t begin = line.rfind("-----BEGIN ");
+    return begin != std::string_view::npos && line.find("-----END ", begin) == std::string_view::npos;
+}
+
+/// Base64, or a header of an encrypted key.
+bool is_pem_content(std::string_view line) {
+    return line.starts_with("Proc-Type:") || line.starts_with("DEK-Info:") ||
+           line.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/=") ==
+               std::string_view::npos;
+}
+
 /// Whether a carriage return in this line is content.
 bool keeps_returns(std::string_view line) {
     return line.starts_with('{') || !ContainerLine::read(line).stream.empty();
@@ -117,6 +140,7 @@ void RecordCutter::begin_record(const Line& first) {
     is_other_part_ = is_interleaved_ = false;
     container_ = ContainerLine::read(first.bytes);
     const std::string_view text = container_.stream.empty() ? first.bytes : container_.text;
+    is_in_key_ = begins_private_key(text);
     trace_ = is_traceback(text)                                                 ? Trace::python
              : names_exception(text)                                            ? Trace::java
              : text.starts_with("panic: ") || text.starts_with("fatal error: ") ? Trace::go
@@ -143,6 +167,16 @@ bool RecordCutter::goes_on(std::string_view line) {
 }
 
 bool RecordCutter::text_goes_on(std::string_view line) {
+    if (is_in_key_) {
+        const std::string_view bare = bare_line(line);
+        is_in_key_ = is_pem_content(bare);
+        if (is_in_key_ || bare.starts_with("-----END ")) return true;
+    }
+    is_in_key_ = begins_private_key(line);
+    return trace_goes_on(line);
+}
+
+bool RecordCutter::trace_goes_on(std::string_view line) {
     if (form_.first_line) {
         std::string storage;
         return !form_.first_line->matches(text_of(line, form_.charset, storage));
@@ -190,8 +224,8 @@ bool RecordCutter::next(std::string_view& record) {
         if (next < bytes_.size()) line = line_at(next);
         // what follows may belong to the record
         const bool is_open = next >= bytes_.size() || (!line.has_end && end_ != End::final);
-        if (is_open && (end_ == End::goes_on || (end_ == End::resting && (container_.is_part || is_other_part_))))
-            return false;
+        const bool is_incomplete = container_.is_part || is_other_part_ || is_in_key_;
+        if (is_open && (end_ == End::goes_on || (end_ == End::resting && is_incomplete))) return false;
         if (is_open || !goes_on(line.bytes)) break;
         if (is_blank(line.bytes)) continue;
         ++lines_;

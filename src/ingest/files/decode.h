@@ -53,6 +53,7 @@ class RecordCutter {
     void begin_record(const Line& first);
     [[nodiscard]] bool goes_on(std::string_view line);
     [[nodiscard]] bool text_goes_on(std::string_view line);
+    [[nodiscard]] bool trace_goes_on(std::string_view line);
 
     std::string_view bytes_;
     const Form& form_;
@@ -64,6 +65,7 @@ class RecordCutter {
     // of the record at hand
     enum class Trace { none, java, python, go, php } trace_ = Trace::none;
     size_t lines_ = 0;
+    bool is_in_key_ = false;      // between the BEGIN and END lines of a PEM private key
     ContainerLine container_;     // its first line; `is_part` is that of the last line of that stream
     bool is_other_part_ = false;  // the same for the other stream
     bool is_interleaved_ = false;

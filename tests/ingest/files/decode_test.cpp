@@ -165,3 +165,29 @@ TEST_CASE("UTF-16 is cut between its characters") {
     const std::string big("\0a\x0A\0\0\n\0b\0\n", 10);
     CHECK(cut(big, End::resting, {.charset = "utf-16be", .first_line = std::nullopt}) == Texts{"a\u0A00", "b"});
 }
+
+TEST_CASE("a PEM private key is one record") {
+    const std::string begin = "-----BEGIN RSA PRIVATE KEY-----\n";
+    const std::string body = "Proc-Type: 4,ENCRYPTED\nDEK-Info: AES-128-CBC,00\n\nMIIE+/ab\ncd==\n";
+    const std::string key = begin + body + "-----END RSA PRIVATE KEY-----";
+    CHECK(cut("one\n" + key + "\ntwo\n") == Texts{"one", key, "two"});
+    CHECK(cut("INFO key: " + key + "\ntwo\n") == Texts{"INFO key: " + key, "two"});
+    CHECK(cut("INFO config\n  key: " + key + "\ntwo\n") == Texts{"INFO config\n  key: " + key, "two"});
+    CHECK(cut(begin + "MIIE\nINFO truncated\nnext\n") == Texts{begin + "MIIE", "INFO truncated", "next"});
+    CHECK(cut(begin + body).empty());
+    CHECK(cut(begin + body, End::final).size() == 1);
+    std::string cri;
+    std::string docker;
+    std::string crlf;
+    for (const std::string line : {"-----BEGIN PRIVATE KEY-----", "MIIE", "-----END PRIVATE KEY-----", "next"}) {
+        cri += "2026-12-23T22:13:01.123Z stdout F " + line + "\n";
+        docker += R"({"log":")" + line + R"(\n","stream":"stdout"})" + "\n";
+        crlf += line + "\r\n";
+    }
+    for (const std::string& text : {cri, docker, crlf})
+        CHECK(cut(text).size() == 2);
+    std::string endless = begin;
+    while (endless.size() < 3 * RecordCutter::RECORD_BYTES_MAX)
+        endless += std::string(64, 'A') + "\n";
+    CHECK(cut(endless).front().size() < RecordCutter::RECORD_BYTES_MAX + 100);
+}
