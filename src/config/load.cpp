@@ -93,11 +93,15 @@ Status apply_environment(Loaded& loaded, const Overrides& environment) {
 /// What follows from other keys.
 void settle(Config& config) {
     config.journal.directory = config.server.data_dir + "/log";
-    config.span.retention_ms = config.server.retention_ms;
-    config.metric.retention_ms = config.server.retention_ms;        // older samples are refused at the door ...
-    config.metric_store.retention_ms = config.server.retention_ms;  // ... and removed from the store
+    // An agent keeps little itself, but must accept what a server with the default retention keeps.
+    const int64_t accepted_age_ms = config.forward.to.empty()
+                                        ? config.server.retention_ms
+                                        : std::max(config.server.retention_ms, ServerConfig().retention_ms);
+    config.metric.retention_ms = accepted_age_ms;
+    config.span.retention_ms = accepted_age_ms;
+    config.logs.retention_ms = accepted_age_ms;
+    config.metric_store.retention_ms = config.server.retention_ms;
     config.trace_store.retention_ms = config.server.retention_ms;
-    config.logs.retention_ms = config.server.retention_ms;
     config.log_store.retention_ms = config.server.retention_ms;
 }
 

@@ -147,6 +147,20 @@ TEST_CASE("every key has a unit, one whole sentence, a section, and a name of it
     }
 }
 
+TEST_CASE("an agent accepts data that is older than its own retention period") {
+    for (const auto& [kept_days, accepted_days] : {std::pair(1, 90), std::pair(400, 400)}) {
+        const auto loaded = load(
+            {.flags = {{"forward.to", "http://server:2353"}, {"server.retention", fmt::format("{}d", kept_days)}}});
+        REQUIRE(loaded.ok());
+        const Config& config = loaded->config;
+        for (const int64_t ms : {config.metric.retention_ms, config.span.retention_ms, config.logs.retention_ms})
+            CHECK(ms == accepted_days * 86'400'000LL);
+        for (const int64_t ms :
+             {config.metric_store.retention_ms, config.trace_store.retention_ms, config.log_store.retention_ms})
+            CHECK(ms == kept_days * 86'400'000LL);
+    }
+}
+
 TEST_CASE("one retention rules the door and the store, and the log lives below the data directory") {
     auto loaded = load({.flags = {{"server.retention", "2d"},
                                   {"server.data", "/d"},
