@@ -10,6 +10,7 @@
 #include "http/url.h"
 
 #include <pthread.h>
+#include <atomic>
 
 namespace belfry::forward {
 namespace {
@@ -18,6 +19,7 @@ constexpr uint64_t POLL_BYTES_MAX = 1 << 20;  // of payload between two looks at
 constexpr int64_t POLL_MS = 1'000;            // an upper bound only: appends and stops wake the thread
 constexpr int64_t SAVE_MS = 5'000;            // between two saves of the position: what may be sent twice after kill -9
 constexpr int64_t BROKEN_MS = 1'000;          // between two tries to read a log that cannot be read
+constexpr int64_t LOSS_REPORTED_MS = 3'600'000;
 
 /// Labels of the file beside Belfry's own, which win.
 model::Labels with_labels(const model::Labels& own, const std::vector<std::pair<std::string, std::string>>& more) {
@@ -50,6 +52,7 @@ class Forwarder::Destination {
           consumer_name("forward " + config.name),
           parts_(parts),
           position_(parts.files, parts.dir + "/" + config.name + ".position"),
+          batch_end_file_(parts.files, parts.dir + "/" + config.name + "@batch.position"),
           sender(config, parts.clock, parts.post),
           outgoing_(outgoing_for(config, parts, external)),
           topic_(static_cast<uint32_t>(outgoing_->topic())) {}
@@ -72,7 +75,13 @@ class Forwarder::Destination {
                                                    .keep_bytes = parts_.config.keep_bytes,
                                                    .keep_ms = parts_.config.keep_ms,
                                                    .group = parts_.positions_in_log ? consumer_name : ""}));
-        done_ = saved_ = consumer_->position();
+        done_ = saved_ = taken_ = consumer_->position();
+        if (!repeats_batches()) return {};
+        if (const auto batch_end = batch_end_file_.load(); batch_end.ok())
+            resend_end_ = std::min(batch_end->value_or(0), end);
+        else
+            log_warn("forward", "end of the last batch lost; its lines may be sent twice",
+                     {{"destination", config.name}, {"error", batch_end.error().message}});
         return {};
     }
 
@@ -97,6 +106,8 @@ class Forwarder::Destination {
 
     [[nodiscard]] uint64_t given_up() const { return consumer_->skipped(); }
 
+    [[nodiscard]] bool has_recent_loss() const { return parts_.clock.monotonic_ms() < report_loss_until_ms_; }
+
     const DestinationConfig config;
     const std::string consumer_name;
 
@@ -106,7 +117,7 @@ class Forwarder::Destination {
         while (!sender.stopped()) {
             const bool idle = outgoing_->empty();
             const int64_t left_ms = began_ms_ + config.batch_deadline_ms - parts_.clock.monotonic_ms();
-            if (!idle && left_ms <= 0) {
+            if (!idle && left_ms <= 0 && taken_ >= resend_end_) {
                 if (!outgoing_->flush(emit_)) break;
                 settle();
                 continue;
@@ -130,13 +141,31 @@ class Forwarder::Destination {
 
     /// False: stopped on the way.
     bool take(const std::vector<queue::RecordPtr>& records) {
+        if (!records.empty()) polled_ = records.back()->next_offset();
         for (const queue::RecordPtr& record : records) {
             if (!outgoing_->add(*record, emit_)) return false;
-            taken_ = record->next_offset();
+            const uint64_t next = record->next_offset();
+            if (next == resend_end_ && !outgoing_->flush(emit_)) return false;
+            taken_ = next;
+            if (next == resend_end_) settle();
         }
         if (records.empty()) taken_ = std::max(taken_, consumer_->position());  // over what is gone
         return true;
     }
+
+    /// A destination recognizes resent lines only in an identical request. Size and tenant end a request at the same line
+    /// every time, but the deadline does not, so a restart needs to know where the last batch ended.
+    [[nodiscard]] bool repeats_batches() const { return config.protocol == Protocol::loki && !parts_.positions_in_log; }
+
+    void save_batch_end() {
+        if (!repeats_batches() || taken_ < resend_end_ || std::exchange(batch_end_, polled_) == polled_) return;
+        const Status saved = batch_end_file_.save(batch_end_);
+        if (uint64_t more = 0; !saved.ok() && position_log.allow(&more))
+            log_warn("forward", "could not save the end of a batch; a restart may send its lines twice",
+                     {{"destination", config.name}, {"error", saved.error().message}, {"more", more}});
+    }
+
+    void note_loss() { report_loss_until_ms_ = parts_.clock.monotonic_ms() + LOSS_REPORTED_MS; }
 
     /// All that was taken is sent.
     void settle() {
@@ -164,9 +193,11 @@ class Forwarder::Destination {
     void count() {
         outgoing_->take_left_out([this](const char* reason, uint64_t items) {
             counters_of(config.protocol).dropped.at({config.name, reason}).add(items);
+            if (std::string_view(reason) != "histograms_off") note_loss();  // that one is configured
         });
         const uint64_t skipped = consumer_->skipped();
         if (skipped == skipped_) return;
+        note_loss();
         records_given_up.at({config.name}).add(skipped - skipped_);
         log_error("forward", "records were dropped before they could be forwarded",
                   {{"destination", config.name}, {"records", skipped - skipped_}});
@@ -175,6 +206,7 @@ class Forwarder::Destination {
 
     const Parts& parts_;
     PositionFile position_;
+    PositionFile batch_end_file_;
     std::unique_ptr<queue::Consumer> consumer_;
 
   public:
@@ -186,11 +218,18 @@ class Forwarder::Destination {
     const Outgoing::Emit emit_ = [this](const std::string& message, uint64_t items) {
         has_sent_ = true;
         const std::string_view tenant = config.other_tenants ? std::string_view(outgoing_->tenant()) : "";
-        return sender.send(message, items, tenant) != Sender::Outcome::stopped;
+        save_batch_end();
+        const Sender::Outcome outcome = sender.send(message, items, tenant, outgoing_->idempotency_key());
+        if (outcome == Sender::Outcome::dropped) note_loss();
+        return outcome != Sender::Outcome::stopped;
     };
-    uint64_t taken_ = 0;     // below it all records are in `outgoing_` or sent
-    uint64_t done_ = 0;      // below it all are sent
-    bool has_sent_ = false;  // since `settle`
+    uint64_t polled_ = 0;                                    // below it all records were read from the WAL
+    uint64_t batch_end_ = 0;                                 // as saved: no request has included a record from here on
+    uint64_t resend_end_ = 0;                                // `batch_end_` of the previous run
+    std::atomic<int64_t> report_loss_until_ms_ = INT64_MIN;  // monotonic
+    uint64_t taken_ = 0;                                     // below it all records are in `outgoing_` or sent
+    uint64_t done_ = 0;                                      // below it all are sent
+    bool has_sent_ = false;                                  // since `settle`
     uint64_t saved_ = 0;
     uint64_t skipped_ = 0;
     int64_t began_ms_ = 0;  // of the oldest item that waits
@@ -243,7 +282,7 @@ std::vector<DestinationStatus> Forwarder::status() const {
     std::vector<DestinationStatus> out;
     for (const auto& d : destinations_)
         out.push_back({d->consumer_name, d->config.file.empty() ? d->config.url : d->config.file, d->sender.trouble(),
-                       d->given_up()});
+                       d->given_up(), d->sender.rejection_status(), d->has_recent_loss()});
     return out;
 }
 

@@ -20,6 +20,8 @@ struct DestinationStatus {
     std::string url;
     std::string trouble;  // "" when the last attempt was fine
     uint64_t records_given_up = 0;
+    int rejection_status = 0;      // see `Sender::rejection_status`
+    bool has_recent_loss = false;  // data was discarded in the last hour
 };
 
 /// Sends what comes into topics `metrics`, `spans` and `logs` on to others. A thread, a position and a place in the queue

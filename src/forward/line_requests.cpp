@@ -50,6 +50,7 @@ bool LineRequestBuilder::add(const queue::Record& record, const Emit& emit) {
     }
     if (!config_.takes_tenant(lines->tenant)) return true;
     if (!switch_tenant(lines->tenant, emit)) return false;
+    uint64_t index = 0;
     for (const model::LogLines::Stream& stream : lines->streams) {
         const std::string labels = model::LabelsView(stream.labels).to_string();
         std::string message;
@@ -61,7 +62,9 @@ bool LineRequestBuilder::add(const queue::Record& record, const Emit& emit) {
         };
         for (const model::LogLines::Line& line : lines->lines_of(stream)) {
             if (message.empty()) codec::ProtoWriter(message).bytes(1, labels);
+            if (lines_ == 0) idempotency_key_ = fmt::format("{}-{}-{}", record.offset, record.time_ms, index);
             append_entry(*lines, line, message);
+            ++index;
             ++lines_;
             if (lines_ < config_.samples_per_send && message_.size() + message.size() < MESSAGE_BYTES_MAX) continue;
             add_stream();

@@ -22,10 +22,13 @@ class LineRequestBuilder final : public Outgoing {
     [[nodiscard]] bool flush(const Emit& emit) override;
     [[nodiscard]] bool empty() const override { return message_.empty(); }
     void take_left_out(const LeftOut& tell) override;
+    /// The WAL offset and append time of the first line's record, and the line's index in it.
+    [[nodiscard]] std::string_view idempotency_key() const override { return idempotency_key_; }
 
   private:
     const DestinationConfig& config_;  // outlives this
     std::string message_;
+    std::string idempotency_key_;
     uint64_t lines_ = 0;
     uint64_t damaged_ = 0;
 };

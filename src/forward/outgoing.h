@@ -32,6 +32,9 @@ class Outgoing {
     virtual void take_left_out(const LeftOut& tell) = 0;
     /// Of the request that is being built or emitted.
     [[nodiscard]] const std::string& tenant() const { return tenant_; }
+    /// Of the request that is being emitted; the same whenever it is rebuilt from the WAL. Empty if the destination
+    /// deduplicates single items.
+    [[nodiscard]] virtual std::string_view idempotency_key() const { return {}; }
 
   protected:
     /// A request holds the data of one tenant, so a change ends it. False when `emit` said so.

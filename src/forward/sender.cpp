@@ -131,8 +131,14 @@ std::string Sender::trouble() const {
     return trouble_;
 }
 
-void Sender::set_trouble(std::string text) {
+int Sender::rejection_status() const {
     const std::lock_guard lock(mutex_);
+    return status_ >= 300 && status_ < 500 && status_ != 408 && status_ != 429 ? status_ : 0;
+}
+
+void Sender::set_trouble(std::string text, int status) {
+    const std::lock_guard lock(mutex_);
+    status_ = status;
     trouble_ = std::move(text);
 }
 
@@ -141,9 +147,11 @@ void Sender::pause(int64_t ms) {
     changed_.wait_for(lock, std::chrono::milliseconds(ms), [this] { return stopped_; });
 }
 
-Result<std::vector<std::pair<std::string, std::string>>> Sender::headers(std::string_view tenant) const {
+Result<std::vector<std::pair<std::string, std::string>>> Sender::headers(std::string_view tenant,
+                                                                         std::string_view key) const {
     auto out = config_.headers;
     if (!tenant.empty()) out.emplace_back("X-Scope-OrgID", tenant);
+    if (!key.empty()) out.emplace_back("Idempotency-Key", key);
     if (config_.basic_auth) {
         const std::string user = TRY(secret_of(config_.basic_auth->first));
         const std::string password = TRY(secret_of(config_.basic_auth->second));
@@ -159,17 +167,20 @@ Result<std::vector<std::pair<std::string, std::string>>> Sender::headers(std::st
     return out;
 }
 
-Sender::Outcome Sender::drop(const char* reason, uint64_t items, const std::string& response) {
+Sender::Outcome Sender::drop(const char* reason, uint64_t items, int status, const std::string& response) {
     const ItemCounters counters = counters_of(config_.protocol);
     counters.dropped.at({config_.name, reason}).add(items);
     if (uint64_t more = 0; refused_log.allow(&more))
         log_warn("forward", "destination rejected a request; not retrying",
                  {{"destination", config_.name}, {counters.items, items}, {"answer", response}, {"more", more}});
-    set_trouble(fmt::format("rejects {}: {}", counters.items, response));
+    set_trouble(fmt::format("rejects {}: {}", counters.items, response), status);
     return Outcome::dropped;
 }
 
-Sender::Outcome Sender::send(const std::string& message, uint64_t items, std::string_view tenant) {
+Sender::Outcome Sender::send(const std::string& message,
+                             uint64_t items,
+                             std::string_view tenant,
+                             std::string_view key) {
     const codec::Coding coding = form_of(config_.protocol).coding;
     const std::string packed = coding == codec::Coding::identity ? "" : codec::compress(coding, message);
     const std::string& body = coding == codec::Coding::identity ? message : packed;
@@ -177,7 +188,7 @@ Sender::Outcome Sender::send(const std::string& message, uint64_t items, std::st
     int64_t backoff_ms = config_.min_backoff_ms;
     while (!stopped()) {
         // read for each attempt, so that a replaced key file takes effect
-        const auto with = headers(tenant);
+        const auto with = headers(tenant, key);
         const Result<PostAnswer> answer = with.ok() ? post_(*with, body) : Result<PostAnswer>(with.error());
         uint64_t more = 0;
         if (answer.ok()) {
@@ -192,20 +203,23 @@ Sender::Outcome Sender::send(const std::string& message, uint64_t items, std::st
                     const uint64_t rejected = std::min(partial.rejected, items);
                     counters.sent.at({config_.name}).add(items - rejected);
                     bytes_sent.at({config_.name}).add(body.size());
-                    if (rejected > 0) return drop("refused", rejected, std::string(partial.message));
+                    if (rejected > 0) return drop("refused", rejected, answer->status, std::string(partial.message));
                     set_trouble("");
                     return Outcome::taken;
                 }
-                case Verdict::dropped: return drop("refused", items, said);
+                case Verdict::dropped: return drop("refused", items, answer->status, said);
                 case Verdict::split: {
                     const auto halves = split_request(config_.protocol, message);
-                    if (!halves) return drop("too_large", items, said);
+                    if (!halves) return drop("too_large", items, answer->status, said);
                     Outcome outcome = Outcome::taken;
-                    for (const RequestPart& half : *halves)
-                        outcome = std::max(outcome, send(half.message, half.items, tenant));
+                    for (size_t i = 0; i < halves->size(); ++i) {
+                        const RequestPart& half = (*halves)[i];
+                        const std::string half_key = key.empty() ? "" : fmt::format("{}.{}", key, i);
+                        outcome = std::max(outcome, send(half.message, half.items, tenant, half_key));
+                    }
                     return outcome;
                 }
-                case Verdict::again: set_trouble(said); break;
+                case Verdict::again: set_trouble(said, answer->status); break;
             }
         } else {
             set_trouble(answer.error().message);

@@ -44,22 +44,28 @@ class Sender {
     Sender& operator=(const Sender&) = delete;
 
     enum class Outcome { taken, dropped, stopped };  // from best to worst
-    /// `tenant` is sent as X-Scope-OrgID unless it is empty.
-    [[nodiscard]] Outcome send(const std::string& message, uint64_t items, std::string_view tenant = {});
+    /// `tenant` is sent as X-Scope-OrgID and `key` as Idempotency-Key, unless they are empty.
+    [[nodiscard]] Outcome send(const std::string& message,
+                               uint64_t items,
+                               std::string_view tenant = {},
+                               std::string_view key = {});
     /// Any thread.
     void stop();
     [[nodiscard]] bool stopped() const;
     /// Why the last attempt failed; "" when it did not. Any thread.
     [[nodiscard]] std::string trouble() const;
+    /// The last response's status if it will not change without an operator, such as 400 or 401; otherwise 0. Any thread.
+    [[nodiscard]] int rejection_status() const;
     /// Waits, at most until `stop`.
     void pause(int64_t ms);
 
     static constexpr int64_t RETRY_AFTER_MS_MAX = 300'000;  // a destination must not silence us for a day
 
   private:
-    [[nodiscard]] Outcome drop(const char* reason, uint64_t items, const std::string& response);
-    void set_trouble(std::string text);
-    [[nodiscard]] Result<std::vector<std::pair<std::string, std::string>>> headers(std::string_view tenant) const;
+    [[nodiscard]] Outcome drop(const char* reason, uint64_t items, int status, const std::string& response);
+    void set_trouble(std::string text, int status = 0);
+    [[nodiscard]] Result<std::vector<std::pair<std::string, std::string>>> headers(std::string_view tenant,
+                                                                                   std::string_view key) const;
 
     const DestinationConfig& config_;  // outlives this
     Clock& clock_;                     // outlives this
@@ -69,6 +75,7 @@ class Sender {
     std::condition_variable changed_;
     bool stopped_ = false;
     std::string trouble_;
+    int status_ = 0;  // of the response that `trouble_` describes
 };
 
 }  // namespace belfry::forward

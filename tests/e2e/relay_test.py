@@ -2,11 +2,13 @@
 import http.server
 import json
 import os
+import subprocess
 import tempfile
 import threading
 import time
+import urllib.parse
 
-from harness import Server, check
+from harness import BINARY, Server, check
 from ports import free_port
 
 QUIET = {"BELFRY_HOST__ENABLED": "false", "BELFRY_SELF__ENABLED": "false"}
@@ -105,6 +107,77 @@ def test_an_agent_forwards_blobs_and_every_tenant():
                 check(not others, f"{path} of {tenant} shows {others}")
             check(get(f"/api/v1/belfry/blobs/order/{tenant}") == content, "the blob has changed")
             wait_until(lambda: get("/api/v1/belfry/blobs/small") == b'{"seats": 2}', "the small blob is missing")
+
+
+def push_lines(server, values, headers=None):
+    body = json.dumps({"streams": [{"stream": {"app": "till"}, "values": [[str(ns), text] for ns, text in values]}]})
+    status, answer, _ = server.request(
+        "POST", "/loki/api/v1/push", body, {"Content-Type": "application/json", **(headers or {})}
+    )
+    check(status == 204, f"{status} {answer!r}")
+
+
+def count_lines(server):
+    query = urllib.parse.urlencode({"query": 'sum(count_over_time({app="till"}[30d]))'})
+    result = json.loads(server.request("GET", "/loki/api/v1/query?" + query)[1])["data"]["result"]
+    return int(result[0]["value"][1]) if result else 0
+
+
+def test_an_agent_forwards_data_older_than_its_own_retention():
+    then = int(time.time()) - 10 * 86400
+    with Server(env=QUIET) as centre, Agent(centre.port, env=QUIET) as agent:
+        push_lines(agent, [(then * 10**9, "late")])
+        agent.write([({"__name__": "till_open"}, [(then * 1000, 1)])])
+        span = {"traceId": f"{1:032x}", "id": "1", "name": "late", "timestamp": then * 10**6}
+        agent.request("POST", "/api/v2/spans", json.dumps([span]), {"Content-Type": "application/json"})
+        wait_until(lambda: count_lines(centre) == 1, "the line is missing")
+        wait_until(lambda: centre.query("till_open", then), "the sample is missing")
+        wait_until(lambda: has_trace(centre, 1), "the span is missing")
+
+
+def test_identical_batches_of_an_agent_are_stored_and_retries_are_not():
+    second_ns = (int(time.time()) - 5) * 10**9
+    with Server(env=QUIET) as centre, Agent(centre.port, env=QUIET) as agent:
+        push_lines(agent, [(second_ns + 1, "accept failed")] * 7000)
+        wait_until(lambda: count_lines(centre) == 7000, "lines are missing")
+        for key in ("a", "a", "b"):
+            push_lines(centre, [(second_ns, "coarse timestamp")], {"Idempotency-Key": key})
+        push_lines(centre, [(second_ns, "same key, other content")] * 10, {"Idempotency-Key": "a"})
+        wait_until(lambda: count_lines(centre) == 7012, "a retry was stored, or a new request was not")
+
+
+def test_status_of_an_agent_reports_rejected_and_discarded_data():
+    class Destination(http.server.BaseHTTPRequestHandler):
+        status = 401
+
+        def do_POST(self):
+            self.rfile.read(int(self.headers["Content-Length"]))
+            self.send_response(self.status if "loki" in self.path else 204)
+            self.send_header("Content-Length", "0")
+            self.end_headers()
+
+        def log_message(self, *_):
+            pass
+
+    destination = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Destination)
+    threading.Thread(target=destination.serve_forever, daemon=True).start()
+    with Agent(destination.server_port, env=QUIET) as agent:
+
+        def reports(code, text):
+            done = subprocess.run([BINARY, "status", "--data", agent.data], capture_output=True, text=True, timeout=30)
+            return done.returncode == code and text in done.stdout
+
+        for status, code, text in (
+            (401, 1, "responds with HTTP 401. Data is buffered"),
+            (503, 0, "HTTP 503"),
+            (204, 0, "All accepted data is stored"),
+            (400, 1, "is being discarded"),
+            (204, 0, "was discarded in the last hour"),
+        ):
+            Destination.status = status
+            push_lines(agent, [(time.time_ns(), "line")])
+            wait_until(lambda: reports(code, text), f"after {status}, the status does not say: {text}")
+    destination.shutdown()
 
 
 def test_spans_go_to_files_and_to_programs_as_lines():

@@ -1,9 +1,14 @@
 #include "forward/destination_config.h"
+#include "forward/forwarder.h"
 #include "forward/line_requests.h"
 #include "ingest/loki/decode.h"
+#include "support/faulty_file.h"
+#include "support/memory_log.h"
 #include "support/recorded_lines.h"
 
 #include <doctest/doctest.h>
+
+#include <future>
 
 using namespace belfry;
 using namespace belfry::forward;
@@ -107,4 +112,73 @@ TEST_CASE("destinations of lines stand in a section of their own") {
     CHECK(read->list[0].target == "/loki/api/v1/push");
     CHECK(read->list[1].target == "/push");
     CHECK(read->list[1].tenant == "x");
+}
+
+TEST_CASE("log requests have distinct idempotency keys, and are resent unchanged after a restart") {
+    using Request = std::pair<std::string, std::string>;  // key and body
+    tests::FaultyFileSystem files(1);
+    REQUIRE(files.make_dirs("/etc").ok());
+    REQUIRE(write_file_atomically(files, "/etc/p.yml",
+                                  "belfry_logs:\n- {url: 'http://h:1', queue_config: {batch_send_deadline: 1ms, "
+                                  "max_samples_per_send: 2}}\n")
+                .ok());
+    const auto disk = std::make_shared<tests::MemoryLog::Disk>();
+    /// Appends identical lines, and stops the forwarder while the response to request number `last` is pending.
+    const auto run = [&](int lines, size_t last) {
+        const auto queue = queue::Queue::open(std::make_unique<tests::MemoryLog>(disk), system_clock(), {}).value();
+        std::vector<Request> sent;
+        std::promise<void> is_pending;
+        const Post post = [&](const auto& headers, const std::string& body) -> Result<PostAnswer> {
+            if (sent.size() == last) return make_error(Code::unavailable, "no response");
+            for (const auto& [name, value] : headers)
+                if (name == "Idempotency-Key") sent.emplace_back(value, body);
+            if (sent.size() < last) return PostAnswer{.status = 204};
+            is_pending.set_value();
+            return make_error(Code::unavailable, "no response");
+        };
+        const auto forwarder = Forwarder::open({.queue = *queue,
+                                                .files = files,
+                                                .clock = system_clock(),
+                                                .dir = "/forward",
+                                                .config = {.file = "/etc/p.yml"},
+                                                .post = [&](const DestinationConfig&, Clock&, int) { return post; }})
+                                   .value();
+        for (int i = 0; i < lines; ++i) {
+            queue::Append record;
+            record.topic = static_cast<uint32_t>(queue::Topic::logs);
+            record.payload = record_of("default", 5, "same").payload_storage;
+            REQUIRE(queue->append(std::move(record))->wait().ok());
+        }
+        forwarder->start();
+        REQUIRE(is_pending.get_future().wait_for(std::chrono::seconds(30)) == std::future_status::ready);
+        forwarder->stop();
+        return sent;
+    };
+    const std::vector<Request> first = run(5, 3);
+    CHECK(first[0].second == first[1].second);
+    CHECK(first[0].first != first[1].first);
+    CHECK(run(1, 2) == std::vector{first[0], first[1]});
+    const std::vector<Request> third = run(1, 4);
+    CHECK(std::vector(third.begin(), third.begin() + 3) == first);
+    CHECK(third[3].second == first[0].second);  // the two new lines
+}
+
+TEST_CASE("the halves of a split log request have distinct idempotency keys") {
+    DestinationConfig config;
+    config.protocol = Protocol::loki;
+    std::vector<std::string> keys;
+    const Post post = [&](const auto& headers, const std::string&) -> Result<PostAnswer> {
+        for (const auto& [name, value] : headers)
+            if (name == "Idempotency-Key") keys.push_back(value);
+        return PostAnswer{.status = keys.size() == 1 ? 413 : 204};
+    };
+    Sender sender(config, system_clock(), [&](const DestinationConfig&, Clock&, int) { return post; });
+    LineRequestBuilder builder(config);
+    const Outgoing::Emit emit = [&](const std::string& message, uint64_t count) {
+        return sender.send(message, count, {}, "k") == Sender::Outcome::taken;
+    };
+    for (int i = 0; i < 2; ++i)
+        CHECK(builder.add(record_of("default", 5, "same"), emit));
+    CHECK(builder.flush(emit));
+    CHECK(keys == std::vector<std::string>{"k", "k.0", "k.1"});
 }

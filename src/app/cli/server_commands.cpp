@@ -30,8 +30,12 @@ std::string render_status(const JsonView& s) {
                                        log.double_or("sync_p99_ms", 0))});
     for (size_t i = 0; i < s.get("consumers").size(); ++i) {
         const JsonView c = s.get("consumers").at(i);
-        rows.push_back({c.string_or("title", ""), fmt::format("{}, lag {}", consumer_state(c.string_or("state", "")),
-                                                              plural(c.int_or("behind", 0), "record"))});
+        std::string error = c.string_or("error", "");  // may quote a remote server's response
+        std::replace_if(
+            error.begin(), error.end(), [](unsigned char byte) { return byte < ' '; }, ' ');
+        rows.push_back({c.string_or("title", ""),
+                        fmt::format("{}, lag {}{}{}", consumer_state(c.string_or("state", "")),
+                                    plural(c.int_or("behind", 0), "record"), error.empty() ? "" : "; ", error)});
     }
     for (size_t i = 0; i < s.get("stores").size(); ++i) {
         const JsonView store = s.get("stores").at(i);

@@ -3,6 +3,26 @@
 #include "api/prometheus/bulk_api.h"
 
 namespace belfry::app {
+namespace {
+
+/// Every tenant sees this, so the URL and the response body appear only in the consumer's error.
+std::optional<api::ProblemFacts> problem_of(const forward::DestinationStatus& d, std::string_view title) {
+    const bool is_discarding =
+        d.rejection_status == 413 || forward::judge(d.rejection_status) == forward::Verdict::dropped;
+    if (d.rejection_status != 0 && !is_discarding)
+        return {{true, fmt::format("Forwarding is blocked: the destination of \"{}\" responds with HTTP {}. Data is "
+                                   "buffered and retried.",
+                                   title, d.rejection_status)}};
+    if (!d.has_recent_loss) return std::nullopt;
+    if (is_discarding)
+        return {
+            {true, fmt::format("Forwarded data is being discarded: the destination of \"{}\" responds with HTTP {}.",
+                               title, d.rejection_status)}};
+    return {{d.records_given_up > 0 && !d.trouble.empty(),
+             fmt::format("Some data of \"{}\" was discarded in the last hour; see the server log.", title)}};
+}
+
+}  // namespace
 
 /// A leader that was paused may not know yet that another one goes on in its place.
 forward::Post ForwardComponent::post_while_leading(const forward::DestinationConfig& config,
@@ -42,8 +62,11 @@ void ForwardComponent::add_status(api::StatusFacts& out) const {
         if (d.records_given_up > 0)
             text += fmt::format("{}{} records dropped (forward.keep_bytes, forward.keep)", text.empty() ? "" : "; ",
                                 d.records_given_up);
-        for (api::ConsumerFacts& consumer : out.consumers)
-            if (consumer.id == d.consumer) consumer.error = text;
+        for (api::ConsumerFacts& consumer : out.consumers) {
+            if (consumer.id != d.consumer) continue;
+            consumer.error = text;
+            if (auto problem = problem_of(d, consumer.title)) out.problems.push_back(*std::move(problem));
+        }
     }
 }
 

@@ -253,7 +253,8 @@ void LineBuilder::rename_duplicates(std::vector<model::Label>& labels, size_t be
 
 std::optional<uint64_t> LineBuilder::retriable_part() const {
     // a line without a timestamp is a new line each time it arrives
-    const bool is_retriable = retries_ == Retries::by_timestamps && has_unique_times_ && !has_arrival_times_;
+    const bool is_unique = retries_ == Retries::by_key || (retries_ == Retries::by_timestamps && has_unique_times_);
+    const bool is_retriable = is_unique && !has_arrival_times_;
     return is_retriable ? std::optional(part_) : std::nullopt;
 }
 

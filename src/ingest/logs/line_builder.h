@@ -80,6 +80,7 @@ class LineBuilder {
     enum class Retries : uint8_t {
         none,           // the source does not retry, so everything is stored
         by_timestamps,  // an identical request is a retry if its timestamps cannot be equal by chance
+        by_key,         // `part` is the sender's idempotency key, so an identical request is always a retry
     };
     /// `part` distinguishes requests with equal lines: the blocks of one long request, or different document IDs.
     void detect_retries(Retries retries, uint64_t part = 0) {
