@@ -20,15 +20,39 @@ bool is_date_mark(std::string_view mark) {
            (first == YEAR_DIGITS && rest.starts_with("20") && rest.size() > DATE_DIGITS_MIN);
 }
 
+/// Where the counter or timestamp at the end of `stem` can start. Includes the punctuation of `2026-12-24T06:00:00+01:00`
+/// and `20261224T060000Z`.
+size_t start_of_marks(std::string_view stem) {
+    const auto is_digit = [&](size_t at) {
+        return at < stem.size() && DIGITS.find(stem[at]) != std::string_view::npos;
+    };
+    const auto is_mark = [&](size_t at) {
+        if (MARK_CHARACTERS.find(stem[at]) != std::string_view::npos) return true;
+        const bool is_separator = std::string_view("T:+ ").find(stem[at]) != std::string_view::npos;
+        return is_digit(at - 1) && (stem[at] == 'Z' || (is_separator && is_digit(at + 1)));
+    };
+    size_t start = stem.size();
+    while (start > 1 && is_mark(start - 1))
+        --start;
+    return start;
+}
+
+bool has_unsupported_compression(std::string_view name) {
+    constexpr std::string_view EXTENSIONS[] = {".zip", ".lz4", ".7z", ".br", ".lz", ".lzma", ".lzo", ".Z"};
+    return std::any_of(std::begin(EXTENSIONS), std::end(EXTENSIONS),
+                       [&](std::string_view extension) { return name.ends_with(extension); });
+}
+
 /// Adds the names that remain when a counter or date is removed from the end of `stem`.
 void add_origins(std::string_view stem, std::string_view extension, std::vector<RotationOrigin>& out) {
-    const size_t marks = std::max<size_t>(stem.find_last_not_of(MARK_CHARACTERS) + 1, 1);  // npos + 1 is 0
-    for (size_t cut = marks; cut < stem.size(); ++cut) {
+    for (size_t cut = start_of_marks(stem); cut < stem.size(); ++cut) {
         const std::string_view mark = stem.substr(cut);
         if (mark.find_first_of(DIGITS) == std::string_view::npos) break;
         const std::string_view base = stem.substr(0, cut);
         const bool has_separator = DIGITS.find(mark[0]) == std::string_view::npos;
         const bool is_date = is_date_mark(mark);
+        const size_t punctuation = mark.find_first_not_of(MARK_CHARACTERS);
+        if (punctuation == 0 || (punctuation != std::string_view::npos && !is_date)) continue;
         if (!has_separator && !is_date && !extension.empty()) continue;  // app2.log is another log
         const bool follows_name = extension.empty() && has_separator && (mark[0] == '.' || base.find('.') < cut);
         const char scheme = is_date || follows_name ? '\0' : has_separator ? mark[0] : '0';
@@ -64,7 +88,7 @@ std::vector<std::string> sorted_names(const std::string& directory) {
 
 std::vector<RotationOrigin> rotation_origins(std::string_view name) {
     std::vector<RotationOrigin> out;
-    if (CompressedText::has_name(name)) {
+    if (CompressedText::has_name(name) || has_unsupported_compression(name)) {
         name = name.substr(0, name.rfind('.'));
         out.push_back({std::string(name)});
     }
@@ -113,7 +137,8 @@ void DiskScan::add_rotated(const std::string& directory, const LogsByName& logs_
     const std::vector<std::string> names = sorted_names(directory);
     for (const std::string& name : names) {
         // both exist while the file is being compressed
-        if (CompressedText::has_name(name) &&
+        const bool is_unsupported = has_unsupported_compression(name);
+        if ((is_unsupported || CompressedText::has_name(name)) &&
             std::binary_search(names.begin(), names.end(), std::string_view(name).substr(0, name.rfind('.'))))
             continue;
         const std::vector<RotationOrigin> candidates = rotation_origins(name);
@@ -132,6 +157,12 @@ void DiskScan::add_rotated(const std::string& directory, const LogsByName& logs_
         std::string location = directory + "/" + name;
         const Result<FileLook> look = look_at(location);
         if (!look.ok() || !look->is_regular) continue;
+        if (is_unsupported) {
+            if (std::any_of(origins.begin(), origins.end(),
+                            [](const RotationOrigin& one) { return one.ambiguous_scheme == 0; }))
+                archives.insert(std::move(location));
+            continue;
+        }
         File& file = files.try_emplace(look->id, File{{}, std::move(location), *look, {}}).first->second;
         for (RotationOrigin& origin : origins)
             if (origin.log != file.path) file.origins.push_back(std::move(origin));

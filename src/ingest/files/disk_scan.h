@@ -49,7 +49,7 @@ class DiskScan {
 
     std::map<FileId, File> files;
     std::map<std::string, Log, std::less<>> logs;  // by path
-    std::set<std::string> archives;                // compressed files that a pattern names
+    std::set<std::string> archives;  // compressed files that a pattern names, or whose format is unsupported
 
   private:
     /// The paths of logs, by the name of the file that they resolve to.

@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::string_view PREFIX = "file ";
 constexpr std::string_view WATERMARK = "files were followed until";
+constexpr std::string_view HISTORY = "unread history in ";  // followed by a file's ID
 
 /// "file 2049:77"
 std::optional<FileId> parse_id(std::string_view source) {
@@ -29,6 +30,10 @@ void FileTracker::load() {
         const std::optional<FileId> id = parse_id(source);
         Result<FilePosition> position = FilePosition::parse(text);
         if (id && position.ok()) tracked_[*id].position = *std::move(position);
+    }
+    for (const auto& [source, text] : parts_.positions.find(std::string(HISTORY).append(PREFIX))) {
+        const std::optional<FileId> id = parse_id(std::string_view(source).substr(HISTORY.size()));
+        if (id && tracked_.contains(*id)) tracked_.at(*id).has_history = true;
     }
     for (const auto& [source, text] : parts_.positions.find(WATERMARK))
         watermark_ms_ = static_cast<int64_t>(parse_uint(text).value_or(0));
@@ -54,7 +59,16 @@ void FileTracker::record_watermark() {
     record(std::string(WATERMARK), std::to_string(watermark_ms_));
 }
 
+void FileTracker::set_history(const FileId& id, bool has_history) {
+    const auto tracked = tracked_.find(id);
+    if (tracked == tracked_.end() || std::exchange(tracked->second.has_history, has_history) == has_history) return;
+    // skipped lines leave no WAL record, so their position may not be durable yet
+    record(id.to_string(), tracked->second.position.to_string());
+    record(std::string(HISTORY) + id.to_string(), has_history ? "1" : "");
+}
+
 void FileTracker::forget(const FileId& id) {
+    set_history(id, false);
     record(id.to_string(), "");
     open_.erase(id);
     tracked_.erase(id);
@@ -99,6 +113,7 @@ void FileTracker::advance(FollowedFile& file, const FilePosition& to) {
     // a pending change must not undo this one
     if (const auto pending = unsaved_.find(file.id().to_string()); pending != unsaved_.end())
         pending->second = to.to_string();
+    if (!file.has_backlog()) set_history(file.id(), false);
 }
 
 void FileTracker::note_closed(FollowedFile& file) {
@@ -108,6 +123,7 @@ void FileTracker::note_closed(FollowedFile& file) {
     if (file.is_at_end()) tracked.read_look = file.last_look();
     if (file.is_at_end() && file.is_compressed() && !tracked.is_damaged) file.skip_all();
     record(file.id(), file.position());
+    if (tracked.read_look) set_history(file.id(), false);
 }
 
 void FileTracker::close(const FileId& id) {

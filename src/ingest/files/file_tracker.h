@@ -40,6 +40,9 @@ class FileTracker {
     [[nodiscard]] const OpenFiles& open_files() const { return open_; }
     [[nodiscard]] bool has_waiting() const { return !waiting_.empty(); }
 
+    /// False if the file's unread lines were written within the retention period, whatever their timestamps say.
+    [[nodiscard]] bool has_history(const FollowedFile& file) const { return tracked_.at(file.id()).has_history; }
+
     /// After reading an open file: handles truncation and corruption.
     void check(FollowedFile& file);
     /// The lines before `to` are stored.
@@ -70,6 +73,7 @@ class FileTracker {
         std::optional<FileId> after;              // has the log's earlier lines
         bool is_listed = false;                   // its path matches a pattern
         bool is_waiting = false;
+        bool has_history = false;  // its unread lines may predate tailing or the retention period
         bool is_damaged = false;
         bool was_offered = false;  // as an orphan, to all rotated files of its log
     };
@@ -78,6 +82,8 @@ class FileTracker {
     void load();
     void record(const FileId& id, const FilePosition& position);
     void record(const std::string& source, const std::string& position);
+    /// Recorded, so that history that is unread at a restart is not mistaken for new lines.
+    void set_history(const FileId& id, bool has_history);
     void forget(const FileId& id);
     /// Keeps the position of a file whose inode now has other content.
     void add_orphan(const FilePosition& position, int64_t changed_ms);
@@ -125,6 +131,7 @@ class FileTracker::Reconciler {
         uint64_t history_bytes = 0;    // used, in the first run
         bool has_new_orphan = false;
     };
+    void report_archives();
     void find_moved();
     void verify(const File& seen);
     void detach_short_positions();
@@ -140,6 +147,7 @@ class FileTracker::Reconciler {
     /// Null if it is binary or cannot be opened.
     [[nodiscard]] std::unique_ptr<FollowedFile> open(const File& seen, const std::string& log);
     [[nodiscard]] bool is_old(const File& seen) const;
+    [[nodiscard]] bool has_history(const File& seen, const std::string& log) const;
     [[nodiscard]] bool is_forgettable(const File& seen) const;
     /// The file's fate is undecided, so it must not fall below the watermark.
     void hold_watermark(const File& seen);
@@ -152,6 +160,7 @@ class FileTracker::Reconciler {
     std::set<std::string> former_logs_;
     DiskScan disk_;
     std::map<FileId, std::pair<std::string, FileLook>> was_binary_;
+    std::set<std::string> was_unreadable_;
     std::map<std::string, LogState> logs_;
     std::vector<FileId> unread_;
 };

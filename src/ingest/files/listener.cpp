@@ -115,7 +115,8 @@ bool FileFollower::take(FollowedFile& file, int64_t now_ms, LineBuilder& to) {
                        .service = file.service,
                        .time_ns = time_ns,
                        .written_ns = piece->is_old ? std::min(file.changed_ms() * MS_NS, to.now_ns()) : 0,
-                       .is_syslog = is_syslog_file(file, bytes, clock_, to.now_ns())},
+                       .is_syslog = is_syslog_file(file, bytes, clock_, to.now_ns()),
+                       .is_history = piece->is_old && tracker_.has_history(file)},
                       clock_, to);
     uint64_t lines = 0;
     const size_t consumed = read_records(bytes, file.form(), piece->end, to, [&](std::string_view text) {

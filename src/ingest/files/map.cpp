@@ -102,6 +102,7 @@ FileMapper::FileMapper(const Source& source, LineClock& clock, LineBuilder& to)
       time_ns_(source.time_ns),
       written_ns_(source.written_ns == 0 ? to.now_ns() : source.written_ns),
       is_syslog_(source.is_syslog),
+      is_history_(source.is_history),
       fields_(RecordFields::usual()),
       json_(fields_, to) {
     // a service that the record names counts more than "job"
@@ -110,13 +111,13 @@ FileMapper::FileMapper(const Source& source, LineClock& clock, LineBuilder& to)
 }
 
 bool FileMapper::is_too_old(int64_t time_ns) const {
-    return time_ns < to_.now_ns() && !to_.takes(time_ns);
+    return is_history_ && time_ns < to_.now_ns() && !to_.takes(time_ns);
 }
 
-/// Only a certain timestamp in a backlog can make a line too old.
+/// Only a certain timestamp in a file's history can make a line too old, and not one from an unset clock.
 bool FileMapper::is_plausible(const FoundTime& found) const {
     const bool is_live = time_ns_ == 0;
-    if (!to_.takes(found.ns)) return found.is_certain && !is_live && is_too_old(found.ns);
+    if (!to_.takes(found.ns)) return found.is_certain && found.ns >= YEAR_2001_NS && is_too_old(found.ns);
     return found.is_certain || !is_live || found.ns >= to_.now_ns() - LIVE_LAG_NS_MAX;
 }
 
@@ -126,15 +127,27 @@ void FileMapper::begin_plain_stream() {
     to_.begin_inferred_stream({{"filename", path_}, {"host", host_}, {"service_name", service_}});
 }
 
+bool FileMapper::add_json(const JsonView& record, int64_t time_ns) {
+    is_plain_ = false;
+    if (json_.add(record, time_ns)) return true;
+    if (is_history_) return false;
+    // the record's own timestamp is wrong, so it is ignored as in a live record
+    const RecordFields::Origin origin = std::exchange(fields_.origin, RecordFields::Origin::live);
+    const bool is_added = json_.add(record, to_.takes(time_ns) ? time_ns : 0);
+    fields_.origin = origin;
+    return is_added;
+}
+
 bool FileMapper::add_syslog(std::string_view text) {
     const std::optional<syslog::Message> parsed = read_syslog_line(text, is_syslog_, host_, clock_, written_ns_);
     if (!parsed) return false;
     const syslog::Message& message = *parsed;
-    last_time_ns_ = *message.time_ns;
+    const int64_t time_ns = to_.takes(*message.time_ns) ? *message.time_ns : 0;
+    if (time_ns != 0) last_time_ns_ = time_ns;
     is_plain_ = false;
     json_.leave_stream();
     to_.begin_inferred_stream({{"filename", path_}, {"host", message.host}, {"service_name", message.app}});
-    to_.add(to_.takes(last_time_ns_) ? last_time_ns_ : 0, message.text);
+    to_.add(time_ns, message.text);
     to_.add_label("pid", message.process);
     return true;
 }
@@ -152,10 +165,8 @@ bool FileMapper::add(std::string_view text) {
     const std::optional<int64_t> time_ns = found && is_plausible(*found) ? std::optional(found->ns) : std::nullopt;
     if (is_too_old(time_ns.value_or(time_ns_ == 0 ? to_.now_ns() : time_ns_))) return false;
     if (text.starts_with('{')) {
-        if (const Result<JsonView> record = parse_record(text); record.ok() && record->is_object()) {
-            is_plain_ = false;
-            return json_.add(*record, time_ns.value_or(time_ns_));
-        }
+        if (const Result<JsonView> record = parse_record(text); record.ok() && record->is_object())
+            return add_json(*record, time_ns.value_or(time_ns_));
     }
     if (add_syslog(text)) return true;
     // the lines of a backlog that tell no time belong to the one before them

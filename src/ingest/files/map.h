@@ -19,9 +19,10 @@ class FileMapper {
         std::string path;
         std::string host;
         std::string service;
-        int64_t time_ns = 0;     // of a backlog record that tells none; 0: the records are live
-        int64_t written_ns = 0;  // until when the records were written, for times without a date or year; 0: now
-        bool is_syslog = false;  // otherwise a line needs a process ID or this host's name to count as syslog
+        int64_t time_ns = 0;      // of a backlog record that tells none; 0: the records are live
+        int64_t written_ns = 0;   // until when the records were written, for times without a date or year; 0: now
+        bool is_syslog = false;   // otherwise a line needs a process ID or this host's name to count as syslog
+        bool is_history = false;  // the records may be past the retention period; otherwise such a timestamp is wrong
     };
     /// Both outlive this.
     FileMapper(const Source& source, LineClock& clock, LineBuilder& to);
@@ -37,6 +38,8 @@ class FileMapper {
     [[nodiscard]] bool is_too_old(int64_t time_ns) const;
     /// Whether this can be the time of its line.
     [[nodiscard]] bool is_plausible(const FoundTime& found) const;
+    /// False when the record is too old.
+    bool add_json(const JsonView& record, int64_t time_ns);
     /// False when it is none.
     bool add_syslog(std::string_view text);
     void begin_plain_stream();
@@ -49,6 +52,7 @@ class FileMapper {
     const int64_t time_ns_;
     const int64_t written_ns_;
     const bool is_syslog_;
+    const bool is_history_;
     RecordFields fields_;  // of JSON
     RecordReader json_;
     bool is_plain_ = false;  // the stream that lines go to

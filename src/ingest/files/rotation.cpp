@@ -1,4 +1,5 @@
 // Matches read positions with the files on disk, which log rotation renames, compresses, copies and truncates.
+#include "base/log.h"
 #include "ingest/files/file_tracker.h"
 #include "ingest/files/map.h"
 
@@ -28,11 +29,11 @@ FileTracker::Reconciler::Reconciler(FileTracker& tracker, int64_t retained_from_
             {tracker.config_.except, tracker.parts_.journal_is_read},
             former_logs_,
             tracker.config_.rotated_directories),
-      was_binary_(std::exchange(tracker.binary_, {})) {}
+      was_binary_(std::exchange(tracker.binary_, {})),
+      was_unreadable_(std::exchange(tracker.unreadable_, {})) {}
 
 int64_t FileTracker::Reconciler::run() {
-    tracker_.unreadable_.clear();
-    tracker_.archives_ = std::move(disk_.archives);
+    report_archives();
     find_moved();
     std::vector<const File*> untracked;
     for (const auto& [id, seen] : disk_.files) {
@@ -64,6 +65,21 @@ int64_t FileTracker::Reconciler::run() {
 
 bool FileTracker::Reconciler::is_old(const File& seen) const {
     return seen.look.changed_ms <= tracker_.watermark_ms_ || seen.look.changed_ms < retained_from_ms_;
+}
+
+/// Whether unread lines may be from before the previous scan, or that scan is itself past the retention period.
+bool FileTracker::Reconciler::has_history(const File& seen, const std::string& log) const {
+    return is_old(seen) || tracker_.watermark_ms_ < retained_from_ms_ ||
+           (tracker_.is_first_scan_ && !former_logs_.contains(log)) || was_unreadable_.contains(log);
+}
+
+void FileTracker::Reconciler::report_archives() {
+    for (const std::string& path : disk_.archives) {
+        if (tracker_.watermark_ms_ == 0 || tracker_.archives_.contains(path)) continue;
+        if (const Result<FileLook> look = look_at(path); look.ok() && look->changed_ms > tracker_.watermark_ms_)
+            log_warn("ingest", "compressed file is not tailed; import it if lines are missing", {{"file", path}});
+    }
+    tracker_.archives_ = std::move(disk_.archives);
 }
 
 /// Plain files stay tracked, because compressing them can give their lines a new modification time.
@@ -289,7 +305,11 @@ void FileTracker::Reconciler::add_new(const File& seen) {
         return one.ambiguous_scheme == 0 || logs_[one.log].schemes.find(one.ambiguous_scheme) != std::string::npos;
     });
     if (!seen.is_listed() && (origin == seen.origins.end() || is_forgettable(seen))) return;
-    const std::string& log = seen.is_listed() ? seen.path : origin->log;
+    // `*.log` also matches `app-20261224.log`, whose lines belong to `app.log`
+    const bool is_rotated =
+        !seen.is_listed() || (origin != seen.origins.end() && origin->ambiguous_scheme == 0 &&
+                              disk_.logs.at(origin->log).pattern == disk_.logs.at(seen.path).pattern);
+    const std::string& log = is_rotated ? origin->log : seen.path;
     const std::unique_ptr<FollowedFile> file = open(seen, log);
     if (file == nullptr || (origin != seen.origins.end() && is_pending_copy(seen, *file))) return;
     const uint64_t history_bytes = tracker_.config_.history_bytes;
@@ -327,6 +347,7 @@ void FileTracker::Reconciler::enqueue_unread() {
     for (const auto& [log_order, log, is_current, changed_ms, name_order, id] : order) {
         Tracked& tracked = tracker_.tracked_.at(id);
         if (std::exchange(previous_log, log) == log) tracked.after = tracker_.waiting_.back();
+        if (has_history(disk_.files.at(id), tracked.position.path)) tracker_.set_history(id, true);
         tracked.is_waiting = true;
         tracker_.waiting_.push_back(id);
     }

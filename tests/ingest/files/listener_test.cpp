@@ -590,3 +590,82 @@ TEST_CASE("a tailed file that is replaced by a copy before its first line was re
     f.read_all();
     CHECK(f.texts() == Texts{line});
 }
+
+TEST_CASE("rotated files with an ISO 8601 timestamp in their name are read, as part of their log") {
+    for (const std::string name :
+         {"app-2026-11-22T16-00-00.000.log", "app.log.20261122T160000", "app.log.2026-11-22T16:00:00",
+          "app.log-20261122T160000Z", "app.2026-11-22T16:00:00.123Z.log", "app.log.2026-11-22T16:00:00+01:00",
+          "app_2026-11-22 16:00:00.log", "app.log.2026-11-22T16"}) {
+        for (const std::string compression : {"", ".gz"}) {
+            CAPTURE(name + compression);
+            Fixture f;
+            f.append("app.log", "one\n");
+            f.read_all();
+            f.kill();
+            f.append("app.log", "two\n");
+            f.rotate("app.log", "app.log.1", 2);
+            f.append("app.log", "three\n");
+            f.rotate("app.log", name + compression, 1);
+            f.append("app.log", "four\n");
+            f.read_all();
+            CHECK(f.joined() == "one two three four ");
+            for (const auto& [stream, text] : f.lines())
+                CHECK(stream == f.lines().front().first);
+        }
+    }
+    for (const std::string_view name : {"app-1T2.log", "app.log.1Z", "app-10:80.log", "appT20261122.log"})
+        for (const ingest::files::RotationOrigin& origin : ingest::files::rotation_origins(name))
+            CHECK(origin.log != "app.log");
+}
+
+TEST_CASE("a rotated file in an unsupported compression format is reported") {
+    for (const std::string name : {"app.log.1.zip", "app.2026-11-22.log.zip", "app.log.1.lz4", "app.log.1.Z"}) {
+        Fixture f;
+        f.append("app.log", "one\n");
+        f.append(name, "not text\n");
+        f.append("other.zip", "not a log\n");
+        f.read_all();
+        CHECK(f.joined() == "one ");
+        CHECK(f.stats.snapshot().listens_on == "1 files; 1 compressed (import required): " + f.directory.file(name));
+    }
+}
+
+TEST_CASE("a wrong clock costs no line of a new file, or of one that grew during a restart") {
+    const std::string unset = "1970-01-01 00:00:05 INFO unset\n2000-01-01T00:00:05Z host app[1]: unset\n";
+    const std::string wrong = "2020-01-01 00:00:05 INFO wrong\n{\"msg\":\"wrong\",\"time\":\"2020-01-01T00:00:00Z\"}\n";
+    Fixture f;
+    f.append("app.log", unset + wrong);
+    f.read_all();
+    CHECK(f.texts().size() == 2);  // in a file's history, 2020 may be right
+    f.append("new.log", unset + wrong);
+    f.read_all();
+    CHECK(f.texts().size() == 6);
+    f.kill();
+    f.append("app.log", unset + wrong);
+    f.read_all();
+    CHECK(f.texts().size() == 10);
+    f.append("moved_here.log", wrong);
+    f.set_age("moved_here.log", 3'600);
+    f.read_all();
+    CHECK(f.texts().size() == 10);
+    f.kill();
+    f.clock.advance_ms(2 * ingest::LogConfig().retention_ms);
+    f.append("app.log", "2026-11-22 12:05:00 INFO expired during the downtime\n");
+    f.read_all();
+    CHECK(f.texts().size() == 10);
+    CHECK(f.stats.snapshot().refused_total == 0);
+}
+
+TEST_CASE("expired history that is unread at a restart is still skipped") {
+    std::string history;
+    while (history.size() < 2 * ingest::files::FollowedFile::PIECE_BYTES)
+        history += "2020-01-01 00:00:05 INFO " + std::string(1'000, 'x') + "\n";
+    Fixture f;
+    f.append("app.log", history);
+    f.follower->work();
+    f.kill();
+    f.append("app.log", "new\n");
+    f.read_all();
+    CHECK(f.texts().size() == 1);
+    CHECK(f.positions->find("unread history").empty());
+}
