@@ -44,7 +44,7 @@ void Folder::remove(const std::set<std::string>& names) const {
 void Folder::quarantine(const std::string& name, const Error& why) {
     log_error("store", "quarantining a corrupt file", {{"file", name}, {"error", why.message}});
     quarantined_gauge_.set(static_cast<double>(++quarantined_files_));
-    if (!files_.exists(path(name))) return;
+    if (!files_.exists(path(name))) return write_note(name, fmt::format("{} was missing.\n", name));
     const std::string directory = path(QUARANTINE);
     Status moved = files_.make_dirs(directory);
     if (moved) moved = files_.rename(path(name), directory + "/" + name);
@@ -54,7 +54,10 @@ void Folder::quarantine(const std::string& name, const Error& why) {
 void Folder::note_lost_blocks(const std::string& name, const std::string& why) {
     log_error("store", "compaction dropped corrupt blocks", {{"file", path(name)}, {"error", why}});
     quarantined_gauge_.set(static_cast<double>(++quarantined_files_));
-    const std::string note = fmt::format("Compaction dropped corrupt blocks of {}. The first was {}\n", name, why);
+    write_note(name, fmt::format("Compaction dropped corrupt blocks of {}. The first was {}\n", name, why));
+}
+
+void Folder::write_note(const std::string& name, std::string_view note) const {
     Status written = files_.make_dirs(path(QUARANTINE));
     if (written) written = write_file_atomically(files_, fmt::format("{}/{}.txt", path(QUARANTINE), name), note);
     if (!written) log_error("store", "could not record the loss", {{"file", name}, {"error", written.error().message}});

@@ -50,7 +50,7 @@ class Folder {
     [[nodiscard]] Status remove_unnamed(const std::vector<FileEntry>& named) const;
     /// Removes files that the manifest no longer names. One that cannot be removed now is removed at the next start.
     void remove(const std::set<std::string>& names) const;
-    /// Moves a damaged file to `quarantine/`, where it can be examined.
+    /// Moves a damaged file to `quarantine/`, where it can be examined. A missing file leaves a note there.
     void quarantine(const std::string& name, const Error& why);
     /// Leaves a note in `quarantine/` about a file whose corrupt blocks a compaction has dropped.
     void note_lost_blocks(const std::string& name, const std::string& why);
@@ -64,6 +64,8 @@ class Folder {
                                  std::string_view manifest) const;
 
   private:
+    void write_note(const std::string& name, std::string_view note) const;
+
     FileSystem& files_;  // outlives this
     Gauge& quarantined_gauge_;
     const Options options_;
