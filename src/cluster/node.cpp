@@ -84,6 +84,7 @@ StoreRepair::Parts Node::repair_parts() {
 }
 
 void Node::tick_membership() {
+    status_.watch_topics();
     membership_.tick();
     if (!server_.is_ready()) return;
     forwarder_.start_tailing_if_due();

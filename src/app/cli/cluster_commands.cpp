@@ -40,7 +40,8 @@ std::string outage_of(const JsonView& answer) {
     for (size_t i = 0; i < nodes.size(); ++i)
         if (nodes.at(i).int_or("node", 0) == leader && !nodes.at(i).bool_or("answers", false))
             return fmt::format("the leader, node {}, is unreachable", leader);
-    return leader == 0 ? "the cluster has no leader" : "";
+    if (leader == 0) return "the cluster has no leader";
+    return answer.bool_or("topics_have_leader", true) ? "" : "the topic log has no leader";
 }
 
 }  // namespace

@@ -136,6 +136,7 @@ std::string report_nodes(const std::optional<ClusterFacts>& cluster) {
         end = std::max(end, facts.log_end);
     out.field("cluster", all.cluster).field("self", all.self);
     out.field("leader", all.leadership.leader).field("term", all.leadership.term);
+    if (!all.topics_have_leader) out.field("topics_have_leader", false);
     out.field("voters", voters).field("voters_there", voters_there);
     out.key("nodes").begin_array();
     for (const Member& member : all.members) {

@@ -49,6 +49,7 @@ struct ClusterFacts {
     std::map<NodeId, NodeFacts> facts;         // of those that have answered
     std::map<NodeId, int64_t> clock_ahead_ms;  // of the same nodes, relative to this one
     std::string configured_settings;           // hash of this node's
+    bool topics_have_leader = true;
 };
 
 /// Of the others that vote the one with most room on its disk; 0: no disk takes writes.

@@ -41,6 +41,15 @@ bool NodeStatus::is_disk_full() const {
     return server_.data_path.wal().snapshot().disk_guard == queue::DiskGuard::full;
 }
 
+void NodeStatus::watch_topics() {
+    if (context_.topics().leadership().leader != 0) topics_led_ms_ = context_.clock.monotonic_ms();
+    topics_have_leader_.set(topics_have_leader() ? 1 : 0);
+}
+
+bool NodeStatus::topics_have_leader() const {
+    return context_.topics().leadership().leader != 0 || context_.clock.monotonic_ms() - topics_led_ms_ < LAGGING_MS;
+}
+
 NodeFacts NodeStatus::own_facts() const {
     const Result<DiskSpace> disk = context_.files.space(context_.data.path());
     NodeHealth health = monitor_.own_health();
@@ -63,7 +72,8 @@ ClusterFacts NodeStatus::poll() const {
                      .members = members_in(server_.catalog, node.file.cluster),
                      .in_log = members_of_both(context_.wal().members(), context_.topics().members()),
                      .links = context_.links().states(),
-                     .configured_settings = node.configured_settings_hash};
+                     .configured_settings = node.configured_settings_hash,
+                     .topics_have_leader = topics_have_leader()};
     out.facts[out.self] = own_facts();
     out.clock_ahead_ms[out.self] = 0;
     for (const LinkState& link : out.links) {
@@ -103,6 +113,8 @@ void NodeStatus::add_status(api::StatusFacts& out) const {
     for (const Member& member : polled.members)
         for (const NodeProblem& problem : problems_of(polled, member.node))
             health.problems.push_back(fmt::format("Node {} ({}) {}.", member.node, member.name, problem.text));
+    if (health.has_leader && !topics_have_leader())
+        out.problems.push_back({true, "The topic log has no leader: topics reject producers and consumers."});
     out.cluster = std::move(health);
 }
 

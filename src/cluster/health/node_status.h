@@ -27,14 +27,21 @@ class NodeStatus {
     void add_status(api::StatusFacts& out) const;
     /// Nobody can write while the leader's disk is full, so it transfers leadership to a node that has space.
     void step_down_if_disk_is_full() const;
+    /// Call it about twice a second.
+    void watch_topics();
 
   private:
     [[nodiscard]] NodeFacts own_facts() const;
     [[nodiscard]] bool is_disk_full() const;
+    /// An election of ordinary length does not count as an outage.
+    [[nodiscard]] bool topics_have_leader() const;
 
     const NodeContext& context_;
     const LocalServer& server_;
     SnapshotServer& snapshots_;
+    std::atomic<int64_t> topics_led_ms_{context_.clock.monotonic_ms()};  // when the topic log last had a leader
+    Gauge topics_have_leader_{"belfry_cluster_topics_have_leader",
+                              "0 if the topic log has had no leader for 10 seconds."};
     ClusterMonitor monitor_;
 };
 

@@ -11,6 +11,7 @@ namespace {
 constexpr std::string_view BY = "cluster";
 constexpr int64_t ASK_MS = 2'000;
 constexpr int64_t CHANGE_MS = 10'000;
+constexpr int64_t TICK_PATIENCE_MS = 400;  // enough for a promotion to reach all voters
 constexpr auto LOOK_AGAIN = std::chrono::milliseconds(20);
 
 size_t count_voters(const RaftMembers& members) {
@@ -135,9 +136,9 @@ Result<Member> Membership::move(const Greeting& greeting) {
 }
 
 Result<Member> Membership::admit(NodeId from, const Greeting& greeting) {
+    const int64_t ahead_ms = greeting.clock_ms - parts_.clock.now_ms();  // a removal may hold the lock for seconds
     const std::lock_guard lock(mutex_);
     if (from != 0 && greeting.node != 0) return move(greeting);
-    const int64_t ahead_ms = greeting.clock_ms - parts_.clock.now_ms();
     if (std::abs(ahead_ms) > Links::CLOCK_DIFFERENCE_MS)
         return make_error(Code::conflict, "the node's clock differs from the leader's by {} ms: synchronize it first",
                           ahead_ms);
@@ -196,7 +197,7 @@ Status Membership::continue_removals() {
         if (is_in(in_log, node)) nodes.push_back(node);
     Status out;
     for (const NodeId node : nodes)
-        if (Status done = complete_removal(node, BY, 0); !done.ok()) out = std::move(done);
+        if (Status done = complete_removal(node, BY, TICK_PATIENCE_MS); !done.ok()) out = std::move(done);
     return out;
 }
 

@@ -16,9 +16,11 @@ Result<std::string> find_own_address(const config::Config& config, Clock& clock,
     for (size_t i = 0; set.empty() && config.cluster.join.size() > 1 && i < config.cluster.join.size(); ++i) {
         const net::Address entry = TRY(parse_node_address(config.cluster.join[i]).context("cluster.join"));
         if (entry.port != address.port) continue;
+        // A member keeps its name, because DNS may still give its new IP address to another member's name.
+        if (entry.to_string() == previous && !net::is_ip_literal(entry.host)) return previous;
         const auto found = resolve_node_address(clock, entry);
         if (!found.ok()) unresolved = found.error().message;
-        if (found.ok() ? std::all_of(found->begin(), found->end(), is_local_address) : entry.to_string() == previous)
+        if (found.ok() && std::all_of(found->begin(), found->end(), is_local_address))
             local.push_back(entry.to_string());
     }
     if (local.size() == 1) return local.front();

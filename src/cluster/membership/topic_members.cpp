@@ -2,6 +2,8 @@
 
 #include "base/log.h"
 
+#include <thread>
+
 namespace belfry::cluster {
 namespace {
 
@@ -14,31 +16,44 @@ const RaftMember* find(const RaftMembers& members, NodeId node) {
 
 void TopicMembers::tick() {
     if (!topics_.leadership().open) return;  // the node that leads does it
-    const RaftMembers now = topics_.members();
-    const NodeId leader = own_.leadership().leader;
-    const RaftMember* const other = leader == self_ ? nullptr : find(now, leader);
-    // While leadership is offered nothing can be written, and a node that lags or is silent does not take it.
-    if (other != nullptr && other->votes && topics_.is_in_sync(leader)) {
-        (void)topics_.move_leadership(leader);  // if it fails, again with the next tick
-        return;
-    }
-    const Status done = change_one(now);
+    // Before the transfer, because a new leader waits 10 s for a dead voter before it can change the membership.
+    const Status done = change_all();
     const std::string trouble = done.ok() || may_pass(done.error().code) ? "" : done.error().message;
     if (!trouble.empty() && trouble != told_)
         log_warn("cluster", "cannot change the membership of the topic log", {{"error", trouble}});
     told_ = trouble;
+    const RaftMembers now = topics_.members();
+    const NodeId leader = own_.leadership().leader;
+    const RaftMember* const other = leader == self_ ? nullptr : find(now, leader);
+    // While leadership is offered nothing can be written, and a node that lags or is silent does not take it.
+    if (other != nullptr && other->votes && topics_.is_in_sync(leader))
+        (void)topics_.move_leadership(leader);  // if it fails, again with the next tick
 }
 
-Status TopicMembers::change_one(const RaftMembers& now) {
+// Between a promotion and a removal, the quorum includes a voter that may be dead, so the changes follow each other quickly.
+Status TopicMembers::change_all() {
+    constexpr int ATTEMPTS = 25;
+    constexpr auto PAUSE = std::chrono::milliseconds(20);
+    for (int attempt = 1;; ++attempt) {
+        const Result<bool> changed = change_one(topics_.members());
+        if (changed.ok() && (!*changed || attempt == ATTEMPTS)) return {};
+        if (changed.ok()) continue;
+        if (changed.error().code != Code::try_again || attempt >= ATTEMPTS) return changed.error();
+        std::this_thread::sleep_for(PAUSE);
+    }
+}
+
+Result<bool> TopicMembers::change_one(const RaftMembers& now) {
+    const auto made = [](Status change) { return change.ok() ? Result<bool>(true) : std::move(change).error(); };
     const RaftMembers wanted = own_.members();
     for (const RaftMember& member : wanted) {
         const RaftMember* const known = find(now, member.node);
-        if (member.follows && (known == nullptr || !known->follows)) return topics_.add_member(member.node);
-        if (member.votes && !known->votes) return topics_.make_voter(member.node);
+        if (member.follows && (known == nullptr || !known->follows)) return made(topics_.add_member(member.node));
+        if (member.votes && !known->votes) return made(topics_.make_voter(member.node));
     }
     for (const RaftMember& member : now)
-        if (find(wanted, member.node) == nullptr) return topics_.remove_member(member.node);
-    return {};
+        if (find(wanted, member.node) == nullptr) return made(topics_.remove_member(member.node));
+    return false;
 }
 
 RaftMembers members_of_both(const RaftMembers& own, const RaftMembers& topics) {

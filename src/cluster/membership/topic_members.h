@@ -15,7 +15,9 @@ class TopicMembers {
     void tick();
 
   private:
-    [[nodiscard]] Status change_one(const RaftMembers& now);
+    [[nodiscard]] Status change_all();
+    /// False if there is nothing to change.
+    [[nodiscard]] Result<bool> change_one(const RaftMembers& now);
 
     const RaftLog& own_;
     RaftLog& topics_;

@@ -42,5 +42,20 @@ TEST_CASE("the topics stay where they are led while the node that leads the othe
     }));
 }
 
+TEST_CASE("the topics finish their membership changes before they follow another leader") {
+    tests::RaftNodes own;
+    own.begin(3);
+    own.let_lead(2);
+    tests::RaftNodes topics;
+    topics.begin(4);
+    RaftLog& leader = *topics.logs[1];
+    TopicMembers members(*own.logs[1], leader, 1);
+    REQUIRE(tests::eventually([&] {
+        members.tick();
+        return leader.leadership().leader == 2;
+    }));
+    CHECK(leader.members().size() == 3);
+}
+
 }  // namespace
 }  // namespace belfry::cluster
