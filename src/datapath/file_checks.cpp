@@ -119,6 +119,7 @@ const FileKind* kind_of(std::string_view name) {
 }  // namespace
 
 std::optional<Impact> impact_of(std::string_view name) {
+    if (name == entry::WAL.name || name == entry::TOPICS.name) return Impact::data_loss;
     const FileKind* const kind = kind_of(name);
     return kind == nullptr ? std::nullopt : std::optional(kind->impact);
 }
@@ -148,7 +149,7 @@ Result<std::string> find_corruption(FileSystem& files,
     const FileKind* const kind = kind_of(name);
     if (kind == nullptr) return std::string();
     const std::string path = data.file(name);
-    if (journal::is_missing_file(files, path)) return std::string("missing");
+    if (journal::is_missing_file(files, path)) return std::string(journal::MISSING_FILE);
     for (int attempt = 0;; ++attempt) {
         const Status checked = kind->check(files, path, pace);
         if (checked.ok() || !files.exists(path)) return std::string();

@@ -18,6 +18,9 @@ namespace belfry::journal {
 inline constexpr std::string_view SEGMENT_INVENTORY = "spare-inventory";
 inline constexpr std::string_view COMPACTED_INVENTORY = "spare-inventory-compacted";
 
+/// The problem that is reported for a deleted file (base/corruption.h).
+inline constexpr std::string_view MISSING_FILE = "missing";
+
 /// Deletes the inventory if it cannot be written, so that files can still be deleted from a full disk.
 [[nodiscard]] Status write_inventory(FileSystem& files, const std::string& path, const std::vector<std::string>& names);
 

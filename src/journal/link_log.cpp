@@ -13,7 +13,7 @@ constexpr uint64_t LAST_BYTES_MAX = 1ULL << 30;
 Status link_log(FileSystem& files, const std::string& from, const std::string& to) {
     if (const std::vector<std::string> missing = missing_files(files, from); !missing.empty()) {
         const std::string path = from + "/" + missing.front();
-        report_corruption(path, "missing");
+        report_corruption(path, MISSING_FILE);
         return make_error(Code::damaged, "{} is missing", path);
     }
     TRY(files.make_dirs(to));

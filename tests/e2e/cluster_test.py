@@ -201,6 +201,10 @@ def test_the_status_names_a_lost_node_and_fails_without_a_quorum():
         check(code == 1 and "cannot reach a cluster leader" in text and "node 2 (" in text, f"{code}: {text}")
         code, text = status_of(first, "cluster")
         check(code == 1 and "no quorum: 1 of 3" in text and text.count("unreachable") == 2, f"{code}: {text}")
+        backup = [BINARY, "backup", f"{cluster.dir}/stale.tar", "--data", first.data]
+        made = subprocess.run(backup, capture_output=True, text=True, timeout=60, env=first.env)
+        check(made.returncode == 1 and "may be stale" in made.stderr, made)
+        wait("the topics have no leader either", lambda: first.counter("belfry_cluster_topics_have_leader") == 0)
         second.start(wait_s=60)
         wait("the quorum is back", lambda: status_of(first)[0] == 0 and status_of(first, "cluster")[0] == 0)
 

@@ -180,3 +180,34 @@ def test_an_empty_catalog_is_not_taken_for_a_new_one():
         verified = subprocess.run([BINARY, "verify", data], capture_output=True, text=True, timeout=60)
         check(verified.returncode == 1 and "catalog.sqlite: the file is empty" in verified.stdout, verified)
         check("the file is empty" in refused_start(restored), "it must not start without its users and keys")
+
+
+def test_a_deleted_store_file_is_still_reported_after_a_second_restart():
+    with Server(env=QUIET) as server:
+        fill(server)
+        server.stop()
+        for store in ("metrics", "traces", "logs"):
+            os.remove(max(glob.glob(f"{server.data}/{store}/*.mdb"), key=os.path.getsize))
+        for _ in range(2):
+            server.start()
+            check(belfry("status", "--data", server.data).returncode == 1, "the status reports the loss")
+            server.stop()
+        check(belfry("verify", server.data).stdout.count("data was lost") == 3, belfry("verify", server.data))
+
+
+def test_what_is_deleted_under_a_running_server_is_reported():
+    names = ("log", "topics", "alarms.sqlite")
+    with Server(env={**QUIET, "BELFRY_SERVER__SCRUB_INTERVAL": "1s"}) as server:
+        subprocess.run(["rm", "-r", *names], cwd=server.data, check=True)
+
+        def problems():
+            return server.request("GET", "/api/v1/belfry/status")[1].decode()
+
+        wait("the status names all", lambda: all(f"{name} was found corrupt (missing)" in problems() for name in names))
+        check(belfry("status", "--data", server.data).returncode == 1, "the exit code")
+        server.kill()
+        subprocess.run(["rm", "-r", "traces", "catalog.sqlite"], cwd=server.data, check=True)
+        found = belfry("verify", server.data).stdout
+        check(
+            all(f"{name}: missing" in found for name in ("topics", "alarms.sqlite", "traces", "catalog.sqlite")), found
+        )

@@ -64,8 +64,6 @@ Status verify_other_files(FileSystem& files, const datapath::Layout& data, Verif
         out.bytes += bytes.ok() ? *bytes : 0;
     }
     for (const datapath::Entry& row : {datapath::entry::WAL, datapath::entry::TOPICS}) {
-        if (!datapath::check_marker(files, data, row).ok())
-            out.problems.push_back(fmt::format("{}: missing", row.name));
         if (!files.exists(data.path_of(row))) continue;
         for (const std::string& name : TRY(files.list(data.path_of(row))))
             if (name.ends_with(".bad"))
@@ -93,9 +91,15 @@ Result<Verification> verify_directory(FileSystem& files, const std::string& dire
         if (files.exists(path)) {
             has_store = true;
             TRY(verify_store(files, path, format, out));
-        } else if (files.exists(data.created_marker(format.entry))) {
-            out.problems.push_back(fmt::format("{}: missing", format.entry.name));
         }
+    }
+    // Every release that writes the blob store's marker also creates the entries that have no marker.
+    const bool has_all_entries = files.exists(data.created_marker(datapath::entry::BLOBS));
+    for (const datapath::Entry& row : datapath::ENTRIES) {
+        const bool must_exist = row.has_marker ? files.exists(data.created_marker(row)) : has_all_entries;
+        const bool exists = row.kind == datapath::Entry::Kind::topics ? datapath::has_essential_file(files, data, row)
+                                                                      : files.exists(data.path_of(row));
+        if (!row.holds.empty() && must_exist && !exists) out.problems.push_back(fmt::format("{}: missing", row.name));
     }
     if (!has_store) return make_error(Code::invalid, "{} is neither a data directory nor a backup", directory);
     TRY(verify_other_files(files, data, out));

@@ -12,7 +12,8 @@ namespace {
 
 using OpenFile = std::unique_ptr<std::FILE, int (*)(std::FILE*)>;
 
-Status fetch(const Remote& remote, const std::function<Status(std::string_view)>& take) {
+/// `is_stale`: the node could not confirm that it has all acknowledged writes.
+Status fetch(const Remote& remote, bool& is_stale, const std::function<Status(std::string_view)>& take) {
     Status taken;
     const auto response = remote.send({.method = "GET",
                                        .path = "/api/v1/belfry/backup",
@@ -26,14 +27,15 @@ Status fetch(const Remote& remote, const std::function<Status(std::string_view)>
     if (!taken.ok()) return taken;
     if (!response.ok()) return response.error();
     if (response->status != 200) return answer_error(*response);
+    is_stale = std::ranges::any_of(response->headers, [](const auto& header) { return header.first == "warning"; });
     return {};
 }
 
 /// `check` verifies the archive on its way.
-Result<uint64_t> fetch_to_file(const Remote& remote, std::FILE* out, ArchiveTarget& check) {
+Result<uint64_t> fetch_to_file(const Remote& remote, bool& is_stale, std::FILE* out, ArchiveTarget& check) {
     uint64_t bytes = 0;
     TarReader reader(check);
-    TRY(fetch(remote, [&](std::string_view part) -> Status {
+    TRY(fetch(remote, is_stale, [&](std::string_view part) -> Status {
         if (std::fwrite(part.data(), 1, part.size(), out) != part.size()) return errno_error("write the backup", errno);
         bytes += part.size();
         return reader.add(part);
@@ -90,13 +92,11 @@ Outcome with_corruption(Outcome outcome, const ArchiveTarget& backup, int status
     return outcome;
 }
 
-}  // namespace
-
-Outcome backup_command(const config::CommandLine& line, const Remote& remote, std::FILE* output) {
+Outcome write_backup(const config::CommandLine& line, const Remote& remote, std::FILE* output, bool& is_stale) {
     FileSystem& files = real_file_system();
     ArchiveTarget check(files, "");
     if (line.file == "-") {
-        auto done = fetch_to_file(remote, output, check);
+        auto done = fetch_to_file(remote, is_stale, output, check);
         return done.ok() ? with_corruption({}, check, 1) : failed(done.error());
     }
     if (line.file.ends_with(".tar")) {
@@ -105,7 +105,7 @@ Outcome backup_command(const config::CommandLine& line, const Remote& remote, st
         OpenFile out(std::fopen(making.c_str(), "wbe"), &std::fclose);
         if (!out) return failed(errno_error("create " + making, errno));
         ::fchmod(::fileno(out.get()), 0600);
-        auto done = fetch_to_file(remote, out.get(), check);
+        auto done = fetch_to_file(remote, is_stale, out.get(), check);
         if (done.ok() && ::fsync(::fileno(out.get())) != 0) done = errno_error("write " + making, errno);
         if (done.ok()) {
             if (Status renamed = files.rename(making, line.file); !renamed.ok()) done = std::move(renamed).error();
@@ -120,7 +120,7 @@ Outcome backup_command(const config::CommandLine& line, const Remote& remote, st
     }
     auto filled = fill(files, line.file, [&](ArchiveTarget& target) -> Status {
         TarReader reader(target);
-        TRY(fetch(remote, [&](std::string_view part) { return reader.add(part); }));
+        TRY(fetch(remote, is_stale, [&](std::string_view part) { return reader.add(part); }));
         return reader.finish();
     });
     if (!filled.ok()) return failed(filled.error());
@@ -129,6 +129,17 @@ Outcome backup_command(const config::CommandLine& line, const Remote& remote, st
                          filled->files(), line.file),
              line.json, filled->bytes(), filled->files()),
         *filled, 1);
+}
+
+}  // namespace
+
+Outcome backup_command(const config::CommandLine& line, const Remote& remote, std::FILE* output) {
+    bool is_stale = false;
+    Outcome outcome = write_backup(line, remote, output, is_stale);
+    if (!is_stale) return outcome;
+    outcome.status = 1;
+    outcome.err += "belfry: the backup may be stale: this node cannot confirm that it has all acknowledged writes\n";
+    return outcome;
 }
 
 Outcome restore_command(const config::CommandLine& line, std::FILE* input) {

@@ -3,6 +3,7 @@
 #include "base/corruption.h"
 #include "base/log.h"
 #include "datapath/file_checks.h"
+#include "datapath/missing_data.h"
 #include "journal/inventory.h"
 
 namespace belfry::app {
@@ -10,12 +11,29 @@ namespace belfry::app {
 using datapath::Impact;
 
 Status IntegrityComponent::listen() {
-    scrubber_.emplace("scrubber", datapath::ScrubSchedule::poll_ms(shared_.config.server.scrub_interval_ms), [this] {
+    using Kind = datapath::Entry::Kind;
+    for (const Kind kind : {Kind::wal, Kind::topics, Kind::database})
+        for (const datapath::Entry& row : datapath::entries_of(kind))
+            if (exists(row)) held_open_.push_back(row);
+    constexpr int64_t DELETION_CHECK_MS = 10'000;
+    const int64_t poll_ms = datapath::ScrubSchedule::poll_ms(shared_.config.server.scrub_interval_ms);
+    scrubber_.emplace("scrubber", std::min(poll_ms, DELETION_CHECK_MS), [this] {
+        check_held_open();
         if (!schedule_.begin_if_due()) return;
         if (const Status done = scrub(); !done.ok() && !stopping_)
             log_warn("app", "cannot scrub all files of the data directory", {{"error", done.error().message}});
     });
     return {};
+}
+
+bool IntegrityComponent::exists(const datapath::Entry& row) const {
+    return row.kind == datapath::Entry::Kind::database ? shared_.files.exists(shared_.data.path_of(row))
+                                                       : datapath::has_essential_file(shared_.files, shared_.data, row);
+}
+
+void IntegrityComponent::check_held_open() const {
+    for (const datapath::Entry& row : held_open_)
+        if (!exists(row)) report_corruption(shared_.data.path_of(row), journal::MISSING_FILE);
 }
 
 Status IntegrityComponent::scrub() {
@@ -48,7 +66,7 @@ Status IntegrityComponent::scrub_file(const std::string& name) {
 void IntegrityComponent::add_status(api::StatusFacts& out) const {
     for (const CorruptFile& file : corruption_below(shared_.data.path())) {
         const std::string path = shared_.data.file(file.name);
-        if (!shared_.files.exists(path) && !journal::is_missing_file(shared_.files, path)) continue;
+        if (!shared_.files.exists(path) && file.problem != journal::MISSING_FILE) continue;
         const bool loses_data = datapath::impact_of(file.name) == Impact::data_loss;
         out.problems.push_back(
             {loses_data, fmt::format("{} was found corrupt ({}); {}.", file.name, file.problem,

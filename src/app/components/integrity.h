@@ -2,6 +2,7 @@
 
 #include "app/component.h"
 #include "app/periodic.h"
+#include "datapath/layout.h"
 #include "datapath/scrub_schedule.h"
 
 #include <atomic>
@@ -20,11 +21,15 @@ class IntegrityComponent final : public Component {
     void stop() override;
 
   private:
+    [[nodiscard]] bool exists(const datapath::Entry& row) const;
+    /// Writes to an open file still succeed after it has been deleted.
+    void check_held_open() const;
     [[nodiscard]] Status scrub();
     [[nodiscard]] Status scrub_file(const std::string& name);
 
     Shared& shared_;
     datapath::ScrubSchedule schedule_;
+    std::vector<datapath::Entry> held_open_;
     std::atomic<bool> stopping_{false};
     std::optional<Periodic> scrubber_;
 };

@@ -104,7 +104,9 @@ LeaderProxy::~LeaderProxy() {
 
 http::Handler LeaderProxy::wrap(const http::Route& route) {
     const bool always = runs_at_leader(route);
-    const bool waits = parts_.before_read && !is_of_the_node(route.pattern) && route.access == Access::read;
+    const bool copies_data = route.pattern == "/api/v1/belfry/backup" || route.pattern.ends_with("/tsdb/snapshot");
+    const bool waits =
+        parts_.before_read && (copies_data || (!is_of_the_node(route.pattern) && route.access == Access::read));
     const bool changes = route.access != Access::ingest;
     const bool can_defer = !route.options.grpc && !route.options.long_body;
     return [=, this, pattern = route.pattern, inner = route.handler](const http::Request& request) {
