@@ -69,7 +69,7 @@ void TrendEngine::write_late() {
     ++late_sequence_;
     late_write_failed_ = false;
     for (auto& [name, tenant] : tenants_)
-        for (RowTable* table : {&tenant.spans.table(), &tenant.graph.table()})
+        for (RowTable* table : {&tenant.spans.table(), &tenant.graph.table(), &tenant.graph.corrections()})
             if (!writer_.write_late(name, *table, late_sequence_)) late_write_failed_ = true;
 }
 
@@ -108,7 +108,7 @@ void TrendEngine::write(int64_t time_ms) {
     for (auto at = tenants_.begin(); at != tenants_.end();) {
         Tenant& tenant = at->second;
         bool empty = !tenant.graph.waits();
-        for (RowTable* table : {&tenant.spans.table(), &tenant.graph.table()}) {
+        for (RowTable* table : {&tenant.spans.table(), &tenant.graph.table(), &tenant.graph.corrections()}) {
             if (writer_.write(at->first, *table, time_ms)) table->forget_before(time_ms - FORGET_MS);
             empty = empty && table->rows().empty();
         }

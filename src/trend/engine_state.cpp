@@ -74,9 +74,11 @@ std::string TrendEngine::save(Position position) const {
     put_varint(out, tenants_.size());
     for (const auto& [name, tenant] : tenants_) {
         put_sized(out, name);
-        put_varint(out, 2);
+        const bool corrected = !tenant.graph.corrections().rows().empty();
+        put_varint(out, corrected ? 3 : 2);
         save_table(tenant.spans.table(), time_ms_, out);
         save_table(tenant.graph.table(), time_ms_, out);
+        if (corrected) save_table(tenant.graph.corrections(), time_ms_, out);
     }
     put_varint(out, late_sequence_);
     dedup_.save(out);
@@ -113,10 +115,10 @@ bool TrendEngine::read(std::string_view body, uint32_t version, Position& positi
         if (!in.sized(&name) || !in.varint(&tables)) return false;
         for (; tables > 0; --tables) {
             uint64_t family = 0;
-            if (!in.varint(&family) || family > edge_family().number) return false;
+            if (!in.varint(&family) || family > correction_family().number) return false;
             Tenant& to = tenant(name);
-            RowTable& table = family == edge_family().number ? to.graph.table() : to.spans.table();
-            if (!load_table(in, version, time_ms_, table)) return false;
+            RowTable* const by_family[] = {&to.spans.table(), &to.graph.table(), &to.graph.corrections()};
+            if (!load_table(in, version, time_ms_, *by_family[family])) return false;
         }
     }
     if (version >= 2 && (!in.varint(&late_sequence_) || !dedup_.load(in))) return false;

@@ -43,9 +43,23 @@ constexpr Measure EDGE_MEASURES[] = {
      "Server durations of the calls since the previous sample, for accurate percentiles."},
 };
 
+constexpr std::string_view CORRECTION_LABELS[] = {"service", "span_kind"};
+constexpr Measure CORRECTION_MEASURES[] = {
+    {"traces_spanmetrics_wrapper_calls_total", model::MetricType::counter, WRAPPER_CALLS, "",
+     "Server and consumer spans that have a child of the same kind and service."},
+    {"traces_spanmetrics_wrapper_errors_total", model::MetricType::counter, WRAPPER_ERRORS, "",
+     "Failed wrapper spans whose child failed too."},
+    {"traces_spanmetrics_late_errors_total", model::MetricType::counter, LATE_ERRORS, "",
+     "Spans whose error status was reported separately from the span."},
+};
+
+constexpr std::string_view KINDS[] = {"SPAN_KIND_UNSPECIFIED", "SPAN_KIND_INTERNAL", "SPAN_KIND_SERVER",
+                                      "SPAN_KIND_CLIENT",      "SPAN_KIND_PRODUCER", "SPAN_KIND_CONSUMER"};
+
 constexpr Family FAMILIES[] = {
     {0, SPAN_LABELS, SPAN_MEASURES, SPAN_SPREAD + SPREAD_CELLS, SPAN_LATENCY, SPAN_SPREAD},
     {1, EDGE_LABELS, EDGE_MEASURES, EDGE_CLIENT + HISTOGRAM_CELLS, EDGE_SERVER},
+    {2, CORRECTION_LABELS, CORRECTION_MEASURES, LATE_ERRORS + 1},
 };
 
 std::vector<Column> make_columns(const Family& family) {
@@ -125,6 +139,14 @@ const Family& span_family() {
 
 const Family& edge_family() {
     return FAMILIES[1];
+}
+
+const Family& correction_family() {
+    return FAMILIES[2];
+}
+
+std::string_view kind_label(model::SpanKind kind) {
+    return KINDS[static_cast<size_t>(kind)];
 }
 
 std::span<const Column> columns_of(const Family& family) {

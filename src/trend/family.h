@@ -2,6 +2,7 @@
 
 #include "ingest/metric/wire_batch.h"
 #include "model/metric_batch.h"
+#include "model/span.h"
 
 #include <array>
 #include <cstdint>
@@ -58,6 +59,15 @@ inline constexpr size_t EDGE_CALLS = 0;
 inline constexpr size_t EDGE_FAILED = 1;
 inline constexpr size_t EDGE_SERVER = 2;
 inline constexpr size_t EDGE_CLIENT = EDGE_SERVER + HISTOGRAM_CELLS;
+/// What turns the span counts of a service into call counts. A counter cannot be decreased, so these are separate series.
+[[nodiscard]] const Family& correction_family();
+inline constexpr size_t CORRECTIONS = 0;  // the sum of the others; a row is written only if its first cell is not 0
+inline constexpr size_t WRAPPER_CALLS = 1;
+inline constexpr size_t WRAPPER_ERRORS = 2;
+inline constexpr size_t LATE_ERRORS = 3;
+
+/// The value of the label `span_kind`.
+[[nodiscard]] std::string_view kind_label(model::SpanKind kind);
 
 /// One series of a row.
 struct Column {

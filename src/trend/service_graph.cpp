@@ -1,6 +1,7 @@
 #include "trend/service_graph.h"
 
 #include "base/bytes.h"
+#include "model/span_parts.h"
 #include "model/span_text.h"
 #include "trend/late_spans.h"
 #include "trend/stats.h"
@@ -14,6 +15,7 @@ constexpr std::string_view MESSAGING = "messaging_system";
 constexpr std::string_view DATABASE = "database";
 constexpr std::string_view VIRTUAL = "virtual_node";
 constexpr std::string_view USER = "user";
+constexpr int COVERED_LEVELS_MAX = 4;  // bounds the recursion
 
 bool calls(SpanKind kind) {
     return kind == SpanKind::client || kind == SpanKind::producer;
@@ -29,6 +31,24 @@ uint64_t id_of(const model::TraceId& trace, const model::SpanId& span) {
     std::memcpy(bytes.data(), trace.data(), sizeof trace);
     std::memcpy(bytes.data() + sizeof trace, span.data(), sizeof span);
     return hash64({bytes.data(), bytes.size()}) | 1;
+}
+
+/// The ID of the entry for a consumer's link. It is no span's parent.
+uint64_t link_id(const WaitingSpan& consumer, uint64_t producer) {
+    return (consumer.id + 2 * producer) | 1;
+}
+
+/// Waits like a child of the span that it reports on, so the two find each other in either order.
+WaitingSpan error_part_of(const model::Span& part, int64_t time_ms) {
+    const uint64_t id = id_of(part.trace_id, part.span_id);
+    return {
+        .id = (id + 2) | 1, .caller = id, .time_ms = time_ms, .kind = part.kind, .delegated = true, .error_part = true};
+}
+
+/// Whether a parent and its child are two layers of instrumentation for one request or message.
+bool wraps(const WaitingSpan& outer, const WaitingSpan& inner) {
+    return answers(outer.kind) && outer.kind == inner.kind && outer.service == inner.service && outer.id != inner.id &&
+           !inner.link && !inner.error_part;
 }
 
 /// Zipkin's way: the server's span has the id of the client's.
@@ -81,12 +101,75 @@ void ServiceGraph::count(const Call& call) {
     known->changed_ms = time_ms_;
 }
 
+void ServiceGraph::correct(const WaitingSpan& span, size_t cell) {
+    if (!counting_) return;
+    key_.clear();
+    put_label(key_, span.service->name);
+    put_sized(key_, kind_label(span.kind));
+    if (corrections_.find(key_) == nullptr && !corrections_.has_room(key_)) return;
+    Row& row = corrections_.at(key_);
+    Counts& counts = corrections_.counts_of(row, span.late_slot);
+    ++counts.cells[CORRECTIONS];
+    ++counts.cells[cell];
+    row.changed_ms = time_ms_;
+}
+
+bool ServiceGraph::add_error(WaitingSpan& span, WaitingSpan& part) {
+    if (part.service != span.service && part.service->name != model::UNKNOWN_SERVICE) return false;
+    if ((calls(part.kind) || answers(part.kind)) && part.kind != span.kind) return false;
+    part.has_caller = true;
+    if (span.failed) return true;
+    span.failed = true;
+    if (!span.inner_failed) correct(span, LATE_ERRORS);
+    window_.each_with_id(span.caller, [&](WaitingSpan& outer) {
+        if (wraps(outer, span)) nest_answer(outer, span);
+        return false;
+    });
+    return true;
+}
+
+/// The inner spans are the calls, because one `receive` span may have many `process` spans. An error that only the outer span
+/// reports still counts.
+void ServiceGraph::nest_answer(WaitingSpan& outer, const WaitingSpan& inner) {
+    if (!outer.wrapper) correct(outer, WRAPPER_CALLS);
+    if (outer.failed && inner.failed && !outer.inner_failed) correct(outer, WRAPPER_ERRORS);
+    outer.wrapper = true;
+    outer.inner_failed = outer.inner_failed || inner.failed;
+    outer.delegated = outer.delegated || inner.linked;
+}
+
+void ServiceGraph::cover(WaitingSpan& call, int levels) {
+    if (call.covered || call.database || levels == 0) return;
+    call.covered = call.delegated = true;
+    window_.each_called_by(call.id, [&](WaitingSpan& inner) {
+        if (calls(inner.kind) && inner.service == call.service) cover(inner, levels - 1);
+        return false;
+    });
+}
+
+/// The inner spans are the calls, except for the requests that carry out a database call or send a message.
+void ServiceGraph::nest_call(WaitingSpan& outer, WaitingSpan& inner) {
+    const bool sends = outer.kind == SpanKind::producer && outer.peer != nullptr && inner.kind == SpanKind::client;
+    if (sends || outer.covered || (outer.database && !inner.database)) return cover(inner, COVERED_LEVELS_MAX);
+    outer.delegated = true;
+    if (outer.counted && !inner.counted && !inner.delegated) {  // the outer span arrived first and stands for this one
+        outer.counted = false;
+        inner.counted = true;
+    }
+    if (inner.peer == nullptr && outer.peer != nullptr) inner.peer = use(outer.peer->name);
+}
+
 /// Whether `caller` is who `called` looks for.
 bool ServiceGraph::pair(WaitingSpan& caller, WaitingSpan& called) {
+    if (called.error_part) return add_error(caller, called);
+    if (wraps(caller, called)) nest_answer(caller, called);
     const bool by_call = calls(caller.kind);
     // A gateway or a service without server spans: the caller's child is in another service, but does not answer.
     const bool indirect = by_call && !answers(called.kind);
-    if (indirect && caller.service == called.service) return false;
+    if (indirect && caller.service == called.service) {
+        if (calls(called.kind)) nest_call(caller, called);
+        return false;
+    }
     called.has_caller = true;
     // Such children are one call, also together with their own server span if that shares the client's ID.
     if (caller.kind == SpanKind::client && (indirect ? caller.answered : caller.indirect && called.caller == called.id))
@@ -118,7 +201,7 @@ void ServiceGraph::find_others(WaitingSpan& span) {
     });
 }
 
-/// What will not have another end is counted here.
+/// A request without a caller is counted here.
 WaitingSpan ServiceGraph::read(const model::SpanBatch& batch, const model::Span& span, std::string_view service) {
     WaitingSpan out{.id = id_of(span.trace_id, span.span_id),
                     .time_ms = time_ms_,
@@ -129,33 +212,54 @@ WaitingSpan ServiceGraph::read(const model::SpanBatch& batch, const model::Span&
     out.caller = shares_id(batch, span) ? out.id : id_of(span.trace_id, span.parent_id);
     if (calls(span.kind)) {
         const Peer peer = peer_of_call(batch, span);
-        if (peer.kind == Peer::Kind::database) {
-            out.database = out.answered = true;
-            count({service, peer.name, DATABASE, "", out.failed, out.duration_ns, out.duration_ns, out.late_slot});
-        } else if (peer.kind == Peer::Kind::service) {
-            out.peer = use(peer.name);
-        }
+        out.database = out.answered = peer.kind == Peer::Kind::database;
+        if (peer.kind != Peer::Kind::unknown) out.peer = use(peer.name);
     } else if (answers(span.kind)) {
         const Peer peer = peer_of_answer(batch, span);
-        const bool consumes = span.kind == SpanKind::consumer;
-        if (out.caller == 0 && !(consumes && span.links.count > 0)) {
+        if (out.caller == 0 && span.kind == SpanKind::server) {
             out.has_caller = true;
-            if (!consumes || !peer.name.empty())
-                count({peer.name.empty() ? USER : peer.name, service, consumes ? MESSAGING : VIRTUAL, "client",
-                       out.failed, std::nullopt, out.duration_ns, out.late_slot});
+            count({peer.name.empty() ? USER : peer.name, service, VIRTUAL, "client", out.failed, std::nullopt,
+                   out.duration_ns, out.late_slot});
         } else if (!peer.name.empty()) {
-            out.peer = use(peer.name);
+            out.peer = use(peer.name);  // a root consumer waits too: its child may link to the producer
+        } else if (out.caller == 0 && span.links.count == 0) {
+            out.has_caller = true;
         }
     }
     return out;
 }
 
+bool ServiceGraph::links_are_counted(WaitingSpan& consumer, uint64_t& parent_caller) {
+    let_wait();
+    if (!waits()) return false;
+    bool counted = false;
+    window_.each_with_id(consumer.caller, [&](const WaitingSpan& outer) {
+        if (!wraps(outer, consumer)) return false;
+        counted = outer.linked;
+        parent_caller = outer.caller;
+        return true;
+    });
+    window_.each_called_by(consumer.id, [&](const WaitingSpan& inner) {
+        if (!wraps(consumer, inner) || !inner.linked) return false;
+        counted = true;
+        window_.each_with_id(link_id(inner, consumer.caller), [&](const WaitingSpan& entry) {
+            consumer.has_caller = consumer.has_caller || entry.link;  // the child links to this span's parent
+            return true;
+        });
+        return false;
+    });
+    return counted;
+}
+
 void ServiceGraph::read_links(const model::SpanBatch& batch, const model::Span& span, WaitingSpan& consumer) {
+    uint64_t parent_caller = 0;
+    if (links_are_counted(consumer, parent_caller)) return;
     for (const model::SpanLink& link : batch.links_of(span)) {
         WaitingSpan message = consumer;
         message.caller = id_of(link.trace_id, link.span_id);
-        if (message.caller == 0 || message.caller == consumer.caller) continue;
-        message.id = (consumer.id + 2 * message.caller) | 1;  // nobody's parent
+        if (message.caller == 0 || message.caller == consumer.caller || message.caller == parent_caller) continue;
+        message.id = link_id(consumer, message.caller);
+        message.link = true;
         message.linked = false;
         consumer.linked = true;
         ++message.service->uses;
@@ -173,16 +277,17 @@ void ServiceGraph::add(const model::SpanBatch& batch,
     uint32_t scope = UINT32_MAX;
     Node* service = nullptr;  // in use while the scope's spans are read
     for (size_t i = 0; i < batch.spans.size(); ++i) {
-        if (!skipped.empty() && skipped[i] != 0) continue;
         const model::Span& span = batch.spans[i];
+        const bool is_part = !skipped.empty() && skipped[i] != 0;
+        if (is_part && span.status != model::SpanStatus::error) continue;
         if (span.scope != scope) {
             scope = span.scope;
             release(std::exchange(service, use(model::service_of(batch, span))));
         }
-        WaitingSpan waiting = read(batch, span, service->name);
+        WaitingSpan waiting = is_part ? error_part_of(span, time_ms) : read(batch, span, service->name);
         waiting.service = service;
         ++service->uses;
-        if (span.kind == SpanKind::consumer) read_links(batch, span, waiting);
+        if (span.kind == SpanKind::consumer && !is_part) read_links(batch, span, waiting);
         window_.prefetch(waiting);
         read_.push_back(waiting);
         if (read_.size() >= READ_AHEAD) let_wait();
@@ -200,7 +305,12 @@ void ServiceGraph::let_wait() {
             settle_oldest();
         }
         ++budget_.used;
-        find_others(window_.push(span));
+        WaitingSpan& added = window_.push(span);
+        find_others(added);
+        if (!added.database || added.delegated || added.counted) continue;
+        added.counted = true;
+        count({added.service->name, added.peer->name, DATABASE, "", added.failed, added.duration_ns, added.duration_ns,
+               added.late_slot});
     }
     read_.clear();
 }
@@ -208,7 +318,8 @@ void ServiceGraph::let_wait() {
 void ServiceGraph::settle_oldest() {
     const WaitingSpan span = window_.oldest();
     const bool client = calls(span.kind);
-    if ((client && !span.answered) || (answers(span.kind) && !span.has_caller && !span.linked)) {
+    const bool unpaired = client ? !span.answered : answers(span.kind) && !span.has_caller && !span.linked;
+    if (unpaired && !span.delegated) {
         if (span.peer == nullptr) {
             if (counting_) (client ? trend_unpaired_clients : trend_unpaired_servers).add();
         } else if (client) {

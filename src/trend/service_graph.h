@@ -15,15 +15,17 @@ namespace belfry::trend {
 /// Counts the calls between the services of one tenant. A span finds its caller, or those that it called, whichever came
 /// first, as long as they are logged within the time that the owner sets by `settle`. Calls of databases and of users are
 /// counted at once, for no other span will come; other calls that nobody has answered by then go to whom the span names.
+/// Nested spans of one service are one call.
 class ServiceGraph {
   public:
-    ServiceGraph(RowBudget& rows, WindowBudget& spans) : table_(edge_family(), rows), budget_(spans) {}
+    ServiceGraph(RowBudget& rows, WindowBudget& spans)
+        : table_(edge_family(), rows), corrections_(correction_family(), rows), budget_(spans) {}
     ~ServiceGraph() { budget_.used -= window_.size(); }
     ServiceGraph(const ServiceGraph&) = delete;
     ServiceGraph& operator=(const ServiceGraph&) = delete;
 
     /// Without `counting` the spans only wait for others: they were counted before. `skipped`: empty, or 1 for each span
-    /// to ignore.
+    /// that is a retry or a partial report. Only their error status is used.
     void add(const model::SpanBatch& batch, int64_t time_ms, bool counting, std::span<const uint8_t> skipped = {});
     /// Nobody waits any more for spans that were logged before `before_ms`.
     void settle(int64_t before_ms, int64_t time_ms, bool counting);
@@ -31,6 +33,8 @@ class ServiceGraph {
     [[nodiscard]] bool waits() const { return !window_.empty(); }
     [[nodiscard]] RowTable& table() { return table_; }
     [[nodiscard]] const RowTable& table() const { return table_; }
+    [[nodiscard]] RowTable& corrections() { return corrections_; }
+    [[nodiscard]] const RowTable& corrections() const { return corrections_; }
 
   private:
     struct Call {
@@ -47,6 +51,17 @@ class ServiceGraph {
     [[nodiscard]] WaitingSpan read(const model::SpanBatch& batch, const model::Span& span, std::string_view service);
     /// A consumer may name the producer of each message by a link instead of as its parent.
     void read_links(const model::SpanBatch& batch, const model::Span& span, WaitingSpan& consumer);
+    /// Whether a parent or child consumer in the same service has counted the links of this one. `parent_caller`: set to the
+    /// caller of such a parent.
+    [[nodiscard]] bool links_are_counted(WaitingSpan& consumer, uint64_t& parent_caller);
+    /// Increments a cell of `corrections_`.
+    void correct(const WaitingSpan& span, size_t cell);
+    /// Whether `part` is a report of `span`.
+    bool add_error(WaitingSpan& span, WaitingSpan& part);
+    /// These two take a parent and a child of one service: two server or two consumer spans, and two outgoing calls.
+    void nest_answer(WaitingSpan& outer, const WaitingSpan& inner);
+    void nest_call(WaitingSpan& outer, WaitingSpan& inner);
+    void cover(WaitingSpan& call, int levels);
     void find_others(WaitingSpan& span);
     bool pair(WaitingSpan& caller, WaitingSpan& called);
     /// Those that were read go into the window.
@@ -56,6 +71,7 @@ class ServiceGraph {
     void release(Node* node);
 
     RowTable table_;
+    RowTable corrections_;
     WindowBudget& budget_;  // outlives this
     SpanWindow window_;
     static constexpr size_t READ_AHEAD = 64;  // while the window's memory comes

@@ -15,13 +15,12 @@ namespace {
 
 /// Never 0. `seed` stands for the tenant and the service.
 uint64_t fingerprint_of(const model::Span& span, uint64_t seed) {
-    std::array<int64_t, 6> words{};
+    std::array<int64_t, 5> words{};
     std::memcpy(words.data(), span.trace_id.data(), sizeof span.trace_id);
     std::memcpy(&words[2], span.span_id.data(), sizeof span.span_id);
     words[3] = (span.flags & model::SPAN_UNTIMED) != 0 ? 0 : span.start_ns;
-    words[4] = model::duration_ns_of(span);
-    words[5] = static_cast<int64_t>(span.kind) << 8 | static_cast<int64_t>(span.status);
-    return hash64({reinterpret_cast<const char*>(words.data()), sizeof words}, hash64(span.name, seed)) | 1;
+    words[4] = static_cast<int64_t>(span.kind);
+    return hash64({reinterpret_cast<const char*>(words.data()), sizeof words}, seed) | 1;
 }
 
 }  // namespace

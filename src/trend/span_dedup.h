@@ -18,6 +18,7 @@ class SpanDedup {
     static constexpr int64_t GENERATION_MS = 15 * 60'000;
 
     /// Remembers the spans, and sets `skipped` to a byte for each: 1 if it was seen before, has not ended or only adds tags.
+    /// As in the trace store, reports with the same IDs, service, kind and start time are one span.
     /// Returns the number of those that were seen before.
     uint64_t mark(std::string_view tenant,
                   const model::SpanBatch& batch,

@@ -9,8 +9,6 @@
 namespace belfry::trend {
 namespace {
 
-constexpr std::string_view KINDS[] = {"SPAN_KIND_UNSPECIFIED", "SPAN_KIND_INTERNAL", "SPAN_KIND_SERVER",
-                                      "SPAN_KIND_CLIENT",      "SPAN_KIND_PRODUCER", "SPAN_KIND_CONSUMER"};
 constexpr std::string_view STATUSES[] = {"STATUS_CODE_UNSET", "STATUS_CODE_OK", "STATUS_CODE_ERROR"};
 
 }  // namespace
@@ -18,7 +16,7 @@ constexpr std::string_view STATUSES[] = {"STATUS_CODE_UNSET", "STATUS_CODE_OK", 
 /// Past the limit a service's new names count together, and then all new services do. These rows are few: one for each
 /// kind and status, and the services have a tenth of the limit for theirs.
 Row& SpanMetrics::row_of(std::string_view service, const model::Span& span) {
-    const std::string_view kind = KINDS[static_cast<size_t>(span.kind)];
+    const std::string_view kind = kind_label(span.kind);
     const std::string_view status = STATUSES[static_cast<size_t>(span.status)];
     const std::string_view labels[] = {service, span.name, kind, status, ""};
     if (Row* row = table_.find_known(labels)) return *row;

@@ -16,7 +16,7 @@ namespace belfry::trend {
 //   sketch   zeros | sum ns | buckets | buckets x (index z | count)
 //   dedup    since z | 2 x (fingerprints | fingerprints x u64), the current generation first
 //
-// Version 1 lacks the parts marked with *.
+// Version 1 lacks the parts marked with *, and family 2.
 //
 // `offset` is that of topic spans up to which all spans are counted; what has to be read again, without counting it, begins
 // at `read from`. `time` is that of the newest of these records, `written` the last for which samples were written; in ms

@@ -109,8 +109,8 @@ TEST_CASE("the sizes of spans are those of their protocol") {
 
 TEST_CASE("past the limit new names of a service count together, then new services") {
     Fixture f({.rows_max = 10});  // one service gets half of them
-    for (int i = 0; i < 100; ++i)
-        f.put(1'000, {.name = "GET /" + std::to_string(i)});
+    for (uint64_t i = 0; i < 100; ++i)
+        f.put(1'000, {.name = "GET /" + std::to_string(i), .trace = i + 1});
     for (int i = 0; i < 50; ++i)
         f.put(1'000, {.service = "s" + std::to_string(i)});
     f.engine.advance(BASE_MS + STEP_MS);
@@ -126,8 +126,8 @@ TEST_CASE("past the limit new names of a service count together, then new servic
 
 TEST_CASE("one service or tenant leaves rows for the others") {
     Fixture f({.rows_max = 20, .service_rows_max = 4});
-    for (int i = 0; i < 50; ++i) {
-        f.put(1'000, {.service = "crawler", .name = "GET /" + std::to_string(i)});
+    for (uint64_t i = 0; i < 50; ++i) {
+        f.put(1'000, {.service = "crawler", .name = "GET /" + std::to_string(i), .trace = i + 1});
         f.put(
             1'000,
             {.service = "crawler", .kind = SpanKind::client, .id = 2, .attributes = {{"db.name", std::to_string(i)}}});

@@ -265,4 +265,64 @@ TEST_CASE("every pair is found in any order, and the window forgets what left it
     }
 }
 
+TEST_CASE("nested spans of one service are one call, in any order") {
+    using Attributes = std::vector<std::pair<std::string, std::string>>;
+    const Attributes host = {{"server.address", "h1"}};
+    const Attributes database = {{"server.address", "h1"}, {"db.system", "elasticsearch"}};
+    const Attributes queue = {{"messaging.destination.name", "jobs"}};
+    const auto span = [](SpanKind kind, uint64_t id, uint64_t parent, Attributes attributes = {},
+                         std::vector<uint64_t> links = {}) {
+        return Wanted{
+            .kind = kind, .id = id, .parent = parent, .attributes = std::move(attributes), .links = std::move(links)};
+    };
+    const auto sent = [&](uint64_t id) {
+        return Wanted{.service = "orders", .kind = SpanKind::producer, .id = id, .attributes = queue};
+    };
+    const SpanKind client = SpanKind::client;
+    const SpanKind consumer = SpanKind::consumer;
+    const std::pair<std::vector<Wanted>, std::string> cases[] = {
+        {{span(client, 1, 0, host), span(client, 2, 1, host), SERVER}, "shop>cart 1/0"},
+        {{span(client, 1, 0, host), span(client, 2, 1, host), span(client, 3, 2, host)},
+         "shop>h1 virtual_node server 1/0"},
+        {{span(client, 1, 0, host), span(client, 2, 1), span(client, 3, 1)}, "shop>h1 virtual_node server 2/0"},
+        {{span(client, 1, 0, database), span(client, 2, 1, host), span(client, 3, 2, host)}, "shop>h1 database 1/0"},
+        {{span(client, 1, 0, host), span(client, 2, 1, database)}, "shop>h1 database 1/0"},
+        {{span(client, 1, 0, database), span(client, 2, 1, database), span(client, 3, 1, database)},
+         "shop>h1 database 2/0"},
+        {{span(SpanKind::producer, 1, 0, queue), span(client, 2, 1, host)}, "shop>jobs messaging_system server 1/0"},
+        {{span(SpanKind::server, 1, 0), span(SpanKind::server, 2, 1)}, "user>shop virtual_node client 1/0"},
+        {{span(consumer, 1, 0, queue), span(consumer, 2, 1, queue)}, "jobs>shop messaging_system client 1/0"},
+        {{span(consumer, 1, 0, queue), span(consumer, 2, 1, queue, {8}), sent(8)}, "orders>shop messaging_system 1/0"},
+        {{span(consumer, 1, 8, queue), span(consumer, 2, 1, queue, {8}), sent(8)}, "orders>shop messaging_system 1/0"},
+        {{span(consumer, 1, 0, queue, {8, 9}), span(consumer, 2, 1, queue, {8}), span(consumer, 3, 1, queue, {9}),
+          sent(8), sent(9)},
+         "orders>shop messaging_system 2/0"},
+    };
+    const auto by_id = [](const Wanted& a, const Wanted& b) { return a.id < b.id; };
+    for (size_t number = 0; number < std::size(cases); ++number) {
+        CAPTURE(number);
+        std::vector<Wanted> spans = cases[number].first;
+        do {
+            for (const bool one_batch : {false, true}) {
+                Fixture f;
+                for (const Wanted& one : spans)
+                    one_batch ? f.maker.add(one) : f.put(one);
+                f.graph.add(f.maker.take(), 0, true);
+                f.graph.settle(INT64_MAX, 0, true);
+                CHECK(f.edges() == cases[number].second);
+                CHECK(f.spans.used == 0);
+            }
+        } while (std::next_permutation(spans.begin(), spans.end(), by_id));
+    }
+}
+
+TEST_CASE("client spans that are each other's parent do not loop") {
+    Fixture f;
+    f.put({.kind = SpanKind::client, .id = 2, .parent = 3});
+    f.put({.kind = SpanKind::client, .id = 3, .parent = 2});
+    f.put({.kind = SpanKind::client, .id = 2, .attributes = {{"db.system", "redis"}}});
+    f.graph.settle(INT64_MAX, 0, true);
+    CHECK(f.edges() == "shop>redis database 1/0");
+}
+
 }  // namespace belfry::trend

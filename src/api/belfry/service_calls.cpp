@@ -210,6 +210,25 @@ Result<TrendReader::Counts> TrendReader::spans(const std::vector<std::string_vie
     return out;
 }
 
+Result<TrendReader::Counts> TrendReader::calls() const {
+    static const std::vector<std::string_view> by = {"service", "span_kind"};
+    Counts out = TRY(spans(by, ""));
+    const auto correct = [&](std::string_view metric, double CallCount::*member, double sign) {
+        return sum(metric, "", by, [&](const model::Labels& labels, double value) {
+            if (const auto count = out.find(key_of(labels, by)); count != out.end())
+                count->second.*member += sign * value;
+        });
+    };
+    TRY(correct("traces_spanmetrics_wrapper_calls_total", &CallCount::calls, -1));
+    TRY(correct("traces_spanmetrics_wrapper_errors_total", &CallCount::failed, -1));
+    TRY(correct("traces_spanmetrics_late_errors_total", &CallCount::failed, 1));
+    for (auto& [key, count] : out) {  // a correction can be in the range while its span is before it
+        count.calls = std::max(count.calls, 0.0);
+        count.failed = std::clamp(count.failed, 0.0, count.calls);
+    }
+    return out;
+}
+
 Result<TrendReader::Counts> TrendReader::edges() const {
     static const std::vector<std::string_view> by = {"client", "server", "connection_type", "virtual_node"};
     Counts out;

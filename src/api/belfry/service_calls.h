@@ -51,6 +51,8 @@ class TrendReader {
     using Counts = std::map<Key, CallCount>;
     /// Spans by these labels and status_code. `service`: only of this one; "" of all.
     [[nodiscard]] Result<Counts> spans(const std::vector<std::string_view>& by, std::string_view service) const;
+    /// Calls by service and span_kind: the spans without wrappers, and with the errors that were reported separately.
+    [[nodiscard]] Result<Counts> calls() const;
     /// Calls between services by client, server, connection_type and virtual_node.
     [[nodiscard]] Result<Counts> edges() const;
 

@@ -33,7 +33,7 @@ class Asked {
 
 Result<std::map<std::string, Asked>> services_of(const TrendReader& trends) {
     std::map<std::string, Asked> out;
-    for (const auto& [key, count] : TRY(trends.spans({"service", "span_kind"}, "")))
+    for (const auto& [key, count] : TRY(trends.calls()))
         out[key[0]].add(key[1], count);
     return out;
 }

@@ -2,6 +2,11 @@
 
 #include "api/counted_shop.h"
 #include "base/json.h"
+#include "model/span_parts.h"
+
+#include <fmt/ranges.h>
+
+#include <numeric>
 
 namespace belfry::api {
 namespace {
@@ -166,6 +171,64 @@ TEST_CASE("a range that ends before it begins is refused") {
     Fixture f;
     CHECK(f.get("", "60", "0").status == 400);
     CHECK(f.get("/graph", "700", "800").status == 400);
+}
+
+TEST_CASE("nested spans and the parts of a span are one call of a service, in any order and across a checkpoint") {
+    using Wanted = tests::SpanMaker::Wanted;
+    using model::SpanKind;
+    const auto error = model::SpanStatus::error;
+    const Wanted late_tag{
+        .name = "", .kind = SpanKind::internal, .status = error, .duration_ns = 0, .flags = model::SPAN_UNTIMED};
+    const Wanted inner{.id = 2, .parent = 1};
+    const Wanted failed_inner{.status = error, .id = 2, .parent = 1};
+    const struct {
+        std::vector<Wanted> reports;
+        int64_t calls;
+        double failed_ratio;
+    } cases[] = {
+        {{{}, inner}, 1, 0},
+        {{{.status = error}, inner}, 1, 1},
+        {{{.status = error}, failed_inner, {.id = 5}}, 2, 0.5},
+        {{{.kind = SpanKind::consumer},
+          {.kind = SpanKind::consumer, .id = 2, .parent = 1},
+          {.kind = SpanKind::consumer, .status = error, .id = 3, .parent = 1}},
+         2,
+         0.5},
+        {{{}, late_tag, late_tag, {.id = 5}}, 2, 0.5},
+        {{{}, {.status = error}, {.status = error}, {.id = 5}}, 2, 0.5},
+        {{{}, {.name = "renamed", .status = model::SpanStatus::ok, .duration_ns = 7'000'000}}, 1, 0},
+        {{{}, {.status = error, .duration_ns = 0, .flags = model::SPAN_UNFINISHED}}, 1, 1},
+        {{late_tag, failed_inner, {}, {.id = 5}}, 2, 0.5},
+    };
+    Fixture f;
+    trend::TrendEngine before({}, [&](const ingest::WireBatch& batch) { return f.keep(batch); });
+    tests::SpanMaker maker;
+    std::map<std::string, size_t> case_of;  // by service
+    for (size_t number = 0; number < std::size(cases); ++number) {
+        std::vector<size_t> order(cases[number].reports.size());
+        std::iota(order.begin(), order.end(), 0);
+        do {
+            const std::string service = fmt::format("case {}, order {}", number, fmt::join(order, ""));
+            case_of[service] = number;
+            for (const size_t i : order) {
+                Wanted report = cases[number].reports[i];
+                report.service = service;
+                report.trace = case_of.size();
+                report.start_ms = BASE_MS;
+                maker.add(report);
+                before.apply("default", maker.take(), BASE_MS + 11'000);
+            }
+        } while (std::next_permutation(order.begin(), order.end()));
+    }
+    trend::TrendEngine after({}, [&](const ingest::WireBatch& batch) { return f.keep(batch); });
+    REQUIRE(after.load(before.save({})).ok());
+    after.advance(BASE_MS + 20'000);
+    const JsonView services = JsonView::parse(f.get("").body).value().get("services");
+    for (const auto& one : case_of) {
+        CAPTURE(one.first);
+        CHECK(named(services, one.first).int_or("calls", 0) == cases[one.second].calls);
+        CHECK(named(services, one.first).double_or("failed_ratio", -1) == cases[one.second].failed_ratio);
+    }
 }
 
 }  // namespace belfry::api

@@ -20,8 +20,12 @@ export const selectorOf = (service: string, operation: string, answers: boolean)
 export const windowOf = (rangeMs: number): string =>
   `${Math.max(60, Math.ceil(rangeMs / 1000 / 120))}s`;
 
+/** Corrections have no `span_name`, so an operation's charts count spans. */
+const correction = (name: string, selector: string, window: string): string =>
+  `(sum(rate(traces_spanmetrics_${name}_total{${selector}}[${window}])) or vector(0))`;
+
 export const countQuery = (selector: string, window: string): string =>
-  `sum(rate(${CALLS}{${selector}}[${window}]))`;
+  `(sum(rate(${CALLS}{${selector}}[${window}])) - ${correction('wrapper_calls', selector, window)})`;
 
 /** A native histogram whose buckets are 1.1% wide. */
 const distribution = (selector: string, window: string): string =>
@@ -40,7 +44,7 @@ export const p95Query = (selector: string, window: string): string =>
   `histogram_quantile(0.95, ${distribution(selector, window)})`;
 
 export const errorQuery = (selector: string, window: string): string =>
-  `(sum(rate(${CALLS}{${selector}, ${FAILED}}[${window}])) or vector(0)) / sum(rate(${CALLS}{${selector}}[${window}]))`;
+  `((sum(rate(${CALLS}{${selector}, ${FAILED}}[${window}])) or vector(0)) + ${correction('late_errors', selector, window)} - ${correction('wrapper_errors', selector, window)}) / ${countQuery(selector, window)}`;
 
 export const successQuery = (selector: string, window: string): string =>
   `1 - ${errorQuery(selector, window)}`;
