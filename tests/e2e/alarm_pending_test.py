@@ -1,4 +1,4 @@
-"""An alarm within its `for` period, and buckets whose bounds differ only in spelling."""
+"""An alarm within its `for` period, a definition that fails, and buckets whose bounds differ only in spelling."""
 import time
 
 from alarms_test import ALARMS, DEFINITIONS, call, put, until
@@ -21,6 +21,22 @@ def test_an_alarm_within_its_for_period_is_pending_and_listed_first():
         check(listed["alarms"][1]["pending"] is None, listed)
         detail = call(s, "GET", f"{ALARMS}/{first['id']}")
         check("pending and fires in" in detail["words"] and detail["chart"]["query"] == 'depth{host="b"}', detail)
+
+
+def test_a_definition_shows_why_its_evaluation_fails():
+    with Server("--set", "alarm.hold_back=0s") as s:
+        put(s, "depth", 1, host="a")
+        put(s, "depth", 9, host="b")
+        definition = {
+            "name": "deep",
+            "language": "promql",
+            "expression": "depth / on () depth > 5",
+            "interval_ms": 1000,
+        }
+        one = f"{DEFINITIONS}/{call(s, 'POST', DEFINITIONS, definition, 201)['id']}"
+        until("the error", lambda: "match" in call(s, "GET", one).get("last_error", ""))
+        call(s, "PUT", one, {**definition, "expression": "depth > 5"})
+        until("no error", lambda: "last_error" not in call(s, "GET", one))
 
 
 def test_histogram_quantile_adds_buckets_whose_le_differs_only_in_spelling():

@@ -227,7 +227,7 @@ constexpr ReadyMade TABLE[] = {
          "increase(belfry_rule_evaluation_failures_total[10m]) + increase(belfry_alarm_query_failures_total[10m]) > 0",
      .for_ms = 5 * MINUTE,
      .summary = "{{ $value | humanize }} evaluations failed in the last 10 minutes",
-     .what_to_do = "The Rules page shows the errors."},
+     .what_to_do = "The Rules page and the list of alarm definitions show the errors."},
     {.key = "belfry_notify",
      .watches = Watches::belfry,
      .name = "Belfry: notifications fail",

@@ -18,7 +18,8 @@ Result<promql::QueryResult> ask_spans(const query::TraceSource& traces,
         .range_ms = options.default_step_ms};
     query::Workers alone(0);  // spans are read by one thread
     query::Workspace space(context, alone);
-    traceql::SeriesAnswer answer = TRY(traceql::run(traces, *condition.spans, {windows, 0}, space));
+    traceql::SeriesAnswer answer =
+        TRY(traceql::run(traces, *condition.spans, {.windows = windows, .by_end = true}, space));
     promql::QueryResult out;
     out.kind = times.start_ms == times.end_ms ? promql::QueryResult::Kind::vector : promql::QueryResult::Kind::matrix;
     for (query::ResultSeries& series : answer.series) {

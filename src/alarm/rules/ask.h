@@ -15,8 +15,8 @@ struct Asked {
 };
 
 /// The values that decide an alarm: one a series at `times.end_ms` when that is the start, too, else one a step. Of spans
-/// those of the last `options.default_step_ms` count, up to SPANS_LATE_MS before the time itself: programs send them a
-/// little after they have ended.
+/// those that ended in the last `options.default_step_ms` count, up to SPANS_LATE_MS before the time itself: programs
+/// send them a little after they have ended.
 [[nodiscard]] Result<promql::QueryResult> ask(const Asked& asked,
                                               const Condition& condition,
                                               const promql::QueryRange& times,

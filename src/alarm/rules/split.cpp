@@ -1,6 +1,8 @@
 #include "alarm/rules/split.h"
 
+#include "query/logql/names.h"
 #include "query/logql/parser.h"
+#include "query/logql/pipeline.h"
 #include "query/logql/print.h"
 #include "query/promql/parser.h"
 #include "query/promql/print.h"
@@ -95,6 +97,25 @@ std::optional<double> constant(const logql::Series& series) {
     return query::binary_float(series.operation.op, *a, *b, false);
 }
 
+/// Appends `| __error__=""` to each pipeline that can fail on a line, because one such line would fail the whole evaluation.
+Status skip_failed_lines(logql::Series& series) {
+    if (series.left) TRY(skip_failed_lines(*series.left));
+    if (series.right) TRY(skip_failed_lines(*series.right));
+    if (!series.range) return {};
+    logql::RangeAggregation& range = *series.range;
+    std::vector<logql::Stage>& stages = range.unwrap ? range.unwrap->filters : range.lines.stages;
+    const auto can_fail = [](const logql::Stage& stage) {
+        if (const auto* filter = std::get_if<logql::LabelFilterPtr>(&stage))
+            return (*filter)->kind != logql::LabelFilter::Kind::text;
+        return !std::holds_alternative<logql::LineFilter>(stage);
+    };
+    if (!range.unwrap && std::none_of(stages.begin(), stages.end(), can_fail)) return {};
+    if (!stages.empty() && logql::is_about_errors(stages.back())) return {};
+    logql::Query filter = TRY(logql::parse(fmt::format(R"({{}} | {}="")", logql::ERROR_LABEL)));
+    stages.push_back(std::move(std::get<logql::LineQuery>(filter.root).stages.at(0)));
+    return {};
+}
+
 Result<Condition> read_lines_condition(std::string_view text) {
     logql::Query query = TRY(logql::parse(text));
     auto* root = std::get_if<logql::SeriesPtr>(&query.root);
@@ -104,6 +125,7 @@ Result<Condition> read_lines_condition(std::string_view text) {
             "an alarm requires a metric query, not a log query; for example count_over_time({{...}} [5m]) > 10");
     Condition out;
     out.text = text;
+    TRY(skip_failed_lines(**root));
     const logql::Series& top = **root;
     if (top.kind == logql::Series::Kind::binary && query::is_comparison(top.operation.op) &&
         !top.operation.return_bool) {
@@ -144,6 +166,14 @@ double Condition::worse(double a, double b) const {
         case BinaryOp::le: return std::min(a, b);
         default: return breaches(b) && !breaches(a) ? b : a;
     }
+}
+
+catalog::NoData default_no_data(std::string_view text, catalog::AlarmLanguage language) {
+    if (language == catalog::AlarmLanguage::logql) return catalog::NoData::ok;
+    if (language != catalog::AlarmLanguage::promql || !is_traceql(text)) return catalog::NoData::undetermined;
+    const Result<Condition> condition = read_spans_condition(text);
+    const bool zero_fires = condition.ok() && condition->split && condition->breaches(0);
+    return zero_fires ? catalog::NoData::undetermined : catalog::NoData::ok;
 }
 
 Result<Condition> read_condition(std::string_view text, catalog::AlarmLanguage language) {

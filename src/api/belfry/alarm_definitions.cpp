@@ -19,7 +19,8 @@ CountsById counts_by_definition(const AlarmApiParts& parts, const std::string& t
 void write_one(JsonWriter& json, const AlarmApiParts& parts, const Definition& d, const CountsById& counts) {
     const auto found = counts.find(d->id);
     const auto parsed = parts.definitions.parse(d->language, d->expression);
-    write_definition(json, *d, found == counts.end() ? StateCounts{} : found->second, parsed.ok() ? &*parsed : nullptr);
+    write_definition(json, *d, found == counts.end() ? StateCounts{} : found->second, parsed.ok() ? &*parsed : nullptr,
+                     parts.error_of(d->id));
 }
 
 http::Response answer(const AlarmApiParts& parts, const Result<Definition>& definition, int status = 200) {

@@ -57,7 +57,8 @@ Result<http::Response> detail(const AlarmApiParts& parts, const http::Request& r
     json.key("definition");
     if (const auto definition = parts.definitions.find(tenant, alarm->definition_id); definition.ok()) {
         const auto parsed = parts.definitions.parse((*definition)->language, (*definition)->expression);
-        write_definition(json, **definition, siblings, parsed.ok() ? &*parsed : nullptr);
+        write_definition(json, **definition, siblings, parsed.ok() ? &*parsed : nullptr,
+                         parts.error_of(alarm->definition_id));
         if (parsed.ok()) chart = chart_of(*alarm, **definition, *parsed);
     } else {
         json.null();

@@ -1,5 +1,6 @@
 #include "api/belfry/alarm_json.h"
 
+#include "alarm/rules/split.h"
 #include "api/belfry/alarm_words.h"
 #include "base/number.h"
 #include "catalog/document_json.h"
@@ -134,7 +135,8 @@ void write_counts(JsonWriter& json, const StateCounts& counts) {
 void write_definition(JsonWriter& json,
                       const AlarmDefinition& d,
                       const StateCounts& counts,
-                      const alarm::ParsedDefinition* parsed) {
+                      const alarm::ParsedDefinition* parsed,
+                      std::string_view last_error) {
     json.begin_object().field("id", d.id).field("name", d.name).field("description", d.description);
     json.field("language", catalog::to_string(d.language)).field("expression", d.expression);
     json.field("severity", model::to_string(d.severity));
@@ -147,6 +149,7 @@ void write_definition(JsonWriter& json,
     catalog::write_pairs(json, "labels", d.labels);
     catalog::write_pairs(json, "annotations", d.annotations);
     json.field("ready_made", d.ready_made).field("created_ms", d.created_ms).field("updated_ms", d.updated_ms);
+    if (!last_error.empty()) json.field("last_error", last_error);
     json.key("alarms");
     write_counts(json, counts);
     json.key("parts");
@@ -168,7 +171,6 @@ Result<AlarmDefinition> read_definition(const JsonView& json) {
         d.language = catalog::AlarmLanguage::promql;
     } else if (language == "logql") {
         d.language = catalog::AlarmLanguage::logql;
-        d.no_data = catalog::NoData::ok;  // lines that are not there are none
     } else if (!language.empty() && language != "monasca") {
         return make_error(Code::invalid, "language must be monasca, promql or logql, not {}", language);
     }
@@ -178,6 +180,7 @@ Result<AlarmDefinition> read_definition(const JsonView& json) {
             return make_error(Code::invalid, "severity must be LOW, MEDIUM, HIGH or CRITICAL, not {}", severity);
         d.severity = *parsed;
     }
+    d.no_data = alarm::default_no_data(d.expression, d.language);
     if (const std::string policy = TRY(text_member(json, "no_data")); !policy.empty()) {
         bool known = false;
         for (const auto value :

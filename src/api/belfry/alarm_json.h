@@ -43,7 +43,8 @@ void write_counts(JsonWriter& json, const StateCounts& counts);
 void write_definition(JsonWriter& json,
                       const catalog::AlarmDefinition& definition,
                       const StateCounts& counts,
-                      const alarm::ParsedDefinition* parsed);
+                      const alarm::ParsedDefinition* parsed,
+                      std::string_view last_error);
 /// A definition as a request brings it: members that are missing have their defaults, those of another type are
 /// refused.
 [[nodiscard]] Result<catalog::AlarmDefinition> read_definition(const JsonView& json);

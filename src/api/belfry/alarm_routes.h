@@ -60,6 +60,8 @@ struct AlarmApiParts {
     /// The rule of a rule file that decides an alarm, written as a definition.
     std::function<std::optional<catalog::AlarmDefinition>(const model::Alarm&)> rule_of;
     std::function<std::optional<Pending>(const model::Alarm&)> pending_of = {};
+    /// Why the last evaluation of a definition failed; "" if it did not.
+    std::function<std::string(std::string_view definition_id)> error_of = [](std::string_view) { return ""; };
 
     [[nodiscard]] std::optional<Pending> pending(const model::Alarm& alarm) const {
         return pending_of && alarm.state != model::AlarmState::alarm ? pending_of(alarm) : std::nullopt;

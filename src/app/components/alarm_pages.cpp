@@ -44,6 +44,10 @@ void AlarmPagesComponent::add_routes(http::Router& router) {
         if (found == view->pending_since_ms.end()) return std::nullopt;
         return api::Pending{.since_ms = found->second, .until_ms = found->second + view->definition->for_ms};
     };
+    const auto error_of = [this](std::string_view definition_id) {
+        const auto view = uses_.query_alarms.book().view(definition_id);
+        return view ? view->last_error : std::string();
+    };
     api::add_alarm_routes(
         router,
         {.clock = shared_.clock,
@@ -59,7 +63,8 @@ void AlarmPagesComponent::add_routes(http::Router& router) {
          .sub_alarms_now = sub_alarms_now,
          .notified = [this](const api::NotifiedQuery& query) { return notified(uses_.notifications.engine(), query); },
          .rule_of = [this](const model::Alarm& alarm) { return uses_.rules.definition_of(alarm); },
-         .pending_of = pending_of});
+         .pending_of = pending_of,
+         .error_of = error_of});
 }
 
 }  // namespace belfry::app

@@ -70,7 +70,8 @@ class Run {
     void add_leaves(const Series& series) {
         if (series.spans) {
             Exemplars* const exemplars = request_.exemplars_max != 0 ? &exemplars_ : nullptr;
-            leaves_.push_back({&series, make_span_rows(*series.spans, request_.windows, space_, exemplars)});
+            leaves_.push_back(
+                {&series, make_span_rows(*series.spans, request_.windows, space_, exemplars, request_.by_end)});
         }
         calculated_ = calculated_ || series.kind == Series::Kind::arithmetic;
         if (series.left) add_leaves(*series.left);

@@ -16,6 +16,8 @@ struct SeriesRequest {
     /// A sample for each of these: of the spans that begin in its window. rate() is by the second of a window.
     query::Windows windows;
     size_t exemplars_max = 0;
+    /// Counts the spans that end in a window instead. Not supported by compare() and exemplars.
+    bool by_end = false;
 };
 
 struct SeriesAnswer {

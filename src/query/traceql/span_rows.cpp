@@ -14,6 +14,10 @@ namespace {
 constexpr int64_t MS_NS = 1'000'000;
 constexpr double SECOND_NS = 1e9;
 
+int64_t rounded_up_ms(int64_t time_ns) {
+    return time_ns / MS_NS + (time_ns % MS_NS > 0 ? 1 : 0);
+}
+
 /// Durations count seconds in series.
 double measure_of(const Value& value) {
     return value.type == Type::duration ? value.as_double() / SECOND_NS : value.as_double();
@@ -29,11 +33,16 @@ double bucket_of(const Value& value) {
 /// Every function but compare().
 class MeasuredRows final : public SpanRows {
   public:
-    MeasuredRows(const SpanSeries& series, const query::Windows& windows, query::Workspace& space, Exemplars* exemplars)
+    MeasuredRows(const SpanSeries& series,
+                 const query::Windows& windows,
+                 query::Workspace& space,
+                 Exemplars* exemplars,
+                 bool by_end)
         : series_(series),
           windows_(windows),
           space_(space),
           exemplars_(exemplars),
+          by_end_(by_end),
           rows_(windows.grid, 2 * sizeof(double) + (has_sketches() ? sizeof(query::QuantileSketch) : 0), space) {
         for (const FieldPtr& field : series.by)
             dimensions_.emplace(print(*field), field.get());
@@ -41,7 +50,8 @@ class MeasuredRows final : public SpanRows {
     }
 
     [[nodiscard]] Status add(TraceView& trace, uint32_t span, double weight) override {
-        const int64_t time_ms = time_ms_of(trace.batch().spans[span]);
+        const model::Span& own = trace.batch().spans[span];
+        const int64_t time_ms = by_end_ ? rounded_up_ms(std::max(own.start_ns, own.end_ns)) : time_ms_of(own);
         const query::Steps steps = steps_of(windows_, time_ms);
         if (steps.first >= steps.end) return {};
         if (!series_.field) return put(trace, span, steps, {}, weight);
@@ -168,6 +178,7 @@ class MeasuredRows final : public SpanRows {
     const query::Windows& windows_;
     query::Workspace& space_;
     Exemplars* const exemplars_;
+    const bool by_end_;
     query::GrowingRows rows_;
     std::map<std::string, const Field*> dimensions_;  // by label, as canonical labels are sorted; null: the bucket
     std::vector<double> beside_;                      // of each cell: what a sum has lost, the weight of an average
@@ -181,16 +192,16 @@ class MeasuredRows final : public SpanRows {
 }  // namespace
 
 int64_t time_ms_of(const model::Span& span) {
-    const int64_t whole_ms = span.start_ns / MS_NS;
-    return span.start_ns % MS_NS > 0 ? whole_ms + 1 : whole_ms;
+    return rounded_up_ms(span.start_ns);
 }
 
 std::unique_ptr<SpanRows> make_span_rows(const SpanSeries& series,
                                          const query::Windows& windows,
                                          query::Workspace& space,
-                                         Exemplars* exemplars) {
+                                         Exemplars* exemplars,
+                                         bool by_end) {
     if (series.function == SpanFunction::compare) return make_compared_rows(series, windows, space);
-    return std::make_unique<MeasuredRows>(series, windows, space, exemplars);
+    return std::make_unique<MeasuredRows>(series, windows, space, exemplars, by_end);
 }
 
 }  // namespace belfry::traceql

@@ -27,11 +27,12 @@ class SpanRows {
     [[nodiscard]] virtual Result<query::RowsPtr> take() = 0;
 };
 
-/// All arguments outlive what it returns; `exemplars` may be null.
+/// All arguments outlive what it returns; `exemplars` may be null. `by_end`: see SeriesRequest.
 [[nodiscard]] std::unique_ptr<SpanRows> make_span_rows(const SpanSeries& series,
                                                        const query::Windows& windows,
                                                        query::Workspace& space,
-                                                       Exemplars* exemplars);
+                                                       Exemplars* exemplars,
+                                                       bool by_end);
 /// Those of compare().
 [[nodiscard]] std::unique_ptr<SpanRows> make_compared_rows(const SpanSeries& series,
                                                            const query::Windows& windows,

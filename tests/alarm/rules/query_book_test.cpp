@@ -193,6 +193,30 @@ TEST_CASE("an expression in TraceQL rings by series of spans") {
     CHECK(states() == "resource.service.name=bank UNDETERMINED, resource.service.name=shop UNDETERMINED");
 }
 
+TEST_CASE("a TraceQL alarm counts a span once, in the interval in which it ends") {
+    World w(definition("{ duration > 80s } | count_over_time() > 0"));
+    w.minute();
+    w.traces.add({.start_ms = w.clock.now_ms() - 3'610'000, .duration_ms = 3'600'000});
+    CHECK(w.minute() == Lines{"transition Load OK->ALARM"});
+    CHECK(w.minute() == Lines{"transition Load ALARM->OK"});
+}
+
+TEST_CASE("a LogQL alarm skips the lines that its pipeline cannot parse") {
+    for (const char* expression : {R"(max(max_over_time({app="a"} | json | unwrap duration(took) [5m])) > 2)",
+                                   R"(sum(count_over_time({app="a"} | json | took > 2s [5m])) == 1)",
+                                   R"(sum(count_over_time({app="a"} | json [5m])) > 1 and vector(1))"}) {
+        CAPTURE(expression);
+        auto d = definition(expression);
+        d.language = catalog::AlarmLanguage::logql;
+        World w(d);
+        int64_t time_ns = w.clock.now_ms() * 1'000'000;
+        for (const char* text : {R"({"took":"3s"})", R"({"took":"n/a"})", "panic"})
+            w.logs.add({.stream = {{"app", "a"}}, .time_ns = ++time_ns, .text = text});
+        CHECK(w.minute() == Lines{"created Load OK", "transition Load OK->ALARM"});
+        CHECK(w.book->view("d1")->last_error == "");
+    }
+}
+
 TEST_CASE("an expression in LogQL rings by series of lines, and is OK without any") {
     auto d = definition(R"(sum by (app) (count_over_time({app=~".+"} |= "timeout" [1m])) > 1)");
     d.language = catalog::AlarmLanguage::logql;

@@ -19,6 +19,20 @@ JsonView checked(BelfryFixture& f, const std::string& body) {
     return f.json(response);
 }
 
+TEST_CASE("no_data defaults to ok in TraceQL, unless a value of 0 would fire the alarm") {
+    BelfryFixture f;
+    const auto policy = [&](std::string_view expression, std::string_view given = "") {
+        const std::string body = fmt::format(
+            R"({{"name":"{0}{1}","language":"promql","expression":"{0}","no_data":"{1}"}})", expression, given);
+        return f.json(f.call("POST", ALL, f.admin_request(body))).string_or("no_data", "");
+    };
+    CHECK(policy("{ status = error } | rate() by(resource.service.name) > 0.5") == "ok");
+    CHECK(policy("{} | rate() by(name) > 5 | topk(3)") == "ok");
+    CHECK(policy("{} | rate() by(name) < 1") == "undetermined");
+    CHECK(policy("{} | rate() > 1", "keep") == "keep");
+    CHECK(policy("up > 1") == "undetermined");
+}
+
 }  // namespace
 
 TEST_CASE("definitions are made, read, replaced and removed") {

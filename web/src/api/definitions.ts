@@ -30,10 +30,12 @@ export interface Definition {
   updated_ms: number;
   alarms: Counts;
   parts: Part[] | null;
+  /** Why the last evaluation failed. */
+  last_error?: string;
 }
 export type Draft = Omit<
   Definition,
-  'id' | 'created_ms' | 'updated_ms' | 'alarms' | 'parts' | 'ready_made'
+  'id' | 'created_ms' | 'updated_ms' | 'alarms' | 'parts' | 'ready_made' | 'last_error'
 >;
 export interface Check {
   valid: boolean;

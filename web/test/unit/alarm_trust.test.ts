@@ -19,6 +19,7 @@ import {
 import { untilNow } from '../../src/lib/timespec.ts';
 import { unitFromName, UNITS } from '../../src/lib/units.ts';
 import { TEMPLATES } from '../../src/pages/alarms/draft.ts';
+import { edited, emptyDraft } from '../../src/pages/alarms/draft.ts';
 import { errorQuery, p95Query, successQuery } from '../../src/pages/services/queries.ts';
 import { property } from './prop.ts';
 
@@ -186,4 +187,19 @@ test('a chart shows deployments if its queries select exactly one service', () =
     [['a{service!="cart", other_service="web"}'], ''],
   ] as const)
     assert.equal(serviceOfQueries(queries), service, queries.join());
+});
+
+test('a new TraceQL alarm is OK without matching spans, unless it watches for too few', () => {
+  let d = edited(emptyDraft(), { language: 'promql' });
+  for (const [expression, policy] of [
+    ['{ status = error } | rate() by(name) >= 0.5', 'ok'],
+    ['{} | rate() by(name) < 1', 'undetermined'],
+    ['{} | avg_over_time(duration) > 1s', 'ok'],
+    ['up > 1', 'undetermined'],
+  ]) {
+    d = edited(d, { expression: expression! });
+    assert.equal(d.no_data, policy, expression);
+  }
+  const chosen = edited(d, { no_data: 'keep' });
+  assert.equal(edited(chosen, { expression: '{} | rate() > 1' }).no_data, 'keep');
 });

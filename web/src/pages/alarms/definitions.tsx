@@ -192,6 +192,11 @@ function List() {
                       {d.name}
                     </span>
                     {d.description && <span class="faint small cut">{d.description}</span>}
+                    {d.last_error && (
+                      <span class="c-warn cut small" title={d.last_error}>
+                        {d.last_error}
+                      </span>
+                    )}
                   </a>
                 </td>
                 <td class="only-l">

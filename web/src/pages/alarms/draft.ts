@@ -1,5 +1,6 @@
 // A definition while it is written, and what it may begin with. Pure.
 import type { Definition, Draft } from '../../api/definitions.ts';
+import { asksNumbers } from '../../lib/traceql.ts';
 
 export const emptyDraft = (): Draft => ({
   name: '',
@@ -27,10 +28,24 @@ export function draftOf(d: Definition): Draft {
     alarms: _a,
     parts: _p,
     ready_made: _r,
+    last_error: _e,
     ...draft
   } = d;
   return draft;
 }
+
+/** Without matching logs or spans an alarm is OK, unless it watches for too few spans. */
+export const defaultNoData = (d: Draft): Draft['no_data'] =>
+  d.language === 'logql' ||
+  (asksNumbers(d.expression) && !/(<|[^>]=)\s*[\d.]+\w*\s*$/.test(d.expression))
+    ? 'ok'
+    : 'undetermined';
+/** Changes a new definition. Its `no_data` follows the expression while it has the default value. */
+export const edited = (d: Draft, change: Partial<Draft>): Draft => ({
+  ...d,
+  ...(d.no_data === defaultNoData(d) && { no_data: defaultNoData({ ...d, ...change }) }),
+  ...change,
+});
 
 /** Why it cannot be saved yet; '' when it can. */
 export function missing(d: Draft): string {

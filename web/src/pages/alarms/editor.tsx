@@ -30,7 +30,7 @@ import { serverNow } from '../../state/time.ts';
 import { toast } from '../../state/toast.ts';
 import { go, href, param } from '../../state/url.ts';
 import { ConditionPanel, type Mode } from './condition.tsx';
-import { draftOf, emptyDraft, missing } from './draft.ts';
+import { draftOf, edited, emptyDraft, missing } from './draft.ts';
 import { AboutPanel, TellPanel, TextsPanel } from './editor_more.tsx';
 import { useLate } from './late.ts';
 import { Matches } from './matches.tsx';
@@ -75,12 +75,11 @@ function fromUrl(): { draft: Draft; given: boolean } {
     suggested = suggestThreshold(q, chartUnit(q), []);
   return {
     given: true,
-    draft: {
-      ...d,
+    draft: edited(d, {
       ...(param('language') === 'logql' ? OF_LINES : { language: 'promql', for_ms: 300_000 }),
       name: param('name'),
       expression: c ? q : `${q} ${suggested.op} ${limit || suggested.threshold}`,
-    },
+    }),
   };
 }
 
@@ -97,7 +96,7 @@ function Form({ before }: { before: Definition | null }) {
     begun = useRef(JSON.stringify(first.draft)),
     form = useForm();
   const may = mayEdit(session.value),
-    set = (c: Partial<Draft>): void => setD((x) => ({ ...x, ...c }));
+    set = (c: Partial<Draft>): void => setD((x) => (before ? { ...x, ...c } : edited(x, c)));
   const words = (p: Part[]): void => {
     setParts(p);
     set({ expression: p.some((x) => x.metric.trim()) ? partsText(p) : '' });
