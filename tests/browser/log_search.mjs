@@ -8,7 +8,7 @@ import { picture, text, unspoken, until, watched } from './tools.mjs';
 const SEED = Number(process.env.SEED ?? 24),
   LINES = 48,
   WORDS =
-    String.raw`timeout db-1:5432 Charge.java:42 std::bad_alloc List<String> retries>3 --force 1.50 C:\temp /a?b=1&c=2 café 日本 a*b (x) [7] "q" “q” it's k=v k="v" status=502 status:n/a a->b =x ~y >5 x!=y 00:1a:2b AND <b> 100% $1 a|b end.`.split(
+    String.raw`timeout db-1:5432 Charge.java:42 std::bad_alloc List<String> retries>3 --force 1.50 C:\temp /a?b=1&c=2 café 日本 a*b (x) [7] "q" “q” it's k=v k="v" status=502 status:n/a a->b =x ~y >5 x!=y 00:1a:2b AND <b> 100% $1 a|b end. -1 -rw-r--r-- status:"502"`.split(
       ' ',
     ),
   KEYS = ['status', 'db', 'order', 'http.route', '@version', 'constructor', 'größe'],
@@ -165,7 +165,71 @@ async function attributesColumnsAndCompletion({ browser, server }) {
   await w.done();
 }
 
+async function everyAttributeFindsItsSpan({ browser, server }) {
+  if (!server.real) return;
+  const list = (pairs) =>
+      Object.entries(pairs).map(([key, v]) => ({
+        key,
+        value: typeof v === 'string' ? { stringValue: v } : { kvlistValue: { values: list(v) } },
+      })),
+    timeNs = `${Date.now() - 3000}000000`,
+    span = {
+      traceId: 'c0'.repeat(16),
+      spanId: 'c0'.repeat(8),
+      name: 'copied from',
+      startTimeUnixNano: timeNs,
+      endTimeUnixNano: timeNs,
+      attributes: list({
+        'span.type': 'web',
+        host: 'h9',
+        name: 'bob',
+        m: { k: 'v', in: { a: 'b' } },
+      }),
+      events: [
+        {
+          timeUnixNano: timeNs,
+          name: 'exception',
+          attributes: list({ 'exception.type': 'CopyError' }),
+        },
+      ],
+    },
+    sent = await fetch(`${server.base}/v1/traces`, {
+      method: 'POST',
+      headers: { 'Content-Type': 'application/json' },
+      body: JSON.stringify({ resourceSpans: [{ scopeSpans: [{ spans: [span] }] }] }),
+    });
+  assert.ok(sent.ok, await sent.text());
+  await until(
+    'the span',
+    async () => (await fetch(`${server.base}/api/v1/belfry/traces/${span.traceId}`)).ok,
+  );
+  const w = await watched(browser, server.base),
+    p = w.page,
+    rows = p.locator('.tr-list tbody tr');
+  for (const filter of [
+    'span.type=web',
+    'host=h9',
+    'name=bob',
+    'm.k=v',
+    'm.in.a=b',
+    'm={"k":"v","in":{"a":"b"}}',
+    'exception.type=CopyError',
+  ]) {
+    await p.goto(`${server.base}/traces`);
+    await p.locator('.tq input').fill(filter);
+    const listed = p.waitForResponse((r) => /\/traces\?.*q=%7B/.test(r.url()));
+    await p.locator('.tq input').press('Enter');
+    assert.match(await (await listed).text(), /copied from/, filter);
+    await until(filter, async () => (await rows.count()) === 1);
+  }
+  await w.done();
+}
+
 export const journeys = [
+  {
+    name: 'Trace search: any attribute of a span finds that span',
+    run: everyAttributeFindsItsSpan,
+  },
   { name: 'Log search: any word of a displayed row finds that row', run: everyWordFindsItsRow },
   {
     name: 'Log search: attributes, columns, wrapping and completion',

@@ -52,6 +52,7 @@ struct Field {
     std::string text;  // of a literal text, or the key of an attribute
     AttributeScope scope = AttributeScope::any;
     bool of_parent = false;  // the attribute of the span above
+    bool as_json = false;    // json(.a): its value as JSON text, also that of a map or an array
     Intrinsic intrinsic = Intrinsic::name;
     Op op = Op::none;
     std::unique_ptr<Field> left;            // negate, minus, binary

@@ -140,6 +140,17 @@ Result<FieldPtr> Parser::operand() {
         inner->at = {from, end_};
         return inner;
     }
+    if (is(TokenKind::word) && token_.text == "json") {
+        const uint32_t from = token_.at.from;
+        TRY(advance());
+        TRY(expect(TokenKind::left_paren, "("));
+        if (!is(TokenKind::attribute)) return unexpected("an attribute");
+        FieldPtr attribute = TRY(name());
+        TRY(expect(TokenKind::right_paren, ")"));
+        attribute->as_json = true;
+        attribute->at = {from, end_};
+        return attribute;
+    }
     if (is(TokenKind::attribute) || is(TokenKind::word)) return name();
     auto out = std::make_unique<Field>();
     out->at = token_.at;

@@ -33,9 +33,11 @@ void append(std::string& out, const Field& field) {
         case Field::Kind::literal: append_literal(out, field.value); return;
         case Field::Kind::intrinsic: out += name_of(field.intrinsic).name; return;
         case Field::Kind::attribute:
+            if (field.as_json) out += "json(";
             if (field.of_parent) out += field.scope == AttributeScope::any ? "parent" : "parent.";
             out += prefix_of(field.scope);
             append_key(out, field.text);
+            if (field.as_json) out += ')';
             return;
         case Field::Kind::negate:
         case Field::Kind::minus:

@@ -22,7 +22,7 @@ Op turned(Op op) {
 /// Nothing for what a store need not know.
 std::optional<SpanCondition> about(const Field& field) {
     SpanCondition out;
-    if (field.kind == Field::Kind::attribute && !field.of_parent) {
+    if (field.kind == Field::Kind::attribute && !field.of_parent && !field.as_json) {
         out.scope = field.scope;
         out.key = field.text;
         if (field.scope == AttributeScope::resource && field.text == "service.name") out.field = SpanField::service;

@@ -76,9 +76,10 @@ Value TraceView::converted(const model::AttributeValue& value) {
     return {.type = Type::list, .elements = &lists_.emplace_back(std::move(elements))};
 }
 
-Value TraceView::find(model::Rows rows, std::string_view key) {
+Value TraceView::find(model::Rows rows, const Field& field) {
     for (const model::Attribute& attribute : trace_.attributes_of(rows))
-        if (attribute.key == key) return converted(attribute.value);
+        if (attribute.key == field.text)
+            return field.as_json ? kept(codec::to_json(attribute.value)) : converted(attribute.value);
     return {};
 }
 
@@ -88,18 +89,18 @@ Value TraceView::attribute(const Field& field, uint32_t index) {
     const model::Span& span = trace_.spans[index];
     switch (field.scope) {
         case AttributeScope::any: {
-            const Value own = find(span.attributes, field.text);
-            return own.type != Type::nil ? own : find(trace_.resource_of(span).attributes, field.text);
+            const Value own = find(span.attributes, field);
+            return own.type != Type::nil ? own : find(trace_.resource_of(span).attributes, field);
         }
-        case AttributeScope::span: return find(span.attributes, field.text);
-        case AttributeScope::resource: return find(trace_.resource_of(span).attributes, field.text);
-        case AttributeScope::scope: return find(trace_.scopes[span.scope].attributes, field.text);
+        case AttributeScope::span: return find(span.attributes, field);
+        case AttributeScope::resource: return find(trace_.resource_of(span).attributes, field);
+        case AttributeScope::scope: return find(trace_.scopes[span.scope].attributes, field);
         case AttributeScope::event:
         case AttributeScope::link: break;
     }
     std::vector<Value> values;
     const auto add = [&](model::Rows rows) {
-        const Value value = find(rows, field.text);
+        const Value value = find(rows, field);
         if (value.type == Type::list)
             values.insert(values.end(), value.elements->begin(), value.elements->end());
         else if (value.type != Type::nil)

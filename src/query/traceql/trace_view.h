@@ -45,7 +45,7 @@ class TraceView {
     template <typename Accepts>
     void note_match(const Field& field, uint32_t span, const Value& values, const Accepts& accepts);
     [[nodiscard]] Value attribute(const Field& field, uint32_t index);
-    [[nodiscard]] Value find(model::Rows rows, std::string_view key);
+    [[nodiscard]] Value find(model::Rows rows, const Field& field);
     [[nodiscard]] Value intrinsic(Intrinsic intrinsic, uint32_t index);
     [[nodiscard]] Value of_tree(Intrinsic intrinsic, uint32_t index);
     [[nodiscard]] Value of_trace(Intrinsic intrinsic);

@@ -374,4 +374,12 @@ TEST_CASE("a search ends when its budget does, and when nobody wants more") {
 }
 
 }  // namespace
+TEST_CASE("json() compares the JSON text of an attribute") {
+    MemoryTraces traces;
+    traces.add({.attributes = {{"tags", std::vector<std::string>{"a", "b"}}, {"n", int64_t{5}}}});
+    CHECK(found_always(traces, R"({ json(.tags) = `["a","b"]` && json(span.n) =~ "5" })") == "1:1");
+    CHECK(found_always(traces, R"({ json(.tags) = "a" || json(.absent) =~ ".*" })") == "");
+    CHECK(found(traces, "{ json(name) = 1 }").find("expected an attribute") != std::string::npos);
+}
+
 }  // namespace belfry::traceql

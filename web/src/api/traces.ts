@@ -134,8 +134,13 @@ export const operationsSeen = async (
 ): Promise<Seen[]> =>
   (await get<{ operations: Seen[] }>(`${PATH}/operations${qs({ service, ...seconds(r) })}`, signal))
     .operations;
-export const attributesSeen = async (r: Range, signal?: AbortSignal): Promise<Seen[]> =>
-  (await get<{ attributes: Seen[] }>(`${PATH}/attributes${qs(seconds(r))}`, signal)).attributes;
+export const attributesSeen = async (
+  r: Range,
+  signal?: AbortSignal,
+  scope?: string,
+): Promise<Seen[]> =>
+  (await get<{ attributes: Seen[] }>(`${PATH}/attributes${qs({ scope, ...seconds(r) })}`, signal))
+    .attributes;
 export const valuesSeen = async (key: string, r: Range, signal?: AbortSignal): Promise<Seen[]> =>
   (
     await get<{ values: Seen[] }>(

@@ -11,7 +11,7 @@ export interface Word {
   any: readonly string[];
   /** Written without a colon, as rows display fields and as the other pages write filters: `status=502`, `took>1s`. */
   bare?: boolean;
-  /** Written `field:"value"`: compares the field and never searches text. */
+  /** Written `field:"value"`: compares the field, and matches text only in this very spelling. */
   exact?: boolean;
   /** Joined to the previous word by OR instead of AND. */
   or?: boolean;
@@ -25,6 +25,8 @@ const FIELD =
   UNIT = /^\s+(ns|us|µs|ms|s|m|h|([kKMGT]i?)?B)(?!\S)/,
   /** Opening quotes with those that close them. Documents and chats replace the plain ones. */
   QUOTES: Record<string, string> = { '"': '"', '“': '”"', '„': '“”"' },
+  /** A dash that does not negate: a lone one, `--force`, a negative number and a file mode. */
+  DASHED_TEXT = /^-($|[\s-]|\d+(\.\d+)?([nuµm]?[smh]|%)?[,;.)\]}]*(?!\S)|[r-][w-][xsS-][r-][w-])/,
   OPERATOR = /^(AND|OR|NOT)$/;
 
 /** A quoted text or one up to the next space. */
@@ -75,8 +77,7 @@ function tokensOf(text: string): (Word | string)[] {
       at++;
       continue;
     }
-    // `--force` and a lone dash are text.
-    const not = text[at] === '-' && /[^\s-]/.test(text[at + 1] ?? ' ');
+    const not = text[at] === '-' && !DASHED_TEXT.test(text.slice(at));
     if (not) at++;
     const named = fieldAt(text, at),
       { value, end, quoted } = valueAt(text, at);
@@ -164,7 +165,11 @@ const wordText = (w: Word): string =>
         /^[^\s"“„][^\s"]*$/.test(v) &&
         (w.field
           ? !!w.op || !/^([<>:~]|\/\/)/.test(v)
-          : !/^-/.test(v) && !OPERATOR.test(v) && !SIGN.test(v) && !fieldAt(v, 0));
+          : !/^-/.test(v) &&
+            !(w.not && DASHED_TEXT.test('-' + v)) &&
+            !OPERATOR.test(v) &&
+            !SIGN.test(v) &&
+            !fieldAt(v, 0));
       return (w.not ? '-' : '') + (w.field ? w.field + signOf(w) : '') + (plain ? v : inQuotes(v));
     })
     .join(' OR ');

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { chipOf, mayBeName, readChips, wordsOfChips } from '../../src/lib/bar_filters.ts';
-import { readWords } from '../../src/lib/filter_syntax.ts';
+import { readWords, writeWords } from '../../src/lib/filter_syntax.ts';
 import { fallbackSelector, matchersOf, passes, withFilters } from '../../src/lib/filters.ts';
 import { highlight, withoutComments, type Language } from '../../src/lib/highlight.ts';
 import { logqlOf, type Place } from '../../src/lib/logs/logql.ts';
@@ -10,13 +10,8 @@ import { viewParams } from '../../src/lib/logs/view.ts';
 import { formatChips, parseChips, type Chip } from '../../src/lib/query_string.ts';
 import { withBar } from '../../src/lib/trace/bar.ts';
 import { conditionsOf, OPS } from '../../src/lib/trace/chips.ts';
-import {
-  filterText,
-  needsAttributes,
-  readFilters,
-  traceqlOfGroups,
-  withGroups,
-} from '../../src/lib/trace/filters.ts';
+import { filterText, traceqlOfGroups, withGroups } from '../../src/lib/trace/filters.ts';
+import { readFilters } from '../../src/lib/trace/typed.ts';
 import { property } from './prop.ts';
 
 const places = new Map<string, Place>([
@@ -84,7 +79,37 @@ test('Traces accepts what people type on Logs', () => {
     ['app.kubernetes.io/name!=cart', '{ .app.kubernetes.io/name != "cart" }'],
   ])
     assert.equal(onTraces(text!), traceql, text);
-  assert.deepEqual(['cache:get', 'service:cart a=b'].map(needsAttributes), [true, false]);
+});
+
+test('a filter that is copied from a span finds the attribute that it displays', () => {
+  const own = ['span.type', 'event.name', 'host', 'name', 'operation', 'duration', 'm', 'code'],
+    scoped = ['event.exception.type', 'event.code'];
+  for (const [text, traceql] of [
+    ['span.type=web', '{ .span.type = "web" }'],
+    ['event.name!=click', '{ .event.name != "click" }'],
+    ['span.code=a', '{ span.code = "a" }'],
+    ['host=h9', '{ (resource.host.name = "h9" || .host = "h9") }'],
+    ['name=bob service=a', '{ (name = "bob" || .name = "bob") && resource.service.name = "a" }'],
+    ['name!=bob', '{ name != "bob" }'],
+    ['operation=add', '{ (name = "add" || .operation = "add") }'],
+    ['duration=long', '{ .duration = "long" }'],
+    ['exception.type=KeyError', '{ event.exception.type = "KeyError" }'],
+    ['code=a', '{ (.code = "a" || event.code = "a") }'],
+    ['m.k=v', String.raw`{ json(.m) =~ ".*\"k\":\"?(v)\"?[,}].*" }`],
+    ['m=[1]', '{ (.m = "[1]" || json(.m) = "[1]") }'],
+    ['other=a', '{ .other = "a" }'],
+  ])
+    assert.equal(traceqlOfGroups(readFilters(text!, own, scoped)), traceql, text);
+});
+
+test('a negative number and a file mode are text, and can still be excluded', () => {
+  for (const text of ['-1', '-0.5ms,', '-rw-r--r--', '-rwxr-xr-x.', '-r--------', '--force', '-'])
+    assert.deepEqual(readWords(text), [{ not: false, field: '', op: '', any: [text] }]);
+  for (const text of ['-debug', '-5xx', '-10.0.0.1', '-"404"', 'NOT 404']) {
+    const words = readWords(text);
+    assert.ok(words[0]!.not, text);
+    assert.deepEqual(readWords(writeWords(words)), words);
+  }
 });
 
 test('a further filter applies to the same span', () => {

@@ -2,7 +2,7 @@ import { test } from 'node:test';
 import assert from 'node:assert/strict';
 import { withBar } from '../../src/lib/trace/bar.ts';
 import { conditionsOf, traceqlOf } from '../../src/lib/trace/chips.ts';
-import { readFilters } from '../../src/lib/trace/filters.ts';
+import { readFilters } from '../../src/lib/trace/typed.ts';
 
 const chip = (name: string, value: string, not = false) => ({ name, value, not });
 

@@ -7,7 +7,7 @@ import {
   turned,
   type Condition,
 } from '../../src/lib/trace/chips.ts';
-import { readFilters } from '../../src/lib/trace/filters.ts';
+import { readFilters } from '../../src/lib/trace/typed.ts';
 import { arrange } from '../../src/lib/trace/arrange.ts';
 import { criticalPath } from '../../src/lib/trace/critical.ts';
 import { tracesOf } from '../../src/lib/trace/otlp.ts';

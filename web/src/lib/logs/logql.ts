@@ -92,6 +92,7 @@ function displayedRegex(text: string): string {
 }
 /** A field filter as the text that it may have been copied from. */
 function pairRegex(w: Word): string {
+  if (w.exact) return `\\b${escapeRegex(w.field)}:"(?:${valuesRegex(w.any)})"`;
   const sign = signOf(w),
     between = /^[:=]/.test(sign) ? ASSIGNS + escapeRegex(sign.slice(1)) : `\\s*${sign}\\s*`,
     value = (v: string): string =>
@@ -117,7 +118,7 @@ export const isKnown = (field: string, places: Places): boolean => {
  * `service:cart` do not, so they keep using the index.
  */
 export function matchesText(w: Word, places: Places, everywhere: boolean): boolean {
-  if (w.exact) return false;
+  if (w.exact && (!everywhere || w.not || w.op)) return false;
   if (!isKnown(w.field, places)) return !w.op || (everywhere && !w.not);
   const { name, place } = resolve(w.field, places);
   return everywhere && !w.not && (!!w.bare || (place !== 'stream' && name !== 'detected_level'));
@@ -227,7 +228,7 @@ export function markedTexts(query: string): string[] {
       }
     const regex = /^\(\?i\)(.*)$|^\(\?is\)\.\*\((.*)\)\.\*$|^\(\?is\)\.\*(.*)\.\*$/s.exec(text);
     if (m[1] === '=') out.push(text);
-    else if (regex && !text.includes(ASSIGNS))
+    else if (regex && !text.includes(ASSIGNS) && !text.includes(':"(?:'))
       out.push(
         ...(regex[1] ?? regex[2] ?? regex[3]!)
           .split(/(?<!\\)\||\\S\*/)

@@ -36,7 +36,7 @@ export const KNOWN_KEYS = [
   'spans',
   'host',
 ];
-const SCOPED = /^(span|resource|event|link|instrumentation)\./;
+export const SCOPED = /^(span|resource|event|link|instrumentation)\./;
 const DURATION = /^\d+(\.\d+)?(ns|us|µs|ms|s|m|h)$/;
 const NUMBER = /^-?\d+(\.\d+)?$/;
 const kindOf = (key: string): Kind | null =>
@@ -48,7 +48,7 @@ export const isBuiltIn = (key: string): boolean => !!kindOf(key) || Object.hasOw
 /** The key of a filter as TraceQL writes it. */
 export function fieldOf(key: string): string {
   if (Object.hasOwn(ALIASES, key)) return ALIASES[key]!;
-  if (kindOf(key)) return key;
+  if (kindOf(key) || key.startsWith('json(')) return key;
   const scope = SCOPED.exec(key)?.[0] ?? '.',
     name = key.replace(SCOPED, '').replace(/^\./, '');
   return scope + (/^[^\s"'`\\{}()=~!<>&|^,]+$/.test(name) ? name : JSON.stringify(name));

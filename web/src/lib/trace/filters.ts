@@ -3,14 +3,12 @@ import {
   alternativesOf,
   hasWildcard,
   operatorOf,
-  readWords,
-  signOf,
   valuesRegex,
   valueText,
   type Word,
 } from '../filter_syntax.ts';
 import { withoutComments } from '../highlight.ts';
-import { conditionsOf, conditionText, isBuiltIn, isError, type Condition } from './chips.ts';
+import { conditionsOf, conditionText, isError, type Condition } from './chips.ts';
 
 /** A span must satisfy one condition of each group. */
 export type Groups = readonly (readonly Condition[])[];
@@ -22,15 +20,16 @@ const KEYS = new Map([
     ['hostname', 'host'],
     ['host_name', 'host'],
   ]),
-  /** With any other value, as in `status=502`, the name means an attribute. */
-  ENUMS = new Map([
-    ['status', /^(error|ok|unset)$/],
-    ['kind', /^(unspecified|internal|server|client|producer|consumer)$/],
-  ]),
   /** Attributes with these values may be stored as numbers or booleans, which no regular expression matches. */
   TYPED = /^(-?\d+(\.\d+)?|true|false|nil)$/;
 
-function keyFor(field: string, value: string): string {
+/** With any other value, as in `status=502`, the name means an attribute. */
+export const ENUMS = new Map([
+  ['status', /^(error|ok|unset)$/],
+  ['kind', /^(unspecified|internal|server|client|producer|consumer)$/],
+]);
+
+export function keyFor(field: string, value: string): string {
   if (field === 'level' && value === 'error') return 'status';
   return ENUMS.get(field)?.test(value) === false ? '.' + field : (KEYS.get(field) ?? field);
 }
@@ -61,36 +60,6 @@ function conditionsFor(w: Word): Condition[] {
 }
 export const groupsOf = (words: readonly Word[]): Groups =>
   alternativesOf(words).map((group) => group.flatMap(conditionsFor));
-
-/** `key:value` is a filter only if such an attribute exists, because span names contain colons, too. */
-const isAmbiguous = (w: Word): boolean =>
-  !!w.field &&
-  !w.bare &&
-  !w.op &&
-  !w.exact &&
-  !isBuiltIn(keyFor(w.field, w.any[0]!)) &&
-  !ENUMS.has(w.field);
-export const needsAttributes = (text: string): boolean => readWords(text).some(isAmbiguous);
-
-/** Parses typed filters. Consecutive words of free text are one part of a span name. */
-export function readFilters(text: string, attributes: readonly string[] = []): Groups {
-  const out: Word[] = [],
-    isPhrase = (w?: Word): w is Word =>
-      !!w && !w.field && !w.not && !w.or && w.any.length === 1 && !/^errors?$/i.test(w.any[0]!);
-  for (let w of readWords(text)) {
-    // Attribute names may have characters that the syntax leaves to free text, as in app.kubernetes.io/name=cart.
-    const [, field, not, value] = (!w.field && /^([\w@][\w@./-]*)(!?)=(.+)$/.exec(w.any[0]!)) || [];
-    if (field && w.any.length === 1) w = { ...w, field, not: w.not !== !!not, any: [value!] };
-    else if (isAmbiguous(w) && !attributes.includes(w.field.replace(/^(span|resource)?\./, ''))) {
-      const head = w.field + signOf(w);
-      w = { ...w, field: '', any: w.any.map((v) => head + v) };
-    }
-    const before = out.at(-1);
-    if (isPhrase(before) && isPhrase(w)) before.any = [`${before.any[0]} ${w.any[0]}`];
-    else out.push(w);
-  }
-  return groupsOf(out);
-}
 
 /** A condition as it would be typed. */
 export const filterText = (c: Condition): string =>

@@ -60,7 +60,7 @@ export function Nothing({ q, range: r }: { q: string; range: Range }) {
         actions={
           <>
             {jump}
-            {words.some((w) => w.field) && param('w') && (
+            {words.some((w) => w.field || w.not) && param('w') && (
               <button
                 type="button"
                 class="ctl sm"

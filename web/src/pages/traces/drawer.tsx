@@ -21,7 +21,7 @@ import { Usual } from './rank.tsx';
 /** A click on a value finds all traces that have it. */
 const toAll = (k: string, value: string): string =>
   href('/traces', {
-    q: traceqlOf([{ key: k === 'service.name' ? 'service' : k, op: '=', value }]),
+    q: traceqlOf([{ key: k === 'service.name' ? 'service' : '.' + k, op: '=', value }]),
   });
 
 const isException = (name: string, list: readonly Attribute[]): boolean =>
