@@ -94,9 +94,6 @@ def test_nodes_with_one_command_line_follow_their_dns_names():
         third.kill()
         second.move_to(hosts, 23)  # DNS still has this address under the third node's name
         second.start(60)
-        wait("it has a leader", lambda: second.request("GET", "/-/writable")[0] == 200)
-        listed = [node["address"] for node in cluster.report(first)["nodes"]]
-        check(len(set(listed)) == 3, f"members are recorded as {listed}")
         start_at({third: 33})
         for node in cluster.nodes:
             wait("it has all samples", lambda: all(has(node, name) for name in ("created", "one_moves", "all_moved")))

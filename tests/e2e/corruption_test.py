@@ -199,11 +199,8 @@ def test_what_is_deleted_under_a_running_server_is_reported():
     names = ("log", "topics", "alarms.sqlite")
     with Server(env={**QUIET, "BELFRY_SERVER__SCRUB_INTERVAL": "1s"}) as server:
         subprocess.run(["rm", "-r", *names], cwd=server.data, check=True)
-
-        def problems():
-            return server.request("GET", "/api/v1/belfry/status")[1].decode()
-
-        wait("the status names all", lambda: all(f"{name} was found corrupt (missing)" in problems() for name in names))
+        for name in names:
+            wait(f"{name} is reported", lambda: any(f"/{name} error=missing" in line for line in server.output))
         check(belfry("status", "--data", server.data).returncode == 1, "the exit code")
         server.kill()
         subprocess.run(["rm", "-r", "traces", "catalog.sqlite"], cwd=server.data, check=True)
@@ -211,3 +208,12 @@ def test_what_is_deleted_under_a_running_server_is_reported():
         check(
             all(f"{name}: missing" in found for name in ("topics", "alarms.sqlite", "traces", "catalog.sqlite")), found
         )
+
+
+def test_a_start_without_the_wal_reports_the_loss():
+    with Server(env=QUIET) as server:
+        server.kill()
+        subprocess.run(["rm", "-r", "log"], cwd=server.data, check=True)
+        server.start()
+        status = belfry("status", "--data", server.data)
+        check(status.returncode == 1 and "log was found corrupt (missing)" in status.stdout, status)

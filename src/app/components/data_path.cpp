@@ -2,11 +2,12 @@
 
 #include "app/components/cluster.h"
 #include "app/keep_rules.h"
-#include "base/log.h"
+#include "base/corruption.h"
 #include "cluster/forwarding/retry_dedup.h"
 #include "cluster/replicated_log.h"
 #include "datapath/missing_data.h"
 #include "ingest/logs/recent_requests.h"
+#include "journal/inventory.h"
 #include "journal/segment_log.h"
 
 namespace belfry::app {
@@ -31,8 +32,7 @@ Result<std::unique_ptr<queue::Queue>> DataPathComponent::open_wal() const {
         // Only a directory that a server has used has the topics' marker; a restored backup does not.
         if (!datapath::has_essential_file(shared_.files, shared_.data, datapath::entry::WAL) &&
             shared_.files.exists(shared_.data.created_marker(datapath::entry::TOPICS)))
-            log_error("app", "the WAL is missing; data that was not flushed to a store is lost",
-                      {{"directory", journal.directory}});
+            report_corruption(journal.directory, journal::MISSING_FILE);
         log = TRY(journal::SegmentLog::open(shared_.files, shared_.clock, std::move(journal)));
     }
     std::unique_ptr<queue::Queue> wal = TRY(queue::Queue::open(std::move(log), shared_.clock, config));
