@@ -57,6 +57,7 @@ async function once() {
     alias: { 'lru-cache': './src/editor/no_cache.ts' },
     format: 'esm',
     splitting: true,
+    charset: 'utf8',
     entryNames: '[name].[hash]',
     chunkNames: '[name].[hash]',
     define: {
