@@ -113,7 +113,7 @@ class Groups final : public Meaning {
 
 }  // namespace
 
-class FieldPredicate::LinesByParts final : public model::LinePredicate::ByParts {
+class FieldPredicate::LinesByParts final : public model::LinePredicate::ByParts, public store::NumberFilter {
   public:
     explicit LinesByParts(const FieldPredicate& of) : of_(of), groups_(of.group_label_) {
         if (of.condition_ != nullptr) {
@@ -173,6 +173,17 @@ class FieldPredicate::LinesByParts final : public model::LinePredicate::ByParts 
         return out;
     }
     [[nodiscard]] std::span<const std::string> groups() const override { return groups_.labels(); }
+
+    [[nodiscard]] std::optional<size_t> find_number(std::span<const Texts> prefix) override {
+        const bool compares_numbers = condition_ && of_.condition_->kind == LabelFilter::Kind::number;
+        return compares_numbers ? condition_->find_number(prefix) : std::nullopt;
+    }
+    void reject(std::span<const int64_t> numbers, std::span<uint8_t> rejected) override {
+        const auto comparison = of_.condition_->comparison;
+        const double limit = of_.condition_->number;
+        for (size_t i = 0; i < numbers.size(); ++i)
+            rejected[i] = holds(comparison, static_cast<double>(static_cast<uint64_t>(numbers[i])), limit) ? 0 : 1;
+    }
 
   private:
     /// Whether a line may have a field that is named like the level that it came with: `{"detected":{"level":...`.

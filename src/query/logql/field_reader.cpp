@@ -60,6 +60,27 @@ void FieldReader::evaluate(model::LineParts& line, Verdict& out) {
     out = {Verdict::unknown};
 }
 
+std::optional<size_t> FieldReader::find_number(std::span<const store::NumberFilter::Texts> prefix) {
+    uint32_t state = 0;
+    bool has_begun = false;
+    for (size_t i = 0; i < prefix.size(); ++i) {
+        const Transition first = transition_of(state, prefix[i].begin);
+        for (uint32_t text = prefix[i].begin; text < prefix[i].end; ++text) {
+            const Transition& step = transition_of(state, text);
+            const bool fits = has_begun ? step.action == Transition::end_value && step.at == 0 && step.found
+                                        : step.action == first.action && step.to == first.to;
+            if (!fits || step.mode == FieldScanner::State::failed) return std::nullopt;
+        }
+        if (has_begun) return i - 1;
+        has_begun = first.action == Transition::begin_number;
+        if ((!has_begun && first.action != Transition::none) || first.mode != FieldScanner::State::reading ||
+            first.found)
+            break;
+        state = first.to;
+    }
+    return std::nullopt;
+}
+
 uint32_t FieldReader::number_of(const FieldScanner::State& state) {
     const auto [found, is_new] = state_numbers_.try_emplace(state, static_cast<uint32_t>(states_.size()));
     if (is_new) {

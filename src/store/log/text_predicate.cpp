@@ -1,3 +1,4 @@
+#include "store/log/number_filter.h"
 #include "store/log/text_columns.h"
 #include "store/log/text_reader.h"
 
@@ -9,18 +10,38 @@ class TextReader::Parts final : public model::LineParts {
     /// Both outlive this.
     Parts(TextReader& reader, const ReadTimes& read_times)
         : reader_(reader), read_times_(read_times), numbers_after_(reader.fixed_.size()) {
-        for (const Column& column : reader.columns_)
-            places_.push_back({column.choices.empty() ? nullptr : column.choices.data(),
-                               static_cast<uint32_t>(column.count), 0,
+        for (Column& column : reader.columns_) {
+            column.next = 0;
+            places_.push_back({column.choices.empty() ? nullptr : column.choices.data(), &column.next,
+                               static_cast<uint32_t>(column.count),
                                static_cast<uint32_t>(column.fixed.data() - reader.fixed_.data())});
+        }
         for (const Fixed& fixed : reader.fixed_)
             place_after_.push_back(fixed.next);
         find_prefix();
     }
 
-    /// Lines come in order. False: the columns are corrupt.
+    /// 1 for each line that `filter` rejects; empty if it does not apply to this block.
+    [[nodiscard]] std::vector<uint8_t> rejected_by(NumberFilter& filter) {
+        std::vector<NumberFilter::Texts> texts;
+        for (const uint32_t place : prefix_) {
+            const uint32_t first = places_[place].first_text;
+            texts.push_back({first, first + static_cast<uint32_t>(reader_.columns_[place].fixed.size())});
+        }
+        const std::optional<size_t> position = filter.find_number(texts);
+        if (!position) return {};
+        Column& column = reader_.columns_[prefix_[*position + 1]];
+        if (!is_read(column)) return {};
+        std::vector<uint8_t> out(column.count);
+        filter.reject(column.values, out);
+        return out;
+    }
+
+    /// Lines ascend. False: the columns are corrupt.
     [[nodiscard]] bool move_to(size_t line) {
+        if (line != next_line_ && !skip_to(line)) return false;
         line_ = line;
+        next_line_ = line + 1;
         for (const Choice& choice : prefix_choices_)
             numbers_[choice.position] = choice.first_text + static_cast<uint32_t>(choice.choices[line]);
         Place* const places = places_.data();
@@ -35,10 +56,10 @@ class TextReader::Parts final : public model::LineParts {
                     return true;
                 }
                 Place& from = places[place];
-                const uint32_t i = from.next++;
+                const size_t i = (*from.next)++;
                 if (i >= from.count) return false;
                 const uint32_t text = from.first_text + (from.choices ? static_cast<uint32_t>(from.choices[i]) : 0);
-                rows[count] = i;
+                rows[count] = static_cast<uint32_t>(i);
                 texts[count] = text;
                 place = place_after[text];
             }
@@ -81,8 +102,8 @@ class TextReader::Parts final : public model::LineParts {
     /// What is needed of a column to go on from it, close together.
     struct Place {
         const int64_t* choices = nullptr;
+        size_t* next = nullptr;  // of the column
         uint32_t count = 0;
-        uint32_t next = 0;
         uint32_t first_text = 0;
     };
     /// A column of the prefix with several fixed texts behind it.
@@ -95,20 +116,26 @@ class TextReader::Parts final : public model::LineParts {
     /// The prefix is the columns that all lines begin with, and that no line comes back to. A line's row in them is its number.
     void find_prefix() {
         const size_t lines = reader_.columns_[0].count;
+        std::vector<bool> is_in_prefix(places_.size());
         for (uint32_t place = 0;;) {
-            Place& from = places_[place];
+            const Place& from = places_[place];
+            is_in_prefix[place] = true;
             if (from.choices != nullptr)
                 prefix_choices_.push_back({from.choices, from.first_text, static_cast<uint32_t>(numbers_.size())});
             numbers_.push_back(from.first_text);
-            from.next = from.count;
+            prefix_.push_back(place);
             const std::span<const Fixed> fixed = reader_.columns_[place].fixed;
             place = lines == 0 ? 0 : fixed[0].next;
             const bool all_go_there = std::ranges::all_of(fixed, [&](const Fixed& one) { return one.next == place; });
-            if (place == 0 || !all_go_there || reader_.columns_[place].count != lines || places_[place].next != 0)
-                break;
+            if (place == 0 || !all_go_there || reader_.columns_[place].count != lines || is_in_prefix[place]) break;
         }
         prefix_size_ = numbers_.size();
         grow();
+    }
+    [[nodiscard]] bool skip_to(size_t line) {
+        for (const uint32_t place : prefix_)
+            reader_.columns_[place].next = next_line_;
+        return reader_.skip_texts(line - next_line_);
     }
     [[nodiscard]] size_t row_after(size_t i) const { return i + 1 < prefix_size_ ? line_ : rows_[i + 1]; }
     [[nodiscard]] int64_t time_ns() {
@@ -132,9 +159,11 @@ class TextReader::Parts final : public model::LineParts {
     std::vector<uint32_t> numbers_;              // of the line's fixed texts, with room to spare
     std::vector<uint32_t> rows_;                 // for each of them: the row of the value before it, in its column
     std::vector<const int64_t*> numbers_after_;  // by fixed text: the values of its column, once they are read
+    std::vector<uint32_t> prefix_;               // places
     std::vector<Choice> prefix_choices_;
     size_t prefix_size_ = 0;  // in fixed texts
     size_t line_ = 0;
+    size_t next_line_ = 0;
     std::vector<int64_t> times_ns_;  // empty until a value needs them
     Status status_;
 };
@@ -165,7 +194,13 @@ Result<bool> TextReader::evaluate(model::LinePredicate::ByParts& predicate,
     }
     using Verdict = model::LinePredicate::Verdict;
     Parts parts(*this, read_times);
+    auto* const filter = has_special || out.empty() ? nullptr : dynamic_cast<NumberFilter*>(&predicate);
+    const std::vector<uint8_t> rejected = filter != nullptr ? parts.rejected_by(*filter) : std::vector<uint8_t>();
     for (size_t i = 0; i < out.size(); ++i) {
+        if (!rejected.empty() && rejected[i] != 0) {
+            out[i].kind = Verdict::unwanted;
+            continue;
+        }
         if (!parts.move_to(i)) return make_error(Code::damaged, "text columns: invalid values");
         if (has_special && parts.has_word(special)) {
             out[i].kind = Verdict::unknown;

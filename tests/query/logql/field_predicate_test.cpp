@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "query/logql/parser.h"
+#include "store/log/number_filter.h"
 #include "store/log/text_columns.h"
 #include "store/log/text_reader.h"
 
@@ -161,6 +162,97 @@ TEST_CASE("a condition on a field says by the parts of lines what it says of who
             }
         }
         CHECK_MESSAGE(decided > 300, fmt::format("{}: {}", text, decided));
+    }
+}
+
+TEST_CASE("a comparison over a whole column gives the verdicts of evaluating each line") {
+    /// Hides that the predicate is a NumberFilter.
+    struct LineByLine final : model::LinePredicate::ByParts {
+        explicit LineByLine(ByParts& of) : inner(of) {}
+        bool begin(model::LabelsView stream,
+                   std::span<const std::string_view> names,
+                   std::span<const model::FixedText> texts) override {
+            return inner.begin(stream, names, texts);
+        }
+        [[nodiscard]] std::optional<Verdict> of_all() const override { return inner.of_all(); }
+        [[nodiscard]] std::span<const std::string> groups() const override { return inner.groups(); }
+        Verdict evaluate(model::LineParts& line) override {
+            ++lines;
+            return inner.evaluate(line);
+        }
+        ByParts& inner;
+        size_t lines = 0;
+    };
+    struct ByColumn final : model::LinePredicate::ByParts, store::NumberFilter {
+        explicit ByColumn(ByParts& of) : plain(of), filter(dynamic_cast<NumberFilter&>(of)) {}
+        bool begin(model::LabelsView stream,
+                   std::span<const std::string_view> names,
+                   std::span<const model::FixedText> texts) override {
+            return plain.begin(stream, names, texts);
+        }
+        [[nodiscard]] std::optional<Verdict> of_all() const override { return plain.of_all(); }
+        [[nodiscard]] std::span<const std::string> groups() const override { return plain.groups(); }
+        Verdict evaluate(model::LineParts& line) override { return plain.evaluate(line); }
+        std::optional<size_t> find_number(std::span<const Texts> prefix) override { return filter.find_number(prefix); }
+        void reject(std::span<const int64_t> numbers, std::span<uint8_t> rejected) override {
+            filter.reject(numbers, rejected);
+        }
+        LineByLine plain;
+        NumberFilter& filter;
+    };
+    // In some blocks, every 20th line has one of these before its status, or directly behind the number.
+    constexpr const char* BEFORE[] = {
+        "", "", "", R"("status":null,)", R"("status":true,)", R"("a":{)", R"("a\"":"\\",)", "status=x ", "\""};
+    constexpr const char* BEHIND[] = {"", "", "", "", ".5", "e3", "ms", " ", "\""};
+    FieldLines random(5);
+    codec::ZstdWriter zstd(1);
+    store::TextWriter writer(zstd);
+    for (const char* text :
+         {R"({a="b"} | json | status > 2950)", R"({a="b"} | json | status != 7)", R"({a="b"} | json | status <= 600)",
+          R"({a="b"} | logfmt | status >= 2900)", R"({a="b"} | logfmt | status < 1500)"}) {
+        INFO(std::string(text));
+        const auto query = logql::parse(text);
+        const auto pipeline = logql::Pipeline::make(query->lines()->stages);
+        const auto predicate = logql::FieldPredicate::make(query->lines()->stages, *pipeline);
+        const auto by_parts = (*predicate)->by_parts();
+        const bool is_json = std::string_view(text).find("json") != std::string_view::npos;
+        LineByLine plain(*by_parts);
+        ByColumn fast(*by_parts);
+        for (int round = 0; round < 30; ++round) {
+            const char* const before = BEFORE[random.below(std::size(BEFORE))];
+            const char* const behind = BEHIND[random.below(std::size(BEHIND))];
+            std::vector<std::string> lines(300);
+            size_t bytes = 0;
+            for (std::string& line : lines) {
+                const bool is_odd = random.below(20) == 0;
+                const std::string status = fmt::format("{}{}", random.below(3'000), is_odd ? behind : "");
+                const std::string rest =
+                    round % 2 == 0 ? random.next(is_json) : fmt::format(R"({{"status" :{}}})", random.below(3'000));
+                line = is_json ? fmt::format(R"({{"request":{},{}"message":"ok","status":{},"version":"a",{})",
+                                             random.below(9'000), is_odd ? before : "", status,
+                                             rest.substr(std::min<size_t>(1, rest.size())))
+                               : fmt::format("request={} {}message=ok status={} version=a {}", random.below(9'000),
+                                             is_odd ? before : "", status, rest);
+                bytes += line.size();
+                writer.add(line, 0);
+            }
+            std::string written;
+            writer.finish(written, nullptr);
+            const auto verdicts_of = [&](model::LinePredicate::ByParts& one) {
+                ByteReader reader(written);
+                store::TextReader columns(bytes);
+                REQUIRE(columns.read_lazily(reader, lines.size()).ok());
+                std::vector<Verdict> out(lines.size());
+                const auto times = [&](std::vector<int64_t>& times_ns) {
+                    times_ns.assign(lines.size(), 0);
+                    return Status();
+                };
+                REQUIRE(columns.evaluate(one, {}, {}, times, out).value());
+                return out;
+            };
+            REQUIRE((verdicts_of(fast) == verdicts_of(plain)));
+        }
+        if (!std::string_view(text).ends_with("!= 7")) CHECK(fast.plain.lines < plain.lines);
     }
 }
 
