@@ -364,7 +364,9 @@ std::vector<std::string_view> MetricStoreImpl::values_in_range(const MetricView&
     std::vector<const HeadEpoch*> epochs;
     for (const auto& epoch : v.epochs)
         if (epoch->min_time_ms() < range.to_ms && epoch->max_time_ms() >= range.from_ms) epochs.push_back(epoch.get());
-    if (epochs.empty() && v.seals.empty()) return {};
+    const std::pair<int64_t, int64_t> sealed = v.sealed_times();
+    const bool may_be_sealed = sealed.first < range.to_ms && sealed.second >= range.from_ms;
+    if (epochs.empty() && !may_be_sealed) return {};
     struct Undecided {
         std::string_view value;
         std::span<const Slot> slots;  // not looked at yet
@@ -376,7 +378,7 @@ std::vector<std::string_view> MetricStoreImpl::values_in_range(const MetricView&
     std::vector<std::vector<EpochMark>> marks(epochs.size());
     const auto is_in_range = [&](size_t i) {
         return std::ranges::any_of(marks, [&](const auto& of_epoch) { return !of_epoch[i].empty(); }) ||
-               (!v.seals.empty() && index_.overlaps(slots[i], range.from_ms, range.to_ms));
+               (may_be_sealed && index_.overlaps(slots[i], range.from_ms, range.to_ms));
     };
     for (size_t run = 1; !undecided.empty(); run *= 4) {
         slots.clear();
