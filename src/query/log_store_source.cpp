@@ -1,5 +1,6 @@
 #include "query/log_store_source.h"
 
+#include "query/periodic_check.h"
 #include "query/store_reads.h"
 #include "store/log/log_store.h"
 
@@ -25,15 +26,14 @@ Status LogStoreSource::measure(Context& context, const LogScan& scan, const Visi
 Status LogStoreSource::scan(Context& context, const LogScan& scan, LogOrder order, const Visit& visit) const {
     TRY(context.check());
     context.once(catch_up_);
-    constexpr uint32_t LINES_A_CHECK = 4'096;  // those of the head are in memory and cost no reading
-    uint32_t lines = 0;
-    Status checked;
+    constexpr size_t BYTES_PER_CHECK = 32 << 10;  // the cost of a pipeline grows with the length of the line
+    constexpr size_t LINE_BYTES = 64;
+    PeriodicCheck check(&context, BYTES_PER_CHECK);
     const auto check_and_visit = [&](const LogLine& line) {
-        if (++lines % LINES_A_CHECK == 0) checked = context.check();
-        return checked.ok() && visit(line);
+        return check.proceed(LINE_BYTES + line.text.size()) && visit(line);
     };
     TRY(store_.scan(context.tenant(), scan, order, meter_of(context), check_and_visit, read_context(context)));
-    return checked;
+    return check.status();
 }
 
 Result<std::vector<model::Labels>> LogStoreSource::streams(Context& context, const LogScan& scan) const {

@@ -95,20 +95,25 @@ class Groups final : public Meaning {
             std::string& label = labels_.emplace_back();
             put_sized(label, label_);
             put_sized(label, *value);
+            bytes_ += label.size();
         }
         return {Verdict::wanted, found->second};
     }
-    [[nodiscard]] size_t kept() const override { return labels_.size(); }
+    [[nodiscard]] size_t kept() const override { return std::max(labels_.size(), bytes_ / LABEL_BYTES); }
     void forget() override {
         numbers_.clear();
         labels_.assign(1, {});
+        bytes_ = 0;
     }
     [[nodiscard]] std::span<const std::string> labels() const { return labels_; }
 
   private:
+    static constexpr size_t LABEL_BYTES = 64;  // longer labels count as several, which bounds the memory that is kept
+
     const std::string_view label_;  // of the predicate
     std::unordered_map<std::string, uint32_t> numbers_;
     std::vector<std::string> labels_{1};  // the first: none
+    size_t bytes_ = 0;
 };
 
 }  // namespace

@@ -156,9 +156,7 @@ class RangeRun {
         const auto add = [&](const model::LogExtent& extent, const auto& read) -> Status {
             TRY(space_.budget().check());
             TRY(read(columns));
-            if (fields != nullptr && fields->unwraps())
-                for (std::string& group : columns.group_labels)
-                    group = series_labels(by_names_, extent.stream, {}, group);
+            if (fields != nullptr && fields->unwraps()) TRY(add_stream_labels(extent.stream, columns.group_labels));
             if (measures()) return unwrapped->add(columns);
             for (size_t i = 0; i < columns.samples.size(); ++i)
                 TRY(counts.add(columns.group_labels[columns.groups[i]], time_ms_of(columns.times_ns[i]), 1,
@@ -171,6 +169,19 @@ class RangeRun {
             if (!grouping_.shared_hashes.empty()) TRY(source.measure(space_.context(), scan, add));
         }
         return measures() ? measured(std::move(unwrapped)) : counted(counts);
+    }
+
+    /// Turns the groups of one extent into the labels of their series. Only the largest extent is charged.
+    Status add_stream_labels(model::LabelsView stream, std::vector<std::string>& groups) {
+        uint64_t bytes = 0;
+        for (std::string& group : groups) {
+            group = series_labels(by_names_, stream, {}, group);
+            bytes += group.size();
+            if (bytes <= extent_label_bytes_) continue;
+            TRY(space_.budget().charge_memory(bytes - extent_label_bytes_));
+            extent_label_bytes_ = bytes;
+        }
+        return {};
     }
 
     Result<RowsPtr> measured(std::unique_ptr<UnwrappedRows> rows) {
@@ -221,6 +232,7 @@ class RangeRun {
     const query::GroupBy* const by_;     // the labels that series have; null: all
     std::vector<std::string> by_names_;  // sorted; without `without`
     SamplePredicate::Grouping grouping_;
+    uint64_t extent_label_bytes_ = 0;  // charged by `add_stream_labels`
 };
 
 }  // namespace

@@ -12,7 +12,7 @@ namespace {
 
 /// The rate of a counter that lines tell; 0 when a window has a single one.
 void rate_counter(const query::RangeCall& call, const query::RangeSeries& series, query::Cells out) {
-    query::slide(call.windows, series.times, [&](size_t i, size_t from, size_t to) {
+    query::scan_windows(call, series.times, [&](size_t i, size_t from, size_t to) {
         if (from == to) return;
         double growth = series.values[to - 1] - series.values[from];
         for (size_t k = from + 1; k < to; ++k)
@@ -63,6 +63,7 @@ Status UnwrappedRows::add(const model::LogColumns& columns) {
         if (row == query::LabelIndex::NONE) row = index_.find_or_add(columns.group_labels[columns.groups[i]]);
         if (row == samples_.size()) {
             TRY(space_.budget().charge_series(1));
+            TRY(space_.budget().charge_memory(index_.labels(row).bytes().size() + query::ROW_OVERHEAD_BYTES));
             samples_.emplace_back();
         }
         samples_[row].push_back({columns.samples[i].series, columns.times_ns[i], columns.samples[i].value});
@@ -142,12 +143,14 @@ void UnwrappedRows::aggregate_group(size_t group, VectorFunction outer, RangeFun
     const std::vector<bool> is_shared = find_shared(std::span(samples).subspan(singles));
     std::vector<Aggregate> steps(windows_.grid.count);
     std::vector<Sample> shared;
+    query::PeriodicCheck check(&space_.budget(), query::SAMPLES_PER_CHECK);
     for (size_t i = 0; i < samples.size(); ++i) {
         if (i >= singles && is_shared[i - singles]) {
             shared.push_back(samples[i]);
             continue;
         }
         const query::Steps covered = query::steps_of(windows_, time_ms_of(samples[i].time_ns));
+        if (covered.first < covered.end && !check.proceed(covered.end - covered.first)) return;
         for (size_t step = covered.first; step < covered.end; ++step)
             steps[step].add(outer, samples[i].value);
     }
@@ -171,8 +174,9 @@ Result<query::RowsPtr> UnwrappedRows::aggregate(VectorFunction outer, RangeFunct
     auto out = std::make_unique<query::Table>(windows_.grid);
     for (size_t group = 0; group < samples_.size(); ++group)
         out->add({index_.labels(group)});
-    space_.workers().run(samples_.size(),
-                         [&](size_t group) { aggregate_group(group, outer, inner, out->values(group)); });
+    space_.workers().run(samples_.size(), [&](size_t group) {
+        if (space_.budget().check()) aggregate_group(group, outer, inner, out->values(group));
+    });
     TRY(space_.budget().check());
     out->drop_empty_rows();
     return query::RowsPtr(std::move(out));

@@ -66,6 +66,8 @@ void plain_rate(const RangeCall& call, const RangeSeries& series, Cells out) {
         if (KIND != Kind::delta) {
             while (next_reset < resets.size() && resets[next_reset] <= from)
                 next_reset++;
+            if (next_reset < resets.size() && !call.check.proceed(std::min(resets.size() - next_reset, to - from)))
+                return;
             for (size_t r = next_reset; r < resets.size() && resets[r] < to; r++)
                 difference += values[resets[r] - 1];
         }
@@ -112,6 +114,7 @@ void edged_rate(const RangeCall& call, const RangeSeries& series, Cells out) {
         if (smoothed && times[last] > end && last > begin) right = between(series, last - 1, end, COUNTER);
         double difference = right - left;
         if (COUNTER) {
+            if (!call.check.proceed(after_all - begin)) return;
             double previous = left;
             for (size_t k = first; k <= last; k++) {
                 if (times[k] <= start || times[k] >= end) continue;

@@ -30,6 +30,7 @@ void slide_mixed(const RangeCall& call,
         const auto from =
             std::upper_bound(times.begin(), times.end(), end - call.windows.range_ms - before_ms) - times.begin();
         const auto to = std::upper_bound(times.begin(), times.end(), end + after_ms) - times.begin();
+        if (!call.check.proceed(static_cast<size_t>(to - from))) return;
         if (from < to) f(i, std::span(all).subspan(static_cast<size_t>(from), static_cast<size_t>(to - from)));
     }
 }

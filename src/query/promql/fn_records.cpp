@@ -39,6 +39,7 @@ void slide_records(const RangeCall& call, Records records, F&& f) {
         while (from < to && records[from].end_ms <= w.start_ms)
             from++;
         if (from == to) continue;
+        if (!call.check.proceed(to - from)) return;
         w.records = records.subspan(from, to - from);
         const model::SampleRecord& first = w.records.front();
         const model::SampleRecord& last = w.records.back();

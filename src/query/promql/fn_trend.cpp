@@ -46,7 +46,7 @@ Line fit(const RangeSeries& series, size_t from, size_t to, int64_t zero_ms) {
 
 void deriv(const RangeCall& call, const RangeSeries& series, Cells out) {
     note_ignored_histograms(call, series);
-    slide(call.windows, series.times, [&](size_t i, size_t from, size_t to) {
+    scan_windows(call, series.times, [&](size_t i, size_t from, size_t to) {
         // Relative to the first sample, so that large epoch times do not cost precision.
         if (to - from >= 2) out.values[i] = fit(series, from, to, series.times[from]).slope;
     });
@@ -54,7 +54,7 @@ void deriv(const RangeCall& call, const RangeSeries& series, Cells out) {
 
 void predict_linear(const RangeCall& call, const RangeSeries& series, Cells out) {
     note_ignored_histograms(call, series);
-    slide(call.windows, series.times, [&](size_t i, size_t from, size_t to) {
+    scan_windows(call, series.times, [&](size_t i, size_t from, size_t to) {
         if (to - from < 2) return;
         const Line line = fit(series, from, to, call.windows.grid.at(i));
         out.values[i] = line.slope * call.params[0][i] + line.intercept;
@@ -65,7 +65,7 @@ void predict_linear(const RangeCall& call, const RangeSeries& series, Cells out)
 void double_exponential_smoothing(const RangeCall& call, const RangeSeries& series, Cells out) {
     note_ignored_histograms(call, series);
     const double* values = series.values.data();
-    slide(call.windows, series.times, [&](size_t i, size_t from, size_t to) {
+    scan_windows(call, series.times, [&](size_t i, size_t from, size_t to) {
         if (to - from < 2) return;
         const double smoothing = call.params[0][i];
         const double trend_smoothing = call.params[1][i];

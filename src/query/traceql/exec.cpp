@@ -159,7 +159,9 @@ Result<std::vector<SetOfSpans>> run(const Query& query, TraceView& trace, const 
     all[0].spans.resize(trace.spans_count());
     for (uint32_t i = 0; i < trace.spans_count(); ++i)
         all[0].spans[i] = i;
-    return Exec(trace, budget).run(query.stages, std::move(all));
+    Sets out = TRY(Exec(trace, budget).run(query.stages, std::move(all)));
+    TRY(trace.check().status());
+    return out;
 }
 
 }  // namespace belfry::traceql

@@ -54,13 +54,15 @@ Status search(const query::TraceSource& source,
     Status failed;
     TRY(source.scan(context, scan, [&](const model::SpanBatch& batch) {
         if (batch.spans.empty()) return true;
-        TraceView trace(batch);
+        TraceView trace(batch, &context);
         auto sets = run(query, trace, context);
         if (!sets) {
             failed = std::move(sets).error();
             return false;
         }
-        return sets->empty() || visit({trace, *sets});
+        const bool wants_more = sets->empty() || visit({trace, *sets});
+        failed = trace.check().status();  // the visitor evaluates fields, too
+        return wants_more && failed.ok();
     }));
     return failed;
 }

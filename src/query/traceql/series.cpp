@@ -16,6 +16,9 @@ namespace {
 
 using query::RowsPtr;
 
+/// Adding a span to its series costs about as much as this many operators.
+constexpr size_t SPAN_WORK = 16;
+
 /// A part of the query that makes series of spans.
 struct Leaf {
     const Series* series = nullptr;
@@ -114,17 +117,18 @@ class Run {
         const auto is_left_out = [&](const model::Span& span) { return !looked_at(query_.sampling, span.trace_id); };
         const bool one_trace = batch.spans.front().trace_id == batch.spans.back().trace_id;
         if (one_trace && is_left_out(batch.spans.front())) return {};
-        TraceView trace(batch);
+        TraceView trace(batch, &space_.budget());
         for (const Leaf& leaf : leaves_) {
             const std::vector<SetOfSpans> sets = TRY(traceql::run(leaf.spans(), trace, space_.budget()));
             for (const SetOfSpans& set : sets)
                 for (const uint32_t span : set.spans) {
+                    if (!trace.check().proceed(SPAN_WORK)) return trace.check().status();
                     if (!one_trace && is_left_out(batch.spans[span])) continue;
                     if (const double weight = weight_of(query_.sampling, batch.spans[span]); weight > 0)
                         TRY(leaf.rows->add(trace, span, weight));
                 }
         }
-        return {};
+        return trace.check().status();
     }
 
     Result<RowsPtr> rows_of(const Series& series) {

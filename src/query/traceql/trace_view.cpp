@@ -217,13 +217,15 @@ void TraceView::note_match(const Field& field, uint32_t span, const Value& value
 }
 
 Value TraceView::binary(const Field& field, uint32_t span) {
+    if (!check_.proceed(1)) return {};
     const Value left = evaluate(*field.left, span);
     if (field.op == Op::any && left.is_true()) return left;
     if (field.op == Op::both && !left.is_true()) return Value::of_boolean(false);
     if (field.pattern) {
         const bool wanted = field.op == Op::matches;
         const auto met = [&](const Value& value) {
-            return value.type == Type::text && field.pattern->matches(value.text) == wanted;
+            return value.type == Type::text && check_.proceed(value.text.size()) &&
+                   field.pattern->matches(value.text) == wanted;
         };
         if (left.type != Type::list) return Value::of_boolean(met(left));
         note_match(*field.left, span, left, met);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "query/periodic_check.h"
 #include "query/traceql/ast.h"
 #include "query/traceql/trace_tree.h"
 
@@ -16,8 +17,9 @@ namespace belfry::traceql {
 /// this. One thread.
 class TraceView {
   public:
-    /// The trace has spans, and outlives this.
-    explicit TraceView(const model::SpanBatch& trace) : trace_(trace) {}
+    /// The trace has spans. Both arguments outlive this. With a budget, evaluation stops when the query is canceled.
+    explicit TraceView(const model::SpanBatch& trace, const query::Budget* budget = nullptr)
+        : trace_(trace), check_(budget, WORK_PER_CHECK) {}
     TraceView(const TraceView&) = delete;
     TraceView& operator=(const TraceView&) = delete;
 
@@ -33,8 +35,12 @@ class TraceView {
     /// For results and groups. Of several events or links, the value that a condition matched, or else the first.
     [[nodiscard]] Value single_value(const Field& field, uint32_t span);
     [[nodiscard]] Value converted(const model::AttributeValue& value);
+    /// Once it has failed, operators yield no value, and the query must end with its status.
+    [[nodiscard]] query::PeriodicCheck& check() { return check_; }
 
   private:
+    static constexpr size_t WORK_PER_CHECK = 4'096;  // operators, plus the bytes given to regular expressions
+
     struct Times {
         int64_t start_ns = 0;
         int64_t duration_ns = 0;
@@ -56,6 +62,7 @@ class TraceView {
     [[nodiscard]] Value kept(std::string text) { return Value::of(texts_.emplace_back(std::move(text))); }
 
     const model::SpanBatch& trace_;
+    query::PeriodicCheck check_;
     std::optional<TraceTree> tree_;
     std::optional<uint32_t> root_;
     std::optional<Times> times_;

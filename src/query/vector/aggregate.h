@@ -36,7 +36,7 @@ struct Grouping {
     std::vector<uint32_t> group_of;  // each row
     std::vector<Rows::Head> heads;   // each group; the name goes only when it goes in every member
 };
-[[nodiscard]] Grouping group_rows(Workspace& space, const GroupBy& by, std::span<const Rows::Head> heads);
+[[nodiscard]] Result<Grouping> group_rows(Workspace& space, const GroupBy& by, std::span<const Rows::Head> heads);
 
 /// Tells that an aggregation left out histograms.
 void note_histogram_ignored(Annotations& annotations, const Aggregation& what);

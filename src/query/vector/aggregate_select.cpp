@@ -73,7 +73,7 @@ Result<RowsPtr> select_rows(Workspace& space,
     }
     const bool by_value = what.op == AggregateOp::topk || what.op == AggregateOp::bottomk;
     const bool largest = what.op == AggregateOp::topk;
-    const Grouping grouping = group_rows(space, what.by, table->heads());
+    const Grouping grouping = TRY(group_rows(space, what.by, table->heads()));
     const std::vector<std::vector<uint32_t>> groups = rows_by_group(grouping);
 
     std::vector<uint8_t> kept(table->count() * count, 0);
@@ -141,7 +141,7 @@ Result<RowsPtr> quantile_of_rows(Workspace& space,
                                  const std::vector<double>& param) {
     const Grid grid = table->grid();
     warn_bad_quantiles(space.annotations(), param, what.param_at);
-    const Grouping grouping = group_rows(space, what.by, table->heads());
+    const Grouping grouping = TRY(group_rows(space, what.by, table->heads()));
     const std::vector<std::vector<uint32_t>> groups = rows_by_group(grouping);
     auto out = std::make_unique<Table>(grid);
     out->assign(grouping.heads);
@@ -176,7 +176,7 @@ Result<RowsPtr> count_values(Workspace& space, const Aggregation& what, RowsPtr 
     const std::unique_ptr<Table> table = TRY(materialise(space, std::move(rows)));
     const Grid grid = table->grid();
     if (!model::is_label_name(label)) return make_error(Code::internal, "invalid label name {}", quoted_text(label));
-    const Grouping grouping = group_rows(space, what.by, table->heads());
+    const Grouping grouping = TRY(group_rows(space, what.by, table->heads()));
     auto out = std::make_unique<Table>(grid);
     LabelIndex sets(space.arena());
     model::LabelsBuilder builder;

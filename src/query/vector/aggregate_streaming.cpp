@@ -231,7 +231,7 @@ void finish_histograms(const Aggregation& what, const Accumulators& acc, Table& 
 
 Result<RowsPtr> aggregate(Workspace& space, const Aggregation& what, RowsPtr rows) {
     const Grid grid = rows->grid();
-    const Grouping grouping = group_rows(space, what.by, rows->heads());
+    const Grouping grouping = TRY(group_rows(space, what.by, rows->heads()));
     const size_t cells = grouping.heads.size() * grid.count;
     const size_t parts = parts_for(*rows, space.workers());
     TRY(space.budget().charge_memory(cells * parts * 2 * sizeof(double)));

@@ -44,7 +44,8 @@ Result<std::vector<ResultSeries>> answer_of(Workspace& space, RowsPtr rows) {
     series.reserve(table->count());
     for (size_t row = 0; row < table->count(); row++) {
         series.push_back({model::Labels(table->head(row).labels), present_samples(*table, row)});
-        TRY(space.budget().charge_memory(series.back().samples.size() * ANSWER_BYTES_A_SAMPLE));
+        const size_t label_bytes = 2 * series.back().labels.bytes().size();  // the copy, and its text
+        TRY(space.budget().charge_memory(label_bytes + series.back().samples.size() * ANSWER_BYTES_A_SAMPLE));
     }
     return series;
 }

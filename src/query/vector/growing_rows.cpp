@@ -6,7 +6,7 @@ Result<size_t> GrowingRows::row_of(std::string_view labels) {
     const size_t row = index_.find_or_add(labels);
     if (row < table_->count()) return row;
     TRY(space_.budget().charge_series(1));
-    TRY(space_.budget().charge_memory(labels.size() + bytes_a_row_));
+    TRY(space_.budget().charge_memory(labels.size() + bytes_a_row_ + ROW_OVERHEAD_BYTES));
     return table_->add({index_.labels(row)});
 }
 

@@ -8,6 +8,9 @@
 
 namespace belfry::query {
 
+/// What a row costs besides its labels and cells: its entries in the label index and in the lists of rows.
+inline constexpr size_t ROW_OVERHEAD_BYTES = 128;
+
 /// Rows of numbers by labels, made when they are first needed and charged to the query.
 class GrowingRows {
   public:

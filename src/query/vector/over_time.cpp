@@ -21,7 +21,7 @@ template <typename F>
 void slide_sums(const RangeCall& call, const RangeSeries& series, F&& f) {
     const double* values = series.values.data();
     if (!overlapping(call, series)) {
-        slide(call.windows, series.times, [&](size_t i, size_t from, size_t to) {
+        scan_windows(call, series.times, [&](size_t i, size_t from, size_t to) {
             if (from < to) f(i, from, to, sum_of(values + from, to - from));
         });
         return;
@@ -36,7 +36,7 @@ void slide_sums(const RangeCall& call, const RangeSeries& series, F&& f) {
         sums[b] = sum.sum;
         lost[b] = sum.lost;
     }
-    slide(call.windows, series.times, [&](size_t i, size_t from, size_t to) {
+    scan_windows(call, series.times, [&](size_t i, size_t from, size_t to) {
         if (from == to) return;
         const size_t first = (from + BLOCK - 1) / BLOCK;
         const size_t last = to / BLOCK;  // whole blocks [first, last)
@@ -59,7 +59,7 @@ template <typename Better, typename F>
 void slide_extremes(const RangeCall& call, const RangeSeries& series, Better better, F&& f) {
     const double* values = series.values.data();
     if (!overlapping(call, series)) {
-        slide(call.windows, series.times, [&](size_t i, size_t from, size_t to) {
+        scan_windows(call, series.times, [&](size_t i, size_t from, size_t to) {
             if (from == to) return;
             size_t best = from;
             for (size_t k = from + 1; k < to; k++)
@@ -113,7 +113,7 @@ void extreme_over_time(const RangeCall& call, const RangeSeries& series, Cells o
         slide_extremes(call, series, better, [&](size_t i, size_t best) { out.values[i] = series.values[best]; });
         return;
     }
-    slide(call.windows, series.times, [&](size_t i, size_t from, size_t to) {
+    scan_windows(call, series.times, [&](size_t i, size_t from, size_t to) {
         if (from < to) out.values[i] = extreme_of(series.values.data(), from, to, better);
     });
 }
@@ -136,7 +136,7 @@ bool mixed_window(const RangeCall& call, const RangeSeries& series, size_t i) {
 // Windows of histograms alone.
 template <auto COMBINE>
 void combine_histograms(const RangeCall& call, const RangeSeries& series, Cells out) {
-    slide(call.windows, series.histogram_times, [&](size_t i, size_t from, size_t to) {
+    scan_windows(call, series.histogram_times, [&](size_t i, size_t from, size_t to) {
         if (from == to || !is_absent(out.values[i]) || mixed_window(call, series, i)) return;
         HistogramNotes notes;
         HistogramPtr result = COMBINE(series.histograms.subspan(from, to - from), notes);
@@ -211,7 +211,7 @@ double variance(const double* values, size_t count) {
 template <bool ROOT>
 void variance_of_windows(const RangeCall& call, const RangeSeries& series, Cells out) {
     note_ignored_histograms(call, series);
-    slide(call.windows, series.times, [&](size_t i, size_t from, size_t to) {
+    scan_windows(call, series.times, [&](size_t i, size_t from, size_t to) {
         if (from == to) return;
         const double result = variance(series.values.data() + from, to - from);
         out.values[i] = ROOT ? std::sqrt(result) : result;
@@ -300,7 +300,7 @@ template <typename F>
 void slide_copies(const RangeCall& call, const RangeSeries& series, F&& f) {
     note_ignored_histograms(call, series);
     std::vector<double>& work = call.reader.work;
-    slide(call.windows, series.times, [&](size_t i, size_t from, size_t to) {
+    scan_windows(call, series.times, [&](size_t i, size_t from, size_t to) {
         if (from == to) return;
         work.assign(series.values.begin() + static_cast<std::ptrdiff_t>(from),
                     series.values.begin() + static_cast<std::ptrdiff_t>(to));

@@ -29,12 +29,12 @@ class FunctionRows : public Rows {
                              .reader = reader};
         if (function_.run_on_records != nullptr && TRY(series_->read_records(row, reader))) {
             function_.run_on_records(call, reader.records, out);
-            return {};
+            return call.check.status();
         }
         RangeSeries series;
         TRY(series_->read(row, reader, series));
         if (!series.times.empty() || !series.histogram_times.empty()) function_.run(call, series, out);
-        return {};
+        return call.check.status();
     }
 
   private:

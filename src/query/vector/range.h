@@ -1,5 +1,6 @@
 #pragma once
 
+#include "query/periodic_check.h"
 #include "query/vector/rows.h"
 
 namespace belfry::query {
@@ -38,6 +39,8 @@ class RangeRows {
 };
 using RangeRowsPtr = std::unique_ptr<RangeRows>;
 
+inline constexpr size_t SAMPLES_PER_CHECK = 65'536;
+
 /// A function over windows, as it runs for one series: see `slide`.
 struct RangeCall {
     const Windows& windows;
@@ -45,6 +48,8 @@ struct RangeCall {
     TextSpan at;                                  // of the range vector, for annotations
     model::LabelsView labels;
     Reader& reader;
+    /// Counts the samples that the kernel visits. If it fails, the kernel stops and its output is discarded.
+    mutable PeriodicCheck check{&reader.budget, SAMPLES_PER_CHECK};
 };
 
 /// Writes every cell of `out` (given all absent).
@@ -79,6 +84,14 @@ void slide(const Windows& windows, std::span<const int64_t> times, F&& f) {
             from++;
         f(i, from, to);
     }
+}
+
+/// `slide` for kernels whose cost per step grows with the window. Skips the remaining windows once the query is canceled.
+template <typename F>
+void scan_windows(const RangeCall& call, std::span<const int64_t> times, F&& f) {
+    slide(call.windows, times, [&](size_t i, size_t from, size_t to) {
+        if (call.check.proceed(to - from)) f(i, from, to);
+    });
 }
 
 }  // namespace belfry::query

@@ -5,50 +5,98 @@
 namespace belfry::store {
 namespace {
 
-constexpr uint64_t ROW_BYTES = 52;  // of a line in model::LogColumns
+constexpr uint64_t ROW_BYTES = 52;    // of a line in model::LogColumns
+constexpr uint64_t LABEL_BYTES = 64;  // of a group label besides its text: the string, and its allocation or map node
 
-/// Numbers of the groups of lines that are seen whole, among those that are known.
+/// Collects the labels of the groups that the lines of one part belong to, and charges them while they grow.
 class GroupNumbers {
   public:
-    explicit GroupNumbers(std::vector<std::string>& labels) : labels_(labels) {}
+    /// `known`: the groups that verdicts refer to, which include those of earlier blocks. All arguments outlive this.
+    GroupNumbers(std::span<const std::string> known,
+                 HeldMemory& label_memory,
+                 const ReadContext& context,
+                 const LogStore::Meter& meter)
+        : known_(known),
+          known_numbers_(known.size(), NONE),
+          label_memory_(label_memory),
+          index_memory_(context),
+          meter_(meter) {}
+
     [[nodiscard]] uint32_t of(const std::string& group) {
         if (last_ < labels_.size() && labels_[last_] == group) return last_;
         for (size_t i = numbers_.size(); i < labels_.size(); ++i)
             numbers_.emplace(labels_[i], static_cast<uint32_t>(i));
         const auto [found, is_new] = numbers_.try_emplace(group, static_cast<uint32_t>(labels_.size()));
-        if (is_new) labels_.push_back(group);
+        if (is_new) add(group);
         return last_ = found->second;
+    }
+    [[nodiscard]] uint32_t of_known(uint32_t group) {
+        if (known_.empty()) return group;
+        uint32_t& number = known_numbers_[group];
+        if (number == NONE) number = numbers_.empty() ? add(known_[group]) : of(known_[group]);
+        return number;
+    }
+    /// Call before each line that the predicate has to parse. Also lets the meter cancel the scan.
+    [[nodiscard]] Status charge_periodically() {
+        if (++lines_ % LINES_PER_CHECK != 0 && bytes_ < checked_bytes_ + BYTES_PER_CHECK) return {};
+        checked_bytes_ = bytes_;
+        TRY(label_memory_.grow_to(bytes_));
+        TRY(index_memory_.grow_to(bytes_));
+        return meter_ ? meter_(0, 0) : Status();
+    }
+    [[nodiscard]] Result<std::vector<std::string>> take_labels() {
+        TRY(label_memory_.grow_to(bytes_));
+        return std::move(labels_);
     }
 
   private:
-    std::vector<std::string>& labels_;
+    static constexpr uint32_t NONE = ~0U;
+    static constexpr size_t LINES_PER_CHECK = 128;
+    static constexpr uint64_t BYTES_PER_CHECK = 256 << 10;
+
+    uint32_t add(const std::string& group) {
+        bytes_ += LABEL_BYTES + group.size();
+        labels_.push_back(group);
+        return static_cast<uint32_t>(labels_.size() - 1);
+    }
+
+    const std::span<const std::string> known_;
+    std::vector<uint32_t> known_numbers_;
+    HeldMemory& label_memory_;
+    HeldMemory index_memory_;  // `numbers_` holds a copy of each label
+    const LogStore::Meter& meter_;
+    std::vector<std::string> labels_;
     std::unordered_map<std::string, uint32_t> numbers_;
+    uint64_t bytes_ = 0;
+    uint64_t checked_bytes_ = 0;
+    size_t lines_ = 0;
     uint32_t last_ = 0;
 };
 
 }  // namespace
 
-Status LineScan::read_columns(const Part& part, size_t turn, model::LogColumns& out) const {
-    const Status read = read_block(part, turn, out);
+Status LineScan::read_columns(const Part& part, size_t turn, PartColumns& result) const {
+    const Status read = read_block(part, turn, result);
     if (read) return {};
-    out = {};
+    result.columns = {};
     return skip(part, read.error());
 }
 
-Status LineScan::read_block(const Part& part, size_t turn, model::LogColumns& out) const {
+Status LineScan::read_block(const Part& part, size_t turn, PartColumns& result) const {
     const std::string_view bytes = TRY(bytes_of(part));
-    if (bytes.empty()) return read_columns(part, part.pieces, out);
+    if (bytes.empty()) return read_columns(part, part.pieces, result);
     if (scan_.predicate != nullptr || !part.erased.empty())
-        TRY(read_filtered(part, bytes, turn, out));
+        TRY(read_filtered(part, bytes, turn, result));
     else
-        TRY(read_line_columns(bytes, scan_, out).context("{}", name_of(part)));
+        TRY(read_line_columns(bytes, scan_, result.columns).context("{}", name_of(part)));
     return meter_ ? meter_(part.lines, bytes.size()) : Status();
 }
 
 // Only what cannot be said by parts is put together.
-Status LineScan::read_filtered(const Part& part, std::string_view bytes, size_t turn, model::LogColumns& out) const {
+Status LineScan::read_filtered(const Part& part, std::string_view bytes, size_t turn, PartColumns& result) const {
     const std::vector<Verdict> verdicts = TRY(evaluate(part, bytes, turn));
     const bool has_groups = scan_.predicate != nullptr && by_parts_[turn];
+    model::LogColumns& out = result.columns;
     out = {};
     if (std::all_of(verdicts.begin(), verdicts.end(), is_unwanted)) return {};
     const std::span<const std::string> groups = has_groups ? by_parts_[turn]->groups() : std::span<std::string>();
@@ -70,8 +118,7 @@ Status LineScan::read_filtered(const Part& part, std::string_view bytes, size_t 
     model::LogLines lines;
     if (needs_texts) TRY(read_line_block(bytes, lines, selection_of(verdicts)).context("{}", name_of(part)));
     const int64_t from_ns = std::max(scan_.from_ns, kept_from_(part.stream));
-    std::vector<std::string> group_labels(groups.begin(), groups.end());
-    GroupNumbers numbers(group_labels);
+    GroupNumbers numbers(groups, result.label_memory, context_, meter_);
     std::vector<uint32_t> kept_groups;
     std::vector<uint8_t> kept(verdicts.size());
     std::vector<model::LogSample> samples;
@@ -80,31 +127,28 @@ Status LineScan::read_filtered(const Part& part, std::string_view bytes, size_t 
     if (scan_.with_samples) samples.reserve(verdicts.size());
     for (size_t i = 0; i < verdicts.size(); ++i) {
         if (is_unwanted(verdicts[i])) continue;
-        Verdict verdict = verdicts[i];
+        const Verdict& verdict = verdicts[i];
         reading.sample = {verdict.value, verdict.series};
-        if (needs_texts) {
+        if (needs_texts && !is_wanted(part, lines.lines[i], from_ns)) continue;
+        if (verdict.kind == Verdict::unknown) {
             const model::LogLines::Line& line = lines.lines[i];
-            if (!is_wanted(part, line, from_ns))
-                verdict = {};
-            else if (verdict.kind == Verdict::unknown)
-                verdict = TRY(scan_.predicate->wants({part.stream, line.time_ns, line.text, lines.metadata_of(line)},
-                                                     reading))
-                              ? Verdict{Verdict::wanted, numbers.of(reading.group)}
-                              : Verdict();
+            TRY(numbers.charge_periodically());
+            if (!TRY(scan_.predicate->wants({part.stream, line.time_ns, line.text, lines.metadata_of(line)}, reading)))
+                continue;
         }
-        if (is_unwanted(verdict)) continue;
         kept[i] = 1;
-        kept_groups.push_back(verdict.group);
+        kept_groups.push_back(verdict.kind == Verdict::unknown ? numbers.of(reading.group)
+                                                               : numbers.of_known(verdict.group));
         if (scan_.with_samples) samples.push_back(reading.sample);
     }
     keep_rows(kept, out);
     out.groups = std::move(kept_groups);
     out.samples = std::move(samples);
-    out.group_labels = std::move(group_labels);
+    out.group_labels = TRY(numbers.take_labels());
     return {};
 }
 
-Status LineScan::read_columns(const Part& part, std::span<const LogEpoch::Piece> pieces, model::LogColumns& out) const {
+Status LineScan::read_columns(const Part& part, std::span<const LogEpoch::Piece> pieces, PartColumns& result) const {
     struct Row {
         int64_t time_ns;
         int64_t text_bytes;
@@ -114,12 +158,12 @@ Status LineScan::read_columns(const Part& part, std::span<const LogEpoch::Piece>
     };
     const int64_t from_ns = std::max(scan_.from_ns, kept_from_(part.stream));
     std::vector<Row> rows;
-    std::vector<std::string> group_labels;
-    GroupNumbers numbers(group_labels);
+    GroupNumbers numbers({}, result.label_memory, context_, meter_);
     model::LinePredicate::Reading reading;
     for (const LogEpoch::Piece& piece : pieces)
         for (const model::LogLines::Line& line : piece.lines()) {
             if (!is_wanted(part, line, from_ns)) continue;
+            if (scan_.predicate != nullptr) TRY(numbers.charge_periodically());
             const bool is_accepted =
                 scan_.predicate == nullptr ||
                 TRY(scan_.predicate->wants({part.stream, line.time_ns, line.text, piece.request->metadata_of(line)},
@@ -134,6 +178,7 @@ Status LineScan::read_columns(const Part& part, std::span<const LogEpoch::Piece>
         }
     const auto is_earlier = [](const Row& a, const Row& b) { return a.time_ns < b.time_ns; };
     if (!std::is_sorted(rows.begin(), rows.end(), is_earlier)) std::stable_sort(rows.begin(), rows.end(), is_earlier);
+    model::LogColumns& out = result.columns;
     out = {};
     for (const Row& row : rows) {
         out.times_ns.push_back(row.time_ns);
@@ -142,18 +187,19 @@ Status LineScan::read_columns(const Part& part, std::span<const LogEpoch::Piece>
         if (scan_.predicate != nullptr) out.groups.push_back(row.group);
         if (scan_.with_samples) out.samples.push_back(row.sample);
     }
-    out.group_labels = std::move(group_labels);
+    out.group_labels = TRY(numbers.take_labels());
     return {};
 }
 
 Status LineScan::measure_periods(const Part& part,
                                  std::span<const LinePeriod> periods,
                                  const LogStore::VisitExtent& visit) const {
-    model::LogColumns all;  // read at most once
+    PartColumns read(context_);  // at most once
+    const model::LogColumns& all = read.columns;
     for (const LinePeriod& period : periods) {
         const model::LogExtent extent{part.stream, period.begin_ns, period.end_ns, period.lines, 0};
         TRY(visit(extent, [&](model::LogColumns& out) -> Status {
-            if (all.times_ns.empty()) TRY(read_columns(part, 0, all));
+            if (all.times_ns.empty()) TRY(read_columns(part, 0, read));
             out = {};
             const auto begin = std::lower_bound(all.times_ns.begin(), all.times_ns.end(), period.begin_ns);
             out.times_ns.assign(begin, std::upper_bound(begin, all.times_ns.end(), period.end_ns));
@@ -168,7 +214,7 @@ bool LineScan::is_known(const Part& part) const {
            part.end_ns < scan_.to_ns && part.erased.empty() && scan_.contained.empty() && scan_.predicate == nullptr;
 }
 
-Status LineScan::read_round(std::span<const Part> parts, std::span<model::LogColumns> out) const {
+Status LineScan::read_round(std::span<const Part> parts, std::deque<PartColumns>& out) const {
     const size_t turns = (parts.size() + PARTS_A_TURN - 1) / PARTS_A_TURN;
     const bool at_once = scan_.run_parts != nullptr && turns > 1;
     std::vector<Status> done(turns);
@@ -187,21 +233,40 @@ Status LineScan::read_round(std::span<const Part> parts, std::span<model::LogCol
     return {};
 }
 
+uint64_t LineScan::predicate_bytes() const {
+    uint64_t bytes = 0;
+    for (const auto& predicate : by_parts_)
+        for (const std::string& group : predicate ? predicate->groups() : std::span<const std::string>())
+            bytes += 2 * (LABEL_BYTES + group.size());  // in a list and in an index
+    return bytes;
+}
+
 Status LineScan::measure(const LogStore::VisitExtent& visit) {
     TRY(find_parts());
-    std::vector<model::LogColumns> read(PARTS_A_ROUND);
+    std::deque<PartColumns> read;  // reused by all rounds
     for (size_t begin = 0, end = 0; begin < parts_.size(); begin = end) {
-        uint64_t bytes = 0;
-        for (; end < parts_.size() && end - begin < PARTS_A_ROUND && bytes <= context_.buffer_bytes_max(); ++end) {
+        uint64_t row_bytes = 0;
+        uint64_t label_bytes = 0;  // only sizes the round; labels are charged as they are built
+        for (; end < parts_.size() && end - begin < PARTS_A_ROUND &&
+               row_bytes + label_bytes <= context_.buffer_bytes_max();
+             ++end) {
             const Part& part = parts_[end];
-            // the labels of a sample can repeat its whole line
-            if (!is_known(part)) bytes += part.lines * ROW_BYTES + (scan_.with_samples ? part.text_bytes : 0);
+            if (read.size() == end - begin) read.emplace_back(context_);
+            if (is_known(part)) continue;
+            uint64_t lines = part.lines;
+            for (const LogEpoch::Piece& piece : part.pieces)
+                lines += piece.lines().size();
+            row_bytes += lines * ROW_BYTES;
+            // the labels of a group can repeat its whole line
+            if (scan_.predicate != nullptr) label_bytes += lines * LABEL_BYTES + part.text_bytes;
         }
-        TRY(memory_.grow_to(parts_.size() * sizeof(Part) + bytes));
+        const uint64_t bytes = parts_.size() * sizeof(Part) + row_bytes;
+        TRY(memory_.grow_to(bytes));
         const auto round = std::span<const Part>(parts_).subspan(begin, end - begin);
         TRY(read_round(round, read));
+        TRY(memory_.grow_to(bytes + predicate_bytes()));
         for (size_t i = 0; i < round.size(); ++i)
-            TRY(is_known(round[i]) ? measure_known(round[i], visit) : measure_read(round[i], read[i], visit));
+            TRY(is_known(round[i]) ? measure_known(round[i], visit) : measure_read(round[i], read[i].columns, visit));
     }
     return {};
 }
@@ -210,8 +275,13 @@ Status LineScan::measure_known(const Part& part, const LogStore::VisitExtent& vi
     const bool only_times = !scan_.with_text_bytes && !scan_.with_levels;
     const std::vector<LinePeriod> periods = only_times ? periods_of(*part.summary) : std::vector<LinePeriod>();
     if (!periods.empty()) return measure_periods(part, periods, visit);
-    return visit({part.stream, part.begin_ns, part.end_ns, part.lines, part.text_bytes},
-                 [&](model::LogColumns& out) { return read_columns(part, 0, out); });
+    return visit({part.stream, part.begin_ns, part.end_ns, part.lines, part.text_bytes}, [&](model::LogColumns& out) {
+        PartColumns read(context_);
+        std::swap(read.columns, out);  // reuses its buffers
+        Status status = read_columns(part, 0, read);
+        std::swap(read.columns, out);
+        return status;
+    });
 }
 
 // What lies only partly in the range is cut, so that who is told of an extent may count on it.

@@ -9,6 +9,7 @@
 #include "store/shelf/file_view.h"
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <string_view>
@@ -94,21 +95,29 @@ class LineScan {
     // line_measure.cpp
     /// Whether all that is counted of a part stands in its summary.
     [[nodiscard]] bool is_known(const Part& part) const;
-    [[nodiscard]] Status read_round(std::span<const Part> parts, std::span<model::LogColumns> out) const;
+    /// The columns of a part, and the charge for their group labels.
+    struct PartColumns {
+        explicit PartColumns(const ReadContext& context) : label_memory(context) {}
+        model::LogColumns columns;
+        HeldMemory label_memory;
+    };
+    /// What the predicates of all turns keep from block to block.
+    [[nodiscard]] uint64_t predicate_bytes() const;
+    [[nodiscard]] Status read_round(std::span<const Part> parts, std::deque<PartColumns>& out) const;
     [[nodiscard]] Status measure_known(const Part& part, const LogStore::VisitExtent& visit) const;
     [[nodiscard]] Status measure_read(const Part& part,
                                       model::LogColumns& columns,
                                       const LogStore::VisitExtent& visit) const;
     /// The wanted lines in numbers; some may lie out of the range.
-    [[nodiscard]] Status read_columns(const Part& part, size_t turn, model::LogColumns& out) const;
-    [[nodiscard]] Status read_block(const Part& part, size_t turn, model::LogColumns& out) const;
+    [[nodiscard]] Status read_columns(const Part& part, size_t turn, PartColumns& result) const;
+    [[nodiscard]] Status read_block(const Part& part, size_t turn, PartColumns& result) const;
     [[nodiscard]] Status read_filtered(const Part& part,
                                        std::string_view bytes,
                                        size_t turn,
-                                       model::LogColumns& out) const;
+                                       PartColumns& result) const;
     [[nodiscard]] Status read_columns(const Part& part,
                                       std::span<const LogEpoch::Piece> pieces,
-                                      model::LogColumns& out) const;
+                                      PartColumns& result) const;
     /// Tells of the lines of a block by short periods.
     [[nodiscard]] Status measure_periods(const Part& part,
                                          std::span<const LinePeriod> periods,

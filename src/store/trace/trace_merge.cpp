@@ -63,6 +63,12 @@ model::SpanNeeds needs_of(const model::TraceScan& scan) {
     return out;
 }
 
+/// Lets the meter cancel a scan that reads no block and visits no trace, because the conditions reject those of the head.
+Status check_periodically(const ReadMeter& meter, size_t entries) {
+    constexpr size_t ENTRIES_PER_CHECK = 256;
+    return meter && entries % ENTRIES_PER_CHECK == 0 ? meter(0, 0) : Status();
+}
+
 }  // namespace
 
 std::shared_ptr<OpenBlock> SpareBlocks::take() {
@@ -359,7 +365,8 @@ Status TraceMerge::scan(const model::TraceScan& scan, Order order, const Visit& 
     add_heads(scan);
     add_joined();
     TRY(charge_memory());
-    while (!heap_.empty()) {
+    for (size_t count = 1; !heap_.empty(); ++count) {
+        TRY(check_periodically(meter_, count));
         std::pop_heap(heap_.begin(), heap_.end(),
                       [this](const Entry& a, const Entry& b) { return is_due_after(a, b); });
         const Entry entry = std::move(heap_.back());
@@ -394,7 +401,9 @@ Status TraceMerge::scan_spans(const model::TraceScan& scan, const SpanBlockReade
     add_heads(scan);
     add_joined();
     TRY(charge_memory());
+    size_t count = 0;
     for (const Entry& entry : heap_) {
+        TRY(check_periodically(meter_, ++count));
         const model::SpanBatch* const trace =
             entry.kind == Entry::Kind::joined ? TRY(find(entry.id, true)) : trace_of_head(entry.source, entry.place);
         if (trace != nullptr && !trace->spans.empty() && !TRY(visit(*trace))) return {};
