@@ -38,6 +38,12 @@ class LineParts {
     std::span<const uint32_t> texts_;
 };
 
+/// Fixed texts of a block, by their numbers.
+struct TextRange {
+    uint32_t begin = 0;
+    uint32_t end = 0;
+};
+
 /// Says which lines a reader wants, and what tells them apart, so that a store need not put lines together. Immutable; any thread.
 class LinePredicate {
   public:
@@ -73,6 +79,15 @@ class LinePredicate {
         [[nodiscard]] virtual Verdict evaluate(LineParts& line) = 0;
         /// Labels that wanted lines of the block have, in the bytes of LabelsView, where empty values stay. The first: none.
         [[nodiscard]] virtual std::span<const std::string> groups() const = 0;
+
+        // Optional: rejecting lines by one column of numbers, so that they need not be evaluated one by one.
+        /// Every line begins with one text of each of `prefix`, with a value between each two. Returns `i` if the predicate
+        /// filters by the number between `prefix[i]` and `prefix[i + 1]` in every line.
+        [[nodiscard]] virtual std::optional<size_t> find_number(std::span<const TextRange> /*prefix*/) {
+            return std::nullopt;
+        }
+        /// Sets `rejected` to 1 for each of those numbers whose line is unwanted. It starts as zeros.
+        virtual void reject(std::span<const int64_t> /*numbers*/, std::span<uint8_t> /*rejected*/) {}
     };
     /// Null: every line has to be seen whole.
     [[nodiscard]] virtual std::unique_ptr<ByParts> by_parts() const = 0;

@@ -118,7 +118,7 @@ class Groups final : public Meaning {
 
 }  // namespace
 
-class FieldPredicate::LinesByParts final : public model::LinePredicate::ByParts, public store::NumberFilter {
+class FieldPredicate::LinesByParts final : public model::LinePredicate::ByParts {
   public:
     explicit LinesByParts(const FieldPredicate& of) : of_(of), groups_(of.group_label_) {
         if (of.condition_ != nullptr) {
@@ -179,7 +179,7 @@ class FieldPredicate::LinesByParts final : public model::LinePredicate::ByParts,
     }
     [[nodiscard]] std::span<const std::string> groups() const override { return groups_.labels(); }
 
-    [[nodiscard]] std::optional<size_t> find_number(std::span<const Texts> prefix) override {
+    [[nodiscard]] std::optional<size_t> find_number(std::span<const model::TextRange> prefix) override {
         const bool compares_numbers = condition_ && of_.condition_->kind == LabelFilter::Kind::number;
         return compares_numbers ? condition_->find_number(prefix) : std::nullopt;
     }

@@ -60,7 +60,7 @@ void FieldReader::evaluate(model::LineParts& line, Verdict& out) {
     out = {Verdict::unknown};
 }
 
-std::optional<size_t> FieldReader::find_number(std::span<const store::NumberFilter::Texts> prefix) {
+std::optional<size_t> FieldReader::find_number(std::span<const model::TextRange> prefix) {
     uint32_t state = 0;
     bool has_begun = false;
     for (size_t i = 0; i < prefix.size(); ++i) {

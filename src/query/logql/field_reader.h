@@ -2,7 +2,6 @@
 
 #include "model/line_predicate.h"
 #include "query/logql/field_scanner.h"
-#include "store/log/number_filter.h"
 
 #include <cstdint>
 #include <map>
@@ -48,8 +47,8 @@ class FieldReader {
     void begin(std::span<const model::FixedText> texts);
     /// Replaces `out`. Verdicts are written in place, because copying one costs as much as reading a line.
     void evaluate(model::LineParts& line, Verdict& out);
-    /// As `store::NumberFilter::find_number`: where the field is, if it is the same whole number column in all lines.
-    [[nodiscard]] std::optional<size_t> find_number(std::span<const store::NumberFilter::Texts> prefix);
+    /// As `ByParts::find_number`: where the field is, if it is the same whole number column in all lines.
+    [[nodiscard]] std::optional<size_t> find_number(std::span<const model::TextRange> prefix);
 
   private:
     static constexpr size_t KEPT_MAX = 8'192;  // texts and values, from block to block

@@ -1,4 +1,3 @@
-#include "store/log/number_filter.h"
 #include "store/log/text_columns.h"
 #include "store/log/text_reader.h"
 
@@ -22,8 +21,8 @@ class TextReader::Parts final : public model::LineParts {
     }
 
     /// 1 for each line that `filter` rejects; empty if it does not apply to this block.
-    [[nodiscard]] std::vector<uint8_t> rejected_by(NumberFilter& filter) {
-        std::vector<NumberFilter::Texts> texts;
+    [[nodiscard]] std::vector<uint8_t> rejected_by(model::LinePredicate::ByParts& filter) {
+        std::vector<model::TextRange> texts;
         for (const uint32_t place : prefix_) {
             const uint32_t first = places_[place].first_text;
             texts.push_back({first, first + static_cast<uint32_t>(reader_.columns_[place].fixed.size())});
@@ -194,8 +193,8 @@ Result<bool> TextReader::evaluate(model::LinePredicate::ByParts& predicate,
     }
     using Verdict = model::LinePredicate::Verdict;
     Parts parts(*this, read_times);
-    auto* const filter = has_special || out.empty() ? nullptr : dynamic_cast<NumberFilter*>(&predicate);
-    const std::vector<uint8_t> rejected = filter != nullptr ? parts.rejected_by(*filter) : std::vector<uint8_t>();
+    const std::vector<uint8_t> rejected =
+        has_special || out.empty() ? std::vector<uint8_t>() : parts.rejected_by(predicate);
     for (size_t i = 0; i < out.size(); ++i) {
         if (!rejected.empty() && rejected[i] != 0) {
             out[i].kind = Verdict::unwanted;

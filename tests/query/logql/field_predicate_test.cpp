@@ -2,7 +2,6 @@
 
 #include "base/bytes.h"
 #include "query/logql/parser.h"
-#include "store/log/number_filter.h"
 #include "store/log/text_columns.h"
 #include "store/log/text_reader.h"
 
@@ -166,7 +165,7 @@ TEST_CASE("a condition on a field says by the parts of lines what it says of who
 }
 
 TEST_CASE("a comparison over a whole column gives the verdicts of evaluating each line") {
-    /// Hides that the predicate is a NumberFilter.
+    /// Hides the predicate's `find_number`.
     struct LineByLine final : model::LinePredicate::ByParts {
         explicit LineByLine(ByParts& of) : inner(of) {}
         bool begin(model::LabelsView stream,
@@ -183,8 +182,8 @@ TEST_CASE("a comparison over a whole column gives the verdicts of evaluating eac
         ByParts& inner;
         size_t lines = 0;
     };
-    struct ByColumn final : model::LinePredicate::ByParts, store::NumberFilter {
-        explicit ByColumn(ByParts& of) : plain(of), filter(dynamic_cast<NumberFilter&>(of)) {}
+    struct ByColumn final : model::LinePredicate::ByParts {
+        explicit ByColumn(ByParts& of) : plain(of) {}
         bool begin(model::LabelsView stream,
                    std::span<const std::string_view> names,
                    std::span<const model::FixedText> texts) override {
@@ -193,12 +192,13 @@ TEST_CASE("a comparison over a whole column gives the verdicts of evaluating eac
         [[nodiscard]] std::optional<Verdict> of_all() const override { return plain.of_all(); }
         [[nodiscard]] std::span<const std::string> groups() const override { return plain.groups(); }
         Verdict evaluate(model::LineParts& line) override { return plain.evaluate(line); }
-        std::optional<size_t> find_number(std::span<const Texts> prefix) override { return filter.find_number(prefix); }
+        std::optional<size_t> find_number(std::span<const model::TextRange> prefix) override {
+            return plain.inner.find_number(prefix);
+        }
         void reject(std::span<const int64_t> numbers, std::span<uint8_t> rejected) override {
-            filter.reject(numbers, rejected);
+            plain.inner.reject(numbers, rejected);
         }
         LineByLine plain;
-        NumberFilter& filter;
     };
     // In some blocks, every 20th line has one of these before its status, or directly behind the number.
     constexpr const char* BEFORE[] = {
