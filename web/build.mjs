@@ -57,7 +57,6 @@ async function once() {
     alias: { 'lru-cache': './src/editor/no_cache.ts' },
     format: 'esm',
     splitting: true,
-    charset: 'utf8',
     entryNames: '[name].[hash]',
     chunkNames: '[name].[hash]',
     define: {
@@ -120,7 +119,7 @@ async function once() {
   for (const path of [...pagePaths(), ...deepPaths()])
     add(path, 'index.html', html, 'no-cache', 'identity');
   for (const [file, bytes] of [...files].sort()) {
-    const packed = gzipSync(bytes, { level: 9 });
+    const packed = gzipSync(bytes, { level: 9, memLevel: 7 }); // smaller blocks suit these files
     const gz = packed.length < bytes.length;
     writeFileSync(join(dist, gz ? file + '.gz' : file), gz ? packed : bytes);
     add('/' + file, gz ? file + '.gz' : file, bytes, 'immutable', gz ? 'gzip' : 'identity');
