@@ -11,6 +11,7 @@ import contextlib
 import json
 import os
 import socket
+import statistics
 import struct
 import subprocess
 import sys
@@ -45,6 +46,7 @@ PARTITIONED = {  # only for Kafka's protocol
     for title in ("1 KiB, linger 5 ms", "64 KiB")
 }
 IDLE_CONSUMERS = 500
+IDLE_ROUNDS = 9
 SINGLE_WRITES = ["--records", "4000", "--bytes", "100", "--linger", "0", "--rate", "1000"]
 
 
@@ -93,16 +95,19 @@ def run_idle_consumers(server, port):
     for topic in "busy", "quiet":
         create_topic(port, topic, 1)
     cost_us()  # warm-up
-    alone = cost_us()
-    fetch, wait_ms = 1, 30_000
+    fetch, wait_ms = 1, 5_000
     body = (
         struct.pack(">iiiib", -1, wait_ms, 1, 1 << 20, 0) + one_topic("quiet") + struct.pack(">iiqi", 1, 0, 0, 1 << 20)
     )
-    with contextlib.ExitStack() as consumers:
-        for _ in range(IDLE_CONSUMERS):
-            consumers.enter_context(send(port, fetch, 4, body))
-        time.sleep(1)
-        beside = cost_us()
+    pairs = []
+    for _ in range(IDLE_ROUNDS):  # alternating, because the speed of a shared core drifts
+        alone = cost_us()
+        with contextlib.ExitStack() as consumers:
+            waiting = [consumers.enter_context(send(port, fetch, 4, body)) for _ in range(IDLE_CONSUMERS)]
+            pairs.append((alone, cost_us()))
+            for connection in waiting:
+                read_frame(connection)
+    alone, beside = map(statistics.median, zip(*pairs))
     return {f"CPU per write, µs: alone; with {IDLE_CONSUMERS} idle consumers": f"{alone:.0f}; {beside:.0f}"}
 
 
