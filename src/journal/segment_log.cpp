@@ -388,9 +388,11 @@ Status SegmentLog::Impl::make_room(uint64_t bytes) {
     if (write_at + bytes <= open->allocated_bytes) return {};
     // Grow ahead in steps that follow the size, so that neither a small log takes much disk nor a busy one many calls.
     const uint64_t step = std::clamp(write_at, GROW_BYTES_MIN, GROW_BYTES_MAX);
-    const uint64_t wanted =
-        std::max(write_at + bytes, std::min(open->allocated_bytes.load() + step, config.segment_bytes));
-    TRY(open->file->allocate(open->allocated_bytes, wanted - open->allocated_bytes));
+    uint64_t wanted = std::max(write_at + bytes, std::min(open->allocated_bytes.load() + step, config.segment_bytes));
+    if (!open->file->allocate(open->allocated_bytes, wanted - open->allocated_bytes).ok()) {
+        wanted = write_at + bytes;  // a nearly full disk may still take the record that deletes a topic
+        TRY(open->file->allocate(open->allocated_bytes, wanted - open->allocated_bytes));
+    }
     open->allocated_bytes = wanted;
     return {};
 }

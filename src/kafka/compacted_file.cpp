@@ -168,7 +168,7 @@ Status CompactedWriter::add(const CompactedBatch& batch, uint64_t records) {
     buffer_ += batch.bytes;
     block_crcs_.back() = crc32c(std::string_view(buffer_).substr(at - written_), block_crcs_.back());
     records_ += records;
-    newest_ms_ = std::max({newest_ms_, batch.compacted_ms, read_batch_header(batch.bytes).newest_timestamp_ms});
+    newest_ms_ = std::max(newest_ms_, batch.compacted_ms);
     return buffer_.size() < WRITE_BYTES ? Status() : write_out();
 }
 

@@ -17,12 +17,13 @@ namespace belfry::kafka {
 // Records of a partition of which each key has only the newest one left, as batches at their old offsets. A file is written
 // whole, synced and given its name; it never changes.
 //
-//   head    8 "BFYCMP01" | u64 begin | u64 end | u64 records | i64 newest timestamp, ms | u64 place of the index |
+//   head    8 "BFYCMP01" | u64 begin | u64 end | u64 records | i64 latest batch time, ms | u64 place of the index |
 //           u32 its places | u32 CRC-32C of the head
-//   batch   u64 offset | i64 when it was first compacted, ms | u32 offsets that it stands for | u32 bytes | a batch of Kafka's
+//   batch   u64 offset | i64 batch time, ms | u32 offsets that it stands for | u32 bytes | a batch of Kafka's
 //   index   (u64 offset | u64 place)*, one for each block of about 64 KiB of batches |
 //           (u64 2^64 - 1 | u64 CRC-32C of the block)*, in the same order | u32 CRC-32C
 //
+// The batch time is its append time, or, if it has tombstones, when it was first compacted. Earlier releases always wrote the latter.
 // Integers are little-endian. Offsets in [begin, end) that no batch has are gone.
 // To earlier releases, the block checksums are index entries past every offset. Their files have none, so only the checksums of
 // Kafka's batches are verified there.
@@ -35,7 +36,7 @@ inline constexpr std::string_view COMPACTED_PREFIX = "compacted-";  // then the 
 struct CompactedBatch {
     uint64_t offset = 0;
     uint32_t offsets = 1;
-    int64_t compacted_ms = 0;
+    int64_t compacted_ms = 0;  // the batch time
     std::string_view bytes;
 };
 
@@ -49,7 +50,7 @@ class CompactedFile {
     [[nodiscard]] uint64_t begin() const { return begin_; }
     [[nodiscard]] uint64_t end() const { return end_; }
     [[nodiscard]] uint64_t records() const { return records_; }
-    /// The latest record timestamp or `compacted_ms`.
+    /// The latest `compacted_ms`; in files of earlier releases, record timestamps count too.
     [[nodiscard]] int64_t newest_ms() const { return newest_ms_; }
     [[nodiscard]] uint64_t bytes() const { return index_at_; }
     /// Batches that reach behind `offset`, at most about so many bytes, one at least; none: there is nothing more.

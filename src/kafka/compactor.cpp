@@ -47,6 +47,15 @@ Status each_batch(const Partition& partition,
     return {};
 }
 
+Result<bool> has_tombstone(const CompactedBatch& batch) {
+    bool found = false;
+    TRY(each_record(batch.bytes, static_cast<int64_t>(batch.offset), BATCH_BYTES_MAX, [&](const BatchRecord& record) {
+        found = !record.value;
+        return !found;
+    }));
+    return found;
+}
+
 /// The queue applies the default retention to topics that the broker has not opened, so retention waits until the broker
 /// knows all topics. Only then does it report topic 0, which never exists, as removed.
 bool resume_retention(Broker& broker) {
@@ -154,6 +163,7 @@ void Compactor::drop_removed() {
         one.second->set_keeper(nullptr);
         broker_.forget_compacted(one.first);
         deduplicated_.erase(one.first);
+        oldest_tombstone_ms_.erase(one.first);
         obsolete.push_back(one.first);
         return true;
     });
@@ -187,11 +197,14 @@ Status Compactor::look_at(const Topic& topic, uint32_t number, bool all) {
     const std::shared_ptr<queue::Consumer> keeper = partition.compacted().keeper();
     const uint64_t from = before ? before->end() : partition.begin();
     uint64_t to = partition.stable_end();
-    if (to <= from || !keeper) return {};
+    if (!keeper) return {};
     const int64_t now_ms = broker_.clock().settled_ms();
-    if (const int64_t lag_ms = compaction_lag_ms_min(topic.info); lag_ms > 0)
+    if (const int64_t lag_ms = compaction_lag_ms_min(topic.info); lag_ms > 0 && to > from)
         to = std::min(to, TRY(partition.appended_before(from, now_ms - lag_ms)));
-    if (to <= from) return {};
+    if (to <= from) {
+        const bool expires = before && TRY(oldest_tombstone_ms(key, *before)) < now_ms - keep_deleted_ms(topic.info);
+        return expires ? compact(topic, key, partition, from) : Status();
+    }
     if (const int64_t lag_ms = compaction_lag_ms_max(topic.info); lag_ms != INT64_MAX && !all)
         all = TRY(partition.appended_before(from, now_ms - lag_ms)) > from;
     const auto fresh = static_cast<double>(to - from);
@@ -200,6 +213,17 @@ Status Compactor::look_at(const Topic& topic, uint32_t number, bool all) {
     TRY(compact(topic, key, partition, to));
     keeper->stored_up_to(partition.log_offset(partition.compacted().file()->end()));
     return {};
+}
+
+Result<int64_t> Compactor::oldest_tombstone_ms(PartitionKey key, const CompactedFile& file) {
+    if (const auto known = oldest_tombstone_ms_.find(key); known != oldest_tombstone_ms_.end()) return known->second;
+    int64_t oldest_ms = INT64_MAX;
+    TRY(file.each([&](const CompactedBatch& batch) -> Status {
+        if (stopping_) return make_error(Code::unavailable, "the server is shutting down");
+        if (batch.compacted_ms < oldest_ms && TRY(has_tombstone(batch))) oldest_ms = batch.compacted_ms;
+        return {};
+    }));
+    return oldest_tombstone_ms_[key] = oldest_ms;
 }
 
 Status Compactor::expire(const Topic& topic, uint32_t number) {
@@ -250,29 +274,50 @@ Status Compactor::compact(const Topic& topic, PartitionKey key, Partition& parti
     const int64_t keep_ms = keep_compacted_ms(topic.info, broker_.config());
     const int64_t deleted_ms = keep_deleted_ms(topic.info);
     const auto writer = TRY(CompactedWriter::open(files_, path_of(key)));
+    int64_t tombstone_ms = INT64_MAX;
     const auto add = [&](const CompactedBatch& batch) -> Status {
+        if (batch.compacted_ms < now_ms - keep_ms) return {};
         const bool forgets_deleted = batch.compacted_ms < now_ms - deleted_ms;
         const FilteredBatch left = TRY(
             filter_batch(batch.bytes, static_cast<int64_t>(batch.offset), BATCH_BYTES_MAX, [&](const BatchRecord& r) {
                 const auto offset = static_cast<uint64_t>(r.offset);
-                if (offset < begin || (!r.value && forgets_deleted) || r.timestamp_ms < now_ms - keep_ms) return false;
+                if (offset < begin || (!r.value && forgets_deleted)) return false;
                 const auto at = r.key ? newest.find(hash128(*r.key)) : newest.end();
-                return at == newest.end() || at->second <= offset;
+                const bool stays = at == newest.end() || at->second <= offset;
+                if (stays && !r.value) tombstone_ms = std::min(tombstone_ms, batch.compacted_ms);
+                return stays;
             }));
         if (left.records == 0) return {};
         CompactedBatch kept = batch;
         kept.bytes = left.bytes;
         return writer->add(kept, left.records);
     };
-    if (before) TRY(before->each(add));
-    TRY(each_batch(partition, from, end, [&](const queue::Record& batch) -> Result<bool> {
-        TRY(add(
-            {.offset = batch.offset, .offsets = batch.record_count, .compacted_ms = now_ms, .bytes = batch.payload}));
+    if (before) {
+        uint64_t later_bytes = 0;  // of the batches after the current one
+        const uint64_t kept_bytes = keep_bytes(topic.info);
+        if (kept_bytes < before->bytes())
+            TRY(before->each([&](const CompactedBatch& batch) -> Status {
+                later_bytes += batch.bytes.size();
+                return {};
+            }));
+        TRY(before->each([&](const CompactedBatch& batch) {
+            later_bytes -= std::min<uint64_t>(later_bytes, batch.bytes.size());
+            return later_bytes > 0 && later_bytes >= kept_bytes ? Status() : add(batch);
+        }));
+    }
+    TRY(each_batch(partition, from, end, [&](const queue::Record& record) -> Result<bool> {
+        CompactedBatch batch{.offset = record.offset,
+                             .offsets = record.record_count,
+                             .compacted_ms = record.time_ms,
+                             .bytes = record.payload};
+        if (TRY(has_tombstone(batch))) batch.compacted_ms = now_ms;  // delete.retention.ms starts now
+        TRY(add(batch));
         return true;
     }));
     TRY(writer->finish(begin, end));
     compactions.add();
     deduplicated_.insert(key);
+    oldest_tombstone_ms_[key] = tombstone_ms;
     TRY(load(key, partition.compacted()));
     return before ? Status() : save_inventory();
 }

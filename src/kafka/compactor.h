@@ -57,6 +57,8 @@ class Compactor {
     [[nodiscard]] Status keep(const Topic& topic);
     [[nodiscard]] Status look_at(const Topic& topic, uint32_t number, bool all);
     [[nodiscard]] Status compact(const Topic& topic, PartitionKey key, Partition& partition, uint64_t to);
+    /// INT64_MAX if the file has none. Reads the file once after a start.
+    [[nodiscard]] Result<int64_t> oldest_tombstone_ms(PartitionKey key, const CompactedFile& file);
     /// Of a topic that is not compacted any more: what was goes when all of it is too old.
     [[nodiscard]] Status expire(const Topic& topic, uint32_t number);
     void drop_removed();
@@ -66,9 +68,10 @@ class Compactor {
     const std::string directory_;
     const int64_t log_kept_ms_;
     const OnCorruption on_corruption_;
-    std::mutex mutex_;                                                // one pass at a time; guards the next two
+    std::mutex mutex_;                                                // one pass at a time; guards the next three
     std::map<PartitionKey, std::shared_ptr<CompactedPlace>> places_;  // those that have had a keeper or a file
     std::set<PartitionKey> deduplicated_;  // their file was written by `compact` since the start
+    std::map<PartitionKey, int64_t> oldest_tombstone_ms_;
     std::atomic<bool> stopping_{false};
     std::thread thread_;
 };

@@ -9,6 +9,7 @@ namespace belfry::kafka {
 namespace {
 
 constexpr std::string_view INGESTION_GROUP = "belfry";
+constexpr std::string_view INGESTION_PREFIX = "belfry-ingest-";
 constexpr std::string_view FORWARDING_PREFIX = "belfry-";
 constexpr uint64_t COUNTED_LAG_MAX = 100;  // up to this many offsets, the records are read and counted
 
@@ -80,13 +81,24 @@ std::set<std::string> tenants_of(const Broker& broker, const Groups& groups) {
 }
 
 bool is_own_group(const GroupKey& key) {
-    return key.tenant.empty() || key.group == INGESTION_GROUP || key.group.starts_with(FORWARDING_PREFIX);
+    return key.tenant.empty() || key.group == INGESTION_GROUP || key.group.starts_with(INGESTION_PREFIX) ||
+           key.group.starts_with(FORWARDING_PREFIX);
+}
+
+std::string ingestion_group(std::span<const TopicIntake> all, const TopicIntake& intake) {
+    const auto first = std::ranges::find_if(all, [&](const TopicIntake& other) {
+        return other.topic == intake.topic && other.external.brokers == intake.external.brokers &&
+               (other.tenant == intake.tenant || !intake.external.brokers.empty());
+    });
+    const bool is_first = first == all.end() || (first->tenant == intake.tenant && first->as == intake.as);
+    return is_first ? std::string(INGESTION_GROUP) : fmt::format("{}{}-{}", INGESTION_PREFIX, intake.tenant, intake.as);
 }
 
 bool is_ingestion_offset(const KafkaConfig& config, const GroupKey& group, std::string_view topic) {
-    return group.group == INGESTION_GROUP && std::ranges::any_of(config.ingest, [&](const TopicIntake& intake) {
-               return intake.external.brokers.empty() && intake.tenant == group.tenant && intake.topic == topic;
-           });
+    return std::ranges::any_of(config.ingest, [&](const TopicIntake& intake) {
+        return intake.external.brokers.empty() && intake.tenant == group.tenant && intake.topic == topic &&
+               group.group == ingestion_group(config.ingest, intake);
+    });
 }
 
 std::vector<PartitionLag> lag_of(const std::vector<TopicPtr>& topics, const Broker::Offsets& committed) {

@@ -14,6 +14,14 @@ bool has_records_of_transaction(const BatchHeader& header) {
     return header.is_transactional() && !header.is_control();
 }
 
+/// Whether retention or compaction may have removed markers between `wanted` and the batch that was read there, which may be null.
+bool may_skip_markers(const Partition& partition, uint64_t wanted, const queue::Record* batch) {
+    const auto file = partition.compacted().file();
+    const bool is_compacted = file && wanted < file->end();
+    if (batch == nullptr || batch->offset > wanted) return is_compacted || wanted < partition.begin();
+    return is_compacted && !read_batch_header(batch->payload).is_transactional();
+}
+
 }  // namespace
 
 Result<queue::RecordPtr> BatchCursor::peek(const Partition& partition) {
@@ -46,6 +54,11 @@ Result<queue::RecordPtr> TransactionReader::next(const Partition& partition) {
         const uint64_t wanted = cursor_.offset();
         queue::RecordPtr batch = TRY(cursor_.peek(partition));
         if (cursor_.offset() > wanted && wanted < partition.begin()) may_be_truncated_ = true;
+        // The producer's next batch may belong to another transaction.
+        if (header_.is_transactional() && first_ < stable_end && may_skip_markers(partition, wanted, batch.get())) {
+            may_be_truncated_ = true;
+            batch = nullptr;
+        }
         if (!batch) {
             // It has ended, and its marker was removed by compaction or retention.
             if (first_ < stable_end) state_ = was_aborted(partition) ? State::aborted : State::committed;
@@ -117,7 +130,9 @@ Result<std::optional<TransactionReader>> TransactionScan::find(const Partition& 
                                                                uint64_t to,
                                                                int64_t& budget_bytes) {
     while (cursor_.offset() < to && budget_bytes > 0) {
+        const uint64_t wanted = cursor_.offset();
         found_ = TRY(cursor_.peek(partition));
+        if (may_skip_markers(partition, wanted, found_.get())) open_epochs_.clear();
         if (!found_ || found_->offset >= to) break;
         const BatchHeader header = read_batch_header(found_->payload);
         bool is_first = !header.is_control() && found_->offset >= from_;

@@ -1,6 +1,7 @@
 #include "kafka/transactions.h"
 
 #include "base/log.h"
+#include "journal/stats.h"
 
 namespace belfry::kafka {
 namespace {
@@ -8,6 +9,27 @@ namespace {
 using Stage = TransactionInfo::Stage;
 
 constexpr int64_t FORGOTTEN_MS = 7LL * 86'400'000;  // of a producer that does nothing
+
+/// A transaction whose marker was corrupt would hold back read_committed consumers forever. Its outcome is unknown.
+void abort_hanging_transactions(Broker& broker) {
+    if (journal::bad_blocks.value() == 0 && broker.queue().snapshot().quarantined.empty()) return;
+    std::set<int64_t> active;
+    for (const auto& [key, info] : broker.transactions())
+        if (info.stage != Stage::idle) active.insert(info.producer_id);
+    for (const TopicPtr& topic : broker.all_topics())
+        for (const auto& partition : topic->partitions) {
+            PartitionState state = partition->state();
+            for (const auto& [producer, first] : state.open) {
+                if (active.contains(producer)) continue;
+                const Status ended = partition->end_transaction(producer, state.producers[producer].epoch, false,
+                                                                broker.clock().now_ms());
+                log_error("kafka", "aborting a transaction whose marker is lost",
+                          {{"topic", topic->info.name},
+                           {"offset", first},
+                           {"error", ended.ok() ? "" : ended.error().message}});
+            }
+        }
+}
 
 void mark_open(TransactionInfo& info, int64_t now_ms) {
     if (info.stage != Stage::open) info.started_ms = now_ms;
@@ -32,6 +54,7 @@ void Transactions::lead() {
             if (info.stage != Stage::idle) active_[info.producer_id] = entry;
         }
     }
+    abort_hanging_transactions(broker_);
     leads_ = true;
     tick();
 }

@@ -353,3 +353,64 @@ TEST_CASE("a compacted file is missing if it is deleted, but not if its topic is
     REQUIRE(c.compactor->run_once(true).ok());
     CHECK(journal::missing_files(files, c.dir.path()).empty());
 }
+
+TEST_CASE("compact,delete counts retention from the append time, whatever the timestamps say") {
+    Compacted c(Settings{{"cleanup.policy", "compact,delete"}, {"retention.ms", "60000"}});
+    const std::string batch =
+        make_batch({{.timestamp_ms = 1, .key = "past", .value = "1", .headers = {}},
+                    {.timestamp_ms = INT64_MAX / 2, .key = "future", .value = "1", .headers = {}}});
+    c.partition().append(batch, read_batch_header(batch), c.b.clock.now_ms()).wait();
+    REQUIRE(c.compactor->run_once(true).ok());
+    CHECK(c.read() == Lines{"0 past=1", "1 future=1"});
+    CHECK(c.partition().retained_from(c.b.clock.now_ms() + 1, UINT64_MAX).value() == 2);
+}
+
+TEST_CASE("retention.bytes bounds the compacted records") {
+    Compacted c(Settings{{"cleanup.policy", "compact,delete"}, {"retention.bytes", "5000"}});
+    const std::string value(1'000, 'x');
+    for (int i = 0; i < 30; ++i) {
+        c.put({{std::to_string(i), value}});
+        REQUIRE(c.compactor->run_once(true).ok());
+    }
+    CHECK(c.read().size() == 6);
+    CHECK(c.read().back().starts_with("29 29="));
+}
+
+TEST_CASE("tombstones expire in an idle topic, also after a restart") {
+    for (const bool restarts : {false, true}) {
+        Compacted c(Settings{{"delete.retention.ms", "1000"}});
+        c.put({{"x", "1"}, {"y", std::nullopt}});
+        REQUIRE(c.compactor->run_once(true).ok());
+        if (restarts) c.restart(true);
+        REQUIRE(c.compactor->run_once(false).ok());
+        CHECK(c.read() == Lines{"0 x=1", "1 y=-"});
+        c.b.clock.advance_ms(2'000);
+        REQUIRE(c.compactor->run_once(false).ok());
+        CHECK(c.read() == Lines{"0 x=1"});
+    }
+}
+
+TEST_CASE("a transaction whose marker is removed does not continue into its producer's next one") {
+    for (const bool compacts : {false, true}) {
+        Compacted c(Settings{{"cleanup.policy", compacts ? "compact" : "delete"}});
+        c.put({{"debit", "1"}}, {7, 0});
+        c.put({{"credit", "1"}}, {7, 0});
+        REQUIRE(c.partition().end_transaction(7, 0, true, 1).ok());
+        int64_t budget_bytes = 1 << 20;
+        TransactionScan scan(0);
+        TransactionReader reader = scan.find(c.partition(), 3, budget_bytes).value().value();
+        scan.pass();
+        REQUIRE(reader.next(c.partition()).value() != nullptr);
+        reader.release();
+        scan.release();
+        REQUIRE((compacts ? c.compactor->run_once(true).ok() : c.b.broker->delete_records(*c.b.topic("a"), 0, 3).ok()));
+        c.put({{"next", "1"}}, {7, 0});
+        REQUIRE(c.partition().end_transaction(7, 0, true, 1).ok());
+        CHECK(reader.next(c.partition()).value() == nullptr);
+        CHECK(reader.may_be_truncated());
+        uint64_t last = 0;
+        for (; const auto found = scan.find(c.partition(), 5, budget_bytes).value(); scan.pass())
+            last = found->first();
+        CHECK(last == 3);
+    }
+}

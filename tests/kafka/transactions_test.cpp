@@ -1,3 +1,4 @@
+#include "journal/stats.h"
 #include "support/kafka_broker.h"
 
 #include <doctest/doctest.h>
@@ -327,4 +328,21 @@ TEST_CASE("a producer that asks for its next epoch during a transaction aborts i
     CHECK(all.begin(producer, 60'000).epoch == producer.epoch + 1);
     CHECK(all.begin(producer, 60'000).epoch == producer.epoch + 1);  // a retry
     CHECK(all.add_partitions(producer, {}) == Fault::invalid_producer_epoch);
+}
+
+TEST_CASE("after corruption, a transaction that no coordinator knows is aborted, and an open one stays") {
+    KafkaBroker b;
+    const TopicPtr topic = b.topic("a", 2);
+    put(*topic->partitions[0], {KEY, 4711, 0}, 0);
+    {
+        Transactions before(*b.broker);
+        const Transactions::Producer producer = begin(before);
+        REQUIRE(before.add_partitions(producer, {{topic->info.id, 1}}) == Fault::none);
+        put(*topic->partitions[1], producer, 0);
+    }
+    journal::bad_blocks.add();
+    const Transactions after(*b.broker);
+    CHECK(topic->partitions[0]->stable_end() == 2);
+    CHECK(topic->partitions[0]->aborted(0, 1).size() == 1);
+    CHECK(topic->partitions[1]->stable_end() == 0);
 }

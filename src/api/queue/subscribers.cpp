@@ -54,6 +54,7 @@ Result<http::Response> Subscribers::add(const http::Request& request, Wanted wan
         const uint64_t from =
             at != saved.end() ? static_cast<uint64_t>(at->second.offset) : TRY(start(*topic.partitions[i]));
         one->feeds.try_emplace(i, one->wanted.mode, i, from, broker_.config());
+        if (at == saved.end()) one->acknowledged[i] = from;  // or a reconnect would start this partition anew
     }
     const std::weak_ptr<Subscriber> weak = one;
     const size_t window_bytes = [&] {

@@ -13,6 +13,7 @@
 #include "consumer/alarm_topic.h"
 #include "http/route_table.h"
 #include "http/web_socket.h"
+#include "kafka/group_admin.h"
 
 namespace belfry::app {
 namespace {
@@ -194,7 +195,9 @@ void KafkaComponent::lead() {
     for (const kafka::TopicIntake& intake : shared_.config.kafka.ingest) {
         if (intake.external.brokers.empty()) continue;
         const auto failing = report_as(&intake, "kafka.ingest cannot consume " + intake.topic);
-        keep(external_feeds_, ingest::kafka::ExternalFeed::open(intake, send_, installation, failing), intake.topic);
+        const std::string group = kafka::ingestion_group(shared_.config.kafka.ingest, intake);
+        keep(external_feeds_, ingest::kafka::ExternalFeed::open(intake, send_, installation, failing, group),
+             intake.topic);
     }
     for (const kafka::TopicOutlet& outlet : shared_.config.kafka.send) {
         const forward::ExternalSender::Reports reports{

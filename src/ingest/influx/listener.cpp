@@ -2,6 +2,7 @@
 
 #include "base/ascii.h"
 #include "base/json.h"
+#include "base/number.h"
 #include "http/route_table.h"
 #include "ingest/influx/map.h"
 #include "ingest/text_write.h"
@@ -84,9 +85,9 @@ struct Handler {
             stats.refused("parameter", 1, problem, "");
             return refuse(problem, api);
         }
-        LineMapper mapper(
-            request.body,
-            {.default_time_ms = clock.now_ms(), .precision = *precision, .db = database_of(request, api)});
+        const int64_t default_ms = parse_int(request.query.get("timestamp").value_or("")).value_or(clock.now_ms());
+        LineMapper mapper(request.body,
+                          {.default_time_ms = default_ms, .precision = *precision, .db = database_of(request, api)});
         const TextWritten written = write_text(sink, request.identity.tenant, [&mapper](WireBatch& batch) {
             return mapper.fill(batch, TEXT_BATCH_SAMPLES);
         });

@@ -26,14 +26,15 @@ LogLimiter error_log;
 Result<std::unique_ptr<ExternalFeed>> ExternalFeed::open(const belfry::kafka::TopicIntake& intake,
                                                          const RecordIntake::Send& send,
                                                          std::string_view installation,
-                                                         Failing failing) {
-    ExternalClient client =
-        TRY(belfry::kafka::open_client(RD_KAFKA_CONSUMER, intake.external, {{"enable.auto.commit", "false"}},
-                                       {{"client.id", "belfry"},
-                                        {"group.id", "belfry"},
-                                        {"group.instance.id", fmt::format("belfry-{}-{}", installation, intake.topic)},
-                                        {"auto.offset.reset", "earliest"},
-                                        {"isolation.level", "read_committed"}}));
+                                                         Failing failing,
+                                                         const std::string& group) {
+    ExternalClient client = TRY(
+        belfry::kafka::open_client(RD_KAFKA_CONSUMER, intake.external, {{"enable.auto.commit", "false"}},
+                                   {{"client.id", "belfry"},
+                                    {"group.id", group},
+                                    {"group.instance.id", fmt::format("{}-{}-{}", group, installation, intake.topic)},
+                                    {"auto.offset.reset", "earliest"},
+                                    {"isolation.level", "read_committed"}}));
     (void)rd_kafka_poll_set_consumer(client.get());
     const PartitionList topics(rd_kafka_topic_partition_list_new(1));
     rd_kafka_topic_partition_list_add(topics.get(), intake.topic.c_str(), RD_KAFKA_PARTITION_UA);
@@ -90,7 +91,8 @@ PartitionList ExternalFeed::take(RecordIntake& to) {
         }
         count_expired(message->partition, message->offset);
         const auto* const value = static_cast<const char*>(message->payload);
-        more = to.add(value == nullptr ? std::nullopt : std::optional(std::string_view(value, message->len)));
+        more = to.add(value == nullptr ? std::nullopt : std::optional(std::string_view(value, message->len)),
+                      rd_kafka_message_timestamp(message.get(), nullptr));
         next[message->partition] = message->offset + 1;
     }
     PartitionList out(rd_kafka_topic_partition_list_new(static_cast<int>(next.size())));

@@ -21,7 +21,8 @@ class ExternalFeed {
     [[nodiscard]] static Result<std::unique_ptr<ExternalFeed>> open(const belfry::kafka::TopicIntake& intake,
                                                                     const RecordIntake::Send& send,
                                                                     std::string_view installation,
-                                                                    Failing failing = nullptr);
+                                                                    Failing failing = nullptr,
+                                                                    const std::string& group = "belfry");
     ~ExternalFeed();
     ExternalFeed(const ExternalFeed&) = delete;
     ExternalFeed& operator=(const ExternalFeed&) = delete;

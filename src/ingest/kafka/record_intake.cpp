@@ -65,20 +65,44 @@ std::optional<uint64_t> rejected_count(std::string_view response) {
     return parse_uint(response.substr(number_begin(), end - number_begin()));
 }
 
+/// Whether a line of Influx line protocol or Prometheus text ends in a timestamp.
+bool ends_in_timestamp(std::string_view line, bool is_influx) {
+    const size_t space = line.rfind(' ');
+    if (space == std::string_view::npos || !parse_double(line.substr(space + 1))) return false;
+    const std::string_view before = line.substr(0, line.find_last_not_of(' ', space) + 1);
+    return is_influx || (!before.ends_with('}') && before.find(' ') != std::string_view::npos);
+}
+
+/// Samples without a timestamp need the time of their own record, and OpenMetrics ends at `# EOF`.
+bool needs_own_request(const FeedFormat& format, std::string_view value) {
+    const bool is_influx = format.name == "influx";
+    if (!is_influx && format.name != "prometheus") return false;
+    while (!value.empty()) {
+        std::string_view line = value.substr(0, value.find('\n'));
+        value.remove_prefix(std::min(line.size() + 1, value.size()));
+        line = line.substr(0, line.find_last_not_of(" \t\r") + 1);
+        if (line == "# EOF") return true;
+        if (!line.empty() && !line.starts_with('#') && !ends_in_timestamp(line, is_influx)) return true;
+    }
+    return false;
+}
+
 }  // namespace
 
 RecordIntake::RecordIntake(const belfry::kafka::TopicIntake& intake, const Send& send)
     : intake_(intake), send_(send), format_(format_of(intake.as)) {}
 
-bool RecordIntake::add(std::optional<std::string_view> value) {
+bool RecordIntake::add(std::optional<std::string_view> value, int64_t time_ms) {
     if (!value || value->empty()) {
         ++empty_records_;
         return true;
     }
     const std::optional<std::string> json = format_.lines ? as_one_json_line(*value) : std::nullopt;
-    const bool takes_more = format_.lines && !(json && json->starts_with('['));  // an array is a whole request
+    const bool is_array = json && json->starts_with('[');  // which is a whole request
+    const bool is_alone = needs_own_request(format_, *value);
+    const bool takes_more = format_.lines && !is_array && !is_alone;
     if (!takes_more || bodies_.empty() || !bodies_.back().takes_more)
-        bodies_.push_back({.text = "", .takes_more = takes_more});
+        bodies_.push_back({.text = "", .takes_more = takes_more, .time_ms = is_alone ? time_ms : 0});
     Body& body = bodies_.back();
     ++body.records;
     if (format_.name == "monasca_metrics")
@@ -100,9 +124,10 @@ std::optional<uint64_t> RecordIntake::send(const Body& records) const {
     http::Request request;
     request.method = "POST";
     request.path = format_.path;
-    // a message of Protocol Buffers may begin with a line feed
-    const size_t first = body.find_first_not_of(" \t\r");
-    const bool is_json = first != std::string::npos && (body[first] == '{' || body[first] == '[');
+    if (records.time_ms > 0) request.query.add("timestamp", std::to_string(records.time_ms));
+    const size_t first = body.find_first_not_of(" \t\r\n");
+    bool is_json = first != std::string::npos && (body[first] == '{' || body[first] == '[');
+    if (is_json && body.starts_with('\n')) is_json = JsonView::parse(body).ok();  // protobuf may begin like this too
     request.headers["content-type"] = is_json ? "application/json" : "application/x-protobuf";
     request.identity.role = http::Role::ingest;
     request.identity.tenant = intake_.tenant;

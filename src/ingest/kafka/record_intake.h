@@ -20,8 +20,8 @@ class RecordIntake {
     /// Both outlive this.
     RecordIntake(const belfry::kafka::TopicIntake& intake, const Send& send);
 
-    /// Null and empty ones are passed over. False: enough for one sending.
-    bool add(std::optional<std::string_view> value);
+    /// Null and empty ones are passed over. False: enough for one sending. `time_ms`: for samples without a timestamp.
+    bool add(std::optional<std::string_view> value, int64_t time_ms);
     /// All that was added. False: whoever takes them is busy; the same again later. What is refused is counted and logged.
     [[nodiscard]] bool send();
     /// Begins anew.
@@ -32,6 +32,7 @@ class RecordIntake {
         std::string text;
         uint64_t records = 0;
         bool takes_more = false;  // lines of further records may follow
+        int64_t time_ms = 0;      // for samples without a timestamp; not positive: now
     };
     /// The number of rejected records; nothing when the request has to be retried.
     [[nodiscard]] std::optional<uint64_t> send(const Body& records) const;

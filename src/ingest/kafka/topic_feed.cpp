@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "kafka/expired_records.h"
+#include "kafka/group_admin.h"
 #include "kafka/record_reader.h"
 
 #include <pthread.h>
@@ -15,7 +16,6 @@ using belfry::kafka::PartitionKey;
 using belfry::kafka::TopicIntake;
 using belfry::kafka::TopicPtr;
 
-constexpr std::string_view GROUP = "belfry";
 constexpr int64_t WAIT_MS = 1'000;  // for a new topic, and when ingestion is busy
 
 }  // namespace
@@ -45,16 +45,16 @@ void TopicFeeds::start() {
 }
 
 bool TopicFeeds::take(const TopicIntake& intake, const belfry::kafka::Topic& topic, uint32_t partition) {
-    const GroupKey group{intake.tenant, std::string(GROUP)};
+    const GroupKey group{intake.tenant, belfry::kafka::ingestion_group(topics_, intake)};
     const PartitionKey key{topic.info.id, partition};
     const auto saved = broker_.offsets_of(group);
     const auto known = saved.find(key);
     const uint64_t from = known == saved.end() ? 0 : static_cast<uint64_t>(known->second.offset);
     const uint64_t begin = topic.partitions[partition]->begin();
     RecordIntake records(intake, send_);
-    const Result<uint64_t> read =
-        belfry::kafka::read_records(*topic.partitions[partition], {.from = from},
-                                    [&](const BatchRecord& record) { return records.add(record.value); });
+    const Result<uint64_t> read = belfry::kafka::read_records(
+        *topic.partitions[partition], {.from = from},
+        [&](const BatchRecord& record) { return records.add(record.value, record.timestamp_ms); });
     static LogLimiter limiter;
     uint64_t suppressed = 0;
     if (!read.ok() && limiter.allow(&suppressed))
