@@ -65,7 +65,10 @@ Result<std::unique_ptr<Server>> Server::start(const Parts& parts) {
     out->front_->take_link = parts.take_link;
     out->front_->links_only = parts.links_only;
     const uint64_t cores = std::max(1U, std::thread::hardware_concurrency());
-    const uint64_t workers = parts.config.workers > 0 ? parts.config.workers : std::max(WORKERS_MIN, 2 * cores);
+    constexpr uint64_t RESERVED_WORKERS = 2;
+    const uint64_t workers =
+        parts.config.workers > 0 ? parts.config.workers : std::max(WORKERS_MIN, 2 * cores) + RESERVED_WORKERS;
+    out->query_slots_ = workers > WORKERS_MIN ? workers - RESERVED_WORKERS : workers;
     for (uint64_t i = 0; i < workers; ++i)
         out->workers_.emplace_back([server = out.get()] { server->work(); });
     return out;
@@ -99,30 +102,58 @@ void Server::work() {
     Runner runner([this](Job& job) { return dispatcher_->answer(job); }, [this] { return front_->draining(); },
                   parts_.config.idle_timeout_ms);
     while (auto next = front_->jobs.pop()) {
-        std::unique_ptr<Job> job = *std::move(next);
         queue_depth.set(static_cast<double>(front_->jobs.depth()));
-        queue_duration.observe_ns(parts_.clock.monotonic_ns() - job->ready_ns);
-        // a stream that was reset while it waited needs no answer; HTTP/1 clients may close their side and still read
-        const bool given_up =
-            job->stream != 0 && job->disconnected && job->disconnected->load(std::memory_order_relaxed);
-        auto reply = std::make_shared<Reply>(given_up    ? Reply{}
-                                             : job->more ? next_part(std::move(job->more), job->chunked)
-                                                         : runner.run(*job));
-        if (job->deferred && !given_up) {
-            defer_job(std::move(job));
-            continue;
-        }
-        reply->stream = job->stream;
-        request_duration.observe_ns(parts_.clock.monotonic_ns() - job->ready_ns);
-        const std::weak_ptr<net::Connection> weak = std::move(job->connection);
-        job.reset();  // its memory is free before the loop hears of it
-        loop_->post([this, weak, reply] {
-            front_->job_done();
-            const auto connection = weak.lock();
-            if (connection && !connection->closing())
-                static_cast<FrontConnection*>(connection->handler())->reply(std::move(*reply));
-        });
+        if (is_query(**next))
+            run_query(runner, *std::move(next));
+        else
+            run(runner, *std::move(next));
     }
+}
+
+bool Server::is_query(const Job& job) const {
+    if (job.more || job.head.path == "/metrics" || job.head.path == "/api/v1/belfry/status") return false;
+    const Route* route = parts_.router.find(job.head.method, job.entrance->path_prefix, job.head.path).route;
+    return route != nullptr && route->access == Access::read;
+}
+
+void Server::run_query(Runner& runner, std::unique_ptr<Job> job) {
+    std::unique_lock lock(query_mutex_);
+    // Past the limit, queries take the other workers too. The request queue then fills up and rejects new ones.
+    const bool waits = running_queries_ >= query_slots_ && waiting_queries_.size() < parts_.config.queue_max;
+    waiting_queries_.push_back(std::move(job));
+    if (waits) return;
+    ++running_queries_;
+    do {
+        std::unique_ptr<Job> next = std::move(waiting_queries_.front());
+        waiting_queries_.pop_front();
+        lock.unlock();
+        run(runner, std::move(next));
+        lock.lock();
+    } while (!waiting_queries_.empty() && running_queries_ <= query_slots_);
+    --running_queries_;
+}
+
+void Server::run(Runner& runner, std::unique_ptr<Job> job) {
+    queue_duration.observe_ns(parts_.clock.monotonic_ns() - job->ready_ns);
+    // a stream that was reset while it waited needs no answer; HTTP/1 clients may close their side and still read
+    const bool given_up = job->stream != 0 && job->disconnected && job->disconnected->load(std::memory_order_relaxed);
+    auto reply = std::make_shared<Reply>(given_up    ? Reply{}
+                                         : job->more ? next_part(std::move(job->more), job->chunked)
+                                                     : runner.run(*job));
+    if (job->deferred && !given_up) {
+        defer_job(std::move(job));
+        return;
+    }
+    reply->stream = job->stream;
+    request_duration.observe_ns(parts_.clock.monotonic_ns() - job->ready_ns);
+    const std::weak_ptr<net::Connection> weak = std::move(job->connection);
+    job.reset();  // its memory is free before the loop hears of it
+    loop_->post([this, weak, reply] {
+        front_->job_done();
+        const auto connection = weak.lock();
+        if (connection && !connection->closing())
+            static_cast<FrontConnection*>(connection->handler())->reply(std::move(*reply));
+    });
 }
 
 void Server::defer_job(std::unique_ptr<Job> job) {

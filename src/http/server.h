@@ -9,13 +9,17 @@
 #include "http/proxy_watch.h"
 #include "net/fwd.h"
 
+#include <deque>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <thread>
 #include <vector>
 
 namespace belfry::http {
+
+class Runner;
 
 class DeferredJobs;
 
@@ -57,6 +61,10 @@ class Server {
   private:
     explicit Server(const Parts& parts);
     void work();
+    void run(Runner& runner, std::unique_ptr<Job> job);
+    [[nodiscard]] bool is_query(const Job& job) const;
+    /// Runs the query and then waiting ones, or leaves it to a worker that has a query slot.
+    void run_query(Runner& runner, std::unique_ptr<Job> job);
     void defer_job(std::unique_ptr<Job> job);
 
     Parts parts_;
@@ -67,6 +75,10 @@ class Server {
     std::unique_ptr<DeferredJobs> deferred_;  // loop thread; null once the connections are closed
     std::vector<std::unique_ptr<net::TcpListener>> listeners_;
     std::vector<std::shared_ptr<const Entrance>> entrances_;
+    size_t query_slots_ = 0;  // fewer than the workers, so that slow queries cannot block ingestion and probes
+    std::mutex query_mutex_;  // guards the next two
+    size_t running_queries_ = 0;
+    std::deque<std::unique_ptr<Job>> waiting_queries_;
     std::vector<std::thread> workers_;
     bool stopped_ = false;
 };

@@ -34,6 +34,26 @@ TEST_CASE("a GET and a POST are answered over one connection") {
     }
 }
 
+TEST_CASE("slow queries leave workers for ingestion, and all of them are answered") {
+    std::atomic<bool> is_released = false;
+    HttpFixture f;
+    f.config.workers = 5;
+    add_echo(f);
+    f.router.add("GET", "/slow", Access::read, [&](const Request&) {
+        is_released.wait(false);
+        return json_response("done");
+    });
+    f.start();
+    std::deque<RawClient> queries;
+    for (int i = 0; i < 12; ++i)
+        queries.emplace_back(f.client()).send("GET /slow HTTP/1.1\r\nHost: localhost\r\n\r\n");
+    CHECK(f.client().ask("POST /echo HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2\r\n\r\nin").body == "in");
+    is_released = true;
+    is_released.notify_all();
+    for (RawClient& query : queries)
+        CHECK(query.receive().body == "done");
+}
+
 TEST_CASE("pipelined requests are answered in order") {
     HttpFixture f;
     add_echo(f);
