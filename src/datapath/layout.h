@@ -68,7 +68,7 @@ inline constexpr Entry TOKEN_KEY{.name = "identity.key", .scope = Scope::replica
 
 inline constexpr Entry READ_POSITIONS{.name = "log_sources.json", .in_backup = true};
 inline constexpr Entry CERTIFICATES{.name = "tls", .in_backup = true, .is_secret = true};
-inline constexpr Entry CLOCK{.name = "clock"};
+inline constexpr Entry CLOCK{.name = "clock", .in_backup = true};
 inline constexpr Entry FORWARD_POSITIONS{.name = "forward"};
 inline constexpr Entry TRANSFORM_POSITION{.name = "transform.position"};
 inline constexpr Entry SNAPSHOTS{.name = "snapshots"};

@@ -101,7 +101,9 @@ bool Queue::Impl::is_kept(const LogPart& part, uint64_t newer_bytes, Cheap cheap
         // Stores have a copy of a built-in topic's records. For a user topic, the log is the only copy.
         if (built_in && (low || newer_bytes > config.retention_bytes)) continue;
         const int64_t keep_ms = built_in ? config.retention_ms : keep_ms_of(partition);
-        if (keep_ms > 0 && part.newest_ms > now_ms - keep_ms && end > partition.released_below) return true;
+        // A follower's own clock must not expire what the leader has not released.
+        const bool is_expired = partition.expiry == Expiry::by_time && part.newest_ms <= now_ms - keep_ms;
+        if (keep_ms > 0 && !is_expired && end > partition.released_below) return true;
     }
     return false;
 }

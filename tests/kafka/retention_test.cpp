@@ -46,6 +46,19 @@ TEST_CASE("retention: a busy topic's space is reclaimed around a permanent one, 
     set_log_level(LogLevel::info);
 }
 
+TEST_CASE("retention: records stay until the start offset has moved, whatever this node's clock says") {
+    DiskBroker b(1);
+    b.make("a", "retention.ms", "1000");
+    for (int i = 0; i < 100; ++i)
+        b.put("a", std::string(5000, 'a'));
+    b.maintain();
+    b.clock.advance_ms(60'000);
+    b.queue->housekeep_now();  // all that a follower does by itself
+    CHECK(b.read("a").size() == 100);
+    b.maintain();
+    CHECK(b.read("a").empty());
+}
+
 TEST_CASE("retention: retention.bytes keeps the newest batches of a partition, also after a crash") {
     DiskBroker b(1);
     b.make("a", "retention.bytes", "3000");

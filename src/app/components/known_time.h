@@ -15,6 +15,7 @@ class KnownTimeComponent final : public Component {
   public:
     KnownTimeComponent(Shared& shared, const SettledClock& clock) : shared_(shared), clock_(clock) {}
 
+    void start() override { save(); }
     void every_minute() override;
     void stop() override { save(); }
 
