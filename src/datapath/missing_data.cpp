@@ -1,5 +1,6 @@
 #include "datapath/missing_data.h"
 
+#include "base/corruption.h"
 #include "base/log.h"
 
 namespace belfry::datapath {
@@ -51,6 +52,30 @@ Status check_not_lost(FileSystem& files, const Layout& data, const Entry& row, c
                       "backup, or also move the WAL directory away to start without that data",
                       file, files.exists(file) ? "lost (the file is empty)" : "missing", row.holds, begin,
                       to_string(row.topic));
+}
+
+Status check_not_behind(FileSystem& files,
+                        const Layout& data,
+                        const Entry& row,
+                        const queue::Queue& wal,
+                        uint64_t stored_offset,
+                        bool is_replica) {
+    const uint64_t begin = first_record(row, wal);
+    if (stored_offset >= begin) return {};
+    const std::string problem =
+        fmt::format("it lacks records {} to {} of {}", stored_offset, begin - 1, to_string(row.topic));
+    if (is_replica) {
+        report_corruption(data.path_of(row), problem);
+        return {};
+    }
+    // Offsets jump after a lost segment, which has been reported already.
+    if (std::ranges::any_of(TRY(files.list(data.wal())),
+                            [](const std::string& name) { return name.ends_with(".bad"); }))
+        return {};
+    return make_error(Code::invalid,
+                      "{} is outdated: {}. Put its -wal file back, restore a backup, or move the WAL directory away "
+                      "to start without those changes",
+                      data.path_of(row), problem);
 }
 
 Status mark_created(

@@ -18,6 +18,15 @@ namespace belfry::datapath {
 /// silently. Call it before opening that entry.
 [[nodiscard]] Status check_not_lost(FileSystem& files, const Layout& data, const Entry& row, const queue::Queue& wal);
 
+/// Notices a database that lacks records which the WAL no longer has, as after the loss of its `-wal` file. A single node fails.
+/// A replica reports corruption, which starts its repair.
+[[nodiscard]] Status check_not_behind(FileSystem& files,
+                                      const Layout& data,
+                                      const Entry& row,
+                                      const queue::Queue& wal,
+                                      uint64_t stored_offset,
+                                      bool is_replica);
+
 /// Writes the marker of an entry that has one. Call it once the entry is open; it holds the records below `stored_offset`.
 [[nodiscard]] Status mark_created(
     FileSystem& files, const Layout& data, const Entry& row, const queue::Queue& wal, uint64_t stored_offset);

@@ -143,6 +143,7 @@ def test_a_node_that_cannot_open_its_files_resyncs():
         for name, damage, logged in (
             ("metrics/manifest", lambda path: flip(path, 20), "replaced the stores"),
             ("traces", shutil.rmtree, "replaced the stores"),
+            ("identity.key", os.remove, "replaced the stores"),
             ("catalog.sqlite", lambda path: flip(path, 0), "replaced the stores"),
             ("cluster.json", forget_the_leader, "replaced the stores"),
             ("cluster.json", lambda path: flip(path, 15), "from its spare copy"),

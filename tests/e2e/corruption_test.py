@@ -217,3 +217,21 @@ def test_a_start_without_the_wal_reports_the_loss():
         server.start()
         status = belfry("status", "--data", server.data)
         check(status.returncode == 1 and "log was found corrupt (missing)" in status.stdout, status)
+
+
+def test_a_catalog_that_is_behind_the_trimmed_wal_is_refused():
+    with Server(env={**QUIET, "BELFRY_JOURNAL__SEGMENT_BYTES": "1MiB", "BELFRY_QUEUE__TRIM_BYTES": "64KiB"}) as server:
+        server.stop()
+        with open(f"{server.data}/catalog.sqlite", "rb") as file:
+            outdated = file.read()
+        server.start()
+        check(belfry("keys", "create", "k", "--scope", "read", "--data", server.data).returncode == 0, "a change")
+        with tempfile.TemporaryDirectory() as scratch:
+            check(belfry("backup", scratch + "/copy", "--data", server.data).returncode == 0, "backup")
+            check(os.path.exists(scratch + "/copy/clock"), "a new server's backup has the clock state")
+        for _ in range(4):
+            fill(server)
+        server.stop()
+        with open(f"{server.data}/catalog.sqlite", "wb") as file:
+            file.write(outdated)
+        check("catalog.sqlite is outdated" in refused_start(server), "it must not start without the change")

@@ -17,6 +17,8 @@ Status AlarmComponent::open() {
     TRY(datapath::check_not_lost(shared_.files, shared_.data, datapath::entry::ALARMS, wal_));
     store_ = TRY(catalog::AlarmStore::open(path, shared_.config.alarms, shared_.clock).context("open the alarm store"));
     stage_ = std::make_unique<consumer::AlarmStage>(*store_);
+    TRY(datapath::check_not_behind(shared_.files, shared_.data, datapath::entry::ALARMS, wal_, stage_->stored_offset(),
+                                   shared_.cluster != nullptr));
     consumer_ = std::make_unique<consumer::TopicConsumer>(
         wal_, static_cast<uint32_t>(queue::Topic::transitions),
         consumer::decoder_for<consumer::AlarmStage::decode>(shared_.leadership.alone()));

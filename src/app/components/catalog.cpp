@@ -20,6 +20,8 @@ Status CatalogComponent::open() {
     TRY(datapath::check_not_lost(shared_.files, shared_.data, datapath::entry::CATALOG, wal_));
     catalog_ = TRY(catalog::Catalog::open(path, shared_.config.catalog, shared_.clock).context("open the catalog"));
     stage_ = std::make_unique<consumer::CatalogStage>(*catalog_);
+    TRY(datapath::check_not_behind(shared_.files, shared_.data, datapath::entry::CATALOG, wal_, stage_->stored_offset(),
+                                   shared_.cluster != nullptr));
     consumer_ = std::make_unique<consumer::TopicConsumer>(
         wal_, static_cast<uint32_t>(queue::Topic::definitions),
         shared_.leadership.alone() ? nullptr : consumer::decode_or_wait<check_change>);

@@ -55,6 +55,7 @@ Status check_essential_files(FileSystem& files, const datapath::Layout& data) {
         if (Status checked = check_database(path); !checked.ok() && checked.error().code == Code::damaged)
             return std::move(checked).context("{}", path);
     }
+    if (!files.exists(data.token_key())) return make_error(Code::damaged, "{} is missing", data.token_key());
     const auto key = datapath::find_corruption(files, data, std::string(datapath::entry::TOKEN_KEY.name), nullptr);
     return key.ok() && !key->empty() ? make_error(Code::damaged, "{}: {}", data.token_key(), *key) : Status();
 }
