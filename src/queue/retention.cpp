@@ -15,6 +15,12 @@ uint64_t bytes_of(const std::vector<LogPart>& parts) {
     return out;
 }
 
+/// With less free space than this, the disk is full.
+uint64_t required_free_bytes(const auto& config, const auto& disk) {
+    const auto by_ratio = static_cast<uint64_t>(static_cast<double>(disk.total_bytes) * (1 - config.disk_full_ratio));
+    return std::max(by_ratio, config.disk_reserve_bytes);
+}
+
 }  // namespace
 
 void Queue::Impl::check_disk() {
@@ -38,7 +44,7 @@ void Queue::Impl::check_disk() {
         log_error("queue", "disk is full; rejecting writes", {{"free_bytes", space->free_bytes}});
     else if (guard == DiskGuard::low)
         log_warn("queue",
-                 config.own_topics ? "disk is almost full; the WAL retains only what stores need"
+                 config.own_topics ? "disk is almost full; the WAL retains only what consumers need"
                                    : "disk is almost full; producers will be rejected before they fill it",
                  {{"free_bytes", space->free_bytes}});
     else
@@ -62,8 +68,7 @@ ProducerLimit Queue::Impl::find_producer_limit() const {
     if (disk_guard == DiskGuard::full) return ProducerLimit::disk_full;
     if (log_used_bytes - std::min(log_used_bytes, log_held_bytes) > config.topic_bytes_max) return ProducerLimit::size;
     // Metrics, logs and traces share the disk, and stop when it is full. Producers must not be what fills it.
-    const auto kept_free = static_cast<uint64_t>(static_cast<double>(disk.total_bytes) * (1 - config.disk_full_ratio));
-    const bool crowds = log_used_bytes + std::max(kept_free, config.disk_reserve_bytes) > disk.free_bytes;
+    const bool crowds = log_used_bytes + required_free_bytes(config, disk) > disk.free_bytes;
     return disk_guard == DiskGuard::low && crowds ? ProducerLimit::disk_share : ProducerLimit::none;
 }
 
@@ -82,6 +87,13 @@ bool Queue::Impl::is_kept(const LogPart& part, uint64_t newer_bytes, Cheap cheap
     if (is_held_for_cluster(part, newer_bytes)) return true;
     const int64_t now_ms = clock.settled_ms();
     const bool low = disk_guard != DiskGuard::ok;
+    uint64_t lag_bytes_max = config.log_bytes_max / 2;  // appends must not be refused for what only a laggard needs
+    if (disk_guard == DiskGuard::full) {
+        // Laggards lose only enough for writes to resume, and nothing if the whole log is too small for that.
+        const uint64_t required = required_free_bytes(config, disk);
+        const uint64_t missing = required - std::min(required, disk.free_bytes) + 1;
+        if (missing <= log_used_bytes) lag_bytes_max = std::min(lag_bytes_max, log_used_bytes - missing);
+    }
     for (const auto& [id, end] : part.end_offsets) {
         const auto at = places.find(id);
         if (at == places.end() || at->second == groups_place) continue;  // the log's own; written anew
@@ -91,9 +103,7 @@ bool Queue::Impl::is_kept(const LogPart& part, uint64_t newer_bytes, Cheap cheap
             const ConsumerOptions& wants = consumer->options;
             const bool is_asked = cheap == Cheap::all_are_asked || (cheap == Cheap::are_asked && wants.saves_cheaply);
             if (wants.policy == ConsumerPolicy::must && !is_asked) return true;
-            // half: appends must not be refused for what only a laggard needs
-            if (wants.policy == ConsumerPolicy::may_lag && !low &&
-                newer_bytes <= std::min(wants.keep_bytes, config.log_bytes_max / 2) &&
+            if (wants.policy == ConsumerPolicy::may_lag && newer_bytes <= std::min(wants.keep_bytes, lag_bytes_max) &&
                 part.newest_ms > now_ms - wants.keep_ms)
                 return true;
         }
@@ -143,6 +153,7 @@ void Queue::Impl::retire(const std::vector<LogPart>& parts) {
     bool end_last = false;
     bool renew = false;  // positions of groups would go
     uint64_t below = 0;
+    std::set<std::string> losers;  // consumers that lose records to a full disk
     {
         const std::lock_guard lock(mutex);
         if (!retention_on) return;
@@ -151,6 +162,14 @@ void Queue::Impl::retire(const std::vector<LogPart>& parts) {
             if (is_kept(part, newer_bytes, Cheap::count)) break;
             below = part.end_index;
             newer_bytes -= part.used_bytes;
+            if (disk_guard != DiskGuard::full) continue;
+            for (const auto& [id, end] : part.end_offsets) {
+                const auto at = places.find(id);
+                if (at == places.end() || (&part == &parts.back() && part.used_bytes <= config.trim_bytes)) continue;
+                for (const auto& consumer : partitions[at->second].consumers)
+                    if (consumer->options.keep_bytes > 0 && consumer->stored < end)
+                        losers.insert(consumer->options.name);
+            }
         }
         const LogPart& last = parts.back();
         // All of the last part may go; or a store has just flushed most of it, so that ending it now lets it go at the next
@@ -170,6 +189,8 @@ void Queue::Impl::retire(const std::vector<LogPart>& parts) {
     if (done.ok() && renew) done = renew_groups();
     if (done.ok()) done = log->forget_below(below);
     if (!done.ok()) log_warn("queue", "retention failed; retrying later", {{"error", done.error().message}});
+    for (const std::string& name : losers)
+        log_error("queue", "disk is full; deleting the oldest records of a lagging consumer", {{"consumer", name}});
     if (shared == nullptr) return;
     std::vector<LogPart> held = below > 0 ? log->parts() : std::vector<LogPart>();
     std::erase_if(held, [&](const LogPart& part) { return part.end_index > below; });

@@ -516,6 +516,37 @@ TEST_CASE("a full disk refuses writers before the file system does") {
     put(*q, Topic::metrics, "x");
 }
 
+TEST_CASE("a lagging consumer loses records to a full disk only as far as that lets writes resume") {
+    constexpr uint64_t CAPACITY = 16 << 20;
+    Bench b;
+    b.files.set_capacity_bytes(CAPACITY);
+    b.journal.spare_segments_max = 0;  // a recycled segment frees no space
+    const auto q = b.open();
+    const auto lagging =
+        q->add_consumer({.name = "out", .policy = ConsumerPolicy::may_lag, .keep_bytes = CAPACITY, .keep_ms = 60'000})
+            .value();
+    q->start_retention();
+    for (int i = 0; i < 100; ++i)
+        put(*q, Topic::metrics, std::string(5000, 'x'));
+    q->housekeep_now();
+    const auto leave_free = [&](uint64_t bytes) {
+        b.files.set_content("/other", "");
+        b.files.set_content("/other", std::string(b.files.space("/log").value().free_bytes - bytes, 'x'));
+        q->housekeep_now();
+    };
+    leave_free(CAPACITY / 10);
+    CHECK(q->snapshot().disk_guard == DiskGuard::low);
+    CHECK(q->begin_offset(0) == 0);
+    leave_free(CAPACITY / 200);  // deleting the whole log would not help
+    CHECK(q->snapshot().disk_guard == DiskGuard::full);
+    CHECK(q->begin_offset(0) == 0);
+    leave_free(CAPACITY / 20 - 100'000);
+    q->housekeep_now();
+    CHECK(q->snapshot().disk_guard == DiskGuard::low);
+    CHECK(q->begin_offset(0) > 0);
+    CHECK(q->begin_offset(0) < 60);
+}
+
 TEST_CASE("a burst between two periodic disk checks does not use up the disk reserve") {
     Bench b;
     b.files.set_capacity_bytes(4 << 20);

@@ -295,7 +295,9 @@ Judgement judge_this_node(const StatusFacts& facts) {
         if (problem.is_error) return {"error", problem.sentence};
     if (!facts.problems.empty()) return {"warn", facts.problems.front().sentence};
     if (facts.disk.guard == DiskGuard::low)
-        return {"warn", "The disk is nearly full: the write-ahead log retains only records that are not yet stored."};
+        return {
+            "warn",
+            "The disk is nearly full: the write-ahead log retains only records that are not yet stored or forwarded."};
     for (const ConsumerFacts& c : facts.consumers) {
         if (c.lag_ms > LAG_WARN_MS)
             return {"warn",

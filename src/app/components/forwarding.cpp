@@ -60,8 +60,8 @@ void ForwardComponent::add_status(api::StatusFacts& out) const {
     for (const forward::DestinationStatus& d : forwarder_->status()) {
         std::string text = d.trouble.empty() ? "" : fmt::format("{}: {}", d.url, d.trouble);
         if (d.records_given_up > 0)
-            text += fmt::format("{}{} records dropped (forward.keep_bytes, forward.keep)", text.empty() ? "" : "; ",
-                                d.records_given_up);
+            text += fmt::format("{}{} records dropped (forward.keep_bytes, forward.keep, or a full disk)",
+                                text.empty() ? "" : "; ", d.records_given_up);
         for (api::ConsumerFacts& consumer : out.consumers) {
             if (consumer.id != d.consumer) continue;
             consumer.error = text;
