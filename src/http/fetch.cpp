@@ -297,21 +297,28 @@ Result<FetchResponse> FetchConnection::exchange(const FetchRequest& request, int
         fmt::format_to(std::back_inserter(out), "Content-Length: {}\r\n", request.body.size());
     out += "\r\n";
     out += request.body;
-    if (Status sent = write_all(out, deadline_ms); !sent.ok()) return std::move(sent).error();
+    // A server may reject a request by its headers and close the connection. Its response is then still readable.
+    const Status sent = write_all(out, deadline_ms);
 
     std::string head;
     std::string rest;
     bool http_1_0 = false;
     FetchResponse response;
     do {  // 1xx answers come before the real one
-        if (Status read = read_head(deadline_ms, head, rest, untouched); !read.ok()) return std::move(read).error();
+        if (Status read = read_head(deadline_ms, head, rest, untouched); !read.ok())
+            return sent.ok() ? read.error() : sent.error();
         Result<FetchResponse> parsed = parse_head(head, &http_1_0);
         if (!parsed.ok()) return std::move(parsed).error().context("{}", url_.authority());
         response = std::move(parsed).value();
     } while (response.status < 200);
+    if (!sent.ok() && (response.status < 300 || response.status == 408)) {
+        *untouched = true;  // a success cannot be for an incomplete request, and 408 ends an idle connection
+        return sent.error();
+    }
 
     const std::string connection = lower(response.header("connection"));
-    const bool keep = http_1_0 ? connection == "keep-alive" : connection.find("close") == std::string::npos;
+    const bool keep =
+        sent.ok() && (http_1_0 ? connection == "keep-alive" : connection.find("close") == std::string::npos);
     const bool chunked = lower(response.header("transfer-encoding")).find("chunked") != std::string::npos;
     const std::optional<uint64_t> length = parse_uint(response.header("content-length"));
     const bool empty = request.method == "HEAD" || response.status == 204 || response.status == 304;
