@@ -262,9 +262,15 @@ Status decode_message(MsgpackReader& in,
     parts -= 2;
     std::string_view packed;
     const Kind kind = in.kind();
+    Status added;
     if (kind == Kind::list) {
-        for (uint32_t left = in.list_size(); left > 0; --left)
-            if (!events.add_entry(in)) return bad("truncated event");
+        for (uint32_t left = in.list_size(); left > 0 && in.ok(); --left) {
+            const MsgpackReader entry = in;
+            if (events.add_entry(in)) continue;
+            added = bad("truncated event");
+            in = entry;
+            in.skip();
+        }
     } else if (kind == Kind::text) {
         packed = in.text();
     } else {
@@ -275,12 +281,13 @@ Status decode_message(MsgpackReader& in,
     Option option;
     if (parts > 0) option = TRY(read_option(in));
     if (!in.ok()) return bad("truncated");
-    if (option.compressed == codec::Coding::identity)
-        TRY(add_packed(packed, events));
-    else
-        TRY(add_packed(TRY(codec::decompress(option.compressed, packed, limits)), events));
+    if (option.compressed != codec::Coding::identity)
+        added = add_packed(TRY(codec::decompress(option.compressed, packed, limits)), events);
+    else if (!packed.empty())
+        added = add_packed(packed, events);
+    // also with a broken event: a retry cannot repair it, and would repeat the others
     if (!option.chunk.empty()) acknowledge(option.chunk, answers);
-    return {};
+    return added;
 }
 
 }  // namespace
@@ -311,9 +318,10 @@ Status decode(std::string_view messages, const codec::DecompressLimits& limits, 
                 continue;
             }
         }
+        const size_t answered = answers.size();
         Status decoded = decode_message(in, limits, partials, to, answers);
         if (decoded.ok()) continue;
-        if (key) to.abandon_unique_message(*key);
+        if (key && answers.size() == answered) to.abandon_unique_message(*key);
         if (first_error.ok()) first_error = std::move(decoded);
         in = begin;
         in.skip();

@@ -153,7 +153,7 @@ void LineBuilder::add(int64_t time_ns, std::string_view text) {
     end_line();
     const int64_t sent_ns = time_ns;
     const bool is_replaced = tolerates_wrong_clocks_ && time_ns != 0 && !takes(time_ns) &&
-                             (time_ns < YEAR_2001_NS || (time_ns > times_.newest_ns && !times_.is_clock_behind));
+                             (time_ns < YEAR_2001_NS || time_ns > times_.newest_ns);
     if (time_ns == 0 || is_replaced) {
         time_ns = times_.now_ns;
         has_arrival_times_ = true;
@@ -172,8 +172,9 @@ void LineBuilder::add(int64_t time_ns, std::string_view text) {
     }
     if (time_ns > times_.newest_ns)
         return refuse(LineRefusal::too_far_ahead,
-                      fmt::format("timestamp is {} minutes in the future (logs.future_max)",
-                                  (time_ns - times_.now_ns) / MINUTE_NS),
+                      fmt::format("timestamp is {} minutes in the future (logs.future_max){}",
+                                  (time_ns - times_.now_ns) / MINUTE_NS,
+                                  times_.is_clock_behind ? "; the server's clock appears to be behind" : ""),
                       text);
     has_unique_times_ = has_unique_times_ || time_ns % MS_NS != 0 ||
                         (!lines_->lines.empty() && lines_->lines.back().time_ns != time_ns);

@@ -78,6 +78,7 @@ void LineReceiver::write() {
     const Result<LineOutcome> written = patience_.insist([&] {
         refused = {};
         LineBuilder lines = sink_.begin(model::DEFAULT_TENANT);
+        lines.tolerate_wrong_clocks();  // a retry for one timestamp would block every sender
         for (Piece& piece : pieces_)
             decode(piece, lines, refused);
         return sink_.write(std::move(lines));

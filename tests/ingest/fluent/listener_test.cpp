@@ -236,3 +236,24 @@ TEST_CASE("a line of any length loses no part, also when the server stops before
         stored += line.text.size();
     CHECK(stored == 20 * 16'384 + 1);
 }
+
+TEST_CASE("a chunk whose last event is truncated is acknowledged and reported") {
+    const std::string entry = raw("\x92") + TIME + record("no stock");
+    const std::string message =
+        raw("\x93") + text("shop") + bytes(entry + entry + entry.substr(0, 14)) + option(text("size") + "\x03");
+    const Read read(message);
+    CHECK_FALSE(read.ok);
+    CHECK(read.sink.lines.size() == 2);
+    CHECK(read.answers.ends_with("id-1"));
+}
+
+TEST_CASE("Fluent events from the future are stored on arrival while the server's clock is behind") {
+    const ingest::LogConfig config;
+    const int64_t now_ns = 1'795'340'000'000'000'000;
+    ingest::LineBuilder lines("default", config, {.now_ns = now_ns, .newest_ns = now_ns, .is_clock_behind = true});
+    std::string answers;
+    CHECK(ingest::fluent::decode(lines.keep(raw("\x93") + text("shop") + TIME + record("a")), {}, lines, answers).ok());
+    const auto stored = lines.finish();
+    REQUIRE(stored->lines.size() == 1);
+    CHECK(stored->lines[0].time_ns == now_ns);
+}
