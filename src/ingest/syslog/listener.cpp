@@ -40,7 +40,8 @@ Result<std::unique_ptr<LineReceiver>> open(const SyslogConfig& config, const Par
         stream.accept_tls = accept_tls;
         intake.open_tcp(config.tls_listen, stream, limit);
     };
-    protocol.decode = [mapper = std::make_shared<MessageMapper>(zone), own_host = parts.own_host](
+    const auto redact = [&sink = parts.sink](std::string_view text) { return sink.redact(text); };
+    protocol.decode = [mapper = std::make_shared<MessageMapper>(zone, redact), own_host = parts.own_host](
                           const LineMessage& message, LineBuilder& to) -> Status {
         const bool is_own = net::is_loopback_host(message.sender);
         mapper->add(message.bytes, is_own ? std::string_view(own_host) : message.sender, message.arrived_ns, to);

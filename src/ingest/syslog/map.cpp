@@ -8,11 +8,24 @@ namespace {
 /// A relay may deliver its queue late, so a timestamp with a time zone is trusted for longer than one without.
 constexpr int64_t ZONED_LAG_NS_MAX = 86'400'000'000'000;
 
+/// `password: x` looks like a tag and a text. Redaction needs the name, so such a tag stays in the text. Without a header it is
+/// no program either.
+void restore_secret_name(Message& message, const MessageMapper::Redact& redact) {
+    if (message.app.empty() || message.text.empty() || message.text.data() < message.app.data()) return;
+    const std::string_view tag(message.app.data(), message.text.data());
+    if (!tag.ends_with(": ")) return;
+    const std::string probe = fmt::format("{}value", tag);
+    if (redact(probe) == probe) return;
+    message.text = {tag.data(), tag.size() + message.text.size()};
+    if (message.time_text.empty()) message.app = message.process = {};
+}
+
 }  // namespace
 
 void MessageMapper::add(std::string_view bytes, std::string_view host, int64_t arrived_ns, LineBuilder& to) {
     Message message = decode(bytes, clock_, arrived_ns);
     if (message.text.empty() && message.app.empty() && message.fields.empty()) return;  // a blank line
+    if (redact_) restore_secret_name(message, redact_);
     std::vector<model::Label> source;
     const std::string_view from = message.host.empty() ? to.keep(std::string(host)) : utf8_text(message.host, to);
     if (!from.empty()) source.push_back({"host", from});

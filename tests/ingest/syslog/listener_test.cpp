@@ -1,5 +1,6 @@
 #include "ingest/syslog/listener.h"
 
+#include "ingest/syslog/map.h"
 #include "support/datagrams.h"
 #include "support/locked_lines.h"
 
@@ -123,4 +124,21 @@ TEST_CASE("a NUL ends a syslog message on TCP, and structured data alone is a me
     for (const auto& line : f.lines.wait(4))
         texts.insert(line.labels.contains("door") ? "door" : line.text);
     CHECK(texts == std::set<std::string>{"one", "x" + nul + "y", "door", "two"});
+}
+
+TEST_CASE("a syslog tag that names a secret does not hide the value from redaction") {
+    const auto secrets = ingest::LineSecrets::make({.secrets = {"token"}}).value();
+    ingest::syslog::MessageMapper mapper({}, [&](std::string_view text) { return secrets.redact(text); });
+    const auto stored = [&](std::string_view message) {
+        tests::RecordedLines sink;
+        ingest::LineBuilder lines = sink.begin("default");
+        mapper.add(lines.keep(std::string(message)), "h", lines.now_ns(), lines);
+        REQUIRE(sink.write(std::move(lines)).ok());
+        return sink.lines.at(0).stream + " " + secrets.redact(sink.lines.at(0).text);
+    };
+    CHECK(stored("<12>password: hunter2") == R"({host="h",service_name="unknown_service"} password: [token])");
+    CHECK(stored("<12>shop: hunter2") == R"({host="h",service_name="shop"} hunter2)");
+    for (const char* message :
+         {"<12>Cookie: sid=hunter2", "<12>X-Auth-Token: hunter2", "<12>Nov 22 11:59:00 web01 api_key: hunter2"})
+        CHECK(stored(message).find("hunter2") == std::string::npos);
 }
