@@ -1,6 +1,5 @@
 #include "ingest/xray/decode.h"
 
-#include "base/utf8.h"
 #include "codec/lenient_json.h"
 #include "ingest/xray/map.h"
 
@@ -16,8 +15,8 @@ Result<JsonView> decode_datagram(std::string_view datagram) {
     model::TraceId trace{};
     const std::string trace_id = document.string_or("trace_id", "");
     if (!read_trace_id(trace_id, trace))
-        return make_error(Code::invalid, "'{}' is not an X-Ray trace ID, such as 1-581cf771-a006649127e371903a2de979",
-                          trace_id.substr(0, utf8_prefix(trace_id.substr(0, 40))));
+        return make_error(Code::invalid,
+                          "trace_id is not an X-Ray trace ID, such as 1-581cf771-a006649127e371903a2de979");
     return document;
 }
 

@@ -58,8 +58,9 @@ class Mapper {
 
         const std::string space = from.string_or("namespace", "");
         const bool is_part = parent != model::SpanId{} || from.string_or("type", "") == "subsegment";
-        out.span.kind = !is_part ? SpanKind::server : space.empty() ? SpanKind::internal : SpanKind::client;
-        if (is_part && !space.empty()) out.tags.push_back(text_attribute("peer.service", out.span.name));
+        const bool is_call = is_part && (space == "remote" || space == "aws");
+        out.span.kind = !is_part ? SpanKind::server : is_call ? SpanKind::client : SpanKind::internal;
+        if (is_call) out.tags.push_back(text_attribute("peer.service", out.span.name));
 
         const JsonView annotations = from.get("annotations");
         add_members(annotations, out.tags, to_);

@@ -169,3 +169,26 @@ TEST_CASE("X-Ray's SDKs are told which share of requests to trace") {
     request.body = "x";
     CHECK(router.find("POST", "/SamplingTargets").route->handler(request).status == 400);
 }
+
+TEST_CASE("only subsegments in the namespaces remote and aws are client spans") {
+    for (const std::string space : {"remote", "aws", "local"}) {
+        Joined joined;
+        REQUIRE(joined.take(document(R"("id":"0000000000000001","name":"web","subsegments":[)"
+                                     R"({"id":"0000000000000002","name":"a","start_time":1000,"end_time":1000.1,)"
+                                     R"("namespace":")" +
+                                     space + "\"}]")) == 2);
+        CHECK(joined.taken.back().batch().spans[1].kind ==
+              (space == "local" ? model::SpanKind::internal : model::SpanKind::client));
+    }
+}
+
+TEST_CASE("the error for an invalid X-Ray trace ID does not quote it") {
+    Joined joined;
+    const Status taken = joined.parts.take(R"({"format":"json","version":1})"
+                                           "\n"
+                                           R"({"name":"a","trace_id":"ann@shop.example"})",
+                                           joined.taken.emplace_back());
+    REQUIRE_FALSE(taken.ok());
+    CHECK(taken.error().message.starts_with("trace_id is not an X-Ray trace ID"));
+    CHECK(taken.error().message.find("ann@") == std::string::npos);
+}
