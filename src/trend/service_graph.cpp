@@ -51,6 +51,11 @@ bool wraps(const WaitingSpan& outer, const WaitingSpan& inner) {
            !inner.link && !inner.error_part;
 }
 
+/// Datadog gives a database call the service name of the database. Its caller is then the parent's service.
+bool is_named_after_database(const WaitingSpan& span) {
+    return span.database && span.peer == span.service;
+}
+
 /// Zipkin's way: the server's span has the id of the client's.
 bool shares_id(const model::SpanBatch& batch, const model::Span& span) {
     const auto attributes = batch.attributes_of(span.attributes);
@@ -180,12 +185,14 @@ bool ServiceGraph::pair(WaitingSpan& caller, WaitingSpan& called) {
     else if (caller.service == called.service)
         return true;
     if (caller.database) return true;
+    if (is_named_after_database(called)) called.counted = true;
+    const bool is_own_call = !by_call && calls(called.kind);  // the child is the whole call; its parent does more
     const bool message = caller.kind == SpanKind::producer || called.kind == SpanKind::consumer;
     count({.client = caller.service->name,
            .server = called.service->name,
            .type = message ? MESSAGING : "",
            .virtual_node = "",
-           .failed = caller.failed || called.failed,
+           .failed = called.failed || (caller.failed && !is_own_call),
            .client_ns = by_call ? std::optional(caller.duration_ns) : std::nullopt,
            .server_ns = indirect && !message ? caller.duration_ns : called.duration_ns,
            .late_slot = called.late_slot});
@@ -307,7 +314,7 @@ void ServiceGraph::let_wait() {
         ++budget_.used;
         WaitingSpan& added = window_.push(span);
         find_others(added);
-        if (!added.database || added.delegated || added.counted) continue;
+        if (!added.database || added.delegated || added.counted || is_named_after_database(added)) continue;
         added.counted = true;
         count({added.service->name, added.peer->name, DATABASE, "", added.failed, added.duration_ns, added.duration_ns,
                added.late_slot});
@@ -330,6 +337,9 @@ void ServiceGraph::settle_oldest() {
                    span.failed, std::nullopt, span.duration_ns, span.late_slot});
         }
     }
+    if (is_named_after_database(span) && !span.delegated && !span.counted)  // no parent in another service came
+        count({span.service->name, span.peer->name, DATABASE, "", span.failed, span.duration_ns, span.duration_ns,
+               span.late_slot});
     window_.pop();
     --budget_.used;
     release(span.service);

@@ -151,6 +151,23 @@ TEST_CASE("databases on localhost are named after their system") {
     CHECK(f.edges() == "shop>postgresql database 1/0; shop>redis database 1/0");
 }
 
+TEST_CASE("a database span with the service name of the database is one call with its own status") {
+    const Wanted view{.service = "web", .kind = SpanKind::internal, .status = SpanStatus::error, .id = 2, .parent = 1};
+    const Wanted query{
+        .service = "sqlite", .kind = SpanKind::client, .id = 3, .parent = 2, .attributes = {{"db.system", "sqlite"}}};
+    for (const bool view_first : {true, false}) {
+        Fixture f;
+        f.put(view_first ? view : query);
+        f.put(view_first ? query : view);
+        f.graph.settle(INT64_MAX, 60'000, true);
+        CHECK(f.edges() == "web>sqlite 1/0");
+    }
+    Fixture alone;  // a service may have the name of its database
+    alone.put(query);
+    alone.graph.settle(INT64_MAX, 60'000, true);
+    CHECK(alone.edges() == "sqlite>sqlite database 1/0");
+}
+
 TEST_CASE("one message may have many consumers") {
     Fixture f;
     f.put({.service = "orders", .kind = SpanKind::producer, .id = 2});
