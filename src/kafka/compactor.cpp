@@ -201,10 +201,9 @@ Status Compactor::look_at(const Topic& topic, uint32_t number, bool all) {
     const int64_t now_ms = broker_.clock().settled_ms();
     if (const int64_t lag_ms = compaction_lag_ms_min(topic.info); lag_ms > 0 && to > from)
         to = std::min(to, TRY(partition.appended_before(from, now_ms - lag_ms)));
-    if (to <= from) {
-        const bool expires = before && TRY(oldest_tombstone_ms(key, *before)) < now_ms - keep_deleted_ms(topic.info);
-        return expires ? compact(topic, key, partition, from) : Status();
-    }
+    all = all && to > from;
+    if (before && TRY(oldest_tombstone_ms(key, *before)) < now_ms - keep_deleted_ms(topic.info)) all = true;
+    if (to <= from) return all ? compact(topic, key, partition, from) : Status();
     if (const int64_t lag_ms = compaction_lag_ms_max(topic.info); lag_ms != INT64_MAX && !all)
         all = TRY(partition.appended_before(from, now_ms - lag_ms)) > from;
     const auto fresh = static_cast<double>(to - from);

@@ -86,12 +86,12 @@ bool is_own_group(const GroupKey& key) {
 }
 
 std::string ingestion_group(std::span<const TopicIntake> all, const TopicIntake& intake) {
-    const auto first = std::ranges::find_if(all, [&](const TopicIntake& other) {
+    const auto readers = std::ranges::count_if(all, [&](const TopicIntake& other) {
         return other.topic == intake.topic && other.external.brokers == intake.external.brokers &&
                (other.tenant == intake.tenant || !intake.external.brokers.empty());
     });
-    const bool is_first = first == all.end() || (first->tenant == intake.tenant && first->as == intake.as);
-    return is_first ? std::string(INGESTION_GROUP) : fmt::format("{}{}-{}", INGESTION_PREFIX, intake.tenant, intake.as);
+    return readers <= 1 ? std::string(INGESTION_GROUP)
+                        : fmt::format("{}{}-{}", INGESTION_PREFIX, intake.tenant, intake.as);
 }
 
 bool is_ingestion_offset(const KafkaConfig& config, const GroupKey& group, std::string_view topic) {

@@ -74,7 +74,7 @@ class OffsetExpiry {
     std::optional<int64_t> leading_since_ms_;  // monotonic
 };
 
-/// The consumer group of one entry of `kafka.ingest`. Further entries for the same topic each have their own.
+/// The consumer group of one entry of `kafka.ingest`. Entries that share a topic each have their own.
 [[nodiscard]] std::string ingestion_group(std::span<const TopicIntake> all, const TopicIntake& intake);
 
 }  // namespace belfry::kafka

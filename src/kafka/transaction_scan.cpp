@@ -51,7 +51,7 @@ TransactionReader::TransactionReader(BatchCursor cursor, const queue::Record& fi
 Result<queue::RecordPtr> TransactionReader::next(const Partition& partition) {
     while (state_ == State::open) {
         const uint64_t stable_end = partition.stable_end();  // before the read, so that the marker is not missed
-        const uint64_t wanted = cursor_.offset();
+        const uint64_t wanted = std::max(cursor_.offset(), first_);  // a gap before the first batch does not count
         queue::RecordPtr batch = TRY(cursor_.peek(partition));
         if (cursor_.offset() > wanted && wanted < partition.begin()) may_be_truncated_ = true;
         // The producer's next batch may belong to another transaction.

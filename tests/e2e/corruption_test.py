@@ -229,8 +229,9 @@ def test_a_catalog_that_is_behind_the_trimmed_wal_is_refused():
         with tempfile.TemporaryDirectory() as scratch:
             check(belfry("backup", scratch + "/copy", "--data", server.data).returncode == 0, "backup")
             check(os.path.exists(scratch + "/copy/clock"), "a new server's backup has the clock state")
-        for _ in range(4):
-            fill(server)
+        for i in range(8):  # no spans, which would stay in the WAL after the shutdown
+            lines = [[str(NOW_S * 10**9 + k), random.Random(i * 100 + k).randbytes(2000).hex()] for k in range(100)]
+            check(push(server, {"job": str(i)}, lines)[0] == 204, "push")
         server.stop()
         with open(f"{server.data}/catalog.sqlite", "wb") as file:
             file.write(outdated)

@@ -414,3 +414,21 @@ TEST_CASE("a transaction whose marker is removed does not continue into its prod
         CHECK(last == 3);
     }
 }
+
+TEST_CASE("the first transaction after the compacted records is read whole") {
+    Compacted c;
+    c.put({{"a", "1"}}, {7, 0});
+    REQUIRE(c.partition().end_transaction(7, 0, true, 1).ok());
+    REQUIRE(c.compactor->run_once(true).ok());
+    c.put({{"b", "1"}}, {7, 0});
+    c.put({{"c", "1"}}, {7, 0});
+    REQUIRE(c.partition().end_transaction(7, 0, true, 1).ok());
+    std::vector<std::vector<uint64_t>> transactions;
+    int64_t budget_bytes = 1 << 20;
+    for (TransactionScan scan(0); auto found = scan.find(c.partition(), 5, budget_bytes).value(); scan.pass()) {
+        transactions.emplace_back();
+        while (const queue::RecordPtr batch = found->next(c.partition()).value())
+            transactions.back().push_back(batch->offset);
+    }
+    CHECK(transactions == std::vector<std::vector<uint64_t>>{{0}, {2, 3}});
+}

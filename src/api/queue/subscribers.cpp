@@ -48,11 +48,16 @@ Result<http::Response> Subscribers::add(const http::Request& request, Wanted wan
     const kafka::Topic& topic = *one->wanted.topic;
     const auto saved =
         one->wanted.group.group.empty() ? kafka::Broker::Offsets() : broker_.offsets_of(one->wanted.group);
+    // If the group has read this topic before, a partition without an offset was added since.
+    const bool resumes = one->wanted.partitions.empty() && std::ranges::any_of(saved, [&](const auto& offset) {
+                             return offset.first.topic == topic.info.id;
+                         });
     for (uint32_t i = 0; i < topic.partitions.size(); ++i) {
         if (!one->wanted.partitions.empty() && !one->wanted.partitions.contains(i)) continue;
         const auto at = saved.find({topic.info.id, i});
-        const uint64_t from =
-            at != saved.end() ? static_cast<uint64_t>(at->second.offset) : TRY(start(*topic.partitions[i]));
+        const uint64_t from = at != saved.end() ? static_cast<uint64_t>(at->second.offset)
+                              : resumes         ? 0
+                                                : TRY(start(*topic.partitions[i]));
         one->feeds.try_emplace(i, one->wanted.mode, i, from, broker_.config());
         if (at == saved.end()) one->acknowledged[i] = from;  // or a reconnect would start this partition anew
     }

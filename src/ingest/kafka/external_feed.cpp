@@ -28,8 +28,11 @@ Result<std::unique_ptr<ExternalFeed>> ExternalFeed::open(const belfry::kafka::To
                                                          std::string_view installation,
                                                          Failing failing,
                                                          const std::string& group) {
+    belfry::kafka::ClientSettings required = {{"enable.auto.commit", "false"}};
+    // Entries that share a topic may also share their properties, and would then split its partitions.
+    if (group != "belfry") required.emplace_back("group.id", fmt::format("{}-{}", group, installation));
     ExternalClient client = TRY(
-        belfry::kafka::open_client(RD_KAFKA_CONSUMER, intake.external, {{"enable.auto.commit", "false"}},
+        belfry::kafka::open_client(RD_KAFKA_CONSUMER, intake.external, required,
                                    {{"client.id", "belfry"},
                                     {"group.id", group},
                                     {"group.instance.id", fmt::format("{}-{}-{}", group, installation, intake.topic)},

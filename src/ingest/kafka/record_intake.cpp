@@ -81,6 +81,7 @@ bool needs_own_request(const FeedFormat& format, std::string_view value) {
         std::string_view line = value.substr(0, value.find('\n'));
         value.remove_prefix(std::min(line.size() + 1, value.size()));
         line = line.substr(0, line.find_last_not_of(" \t\r") + 1);
+        line.remove_prefix(std::min(line.find_first_not_of(" \t"), line.size()));
         if (line == "# EOF") return true;
         if (!line.empty() && !line.starts_with('#') && !ends_in_timestamp(line, is_influx)) return true;
     }
@@ -134,11 +135,13 @@ std::optional<uint64_t> RecordIntake::send(const Body& records) const {
     request.body = body;
     const http::Response answer = send_(std::move(request));
     if (answer.status < 300) return 0;
-    if (answer.status == 429 || answer.status >= 500) return std::nullopt;
+    const bool is_retried = answer.status == 429 || answer.status >= 500;
     uint64_t more = 0;
     if (refusal_log.allow(&more))
-        log_warn("kafka", "records from a topic were rejected",
+        log_warn("kafka",
+                 is_retried ? "cannot ingest records from a topic; retrying" : "records from a topic were rejected",
                  {{"path", format_.path}, {"answer", std::string_view(answer.body).substr(0, 300)}, {"more", more}});
+    if (is_retried) return std::nullopt;
     return std::min(rejected_count(answer.body).value_or(records.records), records.records);
 }
 

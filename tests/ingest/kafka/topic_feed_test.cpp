@@ -62,7 +62,7 @@ TEST_CASE("records of a topic are sent on once; what is busy gets them again, wh
 TEST_CASE("a backlog gives the same samples as single records, and each entry for a topic gets all of them") {
     Feeds f;
     std::vector<kafka::BatchRecord> records;
-    for (const char* value : {"up 1 1000", "up 2 2000", "up 3 3\n# EOF", "up{a=\"b 1\"} 4", "up 5"})
+    for (const char* value : {"up 1 1000", "up 2 2000", "up 3 3\n# EOF", "up{a=\"b 1\"} 4", " up 5"})
         records.push_back(
             {.timestamp_ms = 100 + static_cast<int64_t>(records.size()), .key = {}, .value = value, .headers = {}});
     const std::string batch = kafka::make_batch(records);
@@ -77,5 +77,5 @@ TEST_CASE("a backlog gives the same samples as single records, and each entry fo
     CHECK(f.sent.back().starts_with("- up 1 1000\nup 2"));
     f.sent.pop_back();
     CHECK(f.sent == std::vector<std::string>{"- up 1 1000\nup 2 2000\n", "102 up 3 3\n# EOF\n", "103 up{a=\"b 1\"} 4\n",
-                                             "104 up 5\n"});
+                                             "104  up 5\n"});
 }
