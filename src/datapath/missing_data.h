@@ -18,7 +18,7 @@ namespace belfry::datapath {
 /// silently. Call it before opening that entry.
 [[nodiscard]] Status check_not_lost(FileSystem& files, const Layout& data, const Entry& row, const queue::Queue& wal);
 
-/// Notices a database that lacks records which the WAL no longer has, as after the loss of its `-wal` file. A single node fails.
+/// Notices a database that lacks records which were trimmed from the WAL, as after the loss of its `-wal` file. A single node fails.
 /// A replica reports corruption, which starts its repair.
 [[nodiscard]] Status check_not_behind(FileSystem& files,
                                       const Layout& data,

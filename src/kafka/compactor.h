@@ -51,7 +51,7 @@ class Compactor {
     [[nodiscard]] Status load(PartitionKey key, CompactedPlace& place) const;
     /// Lists the files of `places_` (journal/inventory.h).
     [[nodiscard]] Status save_inventory() const;
-    /// `places_` must no longer have these files.
+    /// These files must not be in `places_`.
     [[nodiscard]] Status remove_files(const std::vector<PartitionKey>& keys) const;
     /// Nothing of it leaves the log before it is compacted.
     [[nodiscard]] Status keep(const Topic& topic);

@@ -59,7 +59,7 @@ Result<http::Response> Subscribers::add(const http::Request& request, Wanted wan
                               : resumes         ? 0
                                                 : TRY(start(*topic.partitions[i]));
         one->feeds.try_emplace(i, one->wanted.mode, i, from, broker_.config());
-        if (at == saved.end()) one->acknowledged[i] = from;  // or a reconnect would start this partition anew
+        if (at == saved.end()) one->acknowledged[i] = from;  // committed, so that a reconnect resumes here
     }
     const std::weak_ptr<Subscriber> weak = one;
     const size_t window_bytes = [&] {

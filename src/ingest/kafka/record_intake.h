@@ -20,7 +20,7 @@ class RecordIntake {
     /// Both outlive this.
     RecordIntake(const belfry::kafka::TopicIntake& intake, const Send& send);
 
-    /// Null and empty ones are passed over. False: enough for one sending. `time_ms`: for samples without a timestamp.
+    /// Null and empty values are skipped. False: the batch is full. `time_ms`: for samples without a timestamp.
     bool add(std::optional<std::string_view> value, int64_t time_ms);
     /// All that was added. False: whoever takes them is busy; the same again later. What is refused is counted and logged.
     [[nodiscard]] bool send();

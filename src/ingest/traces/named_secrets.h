@@ -16,10 +16,9 @@ inline constexpr std::string_view SECRET_WORDS =
     R"(|secret|(?:api|secret|private|access|account|encryption)[_.-]?key|[_.-]token|(?-i:[a-z]Token))"
     R"(|(?:access|refresh|auth|id|session|api|csrf|xsrf|bearer|private|security|deploy|vault)token))";
 
-/// Finds values that stand behind such a name in a text, as programs write them: in JSON (also within a text of JSON), in
-/// dictionaries, URL-encoded and multipart forms, logfmt, headers, command options and argument lists, XML, SQL, connection strings, and the
-/// credentials and signatures of URLs. Immutable; any
-/// thread.
+/// Finds the values that follow such a name in a text: in JSON (also nested in a JSON string), dictionaries, URL-encoded and
+/// multipart forms, logfmt, headers, command options and argument lists, XML, SQL, connection strings, and the credentials and
+/// signatures of URLs. Immutable; any thread.
 class NamedSecrets {
   public:
     [[nodiscard]] static Result<NamedSecrets> make();
