@@ -61,7 +61,7 @@ LINK_tsan := -fsanitize=thread -Wl,--wrap=syscall -x c config/build/tsan_close.c
 MOLD := $(shell command -v mold >/dev/null && echo -fuse-ld=mold)
 LINK = $(COMPILER) -pthread $(LINK_$(BUILD)) $(if $(filter release,$(BUILD)),,$(MOLD)) $(LDFLAGS)
 # everything with an archive is linked statically; libc and libm stay dynamic
-LDLIBS := $(RDKAFKA) -Wl,-Bstatic -lyaml -lraft -lsqlite3 -llmdb -luv_a -lre2 -lsnappy -llz4 -lzstd -lz -llzma -lbz2 -lssl -lcrypto \
+LDLIBS := $(RDKAFKA) -Wl,-Bstatic -lbpf -lelf -lyaml -lraft -lsqlite3 -llmdb -luv_a -lre2 -lsnappy -llz4 -lzstd -lz -llzma -lbz2 -lssl -lcrypto \
   -lnghttp2 -Wl,-Bdynamic -lm -ldl
 
 # $(call build,TYPE,GOALS): builds in parallel, after a dry run that counts the steps for the progress display
@@ -97,7 +97,7 @@ INNER_OBJECTS := $(if $(INNER_SOURCES),$(call units,inner,$(filter $(INNER_SOURC
 HOT_OBJECTS := $(INNER_OBJECTS) $(call units,hot$(if $(ROOMS),-rooms),$(filter-out $(COLD_SOURCES) $(INNER_SOURCES),$(SOURCES)))
 COLD_OBJECTS := $(call units,cold$(if $(ROOMS),-rooms),$(filter $(COLD_SOURCES),$(SOURCES)))
 # The linker keeps the first copy of an inline function, and that has to be the optimized one.
-OBJECTS := $(HOT_OBJECTS) $(COLD_OBJECTS)
+OBJECTS := $(HOT_OBJECTS) $(COLD_OBJECTS) $(OUT)/embedded.o
 
 # Each optimization level has its own precompiled header, named after the level.
 HOT := $(or $(HOT_$(BUILD)),-O0)
@@ -153,6 +153,15 @@ $(BIN): $(RDKAFKA) $(OUT)/web.o $(OBJECTS) $(OUT)/main.o $(call record,$(BIN).in
 release dev asan tsan: compile_commands.json
 compile_commands.json: | build/deps.stamp
 	@python3 -B config/build/compile_commands.py $@ c++ -std=c++20 $(WARNINGS) $(WARNINGS_clang) $(INCLUDES) -include src/base/std.h
+
+# ------------------------------------------------------------------ embedded files
+# base/embedded.h finds them by file name.
+EMBEDDED := $(sort $(wildcard src/query/pxl/*.pxl src/query/pxl/library/*))
+$(OUT)/embedded.o: $(EMBEDDED) $(call record,$(OUT)/embedded.inputs,files: $(EMBEDDED))
+	@{ echo '.section .data.rel.ro,"aw"; .global belfry_embedded_table; .balign 8; belfry_embedded_table:'; \
+	  for file in $(EMBEDDED); do echo ".quad 1f, 2f, 3f; .pushsection .rodata; 1: .asciz \"$${file##*/}\"; .balign 8"; \
+	    echo "2: .incbin \"$$file\"; 3: .popsection"; done; \
+	  echo '.quad 0, 0, 0; .section .note.GNU-stack,"",%progbits'; } | $(CC) -c -x assembler - -o $@
 
 # ------------------------------------------------------------------ web
 # Directories are included, because deleting a file changes only its directory.

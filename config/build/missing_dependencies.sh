@@ -19,6 +19,8 @@ SQLite sqlite3.h sqlite3
 LMDB lmdb.h lmdb
 libuv uv.h uv_a
 libraft raft.h raft
+libbpf bpf/libbpf.h bpf
+libelf libelf.h elf
 OpenSSL openssl/ssl.h ssl
 nghttp2 nghttp2/nghttp2.h nghttp2
 RE2 re2/re2.h re2
