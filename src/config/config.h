@@ -9,6 +9,7 @@
 #include "api/auth/auth_config.h"
 #include "api/identity/identity_config.h"
 #include "api/prometheus/bulk_config.h"
+#include "capture/capture_config.h"
 #include "catalog/alarm_store_config.h"
 #include "catalog/catalog_config.h"
 #include "cluster/links/cluster_config.h"
@@ -94,6 +95,7 @@ struct Config {
     ingest::fluent::FluentConfig fluent;
     ingest::gelf::GelfConfig gelf;
     cluster::ClusterConfig cluster;
+    capture::CaptureConfig capture;
 };
 
 }  // namespace belfry::config

@@ -9,6 +9,7 @@
 #include "api/identity/config_keys.h"
 #include "api/prometheus/config_keys.h"
 #include "base/text.h"
+#include "capture/config_keys.h"
 #include "catalog/config_keys.h"
 #include "cluster/links/config_keys.h"
 #include "config/server_keys.h"
@@ -76,6 +77,7 @@ std::vector<Key> make_keys() {
     add(all, &Config::span_limits, ingest::span_limit_keys());
     add(all, &Config::span_rules, ingest::span_rule_keys());
     add(all, &Config::host, ingest::host::host_keys());
+    add(all, &Config::capture, capture::capture_keys());
     add(all, &Config::self, ingest::self::self_keys());
     add(all, &Config::agent, ingest::agent::agent_keys());
     add(all, &Config::transform, alarm::transform_keys());

@@ -18,6 +18,7 @@ ROOMS = [
     ["cluster"],
     ["datapath"],
     ["config"],
+    ["capture"],  # eBPF probes, protocol parsers and process metadata
     ["trend"],  # a consumer that writes samples by the way in
     ["api", "ingest"],
     ["alarm", "consumer", "forward", "notify"],  # forward: a consumer of the queue that speaks HTTP to others
@@ -26,11 +27,12 @@ ROOMS = [
     ["query/vector"],  # what all of them calculate with
     ["query"],
     ["store/metric", "store/trace", "store/blob", "store/log", "store/trend", "store/graph", "catalog", "kafka"],
+    ["store/table"],  # captured tables
     ["store/shelf"],  # what all stores share
     ["store/kv", "queue"],
     ["cluster/links"],
     ["raft"],
-    ["journal", "net", "http"],
+    ["journal", "net", "http", "table"],
     ["codec", "templates"],
     ["model"],
     ["schema"],  # what a table of configuration keys is made of
@@ -57,8 +59,9 @@ THIRD_PARTY = {
     "sqlite3.h": ["catalog", "tests/catalog"],
     "raft.h": ["raft"],
     "raft/": ["raft"],
+    "bpf/": ["capture"],
     "librdkafka/": ["kafka/client"],
-    "nghttp2/": ["http", "tests/support"],
+    "nghttp2/": ["http", "capture", "tests/support"],
     "CLI/": ["config/flag_tree.h"],
     "toml++/": ["config/toml.cpp"],
     "nlohmann/json.hpp": ["base/json.cpp"],

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace belfry::capture {
+
+struct CaptureConfig {
+    bool enabled = false;
+    std::vector<std::string> scope = {"host"};  // "host", "netns" or cgroup paths; empty matches nothing
+    std::vector<std::string> tls_processes;
+    bool redact = true;
+    bool persist = false;
+    bool service_metrics = true;
+    uint64_t table_bytes_max = 128ULL << 20;
+    uint64_t buffer_bytes_max = 32ULL << 20;
+    uint64_t body_bytes_max = 1024;
+    uint64_t routes_max = 100;
+    uint64_t profile_hz = 49;
+    int64_t retention_ms = 24 * 3'600'000LL;
+    int64_t stats_interval_ms = 2000;
+};
+
+}  // namespace belfry::capture

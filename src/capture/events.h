@@ -1,0 +1,61 @@
+#pragma once
+
+#include "table/types.h"
+
+#include <array>
+#include <cstdint>
+#include <string_view>
+
+namespace belfry::capture {
+
+/// The values of the `trace_role` column.
+enum class Role : uint8_t { unknown = 0, client = 1, server = 2 };
+
+enum class Transport : uint8_t { stream, datagram };
+
+struct Endpoint {
+    uint16_t family = 0;                // AF_INET, AF_INET6 or AF_UNIX
+    uint16_t port = 0;                  // in host byte order
+    std::array<uint8_t, 16> address{};  // IPv4 uses the first four bytes
+    bool operator==(const Endpoint&) const = default;
+};
+
+/// What a process did with a socket. The events of one socket arrive in the order of its system calls.
+struct SocketEvent {
+    enum class Kind : uint8_t { open, data, close, connect_failed, retransmit };
+
+    Kind kind = Kind::data;
+    uint64_t socket_id = 0;  // the same for all descriptors and processes that share the socket; never reused
+    int64_t time_ns = 0;     // since the Unix epoch
+    table::Uint128 upid;     // zero for `retransmit`
+    Transport transport = Transport::stream;
+    Role role = Role::unknown;  // known when `connect` or `accept` was seen
+    Endpoint local;
+    Endpoint remote;  // for a datagram, its sender or destination
+    int error = 0;    // `connect_failed` only
+
+    // `data` only
+    bool sent = false;
+    bool decrypted = false;      // plaintext from a TLS library: a second layer with its own offsets
+    uint64_t offset = 0;         // bytes before this event in its direction and layer; a jump means lost events
+    std::string_view bytes;      // valid during the call
+    uint64_t missing_bytes = 0;  // bytes that follow `bytes` and were not copied, as with `sendfile` or a large write
+};
+
+/// The identity of a process, taken in the kernel because it may be gone before /proc is read.
+struct ProcessEvent {
+    enum class Kind : uint8_t {
+        seen,  // precedes the first other event of a process, and follows each exec
+        exit,
+    };
+
+    Kind kind = Kind::seen;
+    int64_t time_ns = 0;
+    table::Uint128 upid;
+    uint64_t cgroup_id = 0;  // inode in the cgroup2 hierarchy
+    std::string_view name;   // valid during the call
+    int exit_code = 0;
+    int signal = 0;
+};
+
+}  // namespace belfry::capture

@@ -1,0 +1,108 @@
+#pragma once
+
+#include "capture/events.h"
+#include "table/schemas.h"
+
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string_view>
+
+namespace belfry::capture {
+
+/// The values of the `protocol` column, as Pixie numbers them.
+enum class Protocol : uint8_t {
+    unknown,
+    http,
+    http2,
+    mysql,
+    cql,
+    pgsql,
+    dns,
+    redis,
+    nats,
+    mongodb,
+    kafka,
+    mux,
+    amqp,
+    tls
+};
+
+enum class Sender : uint8_t { client, server };
+
+/// A part of a byte stream, split at any point, or one whole datagram.
+struct Chunk {
+    std::string_view bytes;
+    uint64_t missing_bytes = 0;  // follow `bytes` in the stream, but were not captured
+    int64_t time_ns = 0;
+};
+
+/// A request with its response. Views are valid during the call.
+struct Exchange {
+    table::TableId table = table::TableId::http_events;
+    int64_t start_ns = 0;  // first byte of the request
+    int64_t end_ns = 0;    // last byte of the response
+    /// The protocol's own columns, without those that identify the connection and without `latency`.
+    std::span<const table::Cell> cells;
+
+    // For service metrics
+    std::string_view operation;  // "GET", "SELECT", "Produce"; empty: not counted as a request
+    std::string_view path;       // HTTP only
+    std::string_view host;       // HTTP only
+    bool failed = false;
+};
+
+class ExchangeSink {
+  public:
+    virtual ~ExchangeSink() = default;
+    virtual void emit(const Exchange& exchange) = 0;
+    /// A request or response was discarded because a limit was reached or its counterpart was lost.
+    virtual void count_discarded() = 0;
+};
+
+struct ParserOptions {
+    Transport transport = Transport::stream;
+    size_t body_bytes_max = 1024;  // longer bodies and statements are truncated
+    /// Replace the credentials that only the protocol can identify, such as the arguments of Redis' AUTH.
+    bool redact = true;
+};
+
+/// A parser holds at most this much, whatever the lengths on the wire say.
+inline constexpr size_t PARSER_BYTES_MAX = 128 << 10;
+
+/// Parses both directions of one connection, which may have begun before capture did. One thread.
+class Parser {
+  public:
+    enum class State : uint8_t {
+        parsing,
+        lost,      // the bytes do not fit the protocol; it is inferred again from later bytes
+        switched,  // the connection continues in another protocol, as after STARTTLS or 101 Switching Protocols
+    };
+
+    virtual ~Parser() = default;
+    [[nodiscard]] virtual State feed(Sender sender, const Chunk& chunk, ExchangeSink& sink) = 0;
+    /// The connection has ended.
+    virtual void close(int64_t /*time_ns*/, ExchangeSink& /*sink*/) {}
+    /// An estimate of the heap memory in use, for the common budget of all connections.
+    [[nodiscard]] virtual size_t memory_bytes() const = 0;
+};
+
+enum class Match : uint8_t {
+    no,
+    need_more,    // the bytes are a prefix of a message of this protocol
+    from_client,  // they begin a request
+    from_server,  // they begin a greeting or a response
+};
+
+struct ProtocolSpec {
+    Protocol protocol = Protocol::unknown;
+    std::string_view name;
+    /// Examines the bytes at the beginning of a message in either direction. It checks several fields, because other traffic must not match.
+    Match (*match)(std::string_view bytes, Transport transport) = nullptr;
+    std::unique_ptr<Parser> (*make)(const ParserOptions& options) = nullptr;
+};
+
+/// In the order of inference: the most distinctive first.
+[[nodiscard]] std::span<const ProtocolSpec> protocols();
+
+}  // namespace belfry::capture

@@ -1,0 +1,49 @@
+#pragma once
+
+#include "base/result.h"
+#include "query/context.h"
+#include "table/column.h"
+
+#include <cstdint>
+#include <functional>
+#include <limits>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace belfry::pxl {
+
+/// A column must equal a text. A source may use it to read less; the executor filters the rows anyway.
+struct EqualityHint {
+    size_t column = 0;  // index in the source's relation
+    std::string value;
+};
+
+struct ScanRequest {
+    std::vector<size_t> columns;  // indexes in the source's relation, in the order of the batch; may be empty
+    int64_t from_ns = std::numeric_limits<int64_t>::min();
+    int64_t to_ns = std::numeric_limits<int64_t>::max();  // exclusive
+    uint64_t cursor = 0;  // the result of an earlier scan: only rows that were added since are read
+    std::vector<EqualityHint> hints;
+};
+
+/// Receives a batch, and returns false when it needs no more.
+using BatchConsumer = std::function<Result<bool>(table::Batch batch)>;
+
+/// A table that scripts can read. Any thread.
+class TableSource {
+  public:
+    virtual ~TableSource() = default;
+    [[nodiscard]] virtual std::string_view name() const = 0;
+    [[nodiscard]] virtual std::string_view description() const = 0;
+    [[nodiscard]] virtual const table::Relation& relation() const = 0;
+    /// Reads exactly the rows in the time range that exist when the scan begins, roughly from oldest to newest.
+    /// Returns the cursor for the next scan of a stream.
+    [[nodiscard]] virtual Result<uint64_t> scan(const ScanRequest& request,
+                                                query::Context& context,
+                                                const BatchConsumer& consume) const = 0;
+    /// The time before which rows have been evicted or were never captured, if there is one.
+    [[nodiscard]] virtual std::optional<int64_t> complete_since_ns() const { return std::nullopt; }
+};
+
+}  // namespace belfry::pxl
