@@ -1,0 +1,112 @@
+#pragma once
+
+#include "capture/protocol/parser.h"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace belfry::capture {
+
+/// The longest prefix of a message that is kept, and the longest header.
+inline constexpr size_t FRAME_BYTES_MAX = 12 << 10;
+
+/// What the first bytes of a message say about it.
+struct FrameHeader {
+    enum class Kind : uint8_t { need_more, invalid, valid };
+
+    Kind kind = Kind::need_more;
+    uint64_t size = 0;                    // of the whole message, header included; at least 1
+    size_t keep_bytes = FRAME_BYTES_MAX;  // how much of it the parser wants to see, header included
+
+    static FrameHeader need_more() { return {}; }
+    static FrameHeader invalid() { return {Kind::invalid}; }
+    static FrameHeader of(uint64_t size, size_t keep_bytes = FRAME_BYTES_MAX) {
+        return {Kind::valid, size, keep_bytes};
+    }
+};
+
+/// A message whose last byte has passed.
+struct Frame {
+    std::string_view bytes;  // from its first byte up to `keep_bytes` or a gap; valid until the next call of `Framer`
+    uint64_t size = 0;
+    int64_t first_ns = 0;
+    int64_t last_ns = 0;
+
+    [[nodiscard]] bool truncated() const { return bytes.size() < size; }
+};
+
+class FrameFormat {
+  public:
+    virtual ~FrameFormat() = default;
+    /// `bytes` begin a message and may extend past its end. Called again with more bytes after `need_more`.
+    [[nodiscard]] virtual FrameHeader measure(Sender sender, std::string_view bytes) const = 0;
+};
+
+/// Splits one direction of a stream into length-prefixed messages. It keeps a bounded prefix of each and skips the
+/// rest, so a gap inside a message is harmless. A message that lies within one chunk is not copied.
+class Framer {
+  public:
+    enum class Step : uint8_t {
+        frame,
+        need_more,  // the chunk is used up
+        invalid,    // the format rejected a header
+        gap,        // a header was not captured, so the position of the next message is unknown
+    };
+
+    explicit Framer(Sender sender) : sender_(sender) {}
+
+    /// Consumes `chunk` up to the end of the next message. After `invalid` and `gap` it expects a message to begin.
+    [[nodiscard]] Step next(const FrameFormat& format, Chunk& chunk, Frame& frame);
+    /// Whether the next byte begins a message.
+    [[nodiscard]] bool idle() const { return seen_bytes_ == 0; }
+    [[nodiscard]] size_t memory_bytes() const { return buffer_.capacity(); }
+
+  private:
+    [[nodiscard]] Step read_header(const FrameFormat& format, Chunk& chunk);
+    void keep(std::string_view bytes);
+    Step restart(Step step);
+
+    Sender sender_;
+    FrameHeader header_;
+    std::string buffer_;
+    uint64_t seen_bytes_ = 0;  // of the current message, kept or not
+    int64_t first_ns_ = 0;
+};
+
+/// A parser of a protocol whose messages announce their size.
+class FramedParser : public Parser, protected FrameFormat {
+  public:
+    [[nodiscard]] State feed(Sender sender, const Chunk& chunk, ExchangeSink& sink) final;
+    void close(int64_t time_ns, ExchangeSink& sink) final;
+    [[nodiscard]] size_t memory_bytes() const final;
+
+  protected:
+    enum class AfterGap : uint8_t {
+        lose,            // a gap over a message boundary ends the parser
+        skip_responses,  // such a gap in the server's direction skips its bytes until the client sends again
+    };
+
+    explicit FramedParser(AfterGap after_gap = AfterGap::lose) : after_gap_(after_gap) {}
+
+    [[nodiscard]] virtual State on_frame(Sender sender, const Frame& frame, ExchangeSink& sink) = 0;
+    /// With `skip_responses`: the responses to the pending requests were skipped, and ended at `end_ns`.
+    virtual void on_responses_skipped(int64_t /*end_ns*/, ExchangeSink& /*sink*/) {}
+    /// No more frames follow: reports or discards what is pending.
+    virtual void on_end(ExchangeSink& sink) = 0;
+    /// The memory of the derived class.
+    [[nodiscard]] virtual size_t state_bytes() const = 0;
+
+  private:
+    void end_skipping(ExchangeSink& sink);
+    State end(State state, ExchangeSink& sink);
+
+    AfterGap after_gap_;
+    State state_ = State::parsing;
+    Framer client_{Sender::client};
+    Framer server_{Sender::server};
+    bool skipping_ = false;
+    int64_t skipped_ns_ = 0;
+};
+
+}  // namespace belfry::capture

@@ -1,0 +1,60 @@
+#include "capture/protocol/pending_requests.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace belfry::capture {
+namespace {
+
+/// Counts the text's size, not its capacity, which moves within the queue can change.
+size_t request_bytes(const PendingRequest& request) {
+    return sizeof(PendingRequest) + request.text.size();
+}
+
+}  // namespace
+
+bool PendingRequests::push(PendingRequest request) {
+    if (bytes_ + request_bytes(request) > PENDING_BYTES_MAX) return false;
+    // A single request is usually answered at once; only a backlog is worth the copy.
+    if (!empty()) request.text.shrink_to_fit();
+    bytes_ += request_bytes(request);
+    requests_.push_back(std::move(request));
+    return true;
+}
+
+PendingRequest PendingRequests::pop() {
+    PendingRequest request = std::move(requests_.front());
+    requests_.pop_front();
+    bytes_ -= request_bytes(request);
+    return request;
+}
+
+void PendingRequests::insert(PendingRequest request, ExchangeSink& sink) {
+    if (take(request.id)) sink.count_discarded();
+    while (!empty() && bytes_ + request_bytes(request) > PENDING_BYTES_MAX) {
+        pop();
+        sink.count_discarded();
+    }
+    if (!push(std::move(request))) sink.count_discarded();
+}
+
+const PendingRequest* PendingRequests::find(uint64_t id) const {
+    const auto found = std::ranges::find(requests_, id, &PendingRequest::id);
+    return found == requests_.end() ? nullptr : &*found;
+}
+
+std::optional<PendingRequest> PendingRequests::take(uint64_t id) {
+    const auto found = std::ranges::find(requests_, id, &PendingRequest::id);
+    if (found == requests_.end()) return std::nullopt;
+    PendingRequest request = std::move(*found);
+    requests_.erase(found);
+    bytes_ -= request_bytes(request);
+    return request;
+}
+
+void PendingRequests::discard_all(ExchangeSink& sink) {
+    for (; !empty(); pop())
+        sink.count_discarded();
+}
+
+}  // namespace belfry::capture

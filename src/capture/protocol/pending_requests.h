@@ -1,0 +1,49 @@
+#pragma once
+
+#include "capture/protocol/parser.h"
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace belfry::capture {
+
+/// The pending requests of a connection, with their text, use at most this much.
+inline constexpr size_t PENDING_BYTES_MAX = 48 << 10;
+
+struct PendingRequest {
+    int64_t start_ns = 0;
+    uint64_t id = 0;             // what the response refers to, in protocols that multiplex
+    int32_t code = 0;            // command, opcode or API key
+    int32_t detail = 0;          // whatever else the parser needs to read the response
+    std::string_view operation;  // static text
+    std::string text;
+};
+
+/// Requests that wait for their response, oldest first. A protocol that answers in order uses `push` and `pop`; one
+/// that multiplexes uses `insert` and `take`.
+class PendingRequests {
+  public:
+    /// Returns false, and stores nothing, when the queue is full.
+    [[nodiscard]] bool push(PendingRequest request);
+    /// The queue must not be empty.
+    PendingRequest pop();
+    [[nodiscard]] const PendingRequest& front() const { return requests_.front(); }
+
+    /// Discards a request with the same ID, and the oldest requests if there is no room.
+    void insert(PendingRequest request, ExchangeSink& sink);
+    [[nodiscard]] const PendingRequest* find(uint64_t id) const;
+    [[nodiscard]] std::optional<PendingRequest> take(uint64_t id);
+
+    void discard_all(ExchangeSink& sink);
+    [[nodiscard]] bool empty() const { return requests_.empty(); }
+    [[nodiscard]] size_t memory_bytes() const { return bytes_; }
+
+  private:
+    std::deque<PendingRequest> requests_;
+    size_t bytes_ = 0;
+};
+
+}  // namespace belfry::capture
