@@ -1,0 +1,53 @@
+#include "capture/probe/procfs.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+
+namespace belfry::capture {
+
+std::string read_procfs(const std::string& path) {
+    std::string content;
+    const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+    if (fd < 0) return content;
+    std::array<char, 4096> block{};
+    for (ssize_t count = 0; (count = ::read(fd, block.data(), block.size())) > 0;)
+        content.append(block.data(), static_cast<size_t>(count));
+    ::close(fd);
+    return content;
+}
+
+std::vector<std::string_view> procfs_fields(std::string_view text, char separator) {
+    std::vector<std::string_view> fields;
+    while (!text.empty()) {
+        const size_t end = std::min(text.find(separator), text.size());
+        if (end > 0) fields.push_back(text.substr(0, end));
+        text.remove_prefix(std::min(end + 1, text.size()));
+    }
+    return fields;
+}
+
+std::string_view procfs_value(std::string_view text, std::string_view prefix) {
+    for (const std::string_view line : procfs_fields(text, '\n')) {
+        if (line.starts_with(prefix))
+            return line.substr(std::min(line.find_first_not_of(" \t", prefix.size()), line.size()));
+    }
+    return {};
+}
+
+uint64_t procfs_hex(std::string_view text) {
+    uint64_t value = 0;
+    std::from_chars(text.data(), text.data() + text.size(), value, 16);
+    return value;
+}
+
+uint64_t inode_of_path(const std::string& path) {
+    struct stat status {};
+    return ::stat(path.c_str(), &status) == 0 ? status.st_ino : 0;
+}
+
+}  // namespace belfry::capture

@@ -1,0 +1,21 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace belfry::capture {
+
+/// The content of a file in /proc; empty if it cannot be read, as when the process has exited.
+[[nodiscard]] std::string read_procfs(const std::string& path);
+/// The non-empty parts of `text` between separators.
+[[nodiscard]] std::vector<std::string_view> procfs_fields(std::string_view text, char separator);
+/// The rest of the first line that starts with `prefix`, without leading white space; empty if there is none.
+[[nodiscard]] std::string_view procfs_value(std::string_view text, std::string_view prefix);
+/// 0 if `text` does not start with a hexadecimal number.
+[[nodiscard]] uint64_t procfs_hex(std::string_view text);
+/// Follows symbolic links; 0 if the file is missing or inaccessible.
+[[nodiscard]] uint64_t inode_of_path(const std::string& path);
+
+}  // namespace belfry::capture
