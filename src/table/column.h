@@ -15,6 +15,10 @@ namespace belfry::table {
 /// Strings, stored back to back. Holds less than 4 GiB.
 class StringPool {
   public:
+    StringPool() = default;
+    /// `ends` holds the ascending end offset of each string in `bytes`.
+    StringPool(std::string bytes, std::vector<uint32_t> ends) : bytes_(std::move(bytes)), ends_(std::move(ends)) {}
+
     void push_back(std::string_view text) {
         bytes_.append(text);
         ends_.push_back(static_cast<uint32_t>(bytes_.size()));
