@@ -1,57 +1,121 @@
 #include "query/quantile_sketch.h"
 
+#include "base/bytes.h"
+
 #include <algorithm>
 #include <cmath>
 
 namespace belfry::query {
 namespace {
 
-constexpr double GROWTH = 1.02;  // from one limit to the next
-// The logarithm of the smallest double to this base is about -37,600: numbers of positive values stay positive.
-constexpr int32_t SHIFT = 40'000;
-
-/// Ascending with the value; 0 is that of zero.
-int32_t number_of(double value) {
-    if (value == 0) return 0;
-    static const double SCALE = 1 / std::log(GROWTH);
-    const auto number = static_cast<int32_t>(std::ceil(std::log(std::fabs(value)) * SCALE)) + SHIFT;
-    return value < 0 ? -number : number;
-}
-
-/// In the middle of the bucket, as far from one limit as from the other.
-double value_of(int32_t number) {
-    if (number == 0) return 0;
-    const double magnitude = 2 * std::pow(GROWTH, std::abs(number) - SHIFT) / (1 + GROWTH);
-    return number < 0 ? -magnitude : magnitude;
-}
+// Sparse buckets become dense once there are this many, and at least one in eight of the added range is in use.
+constexpr size_t SPARSE_BUCKETS_MIN = 8;
+constexpr size_t DENSE_BUCKETS_PER_SPARSE = 8;
 
 }  // namespace
 
-bool QuantileSketch::add(double value, double weight) {
-    smallest_ = buckets_.empty() ? value : std::min(smallest_, value);
-    greatest_ = buckets_.empty() ? value : std::max(greatest_, value);
-    const int32_t number = number_of(value);
-    const auto at = std::lower_bound(buckets_.begin(), buckets_.end(), number,
+double QuantileSketch::value_of(int32_t number) {
+    const auto magnitude = std::bit_cast<double>(static_cast<uint64_t>(std::abs(number)) << DROPPED_BITS);
+    return number < 0 ? -magnitude : magnitude;
+}
+
+size_t QuantileSketch::add_sparse(int32_t number, double weight) {
+    const auto at = std::lower_bound(sparse_.begin(), sparse_.end(), number,
                                      [](const Bucket& bucket, int32_t wanted) { return bucket.number < wanted; });
-    if (at != buckets_.end() && at->number == number) {
+    if (at != sparse_.end() && at->number == number) {
         at->weight += weight;
-        return false;
+        return 0;
     }
-    buckets_.insert(at, {number, weight});
-    return true;
+    const size_t before = memory_bytes();
+    sparse_.insert(at, {number, weight});
+    extend_dense_range();
+    return memory_bytes() - before;
+}
+
+void QuantileSketch::extend_dense_range() {
+    const auto positive =
+        std::partition_point(sparse_.begin(), sparse_.end(), [](const Bucket& bucket) { return bucket.number <= 0; });
+    const auto count = static_cast<size_t>(sparse_.end() - positive);
+    if (count < SPARSE_BUCKETS_MIN) return;
+    if (dense_.empty()) dense_first_ = positive->number;
+    const int32_t first = std::min(dense_first_, positive->number);
+    const int32_t end = std::max(dense_first_ + static_cast<int32_t>(dense_.size()), sparse_.back().number + 1);
+    const auto size = static_cast<size_t>(end - first);
+    if (size - dense_.size() > count * DENSE_BUCKETS_PER_SPARSE) return;
+
+    std::vector<double> weights(size);
+    std::copy(dense_.begin(), dense_.end(), weights.begin() + (dense_first_ - first));
+    for (auto bucket = positive; bucket != sparse_.end(); ++bucket)
+        weights[static_cast<size_t>(bucket->number - first)] = bucket->weight;
+    sparse_.erase(positive, sparse_.end());
+    dense_ = std::move(weights);
+    dense_first_ = first;
+}
+
+std::vector<QuantileSketch::Bucket> QuantileSketch::buckets() const {
+    const auto above = std::partition_point(sparse_.begin(), sparse_.end(),
+                                            [&](const Bucket& bucket) { return bucket.number < dense_first_; });
+    std::vector<Bucket> out;
+    out.reserve(sparse_.size() + dense_.size());
+    out.insert(out.end(), sparse_.begin(), above);
+    for (size_t index = 0; index < dense_.size(); ++index)
+        if (dense_[index] != 0) out.push_back({dense_first_ + static_cast<int32_t>(index), dense_[index]});
+    out.insert(out.end(), above, sparse_.end());
+    return out;
 }
 
 double QuantileSketch::quantile(double q) const {
-    if (q <= 0) return smallest_;
-    if (q >= 1) return greatest_;
+    return quantiles({&q, 1}).front();
+}
+
+std::vector<double> QuantileSketch::quantiles(std::span<const double> shares) const {
+    const std::vector<Bucket> all = buckets();
     double total = 0;
-    for (const Bucket& bucket : buckets_)
+    for (const Bucket& bucket : all)
         total += bucket.weight;
-    const double wanted = q * total * (1 - 1e-12);  // 0.9 of ten are nine, whatever rounding says
-    size_t i = 0;
-    for (double seen = buckets_[0].weight; seen < wanted && i + 1 < buckets_.size();)
-        seen += buckets_[++i].weight;
-    return std::clamp(value_of(buckets_[i].number), smallest_, greatest_);
+    std::vector<double> out;
+    size_t index = 0;
+    double seen = all.empty() ? 0 : all[0].weight;
+    for (const double q : shares) {
+        const double wanted = q * total * (1 - 1e-12);  // 0.9 of ten are nine, whatever rounding says
+        while (seen < wanted && index + 1 < all.size())
+            seen += all[++index].weight;
+        if (q <= 0 || all.empty())
+            out.push_back(smallest_);
+        else
+            out.push_back(q >= 1 ? greatest_ : std::clamp(value_of(all[index].number), smallest_, greatest_));
+    }
+    return out;
+}
+
+void QuantileSketch::serialize(std::string& out) const {
+    if (empty()) return;
+    put_le(out, smallest_);
+    put_le(out, greatest_);
+    for (const Bucket& bucket : buckets()) {
+        put_le(out, bucket.number);
+        put_le(out, bucket.weight);
+    }
+}
+
+Status QuantileSketch::merge(std::string_view serialized) {
+    if (serialized.empty()) return {};
+    ByteReader reader(serialized);
+    double low = 0;
+    double high = 0;
+    bool valid = reader.le(&low) && reader.le(&high) && std::isfinite(low) && std::isfinite(high) && low <= high;
+    std::vector<Bucket> added;
+    while (valid && !reader.done()) {
+        Bucket& bucket = added.emplace_back();
+        valid = reader.le(&bucket.number) && reader.le(&bucket.weight) && bucket.number >= number_of(low) &&
+                bucket.number <= number_of(high) && std::isfinite(bucket.weight) && bucket.weight >= 0;
+    }
+    if (!valid) return make_error(Code::corrupt, "malformed quantile sketch");
+    smallest_ = std::min(smallest_, low);
+    greatest_ = std::max(greatest_, high);
+    for (const Bucket& bucket : added)
+        add_to_bucket(bucket.number, bucket.weight);
+    return {};
 }
 
 }  // namespace belfry::query

@@ -130,8 +130,8 @@ class MeasuredRows final : public SpanRows {
 
     Status put(size_t place, double value, double weight) {
         if (has_sketches()) {
-            if (!sketches_[place].add(value, weight)) return {};
-            return space_.budget().charge_memory(query::QuantileSketch::BUCKET_BYTES);
+            const size_t grown_bytes = sketches_[place].add(value, weight);
+            return grown_bytes == 0 ? Status{} : space_.budget().charge_memory(grown_bytes);
         }
         double& cell = rows_.table().values(0)[place];
         const bool first = query::is_absent(cell);

@@ -99,7 +99,7 @@ class OperationGraph {
         ++edge.calls;
         if (caller_failed || span.status == model::SpanStatus::error) ++edge.errors;
         const int64_t duration_ns = duration_ns_of(span);
-        if (edge.durations_ms.add(ms_of(duration_ns), 1)) bytes += query::QuantileSketch::BUCKET_BYTES;
+        bytes += edge.durations_ms.add(ms_of(duration_ns), 1);
         if (duration_ns > edge.longest_ns) {
             edge.longest_ns = duration_ns;
             edge.slowest = span.trace_id;
