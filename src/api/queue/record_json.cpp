@@ -6,7 +6,7 @@
 #include "base/utf8.h"
 #include "kafka/partitioner.h"
 #include "kafka/topic_settings.h"
-#include "query/logql/json_cursor.h"
+#include "query/json_cursor.h"
 
 namespace belfry::api {
 namespace {
@@ -23,8 +23,8 @@ void write_bytes(JsonWriter& json, std::string_view name, std::optional<std::str
 
 constexpr std::string_view VALUE_HINT = ": a record's content belongs in \"value\"";
 
-using logql::JsonCursor;
-using Kind = JsonCursor::Kind;
+using query::JsonCursor;
+using Kind = query::JsonCursor::Kind;
 
 /// A value of a document that is known to be valid. It is not converted, so that numbers keep all their digits.
 struct RawJson {
@@ -34,12 +34,12 @@ struct RawJson {
     /// The content of a string, the text of any other value; nothing for null.
     [[nodiscard]] std::optional<std::string> bytes() const {
         if (kind == Kind::null) return std::nullopt;
-        return kind == Kind::text ? logql::unescape_json(text) : std::string(text);
+        return kind == Kind::text ? query::unescape_json(text) : std::string(text);
     }
 };
 using Members = std::vector<std::pair<std::string, RawJson>>;
 
-RawJson next_value(JsonCursor& cursor) {
+RawJson next_value(query::JsonCursor& cursor) {
     const Kind kind = cursor.next_kind().value_or(Kind::null);
     return {kind, cursor.value().value_or("")};
 }
@@ -47,17 +47,17 @@ RawJson next_value(JsonCursor& cursor) {
 Result<RawJson> parse_raw(std::string_view text) {
     (void)TRY(JsonView::parse(text));
     constexpr std::string_view BYTE_ORDER_MARK = "\xEF\xBB\xBF";
-    JsonCursor cursor(text.substr(text.starts_with(BYTE_ORDER_MARK) ? BYTE_ORDER_MARK.size() : 0));
+    query::JsonCursor cursor(text.substr(text.starts_with(BYTE_ORDER_MARK) ? BYTE_ORDER_MARK.size() : 0));
     return next_value(cursor);
 }
 
 /// Of an object, or of an array, whose members have no names.
 Members members_of(const RawJson& json) {
     Members out;
-    JsonCursor cursor(json.text);
+    query::JsonCursor cursor(json.text);
     cursor.enter();
     while (cursor.next_member(out.empty())) {
-        std::string name = json.kind == Kind::object ? logql::unescape_json(cursor.key().value_or("")) : "";
+        std::string name = json.kind == Kind::object ? query::unescape_json(cursor.key().value_or("")) : "";
         out.emplace_back(std::move(name), next_value(cursor));
     }
     return out;
@@ -97,7 +97,7 @@ Result<std::optional<std::string>> bytes_of(const Members& fields, const std::st
     const RawJson coded = field_of(fields, name + "_base64");
     if (coded.kind == Kind::null) return plain.bytes();
     if (plain.kind != Kind::null) return make_error(Code::invalid, "{0} and {0}_base64 are mutually exclusive", name);
-    auto out = coded.kind == Kind::text ? decode_base64(logql::unescape_json(coded.text)) : std::nullopt;
+    auto out = coded.kind == Kind::text ? decode_base64(query::unescape_json(coded.text)) : std::nullopt;
     if (!out) return make_error(Code::invalid, "{}_base64 is not valid base64", name);
     return out;
 }
@@ -126,7 +126,7 @@ Status read_headers(const RawJson& json, NewRecord& out) {
         const RawJson own_name = field_of(fields, "name");
         if (own_name.kind != Kind::text) return invalid();
         std::optional<std::string> value = TRY(bytes_of(fields, "value"));
-        out.headers.emplace_back(logql::unescape_json(own_name.text), std::move(value));
+        out.headers.emplace_back(query::unescape_json(own_name.text), std::move(value));
     }
     return {};
 }

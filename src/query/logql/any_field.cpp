@@ -1,6 +1,6 @@
 #include "query/logql/any_field.h"
 
-#include "query/logql/json_cursor.h"
+#include "query/json_cursor.h"
 
 namespace belfry::logql {
 namespace {
@@ -40,7 +40,7 @@ class AnyFieldStep final : public Step {
     [[nodiscard]] bool in_text(std::string_view text) const {
         if (found(text)) return true;
         if (text.starts_with('{') && text.find('\\') != std::string_view::npos)
-            return found(without_colors(unescape_json(text)));
+            return found(without_colors(query::unescape_json(text)));
         return text.find('\x1B') != std::string_view::npos && found(without_colors(text));
     }
 

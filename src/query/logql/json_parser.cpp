@@ -1,4 +1,4 @@
-#include "query/logql/json_cursor.h"
+#include "query/json_cursor.h"
 #include "query/logql/json_path.h"
 #include "query/logql/label_name.h"
 #include "query/logql/names.h"
@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::string_view ERROR = "JSONParserErr";
 
-void fail(Entry& entry, const JsonCursor& cursor) {
+void fail(Entry& entry, const query::JsonCursor& cursor) {
     entry.fail(ERROR, fmt::format("invalid JSON object at character {}", std::max<size_t>(cursor.error_at(), 1)));
 }
 
@@ -51,40 +51,42 @@ class JsonStep final : public Step {
         : wanted_(wanted), condition_(std::move(condition)) {}
     [[nodiscard]] bool run(Entry& entry) const override {
         if (condition_.leaves_out(entry)) return false;
-        JsonCursor cursor(entry.text());
+        query::JsonCursor cursor(entry.text());
         std::string name;
         bool left_out = false;
-        const bool is_good = cursor.next_kind() == JsonCursor::Kind::object && object(cursor, name, entry, 0, left_out);
+        const bool is_good =
+            cursor.next_kind() == query::JsonCursor::Kind::object && object(cursor, name, entry, 0, left_out);
         if (!is_good && !left_out) fail(entry, cursor);
         return !left_out;
     }
 
   private:
     /// False when it is none, or the line is left out.
-    bool object(JsonCursor& cursor, std::string& name, Entry& entry, size_t depth, bool& left_out) const {
-        if (depth == JSON_DEPTH_MAX) return cursor.value().has_value();
+    bool object(query::JsonCursor& cursor, std::string& name, Entry& entry, size_t depth, bool& left_out) const {
+        if (depth == query::JSON_DEPTH_MAX) return cursor.value().has_value();
         const size_t above = name.size();
         cursor.enter();
         for (bool first = true; cursor.next_member(first); first = false) {
             const auto key = cursor.key();
             if (!key) return false;
-            if (!wanted_.may_have(*key) && cursor.next_kind() != JsonCursor::Kind::object) {
+            if (!wanted_.may_have(*key) && cursor.next_kind() != query::JsonCursor::Kind::object) {
                 if (!cursor.value()) return false;
                 continue;
             }
             name.resize(above);
             append_member_name(name, *key);
             const auto kind = cursor.next_kind();
-            if (kind == JsonCursor::Kind::object) {
+            if (kind == query::JsonCursor::Kind::object) {
                 if (!object(cursor, name, entry, depth + 1, left_out)) return false;
                 continue;
             }
             const auto value = cursor.value();
             if (!value) return false;
-            if (kind == JsonCursor::Kind::null || kind == JsonCursor::Kind::array || name.empty()) continue;
+            if (kind == query::JsonCursor::Kind::null || kind == query::JsonCursor::Kind::array || name.empty())
+                continue;
             if (!wanted_.has(name)) continue;
-            if (kind == JsonCursor::Kind::text && value->find('\\') != std::string_view::npos)
-                entry.extract(name, unescape_json(*value));
+            if (kind == query::JsonCursor::Kind::text && value->find('\\') != std::string_view::npos)
+                entry.extract(name, query::unescape_json(*value));
             else
                 entry.extract(name, *value);
             left_out = condition_.is_of(name) && condition_.leaves_out(entry);
@@ -129,24 +131,24 @@ class UnpackStep final : public Step {
   public:
     [[nodiscard]] bool run(Entry& entry) const override {
         if (entry.text().empty()) return true;
-        JsonCursor cursor(entry.text());
+        query::JsonCursor cursor(entry.text());
         std::vector<std::pair<std::string, std::string>> labels;
         std::optional<std::string> line;
-        bool good = cursor.next_kind() == JsonCursor::Kind::object;
+        bool good = cursor.next_kind() == query::JsonCursor::Kind::object;
         if (good) cursor.enter();
         for (bool first = true; good && cursor.next_member(first); first = false) {
             const auto key = cursor.key();
             const auto kind = cursor.next_kind();
             const auto value = key ? cursor.value() : std::nullopt;
             good = value.has_value();
-            if (!good || kind != JsonCursor::Kind::text) continue;
+            if (!good || kind != query::JsonCursor::Kind::text) continue;
             if (*key == "_entry") {
-                line = unescape_json(*value);
+                line = query::unescape_json(*value);
                 continue;
             }
             std::string name;
-            append_label_name(name, unescape_json(*key));
-            labels.emplace_back(std::move(name), unescape_json(*value));
+            append_label_name(name, query::unescape_json(*key));
+            labels.emplace_back(std::move(name), query::unescape_json(*value));
         }
         if (!good || cursor.error_at() != 0) {
             fail(entry, cursor);

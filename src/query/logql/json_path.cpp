@@ -37,16 +37,16 @@ Result<JsonPath> JsonPath::make(std::string_view text) {
 }
 
 // Moves the cursor before the value that the part names.
-bool JsonPath::step(JsonCursor& cursor, const Part& part) {
+bool JsonPath::step(query::JsonCursor& cursor, const Part& part) {
     const auto kind = cursor.next_kind();
     const auto* name = std::get_if<std::string>(&part);
-    if (kind != (name ? JsonCursor::Kind::object : JsonCursor::Kind::array)) return false;
+    if (kind != (name ? query::JsonCursor::Kind::object : query::JsonCursor::Kind::array)) return false;
     cursor.enter();
     for (size_t i = 0; cursor.next_member(i == 0); ++i) {
         if (name) {
             const auto key = cursor.key();
             if (!key) return false;
-            if (*key == *name || unescape_json(*key) == *name) return true;
+            if (*key == *name || query::unescape_json(*key) == *name) return true;
         } else if (i == std::get<size_t>(part)) {
             return true;
         }
@@ -56,14 +56,14 @@ bool JsonPath::step(JsonCursor& cursor, const Part& part) {
 }
 
 std::optional<std::string> JsonPath::find(std::string_view json, bool& broken) const {
-    JsonCursor cursor(json);
+    query::JsonCursor cursor(json);
     const bool found = std::all_of(parts_.begin(), parts_.end(), [&](const Part& part) { return step(cursor, part); });
     const auto kind = found ? cursor.next_kind() : std::nullopt;
     const auto value = found ? cursor.value() : std::nullopt;
     broken = cursor.error_at() != 0;
     if (!value) return std::nullopt;
-    if (kind == JsonCursor::Kind::null) return std::string();
-    return kind == JsonCursor::Kind::text ? unescape_json(*value) : std::string(*value);
+    if (kind == query::JsonCursor::Kind::null) return std::string();
+    return kind == query::JsonCursor::Kind::text ? query::unescape_json(*value) : std::string(*value);
 }
 
 }  // namespace belfry::logql

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "base/result.h"
-#include "query/logql/json_cursor.h"
+#include "query/json_cursor.h"
 
 #include <optional>
 #include <string>
@@ -22,7 +22,7 @@ class JsonPath {
 
   private:
     using Part = std::variant<std::string, size_t>;
-    [[nodiscard]] static bool step(JsonCursor& cursor, const Part& part);
+    [[nodiscard]] static bool step(query::JsonCursor& cursor, const Part& part);
     std::vector<Part> parts_;
 };
 

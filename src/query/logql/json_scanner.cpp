@@ -1,5 +1,5 @@
+#include "query/json_cursor.h"
 #include "query/logql/field_scanner.h"
-#include "query/logql/json_cursor.h"
 #include "query/logql/label_name.h"
 
 namespace belfry::logql {
@@ -19,7 +19,7 @@ bool is_of_number(char c) {
     return (c >= '0' && c <= '9') || c == '+' || c == '-' || c == '.' || c == 'e' || c == 'E';
 }
 
-/// Reads objects as JsonCursor does. Where that would fail, or a name or the field's value has to be put together, this one does.
+/// Reads objects as query::JsonCursor does. Where that would fail, or a name or the field's value has to be put together, this one does.
 class JsonScanner final : public FieldScanner {
   public:
     explicit JsonScanner(std::string field)
@@ -122,7 +122,7 @@ class JsonScanner final : public FieldScanner {
             state.names.emplace_back(with_name);
             state.place = FIRST_KEY;
             ++at;
-            return state.names.size() <= JSON_DEPTH_MAX;
+            return state.names.size() <= query::JSON_DEPTH_MAX;
         }
         [[nodiscard]] bool close_object() {
             state.names.pop_back();

@@ -1,5 +1,5 @@
 #include "base/number.h"
-#include "query/logql/address_range.h"
+#include "query/address_range.h"
 #include "query/logql/any_field.h"
 #include "query/logql/names.h"
 #include "query/logql/steps.h"
@@ -51,7 +51,7 @@ class AmountStep final : public Step {
 
 class AddressStep final : public Step {
   public:
-    AddressStep(const LabelFilter& filter, AddressRange addresses) : filter_(filter), addresses_(addresses) {}
+    AddressStep(const LabelFilter& filter, query::AddressRange addresses) : filter_(filter), addresses_(addresses) {}
     [[nodiscard]] bool run(Entry& entry) const override {
         const auto value = entry.find(filter_.label);
         if (!entry.error().empty()) return true;  // only a condition on __error__ leaves out a line that failed
@@ -60,7 +60,7 @@ class AddressStep final : public Step {
 
   private:
     const LabelFilter& filter_;  // outlives this
-    const AddressRange addresses_;
+    const query::AddressRange addresses_;
 };
 
 class JoinedStep final : public Step {
@@ -86,7 +86,7 @@ Result<StepPtr> label_filter_step(const LabelFilter& stage) {
     switch (stage.kind) {
         case LabelFilter::Kind::text: return StepPtr(std::make_unique<TextStep>(*stage.matcher));
         case LabelFilter::Kind::address:
-            return StepPtr(std::make_unique<AddressStep>(stage, TRY(AddressRange::make(stage.address))));
+            return StepPtr(std::make_unique<AddressStep>(stage, TRY(query::AddressRange::make(stage.address))));
         case LabelFilter::Kind::both:
         case LabelFilter::Kind::either: {
             StepPtr left = TRY(label_filter_step(*stage.left));

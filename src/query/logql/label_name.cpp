@@ -2,7 +2,7 @@
 
 #include "base/ascii.h"
 #include "base/utf8.h"
-#include "query/logql/json_cursor.h"
+#include "query/json_cursor.h"
 
 namespace belfry::logql {
 
@@ -28,7 +28,7 @@ void append_member_name(std::string& name, std::string_view key) {
     if (key.find('\\') == std::string_view::npos)
         append_label_name(name, key);
     else
-        append_label_name(name, unescape_json(key));
+        append_label_name(name, query::unescape_json(key));
 }
 
 }  // namespace belfry::logql

@@ -1,5 +1,5 @@
 #include "model/pattern.h"
-#include "query/logql/address_range.h"
+#include "query/address_range.h"
 #include "query/logql/line_pattern.h"
 #include "query/logql/steps.h"
 
@@ -29,7 +29,7 @@ class LineFilterStep final : public Step {
 
 struct TextOrAddress {
     std::string_view text;
-    std::optional<AddressRange> addresses;
+    std::optional<query::AddressRange> addresses;
     bool operator()(std::string_view line) const {
         return addresses ? addresses->found_in(line) : contains(line, text);
     }
@@ -71,7 +71,7 @@ Result<StepPtr> line_filter_step(const LineFilter& stage) {
         default:
             return filter_step<TextOrAddress>(stage, [](const Wanted& wanted) -> Result<TextOrAddress> {
                 TextOrAddress out{wanted.text, {}};
-                if (wanted.is_address) out.addresses = TRY(AddressRange::make(wanted.text));
+                if (wanted.is_address) out.addresses = TRY(query::AddressRange::make(wanted.text));
                 return out;
             });
     }

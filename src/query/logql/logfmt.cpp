@@ -1,6 +1,6 @@
 #include "query/logql/logfmt.h"
 
-#include "query/logql/json_cursor.h"
+#include "query/json_cursor.h"
 
 namespace belfry::logql {
 namespace {
@@ -59,7 +59,7 @@ LogfmtReader::Found LogfmtReader::quoted() {
             ++end;
         } else if (line_[end] == '"') {
             value_ = line_.substr(at_ + 1, end - at_ - 1);
-            if (escaped) value_ = unescaped_ = unescape_json(value_);
+            if (escaped) value_ = unescaped_ = query::unescape_json(value_);
             at_ = end + 1;
             return Found::pair;
         }

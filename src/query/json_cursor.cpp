@@ -1,9 +1,9 @@
-#include "query/logql/json_cursor.h"
+#include "query/json_cursor.h"
 
 #include "base/bytes.h"
 #include "base/utf8.h"
 
-namespace belfry::logql {
+namespace belfry::query {
 namespace {
 
 bool is_digit(char c) {
@@ -189,4 +189,4 @@ std::string unescape_json(std::string_view text) {
     return out;
 }
 
-}  // namespace belfry::logql
+}  // namespace belfry::query

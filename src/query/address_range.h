@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace belfry::logql {
+namespace belfry::query {
 
 /// `10.0.0.1`, `10.0.0.0/8`, `10.0.0.1-10.0.0.9`, and the same of IPv6. Immutable; any thread.
 class AddressRange {
@@ -22,4 +22,4 @@ class AddressRange {
     Bytes last_{};
 };
 
-}  // namespace belfry::logql
+}  // namespace belfry::query

@@ -1,11 +1,11 @@
-#include "query/logql/address_range.h"
+#include "query/address_range.h"
 
 #include "base/ascii.h"
 #include "base/number.h"
 
 #include <arpa/inet.h>
 
-namespace belfry::logql {
+namespace belfry::query {
 namespace {
 
 bool is_digit(char c) {
@@ -69,4 +69,4 @@ bool AddressRange::found_in(std::string_view text) const {
     return false;
 }
 
-}  // namespace belfry::logql
+}  // namespace belfry::query

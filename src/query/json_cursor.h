@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-namespace belfry::logql {
+namespace belfry::query {
 
 /// Reads JSON from front to back without a document: logged objects are read once, and most of their values not at all.
 /// After an error it answers nothing for ever.
@@ -47,4 +47,4 @@ inline constexpr size_t JSON_DEPTH_MAX = 64;
 /// What escapes stand for; broken ones stay as they are.
 [[nodiscard]] std::string unescape_json(std::string_view text);
 
-}  // namespace belfry::logql
+}  // namespace belfry::query
