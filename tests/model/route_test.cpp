@@ -1,0 +1,54 @@
+#include "model/route.h"
+
+#include <doctest/doctest.h>
+
+#include <random>
+
+using namespace belfry::model;
+
+namespace {
+
+std::string word(std::mt19937& random) {
+    std::string out;
+    for (int index = 0; index < 6; ++index)
+        out += static_cast<char>('a' + random() % 26);
+    return out;
+}
+
+}  // namespace
+
+TEST_CASE("a route template has no IDs and no query") {
+    CHECK(route_template("/v2/users/42/orders/3f2c9a10-77aa-4bde-9c1e-0a1b2c3d4e5f?page=2") == "/v2/users/*/orders/*");
+    CHECK(route_template("/oauth2/ann@example.test/") == "/oauth2/*");
+    CHECK(route_template("http://proxy.test:8080/a") == "/a");
+    CHECK(route_template("") == "/");
+    CHECK(route_template("/a/b/c/d/e/f/g/h/i/j") == "/a/b/c/d/e/f/g/h/**");
+    CHECK(matches_route("/users/7/posts?x", "/users/*/posts"));
+    CHECK_FALSE(matches_route("/users/7", "/users/*/posts"));
+}
+
+TEST_CASE("a segment with many values becomes variable, also after a restore") {
+    std::mt19937 random(1);
+    RouteSet routes;
+    routes.add("/health/live");
+    for (int index = 0; index < 100; ++index)
+        routes.add("/users/" + word(random) + "/posts");
+    RouteSet restored;
+    restored.add_lines(routes.lines());
+    for (const RouteSet* set : {&routes, &restored}) {
+        CHECK(set->route_of("/users/ann/posts") == "/users/*/posts");
+        CHECK(set->route_of("/health/live") == "/health/live");
+    }
+}
+
+TEST_CASE("random paths do not grow a route set without bound") {
+    std::mt19937 random(2);
+    RouteSet routes;
+    for (int index = 0; index < 3000; ++index) {
+        std::string path;
+        for (int depth = 0; depth < 6; ++depth)
+            path += "/" + word(random).substr(0, 1 + random() % 2);
+        routes.add(path);
+    }
+    CHECK(routes.lines().size() < 64'000);
+}
