@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/json.h"
+#include "query/pxl/route_aggregate.h"
 #include "query/pxl/semantic_rules.h"
 #include "query/quantile_sketch.h"
 
@@ -226,7 +227,7 @@ template <typename T>
 constexpr auto MAKE_ANY = make_accumulator<AnyAccumulator<T>>;
 
 std::vector<AggregateFunction> list_aggregate_functions() {
-    std::vector<AggregateFunction> out;
+    std::vector<AggregateFunction> out = {route_aggregate()};
     for (const Type type : {Type::boolean, Type::int64, Type::uint128, Type::float64, Type::string, Type::time64ns}) {
         const bool real = type == Type::float64;
         out.push_back({"count", type, Type::int64, MAKE_FIXED<CountState>, "The number of rows"});
