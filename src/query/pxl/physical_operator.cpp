@@ -1,0 +1,152 @@
+// The base class, and the operators that retain no rows.
+#include "query/pxl/physical_operator.h"
+
+#include "query/pxl/expression_program.h"
+#include "query/pxl/memory_charge.h"
+
+#include <algorithm>
+
+namespace belfry::pxl {
+
+void PhysicalOperator::connect(PhysicalOperator& consumer) {
+    edges_.push_back({&consumer, consumer.input_count_++});
+}
+
+Status PhysicalOperator::push(size_t input, const table::Batch& batch) {
+    if (closed_ || batch.rows == 0) return {};
+    return consume(input, batch);
+}
+
+Status PhysicalOperator::end_input(size_t input) {
+    TRY(on_input_end(input));
+    if (++ended_input_count_ < input_count_) return {};
+    TRY(finish());
+    for (const Edge& edge : edges_)
+        TRY(edge.consumer->end_input(edge.input));
+    return {};
+}
+
+void PhysicalOperator::update_closed() {
+    const auto is_closed = [](const Edge& edge) { return edge.consumer->closed(); };
+    if (!edges_.empty() && std::all_of(edges_.begin(), edges_.end(), is_closed)) closed_ = true;
+}
+
+Status PhysicalOperator::consume(size_t, const table::Batch& batch) {
+    return emit(batch);
+}
+
+Status PhysicalOperator::on_input_end(size_t) {
+    return {};
+}
+
+Status PhysicalOperator::finish() {
+    return {};
+}
+
+Status PhysicalOperator::emit(const table::Batch& batch) {
+    TRY(run_.query.check());
+    for (const Edge& edge : edges_)
+        TRY(edge.consumer->push(edge.input, batch));
+    update_closed();
+    return {};
+}
+
+namespace {
+
+class MapOperator final : public PhysicalOperator {
+  public:
+    MapOperator(const MapOp& op, RunContext& context) : PhysicalOperator(context), program_(op.columns) {}
+
+  private:
+    Status consume(size_t, const table::Batch& batch) override {
+        MemoryCharge charge(run().query);
+        return emit(TRY(program_.evaluate(batch, run(), charge)));
+    }
+
+    ExpressionProgram program_;
+};
+
+class FilterOperator final : public PhysicalOperator {
+  public:
+    FilterOperator(const FilterOp& op, RunContext& context)
+        : PhysicalOperator(context), program_(std::span(&op.predicate, 1)) {}
+
+  private:
+    Status consume(size_t, const table::Batch& batch) override {
+        MemoryCharge charge(run().query);
+        const std::span<const uint32_t> rows = select(*TRY(program_.evaluate(batch, run(), charge)).columns[0]);
+        if (rows.size() == batch.rows) return emit(batch);
+        TRY(charge.set(rows.size() * batch.columns.size() * sizeof(int64_t)));
+        return emit(rows.empty() ? table::Batch{} : take_rows(batch, rows));
+    }
+
+    std::span<const uint32_t> select(const table::Column& condition) {
+        selection_.resize(condition.integers.size());
+        uint32_t* selected = selection_.data();
+        uint32_t row = 0;
+        for (const int64_t passes : condition.integers) {
+            *selected = row++;
+            selected += passes != 0 ? 1 : 0;
+        }
+        return {selection_.data(), selected};
+    }
+
+    ExpressionProgram program_;
+    std::vector<uint32_t> selection_;
+};
+
+class LimitOperator final : public PhysicalOperator {
+  public:
+    LimitOperator(uint64_t& rows_left, RunContext& context) : PhysicalOperator(context), rows_left_(rows_left) {
+        if (rows_left_ == 0) close();
+    }
+
+  private:
+    Status consume(size_t, const table::Batch& batch) override {
+        const size_t rows = std::min<uint64_t>(batch.rows, rows_left_);
+        rows_left_ -= rows;
+        if (rows_left_ == 0) close();
+        return emit(slice_rows(batch, 0, rows));
+    }
+
+    uint64_t& rows_left_;
+};
+
+class OutputOperator final : public PhysicalOperator {
+  public:
+    OutputOperator(const OutputTarget& target, RunContext& context)
+        : PhysicalOperator(context), target_(target), rows_left_(target.rows_max) {}
+
+  private:
+    /// Closes at the first row beyond the limit, so closed means truncated.
+    Status consume(size_t, const table::Batch& batch) override {
+        const size_t rows = std::min<uint64_t>(batch.rows, rows_left_);
+        rows_left_ -= rows;
+        if (rows < batch.rows) close();
+        return rows == 0 ? Status{} : target_.sink.rows(target_.output, slice_rows(batch, 0, rows));
+    }
+    Status finish() override { return target_.streaming ? Status{} : target_.sink.end(target_.output, closed()); }
+
+    const OutputTarget target_;
+    uint64_t rows_left_;
+};
+
+}  // namespace
+
+PhysicalOperatorPtr make_map_operator(const MapOp& op, RunContext& run) {
+    return std::make_unique<MapOperator>(op, run);
+}
+
+PhysicalOperatorPtr make_filter_operator(const FilterOp& op, RunContext& run) {
+    return std::make_unique<FilterOperator>(op, run);
+}
+
+PhysicalOperatorPtr make_limit_operator(uint64_t& rows_left, RunContext& run) {
+    return std::make_unique<LimitOperator>(rows_left, run);
+}
+
+PhysicalOperatorPtr make_output_operator(const OutputTarget& target, RunContext& run) {
+    return std::make_unique<OutputOperator>(target, run);
+}
+
+}  // namespace belfry::pxl
