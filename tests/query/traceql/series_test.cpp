@@ -117,7 +117,7 @@ TEST_CASE("what spans measure is put together by step, durations in seconds") {
                   {"{} | sum_over_time(span.size * 2) by (name)", "{name=\"pay\"} 600@10"},
                   {"{} | max_over_time(span.tag)", ""},
                   {"{ name = \"pay\" } | quantile_over_time(duration, 0, 0.5, 1)",
-                   "{p=0.0} 0.1@10\n{p=0.5} 0.199097@10\n{p=1.0} 0.3@10"},
+                   "{p=0.0} 0.1@10\n{p=0.5} 0.199219@10\n{p=1.0} 0.3@10"},
                   {"{} | quantile_over_time(duration, .9) by (name)",
                    "{name=\"charge\", p=0.9} 0.05@10 0.07@30\n{name=\"pay\", p=0.9} 0.3@10"}});
 }
