@@ -17,7 +17,7 @@ constexpr size_t QUERY_BYTES_MAX = 64 * 1024;
 constexpr int64_t ROWS_MAX = 100'000;  // grid rows a dashboard may be high
 
 constexpr std::string_view PANEL_TYPES[] = {"timeseries", "stat", "gauge", "bargauge", "table",
-                                            "heatmap",    "logs", "text",  "row"};
+                                            "heatmap",    "logs", "pxl",   "text",     "row"};
 constexpr std::string_view VARIABLE_TYPES[] = {"query", "custom", "interval", "textbox", "constant"};
 
 template <size_t N>

@@ -11,6 +11,7 @@ const PAGES = [
   ['Services', '/services'],
   ['Hosts', '/hosts'],
   ['Dashboards', '/dash'],
+  ['Live', '/live'],
   ['Targets', '/targets'],
   ['Rules', '/rules'],
   ['Alarms', '/alarms'],

@@ -11,6 +11,7 @@ import { journeys as calls } from './calls.mjs';
 import { journeys as chain } from './chain.mjs';
 import { journeys as charts } from './charts.mjs';
 import { journeys as dashboards } from './dashboards.mjs';
+import { journeys as live } from './live.mjs';
 import { journeys as logSearch } from './log_search.mjs';
 import { journeys as paging } from './paging.mjs';
 import { journeys as logs } from './logs.mjs';
@@ -31,6 +32,7 @@ const all = [
   ...chain,
   ...charts,
   ...dashboards,
+  ...live,
   ...logs,
   ...queue,
   ...nodes,

@@ -11,6 +11,7 @@ import { mockAlarms } from './mock_alarms.mjs';
 import { mockCardinality, mockRules } from './mock_rules.mjs';
 import { mockLogs } from './mock_logs.mjs';
 import { mockNodes } from './mock_nodes.mjs';
+import { mockPxl } from './mock_pxl.mjs';
 import { mockExamples, mockOperationGraph, mockServices, mockTrends } from './mock_services.mjs';
 import { mockTraces } from './mock_traces.mjs';
 import { CATALOG, HOST, HOSTILE, evaluate, hash, hostValue, long, wave } from './mock_data.mjs';
@@ -305,7 +306,8 @@ export function startMock(o = {}) {
     services = mockServices(o, hostile),
     traces = mockTraces(o, hostile),
     logs = mockLogs(o),
-    nodes = mockNodes(o, hostile);
+    nodes = mockNodes(o, hostile),
+    pxl = mockPxl(o, hostile, { ok, fail });
   const number = (v) => (v === Infinity ? '+Inf' : v === -Infinity ? '-Inf' : String(v));
 
   // As the server keeps them: a version more with each change, the newest twenty, 409 for who began with an older one.
@@ -617,6 +619,7 @@ export function startMock(o = {}) {
       };
       return ok({ blobs: o.empty ? [] : [body], more: 0 });
     }
+    if (/^\/api\/v1\/(pxl|capture)/.test(path)) return pxl(method, path, p, body);
     if (path === B + 'rules') return ok(mockRules(o, hostile));
     if (path.startsWith(B + 'nodes')) return nodes(method, path.slice((B + 'nodes').length));
     if (path === B + 'cardinality') return ok(mockCardinality(o, hostile));

@@ -14,6 +14,7 @@ export const LOADERS: Record<PageId, () => Promise<{ default: ComponentType }>> 
   hosts: () => import('./pages/hosts/hosts.tsx'),
   alarms: () => import('./pages/alarms/alarms.tsx'),
   dash: () => import('./pages/dash/dash.tsx'),
+  live: () => import('./pages/live/live.tsx'),
   targets: () => import('./pages/targets/targets.tsx'),
   queue: () => import('./pages/queue/queue.tsx'),
   rules: () => import('./pages/rules/rules.tsx'),

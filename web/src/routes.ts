@@ -150,6 +150,17 @@ const TABLE = [
     path: '/dash',
   },
   {
+    id: 'live',
+    title: 'Live',
+    icon: 'live',
+    group: 'look',
+    keys: 'g v',
+    range: { from: 'now-5m', to: 'now' },
+    refreshMs: 5000,
+    deep: true,
+    path: '/live',
+  },
+  {
     id: 'targets',
     filters: /./,
     title: 'Targets',

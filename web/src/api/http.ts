@@ -8,6 +8,8 @@ export class ApiError extends Error {
     readonly kind: string,
     message: string,
     readonly code: string = '',
+    /** Where a script is wrong, counted from 1. */
+    readonly position?: { line: number; column: number },
   ) {
     super(message);
   }
@@ -61,6 +63,15 @@ export const get = async <T>(path: string, signal?: AbortSignal): Promise<T> =>
 const wholeMs = (key: string, v: unknown): unknown =>
   typeof v === 'number' && key.endsWith('_ms') ? Math.round(v) : v;
 
+interface ErrorBody {
+  status?: string;
+  error?: string;
+  errorType?: string;
+  code?: string;
+  line?: number;
+  column?: number;
+}
+
 async function once<T>(path: string, a: Asked): Promise<Answer<T>> {
   const headers: Record<string, string> = { Accept: 'application/json', ...a.headers };
   const tenant = param('tenant');
@@ -92,7 +103,7 @@ async function once<T>(path: string, a: Asked): Promise<Answer<T>> {
   }
   if (r.status === 204) return { body: undefined as T, headers: r.headers };
   const text = await r.text();
-  let json: { status?: string; error?: string; errorType?: string; code?: string } | undefined;
+  let json: ErrorBody | undefined;
   try {
     json = JSON.parse(text) as typeof json;
   } catch {
@@ -110,6 +121,7 @@ async function once<T>(path: string, a: Asked): Promise<Answer<T>> {
       json?.errorType ?? '',
       json?.error ?? (told || `The server responded with ${r.status} ${r.statusText}.`),
       json?.code ?? '',
+      json?.line ? { line: json.line, column: json.column ?? 1 } : undefined,
     );
   }
   if (json === undefined)

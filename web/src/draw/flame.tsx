@@ -12,18 +12,54 @@ const ROW_PX = 22,
   // Canvases have an end; deeper calls are in the waterfall.
   DEPTH_MOST = 600;
 
+/** The texts of a flame graph. The functions take the index of a call. */
+export interface FlameTexts {
+  /** For screen readers. */
+  summary: string;
+  label: (call: number) => string;
+  detail: (call: number) => string;
+}
+const spanTexts = (calls: readonly Call[]): FlameTexts => ({
+  summary: `Flame graph of ${plural(calls.length, 'call')}. The Operations tab shows the same data as a table.`,
+  label: (i) => `${calls[i]!.service} ${calls[i]!.name}`,
+  detail: (i) => {
+    const { total, count, self } = calls[i]!;
+    return `${fmt(total, 'milliseconds')} in ${plural(count, 'call')}, ${fmt(self, 'milliseconds')} self time`;
+  },
+});
+
+/** The labels from the root to a call. Unlike its index, they identify the call in refreshed data. */
+function pathTo(calls: readonly Call[], texts: FlameTexts, call: number): string[] {
+  const path: string[] = [];
+  for (let i = call; i >= 0; i = calls[i]!.parent) path.unshift(texts.label(i));
+  return path;
+}
+function callAt(calls: readonly Call[], texts: FlameTexts, path: readonly string[]): number {
+  let at = -1;
+  for (const label of path) {
+    const parent = at;
+    at = calls.findIndex((c, i) => c.parent === parent && texts.label(i) === label);
+    if (at < 0) break;
+  }
+  return at;
+}
+
 export function Flame({
   calls,
   colours,
+  texts = spanTexts(calls),
   onOpen,
 }: {
   calls: readonly Call[];
   colours: ReadonlyMap<string, number>;
+  texts?: FlameTexts;
   /** A click enlarges a call and gives a span of it. */
   onOpen?: (span: number) => void;
 }) {
   const canvas = useRef<HTMLCanvasElement>(null),
-    [focus, setFocus] = useState(-1),
+    [focusPath, setFocusPath] = useState<string[]>([]),
+    focus = useMemo(() => callAt(calls, texts, focusPath), [calls, focusPath]),
+    setFocus = (call: number): void => setFocusPath(pathTo(calls, texts, call)),
     [tip, setTip] = useState<{ x: number; y: number; call: number } | null>(null),
     isDark = dark.value,
     { from, width } = useMemo(() => flameOf(calls), [calls]),
@@ -59,7 +95,7 @@ export function Flame({
       g.rect(x0, y, x1 - x0 - 4, ROW_PX);
       g.clip();
       g.fillStyle = token('text');
-      g.fillText(`${c.service} ${c.name}`, x0 + 8, y + ROW_PX / 2 - 1);
+      g.fillText(texts.label(i), x0 + 8, y + ROW_PX / 2 - 1);
       g.restore();
     });
   };
@@ -80,13 +116,13 @@ export function Flame({
     <div class="flame rel">
       {focus >= 0 && (
         <button type="button" class="ctl sm" onClick={() => setFocus(-1)}>
-          Reset focus from {calls[focus]!.service} {calls[focus]!.name}
+          Reset focus from {texts.label(focus)}
         </button>
       )}
       <canvas
         ref={canvas}
         role="img"
-        aria-label={`Flame graph of ${plural(calls.length, 'call')}. The Operations tab shows the same data as a table.`}
+        aria-label={texts.summary}
         style={{ height: `${(depth + 1) * ROW_PX}px` }}
         onPointerMove={(e) => {
           const r = canvas.current!.getBoundingClientRect(),
@@ -113,10 +149,7 @@ export function Flame({
         <div class="tip" style={{ left: `${tip.x}px`, top: `${tip.y}px` }}>
           <div class="t">{c.service}</div>
           <b>{c.name}</b>
-          <div>
-            {fmt(c.total, 'milliseconds')} in {plural(c.count, 'call')},{' '}
-            {fmt(c.self, 'milliseconds')} self time
-          </div>
+          <div>{texts.detail(tip.call)}</div>
         </div>
       )}
     </div>

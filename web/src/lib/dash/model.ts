@@ -26,6 +26,7 @@ export const PANEL_TYPES = [
   'table',
   'heatmap',
   'logs',
+  'pxl',
   'text',
   'row',
 ] as const;
@@ -46,6 +47,12 @@ export interface Query {
 export type Language = 'promql' | 'traceql' | 'logql';
 export const languageOf = (q: Query): Language =>
   q.logs ? 'logql' : q.traces ? 'traceql' : 'promql';
+/** One widget of a stored PxL script. An empty `widget` is the first one. */
+export interface PxlQuery {
+  script: string;
+  widget: string;
+  args: Record<string, string>;
+}
 /** From this value on the tone holds; `null` is the tone below all others. */
 export interface Threshold {
   value: number | null;
@@ -82,6 +89,8 @@ export interface Panel {
   spark: boolean;
   /** text: the safe part of Markdown */
   text: string;
+  /** pxl */
+  pxl: PxlQuery;
   /** A panel or row for each value of this variable; across fills lines, down makes one below the other. */
   repeat: string;
   repeatDown: boolean;
@@ -118,6 +127,25 @@ const oneOf = <T extends string>(list: readonly T[], v: unknown, fallback: T): T
   list.includes(v as T) ? (v as T) : fallback;
 const objects = (v: unknown): Json[] => (Array.isArray(v) ? v.filter(isObject) : []);
 export const ROWS_MOST = 100_000;
+
+function readPxl(json: unknown): PxlQuery {
+  const q = isObject(json) ? json : {},
+    args = Object.entries(isObject(q['args']) ? q['args'] : {});
+  return {
+    script: text(q['script']) || 'http_data',
+    widget: text(q['widget']),
+    args: Object.fromEntries(args.map(([name, value]) => [name, String(value)])),
+  };
+}
+
+/** A link that adds a PxL panel has its query as JSON. */
+export function pxlInLink(json: string): PxlQuery {
+  try {
+    return readPxl(JSON.parse(json));
+  } catch {
+    return readPxl(null);
+  }
+}
 
 export function readPanel(p: Json, id: number): Panel {
   const type = oneOf(PANEL_TYPES, p['type'], 'text'),
@@ -157,6 +185,7 @@ export function readPanel(p: Json, id: number): Panel {
     spark: p['spark'] !== false,
     text: text(p['text']),
     repeat: text(p['repeat']),
+    pxl: readPxl(p['pxl']),
     repeatDown: p['repeatDown'] === true,
     collapsed: p['collapsed'] === true,
     interval: text(p['interval']),
@@ -168,7 +197,7 @@ export const newPanel = (type: PanelType, id: number, p: Partial<Panel> = {}): P
       type,
       w: type === 'row' ? 24 : 12,
       h: 8,
-      ...(type === 'text' || type === 'row'
+      ...(type === 'text' || type === 'row' || type === 'pxl'
         ? {}
         : { queries: [type === 'logs' ? { expr: '{}', logs: true } : { expr: '' }] }),
     },

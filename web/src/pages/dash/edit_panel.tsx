@@ -13,12 +13,15 @@ import { CALC_WORDS } from '../../lib/dash/reduce.ts';
 import { isUnit, UNITS, UNIT_WORDS_LONG, type Unit } from '../../lib/units.ts';
 import type { Values } from '../../lib/dash/vars.ts';
 import { Ico } from '../../parts/icon.tsx';
+import { later } from '../../parts/later.tsx';
 import { Seg } from '../../parts/seg.tsx';
 import type { Draft } from './draft.ts';
 import { Links, Overrides, Texts } from './edit_looks.tsx';
 import { Queries } from './edit_queries.tsx';
 import { Area, Check, NumberField, Select, Text } from './fields.tsx';
 import { PanelView } from './panel.tsx';
+
+const EditPxl = later(() => import('./edit_pxl.tsx'));
 
 export const TYPE_WORDS: Record<PanelType, string> = {
   timeseries: 'Time series',
@@ -28,6 +31,7 @@ export const TYPE_WORDS: Record<PanelType, string> = {
   table: 'Table',
   heatmap: 'Heatmap',
   logs: 'Logs',
+  pxl: 'PxL',
   text: 'Text',
   row: 'Row',
 };
@@ -56,7 +60,7 @@ export function EditPanel({
     p = d.panels.find((x) => x.id === id);
   if (!p) return null;
   const set = (change: Partial<Panel>, group = ''): void => draft.changePanel(id, change, group);
-  const asks = p.type !== 'text' && p.type !== 'row',
+  const asks = p.type !== 'text' && p.type !== 'row' && p.type !== 'pxl',
     one = p.type === 'stat' || p.type === 'gauge' || p.type === 'bargauge';
   return (
     <aside
@@ -96,7 +100,7 @@ export function EditPanel({
                 type,
                 ...(type === 'logs' && !p.queries.some((q) => q.logs)
                   ? { queries: [{ expr: '{}', legend: '', hidden: false, logs: true }] }
-                  : type !== 'text' && !p.queries.length
+                  : type !== 'text' && type !== 'pxl' && !p.queries.length
                     ? { queries: [{ expr: '', legend: '', hidden: false }] }
                     : {}),
               })
@@ -111,6 +115,7 @@ export function EditPanel({
           onInput={(title) => set({ title }, 'title')}
         />
         {asks && <Queries p={p} set={set} />}
+        {p.type === 'pxl' && <EditPxl query={p.pxl} onChange={(pxl) => set({ pxl })} />}
         {p.type === 'text' && (
           <Area
             label="Text"

@@ -13,6 +13,7 @@ import {
   newDashboard,
   newPanel,
   nextId,
+  pxlInLink,
   readDashboard,
   writeDashboard,
   type Dashboard,
@@ -126,6 +127,7 @@ const ADDS: readonly PanelType[] = [
   'table',
   'heatmap',
   'logs',
+  'pxl',
   'text',
   'row',
 ];
@@ -185,13 +187,20 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
             : param('as') === 'logs'
               ? ('logs' as const)
               : ('timeseries' as const);
-      add(type, {
-        queries: [
-          { expr, legend: '', hidden: false, ...(/^log/.test(param('as')) ? { logs: true } : {}) },
-        ],
-        title: param('title'),
-        stack: param('as') === 'stacked',
-      });
+      if (param('as') === 'pxl') add('pxl', { pxl: pxlInLink(expr), title: param('title') });
+      else
+        add(type, {
+          queries: [
+            {
+              expr,
+              legend: '',
+              hidden: false,
+              ...(/^log/.test(param('as')) ? { logs: true } : {}),
+            },
+          ],
+          title: param('title'),
+          stack: param('as') === 'stacked',
+        });
       setParams({ add: undefined, as: undefined, title: undefined }, true);
     }
   }, []);

@@ -1,7 +1,7 @@
 // One panel: its title, what can be done with it, its four states, its content.
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { languageOf, type Language, type Panel } from '../../lib/dash/model.ts';
+import { languageOf, type Language, type Panel, type PxlQuery } from '../../lib/dash/model.ts';
 import { TakeAway } from '../../draw/take_away.tsx';
 import { seriesSheet, type Sheet } from '../../lib/csv.ts';
 import { linkTo, openLinks } from '../../lib/dash/looks.ts';
@@ -10,6 +10,7 @@ import { label } from '../../lib/series.ts';
 import { clock, fullTime } from '../../lib/timespec.ts';
 import { Empty, Fault } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
+import { later } from '../../parts/later.tsx';
 import { Markdown } from '../../parts/markdown.tsx';
 import { Pop } from '../../parts/pop.tsx';
 import { Glyph } from '../../parts/state.tsx';
@@ -23,6 +24,8 @@ import { LogsBody, NoVariable } from './logs_body.tsx';
 import { printing } from './print.ts';
 import { HeatBody, SeriesBody } from './series_body.tsx';
 import { TableBody, ValueBody } from './value_body.tsx';
+
+const PxlBody = later(() => import('./pxl_body.tsx'));
 
 // Narrower panels need all of their line for the title, whose tooltip has the description, too.
 const ICON_LEAST_PX = 150,
@@ -62,6 +65,16 @@ function useBox(): [{ current: HTMLDivElement | null }, { w: number; h: number }
   return [box, size, near];
 }
 
+/** A PxL panel's query with the dashboard's variables substituted in its arguments. */
+function withValues(p: Panel, values: Values, title: string): PxlQuery {
+  const moment = momentOf(p, 600, title, 0, 3_600_000),
+    args = Object.entries(p.pxl.args).map(([name, text]) => [
+      name,
+      interpolate(text, values, moment, 'text'),
+    ]);
+  return { ...p.pxl, args: Object.fromEntries(args) };
+}
+
 export interface PanelActions {
   onFull?: () => void;
   full?: boolean;
@@ -97,7 +110,7 @@ export function PanelView({
     shownAs: Panel = table ? { ...p, type: 'table' } : p;
   const { l, again } = usePanelData(
       shownAs,
-      p.type === 'text' || p.type === 'logs' ? null : all,
+      p.type === 'text' || p.type === 'logs' || p.type === 'pxl' ? null : all,
       size.w,
       near,
       title,
@@ -130,6 +143,7 @@ export function PanelView({
       page && all
         ? { ...page, q: interpolate(first.expr, all, momentOf(p, 600, title, 0, 3_600_000)) }
         : null;
+  const pxl = p.type === 'pxl' && all ? withValues(p, all, title) : null;
   const close = (): void => setMenu(false),
     act = (run?: () => void) => (): void => {
       close();
@@ -311,6 +325,8 @@ export function PanelView({
           ) : (
             <Empty icon="logs" title="No text yet" />
           )
+        ) : p.type === 'pxl' ? (
+          pxl && size.h > 0 && near && <PxlBody query={pxl} width={size.w} height={size.h} />
         ) : !p.queries.some((q) => q.expr.trim() && !q.hidden) ? (
           <Empty icon="metrics" title="No query yet">
             {actions.onEdit ? 'Edit the panel to add a query.' : ''}

@@ -1,0 +1,61 @@
+// PxL scripts and the state of capture.
+import type { Schema } from '../lib/pxl/language.ts';
+import type { Table } from '../lib/pxl/table.ts';
+import type { Arguments, Source } from '../lib/pxl/vis.ts';
+import { ask, get, qs } from './http.ts';
+
+export interface ScriptEntry {
+  name: string;
+  title: string;
+  description: string;
+  /** False for a script of the library. */
+  saved: boolean;
+}
+export type Script = ScriptEntry & Source;
+
+export interface ScriptResult {
+  tables: Table[];
+  /** Nodes that did not respond. */
+  incomplete: string[];
+  /** Rows before this time, in nanoseconds, were evicted or never captured. */
+  since: string | null;
+  stats: { rows_scanned?: number; bytes_scanned?: number };
+}
+
+export interface CaptureStatus {
+  enabled: boolean;
+  probes: { name: string; active: boolean; reason: string }[];
+  enable_command: string;
+  dropped_events: number;
+  discarded_exchanges: number;
+}
+
+const PXL = '/api/v1/pxl';
+const scriptPath = (name: string): string => `${PXL}/script${qs({ name })}`;
+
+export const listScripts = async (signal?: AbortSignal): Promise<ScriptEntry[]> =>
+  (await get<{ scripts: ScriptEntry[] }>(`${PXL}/scripts`, signal)).scripts;
+export const getScript = (name: string, signal?: AbortSignal): Promise<Script> =>
+  get(scriptPath(name), signal);
+export async function saveScript({ name, vis, ...rest }: Omit<Script, 'saved'>): Promise<void> {
+  await ask(scriptPath(name), { method: 'PUT', body: { ...rest, vis: vis ?? undefined } });
+}
+export async function deleteScript(name: string): Promise<void> {
+  await ask(scriptPath(name), { method: 'DELETE' });
+}
+export const getSchema = (signal?: AbortSignal): Promise<Schema> => get(`${PXL}/schema`, signal);
+
+export async function runScript(
+  { script, vis }: Source,
+  args: Arguments,
+  signal?: AbortSignal,
+): Promise<ScriptResult> {
+  const body = { script, vis: vis ?? undefined, args };
+  return (await ask<ScriptResult>(PXL, { method: 'POST', body, signal })).body;
+}
+
+export const getCaptureStatus = (signal?: AbortSignal): Promise<CaptureStatus> =>
+  get('/api/v1/capture/status', signal);
+/** The path of a CPU profile in pprof format. */
+export const profilePath = (start: string, end: string | undefined, service: string): string =>
+  `/api/v1/capture/profile${qs({ start, end, service })}`;

@@ -1,0 +1,119 @@
+// PxL for the editor: tokens for highlighting, and completion. Pure.
+import type { Column } from './table.ts';
+
+export interface Schema {
+  tables: { name: string; description: string; columns: (Column & { description: string })[] }[];
+  functions: { name: string; kind: string; signatures: string[]; description: string }[];
+  entities: Partial<Record<'pods' | 'services' | 'namespaces' | 'nodes', string[]>>;
+}
+export interface Token {
+  kind: 'comment' | 'string' | 'number' | 'keyword' | 'function';
+  from: number;
+  to: number;
+}
+export interface Suggestion {
+  label: string;
+  detail?: string;
+  info?: string;
+}
+
+const KEYWORDS = ['import', 'from', 'def', 'return', 'and', 'or', 'not', 'True', 'False', 'None'];
+const METHODS = ['agg', 'append', 'ctx', 'drop', 'groupby', 'head', 'merge', 'sort', 'stream'];
+const CONTEXT_KEYS = ['service', 'pod', 'namespace', 'node', 'container', 'cmdline', 'pid'];
+/** Members of `px` that the compiler implements itself. */
+const BUILT_INS = [
+  'DataFrame',
+  'display',
+  'debug',
+  'now',
+  'script_reference',
+  'Bytes',
+  'DurationNanos',
+  'Percent',
+  'Service',
+  'Pod',
+  'Namespace',
+  'Node',
+];
+const TOKEN =
+  /(#.*)|(r?(?:'''[\s\S]*?(?:'''|$)|"""[\s\S]*?(?:"""|$)|'(?:\\.|[^'\\\n])*'?|"(?:\\.|[^"\\\n])*"?))|(\d[\w.]*)|[A-Za-z_]\w*/g;
+
+export function tokenize(text: string): Token[] {
+  const tokens: Token[] = [];
+  for (const m of text.matchAll(TOKEN)) {
+    const from = m.index,
+      to = from + m[0].length,
+      word = KEYWORDS.includes(m[0]) ? 'keyword' : text[to] === '(' ? 'function' : null,
+      kind = m[1] ? 'comment' : m[2] ? 'string' : m[3] ? 'number' : word;
+    if (kind) tokens.push({ kind, from, to });
+  }
+  return tokens;
+}
+
+const plain = (labels: Iterable<string>, detail?: string): Suggestion[] =>
+  [...labels].map((label) => ({ label, detail }));
+const captures = (text: string, pattern: RegExp): string[] =>
+  [...text.matchAll(pattern)].map((m) => m[1]!);
+
+/** The columns of the tables that the script names, and those that it assigns or aggregates. */
+function columnsIn(script: string, schema: Schema): Suggestion[] {
+  const quoted = new Set(captures(script, /['"]([\w.]+)['"]/g));
+  return [
+    ...schema.tables
+      .filter((t) => quoted.has(t.name))
+      .flatMap((t) =>
+        t.columns.map((c) => ({ label: c.name, detail: c.type, info: c.description })),
+      ),
+    ...plain(captures(script, /\.(\w+) *=(?!=)/g), 'column'),
+    ...plain(captures(script, /(\w+)=\(['"]/g), 'column'),
+  ];
+}
+
+function inString(before: string, script: string, schema: Schema): Suggestion[] {
+  if (/(DataFrame\(|\btable *=)\s*$/.test(before))
+    return schema.tables.map((t) => ({ label: t.name, info: t.description }));
+  return /\.ctx\[$/.test(before) ? plain(CONTEXT_KEYS) : columnsIn(script, schema);
+}
+
+function inCode(before: string, script: string, schema: Schema): Suggestion[] {
+  if (/\bpx\.$/.test(before))
+    return [
+      ...schema.functions.map((f) => ({
+        label: f.name,
+        detail: f.kind,
+        info: [f.description, ...f.signatures].join('\n'),
+      })),
+      ...plain(BUILT_INS),
+    ];
+  if (before.endsWith('.')) return [...columnsIn(script, schema), ...plain(METHODS, 'method')];
+  return plain([...KEYWORDS, 'px', ...captures(script, /^ *(?:def +)?(\w+) *[=(]/gm)]);
+}
+
+/** What can replace the text between `from` and the cursor. Null in a comment or a number. */
+export function complete(
+  script: string,
+  cursor: number,
+  schema: Schema,
+): { from: number; options: Suggestion[] } | null {
+  const before = script.slice(0, cursor),
+    last = tokenize(before).at(-1),
+    open = last?.to === cursor ? last : undefined;
+  if (open?.kind === 'comment' || open?.kind === 'number') return null;
+  let from = cursor - /\w*$/.exec(before.slice(-200))![0].length,
+    options: Suggestion[];
+  if (open?.kind === 'string') {
+    if (!/^['"][\w.]*$/.test(before.slice(open.from))) return null;
+    from = open.from + 1;
+    options = inString(before.slice(0, open.from), script, schema);
+  } else options = inCode(before.slice(0, from), script, schema);
+  const seen = new Set<string>();
+  return { from, options: options.filter((o) => !seen.has(o.label) && seen.add(o.label)) };
+}
+
+/** The offset of a line and a column, both counted from 1, limited to the text. */
+export function offsetOf(text: string, line: number, column: number): number {
+  const lines = text.split('\n'),
+    index = Math.max(0, Math.min(lines.length, line) - 1),
+    start = lines.slice(0, index).reduce((sum, l) => sum + l.length + 1, 0);
+  return start + Math.max(0, Math.min(lines[index]!.length, column - 1));
+}

@@ -1,0 +1,73 @@
+// A PxL panel: one widget of a library script or a saved script. Loaded on first use.
+import { useMemo, useState } from 'preact/hooks';
+import { getScript } from '../../api/pxl.ts';
+import type { PxlQuery } from '../../lib/dash/model.ts';
+import { hasSideEffects, onlyWidget, widgetsFor, widgetsOf } from '../../lib/pxl/vis.ts';
+import { Empty, Fault, Panel } from '../../parts/empty.tsx';
+import { Modal } from '../../parts/pop.tsx';
+import { useAsk } from '../../state/live.ts';
+import { RowDetails } from '../../widgets/row_details.tsx';
+import { useRun } from '../../widgets/run.ts';
+import { mayRunScripts, SignInPrompt } from '../../widgets/sign_in.tsx';
+import type { OpenRow } from '../../widgets/table.tsx';
+import { WidgetBody } from '../../widgets/widget.tsx';
+
+interface Props {
+  /** With the dashboard's variables substituted. */
+  query: PxlQuery;
+  width: number;
+  height: number;
+}
+
+export default function PxlBody(props: Props) {
+  return mayRunScripts() ? <ScriptWidget key={props.query.script} {...props} /> : <SignInPrompt />;
+}
+
+function ScriptWidget({ query, width, height }: Props) {
+  const stored = useAsk((s) => getScript(query.script, s), []).value,
+    script = stored.data,
+    refused = !!script && hasSideEffects(script.script),
+    [openRow, setOpenRow] = useState<OpenRow | null>(null),
+    isChosen = (w: { name: string }): boolean => !query.widget || w.name === query.widget;
+  const source = useMemo(() => {
+    if (!script || refused) return null;
+    const widget = widgetsOf(script.vis).find(isChosen);
+    return { script: script.script, vis: widget ? onlyWidget(script.vis, widget) : script.vis };
+  }, [script, query.widget]);
+  const { l, again } = useRun(source, query.args);
+  if (stored.error) return <Fault l={stored} what={`the script ${query.script}`} />;
+  if (refused)
+    return (
+      <Empty
+        icon="alert"
+        title="A panel cannot run a script that exports data or attaches probes"
+      />
+    );
+  return (
+    <>
+      <Panel l={l} what="this panel" again={again}>
+        {(run) => {
+          const widget = widgetsFor(run.source.vis, run.tables).find(isChosen);
+          if (!widget)
+            return <Empty icon="alert" title={`${query.script} has no widget "${query.widget}"`} />;
+          return (
+            <WidgetBody
+              key={widget.name}
+              widget={widget}
+              table={run.tables.find((t) => t.name === widget.table)}
+              range={run.range}
+              size={{ width, height }}
+              openRow={openRow}
+              onRow={setOpenRow}
+            />
+          );
+        }}
+      </Panel>
+      {openRow && (
+        <Modal label="Row details" onClose={() => setOpenRow(null)}>
+          <RowDetails {...openRow} onClose={() => setOpenRow(null)} />
+        </Modal>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,251 @@
+// Live: runs a PxL script over captured traffic and shows its widgets. The path is `/live/<script>`.
+import { useEffect, useState } from 'preact/hooks';
+import { getCaptureStatus, getSchema, profilePath } from '../../api/pxl.ts';
+import {
+  formVariables,
+  hasSideEffects,
+  missingVariables,
+  widgetsOf,
+  type Arguments,
+  type Source,
+} from '../../lib/pxl/vis.ts';
+import { Empty, Fault } from '../../parts/empty.tsx';
+import { Ico } from '../../parts/icon.tsx';
+import { useLeaveGuard } from '../../parts/leave.tsx';
+import { Glyph } from '../../parts/state.tsx';
+import { Waiting } from '../../parts/waiting.tsx';
+import { useKeys } from '../../state/keyboard.ts';
+import { useAsk, usePoll, type Loaded } from '../../state/live.ts';
+import { now, range } from '../../state/time.ts';
+import { toast } from '../../state/toast.ts';
+import { BASE, go, param, place, setParams } from '../../state/url.ts';
+import { ArgumentForm } from '../../widgets/arguments.tsx';
+import { ARGUMENT, argumentParams, scriptPath } from '../../widgets/links.tsx';
+import { RowDetails } from '../../widgets/row_details.tsx';
+import { useRun, type RunState } from '../../widgets/run.ts';
+import { mayRunScripts, SignInPrompt } from '../../widgets/sign_in.tsx';
+import type { OpenRow } from '../../widgets/table.tsx';
+import { CaptureNotice } from './capture_notice.tsx';
+import { EditorDrawer, errorText } from './editor.tsx';
+import { Grid } from './grid.tsx';
+import { Picker } from './picker.tsx';
+import { SCRATCH, useSource } from './source.ts';
+import { Summary } from './summary.tsx';
+
+const DEFAULT_SCRIPT = 'overview',
+  CAPTURE_POLL_MS = 10_000;
+
+function scriptName(): string {
+  const encoded = place.value.path.slice('/live/'.length);
+  try {
+    return decodeURIComponent(encoded) || DEFAULT_SCRIPT;
+  } catch {
+    return encoded;
+  }
+}
+
+const argumentsInUrl = (): Arguments =>
+  Object.fromEntries(
+    Object.entries(place.value.params)
+      .filter(([key]) => key.startsWith(ARGUMENT))
+      .map(([key, value]) => [key.slice(ARGUMENT.length), value]),
+  );
+
+export default function LivePage() {
+  if (mayRunScripts()) return <ScriptView key={scriptName()} name={scriptName()} />;
+  return (
+    <div class="page">
+      <div class="head">
+        <h1>Live</h1>
+      </div>
+      <section class="panel">
+        <SignInPrompt />
+      </section>
+    </div>
+  );
+}
+
+/** A script with side effects runs only when the user runs it, and not again when its input changes. */
+function useConfirmedRun(source: Source | null, args: Arguments) {
+  const [confirmed, setConfirmed] = useState(''),
+    keyOf = (s: Source | null): string => JSON.stringify([s?.script, args, param('t')]),
+    manual = !!source && hasSideEffects(source.script),
+    held = manual && confirmed !== keyOf(source),
+    missing = missingVariables(source?.vis ?? null, args).map((v) => v.name),
+    state = useRun(held || missing.length ? null : source, args, !manual);
+  const start = (s: Source): void => {
+    setConfirmed(keyOf(s));
+    state.again();
+  };
+  return { ...state, held, missing, start };
+}
+
+function ScriptView({ name }: { name: string }) {
+  const state = useSource(name),
+    { source } = state,
+    stored = state.stored.data,
+    args = argumentsInUrl(),
+    run = useConfirmedRun(source, args),
+    capture = usePoll(getCaptureStatus, CAPTURE_POLL_MS).value.data,
+    [schemaVersion, setSchemaVersion] = useState(0),
+    schema = useAsk(getSchema, [schemaVersion]).value.data,
+    [openRow, setOpenRow] = useState<OpenRow | null>(null),
+    leave = useLeaveGuard(state.unsaved, 'this script'),
+    editing = param('edit') === '1',
+    result = run.l.data;
+  useEffect(() => setOpenRow(null), [source]);
+
+  const showEditor = (show: boolean): void => {
+    setOpenRow(null);
+    setParams({ edit: show ? '1' : undefined }, true);
+  };
+  const runDraft = (): void => {
+    if (!source) return;
+    const applied = state.apply();
+    if (applied instanceof Error) toast({ kind: 'error', text: applied.message });
+    else run.start(applied);
+  };
+  const onStored = (saved: string | null): void => {
+    if (saved === name) {
+      state.discard();
+      state.reload();
+    } else {
+      leave.free();
+      if (saved) go(scriptPath(saved), { ...argumentParams(args), edit: '1' });
+      else go('/live');
+    }
+    toast({ kind: 'ok', text: saved ? `Saved ${saved}` : `Deleted ${name}` });
+  };
+  useKeys({
+    editor: () => showEditor(!editing),
+    run: runDraft,
+    close: () => (openRow ? setOpenRow(null) : false),
+  });
+
+  return (
+    <div class="page dash live">
+      <div class="dash-main">
+        <div class="head">
+          <h1>Live</h1>
+          <Picker name={name} />
+          <span class="sub cut grow" title={stored?.description}>
+            {stored?.description}
+          </span>
+          {capture?.enabled &&
+            widgetsOf(source?.vis ?? null).some((w) => w.kind === 'StackTraceFlameGraph') && (
+              <ProfileDownload service={args['service'] ?? ''} />
+            )}
+          <button
+            type="button"
+            class="ctl"
+            aria-pressed={editing}
+            disabled={!stored}
+            onClick={() => showEditor(!editing)}
+          >
+            <Ico n="code" s />
+            {editing ? 'Hide editor' : 'Edit'}
+          </button>
+          <button type="button" class="ctl primary" disabled={!stored} onClick={runDraft}>
+            <Ico n="play" s />
+            Run
+          </button>
+        </div>
+        <div class="px-bar">
+          <ArgumentForm
+            variables={formVariables(source?.vis ?? null)}
+            args={args}
+            entities={schema?.entities ?? {}}
+            onChange={(key, value) => setParams({ [ARGUMENT + key]: value })}
+            onFocus={() => setSchemaVersion((n) => n + 1)}
+          />
+          {result && <Summary run={result} capture={capture} />}
+        </div>
+        {capture && <CaptureNotice status={capture} />}
+        {result && run.l.error && (
+          <p class="stale-note" role="status">
+            <Glyph s="undet" /> Refresh failed: {run.l.error}
+          </p>
+        )}
+        {result ? (
+          <Grid
+            run={result}
+            stale={result.source.script !== source?.script}
+            stored={state.edited || stored === SCRATCH ? null : { script: name, args }}
+            openRow={openRow}
+            onRow={setOpenRow}
+          />
+        ) : (
+          <section class="panel">
+            <NoResult stored={state.stored} {...run} />
+          </section>
+        )}
+      </div>
+      {openRow && (
+        <aside class="drawer" aria-label="Row details">
+          <RowDetails {...openRow} onClose={() => setOpenRow(null)} />
+        </aside>
+      )}
+      {editing && stored && (
+        <EditorDrawer
+          stored={stored}
+          state={state}
+          schema={schema}
+          scriptError={run.scriptError}
+          hidden={!!openRow}
+          onRun={runDraft}
+          onClose={() => showEditor(false)}
+          onStored={onStored}
+        />
+      )}
+      {leave.dialog}
+    </div>
+  );
+}
+
+function ProfileDownload({ service }: { service: string }) {
+  const { fromMs, toMs } = range.value,
+    ago = (ms: number): string => `-${Math.round((now.value - ms) / 1000)}s`,
+    path = profilePath(ago(fromMs), toMs < now.value ? ago(toMs) : undefined, service);
+  return (
+    <a
+      class="ctl"
+      href={BASE + path}
+      download="cpu.pb.gz"
+      title="Download the CPU profile in pprof format"
+    >
+      <Ico n="download" s />
+      pprof
+    </a>
+  );
+}
+
+function NoResult({
+  stored,
+  l,
+  scriptError,
+  again,
+  held,
+  missing,
+}: RunState & { stored: Loaded<unknown>; held: boolean; missing: readonly string[] }) {
+  if (stored.error) return <Fault l={stored} what="this script" />;
+  if (missing.length)
+    return <Empty icon="filter" title={`Enter a value for ${missing.join(', ')}`} />;
+  if (held)
+    return (
+      <Empty icon="play" title="This script does not run automatically">
+        It may export data or attach probes. Review it in the editor, then select Run.
+      </Empty>
+    );
+  if (scriptError)
+    return (
+      <div class="empty fault" role="alert">
+        <span class="fault-g">
+          <Glyph s="alarm" />
+        </span>
+        <b>The script has an error</b>
+        <span class="break">{errorText(scriptError)}</span>
+      </div>
+    );
+  if (l.error) return <Fault l={l} what="the result" again={again} />;
+  return <Waiting rows={6} what="the script" sinceMs={l.sinceMs} />;
+}

@@ -1,0 +1,139 @@
+// Time series, histogram and bar widgets.
+import { useMemo, useState } from 'preact/hooks';
+import { Chart } from '../draw/chart.tsx';
+import { Colours, SERIES_COUNT } from '../lib/color.ts';
+import type { Bars, Histogram, TimeSeries } from '../lib/pxl/charts.ts';
+import { ALL_SHOWN, effective, isShown, single } from '../lib/shown.ts';
+import type { Range } from '../lib/timespec.ts';
+import { fmt, plural, whole } from '../lib/units.ts';
+import { LegendList } from '../parts/legend.tsx';
+import { setAbsolute, zoomOut } from '../state/time.ts';
+
+const LEGEND_PX = 30,
+  NOTE_PX = 18,
+  BARS_MAX = 200;
+
+export function TimeSeriesWidget({
+  data,
+  title,
+  range,
+  height,
+}: {
+  data: TimeSeries;
+  title: string;
+  range: Range;
+  height: number;
+}) {
+  const [chosen, setChosen] = useState(ALL_SHOWN),
+    [palette] = useState(() => new Colours()),
+    { names } = data,
+    colours = useMemo(() => palette.assign(names), [data]),
+    choice = effective(chosen, names),
+    drawn = <T,>(list: readonly T[]): T[] => list.filter((_, i) => isShown(choice, names[i]!)),
+    matrix = useMemo(() => ({ ...data.matrix, series: drawn(data.matrix.series) }), [data, chosen]),
+    hasMore = data.seriesCount > names.length;
+  return (
+    <>
+      <Chart
+        m={matrix}
+        names={drawn(names)}
+        colours={drawn(colours)}
+        unit={data.unit}
+        fromMs={range.fromMs}
+        toMs={range.toMs}
+        height={Math.max(60, height - LEGEND_PX - (hasMore ? NOTE_PX : 0))}
+        stacked={data.stacked}
+        draw={data.area ? 'area' : 'lines'}
+        chosen={-1}
+        onChoose={(i) => i >= 0 && setChosen(single(choice, drawn(names)[i]!))}
+        brush={null}
+        onBrush={(b) => b && setAbsolute(b.fromMs, b.toMs)}
+        onZoom={setAbsolute}
+        onBack={zoomOut}
+        title={title}
+      />
+      {hasMore && (
+        <p class="dp-more">
+          Top {names.length} of {plural(data.seriesCount, 'series', 'series')}
+        </p>
+      )}
+      <LegendList
+        entries={names.map((name, i) => ({
+          key: name,
+          name,
+          labels: { series: name },
+          colour: colours[i]!,
+        }))}
+        choice={choice}
+        onChoose={setChosen}
+        maxPx={LEGEND_PX}
+      />
+    </>
+  );
+}
+
+export function HistogramWidget({ data, width }: { data: Histogram; width: number }) {
+  const { counts } = data,
+    highest = Math.max(1, ...counts),
+    bound = (i: number): string => fmt(data.from + i * data.width, data.unit),
+    labelEvery = Math.ceil(counts.length / Math.max(1, Math.floor(width / 90)));
+  return (
+    <div
+      class="px-histogram"
+      role="img"
+      aria-label={`Histogram from ${bound(0)} to ${bound(counts.length)}. Press v for a table.`}
+    >
+      {counts.map((count, i) => (
+        <div key={i} title={`${bound(i)} to ${bound(i + 1)}: ${whole(count)}`}>
+          {count > 0 && width / counts.length > 32 && <b>{fmt(count)}</b>}
+          {count > 0 && <i style={{ height: `${(100 * count) / highest}%` }} />}
+          {i % labelEvery === 0 && <span>{bound(i)}</span>}
+        </div>
+      ))}
+    </div>
+  );
+}
+
+export function BarWidget({ data }: { data: Bars }) {
+  const longest = Math.max(...data.bars.map((b) => b.total)) || 1,
+    colour = (stack: string): string => `s${(data.stacks.indexOf(stack) % SERIES_COUNT) + 1}`;
+  return (
+    <>
+      <ul class="px-bars">
+        {data.bars.slice(0, BARS_MAX).map((bar) => (
+          <li key={bar.label}>
+            <span class="cut" title={bar.label}>
+              {bar.label}
+            </span>
+            <span class="bar">
+              {[...bar.parts].map(([stack, value]) => (
+                <i
+                  key={stack}
+                  class={`fill-c ${colour(stack)}`}
+                  style={{ width: `${(100 * value) / longest}%` }}
+                  title={`${stack} ${fmt(value, data.unit)}`}
+                />
+              ))}
+            </span>
+            <span class="num">{fmt(bar.total, data.unit)}</span>
+          </li>
+        ))}
+      </ul>
+      {data.bars.length > BARS_MAX && (
+        <p class="dp-more">
+          First {BARS_MAX} of {plural(data.bars.length, 'bar')}
+        </p>
+      )}
+      {data.stacks.length > 1 && (
+        <div class="legend px-legend">
+          {data.stacks.map((stack) => (
+            <span key={stack}>
+              <span class={`sw ${colour(stack)}`} />
+              {stack}
+            </span>
+          ))}
+        </div>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,62 @@
+// Runs a script over the page's time range, and again on each refresh.
+import { useEffect, useState } from 'preact/hooks';
+import { ApiError } from '../api/http.ts';
+import { runScript, type ScriptResult } from '../api/pxl.ts';
+import { timeArguments, type Arguments, type Source } from '../lib/pxl/vis.ts';
+import { rangeText, type Range } from '../lib/timespec.ts';
+import { useAsk, type Loaded } from '../state/live.ts';
+import { live, now, range, serverNow, spec } from '../state/time.ts';
+import { param } from '../state/url.ts';
+
+export interface Run extends ScriptResult {
+  source: Source;
+  /** The time that the script covered. */
+  range: Range;
+  elapsedMs: number;
+}
+export interface ScriptError {
+  message: string;
+  line: number;
+  column: number;
+}
+export interface RunState {
+  l: Loaded<Run>;
+  /** Set if the error is at a position in the script. */
+  scriptError: ScriptError | null;
+  again: () => void;
+}
+
+async function run(source: Source, args: Arguments, signal: AbortSignal): Promise<Run> {
+  const time = timeArguments(source.vis, range.peek(), live.peek(), serverNow()),
+    began = performance.now(),
+    result = await runScript(source, { ...args, ...time.args }, signal);
+  return { ...result, source, range: time.range, elapsedMs: performance.now() - began };
+}
+
+/** Nothing runs while `source` is null. */
+export function useRun(source: Source | null, args: Arguments, refreshes = true): RunState {
+  const [turn, setTurn] = useState(0),
+    [scriptError, setScriptError] = useState<ScriptError | null>(null),
+    key = JSON.stringify([source, args, rangeText(spec.value), param('tenant')]),
+    again = (): void => setTurn((n) => n + 1);
+  const state = useAsk(
+    source &&
+      (async (signal) => {
+        setScriptError(null);
+        try {
+          return await run(source, args, signal);
+        } catch (e) {
+          if (e instanceof ApiError && e.position)
+            setScriptError({ message: e.message, ...e.position });
+          throw e;
+        }
+      }),
+    [key, turn],
+    key,
+  );
+  // A refresh never cancels a slow run, and does not repeat a script that cannot compile.
+  useEffect(() => {
+    if (source && refreshes && live.peek() && !state.peek().loading && !scriptError) again();
+  }, [now.value]);
+  return { l: state.value, scriptError, again };
+}
