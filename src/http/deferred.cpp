@@ -3,6 +3,7 @@
 #include "base/counter.h"
 #include "base/number.h"
 #include "http/front.h"
+#include "http/live_body.h"
 
 namespace belfry::http {
 namespace {
@@ -52,7 +53,9 @@ DeferredJobs::~DeferredJobs() {
 void DeferredJobs::add(std::unique_ptr<Job> job) {
     // Its next attempt is the last one, so that the client gets the fallback response.
     job->last_attempt = jobs_.size() >= front_.config.queue_max;
-    const int64_t due_ms = loop_.now_ms() + (job->last_attempt ? 0 : job->deferred->retry_ms);
+    const auto* live = job->more.target<LiveBody>();
+    const int64_t wait_ms = live != nullptr ? live->idle_ms : job->deferred->retry_ms;
+    const int64_t due_ms = loop_.now_ms() + (job->last_attempt ? 0 : wait_ms);
     jobs_.emplace(due_ms, std::move(job));
     deferred_requests.add(1);
     arm();

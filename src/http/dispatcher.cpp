@@ -10,6 +10,7 @@
 #include "http/form.h"
 #include "http/grpc.h"
 #include "http/job.h"
+#include "http/live_body.h"
 #include "http/long_body.h"
 #include "http/refusal.h"
 #include "http/router.h"
@@ -212,6 +213,10 @@ Response Dispatcher::attempt(Job& job, Request& request, const Route& route, int
     if (const auto* offer = response.more.target<SocketOffer>())
         offer->socket->set_access_check(
             [this, request, access = route.access] { return is_still_allowed(request, access); });
+    if (auto* live = response.more.target<LiveBody>()) {
+        live->disconnected = request.disconnected;
+        live->is_still_allowed = [this, request, access = route.access] { return is_still_allowed(request, access); };
+    }
     const std::optional<Deferral> deferral = take_deferral(response, request);
     if (deferral && !job.last_attempt && parts_.clock.monotonic_ms() - first_attempt_ms < deferral->timeout_ms)
         job.deferred = std::make_shared<DeferredRequest>(
@@ -234,10 +239,16 @@ Response Dispatcher::resume(Job& job) const {
 }
 
 bool Dispatcher::is_still_allowed(Request request, Access access) const {
-    const std::string tenant = request.identity.tenant;
+    const Identity before = request.identity;
     // An identity service that is unavailable has not revoked anything.
     if (const auto refused = identify(request)) return refused->status == 503;
-    return request.identity.tenant == tenant && authorise(access, request.identity, parts_.policy) == Verdict::allowed;
+    // An expired session on loopback, or a user who has lost a role, may still read, but less than before.
+    const Identity& now = request.identity;
+    const bool keeps_roles = std::all_of(before.roles.begin(), before.roles.end(), [&now](const std::string& role) {
+        return std::find(now.roles.begin(), now.roles.end(), role) != now.roles.end();
+    });
+    return now.tenant == before.tenant && now.user == before.user && keeps_roles &&
+           authorise(access, now, parts_.policy) == Verdict::allowed;
 }
 
 Response Dispatcher::begin_long_body(Job& job, Request& request, const Route& route) const {

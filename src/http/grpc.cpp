@@ -7,6 +7,7 @@
 #include "codec/compress.h"
 #include "codec/protobuf.h"
 #include "http/content_encoding.h"
+#include "http/grpc_stream.h"
 #include "http/health.h"
 
 namespace belfry::http {
@@ -56,7 +57,7 @@ Result<std::string> decode_message(const GrpcFrame& frame, const Request& reques
 }
 
 struct Adapter {
-    GrpcMethod method;
+    GrpcStreamMethod method;
     GrpcLimits limits;
 
     Response operator()(const Request& request) const {
@@ -65,28 +66,26 @@ struct Adapter {
                                   "this is a gRPC method: call it over HTTP/2 with content-type application/grpc");
         const Result<GrpcFrame> frame = read_grpc_frame(request.body);
         if (!frame.ok()) return grpc_response(GrpcReply::refuse(GrpcCode::internal, frame.error().message));
-        GrpcReply reply;
-        if (!frame->compressed && frame->message.size() <= limits.message_bytes_max) {
-            reply = method(request, frame->message);
-        } else {
-            const Result<std::string> message = decode_message(*frame, request, limits);
-            if (!message.ok()) {
-                const bool unknown = message.error().code == Code::not_found;
-                return grpc_response(GrpcReply::refuse(unknown ? GrpcCode::unimplemented : grpc_code(message.error()),
-                                                       message.error().message));
-            }
-            reply = method(request, *message);
-        }
-        const bool compress = reply.code == GrpcCode::ok && !reply.framed && reply.body.size() >= COMPRESS_BYTES_MIN &&
-                              accepts_gzip(request.header("grpc-accept-encoding"));
-        if (!compress) return grpc_response(std::move(reply));
-        const std::string packed = codec::compress(codec::Coding::gzip, reply.body, 1);
-        Response out = grpc_response(std::move(reply));
-        out.body = write_grpc_frame(packed, true);
-        out.set_header("grpc-encoding", "gzip");
-        return out;
+        if (!frame->compressed && frame->message.size() <= limits.message_bytes_max)
+            return method(request, frame->message);
+        const Result<std::string> message = decode_message(*frame, request, limits);
+        if (message.ok()) return method(request, *message);
+        const bool unknown = message.error().code == Code::not_found;
+        return grpc_response(
+            GrpcReply::refuse(unknown ? GrpcCode::unimplemented : grpc_code(message.error()), message.error().message));
     }
 };
+
+Response compressed_response(const Request& request, GrpcReply reply) {
+    const bool compress = reply.code == GrpcCode::ok && !reply.framed && reply.body.size() >= COMPRESS_BYTES_MIN &&
+                          accepts_gzip(request.header("grpc-accept-encoding"));
+    if (!compress) return grpc_response(std::move(reply));
+    const std::string packed = codec::compress(codec::Coding::gzip, reply.body, 1);
+    Response out = grpc_response(std::move(reply));
+    out.body = write_grpc_frame(packed, true);
+    out.set_header("grpc-encoding", "gzip");
+    return out;
+}
 
 }  // namespace
 
@@ -223,6 +222,13 @@ std::string encode_grpc_message(std::string_view text) {
 }
 
 void add_grpc_method(Router& router, std::string path, Access access, GrpcMethod method, GrpcLimits limits) {
+    const auto respond = [call = std::move(method)](const Request& request, std::string_view message) {
+        return compressed_response(request, call(request, message));
+    };
+    add_grpc_stream(router, std::move(path), access, respond, limits);
+}
+
+void add_grpc_stream(Router& router, std::string path, Access access, GrpcStreamMethod method, GrpcLimits limits) {
     // content-encoding is not gRPC's: its messages say themselves how they are packed
     router.add("POST", std::move(path), access, Adapter{std::move(method), limits},
                {.raw_body = true, .grpc = true, .body_bytes_max = limits.body_bytes_max});

@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "http/grpc.h"
+#include "http/live_body.h"
 #include "http/long_body.h"
 #include "http/refusal.h"
 #include "http/stats.h"
@@ -289,7 +290,7 @@ void Http2Connection::reply(Reply reply) {
         } else if (exchange->begun) {
             go_on(reply.stream, *exchange, std::move(reply));
         } else {
-            exchange->disconnected.reset();
+            if (reply.response.more.target<LiveBody>() == nullptr) exchange->disconnected.reset();
             answer(reply.stream, *exchange, std::move(reply.response));
         }
     }

@@ -5,6 +5,7 @@
 #include "http/dispatcher.h"
 #include "http/front.h"
 #include "http/http1_connection.h"
+#include "http/live_body.h"
 #include "http/message.h"
 #include "http/runner.h"
 #include "http/stats.h"
@@ -111,6 +112,7 @@ void Server::work() {
 }
 
 bool Server::is_query(const Job& job) const {
+    if (job.more.target<LiveBody>() != nullptr) return true;  // a poll runs a query
     if (job.more || job.head.path == "/metrics" || job.head.path == "/api/v1/belfry/status") return false;
     const Route* route = parts_.router.find(job.head.method, job.entrance->path_prefix, job.head.path).route;
     return route != nullptr && route->access == Access::read;
@@ -137,13 +139,16 @@ void Server::run(Runner& runner, std::unique_ptr<Job> job) {
     queue_duration.observe_ns(parts_.clock.monotonic_ns() - job->ready_ns);
     // a stream that was reset while it waited needs no answer; HTTP/1 clients may close their side and still read
     const bool given_up = job->stream != 0 && job->disconnected && job->disconnected->load(std::memory_order_relaxed);
-    auto reply = std::make_shared<Reply>(given_up    ? Reply{}
-                                         : job->more ? next_part(std::move(job->more), job->chunked)
-                                                     : runner.run(*job));
-    if (job->deferred && !given_up) {
+    const bool is_live = job->more.target<LiveBody>() != nullptr;
+    std::optional<Reply> made = given_up    ? Reply{}
+                                : is_live   ? next_live_part(*job, front_->draining())
+                                : job->more ? next_part(std::move(job->more), job->chunked)
+                                            : runner.run(*job);
+    if (!made || (job->deferred && !given_up)) {
         defer_job(std::move(job));
         return;
     }
+    auto reply = std::make_shared<Reply>(*std::move(made));
     reply->stream = job->stream;
     request_duration.observe_ns(parts_.clock.monotonic_ns() - job->ready_ns);
     const std::weak_ptr<net::Connection> weak = std::move(job->connection);
