@@ -2,6 +2,7 @@
 
 #include "base/ascii.h"
 #include "base/base64.h"
+#include "catalog/key_permissions.h"
 
 namespace belfry::api {
 namespace {
@@ -41,10 +42,13 @@ Result<std::optional<std::string>> presented_key(const http::Request& request) {
         } else {
             return make_error(Code::invalid, "Authorization must be Bearer KEY, or Basic with the key as the password");
         }
-    } else if (request.headers.contains("x-api-key")) {
-        key = request.header("x-api-key");
     } else {
-        return std::optional<std::string>();
+        // Pixie's client libraries and its CLI send the last two.
+        static constexpr std::string_view HEADERS[] = {"x-api-key", "pixie-api-key", "x-direct-vizier-key"};
+        const auto* header = std::find_if(std::begin(HEADERS), std::end(HEADERS),
+                                          [&request](std::string_view name) { return request.headers.contains(name); });
+        if (header == std::end(HEADERS)) return std::optional<std::string>();
+        key = request.header(*header);
     }
     if (key.empty()) return make_error(Code::invalid, "the key is empty");
     return std::optional<std::string>(std::move(key));
@@ -69,6 +73,7 @@ Result<http::Identity> Authenticator::use_key(std::string_view key, http::Identi
     identity.user = "key:" + found->id;
     identity.tenant = found->tenant;
     identity.tenant_bound = found->scope != catalog::Scope::admin;
+    identity.roles = catalog::key_permissions(*snapshot, *found);
     catalog_.note_key_used(found->id, now_ms);
     return identity;
 }
@@ -77,10 +82,12 @@ Result<http::Identity> Authenticator::authenticate(const http::Request& request)
     http::Identity identity;
     identity.loopback = request.identity.loopback;
     if (off()) {
-        // A page of another site never counts as a local client, so it needs its ingest key here, too (http/cors.h).
-        if (identity.loopback || request.header("origin").empty()) return identity;
         const auto key = presented_key(request);
         if (!key.ok() || !key->has_value()) return identity;
+        // Every local user can create keys in this mode, so only the owner's key is a credential (http/permission.h).
+        if (identity.loopback && local_.matches(**key)) return use_key(**key, std::move(identity));
+        // A page of another site never counts as a local client, so it needs its ingest key here, too (http/cors.h).
+        if (identity.loopback || request.header("origin").empty()) return identity;
         Result<http::Identity> keyed = use_key(**key, identity);
         if (keyed.ok() && keyed->role == http::Role::ingest) return keyed;
         return identity;

@@ -1,6 +1,8 @@
 // API keys.
 #include "api/belfry/routes.h"
 #include "base/json.h"
+#include "catalog/key_permissions.h"
+#include "http/permission.h"
 #include "http/route_table.h"
 
 namespace belfry::api {
@@ -27,10 +29,27 @@ http::Response list(const BelfryParts& parts, const http::Request&) {
         json.field("created_ms", key.created_ms).field("created_by", key.created_by);
         time_or_null(json, "expires_ms", key.expires_ms);
         time_or_null(json, "last_used_ms", parts.catalog.key_last_used_ms(id));
-        json.end_object();
+        json.key("permissions").begin_array();
+        for (const std::string& permission : catalog::key_permissions(*snapshot, key))
+            json.string(permission);
+        json.end_array().end_object();
     }
     json.end_array().end_object();
     return http::json_response(json.take());
+}
+
+Result<std::vector<std::string>> read_permissions(const JsonView& names, catalog::Scope scope) {
+    if (!names.is_null() && !names.is_array()) return make_error(Code::invalid, "permissions must be a list of names");
+    std::set<std::string> out;
+    for (size_t i = 0; i < names.size(); ++i) {
+        const std::string name = names.at(i).as_string().value_or("");
+        if (std::ranges::find(http::PERMISSION_NAMES, name) == http::PERMISSION_NAMES.end())
+            return make_error(Code::invalid, "a permission must be pxl-payloads, pxl-trace or pxl-export");
+        out.insert(name);
+    }
+    if (!out.empty() && scope != catalog::Scope::read)
+        return make_error(Code::invalid, "permissions require the scope read; an admin key has all of them");
+    return std::vector<std::string>(out.begin(), out.end());
 }
 
 http::Response create(const BelfryParts& parts, const http::Request& request) {
@@ -43,11 +62,15 @@ http::Response create(const BelfryParts& parts, const http::Request& request) {
     const JsonView expires = body->get("expires_ms");
     if (!expires.is_null() && !expires.as_int())
         return http::error_response(make_error(Code::invalid, "expires_ms must be a Unix timestamp in milliseconds"));
-    auto made = parts.changes.create_key({.name = body->string_or("name", ""),
+    const auto permissions = read_permissions(body->get("permissions"), *scope);
+    if (!permissions.ok()) return http::error_response(permissions.error());
+    auto made = catalog::create_key_with(parts.changes,
+                                         {.name = body->string_or("name", ""),
                                           .tenant = request.identity.tenant,
                                           .scope = *scope,
                                           .expires_ms = expires.as_int(),
-                                          .by = request.identity.user});
+                                          .by = request.identity.user},
+                                         *permissions);
     if (!made.ok()) return http::error_response(made.error());
     JsonWriter json;
     json.begin_object().field("id", made->id).field("key", made->text).end_object();
@@ -58,7 +81,9 @@ http::Response create(const BelfryParts& parts, const http::Request& request) {
 
 http::Response revoke(const BelfryParts& parts, const http::Request& request) {
     const auto id = request.path_params.find("id");
-    auto done = parts.changes.revoke_key(id == request.path_params.end() ? "" : id->second, request.identity.user);
+    auto done =
+        catalog::revoke_key_and_permissions(*parts.catalog.snapshot(), parts.changes,
+                                            id == request.path_params.end() ? "" : id->second, request.identity.user);
     return done.ok() ? http::empty_response() : http::error_response(done.error());
 }
 

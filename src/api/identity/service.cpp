@@ -2,6 +2,7 @@
 
 #include "api/identity/stats.h"
 #include "base/ascii.h"
+#include "http/permission.h"
 
 namespace belfry::api {
 namespace {
@@ -329,6 +330,8 @@ std::set<std::string> IdentityService::roles() const {
     const IdentityConfig& c = parts_.config;
     for (const auto* list : {&c.user_roles, &c.agent_roles, &c.read_only_roles, &c.delegate_roles, &c.admin_roles})
         out.insert(list->begin(), list->end());
+    for (const std::string_view permission : http::PERMISSION_NAMES)
+        out.emplace(permission);
     return out;
 }
 
