@@ -60,12 +60,20 @@ $(TRACE_PAGES)/bin/jaeger-query:
 $(TRACE_PAGES)/zipkin-lens/index.html: | $(TRACE_PAGES)/bin/jaeger-query
 	@mvn -q dependency:copy -Dartifact=io.zipkin:zipkin-lens:3.5.1 -DoutputDirectory=$(TRACE_PAGES) -Dmdep.stripVersion=true
 	@cd $(TRACE_PAGES) && jar xf zipkin-lens.jar zipkin-lens && touch zipkin-lens/index.html
-clients: release $(KAFKA_CLIENTS) $(SDKS)/python/.installed $(SDKS)/java/Shop.class $(SDKS)/go/shop $(TRACE_PAGES)/bin/jaeger-query $(TRACE_PAGES)/zipkin-lens/index.html
+clients: release pxapi-test $(KAFKA_CLIENTS) $(SDKS)/python/.installed $(SDKS)/java/Shop.class $(SDKS)/go/shop $(TRACE_PAGES)/bin/jaeger-query $(TRACE_PAGES)/zipkin-lens/index.html
 	@BELFRY=build/release/belfry SDKS=$(SDKS) python3 tests/e2e/sdk_clients.py
 	@BELFRY=build/release/belfry SDKS=$(SDKS) python3 tests/e2e/kafka_newer_clients.py
 	@$(KAFKA_ORACLE)
 	@$(KAFKA_APPLICATIONS)
 	@BELFRY=build/release/belfry PAGES=$(TRACE_PAGES) node tests/clients/trace-pages/run.mjs
+
+## pxapi-test: Pixie's Python client against the server, on loopback; part of clients
+.PHONY: pxapi-test
+# pxapi pins grpcio and protobuf, so it has an environment of its own
+$(SDKS)/pxapi/.installed: tests/clients/pxapi/requirements.txt
+	@python3 -m venv $(@D) && $(@D)/bin/pip -q install --disable-pip-version-check -r $< && touch $@
+pxapi-test: release $(SDKS)/pxapi/.installed
+	@BELFRY=build/release/belfry $(SDKS)/pxapi/bin/python -B tests/clients/pxapi/run.py
 
 ## kafka-oracle: the same random requests to Belfry and to Apache Kafka, with the responses compared; part of clients (ARGS="--first-seed 100 --seeds 50")
 .PHONY: kafka-oracle

@@ -20,6 +20,7 @@
 #include "app/components/monasca.h"
 #include "app/components/nodes.h"
 #include "app/components/own_pages.h"
+#include "app/components/pxl.h"
 #include "app/components/receivers.h"
 #include "app/components/socket_receivers.h"
 #include "app/components/topic_journal.h"
@@ -79,6 +80,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
 
     // APIs and pages
     TRY(all.open<TraceApiComponent>(shared, traces, logs, queries, catalog));
+    TRY(all.open<PxlComponent>(shared, PxlComponent::Uses{metrics, logs, traces, queries, catalog, alarms}));
     TRY(all.open<MonascaComponent>(shared, MonascaComponent::Uses{wal, logs, metrics, catalog, alarms, queries}));
     TRY(all.open_at_leader<AlarmPagesComponent>(
         shared,

@@ -1,0 +1,38 @@
+#pragma once
+
+#include "base/clock.h"
+#include "catalog/changes.h"
+#include "http/router.h"
+#include "query/budget.h"
+#include "query/pxl/environment.h"
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace belfry::pixie {
+
+using Tables = std::vector<std::shared_ptr<const pxl::TableSource>>;
+
+/// What the PxL routes work with. The references outlive the HTTP server. Any thread.
+struct PxlParts {
+    const Clock& clock;
+    query::BudgetLimits limits;
+    const catalog::Catalog& catalog;
+    catalog::Changes& changes;
+    std::function<Tables()> captured_tables;
+    std::function<std::shared_ptr<const table::Metadata>()> metadata;
+    Tables telemetry_tables;  // these read the tenant of the query's context
+    int64_t started_ns = 0;
+    std::string version;
+    std::shared_ptr<std::atomic<uint32_t>> open_streams = std::make_shared<std::atomic<uint32_t>>(0);
+};
+
+/// `/api/v1/pxl` and the routes below it.
+void add_pxl_routes(http::Router& router, const PxlParts& parts);
+/// The gRPC methods that Pixie's clients call.
+void add_vizier_methods(http::Router& router, const PxlParts& parts);
+
+}  // namespace belfry::pixie

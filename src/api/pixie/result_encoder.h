@@ -1,0 +1,49 @@
+#pragma once
+
+#include "query/pxl/plan.h"
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace belfry::pixie {
+
+/// The rows [begin, end) of a batch.
+struct RowSlice {
+    const table::Batch& batch;
+    size_t begin = 0;
+    size_t end = 0;
+};
+
+struct RunSummary {
+    uint64_t rows_scanned = 0;
+    uint64_t bytes_scanned = 0;
+    int64_t compilation_ns = 0;
+    int64_t execution_ns = 0;
+    std::optional<int64_t> complete_since_ns;
+    std::vector<std::string> truncated;  // names of tables
+    std::vector<std::string> warnings;
+};
+
+/// A wire format for the result of one script. Each method returns the next bytes. The client receives `begin` first, then
+/// the tables that are not streams one after another, then the streams, and last `summary` or `failure`. One thread at a time.
+class ResultEncoder {
+  public:
+    virtual ~ResultEncoder() = default;
+    /// `outputs` stays valid for all later calls, where `output` is an index in it.
+    [[nodiscard]] virtual std::string begin(const std::vector<pxl::PlanOutput>& outputs) = 0;
+    /// An empty slice is a heartbeat, and its batch may have no columns.
+    [[nodiscard]] virtual std::string rows(size_t output, const RowSlice& slice) = 0;
+    [[nodiscard]] virtual std::string end(size_t output, bool truncated) = 0;
+    [[nodiscard]] virtual std::string summary(const RunSummary& run) = 0;
+    /// A stream has failed after its response began.
+    [[nodiscard]] virtual std::string failure(const Error& error) = 0;
+};
+
+/// One JSON document. It cannot carry streams.
+[[nodiscard]] std::unique_ptr<ResultEncoder> json_encoder();
+[[nodiscard]] std::unique_ptr<ResultEncoder> ndjson_encoder();
+
+}  // namespace belfry::pixie

@@ -1,0 +1,123 @@
+// The HTTP routes for running and saving PxL scripts.
+#include "api/pixie/pixie_api.h"
+#include "api/pixie/schema_json.h"
+#include "api/pixie/script_request.h"
+#include "api/pixie/visibility.h"
+#include "http/permission.h"
+#include "http/route_table.h"
+
+namespace belfry::pixie {
+namespace {
+
+constexpr std::string_view NDJSON = "application/x-ndjson";
+
+http::Response compile_error_response(Error error, const pxl::SourcePosition& position) {
+    if (error.code == Code::not_found) error.code = Code::invalid;  // a name in the script, not the route
+    http::Response out = http::error_response(error);
+    out.body.insert(out.body.size() - 1, fmt::format(R"(,"line":{},"column":{})", position.line, position.column));
+    return out;
+}
+
+Result<http::Response> post_script(const PxlParts& parts, const http::Request& request) {
+    RunRequest run = TRY(parse_script_request(request.body, [&](std::string_view name) {
+        return find_script(*parts.catalog.snapshot(), request.identity.tenant, name);
+    }));
+    const bool is_ndjson = request.header("accept").find(NDJSON) != std::string_view::npos;
+    run.allows_streams = is_ndjson;
+    http::Response response;
+    response.set_header("Cache-Control", "no-store");
+    if (is_ndjson) {
+        response.content_type = NDJSON;
+        response.set_header("X-Accel-Buffering", "no");  // nginx would hold back the rows of a stream
+    }
+    std::optional<pxl::SourcePosition> position;
+    const Status ran =
+        run_script(parts, request, run, is_ndjson ? ndjson_encoder() : json_encoder(), response, position);
+    if (ran.ok()) return response;
+    return position ? compile_error_response(ran.error(), *position) : http::error_response(ran.error());
+}
+
+void write_script_head(JsonWriter& json, const NamedScript& script) {
+    json.field("name", script.name).field("title", script.title).field("description", script.description);
+    json.field("saved", script.saved);
+}
+
+Result<http::Response> get_scripts(const PxlParts& parts, const http::Request& request) {
+    JsonWriter json;
+    json.begin_object().key("scripts").begin_array();
+    for (const NamedScript& script : list_scripts(*parts.catalog.snapshot(), request.identity.tenant)) {
+        write_script_head(json.begin_object(), script);
+        json.end_object();
+    }
+    return http::json_response(json.end_array().end_object().take());
+}
+
+Result<http::Response> script_response(const PxlParts& parts, std::string_view tenant, std::string_view name) {
+    const NamedScript script = TRY(find_script(*parts.catalog.snapshot(), tenant, name));
+    JsonWriter json;
+    write_script_head(json.begin_object(), script);
+    json.field("script", script.text).key("vis").raw(script.vis);
+    return http::json_response(json.end_object().take());
+}
+
+Result<std::string> name_parameter(const http::Request& request) {
+    if (auto name = request.query.get("name")) return *std::move(name);
+    return make_error(Code::invalid, "the parameter name is required");
+}
+
+Result<http::Response> get_script(const PxlParts& parts, const http::Request& request) {
+    const std::string name = TRY(name_parameter(request));
+    return script_response(parts, request.identity.tenant, name);
+}
+
+Result<http::Response> put_script(const PxlParts& parts, const http::Request& request) {
+    const Result<JsonView> body = JsonView::parse(request.body);
+    if (!body.ok() || !body->get("script").is_string())
+        return make_error(Code::invalid, "the body must be a JSON object with the string \"script\"");
+    const JsonView vis = body->get("vis");
+    if (!vis.is_null() && !vis.is_object()) return make_error(Code::invalid, "\"vis\" must be an object");
+    const http::Identity& author = request.identity;
+    const NamedScript script{.name = request.query.get("name").value_or(body->string_or("name", "")),
+                             .title = body->string_or("title", ""),
+                             .description = body->string_or("description", ""),
+                             .text = body->string_or("script", ""),
+                             .vis = vis.is_null() ? "{}" : vis.dump(),
+                             .may_export = http::has_permission(author, http::Permission::exporting),
+                             .may_trace = http::has_permission(author, http::Permission::tracing)};
+    TRY(save_script(parts.changes, author.tenant, script, author.user));
+    return script_response(parts, author.tenant, script.name);
+}
+
+Result<http::Response> delete_script(const PxlParts& parts, const http::Request& request) {
+    const std::string name = TRY(name_parameter(request));
+    TRY(remove_script(parts.changes, request.identity.tenant, name, request.identity.user));
+    return http::empty_response();
+}
+
+Result<http::Response> get_schema(const PxlParts& parts, const http::Request& request) {
+    return http::json_response(schema_json(environment_for(parts, request.identity)));
+}
+
+}  // namespace
+
+void add_pxl_routes(http::Router& router, const PxlParts& parts) {
+    using http::Access;
+    // With `read`, a script waits in the query queue and runs on the node that received it.
+    http::RouteTable<PxlParts> rows = {
+        {"POST", "/api/v1/pxl", Access::read, post_script},
+        {"GET", "/api/v1/pxl/scripts", Access::read, get_scripts},
+        {"GET", "/api/v1/pxl/script", Access::read, get_script},
+        {"PUT", "/api/v1/pxl/script", Access::edit, put_script},
+        {"DELETE", "/api/v1/pxl/script", Access::edit, delete_script},
+        {"GET", "/api/v1/pxl/schema", Access::read, get_schema},
+    };
+    for (http::RouteRow<PxlParts>& row : rows)
+        row.handler = [inner = row.handler](const PxlParts& with,
+                                            const http::Request& request) -> Result<http::Response> {
+            if (auto rejected = http::require_credential(request)) return *std::move(rejected);
+            return inner(with, request);
+        };
+    http::add_routes(router, parts, rows, {.plain_body = true});
+}
+
+}  // namespace belfry::pixie

@@ -1,0 +1,157 @@
+#include "api/pixie/script_run.h"
+
+#include "api/pixie/result_buffer.h"
+#include "api/pixie/stream_slot.h"
+#include "api/pixie/visibility.h"
+#include "api/query_context.h"
+#include "http/live_body.h"
+
+namespace belfry::pixie {
+namespace {
+
+/// A script from its compilation to the last byte of its response. It runs in rounds: the first produces all tables, and each
+/// later one the new rows of the streams. A round has its own query budget, and begins only after the client has read the
+/// previous one. One thread at a time.
+class ScriptRun {
+  public:
+    ScriptRun(const PxlParts& parts,
+              const http::Request& request,
+              const RunRequest& run,
+              std::unique_ptr<ResultEncoder> encoder)
+        : parts_(parts),
+          request_(api::subrequest_of(request)),
+          may_export_(run.may_export),
+          may_trace_(run.may_trace),
+          encoder_(std::move(encoder)) {}
+
+    /// Runs the first round.
+    [[nodiscard]] Status start(const RunRequest& run, std::optional<pxl::SourcePosition>& error_position);
+    [[nodiscard]] bool is_stream() const { return !execution_->finished(); }
+    /// As `LiveBody::poll`.
+    bool read(std::string& out);
+    void abort(const Error& error, std::string& out) { out += encoder_->failure(error); }
+
+  private:
+    struct Round {
+        Round(const PxlParts& parts, const http::Request& request)
+            : context(api::query_context(request, parts.limits, parts.clock)) {}
+        query::Context context;
+        std::optional<ResultBuffer> results;
+    };
+
+    [[nodiscard]] pxl::Environment environment() const;
+    [[nodiscard]] Status execute(const pxl::Environment& visible);
+    void write_heartbeat(std::string& out);
+
+    const PxlParts& parts_;  // outlives this
+    http::Request request_;
+    const bool may_export_;
+    const bool may_trace_;
+    const std::unique_ptr<ResultEncoder> encoder_;
+    std::unique_ptr<Round> round_;
+    std::optional<pxl::Execution> execution_;
+    std::shared_ptr<void> stream_slot_;
+    std::string head_;  // not sent yet
+    std::set<size_t> open_streams_;
+    RunSummary summary_;
+    int64_t next_round_ms_ = 0;      // monotonic
+    int64_t next_heartbeat_ms_ = 0;  // monotonic
+};
+
+pxl::Environment ScriptRun::environment() const {
+    pxl::Environment out = environment_for(parts_, request_.identity);
+    out.may_export = out.may_export && may_export_;
+    out.may_trace = out.may_trace && may_trace_;
+    return out;
+}
+
+Status ScriptRun::start(const RunRequest& run, std::optional<pxl::SourcePosition>& error_position) {
+    const int64_t began_ns = parts_.clock.monotonic_ns();
+    const pxl::Environment visible = environment();
+    round_ = std::make_unique<Round>(parts_, request_);
+    pxl::SourcePosition position;
+    Result<pxl::Plan> plan = pxl::compile(run.script, visible, round_->context, position);
+    if (!plan.ok()) {
+        if (!may_pass(plan.error().code)) error_position = position;
+        return std::move(plan).error();
+    }
+    summary_.compilation_ns = parts_.clock.monotonic_ns() - began_ns;
+    for (size_t output = 0; output < plan->outputs.size(); ++output) {
+        bool& streaming = plan->outputs[output].streaming;
+        streaming = streaming && run.allows_streams;
+        if (streaming) open_streams_.insert(output);
+    }
+    if (!open_streams_.empty()) stream_slot_ = TRY(take_stream_slot(parts_.open_streams));
+    const pxl::Execution& execution = execution_.emplace(*std::move(plan));
+    head_ = encoder_->begin(execution.plan().outputs);
+    TRY(execute(visible));
+    // Without a place for warnings, corrupt data fails a later round.
+    if (const auto warnings = std::exchange(request_.warnings, nullptr)) summary_.warnings = warnings->finish();
+    return {};
+}
+
+Status ScriptRun::execute(const pxl::Environment& visible) {
+    const int64_t began_ns = parts_.clock.monotonic_ns();
+    ResultBuffer& results = round_->results.emplace(execution_->plan().outputs, *encoder_, round_->context);
+    TRY(execution_->run(visible, round_->context, results));
+    for (const size_t output : results.ended())
+        open_streams_.erase(output);
+    summary_.truncated.insert(summary_.truncated.end(), results.truncated().begin(), results.truncated().end());
+    summary_.execution_ns += parts_.clock.monotonic_ns() - began_ns;
+    summary_.rows_scanned = execution_->stats().rows_scanned;
+    summary_.bytes_scanned = execution_->stats().bytes_scanned;
+    summary_.complete_since_ns = execution_->stats().complete_since_ns;
+    next_round_ms_ = parts_.clock.monotonic_ms() + STREAM_POLL_MS / 2;
+    return {};
+}
+
+void ScriptRun::write_heartbeat(std::string& out) {
+    const table::Batch nothing;
+    if (!open_streams_.empty()) out += encoder_->rows(*open_streams_.begin(), {nothing});
+    next_heartbeat_ms_ = parts_.clock.monotonic_ms() + HEARTBEAT_MS;
+}
+
+bool ScriptRun::read(std::string& out) {
+    const bool is_first = !head_.empty();
+    out += std::exchange(head_, {});
+    if (!is_first && round_->results->empty() && is_stream()) {
+        if (parts_.clock.monotonic_ms() < next_round_ms_) return true;
+        round_ = std::make_unique<Round>(parts_, request_);
+        if (const Status executed = execute(environment()); !executed.ok()) {
+            abort(executed.error(), out);
+            return false;
+        }
+    }
+    round_->results->take(out);
+    if (!round_->results->empty()) return true;
+    if (!is_stream()) {
+        out += encoder_->summary(summary_);
+        return false;
+    }
+    if (parts_.clock.monotonic_ms() >= next_heartbeat_ms_) write_heartbeat(out);
+    return true;
+}
+
+}  // namespace
+
+Status run_script(const PxlParts& parts,
+                  const http::Request& request,
+                  const RunRequest& run,
+                  std::unique_ptr<ResultEncoder> encoder,
+                  http::Response& response,
+                  std::optional<pxl::SourcePosition>& error_position) {
+    const auto running = std::make_shared<ScriptRun>(parts, request, run, std::move(encoder));
+    const Status started = running->start(run, error_position);
+    pxl_scripts_total.at({started.ok() ? "ok" : error_position ? "compile_error" : "failed"}).add();
+    TRY(started);
+    if (!running->read(response.body)) return {};
+    const auto poll = [running](std::string& out) { return running->read(out); };
+    const auto abort = [running](const Error& reason, std::string& out) { running->abort(reason, out); };
+    if (running->is_stream())
+        response.more = http::LiveBody{.poll = poll, .abort = abort, .idle_ms = STREAM_POLL_MS};
+    else
+        response.more = poll;
+    return {};
+}
+
+}  // namespace belfry::pixie

@@ -1,0 +1,30 @@
+#pragma once
+
+#include "api/pixie/pixie_api.h"
+#include "api/pixie/result_encoder.h"
+#include "query/pxl/compiler.h"
+
+#include <memory>
+#include <optional>
+
+namespace belfry::pixie {
+
+struct RunRequest {
+    pxl::Script script;
+    /// False: `df.stream()` is ignored, and its table has the rows that exist.
+    bool allows_streams = true;
+    // A saved script gets a permission only if its author had it, too.
+    bool may_export = true;
+    bool may_trace = true;
+};
+
+/// Compiles and runs a script, and sets the body of `response`: whole, in parts, or as a live stream. If the compiler rejects
+/// the script, `error_position` is set. `parts` outlives the response.
+[[nodiscard]] Status run_script(const PxlParts& parts,
+                                const http::Request& request,
+                                const RunRequest& run,
+                                std::unique_ptr<ResultEncoder> encoder,
+                                http::Response& response,
+                                std::optional<pxl::SourcePosition>& error_position);
+
+}  // namespace belfry::pixie

@@ -1,0 +1,108 @@
+#include "api/pixie/visibility.h"
+
+#include "http/permission.h"
+#include "table/schemas.h"
+
+namespace belfry::pixie {
+namespace {
+
+/// A captured table as other tenants see it.
+class EmptyTable final : public pxl::TableSource {
+  public:
+    explicit EmptyTable(const table::Schema& schema) : schema_(schema) {}
+
+    [[nodiscard]] std::string_view name() const override { return schema_.name; }
+    [[nodiscard]] std::string_view description() const override { return schema_.description; }
+    [[nodiscard]] const table::Relation& relation() const override { return schema_.relation; }
+    [[nodiscard]] Result<uint64_t> scan(const pxl::ScanRequest&,
+                                        query::Context&,
+                                        const pxl::BatchConsumer&) const override {
+        return uint64_t{0};
+    }
+
+  private:
+    const table::Schema& schema_;  // static
+};
+
+table::ColumnPtr placeholder_column(table::Type type, size_t rows) {
+    auto column = std::make_shared<table::Column>();
+    column->type = type;
+    if (type == table::Type::string) {
+        auto dictionary = std::make_shared<table::Column>();
+        dictionary->type = type;
+        dictionary->strings.push_back(RESTRICTED);
+        column->dictionary = std::move(dictionary);
+        column->codes.resize(rows);
+    } else if (type == table::Type::float64) {
+        column->floats.resize(rows);
+    } else if (type == table::Type::uint128) {
+        column->uint128s.resize(rows);
+    } else {
+        column->integers.resize(rows);
+    }
+    return column;
+}
+
+/// Hides the payload columns of a table. They are never read and never used as hints, so neither the rows nor the statistics
+/// of a script depend on them.
+class RestrictedTable final : public pxl::TableSource {
+  public:
+    explicit RestrictedTable(std::shared_ptr<const pxl::TableSource> source) : source_(std::move(source)) {}
+
+    [[nodiscard]] std::string_view name() const override { return source_->name(); }
+    [[nodiscard]] std::string_view description() const override { return source_->description(); }
+    [[nodiscard]] const table::Relation& relation() const override { return source_->relation(); }
+    [[nodiscard]] std::optional<int64_t> complete_since_ns() const override { return source_->complete_since_ns(); }
+
+    [[nodiscard]] Result<uint64_t> scan(const pxl::ScanRequest& request,
+                                        query::Context& context,
+                                        const pxl::BatchConsumer& consume) const override {
+        const table::Relation& fields = relation();
+        pxl::ScanRequest permitted = request;
+        std::erase_if(permitted.columns, [&](size_t column) { return fields[column].payload; });
+        std::erase_if(permitted.hints, [&](const pxl::EqualityHint& hint) { return fields[hint.column].payload; });
+        return source_->scan(permitted, context, [&](table::Batch batch) {
+            table::Batch out{.rows = batch.rows};
+            size_t next = 0;
+            for (const size_t column : request.columns)
+                out.columns.push_back(fields[column].payload ? placeholder_column(fields[column].type, batch.rows)
+                                                             : std::move(batch.columns[next++]));
+            return consume(std::move(out));
+        });
+    }
+
+  private:
+    const std::shared_ptr<const pxl::TableSource> source_;
+};
+
+Tables captured_tables_for(const PxlParts& parts, const http::Identity& identity) {
+    if (!http::sees_capture(identity)) return empty_captured_tables();
+    Tables out = parts.captured_tables();
+    if (!http::has_permission(identity, http::Permission::payloads))
+        for (auto& source : out)
+            source = std::make_shared<RestrictedTable>(source);
+    return out;
+}
+
+}  // namespace
+
+Tables empty_captured_tables() {
+    Tables out;
+    for (const table::Schema& schema : table::schemas())
+        out.push_back(std::make_shared<EmptyTable>(schema));
+    return out;
+}
+
+pxl::Environment environment_for(const PxlParts& parts, const http::Identity& identity) {
+    pxl::Environment out;
+    out.tables = captured_tables_for(parts, identity);
+    out.tables.insert(out.tables.end(), parts.telemetry_tables.begin(), parts.telemetry_tables.end());
+    out.metadata = http::sees_capture(identity) ? parts.metadata() : std::make_shared<const table::Metadata>();
+    out.now_ns = parts.clock.now_ns();
+    out.started_ns = parts.started_ns;
+    out.may_export = http::has_permission(identity, http::Permission::exporting);
+    out.may_trace = http::has_permission(identity, http::Permission::tracing);
+    return out;
+}
+
+}  // namespace belfry::pixie

@@ -1,0 +1,29 @@
+#include "app/components/pxl.h"
+
+#include "api/pixie/pixie_api.h"
+#include "api/pixie/telemetry_tables.h"
+#include "api/pixie/visibility.h"
+#include "base/time_units.h"
+
+namespace belfry::app {
+
+void PxlComponent::add_routes(http::Router& router) {
+    const pixie::PxlParts parts{
+        .clock = shared_.clock,
+        .limits = shared_.config.query,
+        .catalog = uses_.catalog.catalog(),
+        .changes = uses_.catalog.changes(),
+        .captured_tables = pixie::empty_captured_tables,
+        .metadata = [] { return std::make_shared<const table::Metadata>(); },
+        .telemetry_tables = {pixie::metrics_table(uses_.queries.source(), [this] { uses_.metrics.settle(); }),
+                             pixie::logs_table(uses_.logs.source(), [this] { uses_.logs.settle(); }),
+                             pixie::spans_table(uses_.traces.source(), [this] { uses_.traces.settle(); }),
+                             pixie::alarms_table(uses_.alarms.store(), [this] { uses_.alarms.settle(); })},
+        .started_ns = ns_of_ms(shared_.server.start_ms),
+        .version = shared_.server.version,
+    };
+    pixie::add_pxl_routes(router, parts);
+    pixie::add_vizier_methods(router, parts);
+}
+
+}  // namespace belfry::app
