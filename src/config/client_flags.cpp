@@ -92,6 +92,11 @@ void FlagTree::add_keys() {
     create->add_option("--scope", line.scope, "Scope: ingest, read or admin")
         ->required()
         ->check(CLI::IsMember({"ingest", "read", "admin"}));
+    create
+        ->add_option("--permission", line.permissions,
+                     "Additional permission of a read key: pxl-payloads, pxl-trace or pxl-export; may be repeated")
+        ->type_name("P")
+        ->allow_extra_args(false);
     create->add_option("--expires", line.expires, "Lifetime of the key, such as 90d")->type_name("TIME");
     add_client_flags(create);
     add_client_flags(command(*keys, "list", Command::keys_list, "List API keys"));
@@ -211,6 +216,30 @@ void FlagTree::add_queue() {
         line.lag = true;
     });
     add_client_flags(lag);
+}
+
+void FlagTree::add_px() {
+    CLI::App* px = app.add_subcommand("px", "Run PxL scripts on captured traffic and stored telemetry");
+    px->require_subcommand(1);
+    const auto with_script = [this](CLI::App* sub) {
+        CLI::Option* name = sub->add_option("NAME", line.script_name,
+                                            "Script, as shown by `belfry px list`; - reads it from standard input");
+        sub->add_option("-f,--file", line.file, "Script file; a vis.json in its directory supplies the entry points")
+            ->type_name("FILE")
+            ->excludes(name);
+        sub->footer("Script arguments follow two dashes: -- --start_time -15m. To list them, use -- --help.");
+        add_client_flags(sub);
+    };
+    CLI::App* run = command(*px, "run", Command::px_run, "Run a script and print its tables");
+    with_script(run);
+    run->add_option("-o,--output", line.output_format, "Output format; default: table")
+        ->check(CLI::IsMember({"table", "json", "csv"}));
+    add_client_flags(command(*px, "list", Command::px_list, "List the built-in and saved scripts"));
+    CLI::App* show = command(*px, "show", Command::px_show, "Print the source of a script");
+    show->add_option("NAME", line.script_name, "Script, as shown by `belfry px list`")->required();
+    add_client_flags(show);
+    with_script(command(*px, "live", Command::px_live,
+                        "Show a script's tables full-screen and refresh them; default script: http_data"));
 }
 
 void FlagTree::add_backup() {

@@ -51,6 +51,7 @@ struct FlagTree {
     void add_alarms();
     void add_notify();
     void add_queue();
+    void add_px();
     void add_backup();
     void add_cluster();
 };

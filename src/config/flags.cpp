@@ -21,6 +21,7 @@ FlagTree::FlagTree() {
     add_alarms();
     add_notify();
     add_queue();
+    add_px();
     add_backup();
     add_restore();
     add_verify();
@@ -196,6 +197,15 @@ std::vector<std::string> with_default_command(std::vector<std::string> arguments
     return arguments;
 }
 
+/// Removes the words after the `--` of a `px` command. They are the script's arguments, which the parser does not know.
+std::vector<std::string> take_script_arguments(std::vector<std::string>& arguments) {
+    const auto separator = std::find(arguments.begin(), arguments.end(), "--");
+    if (separator == arguments.end() || arguments[0] != "px") return {};
+    std::vector<std::string> out(separator + 1, arguments.end());
+    arguments.erase(separator, arguments.end());
+    return out;
+}
+
 /// (command words, its options and subcommands), for completion.
 void collect_words(const CLI::App& app,
                    const std::string& path,
@@ -218,6 +228,7 @@ void collect_words(const CLI::App& app,
 std::variant<CommandLine, Usage> parse_flags(const std::vector<std::string>& arguments) {
     FlagTree tree;
     std::vector<std::string> reversed = with_default_command(arguments);
+    tree.line.script_arguments = take_script_arguments(reversed);
     std::reverse(reversed.begin(), reversed.end());
     try {
         tree.app.parse(std::move(reversed));

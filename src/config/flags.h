@@ -43,6 +43,10 @@ enum class Command {
     queue_consume,
     queue_groups,
     queue_reset,
+    px_run,
+    px_list,
+    px_show,
+    px_live,
     backup,
     restore,
     verify,
@@ -99,6 +103,7 @@ struct CommandLine {
     std::string scope;
     std::string expires;  // duration; "" = never
     std::string key_id;
+    std::vector<std::string> permissions;
 
     std::string to;  // agent
 
@@ -124,6 +129,11 @@ struct CommandLine {
     bool has_limit = false;  // consume, search: --limit was given
     std::string group;
     int32_t partition = -1;  // reset: -1 is all
+
+    // px (-f: `file`)
+    std::string script_name;
+    std::string output_format = "table";
+    std::vector<std::string> script_arguments;  // the words after `--`
 
     std::string shell;  // completion
 };

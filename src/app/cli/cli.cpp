@@ -61,6 +61,10 @@ Outcome run_with_server(const config::CommandLine& line) {
         case config::Command::queue_consume: return queue_consume_command(line, *remote, stdout);
         case config::Command::queue_groups: return queue_groups_command(line, *remote);
         case config::Command::queue_reset: return queue_reset_command(line, *remote);
+        case config::Command::px_run: return px_run_command(line, *remote, stdin, stdout);
+        case config::Command::px_list: return px_list_command(line, *remote);
+        case config::Command::px_show: return px_show_command(line, *remote);
+        case config::Command::px_live: return px_live_command(line, *remote);
         case config::Command::backup: return backup_command(line, *remote, stdout);
         default: break;
     }

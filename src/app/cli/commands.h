@@ -45,6 +45,15 @@ namespace belfry::app {
 [[nodiscard]] Outcome queue_consume_command(const config::CommandLine& line, const Remote& remote, std::FILE* output);
 [[nodiscard]] Outcome queue_groups_command(const config::CommandLine& line, const Remote& remote);
 [[nodiscard]] Outcome queue_reset_command(const config::CommandLine& line, const Remote& remote);
+/// Writes to `output` as the rows arrive. A streaming script runs until `output` is closed or a signal ends it.
+[[nodiscard]] Outcome px_run_command(const config::CommandLine& line,
+                                     const Remote& remote,
+                                     std::FILE* input,
+                                     std::FILE* output);
+[[nodiscard]] Outcome px_list_command(const config::CommandLine& line, const Remote& remote);
+[[nodiscard]] Outcome px_show_command(const config::CommandLine& line, const Remote& remote);
+/// Uses the terminal on standard input and output until the user quits.
+[[nodiscard]] Outcome px_live_command(const config::CommandLine& line, const Remote& remote);
 /// Runs until a signal ends it.
 [[nodiscard]] Outcome agent_command(const config::CommandLine& line);
 [[nodiscard]] Outcome cluster_status_command(const config::CommandLine& line, const Remote& remote);

@@ -93,6 +93,12 @@ Outcome keys_create_command(const config::CommandLine& line, const Remote& remot
         if (!after_ms.ok()) return failed(after_ms.error());
         json.field("expires_ms", clock.now_ms() + *after_ms);
     }
+    if (!line.permissions.empty()) {
+        json.key("permissions").begin_array();
+        for (const std::string& permission : line.permissions)
+            json.string(permission);
+        json.end_array();
+    }
     json.end_object();
     auto answer = remote.call("POST", "/api/v1/belfry/keys", json.text());
     if (!answer.ok()) return failed(answer.error());
@@ -112,8 +118,12 @@ Outcome keys_list_command(const config::CommandLine& line, const Remote& remote)
     const JsonView keys = answer->get("keys");
     for (size_t i = 0; i < keys.size(); ++i) {
         const JsonView k = keys.at(i);
-        rows.push_back({k.string_or("id", ""), k.string_or("scope", ""), k.string_or("tenant", ""),
-                        time_text(k.get("last_used_ms")), time_text(k.get("expires_ms")), k.string_or("name", "")});
+        std::string scope = k.string_or("scope", "");
+        const JsonView permissions = k.get("permissions");
+        for (size_t p = 0; p < permissions.size(); ++p)
+            scope += "," + permissions.at(p).as_string().value_or("");
+        rows.push_back({k.string_or("id", ""), scope, k.string_or("tenant", ""), time_text(k.get("last_used_ms")),
+                        time_text(k.get("expires_ms")), k.string_or("name", "")});
     }
     return {.out = format_table(rows)};
 }
