@@ -154,9 +154,21 @@ release dev asan tsan: compile_commands.json
 compile_commands.json: | build/deps.stamp
 	@python3 -B config/build/compile_commands.py $@ c++ -std=c++20 $(WARNINGS) $(WARNINGS_clang) $(INCLUDES) -include src/base/std.h
 
+# ------------------------------------------------------------------ eBPF
+# Each src/capture/**/NAME.bpf.c is compiled for the kernel's virtual machine and embedded as NAME.bpf.o.
+BPF_CLANG ?= $(firstword $(notdir $(shell command -v clang-19 clang)) clang)
+BPF_OBJECTS := $(patsubst src/%.c,$(OUT)/%.o,$(filter src/capture/%,$(shell find src -name '*.bpf.c')))
+# -g produces the BTF that CO-RE needs. The BPF target does not search the host's directory of <asm/...> headers.
+BPF_FLAGS = -target bpf -mcpu=v3 -O2 -g -fdebug-compilation-dir=. -Wall -Isrc -DBELFRY_ARCH_$(shell uname -m) \
+  -idirafter /usr/include/$(shell $(CC) -print-multiarch)
+$(BPF_OBJECTS): $(OUT)/%.o: src/%.c
+	@mkdir -p $(@D)
+	@$(call progress,$*)
+	@$(BPF_CLANG) $(BPF_FLAGS) $(if $(WERROR),-Werror) -MMD -MP -c $< -o $@
+
 # ------------------------------------------------------------------ embedded files
 # base/embedded.h finds them by file name.
-EMBEDDED := $(sort $(wildcard src/query/pxl/*.pxl src/query/pxl/library/*))
+EMBEDDED := $(sort $(wildcard src/query/pxl/*.pxl src/query/pxl/library/*)) $(BPF_OBJECTS)
 $(OUT)/embedded.o: $(EMBEDDED) $(call record,$(OUT)/embedded.inputs,files: $(EMBEDDED))
 	@{ echo '.section .data.rel.ro,"aw"; .global belfry_embedded_table; .balign 8; belfry_embedded_table:'; \
 	  for file in $(EMBEDDED); do echo ".quad 1f, 2f, 3f; .pushsection .rodata; 1: .asciz \"$${file##*/}\"; .balign 8"; \

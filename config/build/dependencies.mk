@@ -3,8 +3,8 @@ TP := build/third_party
 
 PACKAGES := g++ make git python3 ca-certificates libsqlite3-dev liblmdb-dev libuv1-dev nlohmann-json3-dev libcli11-dev doctest-dev \
   libtomlplusplus-dev libnghttp2-dev libssl-dev zlib1g-dev libzstd-dev liblzma-dev libbz2-dev libsnappy-dev liblz4-dev libre2-dev \
-  libfmt-dev libyaml-dev libraft-dev libbpf-dev libelf-dev ccache mold dpkg-dev curl zstd
-DEV_PACKAGES := clang-19 libclang-rt-19-dev llvm-19
+  libfmt-dev libyaml-dev libraft-dev libbpf-dev libelf-dev clang-19 ccache mold dpkg-dev curl zstd
+DEV_PACKAGES := libclang-rt-19-dev llvm-19
 TEST_PACKAGES := chromium netcat-openbsd python3-monascaclient python3-monasca-statsd python3-py-zipkin kcat python3-kafka python3-pip \
   ruby-jaeger-client librdkafka-dev iproute2 nftables
 LINT_PACKAGES := clang-format-14 clang-tidy-14 black pyflakes3 mypy
@@ -32,7 +32,7 @@ endef
 else
 define install_packages
 @mkdir -p build
-@$(if $(filter build/deps.stamp,$(2)),CXX='$(CXX)' bash config/build/missing_dependencies.sh,echo "apt is not available; this target expects these Debian packages or their equivalents: $(strip $(1))")
+@$(if $(filter build/deps.stamp,$(2)),CXX='$(CXX)' BPF_CLANG='$(BPF_CLANG)' bash config/build/missing_dependencies.sh,echo "apt is not available; this target expects these Debian packages or their equivalents: $(strip $(1))")
 @echo '$(strip $(1))' >$(2)
 endef
 endif

@@ -1,7 +1,7 @@
 # Structure checks, formatters, linters and type checkers.
 # Given no files, a formatter waits for standard input and a linter passes.
 git_files = $(or $(wildcard $(shell git ls-files -co --exclude-standard $(1))),$(error make $@ needs a Git checkout of Belfry))
-CXX_FILES = $(call git_files,'main.cpp' 'src/*.h' 'src/*.cpp' 'tests/*.h' 'tests/*.cpp')
+CXX_FILES = $(call git_files,'main.cpp' 'src/*.h' 'src/*.c' 'src/*.cpp' 'tests/*.h' 'tests/*.cpp')
 PYTHON_FILES = $(call git_files,'*.py')
 SCRIPT_FILES = $(call git_files,'tests/*.mjs' 'tests/*.ts')
 PRETTIER := web/node_modules/.bin/prettier --config web/.prettierrc.json --ignore-path web/.prettierignore --log-level warn

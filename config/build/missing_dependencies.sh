@@ -6,6 +6,8 @@ missing=()
 for tool in "${CXX##* }" "${CC:-cc}" ar python3 node npm tar sha256sum; do
   command -v "$tool" >/dev/null || missing+=("the program $tool")
 done
+"${BPF_CLANG:-clang}" -target bpf -mcpu=v3 -x c -c /dev/null -o /dev/null 2>/dev/null ||
+  missing+=("clang 14 or later with the BPF target (set BPF_CLANG if it has another name)")
 
 if command -v "${CXX##* }" >/dev/null; then
   while read -r name header archive; do

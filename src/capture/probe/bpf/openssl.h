@@ -1,0 +1,159 @@
+// The plaintext of SSL_read, SSL_write and their _ex forms. No OpenSSL structure is read, so any version works.
+#pragma once
+
+#include "capture/probe/bpf/payload.h"
+
+struct TlsThread {
+    __u64 ssl;  // of the call in progress; 0 between calls
+    __u64 buffer;
+    __u64 count_address;  // where an _ex function stores its byte count; 0 for the other functions
+    struct SocketKey last_socket;
+    __u8 sent;
+    __u8 call_used_socket;
+};
+
+struct TlsSessionKey {
+    __u64 ssl;
+    __u64 pid;
+    __u64 start_ns;
+};
+
+BPF_MAP(tls_threads, BPF_MAP_TYPE_LRU_HASH, __u64, struct TlsThread, 4096, 0);
+BPF_MAP(tls_sessions, BPF_MAP_TYPE_LRU_HASH, struct TlsSessionKey, struct SocketKey, 16384, 0);
+
+static __always_inline bool tls_enabled(void) {
+    const struct SharedState* state = shared_state();
+    return state && state->tls_enabled;
+}
+
+static __always_inline struct TlsThread* find_tls_thread(void) {
+    const __u64 id = bpf_get_current_pid_tgid();
+    return bpf_map_lookup_elem(&tls_threads, &id);
+}
+
+static __always_inline struct TlsThread* find_or_add_tls_thread(void) {
+    struct TlsThread* thread = find_tls_thread();
+    if (thread) return thread;
+    const __u64 id = bpf_get_current_pid_tgid();
+    struct TlsThread empty;
+    __builtin_memset(&empty, 0, sizeof(empty));
+    bpf_map_update_elem(&tls_threads, &id, &empty, BPF_NOEXIST);
+    return find_tls_thread();
+}
+
+static __always_inline bool in_tls_call(void) {
+    const struct TlsThread* thread = tls_enabled() ? find_tls_thread() : 0;
+    return thread && thread->ssl;
+}
+
+static __always_inline struct TlsSessionKey tls_session_key(__u64 ssl) {
+    return (struct TlsSessionKey){.ssl = ssl, .pid = bpf_get_current_pid_tgid() >> 32, .start_ns = current_start_ns()};
+}
+
+/// Whether the first transfer in a direction starts with the header of a TLS record (RFC 8446, section 5.1).
+static __always_inline bool starts_tls_stream(const struct Socket* socket, const struct Transfer* transfer) {
+    if (transfer->remaining_bytes < 2 || socket->offsets[0][transfer->record.sent & 1] != 0) return false;
+    __u64 address = transfer->part.base;
+    if (transfer->parts_left > 0) bpf_probe_read_user(&address, sizeof(address), (void*)transfer->next_part);
+    __u8 header[2] = {};
+    bpf_probe_read_user(header, sizeof(header), (void*)address);
+    return header[0] >= 20 && header[0] <= 23 && header[1] == 3;
+}
+
+/// Called for each system call on a stream, to learn which socket belongs to the thread's SSL object.
+GLOBAL_FUNCTION int note_tls_socket(const struct SocketKey* key,
+                                    struct Socket* socket,
+                                    const struct Transfer* transfer) {
+    if (!key || !socket || !transfer) return 0;
+    if (starts_tls_stream(socket, transfer)) socket->carries_tls = true;
+    struct TlsThread* thread = socket->carries_tls ? find_or_add_tls_thread() : find_tls_thread();
+    if (!thread || (!thread->ssl && !socket->carries_tls)) return 0;
+    thread->last_socket = *key;
+    thread->call_used_socket = thread->ssl != 0;
+    return 0;
+}
+
+/// The socket of an SSL call is the one that the call itself used, or else the one already known for the SSL object.
+/// A first SSL_read can use none, because of read-ahead or a memory BIO. It then follows the thread's last transfer
+/// on a TLS socket, provided that no other SSL object has claimed that socket.
+static __always_inline struct Socket* socket_of_tls_call(const struct TlsThread* thread, __u64 ssl) {
+    const struct TlsSessionKey session = tls_session_key(ssl);
+    const struct SocketKey* known = bpf_map_lookup_elem(&tls_sessions, &session);
+    struct Socket* previous = known ? bpf_map_lookup_elem(&sockets, known) : 0;
+    if (previous && !thread->call_used_socket) return previous;
+    struct Socket* socket = bpf_map_lookup_elem(&sockets, &thread->last_socket);
+    if (!socket || (!thread->call_used_socket && (thread->sent || socket->has_tls_session))) return 0;
+    if (!previous || previous->record.socket_id != socket->record.socket_id) {
+        socket->has_tls_session = true;
+        bpf_map_update_elem(&tls_sessions, &session, &thread->last_socket, BPF_ANY);
+    }
+    return socket;
+}
+
+static __always_inline int enter_tls_call(struct pt_regs* registers, bool sent, bool extended) {
+    if (!in_scope()) return 0;
+    const __u64 arguments[] = FUNCTION_ARGUMENTS(registers);
+    struct TlsThread* thread = find_or_add_tls_thread();
+    if (!thread) return 0;
+    thread->ssl = arguments[0];
+    thread->buffer = arguments[1];
+    thread->count_address = extended ? arguments[3] : 0;
+    thread->sent = sent;
+    thread->call_used_socket = false;
+    return 0;
+}
+
+SEC("uprobe")
+int ssl_read(struct pt_regs* registers) {
+    return enter_tls_call(registers, false, false);
+}
+
+SEC("uprobe")
+int ssl_read_ex(struct pt_regs* registers) {
+    return enter_tls_call(registers, false, true);
+}
+
+SEC("uprobe")
+int ssl_write(struct pt_regs* registers) {
+    return enter_tls_call(registers, true, false);
+}
+
+SEC("uprobe")
+int ssl_write_ex(struct pt_regs* registers) {
+    return enter_tls_call(registers, true, true);
+}
+
+SEC("uretprobe")
+int ssl_return(struct pt_regs* registers) {
+    if (!in_scope()) return 0;
+    struct TlsThread* thread = find_tls_thread();
+    if (!thread || !thread->ssl) return 0;
+    const __u64 ssl = thread->ssl;
+    thread->ssl = 0;
+    struct Socket* socket = socket_of_tls_call(thread, ssl);
+    const int result = (int)FUNCTION_RESULT(registers);
+    if (result <= 0) return 0;
+    if (!socket) {
+        COUNT(unmapped_tls_calls);
+        return 0;
+    }
+    __u64 bytes = result;
+    if (thread->count_address) bpf_probe_read_user(&bytes, sizeof(bytes), (void*)thread->count_address);
+    const struct ProcessKey process = announce_process();
+    struct Transfer transfer = {.record = socket->record, .remaining_bytes = bytes, .part = {thread->buffer, bytes}};
+    transfer.record.pid = process.pid;
+    transfer.record.start_ns = process.start_ns;
+    transfer.record.sent = thread->sent;
+    transfer.record.decrypted = true;
+    emit_transfer(socket, &transfer);
+    return 0;
+}
+
+SEC("uprobe")
+int ssl_free(struct pt_regs* registers) {
+    if (!in_scope()) return 0;
+    const __u64 arguments[] = FUNCTION_ARGUMENTS(registers);
+    const struct TlsSessionKey session = tls_session_key(arguments[0]);
+    bpf_map_delete_elem(&tls_sessions, &session);
+    return 0;
+}

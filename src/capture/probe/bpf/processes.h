@@ -1,0 +1,69 @@
+// Process events: first activity, exec and exit.
+#pragma once
+
+#include "capture/probe/bpf/ring.h"
+#include "capture/probe/bpf/scope.h"
+
+struct ProcessKey {
+    __u64 start_ns;
+    __u32 pid;
+    __u32 kind;
+};
+
+// The events that have been reported. An eviction only repeats a `seen` event.
+BPF_MAP(reported, BPF_MAP_TYPE_LRU_HASH, struct ProcessKey, __u8, 16384, 0);
+
+static __always_inline struct ProcessKey current_process(enum RecordKind kind) {
+    return (struct ProcessKey){.start_ns = current_start_ns(), .pid = current_pid(), .kind = kind};
+}
+
+GLOBAL_FUNCTION int emit_process(const struct ProcessKey* process) {
+    if (!process) return false;
+    struct ProcessRecord* record = reserve_record(sizeof(*record));
+    if (!record) return false;
+    struct task_struct* task = bpf_get_current_task_btf();
+    record->kind = process->kind;
+    record->pid = process->pid;
+    record->start_ns = process->start_ns;
+    record->time_ns = bpf_ktime_get_ns();
+    record->cgroup_id = task->cgroups->dfl_cgrp->kn->id;
+    record->wait_status = task->signal->group_exit_code ?: task->exit_code;
+    bpf_core_read(record->name, sizeof(record->name), &task->group_leader->comm);
+    submit_record(record, sizeof(*record));
+    return true;
+}
+
+static __always_inline bool mark_reported(const struct ProcessKey* process) {
+    const __u8 present = 1;
+    return bpf_map_update_elem(&reported, process, &present, BPF_NOEXIST) != -EEXIST;
+}
+
+/// Returns the current process, after emitting its `seen` event if that is still due.
+static __always_inline struct ProcessKey announce_process(void) {
+    const struct ProcessKey process = current_process(record_process_seen);
+    if (!bpf_map_lookup_elem(&reported, &process) && emit_process(&process)) mark_reported(&process);
+    return process;
+}
+
+SEC("tp_btf/sched_process_exec")
+int process_exec(void* context) {
+    if (!in_scope()) return 0;
+    const struct ProcessKey process = current_process(record_process_seen);
+    if (emit_process(&process))
+        mark_reported(&process);
+    else
+        bpf_map_delete_elem(&reported, &process);
+    return 0;
+}
+
+SEC("tp_btf/sched_process_exit")
+int process_exit(void* context) {
+    if (!in_scope()) return 0;
+    struct task_struct* task = bpf_get_current_task_btf();
+    if (task->signal->live.counter != 0 || (task->flags & PF_KTHREAD)) return 0;
+    struct ProcessKey process = announce_process();
+    process.kind = record_process_exit;
+    // Threads that exit together can all see that none is left.
+    if (mark_reported(&process)) emit_process(&process);
+    return 0;
+}

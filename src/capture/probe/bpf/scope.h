@@ -1,0 +1,69 @@
+// The scope filter. Every program that runs in the context of a task starts with `if (!in_scope()) return 0;`.
+// BpfObject fills the maps before it attaches anything.
+#pragma once
+
+#include "capture/probe/bpf/kernel.h"
+#include "capture/probe/bpf/records.h"
+
+enum {
+    SCOPE_CGROUP_IDS_MAX =
+        512,                // twice Scope::CGROUPS_MAX, because an ID is added before the one it replaces is removed
+    CGROUP_DEPTH_MAX = 32,  // a task that is nested deeper below a listed cgroup is out of scope
+};
+
+BPF_MAP(scope, BPF_MAP_TYPE_ARRAY, __u32, struct ScopeFilter, 1, 0);
+BPF_MAP(scope_cgroups, BPF_MAP_TYPE_HASH, __u64, __u8, SCOPE_CGROUP_IDS_MAX, 0);
+
+static __always_inline struct ScopeFilter* scope_filter(void) {
+    const __u32 zero = 0;
+    return bpf_map_lookup_elem(&scope, &zero);
+}
+
+/// The current process's PID in a PID namespace; 0 if it is not visible there.
+GLOBAL_FUNCTION int pid_in_namespace(__u32 pidns_inode) {
+    struct pid* pid = bpf_get_current_task_btf()->group_leader->thread_pid;
+    const __u32 deepest = pid->level;
+    __u64 first = 0;
+    bpf_core_read(&first, sizeof(first), &bpf_get_current_task_btf()->group_leader->thread_pid);
+    first += bpf_core_field_offset(pid->numbers);
+    for (__u32 level = 1; level <= MAX_PID_NS_LEVEL && level <= deepest; level++) {
+        struct upid* number = (struct upid*)(first + level * bpf_core_type_size(struct upid));
+        if (BPF_CORE_READ(number, ns, ns.inum) == pidns_inode) return BPF_CORE_READ(number, nr);
+    }
+    return 0;
+}
+
+GLOBAL_FUNCTION int in_listed_cgroup(void) {
+    struct cgroup* cgroup = bpf_get_current_task_btf()->cgroups->dfl_cgrp;
+    for (int depth = 0; depth < CGROUP_DEPTH_MAX; depth++) {
+        const __u64 id = cgroup->kn->id;
+        if (bpf_map_lookup_elem(&scope_cgroups, &id)) return true;
+        struct cgroup_subsys_state* parent = cgroup->self.parent;
+        if (!parent) break;
+        cgroup = parent->cgroup;
+    }
+    return false;
+}
+
+static __always_inline bool in_scope(void) {
+    const struct ScopeFilter* filter = scope_filter();
+    if (!filter) return false;
+    struct task_struct* task = bpf_get_current_task_btf();
+    const bool matches = filter->host ||
+                         (filter->netns_inode && task->nsproxy->net_ns->ns.inum == filter->netns_inode) ||
+                         (filter->has_cgroups && in_listed_cgroup());
+    if (!matches) return false;
+    return (filter->pidns_inode ? pid_in_namespace(filter->pidns_inode) : task->tgid) != filter->own_pid;
+}
+
+/// The current process's PID as Belfry's /proc shows it, or the host's PID for a process that it does not show.
+static __always_inline __u32 current_pid(void) {
+    const struct ScopeFilter* filter = scope_filter();
+    const __u32 pid = filter && filter->pidns_inode ? pid_in_namespace(filter->pidns_inode) : 0;
+    return pid ? pid : bpf_get_current_task_btf()->tgid;
+}
+
+/// Since boot. BpfObject::start_ticks converts it to the unit of /proc/PID/stat.
+static __always_inline __u64 current_start_ns(void) {
+    return bpf_get_current_task_btf()->group_leader->start_boottime;
+}

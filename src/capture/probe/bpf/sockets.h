@@ -1,0 +1,214 @@
+// The table of traced sockets. A socket enters it only through a task in the scope.
+#pragma once
+
+#include "capture/probe/bpf/processes.h"
+
+enum { SOCKETS_MAX = 131072 };
+
+/// The kernel reuses the address of a socket at once, but not its inode number.
+struct SocketKey {
+    __u64 sock;
+    __u64 inode_number;
+};
+
+enum Phase {
+    phase_new,
+    phase_connecting,
+    phase_open,
+    phase_handshake_failed,  // reported, but a blocking connect has yet to return the same error
+    phase_failed,
+};
+
+struct Socket {
+    struct SocketRecord record;  // the template of its events, with the last process that used it
+    __u64 offsets[2][2];         // by `decrypted` and `sent`
+    __u64 reported_offsets[2];   // by `sent`; only while `ignored`
+    __u64 file;
+    __u64 socket;
+    __u64 inode;
+    __u64 descriptor;  // its latest key in `descriptors`
+    __u8 phase;
+    __u8 ignored;
+    __u8 carries_tls;
+    __u8 has_tls_session;
+};
+
+BPF_MAP(sockets, BPF_MAP_TYPE_HASH, struct SocketKey, struct Socket, SOCKETS_MAX, BPF_F_NO_PREALLOC);
+// By PID and descriptor, because the descriptor is gone when close returns. An eviction delays the event until the sweep.
+BPF_MAP(descriptors, BPF_MAP_TYPE_LRU_HASH, __u64, struct SocketKey, 32768, 0);
+// Socket IDs from Probes::ignore_data that no system call has picked up yet.
+BPF_MAP(ignore_requests, BPF_MAP_TYPE_LRU_HASH, __u64, __u8, 8192, 0);
+
+static __always_inline __u64 descriptor_key(__u32 fd) {
+    return (bpf_get_current_pid_tgid() & 0xffffffff00000000) | fd;
+}
+
+static __always_inline void read_addresses(struct SocketRecord* record, __u64 sock) {
+    struct sock_common* common = (struct sock_common*)sock;
+    const __u16 family = record->local.family;
+    if (family == AF_UNIX) return;
+    record->local.port = BPF_CORE_READ(common, skc_num);
+    record->remote.port = bpf_ntohs(BPF_CORE_READ(common, skc_dport));
+    if (family == AF_INET) {
+        bpf_core_read(record->local.bytes, 4, &common->skc_rcv_saddr);
+        bpf_core_read(record->remote.bytes, 4, &common->skc_daddr);
+    } else if (bpf_core_field_exists(common->skc_v6_daddr)) {
+        bpf_core_read(record->local.bytes, 16, &common->skc_v6_rcv_saddr);
+        bpf_core_read(record->remote.bytes, 16, &common->skc_v6_daddr);
+    }
+}
+
+/// Replaces the remote address with a sockaddr_in or sockaddr_in6 of the calling process, if there is one.
+static __always_inline void read_user_address(struct SocketRecord* record, __u64 address) {
+    __u16 family_and_port[2] = {};
+    if (!address || record->local.family == AF_UNIX) return;
+    bpf_probe_read_user(family_and_port, sizeof(family_and_port), (void*)address);
+    if (family_and_port[0] != AF_INET && family_and_port[0] != AF_INET6) return;
+    record->remote = (struct RecordAddress){.family = family_and_port[0], .port = bpf_ntohs(family_and_port[1])};
+    if (family_and_port[0] == AF_INET)
+        bpf_probe_read_user(record->remote.bytes, 4, (void*)(address + 4));
+    else
+        bpf_probe_read_user(record->remote.bytes, 16, (void*)(address + 8));
+}
+
+/// Adds the socket unless it is of a kind that is not traced, such as netlink or raw IP.
+GLOBAL_FUNCTION int add_socket(const struct SocketKey* key) {
+    struct SharedState* state = shared_state();
+    if (!key || !state) return false;
+    struct sock* sock = (struct sock*)key->sock;
+    const __u16 family = BPF_CORE_READ(sock, __sk_common.skc_family);
+    if (family != AF_UNIX && family != AF_INET && family != AF_INET6) return false;
+    const __u16 type = BPF_CORE_READ(sock, sk_type);
+    const bool udp = type == SOCK_DGRAM && BPF_CORE_READ(sock, sk_protocol) == IPPROTO_UDP;
+    if (family != AF_UNIX && type != SOCK_STREAM && !udp) return false;
+
+    struct Socket entry;
+    __builtin_memset(&entry, 0, sizeof(entry));
+    struct socket* owner = BPF_CORE_READ(sock, sk_socket);
+    struct file* file = BPF_CORE_READ(owner, file);
+    entry.socket = (__u64)owner;
+    entry.file = (__u64)file;
+    entry.inode = (__u64)BPF_CORE_READ(file, f_inode);
+    entry.record.socket_id = __sync_fetch_and_add(&state->last_socket_id, 1) + 1;
+    entry.record.datagram = type != SOCK_STREAM;
+    entry.record.local.family = entry.record.remote.family = family;
+    read_addresses(&entry.record, key->sock);
+    const long error = bpf_map_update_elem(&sockets, key, &entry, BPF_NOEXIST);
+    if (error && error != -EEXIST) COUNT(dropped_events);
+    return true;
+}
+
+static __always_inline bool key_of_file(struct file* file, struct SocketKey* key) {
+    struct inode* inode = BPF_CORE_READ(file, f_inode);
+    if ((BPF_CORE_READ(inode, i_mode) & S_IFMT) != S_IFSOCK) return false;
+    struct socket* socket = BPF_CORE_READ(file, private_data);
+    key->sock = (__u64)BPF_CORE_READ(socket, sk);
+    key->inode_number = BPF_CORE_READ(inode, i_ino);
+    return key->sock != 0;
+}
+
+/// Finds or adds the socket, and attributes it to the current process.
+static __always_inline struct Socket* use_socket(const struct SocketKey* key) {
+    struct Socket* socket = bpf_map_lookup_elem(&sockets, key);
+    if (!socket && add_socket(key)) socket = bpf_map_lookup_elem(&sockets, key);
+    if (!socket) return 0;
+    const struct ProcessKey process = announce_process();
+    socket->record.pid = process.pid;
+    socket->record.start_ns = process.start_ns;
+    return socket;
+}
+
+/// As `use_socket`, for a descriptor of the current process. Sets `key`.
+static __always_inline struct Socket* use_descriptor(__u32 fd, struct SocketKey* key) {
+    struct fdtable* table = bpf_get_current_task_btf()->files->fdt;
+    struct file* file = 0;
+    if (fd >= table->max_fds) return 0;
+    bpf_probe_read_kernel(&file, sizeof(file), table->fd + fd);
+    if (!key_of_file(file, key)) return 0;
+    struct Socket* socket = use_socket(key);
+    const __u64 descriptor = descriptor_key(fd);
+    if (socket && socket->descriptor != descriptor) {
+        socket->descriptor = descriptor;
+        bpf_map_update_elem(&descriptors, &descriptor, key, BPF_ANY);
+    }
+    return socket;
+}
+
+/// Emits an event without payload.
+GLOBAL_FUNCTION int emit_event(const struct Socket* socket, int kind, int error) {
+    if (!socket) return 0;
+    struct SocketRecord* record = reserve_record(sizeof(*record));
+    if (!record) return 0;
+    *record = socket->record;
+    record->kind = kind;
+    record->error = error;
+    record->time_ns = bpf_ktime_get_ns();
+    submit_record(record, sizeof(*record));
+    return 0;
+}
+
+static __always_inline void report_open(struct Socket* socket, enum RecordRole role) {
+    socket->phase = phase_open;
+    socket->record.role = role;
+    emit_event(socket, record_open, 0);
+}
+
+/// Reports the bytes that an ignored stream has transferred in one direction since the last report.
+static __always_inline void report_ignored_bytes(struct Socket* socket, bool sent) {
+    const __u64 to = socket->offsets[0][sent];
+    if (!socket->ignored || socket->record.datagram || socket->reported_offsets[sent] >= to) return;
+    const __u64 from = __sync_lock_test_and_set(&socket->reported_offsets[sent], to);
+    struct SocketRecord* record = from < to ? reserve_record(sizeof(*record)) : 0;
+    if (!record) return;
+    *record = socket->record;
+    record->kind = record_data;
+    record->time_ns = bpf_ktime_get_ns();
+    record->sent = sent;
+    record->offset = from;
+    record->missing_bytes = to - from;
+    submit_record(record, sizeof(*record));
+}
+
+/// No tracepoint reports the release of a socket, so this checks whether its structures still refer to each other.
+/// They may have been freed, which the fault-safe reads tolerate.
+static __always_inline bool is_released(const struct SocketKey* key, const struct Socket* socket) {
+    struct socket* owner = (struct socket*)socket->socket;
+    struct inode* inode = (struct inode*)socket->inode;
+    if ((__u64)BPF_CORE_READ(owner, sk) != key->sock || BPF_CORE_READ(inode, i_ino) != key->inode_number) return true;
+    // Before Linux 6.6, close defers the release until after its exit tracepoint.
+    struct file* file = (struct file*)socket->file;
+    long references = 1;
+    if (bpf_core_field_exists(file->f_count)) bpf_core_read(&references, sizeof(references), &file->f_count);
+    return references == 0;
+}
+
+/// Reports pending sizes. If the last reference to the socket is gone, also reports that and removes the socket.
+GLOBAL_FUNCTION int check_socket(const struct SocketKey* key) {
+    struct Socket* socket = key ? bpf_map_lookup_elem(&sockets, key) : 0;
+    if (!socket) return 0;
+    const bool released = is_released(key, socket);
+    report_ignored_bytes(socket, false);
+    report_ignored_bytes(socket, true);
+    if (!released) return 0;
+    // The entry can be reused as soon as it is deleted. Of two concurrent callers, only one deletes it.
+    const struct Socket last = *socket;
+    if (bpf_map_delete_elem(&sockets, key) != 0) return 0;
+    if (last.phase == phase_connecting)
+        emit_event(&last, record_connect_failed, ECANCELED);
+    else if (last.phase == phase_open)
+        emit_event(&last, record_close, 0);
+    return 0;
+}
+
+static long sweep_socket(void* map, const struct SocketKey* key, struct Socket* socket, void* context) {
+    const struct SocketKey copy = *key;
+    check_socket(&copy);
+    return 0;
+}
+
+/// Never attached: Probes::maintain runs it. It finds the sockets that were released by exit, exec, dup2 or close_range.
+SEC("raw_tp")
+int sweep_sockets(void* context) {
+    bpf_for_each_map_elem(&sockets, sweep_socket, 0, 0);
+    return 0;
+}

@@ -1,0 +1,83 @@
+#include "capture/probe/privileges.h"
+
+#include "capture/probe/procfs.h"
+
+#include <linux/capability.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <array>
+
+namespace belfry::capture {
+namespace {
+
+Status check_system_call_filter() {
+    const auto invalid_calls = [] {
+        ::syscall(SYS_bpf, -1, nullptr, 0);
+        ::syscall(SYS_perf_event_open, nullptr, 0, -1, -1, ~0UL);
+    };
+    if (TRY(child_survives([](int) { return Status(); }, invalid_calls))) return {};
+    return make_error(Code::unavailable, "a seccomp filter forbids the system calls bpf and perf_event_open");
+}
+
+bool receive_byte(int fd) {
+    char byte = 0;
+    ssize_t count = 0;
+    do {
+        count = ::recv(fd, &byte, 1, 0);
+    } while (count < 0 && errno == EINTR);
+    return count == 1;
+}
+
+}  // namespace
+
+Status check_privilege(Privilege privilege) {
+    const std::string status = read_procfs("/proc/thread-self/status");
+    const uint64_t effective = procfs_hex(procfs_value(status, "CapEff:"));
+    const auto has = [&](int capability) { return (effective >> capability & 1) != 0; };
+    if (privilege == Privilege::tracing && !has(CAP_SYS_ADMIN) && !(has(CAP_BPF) && has(CAP_PERFMON)))
+        return make_error(Code::unavailable, "eBPF needs the capabilities CAP_BPF and CAP_PERFMON");
+    if (privilege == Privilege::uprobes && !(has(CAP_SYS_ADMIN) && has(CAP_SYS_PTRACE)))
+        return make_error(Code::unavailable, "uprobes need the capabilities CAP_SYS_ADMIN and CAP_SYS_PTRACE");
+    return procfs_value(status, "Seccomp:") == "2" ? check_system_call_filter() : Status();
+}
+
+std::string_view privilege_remedy(Privilege privilege) {
+    if (privilege == Privilege::uprobes) {
+        return "Run Belfry as root, or for the systemd service: sudo install -D -m 644 -t "
+               "/etc/systemd/system/belfry.service.d /usr/share/belfry/systemd/capture*.conf && sudo systemctl "
+               "daemon-reload && sudo systemctl restart belfry";
+    }
+    return "Run Belfry as root, or for the systemd service: sudo install -D -m 644 -t "
+           "/etc/systemd/system/belfry.service.d /usr/share/belfry/systemd/capture.conf && sudo systemctl "
+           "daemon-reload && sudo systemctl restart belfry";
+}
+
+Result<bool> child_survives(const std::function<Status(int pid)>& prepare, const std::function<void()>& action) {
+    std::array<int, 2> ends{};
+    if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) return errno_error("socketpair", errno);
+    const pid_t pid = ::fork();
+    if (pid == 0) {
+        ::close(ends[0]);
+        if (receive_byte(ends[1])) {
+            ::prctl(PR_SET_DUMPABLE, 0);  // no core dump of the server's memory
+            action();
+            ::send(ends[1], "x", 1, MSG_NOSIGNAL);
+        }
+        ::_exit(0);
+    }
+    const Status prepared = pid < 0 ? Status(errno_error("fork", errno)) : prepare(pid);
+    ::close(ends[1]);
+    const bool survived = prepared.ok() && ::send(ends[0], "x", 1, MSG_NOSIGNAL) == 1 && receive_byte(ends[0]);
+    ::shutdown(ends[0], SHUT_RDWR);
+    ::close(ends[0]);
+    while (pid > 0 && ::waitpid(pid, nullptr, 0) < 0 && errno == EINTR) {
+    }
+    if (!prepared) return prepared.error();
+    return survived;
+}
+
+}  // namespace belfry::capture

@@ -1,0 +1,120 @@
+#include "capture/probe/tls_probes.h"
+
+#include "capture/probe/procfs.h"
+#include "capture/probe/uretprobe_safety.h"
+
+#include <algorithm>
+#include <array>
+
+namespace belfry::capture {
+namespace {
+
+constexpr size_t PROCESS_NAME_BYTES_MAX = 15;  // the kernel truncates longer names
+
+struct OpenSslHook {
+    const char* function;
+    const char* program;
+    bool needs_return;
+    bool required;  // the _ex functions are missing in BoringSSL and before OpenSSL 1.1.1
+};
+
+constexpr std::array<OpenSslHook, 5> OPENSSL_HOOKS = {{
+    {"SSL_free", "ssl_free", false, true},
+    {"SSL_read", "ssl_read", true, true},
+    {"SSL_write", "ssl_write", true, true},
+    {"SSL_read_ex", "ssl_read_ex", true, false},
+    {"SSL_write_ex", "ssl_write_ex", true, false},
+}};
+
+/// The process's libssl, or else its executable, which may link OpenSSL statically. These paths also reach files in
+/// containers and files that an upgrade has replaced.
+std::string openssl_path_of(uint32_t pid) {
+    const std::string maps = read_procfs(fmt::format("/proc/{}/maps", pid));
+    for (const std::string_view line : procfs_fields(maps, '\n')) {
+        const std::string_view file = line.substr(line.rfind('/') + 1);
+        if (!file.starts_with("libssl.so") && !file.starts_with("libssl-")) continue;
+        return fmt::format("/proc/{}/map_files/{:x}-{:x}", pid, procfs_hex(line),
+                           procfs_hex(line.substr(line.find('-') + 1)));
+    }
+    return fmt::format("/proc/{}/exe", pid);
+}
+
+std::string tls_process_identity(uint32_t pid, const std::string& openssl_path) {
+    constexpr size_t START_TIME_FIELD = 19;  // counted from the field after the name
+    const std::string stat = read_procfs(fmt::format("/proc/{}/stat", pid));
+    const auto fields = procfs_fields(std::string_view(stat).substr(stat.rfind(')') + 1), ' ');
+    return fmt::format("{} {} {}", fields.size() > START_TIME_FIELD ? fields[START_TIME_FIELD] : "",
+                       inode_of_path(fmt::format("/proc/{}/exe", pid)), inode_of_path(openssl_path));
+}
+
+}  // namespace
+
+TlsProbes::TlsProbes(const BpfObject& object, Scope scope, std::vector<std::string> names)
+    : object_(object), scope_(std::move(scope)), names_(std::move(names)) {}
+
+std::vector<std::string> TlsProbes::programs() {
+    std::vector<std::string> names = {RETURN_PROGRAM};
+    for (const OpenSslHook& hook : OPENSSL_HOOKS)
+        names.emplace_back(hook.program);
+    return names;
+}
+
+bool TlsProbes::is_selected(uint32_t pid) const {
+    const std::string comm = read_procfs(fmt::format("/proc/{}/comm", pid));
+    return std::any_of(names_.begin(), names_.end(),
+                       [&](const std::string& name) { return comm == name.substr(0, PROCESS_NAME_BYTES_MAX) + '\n'; });
+}
+
+Result<std::vector<BpfLink>> TlsProbes::attach(uint32_t pid, const std::string& path) const {
+    TRY(check_process_allows_uretprobes(pid));
+    std::vector<BpfLink> links;
+    for (const OpenSslHook& hook : OPENSSL_HOOKS) {
+        // The return probe comes first, so that no call is entered without being left.
+        UprobeTarget target{.pid = pid, .path = path, .function = hook.function, .on_return = hook.needs_return};
+        auto link = object_.attach_uprobe(hook.needs_return ? RETURN_PROGRAM : hook.program, target);
+        if (!link && link.error().code == Code::not_found) {
+            if (!hook.required) continue;
+            return make_error(Code::not_found, "it has not loaded OpenSSL: {} was not found", hook.function);
+        }
+        links.push_back(TRY(std::move(link)));
+        target.on_return = false;
+        if (hook.needs_return) links.push_back(TRY(object_.attach_uprobe(hook.program, target)));
+    }
+    return links;
+}
+
+void TlsProbes::update() {
+    std::vector<uint32_t> pids = scope_.pids();
+    std::erase_if(pids, [&](uint32_t pid) { return !is_selected(pid); });
+    std::erase_if(processes_,
+                  [&](const auto& entry) { return std::count(pids.begin(), pids.end(), entry.first) == 0; });
+    const auto is_attached = [](const auto& entry) { return !entry.second.links.empty(); };
+    for (const uint32_t pid : pids) {
+        const std::string path = openssl_path_of(pid);
+        std::string identity = tls_process_identity(pid, path);
+        Process& process = processes_[pid];
+        if (process.identity == identity) continue;
+        process = {};
+        if (static_cast<size_t>(std::count_if(processes_.begin(), processes_.end(), is_attached)) >= PROCESSES_MAX) {
+            process.problem = fmt::format("the limit of {} processes is reached", PROCESSES_MAX);
+            continue;
+        }
+        process.identity = std::move(identity);
+        if (auto links = attach(pid, path))
+            process.links = std::move(*links);
+        else
+            process.problem = links.error().message;
+    }
+}
+
+std::string TlsProbes::problem() const {
+    if (processes_.empty()) return "no process in the scope matches capture.tls_processes";
+    const auto has_problem = [](const auto& entry) { return !entry.second.problem.empty(); };
+    const auto first = std::find_if(processes_.begin(), processes_.end(), has_problem);
+    if (first == processes_.end()) return "";
+    return fmt::format("{} of {} matching processes are not traced; PID {}: {}",
+                       std::count_if(processes_.begin(), processes_.end(), has_problem), processes_.size(),
+                       first->first, first->second.problem);
+}
+
+}  // namespace belfry::capture

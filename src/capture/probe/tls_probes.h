@@ -1,0 +1,46 @@
+#pragma once
+
+#include "base/result.h"
+#include "capture/probe/bpf_object.h"
+#include "capture/probe/scope.h"
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace belfry::capture {
+
+/// Keeps the OpenSSL uprobes attached to the processes in the scope that `capture.tls_processes` names. One thread.
+class TlsProbes {
+  public:
+    /// `object` outlives this.
+    TlsProbes(const BpfObject& object, Scope scope, std::vector<std::string> names);
+
+    /// Scans /proc, attaches to matching processes and releases the probes of those that have exited.
+    void update();
+    /// Why a matching process is not traced; empty if all are.
+    [[nodiscard]] std::string problem() const;
+
+    /// The BPF programs that only this class attaches.
+    [[nodiscard]] static std::vector<std::string> programs();
+    static constexpr const char* RETURN_PROGRAM = "ssl_return";
+    static constexpr size_t PROCESSES_MAX = 64;  // each holds 18 file descriptors
+
+  private:
+    struct Process {
+        std::string identity;  // changes on exec, when libssl is loaded, and when the PID is reused
+        std::vector<BpfLink> links;
+        std::string problem;
+    };
+
+    [[nodiscard]] bool is_selected(uint32_t pid) const;
+    [[nodiscard]] Result<std::vector<BpfLink>> attach(uint32_t pid, const std::string& path) const;
+
+    const BpfObject& object_;
+    Scope scope_;
+    std::vector<std::string> names_;
+    std::map<uint32_t, Process> processes_;
+};
+
+}  // namespace belfry::capture

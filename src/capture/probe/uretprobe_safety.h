@@ -1,0 +1,21 @@
+#pragma once
+
+#include "base/result.h"
+#include "capture/probe/bpf_object.h"
+
+#include <cstdint>
+
+namespace belfry::capture {
+
+// A uretprobe replaces the return address on the traced process's stack. In two known cases that kills the process,
+// so both checks must pass before one is attached.
+
+/// Fails for a Go program, whose runtime moves stacks and aborts on a foreign return address (golang/go#22008), and for
+/// a process whose executable cannot be inspected.
+[[nodiscard]] Status check_process_allows_uretprobes(uint32_t pid);
+
+/// On x86-64, Linux 6.11 and later return from a uretprobe through a system call. Kernels without the fix of 6.14 apply
+/// seccomp filters to that call. This attaches `program`, a uretprobe, to a child of ours that has such a filter.
+[[nodiscard]] Status check_kernel_allows_uretprobes(const BpfObject& object, const char* program);
+
+}  // namespace belfry::capture
