@@ -1,0 +1,232 @@
+// Runs every script of the library on seeded rows.
+#include "base/embedded.h"
+#include "base/json.h"
+#include "query/pxl/compiler.h"
+#include "query/pxl/executor_fixture.h"
+#include "table/schemas.h"
+
+#include <map>
+#include <random>
+
+namespace belfry::library_test {
+namespace {
+
+constexpr int64_t SECOND_NS = 1'000'000'000;
+constexpr int64_t NOW_NS = 1'700'000'000 * SECOND_NS;
+constexpr table::Uint128 WEB = {1, 1};
+constexpr table::Uint128 API = {2, 1};
+
+using NamedCells = std::map<std::string_view, table::Cell>;
+
+struct Side {
+    table::Uint128 upid;
+    int64_t role = 0;
+    std::string_view local_addr;
+    int64_t local_port = 0;
+    std::string_view remote_addr;
+    int64_t remote_port = 0;
+};
+
+/// Every table has this many rows of each side. The first two sides are the same requests, over loopback.
+constexpr int64_t ROWS_PER_SIDE = 20;
+constexpr Side SIDES[] = {{WEB, 1, "127.0.0.1", 40000, "127.0.0.1", 8080},
+                          {API, 2, "127.0.0.1", 8080, "127.0.0.1", 40000},
+                          {API, 1, "10.0.0.1", 40001, "192.0.2.7", 443},
+                          {WEB, 2, "10.0.0.1", 80, "198.51.100.9", 40002}};
+
+/// A value that the scripts' filters accept, or a random one.
+table::Cell cell_for(const table::Field& field, const NamedCells& given, std::mt19937& random) {
+    static const NamedCells TEXTS = {{"req_cmd", "Query"},
+                                     {"req", "SELECT 1"},
+                                     {"req_body", "SELECT 2"},
+                                     {"req_path", "/items/42?page=1"},
+                                     {"stack_trace", "main;work"}};
+    static const NamedCells INTEGERS = {{"req_cmd", int64_t{3}}, {"resp_status", int64_t{503}}};
+    if (const auto found = given.find(field.name); found != given.end()) return found->second;
+    const bool is_text = field.type == table::Type::string;
+    const NamedCells& fixed = is_text ? TEXTS : INTEGERS;
+    if (const auto found = fixed.find(field.name); found != fixed.end()) return found->second;
+    if (is_text) return "text";
+    if (field.type == table::Type::float64) return 0.5;
+    return static_cast<int64_t>(field.type == table::Type::boolean ? random() % 2 : 1 + random() % 1000);
+}
+
+std::shared_ptr<const pxl::TableSource> seeded_table(const table::Schema& schema, std::mt19937& random) {
+    table::BatchBuilder builder(schema.relation);
+    for (int64_t i = 0; i < ROWS_PER_SIDE; ++i) {
+        for (const Side& side : SIDES) {
+            const NamedCells given = {{"time_", NOW_NS - (ROWS_PER_SIDE - i) * 5 * SECOND_NS},
+                                      {"upid", side.upid},
+                                      {"trace_role", side.role},
+                                      {"local_addr", side.local_addr},
+                                      {"local_port", side.local_port},
+                                      {"remote_addr", side.remote_addr},
+                                      {"remote_port", side.remote_port},
+                                      {"cpu_utime_ns", i * SECOND_NS},
+                                      {"cpu_ktime_ns", i * SECOND_NS / 4}};
+            std::vector<table::Cell> row;
+            for (const table::Field& field : schema.relation)
+                row.push_back(cell_for(field, given, random));
+            builder.append(row);
+        }
+    }
+    auto out = std::make_shared<executor_test::BatchTable>(std::string(schema.name), schema.relation);
+    out->batches.push_back(builder.take());
+    return out;
+}
+
+pxl::Environment seeded_environment(std::mt19937::result_type seed) {
+    auto metadata = std::make_shared<table::Metadata>();
+    for (const auto& [upid, name] : {std::pair{WEB, "system/web"}, {API, "system/api"}}) {
+        const auto workload = std::make_shared<const table::Workload>(
+            table::Workload{.pod_id = name, .pod_name = name, .service_id = name, .service_name = name});
+        metadata->workloads.push_back(workload);
+        metadata->processes[upid] = std::make_shared<const table::Process>(table::Process{name, name, workload});
+    }
+    pxl::Environment out{.metadata = metadata, .now_ns = NOW_NS};
+    std::mt19937 random(seed);
+    for (const table::Schema& schema : table::schemas())
+        out.tables.push_back(seeded_table(schema, random));
+    return out;
+}
+
+JsonView layout_of(const std::string& name) {
+    const Result<JsonView> layout = JsonView::parse(embedded_file(name + ".json").value_or(""));
+    REQUIRE(layout.ok());
+    return *layout;
+}
+
+/// Like the API, passes each function only the variables that the layout gives it.
+pxl::Script script_of(const std::string& name, pxl::ScriptArguments values) {
+    const JsonView layout = layout_of(name);
+    for (size_t i = 0; i < layout.get("variables").size(); ++i) {
+        const JsonView variable = layout.get("variables").at(i);
+        values.try_emplace(variable.string_or("name", ""), variable.string_or("defaultValue", ""));
+    }
+    pxl::Script out{.text = std::string(embedded_file(name + ".pxl").value_or(""))};
+    for (size_t i = 0; i < layout.get("globalFuncs").size(); ++i) {
+        const JsonView global = layout.get("globalFuncs").at(i);
+        pxl::EntryPoint entry{global.string_or("outputName", ""), global.get("func").string_or("name", ""), {}};
+        const JsonView arguments = global.get("func").get("args");
+        for (size_t k = 0; k < arguments.size(); ++k)
+            entry.arguments[arguments.at(k).string_or("name", "")] =
+                values.at(arguments.at(k).string_or("variable", ""));
+        out.entry_points.push_back(std::move(entry));
+    }
+    return out;
+}
+
+/// The values of each column as text, by table and column name.
+using Tables = std::map<std::string, std::map<std::string, std::vector<std::string>>>;
+
+struct ColumnSink : pxl::ResultSink {
+    const pxl::Plan* plan = nullptr;
+    Tables tables;
+
+    Status rows(size_t output, const table::Batch& batch) override {
+        const pxl::PlanOutput& source = plan->outputs[output];
+        for (size_t column = 0; column < batch.columns.size(); ++column)
+            for (size_t row = 0; row < batch.rows; ++row)
+                tables[source.name][source.node->relation[column].name].push_back(
+                    executor_test::cell_text(batch.columns[column]->cell_at(row)));
+        return {};
+    }
+    Status end(size_t /*output*/, bool /*truncated*/) override { return {}; }
+};
+
+/// An empty table is absent from the result.
+Tables run_library_script(const std::string& name, pxl::ScriptArguments values = {}) {
+    static const pxl::Environment ENVIRONMENT = seeded_environment(25);
+    ManualClock clock{0};
+    query::Context context("", {}, clock);
+    pxl::SourcePosition position;
+    Result<pxl::Plan> plan = pxl::compile(script_of(name, std::move(values)), ENVIRONMENT, context, position);
+    if (!plan.ok()) {
+        FAIL_CHECK(fmt::format("{}.pxl:{}:{}: {}", name, position.line, position.column, plan.error().message));
+        return {};
+    }
+    pxl::Execution execution(std::move(*plan));
+    ColumnSink sink;
+    sink.plan = &execution.plan();
+    const Status status = execution.run(ENVIRONMENT, context, sink);
+    if (!status.ok()) FAIL_CHECK(fmt::format("{}: {}", name, status.error().message));
+    return std::move(sink.tables);
+}
+
+/// Every string in a display specification names a column, except for the type and the line mode.
+void collect_columns(const JsonView& spec, std::vector<std::string>& out) {
+    if (const auto text = spec.as_string()) out.push_back(*text);
+    for (size_t i = 0; spec.is_array() && i < spec.size(); ++i)
+        collect_columns(spec.at(i), out);
+    for (const std::string& key : spec.keys()) {
+        if (key == "timeseries") out.emplace_back("time_");
+        if (key != "@type" && key != "mode") collect_columns(spec.get(key), out);
+    }
+}
+
+void check_widgets(const std::string& name) {
+    Tables tables = run_library_script(name);
+    const JsonView widgets = layout_of(name).get("widgets");
+    CHECK(widgets.size() > 0);
+    for (size_t i = 0; i < widgets.size(); ++i) {
+        const std::string output = widgets.at(i).string_or("globalFuncOutputName", "");
+        CHECK_MESSAGE(tables.contains(output), name, " has no rows in ", output);
+        std::vector<std::string> columns;
+        collect_columns(widgets.at(i).get("displaySpec"), columns);
+        for (const std::string& column : columns)
+            CHECK_MESSAGE(tables[output].contains(column), name, " has no column ", column, " in ", output);
+    }
+}
+
+int64_t sum_of(const std::vector<std::string>& values) {
+    int64_t sum = 0;
+    for (const std::string& value : values)
+        sum += std::stoll(value);
+    return sum;
+}
+
+}  // namespace
+
+TEST_CASE("every library script returns rows with the columns that its widgets name") {
+    size_t scripts = 0;
+    for (const EmbeddedFile& file : embedded_files()) {
+        if (!file.name.ends_with(".json")) continue;
+        const std::string name(file.name.substr(0, file.name.rfind('.')));
+        CHECK_FALSE(layout_of(name).string_or("title", "").empty());
+        CHECK_FALSE(layout_of(name).string_or("description", "").empty());
+        check_widgets(name);
+        ++scripts;
+    }
+    CHECK(scripts >= 25);
+}
+
+TEST_CASE("library scripts count a loopback request once") {
+    constexpr int64_t REQUESTS = 3 * ROWS_PER_SIDE;
+    CHECK(sum_of(run_library_script("overview")["http_traffic"]["requests"]) == REQUESTS);
+    CHECK(sum_of(run_library_script("sql_queries")["sql_queries"]["calls"]) == 2 * REQUESTS);
+    for (const char* name : {"http_data", "pgsql_data", "redis_data", "dns_data"}) {
+        CAPTURE(name);
+        CHECK(run_library_script(name)[name]["time_"].size() == REQUESTS);
+        CHECK(run_library_script(name, {{"side", "client"}})[name]["side"] ==
+              std::vector<std::string>(2 * ROWS_PER_SIDE, "client"));
+    }
+}
+
+TEST_CASE("the library's service map finds a loopback server by its port") {
+    auto calls = run_library_script("service_map")["service_map"];
+    std::vector<std::string> edges;
+    for (size_t i = 0; i < calls["protocol"].size(); ++i)
+        if (calls["protocol"][i] == "HTTP")
+            edges.push_back(fmt::format("{} {} {}", calls["client"][i], calls["server"][i], calls["requests"][i]));
+    CHECK(executor_test::sorted(edges) == std::vector<std::string>{"198.51.100.9 system/web 20",
+                                                                   "system/api 192.0.2.7:443 20",
+                                                                   "system/web system/api 20"});
+}
+
+TEST_CASE("the library derives CPU use from the counters of a process") {
+    Tables tables = run_library_script("processes", {{"service", "api"}});
+    CHECK(tables["processes"]["cpu"] == std::vector<std::string>{"0.25"});
+    CHECK(tables["usage"]["cpu"] == std::vector<std::string>(9, "0.25"));
+}
+
+}  // namespace belfry::library_test
