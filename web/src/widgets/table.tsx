@@ -25,7 +25,7 @@ export interface OpenRow {
 }
 
 const ROW_PX = 28,
-  CHARACTER_PX = 6.9,
+  CHARACTER_PX = 6.7,
   PADDING_PX = 22,
   BUTTON_PX = 36,
   CELL_CHARACTERS_MAX = 300,

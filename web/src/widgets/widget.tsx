@@ -14,7 +14,8 @@ import { BarWidget, HistogramWidget, TimeSeriesWidget } from './charts.tsx';
 import { FlameWidget, GraphWidget } from './graphs.tsx';
 import { TableWidget, type OpenRow } from './table.tsx';
 
-const SERIES_MAX = 20;
+const SERIES_MAX = 20,
+  NOTE_PX = 18;
 
 interface Size {
   width: number;
@@ -90,15 +91,15 @@ export function WidgetBody({
   return (
     <>
       {table.truncated && (
-        <p class="dp-more c-warn px-truncated">
-          Truncated to {plural(table.rows.length, 'row')}. Add a filter or shorten the time range.
+        <p class="dp-more cut px-truncated" title="Add a filter or shorten the time range.">
+          Truncated to {plural(table.rows.length, 'row')}
         </p>
       )}
       {widget.kind !== 'Table' && !Object.hasOwn(KINDS, widget.kind) && (
         <p class="dp-more">{widget.kind} is not supported, so the data is shown as a table.</p>
       )}
       {render ? (
-        render({ ...size, height: size.height - (table.truncated ? 18 : 0) })
+        render({ ...size, height: size.height - (table.truncated ? NOTE_PX : 0) })
       ) : (
         <TableWidget
           table={table}
