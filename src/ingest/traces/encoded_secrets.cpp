@@ -9,7 +9,6 @@
 namespace belfry::ingest {
 namespace {
 
-constexpr int LAYERS_MAX = 3;  // a URL in a parameter of a URL in a parameter of a URL
 constexpr std::string_view SEPARATORS = " \t\r\n&\"'<>";
 constexpr std::string_view JSON_ESCAPE = "\\u00";
 
@@ -100,8 +99,12 @@ std::optional<std::string> redact_layers(std::string_view text, const Redact& re
 
 }  // namespace
 
+std::string decode_escapes(std::string_view text) {
+    return decode_word(text, false).text;
+}
+
 std::optional<std::string> redact_encoded(std::string_view text, const Redact& redact) {
-    return redact_layers(text, redact, LAYERS_MAX);
+    return redact_layers(text, redact, ENCODING_LAYERS_MAX);
 }
 
 }  // namespace belfry::ingest

@@ -7,6 +7,11 @@
 
 namespace belfry::ingest {
 
+inline constexpr int ENCODING_LAYERS_MAX = 3;  // a URL in a parameter of a URL in a parameter of a URL
+
+/// Decodes one layer of percent-encoding and of JSON's `\u00XX`.
+[[nodiscard]] std::string decode_escapes(std::string_view text);
+
 /// Returns the redacted text if it contains a secret.
 using Redact = std::function<std::optional<std::string>(std::string_view text)>;
 

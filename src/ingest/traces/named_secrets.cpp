@@ -48,6 +48,17 @@ constexpr std::string_view COLOR = R"((?:(?:\x1b|\\u001b)\[[0-9;]*m)*)";
 constexpr std::string_view HINT =
     R"(WORDS|\btoken["'\\=>:\x1b]|[<:]token\s|\bpwd|[?&;-]sig(?:nature)?=|://[^/\s@]*@|@(?:tcp|unix)\(|identified )";
 
+/// Anchored at the end, so RE2 reads the text backwards. The groups hold what precedes the secret.
+constexpr std::string_view TRUNCATED =
+    R"re((?:(NAME\]? *(?:=>|[:=]) *")(?:[^"\\}\],]|\\.)(?:[^"\\]|\\.)*\\?)re"  // an open quote
+    R"re(|(NAME\]? *(?:=>|[:=]) *')(?:[^'\\]|\\.)+\\?)re"
+    R"re(|(--NAME +["'])[^"']+)re"
+    R"re(|(<(?:[\w.-]+:)?NAME(?:\s[^<>]*)?>)(?:<!\[CDATA\[[^>]*|[^<]+<?))re"  // an open XML element
+    R"re(|(://[^/\s:@"']*:)[^/\s"'@]+)re"                                     // a URL before its @
+    R"re(|\b(?-i:eyJ|gh[pousr]_|github_pat_|glpat-|xox[abposr]-|AKIA|ASIA|AIza|[sr]k_live_|sk-|[Bb]earer |Basic ))re"
+    R"re([\w.~+/-]+)re"
+    R"re(|\b[2-6](?:[ -]?[0-9]){8,17}[ -]?(?:\.\.\.)?)$)re";  // more than the issuer's digits of a card number
+
 /// A regular expression that knows no capitals, with the words filled in.
 Result<model::Pattern> make_pattern(std::string_view regex) {
     std::string out = "(?is)" + std::string(regex);
@@ -79,6 +90,16 @@ std::optional<std::string> NamedSecrets::scrub(std::string_view text) const {
     }
     if (out && *out == text) out.reset();  // it was redacted before
     return out;
+}
+
+Result<TruncatedSecrets> TruncatedSecrets::make() {
+    return TruncatedSecrets(TRY(make_pattern(TRUNCATED)));
+}
+
+std::optional<std::string> TruncatedSecrets::scrub(std::string_view text) const {
+    if (!pattern_.found_in(text)) return std::nullopt;
+    const Result<std::string> changed = pattern_.replace_all(text, "$1$2$3$4$5[token]", SCRUBBED_BYTES_MAX);
+    return changed.ok() ? *changed : "[token]";
 }
 
 }  // namespace belfry::ingest

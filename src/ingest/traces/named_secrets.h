@@ -36,4 +36,18 @@ class NamedSecrets {
     std::vector<Form> forms_;
 };
 
+/// Finds a secret that the other rules miss because the text was truncated within it, possibly followed by "...".
+/// Immutable; any thread.
+class TruncatedSecrets {
+  public:
+    [[nodiscard]] static Result<TruncatedSecrets> make();
+    /// The text with `[token]` in place of its end, if that looks like the beginning of a secret.
+    [[nodiscard]] std::optional<std::string> scrub(std::string_view text) const;
+
+  private:
+    explicit TruncatedSecrets(model::Pattern pattern) : pattern_(std::move(pattern)) {}
+
+    model::Pattern pattern_;
+};
+
 }  // namespace belfry::ingest

@@ -26,7 +26,7 @@ constexpr const char* MAIL =
 constexpr std::string_view FILE_TYPES[] = {"png", "jpg", "jpeg", "gif",     "webp",   "avif",
                                            "svg", "js",  "css",  "service", "socket", "timer"};
 /// JSON web tokens; what follows "Bearer" and "Basic"; keys of GitHub, GitLab, Slack, AWS, Google, Stripe and OpenAI;
-/// private keys as files have them.
+/// private keys as files have them. Each alternative needs a keyword in secret_prefilter.cpp.
 constexpr const char* TOKEN =
     R"(\beyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*|\b[Bb]earer +[\w.~+/-]{16,}=*|\b[Bb]asic +[A-Za-z0-9+/]{12,}={1,2})"
     R"(|\bgh[pousr]_[A-Za-z0-9]{36,}|\bgithub_pat_\w{22,}|\bglpat-[\w-]{20,}|\bxox[abposr]-[A-Za-z0-9-]{10,})"
@@ -35,10 +35,6 @@ constexpr const char* TOKEN =
 
 /// A replaced secret is shorter than 16 bytes and may take the place of a single one.
 constexpr size_t SCRUBBED_BYTES_MAX = 256ULL << 20;
-
-void count(std::string_view kind) {
-    span_secrets.at({std::string(kind)}).add();
-}
 
 bool fits(const std::string& wanted, std::string_view found) {
     return wanted.empty() || wanted == found;
@@ -77,19 +73,7 @@ std::optional<std::string> replace_matches(const model::Pattern& pattern,
         begin = end;
     }
     if (out == text) return std::nullopt;
-    count(kind);
     return out;
-}
-
-std::string replace_cards(std::string_view text, std::string_view name) {
-    std::string out;
-    size_t at = 0;
-    for (auto card = find_card(text, 0, name); card; card = find_card(text, at, name)) {
-        out.append(text.substr(at, card->begin - at)).append("[card]");
-        at = card->begin + card->size;
-        count("card");
-    }
-    return out.append(text.substr(at));
 }
 
 }  // namespace
@@ -99,8 +83,9 @@ struct SpanRules::Place {
     std::string_view operation;
 };
 
-Result<SpanRules> SpanRules::make(SpanRulesConfig config) {
+Result<SpanRules> SpanRules::make(SpanRulesConfig config, CounterFamily* redactions) {
     SpanRules out;
+    out.redactions_ = redactions != nullptr ? redactions : &span_secrets;
     const auto add = [&](const std::string& regex, std::string_view kind) -> Status {
         out.finders_.push_back({TRY(model::Pattern::make(regex)), kind});
         return {};
@@ -135,14 +120,31 @@ std::optional<std::string> SpanRules::scrub_plain(std::string_view text, std::st
     std::optional<std::string> out;
     if (cards_ && find_card(text, 0, name)) out = replace_cards(text, name);
     for (const Finder& finder : finders_)
-        if (auto clean = replace_matches(finder.pattern, finder.kind, out ? std::string_view(*out) : text))
+        if (auto clean = replace_matches(finder.pattern, finder.kind, out ? std::string_view(*out) : text)) {
             out = std::move(clean);
+            count(finder.kind);
+        }
     if (!named_) return out;
     if (std::optional<std::string> clean = named_->scrub(out ? std::string_view(*out) : text)) {
         out = std::move(clean);
         count("token");
     }
     return out;
+}
+
+void SpanRules::count(std::string_view kind) const {
+    redactions_->at({std::string(kind)}).add();
+}
+
+std::string SpanRules::replace_cards(std::string_view text, std::string_view name) const {
+    std::string out;
+    size_t at = 0;
+    for (auto card = find_card(text, 0, name); card; card = find_card(text, at, name)) {
+        out.append(text.substr(at, card->begin - at)).append("[card]");
+        at = card->begin + card->size;
+        count("card");
+    }
+    return out.append(text.substr(at));
 }
 
 bool SpanRules::kept(const Place& place, std::string_view attribute) const {
@@ -286,7 +288,7 @@ class SpanRules::Run {
             if (value.kind == ValueKind::none || value.kind == ValueKind::boolean) continue;
             if (rules_.kept(place, attribute.key)) continue;
             if (rules_.names_secret(attribute.key)) {
-                count("token");
+                rules_.count("token");
                 value = {.kind = ValueKind::text, .text = "[token]"};
                 found(place, attribute.key);
                 continue;

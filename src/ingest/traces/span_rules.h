@@ -1,5 +1,6 @@
 #pragma once
 
+#include "base/counter.h"
 #include "base/result.h"
 #include "ingest/traces/named_secrets.h"
 #include "ingest/traces/span_rules_config.h"
@@ -19,7 +20,8 @@ namespace belfry::ingest {
 class SpanRules {
   public:
     SpanRules() = default;  // none
-    [[nodiscard]] static Result<SpanRules> make(SpanRulesConfig config);
+    /// `redactions` counts by kind and must outlive the rules. The default is the counter for spans.
+    [[nodiscard]] static Result<SpanRules> make(SpanRulesConfig config, CounterFamily* redactions = nullptr);
 
     /// True when `batch` was changed. It refers to `texts` then.
     [[nodiscard]] bool apply(model::SpanBatch& batch, std::deque<std::string>& texts) const;
@@ -34,6 +36,8 @@ class SpanRules {
     struct Place;
     class Run;
     [[nodiscard]] std::optional<std::string> scrub_plain(std::string_view text, std::string_view name) const;
+    void count(std::string_view kind) const;
+    [[nodiscard]] std::string replace_cards(std::string_view text, std::string_view name) const;
     [[nodiscard]] bool kept(const Place& place, std::string_view attribute) const;
 
     struct Finder {
@@ -41,6 +45,7 @@ class SpanRules {
         std::string_view kind;  // "mail"
     };
     SpanRulesConfig config_;
+    CounterFamily* redactions_ = nullptr;
     std::vector<Finder> finders_;
     bool cards_ = false;
     std::optional<model::Pattern> secret_names_;  // of attributes that are secrets as a whole
