@@ -58,6 +58,8 @@ class ExchangeSink {
     virtual void emit(const Exchange& exchange) = 0;
     /// A request or response was discarded because a limit was reached or its counterpart was lost.
     virtual void count_discarded() = 0;
+    /// A DNS response has resolved `name` to `address`.
+    virtual void resolved(const Endpoint& /*address*/, std::string_view /*name*/) {}
 };
 
 struct ParserOptions {

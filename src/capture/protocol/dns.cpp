@@ -1,0 +1,149 @@
+#include "capture/protocol/dns.h"
+
+#include "base/ascii.h"
+#include "capture/protocol/dns_message.h"
+#include "capture/protocol/field_reader.h"
+#include "capture/protocol/framer.h"
+#include "capture/protocol/pending_requests.h"
+
+#include <algorithm>
+
+namespace belfry::capture {
+namespace {
+
+constexpr size_t LENGTH_PREFIX_BYTES = 2;  // over TCP
+constexpr size_t QUESTION_BYTES_MIN = 5;
+constexpr size_t QUESTION_BYTES_MAX = 260;
+constexpr int RECORDS_MAX = 1024;  // of a plausible response
+constexpr int RCODE_NAME_ERROR = 3;
+
+bool is_plausible(const DnsHeader& header) {
+    constexpr uint16_t RESERVED_FLAG = 0x0040;
+    constexpr int RCODE_MAX = 10;
+    if (header.opcode() != 0 || (header.flags & RESERVED_FLAG) != 0 || header.questions != 1) return false;
+    if (!header.is_response())
+        return header.rcode() == 0 && header.answers == 0 && header.authorities <= 1 && header.additionals <= 2;
+    return header.rcode() <= RCODE_MAX && header.answers + header.authorities + header.additionals <= RECORDS_MAX;
+}
+
+bool is_plausible(const DnsQuestion& question) {
+    const int record_class = question.record_class & 0x7fff;  // multicast DNS uses the top bit
+    const auto is_visible = [](unsigned char c) { return c >= ' '; };
+    return question.type != 0 && (record_class == 1 || record_class == 3 || record_class == 255) &&
+           std::all_of(question.name.begin(), question.name.end(), is_visible);
+}
+
+/// `size`: of the whole message, of which `message` is the beginning.
+Match match_message(std::string_view message, size_t size) {
+    if (size < DnsHeader::BYTES + QUESTION_BYTES_MIN) return Match::no;
+    if (message.size() < DnsHeader::BYTES) return Match::need_more;
+    const DnsHeader header = DnsHeader::parse(message);
+    if (!is_plausible(header)) return Match::no;
+    const std::optional<DnsQuestion> question = DnsQuestion::parse(message);
+    if (!question)
+        return message.size() < std::min(size, DnsHeader::BYTES + QUESTION_BYTES_MAX) ? Match::need_more : Match::no;
+    if (!is_plausible(*question)) return Match::no;
+    return header.is_response() ? Match::from_server : Match::from_client;
+}
+
+/// Pairs queries and responses by ID and question.
+class DnsParser final : public Parser, private FrameFormat {
+  public:
+    explicit DnsParser(Transport transport) : transport_(transport) {}
+
+    State feed(Sender sender, const Chunk& chunk, ExchangeSink& sink) override {
+        if (transport_ == Transport::datagram) {
+            const bool fits =
+                on_message(sender, {.bytes = chunk.bytes, .first_ns = chunk.time_ns, .last_ns = chunk.time_ns}, sink);
+            return fits ? State::parsing : State::lost;
+        }
+        Chunk rest = chunk;
+        for (Frame frame;;) {
+            const Framer::Step step = (sender == Sender::client ? queries_ : responses_).next(*this, rest, frame);
+            if (step == Framer::Step::need_more) return State::parsing;
+            if (step != Framer::Step::frame) return State::lost;
+            frame.bytes.remove_prefix(LENGTH_PREFIX_BYTES);
+            if (!on_message(sender, frame, sink)) return State::lost;
+        }
+    }
+
+    void close(int64_t /*time_ns*/, ExchangeSink& sink) override { pending_.discard_all(sink); }
+
+    [[nodiscard]] size_t memory_bytes() const override {
+        return sizeof *this + queries_.memory_bytes() + responses_.memory_bytes() + pending_.memory_bytes();
+    }
+
+  private:
+    [[nodiscard]] FrameHeader measure(Sender /*sender*/, std::string_view bytes) const override {
+        if (bytes.size() < LENGTH_PREFIX_BYTES) return FrameHeader::need_more();
+        const uint64_t size = FieldReader(bytes).be(LENGTH_PREFIX_BYTES);
+        return size < DnsHeader::BYTES ? FrameHeader::invalid() : FrameHeader::of(LENGTH_PREFIX_BYTES + size);
+    }
+
+    /// False if the message contradicts the roles.
+    bool on_message(Sender sender, const Frame& frame, ExchangeSink& sink) {
+        const DnsHeader header = DnsHeader::parse(frame.bytes);
+        const std::optional<DnsQuestion> question =
+            header.questions > 0 ? DnsQuestion::parse(frame.bytes) : std::nullopt;
+        if (question && header.is_response() != (sender == Sender::server)) return false;
+        if (sender == Sender::server) {
+            on_response(header, question, frame, sink);
+        } else if (!question) {
+            sink.count_discarded();
+        } else {
+            const std::string_view query = frame.bytes.substr(0, question->end);
+            const PendingRequest* earlier = pending_.find(header.id);
+            // The latency of a retransmitted query counts from its first attempt.
+            if (earlier == nullptr || earlier->text != query)
+                pending_.insert({.start_ns = frame.first_ns, .id = header.id, .text = std::string(query)}, sink);
+        }
+        return true;
+    }
+
+    void on_response(const DnsHeader& header,
+                     const std::optional<DnsQuestion>& echoed,
+                     const Frame& frame,
+                     ExchangeSink& sink) {
+        const PendingRequest* query = pending_.find(header.id);
+        const std::optional<DnsQuestion> asked = query != nullptr ? DnsQuestion::parse(query->text) : std::nullopt;
+        // An error response may omit the question.
+        const bool fits =
+            asked && (echoed ? echoed->type == asked->type && equals_ignoring_case(echoed->name, asked->name)
+                             : header.questions == 0 && header.is_response());
+        if (!fits) return sink.count_discarded();
+
+        const std::string texts[] = {
+            DnsHeader::parse(query->text).json(), asked->json(), header.json(),
+            dns_answers_json(frame.bytes, echoed.value_or(DnsQuestion{.name = asked->name, .end = DnsHeader::BYTES}),
+                             sink)};
+        const table::Cell cells[] = {std::string_view(texts[0]), std::string_view(texts[1]), std::string_view(texts[2]),
+                                     std::string_view(texts[3])};
+        sink.emit({.table = table::TableId::dns_events,
+                   .start_ns = query->start_ns,
+                   .end_ns = frame.last_ns,
+                   .cells = cells,
+                   .operation = dns_type_name(asked->type),
+                   .failed = header.rcode() != 0 && header.rcode() != RCODE_NAME_ERROR});
+        std::ignore = pending_.take(header.id);
+    }
+
+    const Transport transport_;
+    Framer queries_{Sender::client};
+    Framer responses_{Sender::server};
+    PendingRequests pending_;
+};
+
+}  // namespace
+
+Match match_dns(std::string_view bytes, Transport transport) {
+    if (transport == Transport::datagram) return match_message(bytes, bytes.size());
+    if (bytes.size() < LENGTH_PREFIX_BYTES) return Match::need_more;
+    const size_t size = FieldReader(bytes).be(LENGTH_PREFIX_BYTES);
+    return match_message(bytes.substr(LENGTH_PREFIX_BYTES, size), size);
+}
+
+std::unique_ptr<Parser> make_dns_parser(const ParserOptions& options) {
+    return std::make_unique<DnsParser>(options.transport);
+}
+
+}  // namespace belfry::capture

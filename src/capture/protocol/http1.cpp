@@ -1,0 +1,159 @@
+#include "capture/protocol/http1.h"
+
+#include "capture/protocol/http1_reader.h"
+#include "capture/protocol/http2.h"
+
+#include <list>
+
+namespace belfry::capture {
+namespace {
+
+using Event = Http1Reader::Event;
+
+/// Pipelined requests beyond this are discarded.
+constexpr size_t PIPELINE_BYTES_MAX = 56 << 10;
+
+size_t queued_bytes(const HttpMessage& request) {
+    return sizeof request + request.heap_bytes();
+}
+
+/// Pairs requests and responses in order. The unanswered requests are, oldest first: `pipeline_`, then `skipped_`
+/// requests that found no room there, then the request in the reader if `has_request_` is set.
+class Http1Parser final : public Parser {
+  public:
+    explicit Http1Parser(const ParserOptions& options) : options_(options) {}
+
+    State feed(Sender sender, const Chunk& chunk, ExchangeSink& sink) override {
+        Chunk rest = chunk;
+        while (!upgraded_) {
+            const Event event = (sender == Sender::client ? requests_ : responses_).next(rest);
+            if (event == Event::need_more) return State::parsing;
+            if (event == Event::invalid) return State::lost;
+            if (sender == Sender::client) {
+                on_request_event(event, sink);
+            } else if (on_response_event(event, sink) == State::switched) {
+                return State::switched;
+            }
+        }
+        return upgraded_->feed(sender, rest, sink);
+    }
+
+    void close(int64_t time_ns, ExchangeSink& sink) override {
+        if (upgraded_) return upgraded_->close(time_ns, sink);
+        if (responses_.in_body()) finish_response(sink);
+        discard_requests(sink);
+    }
+
+    [[nodiscard]] size_t memory_bytes() const override {
+        return sizeof *this + requests_.heap_bytes() + responses_.heap_bytes() + pipeline_bytes_ +
+               (upgraded_ ? upgraded_->memory_bytes() : 0);
+    }
+
+  private:
+    void on_request_event(Event event, ExchangeSink& sink) {
+        if (event == Event::start || event == Event::gap) {
+            if (responses_.unframed()) {  // a client that does not pipeline has seen the end of the response
+                finish_response(sink);
+                responses_.abandon();
+            }
+            if (std::exchange(has_request_, false)) queue_request();
+        }
+        if (event == Event::head) has_request_ = true;
+    }
+
+    void queue_request() {
+        HttpMessage& request = requests_.message();
+        if (skipped_ > 0 || pipeline_bytes_ + queued_bytes(request) > PIPELINE_BYTES_MAX) {
+            ++skipped_;
+            return;
+        }
+        pipeline_bytes_ += queued_bytes(pipeline_.emplace_back(std::move(request)));
+    }
+
+    State on_response_event(Event event, ExchangeSink& sink) {
+        if (event == Event::gap) discard_requests(sink);  // their responses may be in the gap
+        if (event == Event::head) return on_response_head(sink);
+        if (event == Event::end) finish_response(sink);
+        return State::parsing;
+    }
+
+    State on_response_head(ExchangeSink& sink) {
+        const int status = responses_.message().status;
+        is_paired_ = !pipeline_.empty() || skipped_ > 0 || has_request_;
+        const HttpMessage* request = oldest_request();
+        const std::string_view method = request != nullptr ? std::string_view(request->method) : "";
+        if (status == 101 && responses_.upgrades_to_h2c() && request == &requests_.message()) {
+            upgraded_ = make_upgraded_http2_parser(options_, std::move(requests_.message()));
+            responses_.message().clear();
+            return State::parsing;
+        }
+        if (status == 101 || (method == "CONNECT" && status / 100 == 2)) {
+            finish_response(sink);
+            return State::switched;
+        }
+        if (status < 200 || status == 204 || status == 304 || method == "HEAD") responses_.omit_body();
+        return State::parsing;
+    }
+
+    /// Null if there is none, or if it was skipped.
+    HttpMessage* oldest_request() {
+        if (!pipeline_.empty()) return &pipeline_.front();
+        return skipped_ == 0 && has_request_ ? &requests_.message() : nullptr;
+    }
+
+    void finish_response(ExchangeSink& sink) {
+        HttpMessage& response = responses_.message();
+        if (response.status < 200 && response.status != 101) return;  // the final response follows
+        const bool is_paired = std::exchange(is_paired_, false);
+        HttpMessage* request = is_paired ? oldest_request() : nullptr;
+        if (request == nullptr) {
+            if (is_paired && skipped_ > 0) --skipped_;
+            sink.count_discarded();
+        } else {
+            if (!pipeline_.empty()) pipeline_bytes_ -= queued_bytes(*request);
+            request->decode_body(options_);
+            response.decode_body(options_);
+            emit_http_exchange(*request, response, false, sink);
+            pop_request();
+        }
+        response.clear();
+    }
+
+    void pop_request() {
+        if (!pipeline_.empty()) return pipeline_.pop_front();
+        // After a final response to `Expect: 100-continue`, the client may omit the body.
+        if (requests_.in_body() && requests_.expects_continue()) requests_.abandon();
+        requests_.message().clear();
+        has_request_ = false;
+    }
+
+    void discard_requests(ExchangeSink& sink) {
+        for (uint64_t count = pipeline_.size() + skipped_ + (has_request_ ? 1 : 0); count > 0; --count)
+            sink.count_discarded();
+        pipeline_.clear();
+        pipeline_bytes_ = skipped_ = 0;
+        has_request_ = false;
+    }
+
+    const ParserOptions options_;
+    Http1Reader requests_{Sender::client, options_};
+    Http1Reader responses_{Sender::server, options_};
+    std::list<HttpMessage> pipeline_;
+    size_t pipeline_bytes_ = 0;
+    uint64_t skipped_ = 0;
+    bool has_request_ = false;
+    bool is_paired_ = false;            // a request preceded the current response
+    std::unique_ptr<Parser> upgraded_;  // after `Upgrade: h2c`
+};
+
+}  // namespace
+
+Match match_http1(std::string_view bytes, Transport transport) {
+    return transport == Transport::stream ? match_start_line(bytes) : Match::no;
+}
+
+std::unique_ptr<Parser> make_http1_parser(const ParserOptions& options) {
+    return std::make_unique<Http1Parser>(options);
+}
+
+}  // namespace belfry::capture

@@ -1,0 +1,228 @@
+#include "capture/protocol/http1_reader.h"
+
+#include "base/ascii.h"
+#include "base/number.h"
+
+#include <algorithm>
+#include <charconv>
+
+namespace belfry::capture {
+namespace {
+
+/// The rest of a longer line is skipped.
+constexpr size_t LINE_BYTES_MAX = 4096;
+/// A target this long identifies a request even if its version has not arrived.
+constexpr size_t DISTINCTIVE_TARGET_BYTES = 1024;
+constexpr size_t REASON_BYTES_MAX = 128;
+constexpr std::string_view VERSION_PATTERN = "HTTP/1.#";
+constexpr std::string_view STATUS_PATTERN = "HTTP/1.# ###";
+constexpr std::string_view METHODS[] = {"GET ",     "POST ",  "PUT ",   "DELETE ", "HEAD ",     "OPTIONS ",   "PATCH ",
+                                        "CONNECT ", "TRACE ", "QUERY ", "PURGE ",  "PROPFIND ", "PROPPATCH ", "MKCOL ",
+                                        "COPY ",    "MOVE ",  "LOCK ",  "UNLOCK ", "REPORT ",   "SEARCH "};
+constexpr size_t METHOD_BYTES_MAX = 15;
+
+/// Compares as many bytes as both have. `#` stands for a digit.
+bool fits_pattern(std::string_view bytes, std::string_view pattern) {
+    for (size_t i = 0; i < std::min(bytes.size(), pattern.size()); ++i)
+        if (pattern[i] == '#' ? bytes[i] < '0' || bytes[i] > '9' : bytes[i] != pattern[i]) return false;
+    return true;
+}
+
+Match match_request_line(std::string_view bytes) {
+    const auto in_method = [](char c) { return (c >= 'A' && c <= 'Z') || c == '-' || c == '_'; };
+    const auto method_size =
+        static_cast<size_t>(std::find_if_not(bytes.begin(), bytes.end(), in_method) - bytes.begin());
+    if (method_size > METHOD_BYTES_MAX) return Match::no;
+    if (method_size == bytes.size()) return Match::need_more;
+    if (method_size == 0 || bytes[method_size] != ' ') return Match::no;
+
+    const std::string_view rest = bytes.substr(method_size + 1, LINE_BYTES_MAX);
+    const auto in_target = [](unsigned char c) { return c > ' ' && c != 0x7f; };
+    const auto target_size = static_cast<size_t>(std::find_if_not(rest.begin(), rest.end(), in_target) - rest.begin());
+    if (target_size >= DISTINCTIVE_TARGET_BYTES && rest[0] == '/' &&
+        std::count(std::begin(METHODS), std::end(METHODS), bytes.substr(0, method_size + 1)) > 0)
+        return Match::from_client;
+    if (target_size == rest.size()) return Match::need_more;
+    const std::string_view version = rest.substr(target_size + 1);
+    if (target_size == 0 || rest[target_size] != ' ' || !fits_pattern(version, VERSION_PATTERN)) return Match::no;
+    return version.size() >= VERSION_PATTERN.size() ? Match::from_client : Match::need_more;
+}
+
+}  // namespace
+
+Match match_start_line(std::string_view bytes) {
+    if (!fits_pattern(bytes, STATUS_PATTERN)) return match_request_line(bytes);
+    return bytes.size() >= STATUS_PATTERN.size() ? Match::from_server : Match::need_more;
+}
+
+Http1Reader::Event Http1Reader::next(Chunk& chunk) {
+    while (true) {
+        if (step_ == Step::begin) begin_message();
+        if (step_ == Step::complete) {
+            step_ = Step::start_line;
+            return Event::end;
+        }
+        if (chunk.bytes.empty() && chunk.missing_bytes == 0) return Event::need_more;
+        if (const std::optional<Event> event = step(chunk)) return *event;
+    }
+}
+
+void Http1Reader::abandon() {
+    step_ = Step::start_line;
+    synchronized_ = false;
+    buffer_.clear();
+}
+
+std::optional<Http1Reader::Event> Http1Reader::step(Chunk& chunk) {
+    if (step_ == Step::start_line) return read_start_line(chunk);
+    if (step_ == Step::unframed) {
+        read_unframed(chunk);
+        return std::nullopt;
+    }
+    message_.end_ns = chunk.time_ns;
+    if (step_ == Step::header || step_ == Step::chunk_size || step_ == Step::trailer) return read_framing_line(chunk);
+    read_content(chunk);
+    return std::nullopt;
+}
+
+bool Http1Reader::read_line(Chunk& chunk) {
+    if (std::exchange(buffer_is_line_, false)) std::string().swap(buffer_);
+    const size_t newline = chunk.bytes.find('\n');
+    const bool is_complete = newline != chunk.bytes.npos;
+    line_ = chunk.bytes.substr(0, std::min(newline, LINE_BYTES_MAX));
+    chunk.bytes.remove_prefix(is_complete ? newline + 1 : chunk.bytes.size());
+    if (!is_complete || !buffer_.empty()) {
+        append_bounded(buffer_, line_, LINE_BYTES_MAX);
+        line_ = buffer_;
+        buffer_is_line_ = is_complete;
+    }
+    if (line_.ends_with('\r')) line_.remove_suffix(1);
+    return is_complete;
+}
+
+std::optional<Http1Reader::Event> Http1Reader::read_start_line(Chunk& chunk) {
+    const bool is_first_part = buffer_.empty() || buffer_is_line_;
+    if (is_first_part) start_ns_ = chunk.time_ns;
+    const bool is_complete = read_line(chunk);
+    const bool ends_in_gap = !is_complete && chunk.missing_bytes > 0;
+    if (line_.empty() && !ends_in_gap) return std::nullopt;  // RFC 9112, 2.2 allows empty lines here
+
+    const Match match = match_start_line(line_);
+    const Match wanted = sender_ == Sender::client ? Match::from_client : Match::from_server;
+    if (match == wanted && (is_complete || ends_in_gap)) {
+        buffer_is_line_ = synchronized_ = true;
+        step_ = Step::begin;
+        end_ns_ = chunk.time_ns;
+        return Event::start;
+    }
+    const bool may_fit = !is_complete && (match == wanted || match == Match::need_more);
+    if (may_fit && !ends_in_gap) return std::nullopt;
+    if (!may_fit && synchronized_) return Event::invalid;
+
+    // Looking for a start line: it is expected only at the beginning of a chunk.
+    const bool has_gap = chunk.missing_bytes > 0;
+    chunk = {.time_ns = chunk.time_ns};
+    abandon();
+    return has_gap ? std::optional(Event::gap) : std::nullopt;
+}
+
+void Http1Reader::begin_message() {
+    message_.clear();
+    message_.start_ns = start_ns_;
+    message_.end_ns = end_ns_;
+    framing_ = {};
+    step_ = Step::header;
+    if (sender_ == Sender::server) {
+        const size_t status_at = VERSION_PATTERN.size() + 1;
+        std::from_chars(line_.data() + status_at, line_.data() + STATUS_PATTERN.size(), message_.status);
+        message_.reason = trim_blanks(line_.substr(STATUS_PATTERN.size(), REASON_BYTES_MAX));
+        return;
+    }
+    const size_t space = line_.find(' ');
+    const std::string_view rest = line_.substr(space + 1);
+    message_.method = line_.substr(0, space);
+    message_.set_path(rest.substr(0, rest.find(' ')));
+    message_.minor_version = rest.ends_with(" HTTP/1.0") ? 0 : 1;
+}
+
+std::optional<Http1Reader::Event> Http1Reader::read_framing_line(Chunk& chunk) {
+    if (chunk.bytes.empty()) {
+        buffer_.clear();
+        const bool in_head = std::exchange(step_, Step::unframed) == Step::header;
+        return in_head ? std::optional(Event::head) : std::nullopt;
+    }
+    if (!read_line(chunk)) return std::nullopt;
+    return step_ == Step::chunk_size ? on_chunk_size_line() : on_header_line();
+}
+
+std::optional<Http1Reader::Event> Http1Reader::on_header_line() {
+    if (line_.empty() && step_ == Step::trailer) {
+        step_ = Step::complete;
+        return std::nullopt;
+    }
+    if (line_.empty()) {  // RFC 9112, 6.3
+        left_bytes_ = framing_.content_length.value_or(0);
+        const bool until_close = sender_ == Sender::server && !framing_.content_length;
+        step_ = framing_.chunked  ? Step::chunk_size
+                : until_close     ? Step::until_close
+                : left_bytes_ > 0 ? Step::content
+                                  : Step::complete;
+        return Event::head;
+    }
+    if (line_[0] == ' ' || line_[0] == '\t') return std::nullopt;  // obsolete line folding
+    const size_t colon = line_.find(':');
+    if (colon == line_.npos) return Event::invalid;
+    const std::string_view name = line_.substr(0, colon);
+    const std::string_view value = trim_blanks(line_.substr(colon + 1));
+    const auto is = [&](std::string_view known) {
+        return name.size() == known.size() && equals_ignoring_case(name, known);
+    };
+    if (is("content-length")) {
+        framing_.content_length = parse_uint(value.substr(0, value.find(',')));
+        if (!framing_.content_length) return Event::invalid;
+    } else if (is("transfer-encoding")) {
+        framing_.chunked = lower(value).ends_with("chunked");
+    } else if (is("expect")) {
+        framing_.expects_continue = true;
+    } else if (is("upgrade")) {
+        framing_.h2c = equals_ignoring_case(value, "h2c");
+    }
+    message_.add_header(name, value, options_);
+    return std::nullopt;
+}
+
+std::optional<Http1Reader::Event> Http1Reader::on_chunk_size_line() {
+    if (line_.empty()) return std::nullopt;  // the line break after a chunk's content
+    const std::string_view digits = trim_blanks(line_.substr(0, line_.find(';')));
+    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), left_bytes_, 16);
+    if (error != std::errc() || end != digits.data() + digits.size()) return Event::invalid;
+    step_ = left_bytes_ == 0 ? Step::trailer : Step::chunk_content;
+    return std::nullopt;
+}
+
+void Http1Reader::read_content(Chunk& chunk) {
+    const uint64_t limit = step_ == Step::until_close ? UINT64_MAX : left_bytes_;
+    const std::string_view bytes = chunk.bytes.substr(0, limit);
+    const uint64_t missing_bytes = std::min(chunk.missing_bytes, limit - bytes.size());
+    message_.add_body(bytes, missing_bytes, options_);
+    chunk.bytes.remove_prefix(bytes.size());
+    chunk.missing_bytes -= missing_bytes;
+    if (step_ == Step::until_close) return;
+    left_bytes_ -= bytes.size() + missing_bytes;
+    if (left_bytes_ == 0) step_ = step_ == Step::content ? Step::complete : Step::chunk_size;
+}
+
+void Http1Reader::read_unframed(Chunk& chunk) {
+    synchronized_ = false;
+    if (match_start_line(chunk.bytes) == (sender_ == Sender::client ? Match::from_client : Match::from_server)) {
+        step_ = Step::complete;
+        return;
+    }
+    message_.end_ns = chunk.time_ns;
+    message_.add_body({}, chunk.bytes.size() + chunk.missing_bytes, options_);
+    const bool has_last_chunk = chunk.bytes == "0\r\n\r\n" || chunk.bytes.ends_with("\r\n0\r\n\r\n");
+    if (has_last_chunk && chunk.missing_bytes == 0) step_ = Step::complete;
+    chunk = {.time_ns = chunk.time_ns};
+}
+
+}  // namespace belfry::capture

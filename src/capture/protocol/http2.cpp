@@ -1,0 +1,229 @@
+#include "capture/protocol/http2.h"
+
+#include "capture/protocol/field_reader.h"
+#include "capture/protocol/hpack.h"
+#include "capture/protocol/http2_frames.h"
+#include "capture/protocol/http2_stream.h"
+
+#include <map>
+
+namespace belfry::capture {
+namespace {
+
+/// The fields beyond this are lost, and with them the HPACK table.
+constexpr size_t HEADER_BLOCK_BYTES_MAX = 32 << 10;
+/// Leaves room for the HTTP/1 parser that owns this one after an upgrade.
+constexpr size_t HTTP2_BYTES_MAX = PARSER_BYTES_MAX - (12 << 10);
+constexpr size_t MAP_NODE_BYTES = 48;
+/// Inference accepts only frames of the default size limit.
+constexpr uint32_t INFERRED_FRAME_BYTES_MAX = 16384;
+
+class Http2Parser final : public Parser {
+  public:
+    explicit Http2Parser(const ParserOptions& options) : options_(options) {}
+
+    Http2Stream& open_stream(uint32_t id, HttpMessage request) {
+        last_stream_id_ = id;
+        Http2Stream& stream = streams_.try_emplace(id, std::move(request)).first->second;
+        streams_bytes_ += sizeof stream + MAP_NODE_BYTES + stream.heap_bytes();
+        return stream;
+    }
+
+    State feed(Sender sender, const Chunk& chunk, ExchangeSink& sink) override {
+        using Event = Http2FrameReader::Event;
+        Direction& direction = directions_[static_cast<size_t>(sender)];
+        Chunk rest = chunk;
+        while (true) {
+            switch (direction.frames.next(rest)) {
+                case Event::need_more: return State::parsing;
+                case Event::invalid: return State::lost;
+                case Event::content: on_content(sender, direction); break;
+                case Event::end: on_frame(sender, direction, chunk.time_ns, sink); break;
+                case Event::gap:
+                    direction.hpack.forget_table();
+                    direction.clear_block();
+                    break;
+            }
+            enforce_memory_limit(sink);
+        }
+    }
+
+    void close(int64_t /*time_ns*/, ExchangeSink& sink) override {
+        while (!streams_.empty())
+            abandon_oldest(sink);
+    }
+
+    [[nodiscard]] size_t memory_bytes() const override {
+        size_t bytes = sizeof *this + streams_bytes_;
+        for (const Direction& direction : directions_)
+            bytes += direction.hpack.heap_bytes() + direction.block.capacity();
+        return bytes;
+    }
+
+  private:
+    using Streams = std::map<uint32_t, Http2Stream>;
+
+    struct Direction {
+        Http2FrameReader frames;
+        HpackDecoder hpack;
+        std::string block;  // a header block, or the payload of RST_STREAM
+        bool block_is_partial = false;
+        std::optional<Http2Frame> block_frame;  // the frame that began the header block
+        int64_t block_start_ns = 0;
+
+        void clear_block() {
+            std::string().swap(block);
+            block_is_partial = false;
+            block_frame.reset();
+        }
+    };
+
+    /// Applies `change` to the stream and accounts for its memory.
+    template <typename Change>
+    void update(Http2Stream& stream, Change change) {
+        streams_bytes_ -= stream.heap_bytes();
+        change();
+        streams_bytes_ += stream.heap_bytes();
+    }
+
+    void on_content(Sender sender, Direction& direction) {
+        const Http2Frame& frame = direction.frames.frame();
+        const Chunk& content = direction.frames.content();
+        if (frame.type == Http2Frame::data) {
+            const auto found = streams_.find(frame.stream_id);
+            if (found == streams_.end()) return;
+            HttpMessage& message = found->second.message(sender);
+            update(found->second, [&] { message.add_body(content.bytes, content.missing_bytes, options_); });
+        } else if ((frame.has_header_block() || frame.type == Http2Frame::reset) && !direction.block_is_partial) {
+            direction.block_is_partial =
+                content.missing_bytes > 0 || direction.block.size() + content.bytes.size() > HEADER_BLOCK_BYTES_MAX;
+            append_bounded(direction.block, content.bytes, HEADER_BLOCK_BYTES_MAX);
+        }
+    }
+
+    void on_frame(Sender sender, Direction& direction, int64_t time_ns, ExchangeSink& sink) {
+        const Http2Frame& frame = direction.frames.frame();
+        if (frame.has_header_block()) {
+            if (frame.type != Http2Frame::continuation) {
+                direction.block_frame = frame;
+                direction.block_start_ns = direction.frames.start_ns();
+            }
+            if (!frame.has(Http2Frame::end_headers)) return;
+            if (direction.block_frame) on_header_block(sender, direction, *direction.block_frame, time_ns, sink);
+            if (direction.block_is_partial || !direction.block_frame) direction.hpack.forget_table();
+            direction.clear_block();
+        } else if (frame.type == Http2Frame::data) {
+            advance(sender, frame, time_ns, sink);
+        } else if (frame.type == Http2Frame::reset) {
+            const auto error_code = static_cast<uint32_t>(FieldReader(direction.block).be(4));
+            direction.clear_block();
+            const auto found = streams_.find(frame.stream_id);
+            if (found == streams_.end()) return;
+            found->second.reset(error_code);
+            found->second.message(Sender::server).end_ns = time_ns;
+            finish(found, &sink);
+        }
+    }
+
+    void on_header_block(
+        Sender sender, Direction& direction, const Http2Frame& frame, int64_t time_ns, ExchangeSink& sink) {
+        const bool is_headers = frame.type == Http2Frame::headers;
+        if (is_headers && sender == Sender::client && frame.stream_id > last_stream_id_)
+            open_stream(frame.stream_id, {.start_ns = direction.block_start_ns});
+        const auto found = is_headers ? streams_.find(frame.stream_id) : streams_.end();
+        if (found == streams_.end()) {
+            direction.hpack.decode(direction.block, [](auto, auto) {});  // it may add to the table
+        } else {
+            Http2Stream& stream = found->second;
+            update(stream, [&] {
+                direction.hpack.decode(direction.block, [&](std::string_view name, std::string_view value) {
+                    stream.add_field(sender, name, value, options_);
+                });
+                if (sender == Sender::server) stream.end_response_headers();
+            });
+        }
+        if (is_headers) advance(sender, frame, time_ns, sink);
+    }
+
+    /// Follows each HEADERS and DATA frame.
+    void advance(Sender sender, const Http2Frame& frame, int64_t time_ns, ExchangeSink& sink) {
+        const bool ends_response = sender == Sender::server && frame.has(Http2Frame::end_stream);
+        const auto found = streams_.find(frame.stream_id);
+        if (found == streams_.end()) {
+            if (ends_response && frame.stream_id > last_evicted_id_) sink.count_discarded();
+            return;
+        }
+        found->second.message(sender).end_ns = time_ns;
+        if (ends_response) finish(found, &sink);
+    }
+
+    /// Removes the stream, and emits it if there is a sink.
+    void finish(Streams::iterator stream, ExchangeSink* sink) {
+        streams_bytes_ -= sizeof stream->second + MAP_NODE_BYTES + stream->second.heap_bytes();
+        if (sink != nullptr) stream->second.emit(stream->first, options_, *sink);
+        streams_.erase(stream);
+    }
+
+    /// A stream whose response has begun is reported as far as it was seen.
+    void abandon_oldest(ExchangeSink& sink) {
+        const bool has_response = streams_.begin()->second.has_response();
+        last_evicted_id_ = streams_.begin()->first;
+        if (!has_response) sink.count_discarded();
+        finish(streams_.begin(), has_response ? &sink : nullptr);
+    }
+
+    void enforce_memory_limit(ExchangeSink& sink) {
+        if (memory_bytes() <= HTTP2_BYTES_MAX) return;
+        for (auto& entry : streams_)
+            update(entry.second, [&] { entry.second.drop_bodies(); });
+        while (memory_bytes() > HTTP2_BYTES_MAX && !streams_.empty())
+            abandon_oldest(sink);
+    }
+
+    const ParserOptions options_;
+    std::array<Direction, 2> directions_;  // by Sender
+    Streams streams_;
+    size_t streams_bytes_ = 0;
+    uint32_t last_stream_id_ = 0;
+    uint32_t last_evicted_id_ = 0;
+};
+
+Match match_header_block(const Http2Frame& frame, std::string_view payload) {
+    if (frame.stream_id % 2 == 0) return Match::no;
+    switch (classify_header_block(payload.substr(std::min(payload.size(), frame.preamble_bytes())))) {
+        case HeaderBlockKind::request: return Match::from_client;
+        case HeaderBlockKind::response: return Match::from_server;
+        case HeaderBlockKind::invalid: return Match::no;
+        case HeaderBlockKind::undecided: break;
+    }
+    return Match::need_more;
+}
+
+}  // namespace
+
+Match match_http2(std::string_view bytes, Transport transport) {
+    if (transport != Transport::stream) return Match::no;
+    if (bytes.starts_with(HTTP2_PREFACE)) return Match::from_client;
+    if (HTTP2_PREFACE.starts_with(bytes)) return Match::need_more;
+    for (FieldReader reader(bytes); !reader.rest().empty();) {
+        if (static_cast<uint8_t>(reader.rest()[0]) != 0) return Match::no;  // the high byte of the size
+        const Http2Frame frame = Http2Frame::parse(reader.bytes(Http2Frame::HEADER_BYTES));
+        if (frame.size > INFERRED_FRAME_BYTES_MAX || (reader.ok() && !frame.is_valid())) return Match::no;
+        const std::string_view payload = reader.bytes(frame.size);
+        if (frame.type != Http2Frame::headers || payload.empty()) continue;
+        if (const Match match = match_header_block(frame, payload); match != Match::need_more) return match;
+    }
+    return Match::need_more;
+}
+
+std::unique_ptr<Parser> make_http2_parser(const ParserOptions& options) {
+    return std::make_unique<Http2Parser>(options);
+}
+
+std::unique_ptr<Parser> make_upgraded_http2_parser(const ParserOptions& options, HttpMessage request) {
+    auto parser = std::make_unique<Http2Parser>(options);
+    parser->open_stream(1, std::move(request));
+    return parser;
+}
+
+}  // namespace belfry::capture

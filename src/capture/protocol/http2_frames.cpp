@@ -1,0 +1,116 @@
+#include "capture/protocol/http2_frames.h"
+
+#include "capture/protocol/field_reader.h"
+
+namespace belfry::capture {
+namespace {
+
+/// Peers can agree on larger frames, but a search for a frame boundary does not accept them.
+constexpr uint32_t DEFAULT_FRAME_BYTES_MAX = 16384;
+/// Extension frames, such as ALTSVC, ORIGIN and PRIORITY_UPDATE, have low type numbers. Envoy's METADATA is 0x4d.
+constexpr uint8_t EXTENSION_TYPE_MAX = 0x4d;
+constexpr uint8_t PREFACE_TYPE = 0xff;  // the reader skips the preface as if it were a frame
+
+struct FrameRule {
+    enum class Stream : uint8_t { required, forbidden, optional };
+    uint8_t flags;
+    Stream stream;
+    uint32_t size_min;
+    uint32_t size_max;
+};
+/// By type (RFC 9113, 6).
+constexpr FrameRule FRAME_RULES[] = {
+    {0x09, FrameRule::Stream::required, 0, UINT32_MAX}, {0x2d, FrameRule::Stream::required, 0, UINT32_MAX},
+    {0x00, FrameRule::Stream::required, 5, 5},          {0x00, FrameRule::Stream::required, 4, 4},
+    {0x01, FrameRule::Stream::forbidden, 0, 6 * 32},    {0x0c, FrameRule::Stream::required, 4, UINT32_MAX},
+    {0x01, FrameRule::Stream::forbidden, 8, 8},         {0x00, FrameRule::Stream::forbidden, 8, UINT32_MAX},
+    {0x00, FrameRule::Stream::optional, 4, 4},          {0x04, FrameRule::Stream::required, 0, UINT32_MAX},
+};
+
+}  // namespace
+
+Http2Frame Http2Frame::parse(std::string_view header) {
+    FieldReader reader(header);
+    return {.size = static_cast<uint32_t>(reader.be(3)),
+            .type = reader.u8(),
+            .flags = reader.u8(),
+            .stream_id = static_cast<uint32_t>(reader.be(4))};
+}
+
+bool Http2Frame::is_valid() const {
+    if (type >= std::size(FRAME_RULES) || stream_id >> 31 != 0) return false;
+    const FrameRule& rule = FRAME_RULES[type];
+    const bool stream_fits =
+        rule.stream == FrameRule::Stream::optional || (rule.stream == FrameRule::Stream::required) == (stream_id != 0);
+    return stream_fits && (flags & ~rule.flags) == 0 && size >= rule.size_min && size <= rule.size_max &&
+           size >= preamble_bytes() && (type != settings || size % 6 == 0);
+}
+
+size_t Http2Frame::preamble_bytes() const {
+    return (is_padded() ? 1U : 0U) + (type == headers && has(has_priority) ? 5U : 0U) +
+           (type == push_promise ? 4U : 0U);
+}
+
+Http2FrameReader::Event Http2FrameReader::next(Chunk& chunk) {
+    if (!in_payload_)
+        if (const Event event = read_header(chunk); event != Event::content) return event;
+    while (position_ < frame_.size) {
+        if (chunk.bytes.empty() && chunk.missing_bytes == 0) return Event::need_more;
+        if (position_ == 0 && frame_.is_padded() && !chunk.bytes.empty()) {
+            padding_bytes_ = static_cast<uint8_t>(chunk.bytes[0]);
+            if (frame_.preamble_bytes() + padding_bytes_ > frame_.size) return Event::invalid;
+        }
+        const uint64_t content_end = frame_.size - padding_bytes_;
+        if (position_ < frame_.preamble_bytes()) {
+            take(chunk, frame_.preamble_bytes() - position_);
+        } else if (position_ < content_end) {
+            content_ = take(chunk, content_end - position_);
+            return Event::content;
+        } else {
+            take(chunk, frame_.size - position_);
+        }
+    }
+    in_payload_ = false;
+    return Event::end;
+}
+
+Http2FrameReader::Event Http2FrameReader::read_header(Chunk& chunk) {
+    if (header_.empty()) start_ns_ = chunk.time_ns;
+    const std::string_view part = chunk.bytes.substr(0, Http2Frame::HEADER_BYTES - header_.size());
+    header_.append(part);
+    chunk.bytes.remove_prefix(part.size());
+    if (header_.size() < Http2Frame::HEADER_BYTES)
+        return chunk.missing_bytes > 0 ? skip_chunk(chunk) : Event::need_more;
+
+    frame_ = Http2Frame::parse(header_);
+    if (HTTP2_PREFACE.starts_with(header_)) {
+        frame_ = {.size = HTTP2_PREFACE.size() - Http2Frame::HEADER_BYTES, .type = PREFACE_TYPE};
+    } else if (!synchronized_) {
+        if (!frame_.is_valid() || frame_.size > DEFAULT_FRAME_BYTES_MAX) return skip_chunk(chunk);
+    } else if (!frame_.is_valid()) {
+        const bool is_extension = frame_.type > Http2Frame::continuation && frame_.type <= EXTENSION_TYPE_MAX;
+        if (!is_extension || frame_.size > DEFAULT_FRAME_BYTES_MAX) return Event::invalid;
+    }
+    header_.clear();
+    position_ = padding_bytes_ = 0;
+    in_payload_ = synchronized_ = true;
+    return Event::content;
+}
+
+Http2FrameReader::Event Http2FrameReader::skip_chunk(Chunk& chunk) {
+    header_.clear();
+    synchronized_ = false;
+    chunk = {.time_ns = chunk.time_ns};
+    return Event::gap;
+}
+
+Chunk Http2FrameReader::take(Chunk& chunk, uint64_t bytes_max) {
+    Chunk part{.bytes = chunk.bytes.substr(0, bytes_max), .time_ns = chunk.time_ns};
+    part.missing_bytes = std::min(chunk.missing_bytes, bytes_max - part.bytes.size());
+    chunk.bytes.remove_prefix(part.bytes.size());
+    chunk.missing_bytes -= part.missing_bytes;
+    position_ += part.bytes.size() + part.missing_bytes;
+    return part;
+}
+
+}  // namespace belfry::capture

@@ -1,0 +1,121 @@
+#include "capture/protocol/http2_stream.h"
+
+#include "base/number.h"
+#include "capture/protocol/field_reader.h"
+
+#include <nghttp2/nghttp2.h>
+
+namespace belfry::capture {
+namespace {
+
+/// For a method or path in a part of the HPACK table that predates capture.
+constexpr std::string_view UNKNOWN_FIELD = "[unknown]";
+constexpr size_t METHOD_NAME_BYTES_MAX = 15;
+constexpr uint64_t HTTP_STATUS_MAX = 999;
+
+struct GrpcStatus {
+    std::string_view name;
+    bool is_server_error;  // the counterpart of HTTP's 5xx
+};
+/// By code.
+constexpr GrpcStatus GRPC_STATUSES[] = {{"OK", false},
+                                        {"CANCELLED", false},
+                                        {"UNKNOWN", true},
+                                        {"INVALID_ARGUMENT", false},
+                                        {"DEADLINE_EXCEEDED", true},
+                                        {"NOT_FOUND", false},
+                                        {"ALREADY_EXISTS", false},
+                                        {"PERMISSION_DENIED", false},
+                                        {"RESOURCE_EXHAUSTED", false},
+                                        {"FAILED_PRECONDITION", false},
+                                        {"ABORTED", false},
+                                        {"OUT_OF_RANGE", false},
+                                        {"UNIMPLEMENTED", true},
+                                        {"INTERNAL", true},
+                                        {"UNAVAILABLE", true},
+                                        {"DATA_LOSS", true},
+                                        {"UNAUTHENTICATED", false}};
+
+void emit_message(const HttpMessage& message, uint32_t stream_id, ExchangeSink& sink) {
+    const table::Cell cells[] = {int64_t{stream_id}, message.headers_json(), std::string_view(message.body),
+                                 static_cast<int64_t>(message.body_bytes)};
+    sink.emit({.table = table::TableId::http2_messages,
+               .start_ns = message.start_ns,
+               .end_ns = message.end_ns,
+               .cells = cells});
+}
+
+}  // namespace
+
+Http2Stream::Http2Stream(HttpMessage request) : request_(std::move(request)) {
+    request_.major_version = 2;
+    request_.minor_version = 0;
+}
+
+void Http2Stream::add_field(Sender sender,
+                            std::string_view name,
+                            std::string_view value,
+                            const ParserOptions& options) {
+    if (name.empty()) {  // the value is omitted too, because it may be a credential
+        has_unknown_fields_ = true;
+        return;
+    }
+    HttpMessage& target = message(sender);
+    if (name == ":method") {
+        target.method = value.substr(0, METHOD_NAME_BYTES_MAX);
+    } else if (name == ":path") {
+        target.set_path(value);
+    } else if (name == ":status") {
+        target.status = static_cast<uint16_t>(std::min(parse_uint(value).value_or(0), HTTP_STATUS_MAX));
+    } else if (name == "grpc-status") {
+        grpc_status_ = parse_uint(value);
+    }
+    target.add_header(name, value, options);
+}
+
+void Http2Stream::end_response_headers() {
+    if (response_.status / 100 == 1) {
+        response_.clear();  // the final response follows
+    } else {
+        ++response_header_blocks_;
+    }
+}
+
+void Http2Stream::reset(uint32_t error_code) {
+    reset_code_ = error_code;
+}
+
+void Http2Stream::drop_bodies() {
+    std::string().swap(request_.body);
+    std::string().swap(response_.body);
+}
+
+bool Http2Stream::is_grpc() const {
+    using ContentType = HttpMessage::ContentType;
+    if (grpc_status_ || request_.content_type == ContentType::grpc || response_.content_type == ContentType::grpc)
+        return true;
+    // Without the content type, a call is recognized by the length prefix of its only message.
+    FieldReader body(request_.body);
+    return has_unknown_fields_ && body.u8() <= 1 && body.be(4) + 5 == request_.body_bytes && body.ok();
+}
+
+void Http2Stream::emit(uint32_t stream_id, const ParserOptions& options, ExchangeSink& sink) {
+    if (is_grpc()) request_.content_type = response_.content_type = HttpMessage::ContentType::grpc;
+    if (request_.method.empty()) request_.method = UNKNOWN_FIELD;
+    if (request_.path.empty()) request_.path = request_.method == "CONNECT" ? request_.host : UNKNOWN_FIELD;
+    bool failed = false;
+    if (grpc_status_ && *grpc_status_ < std::size(GRPC_STATUSES)) {
+        response_.reason = GRPC_STATUSES[*grpc_status_].name;
+        failed = GRPC_STATUSES[*grpc_status_].is_server_error;
+    } else if (reset_code_) {
+        response_.reason = std::string("RST_STREAM ") + nghttp2_http2_strerror(*reset_code_);
+        failed = *reset_code_ != NGHTTP2_NO_ERROR && *reset_code_ != NGHTTP2_CANCEL;
+    }
+    request_.decode_body(options);
+    response_.decode_body(options);
+    emit_http_exchange(request_, response_, failed, sink);
+    emit_message(request_, stream_id, sink);
+    if (has_response()) emit_message(response_, stream_id, sink);
+}
+
+}  // namespace belfry::capture

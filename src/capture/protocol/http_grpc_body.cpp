@@ -1,0 +1,94 @@
+#include "capture/protocol/http_grpc_body.h"
+
+#include "base/bytes.h"
+#include "base/json.h"
+#include "base/utf8.h"
+#include "capture/protocol/field_reader.h"
+
+#include <algorithm>
+
+namespace belfry::capture {
+namespace {
+
+constexpr int NESTING_MAX = 8;
+
+enum WireType : uint8_t { varint = 0, fixed64 = 1, sized = 2, fixed32 = 5 };
+
+/// Without a schema, text is told from a nested message by the absence of control characters.
+bool looks_like_text(std::string_view bytes) {
+    constexpr size_t CUT_CHARACTER_BYTES_MAX = 3;
+    const auto is_control = [](unsigned char c) { return c < ' ' && c != '\n' && c != '\r' && c != '\t'; };
+    return !bytes.starts_with('\n') && std::none_of(bytes.begin(), bytes.end(), is_control) &&
+           utf8_prefix(bytes) + CUT_CHARACTER_BYTES_MAX >= bytes.size();
+}
+
+bool append_fields(std::string& out, std::string_view message, bool truncated, int depth);
+
+void append_sized(std::string& out, std::string_view value, bool truncated, int depth) {
+    if (!looks_like_text(value) && depth < NESTING_MAX) {
+        const size_t size_before = out.size();
+        out += " { ";
+        if (append_fields(out, value, truncated, depth + 1)) {
+            if (!truncated) out += " }";
+            return;
+        }
+        out.resize(size_before);
+    }
+    out += ": ";
+    append_json_string(out, value);
+    if (truncated) out.pop_back();  // an open quote lets redaction see that the text is incomplete
+}
+
+/// False if the bytes are not a Protobuf message.
+bool append_fields(std::string& out, std::string_view message, bool truncated, int depth) {
+    ByteReader reader(message);
+    for (const char* separator = ""; !reader.done(); separator = " ") {
+        uint64_t tag = 0;
+        uint64_t number = 0;
+        uint32_t number32 = 0;
+        if (!reader.varint(&tag)) return truncated;
+        const uint64_t type = tag & 7;
+        if (tag >> 3 == 0 || (type > sized && type != fixed32)) return false;
+        const bool complete = type == fixed64   ? reader.le(&number)
+                              : type == fixed32 ? reader.le(&number32)
+                                                : reader.varint(&number);
+        if (!complete) return truncated;
+        out += fmt::format("{}{}", separator, tag >> 3);
+        if (type == varint) {
+            out += fmt::format(": {}", static_cast<int64_t>(number));
+        } else if (type != sized) {
+            out += fmt::format(": {:#x}", number | number32);
+        } else {
+            std::string_view value;
+            if (number > reader.left() && !truncated) return false;
+            if (!reader.bytes(std::min<uint64_t>(number, reader.left()), &value)) return false;
+            append_sized(out, value, value.size() < number, depth);
+        }
+    }
+    return true;
+}
+
+}  // namespace
+
+std::string grpc_body_text(std::string_view body, size_t bytes_max) {
+    std::string out;
+    FieldReader reader(body);
+    while (!reader.rest().empty() && out.size() < bytes_max) {
+        const uint8_t flags = reader.u8();
+        const uint64_t size = reader.be(4);
+        if (!reader.ok()) break;
+        const std::string_view message = reader.bytes(size);
+        if (!out.empty()) out += '\n';
+        const size_t size_before = out.size();
+        if (flags == 1) {
+            out += "[compressed message]";
+        } else if (!append_fields(out, message, !reader.ok(), 0)) {
+            out.resize(size_before);
+            out += message;  // another codec, such as JSON
+        }
+    }
+    if (out.size() > bytes_max) out.resize(bytes_max);
+    return out;
+}
+
+}  // namespace belfry::capture

@@ -1,0 +1,12 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace belfry::capture {
+
+/// The messages at the beginning of a gRPC body, one per line, in Protobuf's text format with field numbers for names:
+/// `1: "world" 2 { 1: 7 }`. The body may be truncated.
+[[nodiscard]] std::string grpc_body_text(std::string_view body, size_t bytes_max);
+
+}  // namespace belfry::capture

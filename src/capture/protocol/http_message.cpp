@@ -1,0 +1,153 @@
+#include "capture/protocol/http_message.h"
+
+#include "base/ascii.h"
+#include "base/json.h"
+#include "capture/protocol/http_grpc_body.h"
+#include "codec/decompress_stream.h"
+
+#include <algorithm>
+
+namespace belfry::capture {
+namespace {
+
+constexpr size_t TARGET_BYTES_MAX = 2048;
+constexpr size_t HEADERS_BYTES_MAX = 8192;
+constexpr size_t HEADERS_BYTES_TYPICAL = 384;
+constexpr size_t HEADER_NAME_BYTES_MAX = 256;
+constexpr size_t HEADER_VALUE_BYTES_MAX = 1024;
+constexpr size_t HOST_BYTES_MAX = 261;  // a DNS name and a port
+constexpr size_t ENCODING_BYTES_MAX = 15;
+/// A compressed body begins with its Huffman tables, so this much is kept even if the body limit is lower.
+constexpr size_t COMPRESSED_BYTES_MIN = 512;
+
+/// Headers whose names end with one of these carry credentials.
+constexpr std::string_view SECRET_HEADER_SUFFIXES[] = {
+    "authorization", "authentication", "cookie",     "token",     "secret",           "password",
+    "api-key",       "apikey",         "access-key", "auth-key",  "subscription-key", "functions-key",
+    "-auth",         "signature",      "-jwt",       "assertion", "session-id",       "credentials-bin"};
+
+bool is_secret_header(std::string_view name) {
+    if (name.empty()) return false;
+    return std::any_of(std::begin(SECRET_HEADER_SUFFIXES), std::end(SECRET_HEADER_SUFFIXES), [&](auto suffix) {
+        return (name.back() | 0x20) == suffix.back() && name.size() >= suffix.size() &&
+               equals_ignoring_case(name.substr(name.size() - suffix.size()), suffix);
+    });
+}
+
+HttpMessage::ContentType content_type_of(std::string_view value) {
+    if (value.starts_with("application/grpc") && !value.starts_with("application/grpc-web-text"))
+        return HttpMessage::ContentType::grpc;
+    return value.find("json") != value.npos ? HttpMessage::ContentType::json : HttpMessage::ContentType::other;
+}
+
+void append_member(std::string& object, std::string_view name, std::string_view value) {
+    if (object.empty()) {
+        object.reserve(HEADERS_BYTES_TYPICAL);
+        object += '{';
+    } else {
+        object.back() = ',';
+    }
+    append_json_string(object, name.substr(0, HEADER_NAME_BYTES_MAX));
+    object += ':';
+    append_json_string(object, value.substr(0, HEADER_VALUE_BYTES_MAX));
+    if (value.size() > HEADER_VALUE_BYTES_MAX) object.insert(object.size() - 1, "...");
+    object += '}';
+}
+
+std::string decompressed(std::string_view encoding, std::string_view bytes, size_t bytes_max) {
+    const std::optional<codec::Coding> coding = codec::coding_from_name(encoding);
+    std::string out;
+    // Other codings need a window of megabytes, or a whole block before any output.
+    if (coding == codec::Coding::gzip || coding == codec::Coding::deflate) {
+        codec::DecompressStream stream(*coding);
+        if (stream.read(bytes, bytes_max, out).ok()) return out;
+    }
+    return fmt::format("[{}-encoded body]", encoding);
+}
+
+}  // namespace
+
+void append_bounded(std::string& out, std::string_view bytes, size_t bytes_max) {
+    bytes = bytes.substr(0, bytes_max - std::min(bytes_max, out.size()));
+    // A string at least doubles when it grows, so the last step is taken early.
+    if (out.size() + bytes.size() > bytes_max / 4) out.reserve(bytes_max);
+    out.append(bytes);
+}
+
+void HttpMessage::set_path(std::string_view target) {
+    path = target.substr(0, TARGET_BYTES_MAX);
+    if (target.size() > TARGET_BYTES_MAX) path += "...";
+}
+
+void HttpMessage::add_header(std::string_view name, std::string_view value, const ParserOptions& options) {
+    const auto is = [&](std::string_view known) {
+        return name.size() == known.size() && equals_ignoring_case(name, known);
+    };
+    if (is("host") || is(":authority")) {
+        host = value.substr(0, HOST_BYTES_MAX);
+    } else if (is("content-type")) {
+        content_type = content_type_of(value);
+    } else if (is("content-encoding") && !equals_ignoring_case(value, "identity")) {
+        content_encoding = value.substr(0, ENCODING_BYTES_MAX);
+    } else if (is("traceparent")) {
+        name = "traceparent";  // scripts look it up by this spelling
+    }
+    if (headers_full) return;
+
+    const size_t size_before = headers.size();
+    append_member(headers, name, options.redact && is_secret_header(name) ? "[token]" : value);
+    if (headers.size() > HEADERS_BYTES_MAX) {
+        headers.resize(size_before);
+        append_member(headers, "...", "...");
+        headers_full = true;
+    }
+    if (headers.capacity() > HEADERS_BYTES_MAX) headers.shrink_to_fit();
+}
+
+void HttpMessage::add_body(std::string_view bytes, uint64_t missing_bytes, const ParserOptions& options) {
+    const bool is_compressed = !content_encoding.empty() && options.body_bytes_max > 0;
+    if (body.size() == body_bytes)
+        append_bounded(body, bytes, std::max(options.body_bytes_max, is_compressed ? COMPRESSED_BYTES_MIN : 0));
+    body_bytes += bytes.size() + missing_bytes;
+}
+
+void HttpMessage::clear() {
+    const HttpMessage released = std::move(*this);  // assignment alone would keep the capacities
+    *this = {};
+}
+
+void HttpMessage::decode_body(const ParserOptions& options) {
+    if (body.empty()) return;
+    if (!content_encoding.empty()) body = decompressed(content_encoding, body, options.body_bytes_max);
+    if (content_type == ContentType::grpc) body = grpc_body_text(body, options.body_bytes_max);
+}
+
+size_t HttpMessage::heap_bytes() const {
+    return path.capacity() + host.capacity() + reason.capacity() + headers.capacity() + body.capacity();
+}
+
+void emit_http_exchange(const HttpMessage& request, const HttpMessage& response, bool failed, ExchangeSink& sink) {
+    const table::Cell cells[] = {int64_t{request.major_version},
+                                 int64_t{request.minor_version},
+                                 static_cast<int64_t>(std::max(request.content_type, response.content_type)),
+                                 request.headers_json(),
+                                 std::string_view(request.method),
+                                 std::string_view(request.path),
+                                 std::string_view(request.body),
+                                 static_cast<int64_t>(request.body_bytes),
+                                 response.headers_json(),
+                                 int64_t{response.status},
+                                 std::string_view(response.reason),
+                                 std::string_view(response.body),
+                                 static_cast<int64_t>(response.body_bytes)};
+    sink.emit({.table = table::TableId::http_events,
+               .start_ns = request.start_ns,
+               .end_ns = response.end_ns,
+               .cells = cells,
+               .operation = request.method,
+               .path = std::string_view(request.path).substr(0, request.path.find('?')),
+               .host = request.host,
+               .failed = failed || response.status >= 500});
+}
+
+}  // namespace belfry::capture

@@ -1,0 +1,217 @@
+#include "capture/redactor.h"
+
+#include "base/json.h"
+#include "base/utf8.h"
+#include "capture/tracker_stats.h"
+#include "ingest/traces/secret_prefilter.h"
+#include "ingest/traces/span_rules.h"
+
+#include <algorithm>
+#include <charconv>
+
+namespace belfry::capture {
+namespace {
+
+constexpr std::string_view REDACTED_JSON = R"("[token]")";
+constexpr std::string_view JSON_SEPARATORS = "{}[],: \t\r\n";
+
+template <typename T>
+T built_in(Result<T> result) {
+    INVARIANT(result.ok(), "the built-in patterns compile");
+    return std::move(*result);
+}
+
+/// The index of the quote that closes the string at the start of `json`, or its size if the string is truncated.
+size_t closing_quote(std::string_view json) {
+    size_t at = 1;
+    while (at < json.size() && json[at] != '"')
+        at += json[at] == '\\' ? 2U : 1U;
+    return std::min(at, json.size());
+}
+
+/// Decodes the content of a JSON string, which may be truncated. Unpaired surrogates become invalid UTF-8.
+std::string unescape(std::string_view content) {
+    constexpr std::string_view LETTERS = "bfnrt";
+    constexpr std::string_view CONTROLS = "\b\f\n\r\t";
+    const auto code_unit = [&](size_t at) {
+        uint32_t unit = 0xfffd;
+        if (at + 6 <= content.size() && content.substr(at, 2) == "\\u")
+            std::from_chars(content.data() + at + 2, content.data() + at + 6, unit, 16);
+        return unit;
+    };
+    std::string out;
+    for (size_t at = 0; at < content.size(); ++at) {
+        if (content[at] != '\\' || at + 1 == content.size()) {
+            out += content[at];
+        } else if (content[at + 1] != 'u') {
+            const size_t letter = LETTERS.find(content[++at]);
+            out += letter == LETTERS.npos ? content[at] : CONTROLS[letter];
+        } else {
+            const uint32_t unit = code_unit(at);
+            const bool is_pair = unit >> 10 == 0x36 && code_unit(at + 6) >> 10 == 0x37;
+            append_utf8(out, is_pair ? 0x10000 + ((unit & 0x3ff) << 10 | (code_unit(at + 6) & 0x3ff)) : unit);
+            at += is_pair ? 11 : 5;
+        }
+    }
+    return out;
+}
+
+bool is_json_number(std::string_view word) {
+    return word.find_first_not_of("0123456789+-.eE") == word.npos;
+}
+
+/// Also accepts the beginning of a literal, because the text may be truncated.
+bool is_json_literal(std::string_view word) {
+    constexpr std::string_view LITERALS[] = {"true", "false", "null"};
+    return std::any_of(std::begin(LITERALS), std::end(LITERALS), [&](auto one) { return one.starts_with(word); });
+}
+
+}  // namespace
+
+struct Redactor::Rules {
+    ingest::SpanRules secrets = built_in(ingest::SpanRules::make({.secrets = {"card", "token"}}, &capture_redactions));
+    ingest::TruncatedSecrets truncated = built_in(ingest::TruncatedSecrets::make());
+
+    /// `name`: of the JSON member whose value the text is.
+    [[nodiscard]] std::optional<std::string> scrub(std::string_view text, std::string_view name = {}) const {
+        return ingest::may_contain_secret(text) ? secrets.scrub(text, name) : std::nullopt;
+    }
+};
+
+/// Redacts JSON value by value, so that no replacement damages its syntax. The JSON may be truncated.
+class Redactor::JsonPass {
+  public:
+    JsonPass(const Rules& rules, std::string_view json) : rules_(rules), json_(json) {}
+
+    /// False if the text is not JSON.
+    [[nodiscard]] bool run() {
+        while (at_ < json_.size()) {
+            const char c = json_[at_];
+            if (c == '"') {
+                read_string();
+            } else if (JSON_SEPARATORS.find(c) != JSON_SEPARATORS.npos) {
+                read_separator(c);
+            } else if (!read_word()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    [[nodiscard]] std::optional<std::string> take() {
+        if (copied_ == 0) return std::nullopt;
+        return std::move(out_.append(json_.substr(copied_)));
+    }
+
+  private:
+    void read_separator(char c) {
+        ++at_;
+        if (c == '{' || c == '[') ++depth_;
+        if (c == '}' || c == ']') --depth_;
+        if (secret_depth_ && (depth_ < *secret_depth_ || (c == ',' && depth_ == *secret_depth_))) secret_depth_.reset();
+    }
+
+    void read_string() {
+        const std::string_view rest = json_.substr(at_);
+        const size_t close = closing_quote(rest);
+        const std::string_view token = rest.substr(0, close + 1);
+        const std::string_view content = rest.substr(1, close - 1);
+        const size_t next = rest.find_first_not_of(" \t\r\n", token.size());
+        const bool is_key = next != rest.npos && rest[next] == ':';
+        const bool is_secret = !is_key && (std::exchange(follows_secret_option_, false) || secret_depth_);
+        if (is_secret) {
+            if (!content.empty() && token != REDACTED_JSON) replace_secret(token);
+        } else if (ingest::may_contain_secret(content) || content.ends_with("...")) {
+            inspect_string(token, content, is_key);
+        }
+        if (is_key) key_ = content;
+        at_ += token.size();
+    }
+
+    void inspect_string(std::string_view token, std::string_view content, bool is_key) {
+        if (is_key && json_.substr(at_ + token.size() + 1).starts_with(REDACTED_JSON)) return;  // by the parser
+        const std::string text = to_valid_utf8(unescape(content));
+        if (is_key && !secret_depth_ && rules_.secrets.names_secret(text)) secret_depth_ = depth_;
+        if (!is_key && text.starts_with('-')) follows_secret_option_ = rules_.secrets.names_secret(text);
+
+        std::optional<std::string> clean = rules_.secrets.scrub(text, key_);
+        const bool is_closed = token.size() == content.size() + 2;
+        if (!is_closed || text.ends_with("..."))
+            if (auto shorter = rules_.truncated.scrub(clean ? *clean : text)) clean = std::move(shorter);
+        if (!clean) return;
+        std::string quoted;
+        append_json_string(quoted, *clean);
+        replace(token, quoted);
+    }
+
+    bool read_word() {
+        const std::string_view word = json_.substr(at_, json_.find_first_of(JSON_SEPARATORS, at_) - at_);
+        if (is_json_number(word)) {
+            if (secret_depth_) {
+                replace_secret(word);
+            } else if (rules_.scrub(word, key_)) {
+                replace(word, R"("[card]")");
+            }
+        } else if (!is_json_literal(word)) {
+            return false;
+        }
+        at_ += word.size();
+        return true;
+    }
+
+    void replace_secret(std::string_view token) {
+        capture_redactions.at({"token"}).add();
+        replace(token, REDACTED_JSON);
+    }
+
+    void replace(std::string_view token, std::string_view replacement) {
+        out_.append(json_.substr(copied_, at_ - copied_)).append(replacement);
+        copied_ = at_ + token.size();
+    }
+
+    const Rules& rules_;
+    const std::string_view json_;
+    size_t at_ = 0;
+    size_t copied_ = 0;  // bytes of `json_` that `out_` covers
+    std::string out_;
+    std::string_view key_;
+    int64_t depth_ = 0;
+    std::optional<int64_t> secret_depth_;  // of the member whose values are all secret
+    bool follows_secret_option_ = false;   // as in ["--password", "x"]
+};
+
+Redactor::Redactor() : rules_(std::make_unique<const Rules>()) {}
+Redactor::~Redactor() = default;
+
+std::optional<std::string> Redactor::find_and_redact(std::string_view text, Extent extent) const {
+    std::optional<std::string> out;
+    if (ingest::may_contain_secret(text)) {
+        JsonPass json(*rules_, text);
+        const bool is_json = (text.starts_with('{') || text.starts_with('[')) && json.run();
+        out = is_json ? json.take() : rules_->secrets.scrub(text);
+    }
+    if (extent == Extent::truncated)
+        if (auto shorter = rules_->truncated.scrub(out ? std::string_view(*out) : text)) out = std::move(shorter);
+    return out;
+}
+
+std::string Redactor::redact(std::string_view bytes, Extent extent) const {
+    const std::string text = to_valid_utf8(bytes);
+    return find_and_redact(text, extent).value_or(text);
+}
+
+std::string to_valid_utf8(std::string_view bytes) {
+    std::string out;
+    out.reserve(bytes.size());
+    while (true) {
+        const size_t valid = utf8_prefix(bytes);
+        out.append(bytes.substr(0, valid));
+        bytes.remove_prefix(valid);
+        if (bytes.empty()) return out;
+        out.append("\uFFFD");
+        while (!bytes.empty() && utf8_length(bytes) == 0)
+            bytes.remove_prefix(1);
+    }
+}
+
+}  // namespace belfry::capture

@@ -1,0 +1,291 @@
+#include "capture/tracker.h"
+
+#include "capture/endpoint.h"
+#include "capture/tracker_rows.h"
+#include "capture/tracker_traffic.h"
+
+#include <list>
+#include <map>
+#include <system_error>
+
+namespace belfry::capture {
+namespace {
+
+/// Long, because pooled connections have state that cannot be recovered: prepared statements and HPACK tables.
+constexpr int64_t STREAM_IDLE_NS_MAX = 3'600'000'000'000;
+constexpr int64_t DATAGRAM_IDLE_NS_MAX = 30'000'000'000;
+/// A datagram socket is ignored if none of its first datagrams, from whatever peer, is of a known protocol.
+constexpr uint32_t UNMATCHED_DATAGRAMS_MAX = 64;
+constexpr size_t CONN_STATS_BUDGET_DIVISOR = 4;
+/// The nodes of the list and the index, and the text of IPv6 addresses.
+constexpr size_t ENTRY_OVERHEAD_BYTES = 208;
+
+struct ConnectionKey {
+    uint64_t socket_id = 0;
+    Endpoint peer;  // set only for the peers of a datagram socket
+
+    bool operator<(const ConnectionKey& other) const {
+        if (socket_id != other.socket_id) return socket_id < other.socket_id;
+        return std::tie(peer.family, peer.port, peer.address) <
+               std::tie(other.peer.family, other.peer.port, other.peer.address);
+    }
+};
+
+/// A datagram socket has one entry per peer, and one without a peer for `ignored` and `unmatched_datagrams`.
+struct Entry {
+    ConnectionKey key;
+    Connection connection;
+    int64_t used_ns = 0;
+    size_t memory_bytes = 0;
+    bool ignored = false;
+    std::optional<uint32_t> unmatched_datagrams = 0;  // unset once a protocol has matched
+
+    [[nodiscard]] bool is_connection() const {
+        return connection.transport == Transport::stream || key.peer.family != 0;
+    }
+};
+
+void update_endpoint(NamedEndpoint& named, const Endpoint& endpoint) {
+    if (endpoint.family == 0 || endpoint == named.endpoint) return;
+    const Endpoint plain = normalized(endpoint);
+    if (plain != named.endpoint) named = {.endpoint = plain, .address = address_text(plain)};
+}
+
+}  // namespace
+
+class Tracker::State {
+  public:
+    State(const CaptureConfig& config,
+          table::RowSink& sink,
+          TrackerCallbacks callbacks,
+          std::span<const ProtocolSpec> specs)
+        : sink_(sink),
+          callbacks_(std::move(callbacks)),
+          specs_(specs),
+          options_{.body_bytes_max = config.body_bytes_max, .redact = config.redact},
+          memory_bytes_max_(config.buffer_bytes_max),
+          exchanges_(config, sink, callbacks_, stats_),
+          traffic_(sink, stats_, config.buffer_bytes_max / CONN_STATS_BUDGET_DIVISOR) {}
+
+    void on_event(const SocketEvent& event) {
+        const bool is_stream = event.transport == Transport::stream;
+        switch (event.kind) {
+            case SocketEvent::Kind::open:
+                if (is_stream) on_open(event);
+                break;
+            case SocketEvent::Kind::data: is_stream ? on_stream_data(event) : on_datagram(event); break;
+            case SocketEvent::Kind::close: on_close(event); break;
+            case SocketEvent::Kind::connect_failed: on_connect_failed(event); break;
+            case SocketEvent::Kind::retransmit: on_retransmit(event); break;
+        }
+        evict(event.time_ns);
+    }
+
+    void flush(int64_t now_ns) {
+        for (auto at = entries_.begin(); at != entries_.end();) {
+            const auto entry = at++;
+            const bool is_peer = entry->key.peer.family != 0;
+            if (now_ns - entry->used_ns >= (is_peer ? DATAGRAM_IDLE_NS_MAX : STREAM_IDLE_NS_MAX)) {
+                close(entry, now_ns);
+            } else if (entry->is_connection()) {
+                traffic_.report(entry->connection, now_ns);
+            }
+        }
+        traffic_.flush(now_ns);
+        evict(now_ns);
+    }
+
+    [[nodiscard]] TrackerStats stats() const {
+        TrackerStats out = stats_;
+        out.memory_bytes = memory_bytes();
+        return out;
+    }
+
+  private:
+    using Entries = std::list<Entry>;
+
+    void on_open(const SocketEvent& event) {
+        Entry& entry = touch({.socket_id = event.socket_id}, event);
+        for (std::optional<uint64_t>& offset : entry.connection.wire.next_offsets)
+            offset = offset.value_or(0);
+        account(entry);
+    }
+
+    void on_stream_data(const SocketEvent& event) {
+        Entry& entry = touch({.socket_id = event.socket_id}, event);
+        Connection& connection = entry.connection;
+        if (event.decrypted && !connection.plaintext) {
+            connection.plaintext = std::make_unique<Connection::Layer>();
+            connection.plaintext->conversation.fix_role(connection.wire.conversation.role());
+        }
+        Connection::Layer& layer = event.decrypted ? *connection.plaintext : connection.wire;
+        std::optional<uint64_t>& next_offset = layer.next_offsets[event.sent];
+        const uint64_t expected = event.offset == 0 ? 0 : next_offset.value_or(event.offset);
+        // An event that another thread has overtaken was already passed on as a gap.
+        if (event.offset >= expected) {
+            if (event.offset > expected) {
+                if (!layer.conversation.finished()) ++stats_.gaps;
+                feed(connection, layer, event.sent,
+                     {.missing_bytes = event.offset - expected, .time_ns = event.time_ns});
+            }
+            feed(connection, layer, event.sent, {event.bytes, event.missing_bytes, event.time_ns});
+            next_offset = event.offset + event.bytes.size() + event.missing_bytes;
+        }
+        if (connection.wire.conversation.finished()) ignore(entry);
+        account(entry);
+    }
+
+    void on_datagram(const SocketEvent& event) {
+        Entry& socket = touch({.socket_id = event.socket_id}, event);
+        account(socket);
+        const Endpoint peer = normalized(event.remote.family != 0 ? event.remote : event.local);
+        if (peer.family == 0) return;
+        Entry& entry = touch({.socket_id = event.socket_id, .peer = peer}, event);
+        Connection& connection = entry.connection;
+        feed(connection, connection.wire, event.sent, {event.bytes, event.missing_bytes, event.time_ns});
+        account(entry);
+        if (connection.protocol() != Protocol::unknown) socket.unmatched_datagrams.reset();
+        if (socket.unmatched_datagrams && ++*socket.unmatched_datagrams >= UNMATCHED_DATAGRAMS_MAX) ignore(socket);
+    }
+
+    void on_close(const SocketEvent& event) {
+        auto at = index_.lower_bound({.socket_id = event.socket_id});
+        while (at != index_.end() && at->first.socket_id == event.socket_id)
+            close((at++)->second, event.time_ns);
+    }
+
+    void on_connect_failed(const SocketEvent& event) {
+        // A non-blocking connect is reported as open before it fails.
+        const auto found = index_.find({.socket_id = event.socket_id});
+        if (found != index_.end()) {
+            const Entries::iterator entry = found->second;
+            entry->connection.counted_as ? close(entry, event.time_ns) : erase(entry);
+        }
+        const std::string address = address_text(event.remote);
+        const std::string message = std::generic_category().message(event.error);
+        const table::Cell row[] = {event.time_ns,
+                                   event.upid,
+                                   std::string_view(address),
+                                   int64_t{event.remote.port},
+                                   int64_t{event.error},
+                                   std::string_view(message)};
+        sink_.append(table::TableId::connect_failures, row);
+    }
+
+    void on_retransmit(const SocketEvent& event) {
+        const auto found = index_.find({.socket_id = event.socket_id});
+        if (found != index_.end()) ++found->second->connection.traffic.retransmits;
+    }
+
+    /// Finds or creates an entry, makes it the most recently used, and updates it from the event.
+    Entry& touch(const ConnectionKey& key, const SocketEvent& event) {
+        const auto [at, is_new] = index_.try_emplace(key);
+        if (is_new) {
+            at->second = entries_.emplace(entries_.end());
+            at->second->key = key;
+            at->second->connection.transport = event.transport;
+            if (at->second->is_connection()) ++stats_.connections;
+        }
+        entries_.splice(entries_.end(), entries_, at->second);
+        Entry& entry = *at->second;
+        entry.used_ns = event.time_ns;
+        if (!entry.is_connection()) return entry;
+
+        Connection& connection = entry.connection;
+        if (connection.upid != event.upid && !connection.traffic.empty()) traffic_.report(connection, event.time_ns);
+        connection.upid = event.upid;
+        update_endpoint(connection.local, event.local);
+        update_endpoint(connection.remote, event.remote);
+        // Datagram servers also call `connect`, so there only the content tells the role.
+        if (event.role != Role::unknown && event.transport == Transport::stream &&
+            connection.wire.conversation.role() == Role::unknown)
+            connection.wire.conversation.fix_role(event.role);
+        return entry;
+    }
+
+    ConversationContext context_for(const Connection& connection, const Connection::Layer& layer) {
+        exchanges_.select(connection, layer);
+        options_.transport = connection.transport;
+        return {.specs = specs_, .options = options_, .sink = exchanges_, .stats = stats_};
+    }
+
+    void feed(Connection& connection, Connection::Layer& layer, bool sent, const Chunk& chunk) {
+        const uint64_t size = chunk.bytes.size() + chunk.missing_bytes;
+        if (size == 0) return;
+        if (&layer == &connection.wire)
+            (sent ? connection.traffic.sent_bytes : connection.traffic.received_bytes) += size;
+        layer.conversation.feed(sent, chunk, context_for(connection, layer));
+    }
+
+    void ignore(Entry& entry) {
+        if (std::exchange(entry.ignored, true)) return;
+        ++stats_.ignored_sockets;
+        if (callbacks_.ignore_data) callbacks_.ignore_data(entry.key.socket_id);
+    }
+
+    void account(Entry& entry) {
+        const Connection& connection = entry.connection;
+        size_t bytes = sizeof(Entry) + ENTRY_OVERHEAD_BYTES + connection.wire.conversation.memory_bytes();
+        if (connection.plaintext)
+            bytes += sizeof(Connection::Layer) + connection.plaintext->conversation.memory_bytes();
+        entries_bytes_ += bytes - std::exchange(entry.memory_bytes, bytes);
+    }
+
+    [[nodiscard]] size_t memory_bytes() const { return entries_bytes_ + traffic_.memory_bytes(); }
+
+    void evict(int64_t now_ns) {
+        while (memory_bytes() > memory_bytes_max_ && !entries_.empty()) {
+            ++stats_.evictions;
+            close(entries_.begin(), now_ns);
+        }
+    }
+
+    void close(Entries::iterator entry, int64_t now_ns) {
+        Connection& connection = entry->connection;
+        for (Connection::Layer* layer : {&connection.wire, connection.plaintext.get()})
+            if (layer != nullptr) layer->conversation.close(now_ns, context_for(connection, *layer));
+        if (entry->is_connection()) traffic_.report_closed(connection, now_ns);
+        erase(entry);
+    }
+
+    void erase(Entries::iterator entry) {
+        if (entry->is_connection()) --stats_.connections;
+        entries_bytes_ -= entry->memory_bytes;
+        index_.erase(entry->key);
+        entries_.erase(entry);
+    }
+
+    table::RowSink& sink_;  // outlives this
+    const TrackerCallbacks callbacks_;
+    const std::span<const ProtocolSpec> specs_;
+    ParserOptions options_;
+    const size_t memory_bytes_max_;
+    TrackerStats stats_;
+    ExchangeWriter exchanges_;
+    TrafficWriter traffic_;
+    Entries entries_;                                   // the least recently used first
+    std::map<ConnectionKey, Entries::iterator> index_;  // ordered, so that the peers of a socket are adjacent
+    size_t entries_bytes_ = 0;
+};
+
+Tracker::Tracker(const CaptureConfig& config,
+                 table::RowSink& sink,
+                 TrackerCallbacks callbacks,
+                 std::span<const ProtocolSpec> specs)
+    : state_(std::make_unique<State>(config, sink, std::move(callbacks), specs)) {}
+
+Tracker::~Tracker() = default;
+
+void Tracker::on_event(const SocketEvent& event) {
+    state_->on_event(event);
+}
+
+void Tracker::flush(int64_t now_ns) {
+    state_->flush(now_ns);
+}
+
+TrackerStats Tracker::stats() const {
+    return state_->stats();
+}
+
+}  // namespace belfry::capture

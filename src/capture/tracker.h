@@ -1,0 +1,49 @@
+#pragma once
+
+#include "capture/capture_config.h"
+#include "capture/events.h"
+#include "capture/protocol/parser.h"
+#include "capture/tracker_stats.h"
+#include "table/schemas.h"
+
+#include <functional>
+#include <memory>
+#include <span>
+#include <string_view>
+
+namespace belfry::capture {
+
+/// Each is optional and is called on the tracker's thread. Views are valid during the call.
+struct TrackerCallbacks {
+    /// The bytes on the wire are of no known protocol, or are encrypted. Plaintext from a TLS library is still wanted.
+    std::function<void(uint64_t socket_id)> ignore_data;
+    /// Follows each row of a protocol table, after redaction. The exchange's `path` has no query string.
+    std::function<void(const table::Uint128& upid, Role role, const Endpoint& remote, Protocol, const Exchange&)>
+        on_exchange;
+    std::function<void(std::string_view address, std::string_view name)> on_dns_answer;
+};
+
+/// Turns socket events into redacted rows of the protocol and connection tables. All its state stays within
+/// `buffer_bytes_max`: the least recently used connections are evicted. One thread.
+class Tracker {
+  public:
+    /// `sink` and `specs` must outlive the tracker.
+    Tracker(const CaptureConfig& config,
+            table::RowSink& sink,
+            TrackerCallbacks callbacks = {},
+            std::span<const ProtocolSpec> specs = protocols());
+    ~Tracker();
+    Tracker(const Tracker&) = delete;
+    Tracker& operator=(const Tracker&) = delete;
+
+    void on_event(const SocketEvent& event);
+    /// Writes `conn_stats` and `tcp_stats_events` for the time since the last call, and expires idle state.
+    void flush(int64_t now_ns);
+    [[nodiscard]] TrackerStats stats() const;
+
+  private:
+    class State;
+    std::unique_ptr<State> state_;
+};
+
+}  // namespace belfry::capture

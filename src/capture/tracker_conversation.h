@@ -1,0 +1,77 @@
+#pragma once
+
+#include "capture/protocol/parser.h"
+#include "capture/tracker_stats.h"
+
+#include <array>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+
+namespace belfry::capture {
+
+/// What all conversations of a tracker share.
+struct ConversationContext {
+    std::span<const ProtocolSpec> specs;
+    ParserOptions options;
+    ExchangeSink& sink;
+    TrackerStats& stats;  // `sink` increments `exchanges`
+};
+
+/// Both directions of one layer of a connection: the bytes on the wire, or the plaintext within TLS. It infers the
+/// protocol and the role from the content and feeds the protocol's parser.
+class Conversation {
+  public:
+    /// The role is known from `connect` or `accept`, so messages that contradict it are not used for inference.
+    void fix_role(Role role) { role_ = fixed_role_ = role; }
+    void feed(bool sent, const Chunk& chunk, const ConversationContext& context);
+    void close(int64_t time_ns, const ConversationContext& context);
+
+    [[nodiscard]] Role role() const { return role_; }
+    /// The most recently inferred protocol.
+    [[nodiscard]] Protocol protocol() const { return protocol_; }
+    /// True once further bytes are of no use: they are encrypted, or inference has given up.
+    [[nodiscard]] bool finished() const { return finished_; }
+    [[nodiscard]] size_t memory_bytes() const;
+
+  private:
+    /// Bytes that may begin a message but are too few to tell.
+    struct Prefix {
+        std::string bytes;
+        int64_t time_ns = 0;
+    };
+    enum class Outcome : uint8_t { unmatched, need_more, matched };
+    struct Guess {
+        const ProtocolSpec* spec = nullptr;
+        Role role = Role::unknown;
+        bool need_more = false;  // without a `spec`
+    };
+
+    [[nodiscard]] Guess guess(bool sent,
+                              std::string_view bytes,
+                              std::span<const ProtocolSpec> specs,
+                              Transport transport) const;
+    [[nodiscard]] bool has_better_guess(bool sent, const Chunk& chunk, const ConversationContext& context) const;
+    void infer(bool sent, const Chunk& chunk, const ConversationContext& context);
+    /// Tries each protocol that matches the direction's prefix followed by the chunk.
+    Outcome try_protocols(bool sent, const Chunk& chunk, const ConversationContext& context);
+    /// False if the parser rejected the bytes without having emitted anything from them.
+    bool parse(bool sent, const Chunk& chunk, const ConversationContext& context);
+    void count_unmatched(const Chunk& chunk);
+
+    std::unique_ptr<Parser> parser_;
+    std::array<Prefix, 2> prefixes_;  // received, sent
+    Protocol protocol_ = Protocol::unknown;
+    Role role_ = Role::unknown;
+    Role fixed_role_ = Role::unknown;
+    bool confirmed_ = false;  // the parser has emitted an exchange
+    bool finished_ = false;
+    std::optional<bool> last_sent_;
+    // Since the last exchange
+    uint32_t turns_ = 0;  // changes of direction
+    uint32_t unmatched_chunks_ = 0;
+    uint32_t tls_records_ = 0;
+};
+
+}  // namespace belfry::capture

@@ -1,0 +1,81 @@
+#include "capture/tracker_rows.h"
+
+#include "base/result.h"
+#include "base/utf8.h"
+#include "capture/endpoint.h"
+
+namespace belfry::capture {
+
+ExchangeWriter::ExchangeWriter(const CaptureConfig& config,
+                               table::RowSink& sink,
+                               const TrackerCallbacks& callbacks,
+                               TrackerStats& stats)
+    : sink_(sink), callbacks_(callbacks), stats_(stats), body_bytes_max_(config.body_bytes_max) {
+    if (config.redact) redactor_.emplace();
+    for (const table::Schema& schema : table::schemas()) {
+        const auto has = [&](std::string_view name) { return table::find_field(schema.relation, name).has_value(); };
+        layouts_.push_back({.local = has("local_addr"), .encrypted = has("encrypted"), .latency = has("latency")});
+    }
+}
+
+void ExchangeWriter::emit(const Exchange& exchange) {
+    const Layout& layout = layouts_[static_cast<size_t>(exchange.table)];
+    const table::Relation& relation = table::schema_of(exchange.table).relation;
+    begin_row(layout, exchange.end_ns);
+    const size_t first = row_.size();
+    row_.insert(row_.end(), exchange.cells.begin(), exchange.cells.end());
+    if (layout.latency) row_.emplace_back(std::max<int64_t>(0, exchange.end_ns - exchange.start_ns));
+    INVARIANT(row_.size() == relation.size(), "a parser gives one cell per column of its protocol");
+    for (size_t column = first; column < row_.size(); ++column)
+        if (auto* text = std::get_if<std::string_view>(&row_[column]); text != nullptr && !text->empty())
+            *text = clean(*text, extent_of(relation, column));
+    sink_.append(exchange.table, row_);
+    ++stats_.exchanges;
+
+    if (!callbacks_.on_exchange) return;
+    Exchange redacted = exchange;
+    redacted.cells = std::span(row_).subspan(first, exchange.cells.size());
+    for (std::string_view* text : {&redacted.operation, &redacted.path, &redacted.host})
+        *text = clean(*text);
+    const Conversation& conversation = layer_->conversation;
+    callbacks_.on_exchange(connection_->upid, conversation.role(), connection_->remote.endpoint,
+                           conversation.protocol(), redacted);
+}
+
+void ExchangeWriter::resolved(const Endpoint& address, std::string_view name) {
+    if (!callbacks_.on_dns_answer) return;
+    callbacks_.on_dns_answer(address_text(address), redactor_ ? redactor_->redact(name) : to_valid_utf8(name));
+}
+
+void ExchangeWriter::begin_row(const Layout& layout, int64_t time_ns) {
+    const auto add_endpoint = [&](const NamedEndpoint& named) {
+        row_.emplace_back(std::string_view(named.address));
+        row_.emplace_back(int64_t{named.endpoint.port});
+    };
+    texts_.clear();
+    row_.clear();
+    row_.emplace_back(time_ns);
+    row_.emplace_back(connection_->upid);
+    add_endpoint(connection_->remote);
+    if (layout.local) add_endpoint(connection_->local);
+    row_.emplace_back(static_cast<int64_t>(layer_->conversation.role()));
+    if (layout.encrypted) row_.emplace_back(int64_t{layer_ != &connection_->wire});
+}
+
+Redactor::Extent ExchangeWriter::extent_of(const table::Relation& relation, size_t column) const {
+    const std::string_view text = std::get<std::string_view>(row_[column]);
+    // A body's column is followed by that of its whole size, which also reveals truncation by a gap.
+    const bool has_size = column + 1 < row_.size() && relation[column + 1].semantic == table::Semantic::bytes;
+    const bool is_partial = has_size && std::get<int64_t>(row_[column + 1]) > static_cast<int64_t>(text.size());
+    const bool truncated = is_partial || text.size() >= body_bytes_max_ || text.ends_with("...");
+    return truncated ? Redactor::Extent::truncated : Redactor::Extent::whole;
+}
+
+std::string_view ExchangeWriter::clean(std::string_view text, Redactor::Extent extent) {
+    if (!is_utf8(text)) text = texts_.emplace_back(to_valid_utf8(text));
+    if (!redactor_) return text;
+    std::optional<std::string> redacted = redactor_->find_and_redact(text, extent);
+    return redacted ? texts_.emplace_back(std::move(*redacted)) : text;
+}
+
+}  // namespace belfry::capture

@@ -1,0 +1,57 @@
+#pragma once
+
+#include "capture/redactor.h"
+#include "capture/tracker.h"
+#include "capture/tracker_connection.h"
+
+#include <deque>
+#include <optional>
+#include <vector>
+
+namespace belfry::capture {
+
+/// Completes the exchanges of all parsers to rows. This is the one place where captured text is made valid UTF-8 and
+/// is redacted.
+class ExchangeWriter final : public ExchangeSink {
+  public:
+    /// All arguments but `config` outlive the writer.
+    ExchangeWriter(const CaptureConfig& config,
+                   table::RowSink& sink,
+                   const TrackerCallbacks& callbacks,
+                   TrackerStats& stats);
+
+    /// Names the origin of the exchanges that follow.
+    void select(const Connection& connection, const Connection::Layer& layer) {
+        connection_ = &connection;
+        layer_ = &layer;
+    }
+    void emit(const Exchange& exchange) override;
+    void count_discarded() override { ++stats_.discarded_exchanges; }
+    void resolved(const Endpoint& address, std::string_view name) override;
+
+  private:
+    /// Which of the common columns a table has.
+    struct Layout {
+        bool local = false;
+        bool encrypted = false;
+        bool latency = false;
+    };
+
+    void begin_row(const Layout& layout, int64_t time_ns);
+    [[nodiscard]] Redactor::Extent extent_of(const table::Relation& relation, size_t column) const;
+    /// Valid until the next row begins.
+    [[nodiscard]] std::string_view clean(std::string_view text, Redactor::Extent extent = Redactor::Extent::whole);
+
+    table::RowSink& sink_;
+    const TrackerCallbacks& callbacks_;
+    TrackerStats& stats_;
+    const size_t body_bytes_max_;
+    std::optional<Redactor> redactor_;
+    std::vector<Layout> layouts_;  // by TableId
+    const Connection* connection_ = nullptr;
+    const Connection::Layer* layer_ = nullptr;
+    std::vector<table::Cell> row_;
+    std::deque<std::string> texts_;  // that `row_` refers to
+};
+
+}  // namespace belfry::capture

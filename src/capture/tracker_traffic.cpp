@@ -1,0 +1,114 @@
+#include "capture/tracker_traffic.h"
+
+#include "base/hash.h"
+#include "capture/endpoint.h"
+
+#include <sys/socket.h>
+
+namespace belfry::capture {
+namespace {
+
+/// Idle connections get a row at this interval, so that they appear in every query window.
+constexpr int64_t IDLE_ROW_INTERVAL_NS = 30'000'000'000;
+/// The counters of a peer without connections restart from zero after this time.
+constexpr int64_t PEER_RETENTION_NS = 600'000'000'000;
+
+PeerKey peer_key_of(const Connection& connection) {
+    PeerKey key{.upid = connection.upid, .remote = connection.remote.endpoint, .role = connection.role()};
+    if (key.role != Role::client) key.remote.port = 0;  // clients' ports are ephemeral
+    return key;
+}
+
+}  // namespace
+
+size_t TrafficWriter::KeyHash::operator()(const PeerKey& key) const {
+    const std::string_view address(reinterpret_cast<const char*>(key.remote.address.data()), key.remote.address.size());
+    return hash64(address, table::Uint128Hash()(key.upid) + key.remote.port);
+}
+
+TrafficWriter::TrafficWriter(table::RowSink& sink, TrackerStats& stats, size_t memory_bytes_max)
+    : sink_(sink), stats_(stats), peers_max_(memory_bytes_max / PEER_BYTES) {}
+
+void TrafficWriter::report(Connection& connection, int64_t now_ns) {
+    const Traffic traffic = std::exchange(connection.traffic, {});
+    if (traffic.empty() && connection.counted_as) return;
+    const bool is_tcp = connection.transport == Transport::stream && connection.remote.endpoint.family != AF_UNIX;
+    if (is_tcp && !traffic.empty()) write_tcp_row(connection, traffic, now_ns);
+
+    const PeerKey key = peer_key_of(connection);
+    if (peers_.size() >= peers_max_ && !peers_.contains(key)) {
+        ++stats_.dropped_conn_stats;
+        return;
+    }
+    Peer& peer = peers_[key];
+    if (!connection.counted_as) {
+        connection.counted_as = key;
+        ++peer.opened;
+    }
+    if (connection.protocol() != Protocol::unknown) peer.protocol = connection.protocol();
+    peer.encrypted |= connection.encrypted();
+    peer.sent_bytes += traffic.sent_bytes;
+    peer.received_bytes += traffic.received_bytes;
+    peer.changed = true;
+}
+
+void TrafficWriter::report_closed(Connection& connection, int64_t now_ns) {
+    report(connection, now_ns);
+    if (!connection.counted_as) return;
+    Peer& peer = peers_.at(*connection.counted_as);  // a peer with open connections does not expire
+    ++peer.closed;
+    peer.changed = true;
+}
+
+void TrafficWriter::flush(int64_t now_ns) {
+    const bool is_crowded = peers_.size() > peers_max_ / 2;
+    for (auto at = peers_.begin(); at != peers_.end();) {
+        Peer& peer = at->second;
+        const bool is_active = peer.opened > peer.closed;
+        const int64_t idle_ns = now_ns - peer.written_ns;
+        const bool changed = std::exchange(peer.changed, false);
+        if (changed || (is_active && idle_ns >= IDLE_ROW_INTERVAL_NS)) {
+            write_peer_row(at->first, peer, now_ns);
+            peer.written_ns = now_ns;
+        }
+        const bool expired = !is_active && !changed && (is_crowded || idle_ns >= PEER_RETENTION_NS);
+        at = expired ? peers_.erase(at) : std::next(at);
+    }
+}
+
+size_t TrafficWriter::memory_bytes() const {
+    return peers_.size() * PEER_BYTES;
+}
+
+void TrafficWriter::write_tcp_row(const Connection& connection, const Traffic& traffic, int64_t now_ns) {
+    const table::Cell row[] = {now_ns,
+                               connection.upid,
+                               std::string_view(connection.local.address),
+                               int64_t{connection.local.endpoint.port},
+                               std::string_view(connection.remote.address),
+                               int64_t{connection.remote.endpoint.port},
+                               static_cast<int64_t>(traffic.sent_bytes),
+                               static_cast<int64_t>(traffic.received_bytes),
+                               static_cast<int64_t>(traffic.retransmits)};
+    sink_.append(table::TableId::tcp_stats_events, row);
+}
+
+void TrafficWriter::write_peer_row(const PeerKey& key, const Peer& peer, int64_t now_ns) {
+    const std::string address = address_text(key.remote);
+    const table::Cell row[] = {now_ns,
+                               key.upid,
+                               std::string_view(address),
+                               int64_t{key.remote.port},
+                               static_cast<int64_t>(key.role),
+                               int64_t{key.remote.family},
+                               static_cast<int64_t>(peer.protocol),
+                               int64_t{peer.encrypted},
+                               peer.opened,
+                               peer.closed,
+                               peer.opened - peer.closed,
+                               static_cast<int64_t>(peer.sent_bytes),
+                               static_cast<int64_t>(peer.received_bytes)};
+    sink_.append(table::TableId::conn_stats, row);
+}
+
+}  // namespace belfry::capture

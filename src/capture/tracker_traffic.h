@@ -1,0 +1,49 @@
+#pragma once
+
+#include "capture/tracker_connection.h"
+#include "table/schemas.h"
+
+#include <unordered_map>
+
+namespace belfry::capture {
+
+/// Writes `tcp_stats_events`, and keeps and writes the counters of `conn_stats`.
+class TrafficWriter {
+  public:
+    /// `sink` and `stats` outlive the writer.
+    TrafficWriter(table::RowSink& sink, TrackerStats& stats, size_t memory_bytes_max);
+
+    /// Takes the connection's traffic, and counts the connection as open the first time.
+    void report(Connection& connection, int64_t now_ns);
+    void report_closed(Connection& connection, int64_t now_ns);
+    /// Writes the counters that have changed, and expires those of peers without connections.
+    void flush(int64_t now_ns);
+    [[nodiscard]] size_t memory_bytes() const;
+
+  private:
+    struct Peer {
+        Protocol protocol = Protocol::unknown;
+        bool encrypted = false;
+        bool changed = false;
+        int64_t written_ns = 0;
+        int64_t opened = 0;
+        int64_t closed = 0;
+        uint64_t sent_bytes = 0;
+        uint64_t received_bytes = 0;
+    };
+    struct KeyHash {
+        size_t operator()(const PeerKey& key) const;
+    };
+    /// With the node's and the bucket's pointers and the allocator's header.
+    static constexpr size_t PEER_BYTES = sizeof(PeerKey) + sizeof(Peer) + 48;
+
+    void write_tcp_row(const Connection& connection, const Traffic& traffic, int64_t now_ns);
+    void write_peer_row(const PeerKey& key, const Peer& peer, int64_t now_ns);
+
+    table::RowSink& sink_;
+    TrackerStats& stats_;
+    const size_t peers_max_;
+    std::unordered_map<PeerKey, Peer, KeyHash> peers_;
+};
+
+}  // namespace belfry::capture
