@@ -118,9 +118,9 @@ void FlagTree::add_users() {
     CLI::App* add = command(*users, "add", Command::user_add, "Create a user");
     named(add);
     add->add_option("--project", line.project, "Project (tenant); default: default")->type_name("P");
-    add->add_option(
-           "--role", line.roles,
-           "Role: monasca-user, monasca-agent, monasca-read-only-user, admin or a custom role; may be repeated")
+    add->add_option("--role", line.roles,
+                    "Role: monasca-user, monasca-agent, monasca-read-only-user, admin, pxl-payloads, pxl-trace, "
+                    "pxl-export or a custom role; may be repeated")
         ->type_name("R")
         ->required();
     with_password(add);

@@ -4,6 +4,8 @@ namespace belfry::http {
 namespace {
 
 std::optional<Error> abort_reason(const LiveBody& body, const Job& job, bool draining) {
+    if (job.connection.expired() || (body.disconnected && body.disconnected->load(std::memory_order_relaxed)))
+        return make_error(Code::unavailable, "the client closed the connection");
     if (draining) return make_error(Code::unavailable, "the server is shutting down");
     if (job.last_attempt) return make_error(Code::unavailable, "too many requests are waiting (http.queue_max)");
     if (body.is_still_allowed && !body.is_still_allowed())
@@ -17,10 +19,6 @@ std::optional<Reply> next_live_part(Job& job, bool draining) {
     const LiveBody& body = *job.more.target<LiveBody>();
     Reply out;
     out.chunked = job.chunked;
-    if (job.connection.expired() || (body.disconnected && body.disconnected->load(std::memory_order_relaxed))) {
-        out.torn = true;
-        return out;
-    }
     bool has_more = false;
     if (const std::optional<Error> reason = abort_reason(body, job, draining))
         body.abort(*reason, out.bytes.body);

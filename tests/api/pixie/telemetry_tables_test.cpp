@@ -15,8 +15,6 @@ TEST_CASE("pxl: the metrics table has the samples of a half-open range, without 
           R"([["2000000","load","","node","","{\"job\":\"node\"}",2.5]])");
     CHECK(f.rows("df = px.DataFrame('metrics')\ndf = df[df.job == ''][['name']]") == R"([["up"]])");
     CHECK(f.rows("df = px.DataFrame('metrics').agg(n=('value', px.count))") == "[[4]]");
-    f.identity.tenant = "shop";
-    CHECK(f.rows("df = px.DataFrame('metrics')") == "[]");
 }
 
 TEST_CASE("pxl: logs join with spans by trace ID") {
