@@ -1,5 +1,8 @@
 #include "codec/lz4.h"
 
+#include "base/bytes.h"
+
+#include <lz4.h>
 #include <lz4frame.h>
 
 #include <memory>
@@ -26,6 +29,27 @@ Result<std::string> decompress_lz4(std::string_view bytes, size_t bytes_max) {
     }
     if (wanted != 0) return make_error(Code::invalid, "LZ4: truncated frame");
     return out;
+}
+
+void compress_lz4_block(std::string_view bytes, std::string& out) {
+    const int size = narrow<int>(bytes.size());
+    const int capacity = LZ4_compressBound(size);
+    const size_t begin = out.size();
+    out.resize(begin + static_cast<size_t>(capacity));
+    const int written = LZ4_compress_default(bytes.data(), out.data() + begin, size, capacity);
+    INVARIANT(written > 0, "a block fits its bound");
+    out.resize(begin + static_cast<size_t>(written));
+}
+
+Status decompress_lz4_block(std::string_view block, size_t size_bytes, std::string& out) {
+    constexpr size_t RATIO_MAX = 255;  // of the block format
+    if (std::max(block.size(), size_bytes) > LZ4_MAX_INPUT_SIZE || size_bytes > block.size() * RATIO_MAX)
+        return make_error(Code::corrupt, "LZ4: invalid block size");
+    out.resize(size_bytes);
+    const int size = static_cast<int>(size_bytes);
+    if (LZ4_decompress_safe(block.data(), out.data(), static_cast<int>(block.size()), size) != size)
+        return make_error(Code::corrupt, "LZ4: invalid block");
+    return {};
 }
 
 }  // namespace belfry::codec

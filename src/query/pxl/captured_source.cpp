@@ -1,0 +1,48 @@
+#include "query/pxl/captured_source.h"
+
+namespace belfry::pxl {
+namespace {
+
+class CapturedSource : public TableSource {
+  public:
+    CapturedSource(const store::TableStore& tables, const table::Schema& schema) : tables_(tables), schema_(schema) {}
+
+    [[nodiscard]] std::string_view name() const override { return schema_.name; }
+    [[nodiscard]] std::string_view description() const override { return schema_.description; }
+    [[nodiscard]] const table::Relation& relation() const override { return schema_.relation; }
+
+    [[nodiscard]] Result<uint64_t> scan(const ScanRequest& request,
+                                        query::Context& context,
+                                        const BatchConsumer& consume) const override {
+        store::TableScan rows = tables_.scan(
+            schema_.id,
+            {.columns = request.columns, .from_ns = request.from_ns, .to_ns = request.to_ns, .cursor = request.cursor});
+        while (true) {
+            TRY(context.check());
+            std::optional<table::Batch> batch = TRY(rows.next());
+            if (!batch) break;
+            const bool wants_more = TRY(consume(std::move(*batch)));
+            if (!wants_more) break;
+        }
+        return rows.cursor();
+    }
+
+    [[nodiscard]] std::optional<int64_t> complete_since_ns() const override {
+        return tables_.statistics(schema_.id).complete_since_ns;
+    }
+
+  private:
+    const store::TableStore& tables_;  // outlives this
+    const table::Schema& schema_;      // static
+};
+
+}  // namespace
+
+std::vector<std::shared_ptr<const TableSource>> captured_sources(const store::TableStore& tables) {
+    std::vector<std::shared_ptr<const TableSource>> out;
+    for (const table::Schema& schema : table::schemas())
+        out.push_back(std::make_shared<const CapturedSource>(tables, schema));
+    return out;
+}
+
+}  // namespace belfry::pxl

@@ -1,0 +1,128 @@
+#include "store/table/hot_batch.h"
+
+#include "base/bytes.h"
+#include "base/hash.h"
+
+#include <algorithm>
+#include <bit>
+#include <utility>
+
+namespace belfry::store {
+namespace {
+
+constexpr uint32_t SLOT_CODE_BITS = 16;
+constexpr uint32_t SLOT_CODE_MASK = (1U << SLOT_CODE_BITS) - 1;
+static_assert(SealedBatch::ROWS_MAX * 4 <= SLOT_CODE_MASK, "16 bits of the hash address every slot");
+
+std::string_view entry_bytes_of(const table::Cell& cell, table::Type type) {
+    if (type == table::Type::string) return std::get<std::string_view>(cell);
+    return {reinterpret_cast<const char*>(&std::get<table::Uint128>(cell)), sizeof(table::Uint128)};
+}
+
+}  // namespace
+
+std::string_view HotBatch::HotColumn::entry(size_t code) const {
+    const uint32_t begin = code == 0 ? 0 : entries.ends[code - 1];
+    return {entries.bytes.data() + begin, entries.ends[code] - begin};
+}
+
+int64_t HotBatch::HotColumn::code_of(std::string_view text) {
+    if (!values.empty() && entry(static_cast<size_t>(values.back())) == text) return values.back();
+    if (entries.ends.size() * 2 >= slots.size()) grow_slots();
+    const uint32_t hash = static_cast<uint32_t>(hash64(text)) & SLOT_CODE_MASK;
+    const size_t mask = slots.size() - 1;
+    size_t index = hash & mask;
+    for (; slots[index] != 0; index = (index + 1) & mask) {
+        const uint32_t code = (slots[index] & SLOT_CODE_MASK) - 1;
+        if (slots[index] >> SLOT_CODE_BITS == hash && entry(code) == text) return code;
+    }
+    entries.bytes.append(text);
+    entries.ends.push_back(narrow<uint32_t>(entries.bytes.size()));
+    const auto count = static_cast<uint32_t>(entries.ends.size());
+    slots[index] = (hash << SLOT_CODE_BITS) | count;
+    return count - 1;
+}
+
+void HotBatch::HotColumn::grow_slots() {
+    const std::vector<uint32_t> old =
+        std::exchange(slots, std::vector<uint32_t>(std::max<size_t>(8, slots.size() * 2)));
+    const size_t mask = slots.size() - 1;
+    for (const uint32_t slot : old) {
+        if (slot == 0) continue;
+        size_t index = (slot >> SLOT_CODE_BITS) & mask;
+        while (slots[index] != 0)
+            index = (index + 1) & mask;
+        slots[index] = slot;
+    }
+}
+
+void HotBatch::HotColumn::clear() {
+    // A buffer that was mostly unused is released, so that one large value does not occupy the budget for good.
+    const bool oversized = entries.bytes.size() < entries.bytes.capacity() / 4;
+    values.clear();
+    entries.bytes.clear();
+    entries.ends.clear();
+    if (oversized) entries.bytes.shrink_to_fit();
+    std::fill(slots.begin(), slots.end(), 0);
+}
+
+size_t HotBatch::HotColumn::memory_bytes() const {
+    return sizeof(HotColumn) + values.capacity() * sizeof(int64_t) + entries.bytes.capacity() +
+           (entries.ends.capacity() + slots.capacity()) * sizeof(uint32_t);
+}
+
+HotBatch::HotBatch(const table::Relation& relation) {
+    columns_.reserve(relation.size());
+    for (const table::Field& field : relation)
+        columns_.push_back({.type = field.type});
+}
+
+void HotBatch::append(std::span<const table::Cell> row) {
+    INVARIANT(row.size() == columns_.size(), "a row has one cell per column");
+    size_t used = (extent_.rows + 1) * row.size() * sizeof(int64_t);
+    size_t allocated = 0;
+    for (size_t index = 0; index < row.size(); ++index) {
+        HotColumn& target = columns_[index];
+        if (uses_dictionary(target.type))
+            target.values.push_back(target.code_of(entry_bytes_of(row[index], target.type)));
+        else if (target.type == table::Type::float64)
+            target.values.push_back(std::bit_cast<int64_t>(std::get<double>(row[index])));
+        else
+            target.values.push_back(std::get<int64_t>(row[index]));
+        used += target.entries.bytes.size();
+        allocated += target.memory_bytes();
+    }
+    const int64_t time_ns = columns_[0].values.back();
+    extent_ = {extent_.rows + 1, std::min(extent_.min_ns, time_ns), std::max(extent_.max_ns, time_ns)};
+    used_bytes_ = used;
+    memory_bytes_ = allocated;
+}
+
+table::Column HotBatch::column(size_t index) const {
+    const HotColumn& source = columns_[index];
+    if (!uses_dictionary(source.type)) return make_number_column(source.type, source.values);
+    std::vector<uint32_t> codes(source.values.size());
+    for (size_t row = 0; row < codes.size(); ++row)
+        codes[row] = static_cast<uint32_t>(source.values[row]);
+    return make_dictionary_column(source.type, source.entries, std::move(codes));
+}
+
+SealedBatch HotBatch::seal() {
+    SealedBatch out{.extent = std::exchange(extent_, {})};
+    out.column_ends.reserve(columns_.size());
+    used_bytes_ = 0;
+    memory_bytes_ = 0;
+    for (HotColumn& source : columns_) {
+        if (uses_dictionary(source.type))
+            encode_dictionary_column(source.values, source.entries, out.bytes);
+        else
+            encode_integer_column(source.values, out.bytes);
+        out.column_ends.push_back(narrow<uint32_t>(out.bytes.size()));
+        source.clear();
+        memory_bytes_ += source.memory_bytes();
+    }
+    out.bytes.shrink_to_fit();
+    return out;
+}
+
+}  // namespace belfry::store

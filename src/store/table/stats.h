@@ -1,0 +1,13 @@
+#pragma once
+
+#include "base/counter.h"
+
+namespace belfry::store::table_stats {
+
+inline Gauge memory_bytes{"belfry_capture_table_bytes", "Memory used by captured tables."};
+inline Counter evicted_rows{"belfry_capture_table_evicted_rows_total",
+                            "Captured rows evicted to stay within the memory budget."};
+inline Counter expired_rows{"belfry_capture_table_expired_rows_total",
+                            "Captured rows deleted by time-based retention."};
+
+}  // namespace belfry::store::table_stats

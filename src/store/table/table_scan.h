@@ -1,0 +1,52 @@
+#pragma once
+
+#include "base/result.h"
+#include "store/table/hot_batch.h"
+#include "store/table/sealed_batch.h"
+#include "table/column.h"
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+namespace belfry::store {
+
+struct TableQuery {
+    std::vector<size_t> columns;  // indexes in the table's relation; may be empty
+    int64_t from_ns = INT64_MIN;
+    int64_t to_ns = INT64_MAX;  // exclusive
+    uint64_t cursor = 0;        // `TableScan::cursor` of an earlier scan: only rows that were added since are read
+};
+
+/// Reads the rows that existed when `TableStore::scan` was called, in the order of their arrival. It holds no lock, and keeps
+/// its unread batches alive even if the store evicts them. One thread.
+class TableScan {
+  public:
+    /// The next batch, which is never empty, or nothing at the end.
+    [[nodiscard]] Result<std::optional<table::Batch>> next();
+    /// The number of the first row that arrived after the scan began.
+    [[nodiscard]] uint64_t cursor() const { return end_row_; }
+
+  private:
+    friend class TableStore;
+    TableScan(const table::Relation& relation, TableQuery query, uint64_t end_row)
+        : relation_(&relation), query_(std::move(query)), end_row_(end_row) {}
+
+    void add(const NumberedBatch& sealed);
+    void add(const HotBatch& hot);
+    [[nodiscard]] bool overlaps(const BatchExtent& extent, uint64_t first_row) const;
+    [[nodiscard]] bool covers(const BatchExtent& extent, uint64_t first_row) const;
+    [[nodiscard]] std::vector<uint32_t> select(const table::Column& times, uint64_t first_row) const;
+    [[nodiscard]] Result<table::Batch> read(const NumberedBatch& sealed) const;
+    [[nodiscard]] table::Batch read_hot();
+
+    const table::Relation* relation_;  // static
+    TableQuery query_;
+    uint64_t end_row_;
+    std::vector<NumberedBatch> sealed_;
+    size_t next_index_ = 0;
+    std::vector<table::Column>
+        hot_columns_;  // the query's columns and then the time; empty if there are no hot rows to read
+};
+
+}  // namespace belfry::store

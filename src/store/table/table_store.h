@@ -1,0 +1,77 @@
+#pragma once
+
+#include "store/table/sealed_batch.h"
+#include "store/table/table_scan.h"
+#include "table/schemas.h"
+
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <span>
+#include <vector>
+
+namespace belfry::store {
+
+struct TableStoreOptions {
+    uint64_t bytes_max = 128ULL << 20;  // of all tables, including their hot rows
+    int64_t retention_ms = 24 * 3'600'000LL;
+    std::optional<int64_t> started_ns;  // when capture started: tables are incomplete before it
+};
+
+struct TableStatistics {
+    uint64_t rows = 0;
+    uint64_t bytes = 0;
+    uint64_t batches = 0;       // sealed
+    uint64_t first_row = 0;     // the number of the oldest row
+    uint64_t added_rows = 0;    // the number of the next row
+    uint64_t evicted_rows = 0;  // by the byte budget
+    uint64_t expired_rows = 0;  // by the retention period
+    std::optional<int64_t> oldest_ns;
+    std::optional<int64_t> complete_since_ns;  // earlier rows were deleted or never captured
+};
+
+/// The captured tables, in memory. Each has a hot batch and a list of sealed batches. When the byte budget is exceeded, the
+/// largest table loses its oldest batch. A table allocates nothing before its first row. Any thread.
+class TableStore : public table::RowSink {
+  public:
+    explicit TableStore(const TableStoreOptions& options = {});
+    ~TableStore() override;
+
+    void append(table::TableId id, std::span<const table::Cell> row) override;
+    [[nodiscard]] TableScan scan(table::TableId id, TableQuery query) const;
+    /// Seals the hot batches of slow tables and applies the retention period. Call it every few seconds.
+    void maintain(int64_t now_ns);
+
+    [[nodiscard]] TableStatistics statistics(table::TableId id) const;
+    [[nodiscard]] uint64_t memory_bytes() const;
+
+    // For persistence
+
+    void seal_all();
+    /// The sealed batches that begin at or after a row number.
+    [[nodiscard]] std::vector<NumberedBatch> sealed_batches(table::TableId id, uint64_t from_row) const;
+    /// Appends a batch of an earlier run, within the budget.
+    void restore(table::TableId id, SealedBatch batch);
+
+  private:
+    struct Table;
+
+    [[nodiscard]] const Table* find(table::TableId id) const;
+    [[nodiscard]] Table& open(table::TableId id);
+    void seal(Table& target);
+    void close_hot_batch(Table& target);
+    void add_sealed(Table& target, SealedBatch batch, uint64_t first_row);
+    void release(Table& target, const SealedBatch& batch);
+    void account_hot_batch(Table& target);
+    void enforce_budget();
+
+    const TableStoreOptions options_;
+    const uint64_t hot_bytes_max_;
+
+    mutable std::mutex mutex_;                    // guards everything below
+    std::vector<std::unique_ptr<Table>> tables_;  // by ID; null before the first row
+    uint64_t bytes_ = 0;
+};
+
+}  // namespace belfry::store

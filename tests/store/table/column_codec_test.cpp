@@ -1,0 +1,47 @@
+#include "store/table/column_codec.h"
+
+#include <doctest/doctest.h>
+
+#include <random>
+
+namespace belfry::store {
+namespace {
+
+TEST_CASE("table integers of every width round-trip as values and as deltas") {
+    std::mt19937_64 random(1);
+    for (int bits = 0; bits <= 64; bits += 4) {
+        for (const size_t rows : {1U, 2U, 3U, 9U, 300U}) {
+            for (const bool cumulative : {false, true}) {
+                std::vector<int64_t> values;
+                uint64_t base = random();
+                while (values.size() < rows) {
+                    const uint64_t value = base + (bits == 0 ? 0 : random() >> (64 - bits));
+                    if (cumulative) base = value + 1'000'000;
+                    values.push_back(static_cast<int64_t>(value));
+                }
+                std::string bytes;
+                encode_integer_column(values, bytes);
+                REQUIRE(decode_column(table::Type::int64, bytes, rows).value().integers == values);
+                CHECK(bytes.size() <= 24 + rows * static_cast<size_t>(bits / 8 + 1));
+            }
+        }
+    }
+}
+
+TEST_CASE("a truncated table column or a code outside its dictionary is an error") {
+    const DictionaryEntries entries{.bytes = "GET" + std::string(200, 'x'), .ends = {3, 203}};
+    std::string bytes;
+    encode_dictionary_column(std::vector<int64_t>{0, 1, 0}, entries, bytes);
+    CHECK(decode_column(table::Type::string, bytes, 3).value().string_at(2) == "GET");
+    CHECK_FALSE(decode_column(table::Type::uint128, bytes, 3).ok());
+    CHECK_FALSE(decode_column(table::Type::string, bytes, 4).ok());
+    CHECK_FALSE(decode_column(table::Type::string, bytes + "x", 3).ok());
+    for (size_t size = 0; size < bytes.size(); ++size)
+        CHECK_FALSE(decode_column(table::Type::string, bytes.substr(0, size), 3).ok());
+    bytes.clear();
+    encode_dictionary_column(std::vector<int64_t>{0, 2, 0}, entries, bytes);
+    CHECK_FALSE(decode_column(table::Type::string, bytes, 3).ok());
+}
+
+}  // namespace
+}  // namespace belfry::store
