@@ -292,16 +292,22 @@ std::optional<ProcessStat> parse_process_stat(std::string_view text) {
     const std::string_view state = words.next();  // field 3
     if (state.empty()) return std::nullopt;
     out.state = state[0];
-    for (int field = 4; field <= 13; field++)
+    for (int field = 4; field <= 8; field++)
         (void)words.next();
-    out.cpu_ticks = words.number_or_zero();   // 14 utime
-    out.cpu_ticks += words.number_or_zero();  // 15 stime
+    constexpr uint64_t PF_KTHREAD = 0x00200000;
+    out.kernel_thread = (words.number_or_zero() & PF_KTHREAD) != 0;  // 9 flags
+    out.minor_faults = words.number_or_zero();                       // 10
+    (void)words.next();
+    out.major_faults = words.number_or_zero();  // 12
+    (void)words.next();
+    out.user_ticks = words.number_or_zero();                  // 14 utime
+    out.cpu_ticks = out.user_ticks + words.number_or_zero();  // 15 stime
     for (int field = 16; field <= 19; field++)
         (void)words.next();
     out.threads = words.number_or_zero();  // 20
     (void)words.next();
-    out.start_ticks = words.number_or_zero();  // 22
-    (void)words.next();
+    out.start_ticks = words.number_or_zero();                     // 22
+    out.virtual_bytes = words.number_or_zero();                   // 23
     if (!words.next_number(&out.rss_pages)) return std::nullopt;  // 24
     return out;
 }

@@ -129,6 +129,11 @@ struct ProcessStat {
     uint64_t threads = 0;
     uint64_t start_ticks = 0;
     uint64_t rss_pages = 0;
+    uint64_t user_ticks = 0;
+    uint64_t minor_faults = 0;
+    uint64_t major_faults = 0;
+    uint64_t virtual_bytes = 0;
+    bool kernel_thread = false;
 };
 [[nodiscard]] std::optional<ProcessStat> parse_process_stat(std::string_view text);
 

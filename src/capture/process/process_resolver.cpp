@@ -1,0 +1,134 @@
+#include "capture/process/process_resolver.h"
+
+#include "base/hash.h"
+#include "base/utf8.h"
+#include "capture/process/container_name.h"
+#include "capture/process/program_name.h"
+#include "ingest/host/decode.h"
+#include "ingest/host/proc_file.h"
+
+#include <algorithm>
+
+namespace belfry::capture {
+namespace {
+
+constexpr size_t CACHED_CONTAINER_NAMES_MAX = 4096;
+constexpr size_t WORKLOAD_NAME_BYTES_MAX = 128;
+// Bounds the cost of redaction. It is well above the stored size, so that a secret at the end of that is seen whole.
+constexpr size_t REDACTED_COMMAND_LINE_BYTES_MAX = 8 * ProcessResolver::COMMAND_LINE_BYTES_MAX;
+
+/// Valid UTF-8 without control characters. Longer text is truncated and ends with "...".
+std::string printable_process_text(std::string_view text, size_t bytes_max) {
+    std::string out;
+    while (!text.empty()) {
+        const size_t length = utf8_length(text);
+        if (out.size() + std::max<size_t>(length, 1) > bytes_max) return out + "...";
+        if (length == 0 || static_cast<uint8_t>(text[0]) < ' ' || text[0] == '\x7f')
+            out += length == 0 ? '?' : ' ';
+        else
+            out += text.substr(0, length);
+        text.remove_prefix(std::max<size_t>(length, 1));
+    }
+    return out;
+}
+
+/// A part of "<namespace>/<name>".
+std::string workload_name_part(std::string_view text) {
+    std::string out = printable_process_text(text, WORKLOAD_NAME_BYTES_MAX);
+    std::replace(out.begin(), out.end(), '/', '_');
+    return out.empty() ? "unknown" : out;
+}
+
+std::string stable_workload_id(std::string_view kind, std::string_view node_name, std::string_view name) {
+    const Hash128 hash = hash128(fmt::format("{}\n{}\n{}", kind, node_name, name));
+    return table::to_text({.high = hash.high, .low = hash.low});
+}
+
+int64_t read_boot_time_ns(const HostPaths& paths) {
+    ingest::host::KernelStat kernel;
+    ingest::host::parse_stat(ingest::host::read_small_file(paths.proc + "/stat"), kernel);
+    return static_cast<int64_t>(kernel.boot_s) * 1'000'000'000;
+}
+
+}  // namespace
+
+ProcessResolver::ProcessResolver(const Clock& clock, HostPaths paths, std::string node_name, CommandLineRedactor redact)
+    : clock_(clock),
+      paths_(std::move(paths)),
+      node_name_(std::move(node_name)),
+      redact_(std::move(redact)),
+      boot_ns_(read_boot_time_ns(paths_)),
+      cgroups_(paths_.cgroup) {}
+
+std::optional<ProcessIdentity> ProcessResolver::read(const table::Uint128& upid, uint64_t cgroup_id) {
+    const uint32_t pid = table::pid_of(upid);
+    const std::string cgroup_file = paths_.read_process_file(pid, "cgroup");
+    const std::string arguments = paths_.read_process_file(pid, "cmdline").substr(0, REDACTED_COMMAND_LINE_BYTES_MAX);
+    // Read last: the start time then proves that the other files belong to this process.
+    const std::string stat_file = paths_.read_process_file(pid, "stat");
+    const std::optional<ingest::host::ProcessStat> stat = ingest::host::parse_process_stat(stat_file);
+    if (!stat || stat->start_ticks != upid.low) return std::nullopt;
+    if (arguments.empty() && !stat->kernel_thread) return std::nullopt;  // it is exiting
+
+    std::string command_line = arguments.empty() ? std::string(stat->name) : arguments;
+    std::replace(command_line.begin(), command_line.end(), '\0', ' ');
+    if (redact_) command_line = redact_(command_line);
+    std::string_view program = interpreted_program(split_nonempty(arguments, '\0'));
+    // The value of an unknown option looks like a script, and must not become a name if it is a secret.
+    if (program.empty() || command_line.find(program) == std::string::npos) program = stat->name;
+
+    const std::string_view cgroup_path = cgroup_path_of(cgroup_file);
+    cgroups_.remember(cgroup_id, cgroup_path);
+    CgroupOwner owner = parse_cgroup_path(cgroup_path);
+    if (stat->kernel_thread) {
+        owner = {.slice = "kernel"};
+        program = program.substr(0, program.find('/'));  // "kworker/0:1"
+    }
+    return ProcessIdentity{.name = printable_process_text(stat->name, WORKLOAD_NAME_BYTES_MAX),
+                           .command_line = printable_process_text(command_line, COMMAND_LINE_BYTES_MAX),
+                           .workload = workload_of(upid, owner, program)};
+}
+
+ProcessIdentity ProcessResolver::infer(const table::Uint128& upid, uint64_t cgroup_id, std::string_view name) {
+    const std::string printable = printable_process_text(name, WORKLOAD_NAME_BYTES_MAX);
+    const CgroupOwner owner = parse_cgroup_path(cgroups_.find(cgroup_id, clock_.monotonic_ns()));
+    return {.name = printable, .command_line = printable, .workload = workload_of(upid, owner, name)};
+}
+
+table::Workload ProcessResolver::workload_of(const table::Uint128& upid,
+                                             const CgroupOwner& owner,
+                                             std::string_view program) {
+    std::string space = workload_name_part(owner.slice.empty() ? "host" : owner.slice);
+    std::string pod = workload_name_part(program);
+    std::string service = pod;
+    if (!owner.container_id.empty()) {
+        space = owner.runtime;
+        pod = service = container_name(owner);
+    } else if (!owner.unit.empty()) {
+        pod = workload_name_part(std::string_view(owner.unit).substr(0, owner.unit.rfind('.')));
+        service = workload_name_part(std::string_view(pod).substr(0, pod.find('@')));  // instances of a template
+    }
+    table::Workload out{.pod_name = space + "/" + pod,
+                        .service_name = space + "/" + service,
+                        .namespace_name = space,
+                        .node_name = node_name_,
+                        .container_name = pod,
+                        .unit = printable_process_text(owner.unit, WORKLOAD_NAME_BYTES_MAX)};
+    out.pod_id = stable_workload_id("pod", node_name_, out.pod_name + owner.container_id);
+    out.service_id = stable_workload_id("service", "", out.service_name);
+    // Scripts group and join by container, so a workload outside a container is its own.
+    out.container_id = owner.container_id.empty() ? out.pod_id : owner.container_id;
+    out.start_ns = clock_.now_ns();
+    if (boot_ns_ != 0 && upid.low < static_cast<uint64_t>(std::max<int64_t>(out.start_ns - boot_ns_, 0) / PROC_TICK_NS))
+        out.start_ns = boot_ns_ + static_cast<int64_t>(upid.low) * PROC_TICK_NS;
+    return out;
+}
+
+const std::string& ProcessResolver::container_name(const CgroupOwner& owner) {
+    const auto found = container_names_.find(owner.container_id);
+    if (found != container_names_.end()) return found->second;
+    if (container_names_.size() >= CACHED_CONTAINER_NAMES_MAX) container_names_.clear();
+    return container_names_[owner.container_id] = workload_name_part(read_container_name(paths_, owner));
+}
+
+}  // namespace belfry::capture

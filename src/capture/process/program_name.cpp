@@ -1,0 +1,76 @@
+#include "capture/process/program_name.h"
+
+#include "capture/process/host_files.h"
+
+#include <algorithm>
+
+namespace belfry::capture {
+namespace {
+
+/// Lists are separated by spaces.
+struct Interpreter {
+    std::string_view names;          // without a version
+    std::string_view value_options;  // options whose value is the next argument, and subcommands
+    std::string_view code_letters;   // short options that take the program text, or run no script
+    std::string_view code_options;
+};
+
+// `python -m MODULE` and `java -jar FILE` need no rule: the first argument that is not an option is the program.
+constexpr Interpreter INTERPRETERS[] = {
+    {"python pypy", "-W -X --check-hash-based-pycs", "c", ""},
+    {"node nodejs", "-r --require --import --loader --experimental-loader --env-file -C --conditions", "ep",
+     "--eval --print"},
+    {"bun deno", "run serve -c --config", "e", "eval --eval"},
+    {"java", "-cp -classpath --class-path -p --module-path --add-modules --add-opens --add-exports --add-reads", "",
+     ""},
+    {"ruby", "-I -r -C", "e", ""},
+    {"perl", "-I", "eE", ""},
+    {"php", "-c -d -t", "rS", ""},
+    {"dotnet", "exec", "", ""},
+    {"sh bash dash zsh ash", "-o -O --rcfile --init-file", "cs", ""},
+};
+
+bool list_has(std::string_view list, std::string_view word) {
+    const std::vector<std::string_view> words = split_nonempty(list, ' ');
+    return std::find(words.begin(), words.end(), word) != words.end();
+}
+
+std::string_view last_path_component(std::string_view path) {
+    while (path.ends_with('/'))
+        path.remove_suffix(1);
+    return path.substr(path.rfind('/') + 1);
+}
+
+bool takes_code(const Interpreter& interpreter, std::string_view argument) {
+    constexpr size_t COMBINED_OPTIONS_BYTES_MAX = 5;  // as in `bash -euxc`; longer ones have a value, as in `-Werror`
+    if (argument == "-" || list_has(interpreter.code_options, argument)) return true;
+    if (!argument.starts_with('-') || argument.starts_with("--") || argument.size() > COMBINED_OPTIONS_BYTES_MAX)
+        return false;
+    return argument.find_first_of(interpreter.code_letters) != std::string_view::npos;
+}
+
+std::string_view first_operand(const Interpreter& interpreter, std::span<const std::string_view> arguments) {
+    for (size_t index = 0; index < arguments.size(); ++index) {
+        const std::string_view argument = arguments[index];
+        if (takes_code(interpreter, argument)) return {};
+        if (argument.starts_with('-') && list_has(interpreter.value_options, argument))
+            ++index;
+        else if (!argument.starts_with('-') && !argument.starts_with('@') &&
+                 !list_has(interpreter.value_options, argument))
+            return last_path_component(argument);
+    }
+    return {};
+}
+
+}  // namespace
+
+std::string_view interpreted_program(std::span<const std::string_view> arguments) {
+    if (arguments.empty()) return {};
+    std::string_view name = last_path_component(arguments[0]);
+    name = name.substr(0, name.find_last_not_of("0123456789.") + 1);
+    for (const Interpreter& interpreter : INTERPRETERS)
+        if (list_has(interpreter.names, name)) return first_operand(interpreter, arguments.subspan(1));
+    return {};
+}
+
+}  // namespace belfry::capture

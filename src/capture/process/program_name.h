@@ -1,0 +1,12 @@
+#pragma once
+
+#include <span>
+#include <string_view>
+
+namespace belfry::capture {
+
+/// The script, module, JAR file or main class that an interpreter runs, without its directory. Empty if the first argument is
+/// not a known interpreter, or if the code is on the command line. Valid as long as the arguments.
+[[nodiscard]] std::string_view interpreted_program(std::span<const std::string_view> arguments);
+
+}  // namespace belfry::capture
