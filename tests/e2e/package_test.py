@@ -41,6 +41,9 @@ def test_package(folder):
     listed = run("dpkg-deb", "-I", deb)
     check("conffiles" in listed and "postinst" in listed, listed)
     main_job(folder + "/usr/bin/belfry", folder + "/etc/belfry/belfry.toml", folder)
+    drop_ins = sorted(os.listdir(folder + "/usr/share/belfry/systemd"))
+    check(drop_ins == ["capture-tls.conf", "capture.conf"], f"the drop-ins for capture: {drop_ins}")
+    check(not glob.glob(folder + "/**/belfry.service.d", recursive=True), "the package activates no drop-in")
     if shutil.which("man"):
         run("man", "-l", folder + "/usr/share/man/man1/belfry.1.gz")
     archive = max(glob.glob(ROOT + "/build/package/*.tar.zst"), key=os.path.getmtime)
@@ -49,7 +52,7 @@ def test_package(folder):
     for path in ("/THIRD-PARTY-NOTICES", "/usr/share/doc/belfry/THIRD-PARTY-NOTICES"):
         with open(folder + path, encoding="utf-8") as f:
             notices = f.read()
-        for name in ("openssl", "lmdb", "raft", "cli11", "cpp-httplib", "librdkafka", "preact", "uplot"):
+        for name in ("openssl", "lmdb", "raft", "cli11", "cpp-httplib", "librdkafka", "libbpf", "elfutils", "preact", "uplot"):
             check(f"=\n{name}" in notices, f"{path} has no notice of {name}")
 
 
