@@ -2,14 +2,15 @@
 
 #include "capture/probe/procfs.h"
 
+#include <fcntl.h>
 #include <linux/capability.h>
 #include <sys/prctl.h>
-#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <array>
+#include <csignal>
 
 namespace belfry::capture {
 namespace {
@@ -23,14 +24,33 @@ Status check_system_call_filter() {
     return make_error(Code::unavailable, "a seccomp filter forbids the system calls bpf and perf_event_open");
 }
 
-bool receive_byte(int fd) {
-    char byte = 0;
-    ssize_t count = 0;
-    do {
-        count = ::recv(fd, &byte, 1, 0);
-    } while (count < 0 && errno == EINTR);
-    return count == 1;
-}
+/// Not a socket pair, whose traffic the probes would capture.
+struct SignalPipe {
+    SignalPipe() { open = ::pipe2(ends.data(), O_CLOEXEC) == 0; }
+    SignalPipe(const SignalPipe&) = delete;
+    SignalPipe& operator=(const SignalPipe&) = delete;
+    ~SignalPipe() {
+        for (const int fd : ends) {
+            if (fd >= 0) ::close(fd);
+        }
+    }
+
+    [[nodiscard]] bool notify() const { return ::write(ends[1], "x", 1) == 1; }
+
+    /// False if the other process exits without notifying.
+    [[nodiscard]] bool wait() {
+        ::close(std::exchange(ends[1], -1));
+        char byte = 0;
+        ssize_t count = 0;
+        do {
+            count = ::read(ends[0], &byte, 1);
+        } while (count < 0 && errno == EINTR);
+        return count == 1;
+    }
+
+    std::array<int, 2> ends = {-1, -1};
+    bool open = false;
+};
 
 }  // namespace
 
@@ -57,24 +77,22 @@ std::string_view privilege_remedy(Privilege privilege) {
 }
 
 Result<bool> child_survives(const std::function<Status(int pid)>& prepare, const std::function<void()>& action) {
-    std::array<int, 2> ends{};
-    if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) return errno_error("socketpair", errno);
+    SignalPipe start;
+    SignalPipe done;
+    if (!start.open || !done.open) return errno_error("create a pipe", errno);
     const pid_t pid = ::fork();
+    if (pid < 0) return errno_error("fork", errno);
     if (pid == 0) {
-        ::close(ends[0]);
-        if (receive_byte(ends[1])) {
-            ::prctl(PR_SET_DUMPABLE, 0);  // no core dump of the server's memory
-            action();
-            ::send(ends[1], "x", 1, MSG_NOSIGNAL);
-        }
-        ::_exit(0);
+        if (!start.wait()) ::_exit(1);
+        ::prctl(PR_SET_DUMPABLE, 0);  // no core dump of the server's memory
+        action();
+        ::_exit(done.notify() ? 0 : 1);
     }
-    const Status prepared = pid < 0 ? Status(errno_error("fork", errno)) : prepare(pid);
-    ::close(ends[1]);
-    const bool survived = prepared.ok() && ::send(ends[0], "x", 1, MSG_NOSIGNAL) == 1 && receive_byte(ends[0]);
-    ::shutdown(ends[0], SHUT_RDWR);
-    ::close(ends[0]);
-    while (pid > 0 && ::waitpid(pid, nullptr, 0) < 0 && errno == EINTR) {
+    const Status prepared = prepare(pid);
+    const bool started = prepared.ok() && start.notify();
+    if (!started) ::kill(pid, SIGKILL);
+    const bool survived = started && done.wait();
+    while (::waitpid(pid, nullptr, 0) < 0 && errno == EINTR) {
     }
     if (!prepared) return prepared.error();
     return survived;

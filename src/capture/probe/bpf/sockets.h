@@ -3,7 +3,7 @@
 
 #include "capture/probe/bpf/processes.h"
 
-enum { SOCKETS_MAX = 131072 };
+enum { SOCKETS_MAX = 65536 };
 
 /// The kernel reuses the address of a socket at once, but not its inode number.
 struct SocketKey {
