@@ -75,6 +75,11 @@ $(SDKS)/pxapi/.installed: tests/clients/pxapi/requirements.txt
 pxapi-test: release $(SDKS)/pxapi/.installed
 	@BELFRY=build/release/belfry $(SDKS)/pxapi/bin/python -B tests/clients/pxapi/run.py
 
+## pixie-library: run Pixie's script library against the server (SCRIPTS=the directory src/pxl_scripts of a Pixie checkout)
+.PHONY: pixie-library
+pixie-library: release
+	@BELFRY=build/release/belfry python3 tests/clients/pixie_library.py $(SCRIPTS)
+
 ## kafka-oracle: the same random requests to Belfry and to Apache Kafka, with the responses compared; part of clients (ARGS="--first-seed 100 --seeds 50")
 .PHONY: kafka-oracle
 kafka-oracle: release $(SDKS)/kafka/.installed

@@ -33,19 +33,25 @@ Result<Plan> compile_unoptimized(const Script& script,
     error_position = {};
     TRY(context.check());
     const ScriptSyntax syntax = TRY(parse_script(script.text, error_position));
-    Compilation compilation{.environment = environment, .context = context, .has_entry_points = !script.entry_points.empty()};
+    Compilation compilation{
+        .environment = environment, .context = context, .has_entry_points = !script.entry_points.empty()};
     for (const ScriptSetting& setting : syntax.settings) {
         error_position = setting.position;
         TRY(apply_setting(setting, compilation.plan));
     }
     error_position = {};
-    TRY(interpret(compilation, syntax, script, error_position));
+    const Status status = interpret(compilation, syntax, script, error_position);
+    context.release_memory(compilation.charged_bytes);
+    TRY(status);
     if (compilation.plan.outputs.empty())
         return make_error(Code::invalid, "the script has no output; call px.display(df), or name a function to run");
     return std::move(compilation.plan);
 }
 
-Result<Plan> compile(const Script& script, const Environment& environment, query::Context& context, SourcePosition& error_position) {
+Result<Plan> compile(const Script& script,
+                     const Environment& environment,
+                     query::Context& context,
+                     SourcePosition& error_position) {
     Plan plan = TRY(compile_unoptimized(script, environment, context, error_position));
     TRY(optimize(plan, context));
     return plan;

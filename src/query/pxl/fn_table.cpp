@@ -79,7 +79,7 @@ Status list_version(const Environment& environment, BatchBuilder& out) {
     return {};
 }
 
-Status list_tracepoints(const Environment& /*environment*/, BatchBuilder& /*out*/) {
+Status list_nothing(const Environment& /*environment*/, BatchBuilder& /*out*/) {
     return {};
 }
 
@@ -116,7 +116,11 @@ std::span<const TableFunction> table_functions() {
           {"state", Type::string},
           {"status", Type::string},
           {"output_tables", Type::string}},
-         list_tracepoints},
+         list_nothing},
+        {"_HeapGrowthStacks",
+         "The heap growth profile of each node. It is empty, because Belfry does not record one.",
+         {{"asid", Type::int64, Semantic::asid}, {"heap", Type::string}},
+         list_nothing},
     };
     return all;
 }

@@ -24,7 +24,8 @@ Result<ScriptValue> find_variable(const ScriptScope& innermost, std::string_view
     for (const ScriptScope* scope = &innermost; scope != nullptr; scope = scope->parent) {
         if (const auto found = scope->variables.find(name); found != scope->variables.end()) return found->second;
     }
-    if (name == "px" || name == "pxviews") return make_error(Code::invalid, "unknown name '{0}'; add 'import {0}'", name);
+    if (name == "px" || name == "pxviews")
+        return make_error(Code::invalid, "unknown name '{0}'; add 'import {0}'", name);
     std::vector<std::string_view> known;
     for (const ScriptScope* scope = &innermost; scope != nullptr; scope = scope->parent) {
         for (const auto& variable : scope->variables)
@@ -53,7 +54,8 @@ class Interpreter {
         for (const EntryPoint& entry : script.entry_points) {
             const ScriptValue value = TRY(find_variable(globals, "function", entry.function));
             const auto* function = std::get_if<const ScriptFunction*>(&value);
-            if (function == nullptr) return wrong_value(fmt::format("'{}'", entry.function), "a function of the script", value);
+            if (function == nullptr)
+                return wrong_value(fmt::format("'{}'", entry.function), "a function of the script", value);
             Status status = run_entry_point(**function, entry, script.arguments);
             if (!status) return locate(status.take_error(), (*function)->definition->position, *(*function)->scope);
         }
@@ -74,7 +76,8 @@ class Interpreter {
             const ScriptArguments& source = entry.arguments.contains(parameter.name) ? entry.arguments : shared;
             const auto given = source.find(parameter.name);
             if (given == source.end()) continue;
-            auto value = parse_argument(compilation_, given->second, function.types[i]).context("argument '{}'", parameter.name);
+            auto value =
+                parse_argument(compilation_, given->second, function.types[i]).context("argument '{}'", parameter.name);
             if (!value) return locate(value.take_error(), parameter.position, *function.scope);
             arguments.keywords.emplace_back(parameter.name, value.take_value());
         }
@@ -116,7 +119,8 @@ class Interpreter {
         if (const auto found = modules_.find(name); found != modules_.end()) return found->second;
         if (name != "pxviews") return modules_[name] = TRY(make_native_module(compilation_, name));
         // The library gets its own px, because a script can assign to the attributes of a module.
-        ScriptScope& library = compilation_.scopes.emplace_back(ScriptScope{.name = name, .parent = &root_, .is_library = true});
+        ScriptScope& library =
+            compilation_.scopes.emplace_back(ScriptScope{.name = name, .parent = &root_, .is_library = true});
         auto imported = std::exchange(modules_, {});
         TRY(execute(pxviews_syntax().statements, library));
         modules_ = std::move(imported);
@@ -152,7 +156,8 @@ class Interpreter {
         }
         const DataFrame frame = TRY(as_frame(owner, fmt::format("'{}'", target.children[0].text)));
         const ScriptValue key = is_attribute ? ScriptValue() : TRY(evaluate(target.children[1], scope));
-        const std::string_view name = is_attribute ? std::string_view(target.text) : TRY(as_string(key, "a column name"));
+        const std::string_view name =
+            is_attribute ? std::string_view(target.text) : TRY(as_string(key, "a column name"));
         const Term term = TRY(as_term(value, "the value of a column"));
         scope.variables[target.children[0].text] = TRY(assign_column(compilation_, frame, name, term));
         return {};
@@ -168,7 +173,8 @@ class Interpreter {
 
     Result<ScriptValue> dispatch(const Syntax& syntax, const ScriptScope& scope) {
         if (depth_ > INTERPRETER_DEPTH_MAX)
-            return make_error(Code::invalid, "calls and expressions are nested deeper than the limit of {} levels", INTERPRETER_DEPTH_MAX);
+            return make_error(Code::invalid, "calls and expressions are nested deeper than the limit of {} levels",
+                              INTERPRETER_DEPTH_MAX);
         TRY(compilation_.charge(1));
         switch (syntax.kind) {
             case Syntax::Kind::name: return find_variable(scope, "name", syntax.text);
@@ -226,7 +232,8 @@ class Interpreter {
         if (!list.is_dict) {
             const int64_t index = TRY(as_integer(key, "a list index"));
             const auto size = static_cast<int64_t>(list.items.size());
-            if (index < -size || index >= size) return make_error(Code::invalid, "the list index {} is out of range", index);
+            if (index < -size || index >= size)
+                return make_error(Code::invalid, "the list index {} is out of range", index);
             return list.items[static_cast<size_t>(index < 0 ? index + size : index)];
         }
         TRY(compilation_.charge(list.items.size()));
@@ -243,7 +250,11 @@ class Interpreter {
         CallArguments operands;
         for (const Syntax& child : syntax.children)
             operands.positional.push_back(TRY(evaluate(child, scope)));
-        if (syntax.text == "add" && list_of(operands.positional[0]) != nullptr && list_of(operands.positional[1]) != nullptr)
+        const auto* first = std::get_if<Term>(operands.positional.data());
+        if (syntax.text == "invert" && first != nullptr && first->expression->type == table::Type::boolean)
+            return call_scalar("logicalNot", operands);  // as in pandas
+        if (syntax.text == "add" && list_of(operands.positional[0]) != nullptr &&
+            list_of(operands.positional[1]) != nullptr)
             return concatenate(operands.positional);
         return call_scalar(syntax.text, operands);
     }
@@ -278,7 +289,8 @@ class Interpreter {
                 arguments.positional.push_back(std::move(value));
             }
         }
-        if (const auto* function = std::get_if<const ScriptFunction*>(&target)) return call_function(**function, std::move(arguments));
+        if (const auto* function = std::get_if<const ScriptFunction*>(&target))
+            return call_function(**function, std::move(arguments));
         return call_native(target, arguments);
     }
 
@@ -293,19 +305,22 @@ class Interpreter {
             return ScriptValue(TRY(cast_term(compilation_, term, **type)));
         }
         // Pixie's table functions take arguments that select agents. There is only one here.
-        if (const auto* function = std::get_if<const TableFunction*>(&target)) return read_table_function(compilation_, **function);
+        if (const auto* function = std::get_if<const TableFunction*>(&target))
+            return read_table_function(compilation_, **function);
         if (const auto* function = std::get_if<FunctionName>(&target)) return call_scalar(function->name, arguments);
         return make_error(Code::invalid, "{} cannot be called", describe(target));
     }
 
     Result<ScriptValue> call_scalar(std::string_view name, const CallArguments& arguments) {
         if (!has_scalar_function(name))
-            return make_error(Code::invalid, "px.{0} is an aggregate function; use it as in df.agg(x=('column', px.{0}))", name);
+            return make_error(Code::invalid,
+                              "px.{0} is an aggregate function; use it as in df.agg(x=('column', px.{0}))", name);
         if (!arguments.keywords.empty()) return make_error(Code::invalid, "px.{} takes no keyword arguments", name);
         std::vector<Term> terms;
         for (const ScriptValue& value : arguments.positional) {
             const auto* term = std::get_if<Term>(&value);
-            if (term == nullptr) return wrong_value(fmt::format("an argument of '{}'", name), "a column or a constant", value);
+            if (term == nullptr)
+                return wrong_value(fmt::format("an argument of '{}'", name), "a column or a constant", value);
             terms.push_back(*term);
         }
         return ScriptValue(TRY(call_term(compilation_, name, std::move(terms))));
@@ -313,11 +328,12 @@ class Interpreter {
 
     Result<ScriptValue> call_function(const ScriptFunction& function, CallArguments arguments) {
         if (++call_depth_ > CALL_DEPTH_MAX)
-            return make_error(Code::invalid, "calls are nested deeper than the limit of {}; PxL has no recursion", CALL_DEPTH_MAX);
+            return make_error(Code::invalid, "calls are nested deeper than the limit of {}; PxL has no recursion",
+                              CALL_DEPTH_MAX);
         TRY(compilation_.charge(1 + function.types.size()));
         std::vector<ScriptValue> values = TRY(match_arguments(function, std::move(arguments)));
-        ScriptScope& locals =
-            compilation_.scopes.emplace_back(ScriptScope{.parent = function.scope, .is_library = function.scope->is_library});
+        ScriptScope& locals = compilation_.scopes.emplace_back(
+            ScriptScope{.parent = function.scope, .is_library = function.scope->is_library});
         for (size_t i = 0; i < values.size(); ++i)
             locals.variables[function.definition->parameters[i].name] = std::move(values[i]);
         Result<ScriptValue> result = execute(function.definition->body, locals);
@@ -336,7 +352,10 @@ class Interpreter {
 
 }  // namespace
 
-Status interpret(Compilation& compilation, const ScriptSyntax& syntax, const Script& script, SourcePosition& error_position) {
+Status interpret(Compilation& compilation,
+                 const ScriptSyntax& syntax,
+                 const Script& script,
+                 SourcePosition& error_position) {
     return Interpreter(compilation, error_position).run(syntax, script);
 }
 

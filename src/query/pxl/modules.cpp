@@ -13,7 +13,8 @@ using table::Semantic;
 using table::Type;
 
 constexpr ScriptType PYTHON_TYPES[] = {
-    {"str", Type::string}, {"int", Type::int64}, {"float", Type::float64}, {"bool", Type::boolean}, {"list", std::nullopt},
+    {"str", Type::string},   {"int", Type::int64},   {"float", Type::float64},
+    {"bool", Type::boolean}, {"list", std::nullopt},
 };
 
 constexpr ScriptType PX_TYPES[] = {
@@ -76,7 +77,8 @@ Result<ScriptValue> px_make_upid(Compilation& /*compilation*/, const CallArgumen
     const auto asid = static_cast<uint64_t>(TRY(as_integer(arguments.positional[0], "'asid'")));
     const auto pid = static_cast<uint64_t>(TRY(as_integer(arguments.positional[1], "'pid'")));
     const auto start = static_cast<uint64_t>(TRY(as_integer(arguments.positional[2], "'ts_ns'")));
-    if (asid > UINT32_MAX || pid > UINT32_MAX) return make_error(Code::invalid, "'asid' and 'pid' must be from 0 to {}", UINT32_MAX);
+    if (asid > UINT32_MAX || pid > UINT32_MAX)
+        return make_error(Code::invalid, "'asid' and 'pid' must be from 0 to {}", UINT32_MAX);
     const table::Uint128 upid = table::make_upid(static_cast<uint32_t>(asid), static_cast<uint32_t>(pid), start);
     return ScriptValue(constant_term(Type::uint128, upid, Semantic::upid));
 }
@@ -102,8 +104,8 @@ const Function& script_reference_function(size_t argument_pairs) {
     static const std::vector<Function> overloads = [] {
         std::vector<Function> functions;
         for (size_t pairs = 0; pairs <= REFERENCE_ARGUMENTS_MAX; ++pairs)
-            functions.push_back({"script_reference", std::vector(2 + 2 * pairs, Type::string), Type::string, script_reference_kernel,
-                                 "A link to a script.", Semantic::script_reference});
+            functions.push_back({"script_reference", std::vector(2 + 2 * pairs, Type::string), Type::string,
+                                 script_reference_kernel, "A link to a script.", Semantic::script_reference});
         return functions;
     }();
     return overloads[argument_pairs];
@@ -115,7 +117,8 @@ Result<ScriptValue> px_script_reference(Compilation& compilation, const CallArgu
         const auto* dict = std::get_if<const ScriptList*>(&args);
         if (dict == nullptr || !(*dict)->is_dict) return wrong_value("'args'", "a dictionary", args);
         if ((*dict)->items.size() > 2 * REFERENCE_ARGUMENTS_MAX)
-            return make_error(Code::invalid, "a script reference has more than the limit of {} arguments", REFERENCE_ARGUMENTS_MAX);
+            return make_error(Code::invalid, "a script reference has more than the limit of {} arguments",
+                              REFERENCE_ARGUMENTS_MAX);
         values.insert(values.end(), (*dict)->items.begin(), (*dict)->items.end());
     }
     std::vector<Term> terms;
@@ -127,7 +130,7 @@ Result<ScriptValue> px_script_reference(Compilation& compilation, const CallArgu
 }
 
 Status check_export(const Environment& environment) {
-    if (!environment.may_export) return make_error(Code::invalid, "px.export needs the permission to export data");
+    if (!environment.may_export) return make_error(Code::invalid, "px.export needs the permission pxl-export");
     return make_error(Code::invalid, "px.export is not supported; use px.display");
 }
 
@@ -168,14 +171,17 @@ ScriptScope* make_px(Compilation& compilation) {
         for (const Builtin& builtin : family)
             px.variables[builtin.name] = &builtin;
     }
-    px.variables["otel"] = &compilation.scopes.emplace_back(ScriptScope{.name = "px.otel", .check_access = check_export});
-    px.variables["plugin"] = &compilation.scopes.emplace_back(ScriptScope{.name = "px.plugin", .check_access = check_plugin});
+    px.variables["otel"] =
+        &compilation.scopes.emplace_back(ScriptScope{.name = "px.otel", .check_access = check_export});
+    px.variables["plugin"] =
+        &compilation.scopes.emplace_back(ScriptScope{.name = "px.plugin", .check_access = check_plugin});
     return &px;
 }
 
 Result<ScriptScope*> make_pxtrace(Compilation& compilation) {
-    if (!compilation.environment.may_trace) return make_error(Code::invalid, "pxtrace needs the permission to deploy tracepoints");
-    return make_error(Code::invalid, "pxtrace is not supported: scripts cannot deploy tracepoints or bpftrace programs");
+    if (!compilation.environment.may_trace) return make_error(Code::invalid, "pxtrace needs the permission pxl-trace");
+    return make_error(Code::invalid,
+                      "pxtrace is not supported: scripts cannot deploy tracepoints or bpftrace programs");
 }
 
 }  // namespace

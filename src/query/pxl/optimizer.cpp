@@ -14,6 +14,8 @@ namespace {
 
 /// The maps that one filter or limit may pass. Each is copied, so this bounds the optimizer's work.
 constexpr size_t PUSHDOWN_DISTANCE_MAX = 64;
+/// Each scan has its own copy of a hint. A longer string is left to the filter.
+constexpr size_t HINT_BYTES_MAX = 256;
 
 /// Rewritten nodes with several consumers. A rule must not absorb one, because its work would be done twice.
 using SharedNodes = std::unordered_set<const Node*>;
@@ -72,8 +74,11 @@ bool is_call_of(const Expression& expression, std::string_view function) {
 NodePtr push_filter(const ExpressionPtr& predicate, const NodePtr& input, const SharedNodes& shared, size_t distance) {
     const MapOp* map = distance < PUSHDOWN_DISTANCE_MAX ? exclusive_map(input, shared) : nullptr;
     bool passes = map != nullptr;
-    if (passes) visit_columns(*predicate, [&](size_t column) { passes &= map->columns[column]->kind == Expression::Kind::column; });
-    if (passes) return with_input(*input, push_filter(inline_map(predicate, *map), input->inputs[0], shared, distance + 1));
+    if (passes)
+        visit_columns(*predicate,
+                      [&](size_t column) { passes &= map->columns[column]->kind == Expression::Kind::column; });
+    if (passes)
+        return with_input(*input, push_filter(inline_map(predicate, *map), input->inputs[0], shared, distance + 1));
     // With a scan of its own, the filter can give it hints. Scans that stay identical are shared again later.
     const bool is_scan = std::holds_alternative<ScanOp>(input->op);
     return own_node({input->relation, {is_scan ? own_node(*input) : input}, FilterOp{predicate}});
@@ -94,7 +99,8 @@ NodePtr push_down(const Node& /*original*/, Node node, const SharedNodes& shared
     if (const auto* limit = std::get_if<LimitOp>(&node.op)) return push_limit(limit->rows, node.inputs[0], shared, 0);
     const auto* filter = std::get_if<FilterOp>(&node.op);
     if (filter == nullptr) return own_node(std::move(node));
-    if (filter->predicate->kind != Expression::Kind::constant) return push_filter(filter->predicate, node.inputs[0], shared, 0);
+    if (filter->predicate->kind != Expression::Kind::constant)
+        return push_filter(filter->predicate, node.inputs[0], shared, 0);
     return filter->predicate->value->integers[0] != 0 ? node.inputs[0] : push_limit(0, node.inputs[0], shared, 0);
 }
 
@@ -109,7 +115,8 @@ void collect_equalities(const Expression& predicate, Equalities& out) {
     for (size_t side = 0; side < 2 && is_call_of(predicate, "equal"); ++side) {
         const Expression& column = *predicate.arguments[side];
         const Expression& value = *predicate.arguments[1 - side];
-        if (column.kind == Expression::Kind::column && value.kind == Expression::Kind::constant && value.type == table::Type::string)
+        if (column.kind == Expression::Kind::column && value.kind == Expression::Kind::constant &&
+            value.type == table::Type::string)
             out[column.column] = value.value->string_at(0);
     }
 }
@@ -138,13 +145,16 @@ Status add_scan_hints(Plan& plan, query::Context& context) {
         const Equalities own = input_equalities(**node, demands[node->get()]);
         for (const NodePtr& input : (*node)->inputs) {
             Equalities& common = demands.try_emplace(input.get(), own).first->second;
-            std::erase_if(common, [&](const auto& entry) { return !own.contains(entry.first) || own.at(entry.first) != entry.second; });
+            std::erase_if(common, [&](const auto& entry) {
+                return !own.contains(entry.first) || own.at(entry.first) != entry.second;
+            });
         }
     }
     return rewrite_plan(plan, context, [&](const Node& original, Node node, const SharedNodes& /*shared*/) {
         if (auto* scan = std::get_if<ScanOp>(&node.op)) {
             for (const auto& [column, value] : demands[&original])
-                scan->request.hints.push_back({scan->request.columns[column], std::string(value)});
+                if (value.size() <= HINT_BYTES_MAX)
+                    scan->request.hints.push_back({scan->request.columns[column], std::string(value)});
         }
         return own_node(std::move(node));
     });

@@ -49,7 +49,7 @@ constexpr UnsupportedPython UNSUPPORTED_PYTHON[] = {
     {" is ", "; use =="},
     {" & && ", "; use 'and'"},
     {" | || ", "; use 'or'"},
-    {" ~ ! ", "; use 'not'"},
+    {" ! ", "; use 'not'"},
     {" <> ", "; use !="},
     {" ** ", "; use px.pow"},
     {" // ", "; use px.floor(a / b)"},
@@ -94,7 +94,9 @@ class ScriptParser {
     }
 
   private:
-    [[nodiscard]] const Token& peek(size_t ahead = 0) const { return tokens_[std::min(next_ + ahead, tokens_.size() - 1)]; }
+    [[nodiscard]] const Token& peek(size_t ahead = 0) const {
+        return tokens_[std::min(next_ + ahead, tokens_.size() - 1)];
+    }
     [[nodiscard]] bool at(std::string_view text, size_t ahead = 0) const {
         return peek(ahead).kind != Token::Kind::string && peek(ahead).text == text;
     }
@@ -118,7 +120,8 @@ class ScriptParser {
     }
 
     Error too_deep(SourcePosition position) {
-        return fail(position, fmt::format("the script is nested deeper than the limit of {} levels", SCRIPT_NESTING_MAX));
+        return fail(position,
+                    fmt::format("the script is nested deeper than the limit of {} levels", SCRIPT_NESTING_MAX));
     }
 
     Status expect(std::string_view text) {
@@ -159,7 +162,8 @@ class ScriptParser {
         const Syntax& target = statement.target;
         const bool is_member = target.kind == Syntax::Kind::attribute || target.kind == Syntax::Kind::subscript;
         if ((is_member ? target.children[0] : target).kind != Syntax::Kind::name)
-            return fail(statement.position, "the target of an assignment must be one variable, df.column or df['column']");
+            return fail(statement.position,
+                        "the target of an assignment must be one variable, df.column or df['column']");
         statement.value = TRY(expressions());
         if (at("=")) return fail(peek().position, "chained assignments are not supported in PxL");
         return {};
@@ -208,9 +212,11 @@ class ScriptParser {
         parameter.position = peek().position;
         if (at("*") || at("**")) return fail(parameter.position, "variable arguments are not supported in PxL");
         if (out.size() == FRAME_COLUMNS_MAX)
-            return fail(parameter.position, fmt::format("a function has more than the limit of {} parameters", out.size()));
+            return fail(parameter.position,
+                        fmt::format("a function has more than the limit of {} parameters", out.size()));
         parameter.name = TRY(identifier("a parameter name"));
-        if (std::any_of(out.begin(), out.end(), [&](const ParameterSyntax& other) { return other.name == parameter.name; }))
+        if (std::any_of(out.begin(), out.end(),
+                        [&](const ParameterSyntax& other) { return other.name == parameter.name; }))
             return fail(parameter.position, fmt::format("duplicate parameter '{}'", parameter.name));
         if (accept(":")) parameter.annotation = TRY(expression());
         if (accept("=")) parameter.default_value = TRY(expression());
@@ -247,7 +253,8 @@ class ScriptParser {
         if (++depth_ > SCRIPT_NESTING_MAX) return too_deep(peek().position);
         Syntax node = TRY(prefixed());
         bool compared = false;
-        for (const InfixOperator* infix = at_infix(); infix != nullptr && infix->precedence > above; infix = at_infix()) {
+        for (const InfixOperator* infix = at_infix(); infix != nullptr && infix->precedence > above;
+             infix = at_infix()) {
             const SourcePosition position = tokens_[next_++].position;
             if (infix->precedence == Precedence::comparison && std::exchange(compared, true))
                 return fail(position, "chained comparisons are not supported in PxL; join them with 'and'");
@@ -269,8 +276,8 @@ class ScriptParser {
         Syntax node{.kind = Syntax::Kind::operation, .position = peek().position};
         if (accept("+")) return expression(Precedence::sign);
         const bool is_not = accept("not");
-        if (!is_not && !accept("-")) return postfixed();
-        node.text = is_not ? "logicalNot" : "negate";
+        node.text = is_not ? "logicalNot" : accept("-") ? "negate" : accept("~") ? "invert" : "";
+        if (node.text.empty()) return postfixed();
         TRY(adopt(node, expression(is_not ? Precedence::negation : Precedence::sign)));
         return node;
     }
@@ -360,7 +367,10 @@ class ScriptParser {
         std::string digits = lower(token.text);
         std::erase(digits, '_');
         Syntax node{.kind = Syntax::Kind::integer, .position = token.position};
-        const int base = digits.starts_with("0x") ? 16 : digits.starts_with("0o") ? 8 : digits.starts_with("0b") ? 2 : 10;
+        const int base = digits.starts_with("0x")   ? 16
+                         : digits.starts_with("0o") ? 8
+                         : digits.starts_with("0b") ? 2
+                                                    : 10;
         const char* end = digits.data() + digits.size();
         const auto parsed = std::from_chars(digits.data() + (base == 10 ? 0 : 2), end, node.integer, base);
         if (parsed.ptr == end && parsed.ec == std::errc()) return node;

@@ -18,7 +18,8 @@ constexpr int64_t MINUTE_NS = 60 * SECOND_NS;
 constexpr int64_t HOUR_NS = 60 * MINUTE_NS;
 constexpr int64_t DAY_NS = 24 * HOUR_NS;
 
-constexpr std::string_view TIME_FORMATS[] = {"%Y-%m-%d %H:%M:%S %z", "%Y-%m-%dT%H:%M:%S%z", "%Y-%m-%d %H:%M:%S", "%Y-%m-%d"};
+constexpr std::string_view TIME_FORMATS[] = {"%Y-%m-%d %H:%M:%S %z", "%Y-%m-%dT%H:%M:%S%z", "%Y-%m-%d %H:%M:%S",
+                                             "%Y-%m-%d"};
 
 /// Reads a time with the directives %Y %m %d %H %M %S %z and %%. Seconds may have a fraction, and the default zone is UTC.
 class TimeReader {
@@ -35,7 +36,8 @@ class TimeReader {
             if (i == std::string_view::npos) return std::nullopt;
             directive(format[i]);
         }
-        const std::chrono::year_month_day date{std::chrono::year(year_), std::chrono::month(static_cast<unsigned>(month_)),
+        const std::chrono::year_month_day date{std::chrono::year(year_),
+                                               std::chrono::month(static_cast<unsigned>(month_)),
                                                std::chrono::day(static_cast<unsigned>(day_))};
         constexpr int first_year = 1678;  // the range of 64-bit nanoseconds
         constexpr int last_year = 2261;
@@ -115,8 +117,10 @@ Result<ScriptValue> scaled_duration(const ScriptValue& count, int64_t unit_ns) {
     const table::Column* constant = constant_of(count);
     const bool is_real = constant != nullptr && constant->type == table::Type::float64;
     const int64_t whole = is_real ? 0 : TRY(as_integer(count, "the number of time units"));
-    const double duration_ns = (is_real ? constant->floats[0] : static_cast<double>(whole)) * static_cast<double>(unit_ns);
-    if (!(std::abs(duration_ns) < range_ns)) return make_error(Code::invalid, "the duration does not fit in 64-bit nanoseconds");
+    const double duration_ns =
+        (is_real ? constant->floats[0] : static_cast<double>(whole)) * static_cast<double>(unit_ns);
+    if (!(std::abs(duration_ns) < range_ns))
+        return make_error(Code::invalid, "the duration does not fit in 64-bit nanoseconds");
     return integer_value(is_real ? std::llround(duration_ns) : whole * unit_ns);
 }
 
@@ -136,7 +140,7 @@ Result<ScriptValue> px_parse_duration(Compilation& /*compilation*/, const CallAr
 }
 
 Result<ScriptValue> px_parse_time(Compilation& compilation, const CallArguments& arguments) {
-    const int64_t time_ns = TRY(as_time(arguments.positional[0], "the time", compilation.environment.now_ns));
+    const int64_t time_ns = TRY(as_time(arguments.positional[0], "the argument", compilation.environment.now_ns));
     return ScriptValue(constant_term(table::Type::time64ns, time_ns));
 }
 
@@ -144,7 +148,8 @@ Result<ScriptValue> px_strptime(Compilation& /*compilation*/, const CallArgument
     const std::string_view text = TRY(as_string(arguments.positional[0], "the date"));
     const std::string_view format = TRY(as_string(arguments.positional[1], "the format"));
     if (const auto time_ns = TimeReader(text).read(format)) return integer_value(*time_ns);
-    return make_error(Code::invalid, "'{:.60}' does not match the format '{:.60}' (directives: %Y %m %d %H %M %S %z)", text, format);
+    return make_error(Code::invalid, "'{:.60}' does not match the format '{:.60}' (directives: %Y %m %d %H %M %S %z)",
+                      text, format);
 }
 
 /// Rounds toward zero, to the largest unit that fits.
@@ -163,7 +168,8 @@ Result<ScriptValue> px_format_duration(Compilation& compilation, const CallArgum
 Result<int64_t> as_time(const ScriptValue& value, std::string_view what, int64_t now_ns) {
     const table::Column* constant = constant_of(value);
     if (constant != nullptr && table::is_integer(constant->type)) return constant->integers[0];
-    if (constant == nullptr || constant->type != table::Type::string) return wrong_value(what, "a string or an integer", value);
+    if (constant == nullptr || constant->type != table::Type::string)
+        return wrong_value(what, "a string or an integer", value);
     const std::string_view text = trim_blanks(constant->string_at(0));
     if (const auto time_ns = parse_int(text); time_ns && *time_ns >= 0) return *time_ns;
     if (const auto offset_ns = signed_duration_ns(text)) {
@@ -172,7 +178,8 @@ Result<int64_t> as_time(const ScriptValue& value, std::string_view what, int64_t
     for (const std::string_view format : TIME_FORMATS) {
         if (const auto time_ns = TimeReader(text).read(format)) return *time_ns;
     }
-    return make_error(Code::invalid, "{} must be a time such as '-5m' or '2026-01-31 18:00:00 +0000', not '{:.60}'", what, text);
+    return make_error(Code::invalid, "{} must be a time such as '-5m' or '2026-01-31 18:00:00 +0000', not '{:.60}'",
+                      what, text);
 }
 
 std::span<const Builtin> time_builtins() {

@@ -10,6 +10,7 @@ namespace belfry::pxl {
 namespace {
 
 constexpr size_t STEPS_PER_CHECK = 1024;
+constexpr uint64_t BYTES_PER_STEP = 256;  // a plan column: a field and an expression
 constexpr size_t LISTED_NAMES_MAX = 30;
 
 std::optional<std::string_view> closest_name(std::string_view name, std::span<const std::string_view> known) {
@@ -19,7 +20,8 @@ std::optional<std::string_view> closest_name(std::string_view name, std::span<co
     for (const std::string_view candidate : known) {
         const bool lacks_suffix = candidate.starts_with(name) && candidate.substr(name.size()) == ".beta";
         if (lacks_suffix) return candidate;
-        if (std::max(candidate.size(), name.size()) - std::min(candidate.size(), name.size()) >= best_distance) continue;
+        if (std::max(candidate.size(), name.size()) - std::min(candidate.size(), name.size()) >= best_distance)
+            continue;
         const size_t distance = edit_distance(lowered, lower(candidate));
         if (distance >= best_distance) continue;
         best = candidate;
@@ -33,8 +35,13 @@ std::optional<std::string_view> closest_name(std::string_view name, std::span<co
 Status Compilation::charge(size_t step_count) {
     const size_t before = std::exchange(steps, steps + step_count);
     if (steps > COMPILE_STEPS_MAX)
-        return make_error(Code::invalid, "the script is too complex: compiling it exceeds the limit of {} steps", COMPILE_STEPS_MAX);
-    return before / STEPS_PER_CHECK == steps / STEPS_PER_CHECK ? Status() : context.check();
+        return make_error(Code::invalid, "the script is too complex: compiling it exceeds the limit of {} steps",
+                          COMPILE_STEPS_MAX);
+    if (before / STEPS_PER_CHECK == steps / STEPS_PER_CHECK) return {};
+    const uint64_t bytes = steps * BYTES_PER_STEP - charged_bytes;
+    TRY(context.charge_memory(bytes));
+    charged_bytes += bytes;
+    return context.check();
 }
 
 std::string describe(const ScriptValue& value) {
@@ -105,7 +112,8 @@ const ScriptList* list_of(const ScriptValue& value) {
 
 const table::Column* constant_of(const ScriptValue& value) {
     const auto* term = std::get_if<Term>(&value);
-    return term != nullptr && term->expression->kind == Expression::Kind::constant ? term->expression->value.get() : nullptr;
+    return term != nullptr && term->expression->kind == Expression::Kind::constant ? term->expression->value.get()
+                                                                                   : nullptr;
 }
 
 }  // namespace belfry::pxl

@@ -129,8 +129,9 @@ struct Compilation {
     std::deque<ScriptFunction> functions;
     size_t steps = 0;
     size_t nodes = 0;
+    uint64_t charged_bytes = 0;  // to `context`; the owner releases them
 
-    /// Counts work, and checks for cancellation.
+    /// Counts work and memory, and checks for cancellation.
     [[nodiscard]] Status charge(size_t step_count);
 };
 
