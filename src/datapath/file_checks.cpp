@@ -6,11 +6,13 @@
 #include "catalog/database_file.h"
 #include "catalog/secret.h"
 #include "catalog/sqlite_wal.h"
+#include "journal/format.h"
 #include "journal/inventory.h"
 #include "journal/verify.h"
 #include "kafka/compacted_file.h"
 #include "raft/files.h"
 #include "store/shelf/manifest.h"
+#include "store/table/table_file.h"
 
 #include <fnmatch.h>
 
@@ -67,6 +69,11 @@ Status check_compacted(FileSystem& files, const std::string& path, const ReadPac
     return TRY(kafka::CompactedFile::open(files, path))->verify(pace);
 }
 
+Status check_captured_rows(FileSystem&, const std::string& path, const ReadPace& pace) {
+    const kv::Findings findings = TRY(kv::verify(path, store::check_table_file_values, pace));
+    return findings.clean() ? Status() : make_error(Code::damaged, "{}", findings.describe());
+}
+
 Status check_sqlite(FileSystem&, const std::string& path, const ReadPace& pace) {
     return catalog::verify_database(path, pace);
 }
@@ -99,6 +106,7 @@ constexpr FileKind FILE_KINDS[] = {
     {"trends/counts", whole_file<check_trailing_crc>, Impact::data_loss},
     {"alarms/windows", whole_file<check_trailing_crc>, Impact::recoverable},
     {"forward/*.position", whole_file<check_trailing_crc>, Impact::recoverable},
+    {"capture/*.mdb", check_captured_rows, Impact::recoverable},
     {"identity.key", whole_file<check_token_key>, Impact::data_loss},
     {"tls/*.pem", whole_file<check_text<TextFormat::text>>, Impact::recoverable},
     {"clock", whole_file<check_text<TextFormat::text>>, Impact::recoverable},

@@ -71,6 +71,7 @@ inline constexpr Entry CERTIFICATES{.name = "tls", .in_backup = true, .is_secret
 inline constexpr Entry CLOCK{.name = "clock", .in_backup = true};
 inline constexpr Entry FORWARD_POSITIONS{.name = "forward"};
 inline constexpr Entry TRANSFORM_POSITION{.name = "transform.position"};
+inline constexpr Entry CAPTURED_TABLES{.name = "capture", .is_secret = true};
 inline constexpr Entry SNAPSHOTS{.name = "snapshots"};
 inline constexpr Entry NODE_FILE{.name = "cluster.json"};
 inline constexpr Entry REMOVED_MARKER{.name = "cluster.removed"};
@@ -106,6 +107,7 @@ inline constexpr Entry ENTRIES[] = {entry::WAL,
                                     entry::CLOCK,
                                     entry::FORWARD_POSITIONS,
                                     entry::TRANSFORM_POSITION,
+                                    entry::CAPTURED_TABLES,
                                     entry::SNAPSHOTS,
                                     entry::NODE_FILE,
                                     entry::REMOVED_MARKER,
@@ -154,6 +156,7 @@ class Layout {
     [[nodiscard]] std::string clock() const { return path_of(entry::CLOCK); }
     [[nodiscard]] std::string forward() const { return path_of(entry::FORWARD_POSITIONS); }
     [[nodiscard]] std::string transform_position() const { return path_of(entry::TRANSFORM_POSITION); }
+    [[nodiscard]] std::string captured_tables() const { return path_of(entry::CAPTURED_TABLES); }
     [[nodiscard]] std::string snapshots() const { return path_of(entry::SNAPSHOTS); }
     [[nodiscard]] std::string config_files() const { return path_of(entry::CONFIG_FILES); }
     [[nodiscard]] std::string demo_rules() const { return path_of(entry::DEMO_RULES); }

@@ -184,11 +184,17 @@ std::shared_ptr<const table::Process> ProcessRegistry::find(const table::Uint128
     return processes_.find(upid);
 }
 
-void ProcessRegistry::restore(const table::Uint128& upid, const table::Process& process, int64_t last_seen_ns) {
+void ProcessRegistry::restore(const store::PersistedProcess& persisted) {
+    const table::Process& process = *persisted.process;
     const std::lock_guard lock(mutex_);
-    if (processes_.is_running(upid)) return;
-    processes_.put(upid, {process.name, process.command_line, *process.workload}, last_seen_ns);
-    processes_.mark_exited(upid, last_seen_ns);
+    processes_.put_exited(persisted.upid, {process.name, process.command_line, *process.workload}, persisted.first_ns,
+                          persisted.last_ns);
+}
+
+store::TablePersistenceOptions ProcessRegistry::persistence_options(std::string directory) {
+    return {.directory = std::move(directory),
+            .find_process = [this](const table::Uint128& upid) { return find(upid); },
+            .restore_process = [this](const store::PersistedProcess& persisted) { restore(persisted); }};
 }
 
 }  // namespace belfry::capture

@@ -5,6 +5,7 @@
 #include "capture/process/process_resolver.h"
 #include "capture/process/process_table.h"
 #include "ingest/host/decode.h"
+#include "store/table/table_persistence.h"
 #include "table/metadata.h"
 #include "table/schemas.h"
 
@@ -58,7 +59,9 @@ class ProcessRegistry {
     /// One process, without building a snapshot. Null if it is unknown.
     [[nodiscard]] std::shared_ptr<const table::Process> find(const table::Uint128& upid) const;
     /// Adds a process of an earlier run as exited. A scan corrects that if it still runs.
-    void restore(const table::Uint128& upid, const table::Process& process, int64_t last_seen_ns);
+    void restore(const store::PersistedProcess& persisted);
+    /// Connects `find` and `restore` to the files of captured rows. The registry outlives the result.
+    [[nodiscard]] store::TablePersistenceOptions persistence_options(std::string directory);
 
     [[nodiscard]] const ProcessRegistryOptions& options() const { return options_; }
 

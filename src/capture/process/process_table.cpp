@@ -36,6 +36,13 @@ void ProcessTable::put(const table::Uint128& upid, ProcessIdentity identity, int
     enforce_limit(upid);
 }
 
+void ProcessTable::put_exited(const table::Uint128& upid, ProcessIdentity identity, int64_t first_ns, int64_t last_ns) {
+    const auto known = entries_.find(upid);
+    if (known != entries_.end() && (known->second.running || known->second.exit_ns >= last_ns)) return;
+    put(upid, std::move(identity), first_ns);
+    mark_exited(upid, last_ns);
+}
+
 ProcessTable::Group& ProcessTable::join(table::Workload workload) {
     Group& group = groups_[workload.pod_id];
     if (!group.workload) {

@@ -21,6 +21,8 @@ class ProcessTable {
 
     /// Adds a running process, or replaces what is known about it.
     void put(const table::Uint128& upid, ProcessIdentity identity, int64_t now_ns);
+    /// Adds a process that was active in a time range. Does nothing if it is known to have run later.
+    void put_exited(const table::Uint128& upid, ProcessIdentity identity, int64_t first_ns, int64_t last_ns);
     /// Does nothing if the process is unknown or has exited.
     void mark_exited(const table::Uint128& upid, int64_t exit_ns);
     /// Removes the processes that exited before a time.

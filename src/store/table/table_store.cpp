@@ -67,7 +67,8 @@ void TableStore::append(table::TableId id, std::span<const table::Cell> row) {
 
 void TableStore::seal(Table& target) {
     const size_t rows = target.hot_rows();
-    if (rows != 0) add_sealed(target, target.hot->seal(), target.next_row - rows);
+    if (rows != 0)
+        add_sealed(target, {target.next_row - rows, std::make_shared<const SealedBatch>(target.hot->seal())});
 }
 
 void TableStore::close_hot_batch(Table& target) {
@@ -76,8 +77,8 @@ void TableStore::close_hot_batch(Table& target) {
     account_hot_batch(target);
 }
 
-void TableStore::add_sealed(Table& target, SealedBatch batch, uint64_t first_row) {
-    target.sealed.push_back({first_row, std::make_shared<const SealedBatch>(std::move(batch))});
+void TableStore::add_sealed(Table& target, NumberedBatch sealed) {
+    target.sealed.push_back(std::move(sealed));
     const size_t bytes = target.sealed.back().batch->memory_bytes();
     target.sealed_bytes += bytes;
     bytes_ += bytes;
@@ -192,15 +193,16 @@ std::vector<NumberedBatch> TableStore::sealed_batches(table::TableId id, uint64_
     return {std::partition_point(source->sealed.begin(), source->sealed.end(), earlier), source->sealed.end()};
 }
 
-void TableStore::restore(table::TableId id, SealedBatch batch) {
+uint64_t TableStore::restore(table::TableId id, std::shared_ptr<const SealedBatch> batch) {
     const std::lock_guard lock(mutex_);
     Table& target = open(id);
     close_hot_batch(target);
-    target.captured_since_ns = std::min(target.captured_since_ns.value_or(INT64_MAX), batch.extent.min_ns);
+    target.captured_since_ns = std::min(target.captured_since_ns.value_or(INT64_MAX), batch->extent.min_ns);
     const uint64_t first_row = target.next_row;
-    target.next_row += batch.extent.rows;
-    add_sealed(target, std::move(batch), first_row);
+    target.next_row += batch->extent.rows;
+    add_sealed(target, {first_row, std::move(batch)});
     enforce_budget();
+    return target.next_row;
 }
 
 }  // namespace belfry::store

@@ -51,8 +51,9 @@ class TableStore : public table::RowSink {
     void seal_all();
     /// The sealed batches that begin at or after a row number.
     [[nodiscard]] std::vector<NumberedBatch> sealed_batches(table::TableId id, uint64_t from_row) const;
-    /// Appends a batch of an earlier run, within the budget.
-    void restore(table::TableId id, SealedBatch batch);
+    /// Appends a batch of an earlier run, within the budget. Returns the number of the next row.
+    uint64_t restore(table::TableId id, std::shared_ptr<const SealedBatch> batch);
+    [[nodiscard]] const TableStoreOptions& options() const { return options_; }
 
   private:
     struct Table;
@@ -61,7 +62,7 @@ class TableStore : public table::RowSink {
     [[nodiscard]] Table& open(table::TableId id);
     void seal(Table& target);
     void close_hot_batch(Table& target);
-    void add_sealed(Table& target, SealedBatch batch, uint64_t first_row);
+    void add_sealed(Table& target, NumberedBatch sealed);
     void release(Table& target, const SealedBatch& batch);
     void account_hot_batch(Table& target);
     void enforce_budget();
