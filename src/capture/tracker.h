@@ -13,13 +13,21 @@
 
 namespace belfry::capture {
 
+/// The process and the socket on which an exchange was seen.
+struct ExchangeSide {
+    table::Uint128 upid;
+    Role role = Role::unknown;
+    Protocol protocol = Protocol::unknown;
+    Endpoint local;
+    Endpoint remote;
+};
+
 /// Each is optional and is called on the tracker's thread. Views are valid during the call.
 struct TrackerCallbacks {
     /// The bytes on the wire are of no known protocol, or are encrypted. Plaintext from a TLS library is still wanted.
     std::function<void(uint64_t socket_id)> ignore_data;
     /// Follows each row of a protocol table, after redaction. The exchange's `path` has no query string.
-    std::function<void(const table::Uint128& upid, Role role, const Endpoint& remote, Protocol, const Exchange&)>
-        on_exchange;
+    std::function<void(const ExchangeSide& side, const Exchange& exchange)> on_exchange;
     std::function<void(std::string_view address, std::string_view name)> on_dns_answer;
 };
 

@@ -38,8 +38,9 @@ void ExchangeWriter::emit(const Exchange& exchange) {
     for (std::string_view* text : {&redacted.operation, &redacted.path, &redacted.host})
         *text = clean(*text);
     const Conversation& conversation = layer_->conversation;
-    callbacks_.on_exchange(connection_->upid, conversation.role(), connection_->remote.endpoint,
-                           conversation.protocol(), redacted);
+    callbacks_.on_exchange({connection_->upid, conversation.role(), conversation.protocol(),
+                            connection_->local.endpoint, connection_->remote.endpoint},
+                           redacted);
 }
 
 void ExchangeWriter::resolved(const Endpoint& address, std::string_view name) {

@@ -16,14 +16,17 @@ constexpr size_t SEGMENT_VALUES_MAX = 24;
 // In `lines`, the segment that was found to be variable, as opposed to one that looks like an ID.
 constexpr std::string_view VARIABLE = "{}";
 
-/// Numbers, UUIDs, hashes, dates, email addresses and encoded text, but not `v2`, `s3` or `oauth2`.
+/// Numbers, UUIDs, hashes, tokens, dates, email addresses and encoded text, but not `v2`, `s3` or `oauth2`.
 bool looks_like_id(std::string_view segment) {
     const auto digits =
         static_cast<size_t>(std::count_if(segment.begin(), segment.end(), [](char c) { return c >= '0' && c <= '9'; }));
     const bool is_binary =
         std::any_of(segment.begin(), segment.end(), [](char c) { return static_cast<unsigned char>(c) < ' '; });
-    return (digits > 0 && digits == segment.size()) || digits >= 4 || (digits >= 3 && segment.size() >= 12) ||
-           segment.size() > SEGMENT_BYTES_MAX || segment.find_first_of("@%=[{") != std::string_view::npos || is_binary;
+    const auto capitals = std::count_if(segment.begin(), segment.end(), [](char c) { return c >= 'A' && c <= 'Z'; });
+    const bool is_token = segment.size() >= 16 && static_cast<size_t>(capitals) * 3 >= segment.size();
+    return is_token || (digits > 0 && digits == segment.size()) || digits >= 4 ||
+           (digits >= 3 && segment.size() >= 12) || segment.size() > SEGMENT_BYTES_MAX ||
+           segment.find_first_of("@%=[{") != std::string_view::npos || is_binary;
 }
 
 std::vector<std::string_view> raw_segments(std::string_view path) {

@@ -113,6 +113,7 @@ class Decoder final : public ingest::LabelDecoder {
             if (!in.sized(&value)) return make_error(Code::invalid, "span metrics labels are truncated");
             labels.push_back({name, value});
         }
+        if (std::string_view node; in.sized(&node)) labels.push_back({"capture_node", node});
         return {};
     }
 };

@@ -92,6 +92,7 @@ inline constexpr size_t LABEL_BYTES_MAX = 1'024;
 /// Added to the family's number in the bytes of a series that has the label late="true" (late_spans.h).
 inline constexpr uint8_t LATE_SERIES = 0x80;
 /// The bytes of a series: u8 number of the family | u8 its column | the row's key, the sized values of the family's labels.
+/// The key of captured requests has one more value, the label `capture_node`.
 [[nodiscard]] const ingest::LabelDecoder& trend_label_decoder();
 
 }  // namespace belfry::trend

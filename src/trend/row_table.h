@@ -28,6 +28,29 @@ struct Counts {
     LatencySketch sketch;         // since the last sample
 };
 
+/// Adds a span to the counts of the span family, except for its size.
+inline void count_span(Counts& counts, int64_t duration_ns) {
+    ++counts.cells[SPAN_CALLS];
+    observe(&counts.cells[SPAN_LATENCY], duration_ns);
+    observe_spread(&counts.cells[SPAN_SPREAD], duration_ns);
+    counts.sketch.add(duration_ns);
+}
+
+struct CallOutcome {
+    bool failed = false;
+    std::optional<int64_t> client_ns;
+    std::optional<int64_t> server_ns;
+};
+
+/// Adds a call to the counts of the edge family.
+inline void count_call(Counts& counts, const CallOutcome& call) {
+    ++counts.cells[EDGE_CALLS];
+    counts.cells[EDGE_FAILED] += call.failed;
+    if (call.server_ns) observe(&counts.cells[EDGE_SERVER], *call.server_ns);
+    if (call.server_ns) counts.sketch.add(*call.server_ns);
+    if (call.client_ns) observe(&counts.cells[EDGE_CLIENT], *call.client_ns);
+}
+
 struct Row : Counts {
     std::map<uint32_t, Counts> late;  // by slot (late_spans.h), until they are written
     int64_t changed_ms = 0;
@@ -85,13 +108,12 @@ class RowTable {
     void forget_before(int64_t time_ms);
     /// Whether type and help are to be told again: once an hour. True only once.
     [[nodiscard]] bool takes_description(int64_t time_ms);
+    /// The service whose share a row takes: of an edge, the instrumented side.
+    [[nodiscard]] std::string_view owner_of(std::string_view key) const;
     [[nodiscard]] Rows& rows() { return rows_; }
     [[nodiscard]] const Rows& rows() const { return rows_; }
 
   private:
-    /// The service whose share a row takes: of an edge, the instrumented side.
-    [[nodiscard]] std::string_view owner_of(std::string_view key) const;
-
     const Family& family_;
     RowBudget& budget_;  // outlives this
     Rows rows_;

@@ -97,12 +97,7 @@ void ServiceGraph::count(const Call& call) {
         known = &table_.at(key_);
         table_.keep_known(labels, key_);
     }
-    Counts& counts = table_.counts_of(*known, call.late_slot);
-    ++counts.cells[EDGE_CALLS];
-    counts.cells[EDGE_FAILED] += call.failed;
-    if (call.server_ns) observe(&counts.cells[EDGE_SERVER], *call.server_ns);
-    if (call.server_ns) counts.sketch.add(*call.server_ns);
-    if (call.client_ns) observe(&counts.cells[EDGE_CLIENT], *call.client_ns);
+    count_call(table_.counts_of(*known, call.late_slot), {call.failed, call.client_ns, call.server_ns});
     known->changed_ms = time_ms_;
 }
 

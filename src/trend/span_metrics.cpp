@@ -62,11 +62,8 @@ void SpanMetrics::count(const model::SpanBatch& batch,
         Row& row = row_of(service, span);
         const uint32_t late_slot = late_slot_of(span, time_ms);
         Counts& counts = table_.counts_of(row, late_slot);
-        ++counts.cells[SPAN_CALLS];
+        count_span(counts, duration_ns);
         counts.cells[SPAN_BYTES] += span_bytes.empty() ? codec::otlp_span_bytes(batch, span) : span_bytes[i];
-        observe(&counts.cells[SPAN_LATENCY], duration_ns);
-        observe_spread(&counts.cells[SPAN_SPREAD], duration_ns);
-        counts.sketch.add(duration_ns);
         row.changed_ms = time_ms;
         ++counted;
         if (late_slot != 0)

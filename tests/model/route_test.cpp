@@ -21,6 +21,7 @@ TEST_CASE("a route template has no IDs and no query") {
     CHECK(route_template("/v2/users/42/orders/3f2c9a10-77aa-4bde-9c1e-0a1b2c3d4e5f?page=2") == "/v2/users/*/orders/*");
     CHECK(route_template("/oauth2/ann@example.test/") == "/oauth2/*");
     CHECK(route_template("http://proxy.test:8080/a") == "/a");
+    CHECK(route_template("/shop.CartService/GetCartItems/xKqPzRtWmNbVcLaSdF") == "/shop.CartService/GetCartItems/*");
     CHECK(route_template("") == "/");
     CHECK(route_template("/a/b/c/d/e/f/g/h/i/j") == "/a/b/c/d/e/f/g/h/**");
     CHECK(matches_route("/users/7/posts?x", "/users/*/posts"));

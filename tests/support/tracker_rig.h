@@ -109,7 +109,7 @@ class TrackerRig : private table::RowSink {
     capture::TrackerCallbacks callbacks() {
         return {.ignore_data = [this](uint64_t socket_id) { ignored.push_back(socket_id); },
                 .on_exchange =
-                    [this](auto, auto, auto, auto, const capture::Exchange& exchange) {
+                    [this](const capture::ExchangeSide&, const capture::Exchange& exchange) {
                         if (exchange.operation.empty()) return;
                         requests.push_back(fmt::format("{} {} {} {}", exchange.operation, exchange.host, exchange.path,
                                                        exchange.failed));

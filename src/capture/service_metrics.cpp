@@ -1,0 +1,217 @@
+#include "capture/service_metrics.h"
+
+#include "capture/endpoint.h"
+#include "capture/stats.h"
+
+#include <sys/socket.h>
+
+namespace belfry::capture {
+namespace {
+
+constexpr size_t QUEUE_MAX = 65'536;  // a second of the highest supported rate
+constexpr size_t TEXT_BYTES_MAX = 256;
+constexpr size_t SERVICES_MAX = 500;
+constexpr size_t ENDPOINTS_MAX = 10'000;
+constexpr uint64_t ROWS_MAX = 2000;  // of each family; a row has 25 to 43 series
+constexpr int64_t IDLE_MS = 600'000;
+
+std::string_view without_namespace(std::string_view name) {
+    return name.substr(name.find('/') + 1);
+}
+
+bool exports_spans(const ObservedRequest& request) {
+    constexpr std::string_view SUFFIXES[] = {"/v1/traces", "TraceService/Export", "/api/v2/spans", "/api/traces",
+                                             "/v0.4/traces"};
+    return request.role == Role::client && !request.failed &&
+           std::any_of(std::begin(SUFFIXES), std::end(SUFFIXES),
+                       [&](std::string_view suffix) { return request.path.ends_with(suffix); });
+}
+
+std::string_view connection_type(Protocol protocol) {
+    switch (protocol) {
+        case Protocol::mysql:
+        case Protocol::cql:
+        case Protocol::pgsql:
+        case Protocol::redis:
+        case Protocol::mongodb: return "database";
+        case Protocol::nats:
+        case Protocol::kafka:
+        case Protocol::amqp: return "messaging_system";
+        default: return "virtual_node";
+    }
+}
+
+/// A Unix socket has no port. Its server is taken to be the last one that answered in the same protocol.
+std::pair<std::array<uint8_t, 16>, uint16_t> listener_key(const Endpoint& endpoint, Protocol protocol) {
+    if (endpoint.family == AF_UNIX) return {{0xff}, static_cast<uint16_t>(protocol)};
+    return {endpoint.address, endpoint.port};
+}
+
+/// The name of a server that is not captured.
+std::string external_name(const ObservedRequest& request, const table::Metadata& metadata) {
+    if (!request.host.empty()) return request.host;
+    std::string address = address_text(request.remote);
+    if (request.remote.port == 0) return address;
+    const auto known = metadata.host_names.find(address);
+    if (known != metadata.host_names.end()) return fmt::format("{}:{}", known->second, request.remote.port);
+    return request.remote.family == AF_INET6 ? fmt::format("[{}]:{}", address, request.remote.port)
+                                             : fmt::format("{}:{}", address, request.remote.port);
+}
+
+}  // namespace
+
+ServiceMetrics::ServiceMetrics(std::string node, uint64_t routes_max, ingest::MetricSink sink)
+    : node_(std::move(node)),
+      routes_max_(routes_max),
+      span_budget_{.max = ROWS_MAX},
+      edge_budget_{.max = ROWS_MAX},
+      spans_(trend::span_family(), span_budget_),
+      edges_(trend::edge_family(), edge_budget_),
+      writer_(std::move(sink), INTERVAL_MS) {}
+
+void ServiceMetrics::observe(const ExchangeSide& side, const Exchange& exchange) {
+    if (exchange.operation.empty()) return;
+    ObservedRequest request{side,
+                            std::string(exchange.operation),
+                            std::string(exchange.path.substr(0, TEXT_BYTES_MAX)),
+                            std::string(exchange.host.substr(0, TEXT_BYTES_MAX)),
+                            std::max<int64_t>(exchange.end_ns - exchange.start_ns, 0),
+                            exchange.failed};
+    const std::lock_guard lock(mutex_);
+    if (queue_.size() < QUEUE_MAX)
+        queue_.push_back(std::move(request));
+    else
+        capture_uncounted_requests.add();
+}
+
+ServiceMetrics::Service* ServiceMetrics::find_service(std::string_view name, int64_t now_ms) {
+    auto found = services_.find(name);
+    if (found == services_.end()) {
+        if (services_.size() >= SERVICES_MAX) return nullptr;
+        found = services_.emplace(name, Service()).first;
+    }
+    found->second.active_ms = now_ms;
+    return &found->second;
+}
+
+void ServiceMetrics::count(const table::Metadata& metadata, int64_t now_ms) {
+    std::vector<ObservedRequest> requests;
+    {
+        const std::lock_guard lock(mutex_);
+        requests.swap(queue_);
+    }
+    // Servers come first, so that their clients find them.
+    for (const Role role : {Role::server, Role::client}) {
+        for (const ObservedRequest& request : requests) {
+            if (local_addresses_.size() < ENDPOINTS_MAX && role == Role::server)
+                local_addresses_[request.local.address] = now_ms;
+            if (request.role != role) continue;
+            const auto process = metadata.processes.find(request.upid);
+            const std::string_view name = process == metadata.processes.end()
+                                              ? "unknown"
+                                              : without_namespace(process->second->workload->service_name);
+            Service* service = find_service(name, now_ms);
+            if (service == nullptr) {
+                capture_uncounted_requests.add();
+                continue;
+            }
+            if (exports_spans(request)) service->instrumented_until_ms = now_ms + IDLE_MS;
+            if (role == Role::server)
+                count_served(name, *service, request, now_ms);
+            else if (service->instrumented_until_ms <= now_ms)
+                count_call(name, request, metadata, now_ms);
+        }
+    }
+}
+
+std::string ServiceMetrics::operation_of(Service& service, const ObservedRequest& request) const {
+    std::string operation = request.operation;
+    if (!request.path.empty()) {
+        service.routes.add(request.path);
+        operation += " " + service.routes.route_of(request.path);
+    }
+    if (service.operations.size() < routes_max_) service.operations.insert(operation);
+    return service.operations.contains(operation) ? operation : "";
+}
+
+trend::Row* ServiceMetrics::row_of(trend::RowTable& table, std::initializer_list<std::string_view> labels) {
+    key_.clear();
+    for (const std::string_view label : labels)
+        trend::put_label(key_, label);
+    trend::put_label(key_, node_);
+    if (trend::Row* row = table.find(key_)) return row;
+    const bool is_overflow = !std::prev(labels.end())->empty();
+    return (is_overflow ? table.has_room_for_overflow() : table.has_room(key_)) ? &table.at(key_) : nullptr;
+}
+
+void ServiceMetrics::count_served(std::string_view name,
+                                  Service& service,
+                                  const ObservedRequest& request,
+                                  int64_t now_ms) {
+    if (const auto key = listener_key(request.local, request.protocol);
+        listeners_.size() < ENDPOINTS_MAX || listeners_.contains(key)) {
+        Listener& listener = listeners_[key];
+        listener.service = name;
+        listener.active_ms = now_ms;
+    }
+    if (service.instrumented_until_ms > now_ms) return;
+    if (!local_addresses_.contains(request.remote.address))
+        count_edge({"user", name, "virtual_node", "client"}, request, now_ms);
+
+    const std::string operation = operation_of(service, request);
+    const std::string_view kind = trend::kind_label(model::SpanKind::server);
+    const std::string_view status = request.failed ? "STATUS_CODE_ERROR" : "STATUS_CODE_UNSET";
+    trend::Row* row = operation.empty() ? nullptr : row_of(spans_, {name, operation, kind, status, ""});
+    if (row == nullptr) row = row_of(spans_, {name, "", kind, status, "true"});
+    if (row == nullptr) return capture_uncounted_requests.add();
+    trend::count_span(*row, request.duration_ns);
+    row->changed_ms = now_ms;
+}
+
+void ServiceMetrics::count_call(std::string_view name,
+                                const ObservedRequest& request,
+                                const table::Metadata& metadata,
+                                int64_t now_ms) {
+    const auto listener = listeners_.find(listener_key(request.remote, request.protocol));
+    if (listener != listeners_.end())
+        count_edge({name, listener->second.service, "", ""}, request, now_ms);
+    else
+        count_edge({name, external_name(request, metadata), connection_type(request.protocol), "server"}, request,
+                   now_ms);
+}
+
+void ServiceMetrics::count_edge(std::array<std::string_view, 4> labels,
+                                const ObservedRequest& request,
+                                int64_t now_ms) {
+    trend::Row* row = row_of(edges_, {labels[0], labels[1], labels[2], labels[3], ""});
+    if (row == nullptr) row = row_of(edges_, {"", "", "", "", "true"});
+    if (row == nullptr) return;
+    const auto client_ns = request.role == Role::client ? std::optional(request.duration_ns) : std::nullopt;
+    trend::count_call(*row, {.failed = request.failed, .client_ns = client_ns, .server_ns = request.duration_ns});
+    row->changed_ms = now_ms;
+}
+
+/// Requests that were counted before their service's first spans arrived are dropped, unless they are already written.
+void ServiceMetrics::drop_instrumented(trend::RowTable& table, int64_t now_ms) {
+    for (auto& [key, row] : table.rows()) {
+        const auto service = services_.find(table.owner_of(key));
+        if (service != services_.end() && service->second.instrumented_until_ms > now_ms) row.changed_ms = 0;
+    }
+    table.forget_before(now_ms - IDLE_MS);
+}
+
+void ServiceMetrics::write(const std::vector<std::string>& instrumented, int64_t now_ms) {
+    for (const std::string& name : instrumented)
+        if (const auto service = services_.find(name); service != services_.end())
+            service->second.instrumented_until_ms = now_ms + IDLE_MS;
+    for (trend::RowTable* table : {&spans_, &edges_}) {
+        drop_instrumented(*table, now_ms);
+        writer_.write(model::DEFAULT_TENANT, *table, now_ms);
+    }
+    const int64_t idle_ms = now_ms - IDLE_MS;
+    std::erase_if(services_, [&](const auto& entry) { return entry.second.active_ms < idle_ms; });
+    std::erase_if(listeners_, [&](const auto& entry) { return entry.second.active_ms < idle_ms; });
+    std::erase_if(local_addresses_, [&](const auto& entry) { return entry.second < idle_ms; });
+}
+
+}  // namespace belfry::capture

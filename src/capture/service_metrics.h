@@ -1,0 +1,83 @@
+#pragma once
+
+#include "capture/tracker.h"
+#include "model/route.h"
+#include "table/metadata.h"
+#include "trend/row_table.h"
+#include "trend/row_writer.h"
+
+#include <map>
+#include <mutex>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace belfry::capture {
+
+/// One side of a captured request.
+struct ObservedRequest : ExchangeSide {
+    std::string operation;
+    std::string path;
+    std::string host;
+    int64_t duration_ns = 0;
+    bool failed = false;
+};
+
+/// Counts captured requests under the names of the span metrics and the service graph, with the label `capture_node`.
+/// A service that sends spans is left to them, so that it is not counted twice.
+class ServiceMetrics {
+  public:
+    static constexpr int64_t INTERVAL_MS = 5000;
+
+    ServiceMetrics(std::string node, uint64_t routes_max, ingest::MetricSink sink);
+
+    /// Queues a request, and never waits for the other methods. Any thread.
+    void observe(const ExchangeSide& side, const Exchange& exchange);
+
+    // One thread calls these.
+    /// Counts the queued requests.
+    void count(const table::Metadata& metadata, int64_t now_ms);
+    /// Writes a sample of every series. `instrumented` names the services that have recently sent spans.
+    void write(const std::vector<std::string>& instrumented, int64_t now_ms);
+
+  private:
+    struct Service {
+        model::RouteSet routes;
+        std::set<std::string, std::less<>> operations;  // those with series of their own
+        int64_t active_ms = 0;
+        int64_t instrumented_until_ms = 0;
+    };
+    struct Listener {
+        std::string service;
+        int64_t active_ms = 0;
+    };
+    using Address = std::array<uint8_t, 16>;
+
+    [[nodiscard]] Service* find_service(std::string_view name, int64_t now_ms);
+    [[nodiscard]] std::string operation_of(Service& service, const ObservedRequest& request) const;
+    void count_served(std::string_view name, Service& service, const ObservedRequest& request, int64_t now_ms);
+    void count_call(std::string_view name,
+                    const ObservedRequest& request,
+                    const table::Metadata& metadata,
+                    int64_t now_ms);
+    void count_edge(std::array<std::string_view, 4> labels, const ObservedRequest& request, int64_t now_ms);
+    [[nodiscard]] trend::Row* row_of(trend::RowTable& table, std::initializer_list<std::string_view> labels);
+    void drop_instrumented(trend::RowTable& table, int64_t now_ms);
+
+    const std::string node_;
+    const uint64_t routes_max_;
+    std::mutex mutex_;  // guards queue_
+    std::vector<ObservedRequest> queue_;
+
+    std::map<std::string, Service, std::less<>> services_;
+    std::map<std::pair<Address, uint16_t>, Listener> listeners_;
+    std::map<Address, int64_t> local_addresses_;  // of captured processes, with the time of their last request
+    trend::RowBudget span_budget_;
+    trend::RowBudget edge_budget_;
+    trend::RowTable spans_;
+    trend::RowTable edges_;
+    trend::RowWriter writer_;
+    std::string key_;
+};
+
+}  // namespace belfry::capture

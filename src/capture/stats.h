@@ -1,0 +1,26 @@
+#pragma once
+
+#include "base/counter.h"
+
+namespace belfry::capture {
+
+inline Counter capture_events("belfry_capture_events_total", "Events received from the kernel.");
+inline Counter capture_dropped_events("belfry_capture_dropped_events_total",
+                                      "Events lost in the kernel, usually because the ring buffer was full.");
+inline Counter capture_truncated_calls(
+    "belfry_capture_truncated_calls_total",
+    "System calls of which only a prefix was copied, because the ring buffer was over half full.");
+inline Counter capture_exchanges("belfry_capture_exchanges_total", "Captured requests.");
+inline Counter capture_discarded_exchanges(
+    "belfry_capture_discarded_exchanges_total",
+    "Requests and responses that were discarded, because their counterpart was not captured or a limit was reached.");
+inline Counter capture_evicted_connections("belfry_capture_evicted_connections_total",
+                                           "Connections evicted to stay within capture.buffer_bytes_max.");
+inline Counter capture_uncounted_requests(
+    "belfry_capture_uncounted_requests_total",
+    "Captured requests that are missing from the service metrics, because a limit was reached.");
+inline Gauge capture_connections("belfry_capture_connections", "Tracked connections.");
+inline Gauge capture_buffer_bytes("belfry_capture_buffer_bytes", "Memory used for tracking and parsing connections.");
+inline Gauge capture_table_bytes("belfry_capture_table_bytes", "Memory used by captured tables.");
+
+}  // namespace belfry::capture

@@ -1,0 +1,96 @@
+#include "capture/service_metrics.h"
+
+#include "support/recording_sink.h"
+
+#include <doctest/doctest.h>
+
+#include <sys/socket.h>
+
+using namespace belfry;
+using namespace belfry::capture;
+
+namespace {
+
+constexpr int64_t NOW_MS = 1'700'000'000'000;
+constexpr table::Uint128 SHOP = table::make_upid(1, 10, 1);
+constexpr table::Uint128 PROXY = table::make_upid(1, 11, 1);
+constexpr Endpoint SHOP_PORT{AF_INET, 8080, {127, 0, 0, 1}};
+constexpr Endpoint EPHEMERAL{AF_INET, 40'000, {127, 0, 0, 1}};
+constexpr Endpoint OUTSIDE{AF_INET, 5432, {192, 0, 2, 1}};
+
+struct Rig {
+    tests::RecordingSink sink;
+    ServiceMetrics metrics{"node-a", 3, sink.sink()};
+    table::Metadata metadata;
+
+    Rig() {
+        for (const auto& [upid, name] : {std::pair{SHOP, "system/shop"}, std::pair{PROXY, "system/proxy"}})
+            metadata.processes[upid] = std::make_shared<table::Process>(
+                table::Process{.workload = std::make_shared<table::Workload>(table::Workload{.service_name = name})});
+    }
+    void serve(std::string_view path, bool failed = false, const Endpoint& client = EPHEMERAL) {
+        metrics.observe({SHOP, Role::server, Protocol::http, SHOP_PORT, client},
+                        {.end_ns = 1000, .operation = "GET", .path = path, .failed = failed});
+    }
+    void call(table::Uint128 upid, const Endpoint& server, Protocol protocol, std::string_view path = "") {
+        metrics.observe({upid, Role::client, protocol, EPHEMERAL, server},
+                        {.end_ns = 2000, .operation = "GET", .path = path});
+    }
+    void write(const std::vector<std::string>& instrumented = {}) {
+        metrics.count(metadata, NOW_MS);
+        metrics.write(instrumented, NOW_MS);
+    }
+    /// The sum of the newest samples of a metric whose series contain all the texts.
+    [[nodiscard]] double total(std::string_view metric, std::initializer_list<std::string_view> texts = {}) const {
+        double sum = 0;
+        for (const auto& row : sink.rows)
+            if (row.time_ms == NOW_MS && row.series.starts_with(metric) &&
+                std::all_of(texts.begin(), texts.end(),
+                            [&](auto text) { return row.series.find(text) != std::string::npos; }))
+                sum += row.value;
+        return sum;
+    }
+};
+
+constexpr std::string_view CALLS = "traces_spanmetrics_calls_total";
+constexpr std::string_view EDGES = "traces_service_graph_request_total";
+
+}  // namespace
+
+TEST_CASE("a request that is captured on both sides counts once for its service and once on the map") {
+    Rig rig;
+    rig.call(PROXY, SHOP_PORT, Protocol::http);
+    rig.serve("/items/1");
+    rig.serve("/items/2", true, OUTSIDE);
+    rig.call(SHOP, OUTSIDE, Protocol::pgsql);
+    rig.write();
+    CHECK(rig.total(CALLS, {R"(service="shop")", R"(span_name="GET /items/*")", R"(capture_node="node-a")"}) == 2);
+    CHECK(rig.total(CALLS, {"STATUS_CODE_ERROR"}) == 1);
+    CHECK(rig.total(EDGES, {R"(client="proxy")", R"(server="shop")"}) == 1);
+    CHECK(rig.total(EDGES, {R"(client="user")", R"(server="shop")"}) == 1);
+    CHECK(rig.total(EDGES, {R"(server="192.0.2.1:5432")", R"(connection_type="database")"}) == 1);
+    CHECK(rig.total(EDGES) == 3);
+}
+
+TEST_CASE("routes past the limit of a service are counted together") {
+    Rig rig;
+    for (const char* path : {"/a", "/b", "/c", "/d", "/e", "/a"})
+        rig.serve(path);
+    rig.write();
+    CHECK(rig.total(CALLS) == 6);
+    CHECK(rig.total(CALLS, {R"(metric_overflow="true")"}) == 2);
+}
+
+TEST_CASE("a service that sends spans is not counted from captured requests") {
+    Rig rig;
+    rig.serve("/a", false, OUTSIDE);
+    rig.call(SHOP, OUTSIDE, Protocol::pgsql);
+    SUBCASE("known by its name") {
+        rig.write({"shop"});
+    }
+    SUBCASE("known by its export request") {
+        rig.call(SHOP, OUTSIDE, Protocol::http, "/v1/traces");
+        rig.write();
+    }
+    CHECK(rig.sink.rows.empty());
+}
