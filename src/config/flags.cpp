@@ -95,6 +95,9 @@ void FlagTree::add_serve() {
         ->type_name("HOST:PORT[/PATH]");
     sub->add_option("--config", line.config_file, "Configuration file (TOML)")->type_name("FILE");
     add_config_flags(sub);
+    sub->add_flag_callback(
+        "--capture", [this] { line.overrides.emplace_back("capture.enabled", "true"); },
+        "Capture the requests and CPU profiles of other processes with eBPF; needs privileges");
     key_flag(sub, "--cluster-secret-file", "cluster.secret_file", "FILE",
              "Run as a cluster node, using the shared secret in this file");
     key_flag(sub, "--join", "cluster.join", "HOST:PORT",

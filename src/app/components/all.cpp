@@ -70,6 +70,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     // receivers on the HTTP port, and what Belfry collects itself
     TRY(all.open_at_leader<ReceiverComponent>(shared, traces, logs, metrics));
     auto& collectors = *TRY(all.open<CollectorComponent>(shared, metrics));
+    auto& capture = *TRY(all.open<CaptureComponent>(shared, metrics, traces));
     auto& sources = *TRY(all.open<LogSourceComponent>(shared, wal, logs));
     auto& scraping = *TRY(all.open_at_leader<ScrapeComponent>(shared, metrics, catalog, files));
     TRY(all.open<CheckComponent>(shared, metrics, CheckComponent::Looks::at_itself, nullptr));
@@ -80,7 +81,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
 
     // APIs and pages
     TRY(all.open<TraceApiComponent>(shared, traces, logs, queries, catalog));
-    TRY(all.open<PxlComponent>(shared, PxlComponent::Uses{metrics, logs, traces, queries, catalog, alarms}));
+    TRY(all.open<PxlComponent>(shared, PxlComponent::Uses{capture, metrics, logs, traces, queries, catalog, alarms}));
     TRY(all.open<MonascaComponent>(shared, MonascaComponent::Uses{wal, logs, metrics, catalog, alarms, queries}));
     TRY(all.open_at_leader<AlarmPagesComponent>(
         shared,

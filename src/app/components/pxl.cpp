@@ -2,7 +2,6 @@
 
 #include "api/pixie/pixie_api.h"
 #include "api/pixie/telemetry_tables.h"
-#include "api/pixie/visibility.h"
 #include "base/time_units.h"
 
 namespace belfry::app {
@@ -13,8 +12,8 @@ void PxlComponent::add_routes(http::Router& router) {
         .limits = shared_.config.query,
         .catalog = uses_.catalog.catalog(),
         .changes = uses_.catalog.changes(),
-        .captured_tables = pixie::empty_captured_tables,
-        .metadata = [] { return std::make_shared<const table::Metadata>(); },
+        .captured_tables = [this] { return uses_.capture.tables(); },
+        .metadata = [this] { return uses_.capture.metadata(); },
         .telemetry_tables = {pixie::metrics_table(uses_.queries.source(), [this] { uses_.metrics.settle(); }),
                              pixie::logs_table(uses_.logs.source(), [this] { uses_.logs.settle(); }),
                              pixie::spans_table(uses_.traces.source(), [this] { uses_.traces.settle(); }),

@@ -2,6 +2,7 @@
 
 #include "app/component.h"
 #include "app/components/alarms.h"
+#include "app/components/capture.h"
 #include "app/components/catalog.h"
 #include "app/components/queries.h"
 #include "datapath/logs.h"
@@ -14,6 +15,7 @@ namespace belfry::app {
 class PxlComponent final : public Component {
   public:
     struct Uses {
+        CaptureComponent& capture;
         datapath::Metrics& metrics;
         datapath::Logs& logs;
         datapath::Traces& traces;

@@ -25,6 +25,7 @@ struct FacilityStatus {
     bool active = false;
     std::string reason;  // why it is inactive; for an active facility, what it skips, if anything
     std::string remedy;  // the command or setting that enables it; may be empty
+    bool operator==(const FacilityStatus&) const = default;
 };
 
 /// Settings that only tests change.

@@ -1,0 +1,44 @@
+#include "api/pixie/capture_status.h"
+
+#include "base/json.h"
+#include "http/permission.h"
+#include "http/route_table.h"
+
+namespace belfry::pixie {
+namespace {
+
+using FactSource = std::function<CaptureFacts()>;
+
+http::Response capture_status(const FactSource& source, const http::Request& request) {
+    if (auto rejected = http::require_credential(request)) return *std::move(rejected);
+    const CaptureFacts facts = http::sees_capture(request.identity) ? source() : CaptureFacts();
+    JsonWriter json;
+    json.begin_object().field("enabled", facts.enabled).key("scope").begin_array();
+    for (const std::string& entry : facts.scope)
+        json.string(entry);
+    json.end_array().key("probes").begin_array();
+    for (const ProbeFacts& probe : facts.probes)
+        json.begin_object()
+            .field("name", probe.name)
+            .field("active", probe.active)
+            .field("reason", probe.reason)
+            .field("remedy", probe.remedy)
+            .end_object();
+    json.end_array()
+        .field("enable_command", "sudo belfry serve --capture")
+        .field("events", facts.events)
+        .field("dropped_events", facts.dropped_events)
+        .field("discarded_exchanges", facts.discarded_exchanges)
+        .field("table_bytes", facts.table_bytes)
+        .field("table_bytes_max", facts.table_bytes_max);
+    return http::json_response(json.end_object().take());
+}
+
+}  // namespace
+
+void add_capture_status_route(http::Router& router, std::function<CaptureFacts()> facts) {
+    http::add_routes<FactSource>(router, facts,
+                                 {{"GET", "/api/v1/capture/status", http::Access::read, capture_status}});
+}
+
+}  // namespace belfry::pixie

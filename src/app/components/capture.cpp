@@ -1,0 +1,111 @@
+#include "app/components/capture.h"
+
+#include "api/pixie/capture_status.h"
+#include "base/log.h"
+#include "capture/collector.h"
+#include "capture/process/node_identity.h"
+#include "capture/stats.h"
+#include "query/pxl/captured_source.h"
+
+namespace belfry::app {
+namespace {
+
+constexpr int64_t MAINTENANCE_MS = 500;
+constexpr int64_t RECENT_SPANS_NS = 300'000'000'000;
+
+}  // namespace
+
+CaptureComponent::CaptureComponent(Shared& shared, datapath::Metrics& metrics, datapath::Traces& traces)
+    : shared_(shared),
+      metrics_(metrics),
+      traces_(traces),
+      config_(shared.config.capture),
+      store_({.bytes_max = config_.table_bytes_max,
+              .retention_ms = config_.retention_ms,
+              .started_ns = config_.enabled ? std::optional(shared.clock.now_ns()) : std::nullopt}) {}
+
+CaptureComponent::~CaptureComponent() = default;
+
+Status CaptureComponent::open() {
+    if (!config_.enabled) return {};
+    collector_ = std::make_unique<capture::Collector>(
+        capture::Collector::Parts{.config = config_,
+                                  .clock = shared_.clock,
+                                  .rows = store_,
+                                  .scope = TRY(capture::Scope::resolve(config_.scope)),
+                                  .node_name = shared_.server.node,
+                                  .metrics = metrics_.sink("capture"),
+                                  .instrumented_services = [this] { return instrumented_services(); }});
+    return {};
+}
+
+void CaptureComponent::ready() {
+    if (!collector_) return;
+    collector_->start();
+    for (const capture::FacilityStatus& facility : collector_->status())
+        if (!facility.active && !facility.remedy.empty())
+            log_info("capture", "probe is not active",
+                     {{"probe", facility.name}, {"reason", facility.reason}, {"remedy", facility.remedy}});
+    maintenance_.emplace("capture-stats", std::min(MAINTENANCE_MS, config_.stats_interval_ms), [this] { maintain(); });
+}
+
+void CaptureComponent::maintain() {
+    collector_->maintain();
+    store_.maintain(shared_.clock.now_ns());
+    capture::capture_table_bytes.set(static_cast<double>(store_.memory_bytes()));
+}
+
+void CaptureComponent::stop() {
+    maintenance_.reset();
+    if (collector_) collector_->stop();
+}
+
+std::vector<std::string> CaptureComponent::instrumented_services() const {
+    query::Context context(model::DEFAULT_TENANT, shared_.config.query, shared_.clock);
+    const int64_t now_ns = shared_.clock.now_ns();
+    std::vector<std::string> names;
+    // After an error, the services that are already known to be instrumented stay so for some minutes.
+    if (const auto services = traces_.source().services(context, now_ns - RECENT_SPANS_NS, now_ns); services.ok())
+        for (const auto& service : *services)
+            names.push_back(service.name);
+    return names;
+}
+
+std::vector<std::shared_ptr<const pxl::TableSource>> CaptureComponent::tables() const {
+    return pxl::captured_sources(store_);
+}
+
+std::shared_ptr<const table::Metadata> CaptureComponent::metadata() const {
+    if (collector_) return collector_->processes().snapshot();
+    return std::make_shared<const table::Metadata>(
+        table::Metadata{.asid = capture::node_asid({}, shared_.server.node), .host_name = shared_.server.node});
+}
+
+void CaptureComponent::add_routes(http::Router& router) {
+    pixie::add_capture_status_route(router, [this] {
+        pixie::CaptureFacts facts{.enabled = config_.enabled,
+                                  .scope = config_.scope,
+                                  .events = capture::capture_events.value(),
+                                  .dropped_events = capture::capture_dropped_events.value(),
+                                  .discarded_exchanges = capture::capture_discarded_exchanges.value(),
+                                  .table_bytes = store_.memory_bytes(),
+                                  .table_bytes_max = config_.table_bytes_max};
+        if (collector_)
+            for (capture::FacilityStatus& facility : collector_->status())
+                facts.probes.push_back({facility.name, facility.active, facility.reason, facility.remedy});
+        return facts;
+    });
+}
+
+void CaptureComponent::add_status(api::StatusFacts& out) const {
+    if (!collector_) return;
+    out.memory.parts.push_back({"Captured tables", store_.memory_bytes()});
+    out.limits.push_back({"capture.buffer_bytes_max", static_cast<double>(config_.buffer_bytes_max),
+                          capture::capture_buffer_bytes.value(), "bytes"});
+    const std::vector<capture::FacilityStatus> facilities = collector_->status();
+    if (!facilities.empty() && !facilities.front().active)
+        out.problems.push_back(
+            {.sentence = fmt::format("Capture is enabled, but sockets are not traced: {}", facilities.front().reason)});
+}
+
+}  // namespace belfry::app

@@ -1,0 +1,50 @@
+#pragma once
+
+#include "app/component.h"
+#include "app/periodic.h"
+#include "datapath/metrics.h"
+#include "datapath/traces.h"
+#include "query/pxl/source.h"
+#include "store/table/table_store.h"
+#include "table/metadata.h"
+
+#include <memory>
+#include <optional>
+#include <vector>
+
+namespace belfry::capture {
+class Collector;
+}
+
+namespace belfry::app {
+
+/// The captured tables of this node, and the collector that fills them if `capture.enabled` is set.
+class CaptureComponent final : public Component {
+  public:
+    CaptureComponent(Shared& shared, datapath::Metrics& metrics, datapath::Traces& traces);
+    ~CaptureComponent() override;
+
+    /// Any thread.
+    [[nodiscard]] std::vector<std::shared_ptr<const pxl::TableSource>> tables() const;
+    [[nodiscard]] std::shared_ptr<const table::Metadata> metadata() const;
+
+    [[nodiscard]] Status open() override;
+    void add_routes(http::Router& router) override;
+    void ready() override;
+    void add_status(api::StatusFacts& out) const override;
+    void stop() override;
+
+  private:
+    void maintain();
+    [[nodiscard]] std::vector<std::string> instrumented_services() const;
+
+    Shared& shared_;
+    datapath::Metrics& metrics_;
+    datapath::Traces& traces_;
+    const capture::CaptureConfig& config_;
+    store::TableStore store_;
+    std::unique_ptr<capture::Collector> collector_;  // null while capture is off
+    std::optional<Periodic> maintenance_;
+};
+
+}  // namespace belfry::app

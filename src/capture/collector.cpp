@@ -1,0 +1,130 @@
+#include "capture/collector.h"
+
+#include "base/json.h"
+#include "capture/process/node_identity.h"
+#include "capture/stats.h"
+
+#include <pthread.h>
+
+namespace belfry::capture {
+namespace {
+
+constexpr int POLL_MS = 100;
+// Scripts read the last five minutes by default, so an unchanged status is repeated.
+constexpr int64_t STATUS_INTERVAL_MS = 60'000;
+
+/// Whether a periodic task is due. If so, it is scheduled again.
+bool take_turn(int64_t& next_ms, int64_t now_ms, int64_t interval_ms) {
+    if (now_ms < next_ms) return false;
+    next_ms = now_ms - next_ms < interval_ms ? next_ms + interval_ms : now_ms + interval_ms;
+    return true;
+}
+
+}  // namespace
+
+Collector::Collector(Parts parts)
+    : parts_(std::move(parts)),
+      processes_(parts_.clock, parts_.rows, registry_options()),
+      sampler_(parts_.clock, parts_.rows, processes_),
+      service_metrics_(parts_.node_name, parts_.config.routes_max, parts_.metrics),
+      tracker_(parts_.config, parts_.rows, tracker_callbacks()) {}
+
+ProcessRegistryOptions Collector::registry_options() {
+    return {.node_name = parts_.node_name,
+            .asid = node_asid({}, parts_.node_name),
+            .retention_ms = parts_.config.retention_ms,
+            .in_scope = [this](uint32_t pid) { return parts_.scope.contains(pid); },
+            .redact =
+                [this](std::string_view text) {
+                    return parts_.config.redact ? redactor_.redact(text) : to_valid_utf8(text);
+                }};
+}
+
+TrackerCallbacks Collector::tracker_callbacks() {
+    TrackerCallbacks callbacks;
+    callbacks.ignore_data = [this](uint64_t socket_id) { probes_->ignore_data(socket_id); };
+    callbacks.on_dns_answer = [this](std::string_view address, std::string_view name) {
+        processes_.on_dns_answer(address, name);
+    };
+    if (parts_.config.service_metrics)
+        callbacks.on_exchange = [this](const ExchangeSide& side, const Exchange& exchange) {
+            service_metrics_.observe(side, exchange);
+        };
+    return callbacks;
+}
+
+void Collector::start() {
+    probes_ = Probes::open(parts_.config, parts_.scope, processes_.options().asid, parts_.clock);
+    record_status(parts_.clock.monotonic_ms());
+    thread_ = std::thread([this] { run(); });
+}
+
+void Collector::stop() {
+    stopping_ = true;
+    if (thread_.joinable()) thread_.join();
+    probes_.reset();
+}
+
+void Collector::run() {
+    ::pthread_setname_np(::pthread_self(), "capture");
+    int64_t next_flush_ms = 0;
+    while (!stopping_) {
+        capture_events.add(probes_->poll(POLL_MS, *this));
+        if (take_turn(next_flush_ms, parts_.clock.monotonic_ms(), parts_.config.stats_interval_ms))
+            tracker_.flush(parts_.clock.now_ns());
+        publish_counters();
+    }
+}
+
+void Collector::publish_counters() {
+    const TrackerStats stats = tracker_.stats();
+    capture_exchanges.add(stats.exchanges - published_.exchanges);
+    capture_discarded_exchanges.add(stats.discarded_exchanges - published_.discarded_exchanges);
+    capture_evicted_connections.add(stats.evictions - published_.evictions);
+    capture_connections.set(static_cast<double>(stats.connections));
+    capture_buffer_bytes.set(static_cast<double>(stats.memory_bytes));
+    published_ = stats;
+}
+
+void Collector::maintain() {
+    const int64_t now_ms = parts_.clock.monotonic_ms();
+    probes_->maintain();
+    const uint64_t drops = probes_->dropped_events();
+    const uint64_t truncations = probes_->truncated_calls();
+    capture_dropped_events.add(drops - std::exchange(published_drops_, drops));
+    capture_truncated_calls.add(truncations - std::exchange(published_truncations_, truncations));
+    record_status(now_ms);
+
+    if (take_turn(next_sample_ms_, now_ms, parts_.config.stats_interval_ms)) sampler_.sample();
+    if (!parts_.config.service_metrics) return;
+    service_metrics_.count(*processes_.snapshot(), parts_.clock.now_ms());
+    if (take_turn(next_metrics_ms_, now_ms, ServiceMetrics::INTERVAL_MS))
+        service_metrics_.write(parts_.instrumented_services(), parts_.clock.now_ms());
+}
+
+void Collector::record_status(int64_t now_ms) {
+    const std::vector<FacilityStatus> current = probes_->status();
+    std::vector<FacilityStatus> previous;
+    {
+        const std::lock_guard lock(mutex_);
+        previous = std::exchange(status_, current);
+    }
+    if (!take_turn(next_status_ms_, now_ms, STATUS_INTERVAL_MS) && current == previous) return;
+    const int64_t time_ns = parts_.clock.now_ns();
+    const table::Uint128 upid = table::make_upid(processes_.options().asid, 0, 0);
+    for (const FacilityStatus& facility : current) {
+        const int64_t code = facility.active ? 0 : 1;
+        const std::string info = JsonWriter().begin_object().field("remedy", facility.remedy).end_object().take();
+        const table::Cell probe[] = {time_ns, upid, "capture", facility.name, code, facility.reason, info};
+        const table::Cell source[] = {time_ns, upid, facility.name, code, facility.reason, "attach"};
+        parts_.rows.append(table::TableId::probe_status, probe);
+        parts_.rows.append(table::TableId::stirling_error, source);
+    }
+}
+
+std::vector<FacilityStatus> Collector::status() const {
+    const std::lock_guard lock(mutex_);
+    return status_;
+}
+
+}  // namespace belfry::capture

@@ -1,0 +1,78 @@
+#pragma once
+
+#include "capture/capture_config.h"
+#include "capture/probe/probes.h"
+#include "capture/process/process_registry.h"
+#include "capture/process/process_sampler.h"
+#include "capture/redactor.h"
+#include "capture/service_metrics.h"
+#include "capture/tracker.h"
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <thread>
+
+namespace belfry::capture {
+
+/// Connects the probes to the parsers, the process metadata and the tables. It reads events on a thread of its own.
+class Collector final : private EventSink {
+  public:
+    /// The references outlive the collector.
+    struct Parts {
+        const CaptureConfig& config;
+        const Clock& clock;
+        table::RowSink& rows;
+        Scope scope;
+        std::string node_name;
+        ingest::MetricSink metrics;
+        std::function<std::vector<std::string>()> instrumented_services;  // those that have recently sent spans
+    };
+
+    explicit Collector(Parts parts);
+    ~Collector() override { stop(); }
+
+    /// Attaches the probes that the kernel permits.
+    void start();
+    void stop();
+    /// Samples processes and writes service metrics when they are due. Call it about once per second, between `start` and `stop`.
+    void maintain();
+
+    /// Any thread.
+    [[nodiscard]] std::vector<FacilityStatus> status() const;
+    [[nodiscard]] ProcessRegistry& processes() { return processes_; }
+
+  private:
+    void run();
+    void on_socket(const SocketEvent& event) override { tracker_.on_event(event); }
+    void on_process(const ProcessEvent& event) override { processes_.on_event(event); }
+    [[nodiscard]] TrackerCallbacks tracker_callbacks();
+    [[nodiscard]] ProcessRegistryOptions registry_options();
+    void publish_counters();
+    void record_status(int64_t now_ms);
+
+    const Parts parts_;
+    const Redactor redactor_;
+    ProcessRegistry processes_;
+    ProcessSampler sampler_;
+    ServiceMetrics service_metrics_;
+    std::unique_ptr<Probes> probes_;  // between `start` and `stop`
+
+    // The event thread
+    Tracker tracker_;
+    TrackerStats published_;
+    std::atomic<bool> stopping_ = false;
+    std::thread thread_;
+
+    // `maintain`; times are monotonic
+    uint64_t published_drops_ = 0;
+    uint64_t published_truncations_ = 0;
+    int64_t next_sample_ms_ = 0;
+    int64_t next_metrics_ms_ = 0;
+    int64_t next_status_ms_ = 0;
+
+    mutable std::mutex mutex_;  // guards status_
+    std::vector<FacilityStatus> status_;
+};
+
+}  // namespace belfry::capture

@@ -1,0 +1,117 @@
+"""A capturing server in a network namespace of the test's own. Only the processes that the test starts there are observed."""
+import contextlib
+import ctypes
+import functools
+import json
+import os
+import socket
+import subprocess
+import time
+
+from harness import Failure, Server, check
+
+CLONE_NEWNET = 0x40000000
+CLIENT, SERVER = 1, 2
+own_namespace = None
+
+
+class Unavailable(Exception):
+    """This machine does not permit capture."""
+
+
+def enter_namespace():
+    global own_namespace
+    libc = ctypes.CDLL(None, use_errno=True)
+    if libc.unshare(CLONE_NEWNET) != 0:
+        raise Unavailable(f"no network namespace: {os.strerror(ctypes.get_errno())}")
+    own_namespace = os.readlink("/proc/thread-self/ns/net")
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+
+
+def in_namespace(test):
+    """Moves the test's process into a new network namespace. The test is skipped where that or bpf() is denied."""
+
+    @functools.wraps(test)
+    def run():
+        try:
+            enter_namespace()
+            test()
+        except Unavailable as reason:
+            print(f"skipped: {reason}")
+
+    return run
+
+
+class CaptureServer(Server):
+    def __init__(self, *settings, data=None):
+        all_settings = ["capture.stats_interval=200ms", *settings, "capture.scope=netns"]
+        super().__init__("--capture", *(word for setting in all_settings for word in ("--set", setting)), data=data)
+
+    def start(self):
+        check(os.readlink("/proc/thread-self/ns/net") == own_namespace, "capture tests need @in_namespace")
+        super().start()
+        sockets = eventually(lambda: self.capture_status()["probes"], "the probes are reported")[0]
+        if sockets["active"]:
+            return self
+        self.__exit__(Unavailable)
+        # A program that the verifier rejects is a bug, and not a reason to skip.
+        denied = any(word in sockets["reason"] for word in ("CAP_", "seccomp", "not permitted", "BTF"))
+        raise (Unavailable if denied else Failure)(sockets["reason"])
+
+    def capture_status(self):
+        return json.loads(self.request("GET", "/api/v1/capture/status", headers=self.admin())[1])
+
+    def pxl(self, headers=None, **request):
+        """The rows of each table of a script, as dictionaries."""
+        status, body, _ = self.request("POST", "/api/v1/pxl", json.dumps(request), headers or self.admin())
+        check(status == 200, body[:500])
+        return {
+            table["name"]: [dict(zip((column["name"] for column in table["columns"]), row)) for row in table["rows"]]
+            for table in json.loads(body)["tables"]
+        }
+
+    def rows(self, table, where="True", headers=None):
+        """Adds the columns `service` and `program`."""
+        script = (
+            f"import px\ndf = px.DataFrame({table!r})\ndf.service = df.ctx['service']\n"
+            f"df.program = px.upid_to_process_name(df.upid)\npx.display(df[{where}])"
+        )
+        return self.pxl(headers, script=script)["output"]
+
+    def exactly(self, count, table, where="True"):
+        """Waits for that many rows, and checks that no more follow."""
+        with contextlib.suppress(Failure):
+            eventually(lambda: len(self.rows(table, where)) >= count, "rows")
+        time.sleep(0.3)
+        rows = self.rows(table, where)
+        check(len(rows) == count, f"{table} has {len(rows)} rows where {where}, expected {count}: {str(rows)[:2000]}")
+        return rows
+
+
+def eventually(condition, what, seconds=20):
+    deadline = time.monotonic() + seconds
+    while not (result := condition()):
+        check(time.monotonic() < deadline, f"timed out until {what}")
+        time.sleep(0.1)
+    return result
+
+
+def is_listening(port):
+    with socket.socket() as client:
+        return client.connect_ex(("127.0.0.1", port)) == 0
+
+
+@contextlib.contextmanager
+def program(port, *words, **options):
+    """Runs a server until the block ends."""
+    process = subprocess.Popen(words, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, **options)
+    try:
+        eventually(lambda: is_listening(port), f"{words[0]} listens")
+        yield process
+    finally:
+        process.terminate()
+        process.wait(30)
+
+
+def output_of(*words, **options):
+    return subprocess.run(words, capture_output=True, text=True, timeout=60, **options).stdout

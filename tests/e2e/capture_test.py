@@ -1,0 +1,121 @@
+"""`belfry serve --capture` with real programs, from the kernel to scripts and service metrics."""
+import json
+import os
+import sys
+
+from capture_rig import CLIENT, SERVER, CaptureServer, eventually, in_namespace, output_of, program
+from harness import BINARY, Server, check
+
+SHOP = """
+import http.server, time
+class Handler(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    def do_GET(self):
+        self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        if self.path == "/slow":
+            time.sleep(0.3)
+        body = b'{"path": "%s"}' % self.path.split("?")[0].encode()
+        self.send_response(500 if self.path == "/broken" else 200)
+        self.send_header("Content-Type", "application/json")
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+    do_POST = do_GET
+http.server.ThreadingHTTPServer(("127.0.0.1", 8080), Handler).serve_forever()
+"""
+URL = "http://127.0.0.1:8080"
+TO_SHOP = "df.remote_port == 8080 or df.local_port == 8080"
+
+
+def shop():
+    return program(8080, sys.executable, "-c", SHOP)
+
+
+def curl(*words):
+    return output_of("curl", "-s", "--noproxy", "*", *words)
+
+
+def test_capture_is_off_by_default_even_for_root():
+    with Server() as server:
+        status = json.loads(server.request("GET", "/api/v1/capture/status", headers=server.admin())[1])
+        check(not status["enabled"] and not status["probes"] and "--capture" in status["enable_command"], status)
+        descriptors = f"/proc/{server.process.pid}/fd"
+        check("bpf" not in output_of("ls", "-l", descriptors), "the server holds a BPF object")
+        check(server.request("GET", "/api/v1/capture/status")[0] == 401, "the status needs no credential")
+
+
+@in_namespace
+def test_each_request_appears_once_per_side_with_its_status_body_and_latency():
+    with CaptureServer() as server, shop():
+        curl(f"{URL}/items/1", f"{URL}/broken", f"{URL}/slow")
+        rows = server.exactly(6, "http_events", TO_SHOP)
+        for role in (CLIENT, SERVER):
+            side = {row["req_path"]: row for row in rows if row["trace_role"] == role}
+            check(
+                {path: row["resp_status"] for path, row in side.items()}
+                == {"/items/1": 200, "/broken": 500, "/slow": 200},
+                side,
+            )
+            check(all(json.loads(row["resp_body"]) == {"path": path} for path, row in side.items()), side)
+            check(side["/slow"]["latency"] >= 300e6, side["/slow"])
+        check({row["program"] for row in rows if row["trace_role"] == CLIENT} == {"curl"}, rows)
+        check(all(row["service"] for row in rows), rows)
+        printed = output_of(BINARY, "px", "run", "http_data", "-o", "json", "--data", server.data)
+        check("/broken" in printed, printed)
+
+
+@in_namespace
+def test_secrets_are_redacted_and_payloads_need_a_permission():
+    with CaptureServer() as server, shop():
+        curl(
+            f"{URL}/login?api_key=hunter1",
+            "-H",
+            "Authorization: Bearer hunter2",
+            "-d",
+            '{"user": "ann", "password": "hunter3"}',
+        )
+        rows = server.exactly(2, "http_events", TO_SHOP)
+        check("hunter" not in json.dumps(rows) and all("ann" in row["req_body"] for row in rows), rows)
+        key = output_of(BINARY, "keys", "create", "reader", "--scope", "read", "--data", server.data).strip()
+        rows = server.rows("http_events", TO_SHOP, {"Authorization": f"Bearer {key}"})
+        check([(row["req_body"], row["resp_status"]) for row in rows] == [("<restricted>", 200)] * 2, rows)
+
+
+@in_namespace
+def test_traffic_of_another_namespace_is_not_captured():
+    with CaptureServer() as server, shop():
+        elsewhere = f'ip link set lo up; "$0" -c "$1" & curl -s --noproxy "*" --retry 20 --retry-connrefused --retry-delay 1 {URL}/elsewhere; kill $!'
+        check("/elsewhere" in output_of("unshare", "-n", "sh", "-c", elsewhere, sys.executable, SHOP), "no response")
+        curl(f"{URL}/here")
+        check({row["req_path"] for row in server.exactly(2, "http_events", TO_SHOP)} == {"/here"}, "other paths")
+
+
+@in_namespace
+def test_an_uninstrumented_program_has_service_metrics():
+    with CaptureServer() as server, shop():
+        curl(*(f"{URL}/items/{number}" for number in range(20)), f"{URL}/broken")
+
+        def calls():
+            result = server.query("sum by (span_name, status_code) (traces_spanmetrics_calls_total)")
+            return {(row["metric"]["span_name"], row["metric"]["status_code"]): row["value"][1] for row in result}
+
+        expected = {("GET /items/*", "STATUS_CODE_UNSET"): "20", ("GET /broken", "STATUS_CODE_ERROR"): "1"}
+        eventually(lambda: calls() == expected, "the calls are counted")
+        edges = server.query('sum by (client) (traces_service_graph_request_total{virtual_node=""})')
+        check([edge["value"][1] for edge in edges] == ["21"], edges)
+
+
+@in_namespace
+def test_failed_connects_exits_and_statistics_are_recorded():
+    with CaptureServer() as server, shop() as process:
+        curl("http://127.0.0.1:9/")
+        check(server.exactly(1, "connect_failures", "df.remote_port == 9")[0]["errno"] == 111, "not ECONNREFUSED")
+        check(server.exactly(1, "proc_exit_events", "df.comm == 'curl'")[0]["exit_code"] == 7, "not curl's exit code")
+        sampled = eventually(
+            lambda: server.rows("process_stats", f"px.upid_to_pid(df.upid) == {process.pid}"), "statistics"
+        )
+        check(1e6 < sampled[-1]["rss_bytes"] < 1e9, sampled[-1])
+        check(
+            not server.rows("process_stats", f"px.upid_to_pid(df.upid) == {os.getppid()}"),
+            "a process outside the scope",
+        )
