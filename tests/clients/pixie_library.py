@@ -1,7 +1,7 @@
-"""Runs Pixie's script library against a server: pixie_library.py DIRECTORY, where DIRECTORY is src/pxl_scripts of a checkout.
+"""Runs Pixie's script library: pixie_library.py DIRECTORY, where DIRECTORY is src/pxl_scripts of a Pixie checkout.
 
-Each script runs with the functions of its vis.json, and must return the tables and columns that the widgets name. The server
-captures nothing, so the captured tables are empty: this checks compilation and schemas, not values.
+Each script runs with the functions of its vis.json, and must return the tables and columns that the widgets name. The
+server captures nothing, so the captured tables are empty: this checks compilation and schemas, not values.
 """
 import json
 import pathlib
@@ -13,6 +13,8 @@ from harness import Server  # noqa: E402
 
 # Scripts that are wrong in the library, and the error that they must get.
 BROKEN = {"pxbeta/pii_cluster_egress": "unknown column 'protocol'"}
+# Columns that a widget names although its script does not produce them, in Pixie either.
+STALE_COLUMNS = {"px/dns_query_summary": {"total", "unresolved", "nx_domain"}, "px/nodes": {"status"}}
 # For variables without a default.
 EXAMPLES = {"PX_INT64": "1", "PX_FLOAT64": "1", "PX_BOOLEAN": "true"}
 
@@ -41,7 +43,7 @@ def named_columns(spec):
     return {column for column in columns if column}
 
 
-def problems_of(server, script, vis):
+def problems_of(server, script, vis, stale_columns):
     funcs = entry_points(vis)
     body = json.dumps({"script": script, "funcs": funcs})
     status, text, _ = server.request(
@@ -54,7 +56,7 @@ def problems_of(server, script, vis):
     problems = [f"no table {func['output']}" for func in funcs if func["output"] not in tables]
     for i, widget in enumerate(vis.get("widgets", [])):
         columns = tables.get(widget.get("globalFuncOutputName", f"widget{i}"), set())
-        missing = named_columns(widget.get("displaySpec", {})) - columns
+        missing = named_columns(widget.get("displaySpec", {})) - columns - stale_columns
         problems += [f"widget '{widget.get('name')}' has no column {column}" for column in sorted(missing)]
     return problems if tables else ["no tables"]
 
@@ -67,7 +69,8 @@ def main(library):
     with Server() as server:
         for path in paths:
             name, script, vis = str(path.parent.relative_to(library)), path.read_text(), path.with_name("vis.json")
-            problems = problems_of(server, script, json.loads(vis.read_text()) if vis.exists() else {})
+            layout = json.loads(vis.read_text()) if vis.exists() else {}
+            problems = problems_of(server, script, layout, STALE_COLUMNS.get(name, set()))
             if not problems:
                 outcome = "passed"
             elif re.search(r"^import pxtrace", script, re.M) and "pxtrace" in problems[0]:

@@ -1,5 +1,5 @@
-// Any text as a PxL script: an error has a position within the script, and a plan runs without a crash. If the script has a
-// function `f`, the last line is also its argument `x`.
+// Any text as a PxL script: an error has a position within the script, and a plan runs without a crash. If the script
+// has a function `f`, the last line is also its argument `x`.
 #include "base/clock.h"
 #include "support/pxl_script.h"
 

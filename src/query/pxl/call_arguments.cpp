@@ -14,14 +14,17 @@ namespace {
 using table::Type;
 using ArgumentSlots = std::vector<std::optional<ScriptValue>>;
 
-Result<ArgumentSlots> fill_slots(std::string_view function, std::span<const std::string_view> parameters, CallArguments arguments) {
+Result<ArgumentSlots> fill_slots(std::string_view function,
+                                 std::span<const std::string_view> parameters,
+                                 CallArguments arguments) {
     if (arguments.positional.size() > parameters.size())
-        return make_error(Code::invalid, "too many arguments for {}: it takes {}, and got {}", function, parameters.size(),
-                          arguments.positional.size());
+        return make_error(Code::invalid, "too many arguments for {}: it takes {}, and got {}", function,
+                          parameters.size(), arguments.positional.size());
     ArgumentSlots slots(parameters.size());
     std::move(arguments.positional.begin(), arguments.positional.end(), slots.begin());
     for (auto& [name, value] : arguments.keywords) {
-        const auto index = static_cast<size_t>(std::find(parameters.begin(), parameters.end(), name) - parameters.begin());
+        const auto index =
+            static_cast<size_t>(std::find(parameters.begin(), parameters.end(), name) - parameters.begin());
         if (index == parameters.size()) return unknown_name("argument", name, parameters).context("{}", function);
         if (slots[index]) return make_error(Code::invalid, "{} got the argument '{}' twice", function, name);
         slots[index] = std::move(value);
@@ -115,7 +118,8 @@ Result<std::vector<ScriptValue>> match_arguments(const ScriptFunction& function,
         const std::optional<ScriptValue>& value = slots[i] ? slots[i] : function.defaults[i];
         if (!value) return missing_argument(name, parameters[i]);
         if (const ScriptType* type = function.types[i]; type != nullptr && !matches_annotation(*value, *type))
-            return wrong_value(fmt::format("the argument '{}' of {}", parameters[i], name), fmt::format("of type {}", type->name), *value);
+            return wrong_value(fmt::format("the argument '{}' of {}", parameters[i], name),
+                               fmt::format("of type {}", type->name), *value);
         values.push_back(*value);
     }
     return values;
@@ -130,7 +134,8 @@ Result<ScriptValue> parse_argument(Compilation& compilation, std::string_view te
         const int64_t time_ns = TRY(as_time(string, "the value", compilation.environment.now_ns));
         return ScriptValue(constant_term(Type::time64ns, time_ns));
     }
-    if (const auto cell = parse_cell(text, *type->type)) return ScriptValue(constant_term(*type->type, *cell, type->semantic));
+    if (const auto cell = parse_cell(text, *type->type))
+        return ScriptValue(constant_term(*type->type, *cell, type->semantic));
     return make_error(Code::invalid, "'{:.60}' is not a valid {}", text, type->name);
 }
 

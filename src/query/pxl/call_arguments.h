@@ -13,6 +13,8 @@ namespace belfry::pxl {
 [[nodiscard]] Result<std::vector<ScriptValue>> match_arguments(const ScriptFunction& function, CallArguments arguments);
 
 /// The argument of an entry point. Without a type it is a string.
-[[nodiscard]] Result<ScriptValue> parse_argument(Compilation& compilation, std::string_view text, const ScriptType* type);
+[[nodiscard]] Result<ScriptValue> parse_argument(Compilation& compilation,
+                                                 std::string_view text,
+                                                 const ScriptType* type);
 
 }  // namespace belfry::pxl

@@ -55,7 +55,8 @@ class ColumnPruner {
             const size_t keys = aggregate->keys.size();
             keep_first(node, keys);
             for (const size_t column : kept)
-                input_of(node).kept.insert(column < keys ? aggregate->keys[column] : aggregate->values[column - keys].column);
+                input_of(node).kept.insert(column < keys ? aggregate->keys[column]
+                                                         : aggregate->values[column - keys].column);
         } else if (const auto* join = std::get_if<JoinOp>(&node.op)) {
             input_of(node, 0).kept.insert(join->left_keys.begin(), join->left_keys.end());
             input_of(node, 1).kept.insert(join->right_keys.begin(), join->right_keys.end());
@@ -149,7 +150,8 @@ class ColumnPruner {
             renumber(columns, input.new_index);
             node.inputs[i] = std::make_shared<Node>(projection(input.node, columns));
         }
-        if (auto* filter = std::get_if<FilterOp>(&node.op)) filter->predicate = renumber(filter->predicate, pruned.new_index);
+        if (auto* filter = std::get_if<FilterOp>(&node.op))
+            filter->predicate = renumber(filter->predicate, pruned.new_index);
         if (auto* sort = std::get_if<SortOp>(&node.op)) {
             for (SortOp::Key& key : sort->keys)
                 key.column = pruned.new_index[key.column];

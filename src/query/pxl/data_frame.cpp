@@ -17,7 +17,10 @@ using ColumnIndexes = std::vector<size_t>;
 constexpr int64_t HEAD_ROWS_DEFAULT = 5;
 
 /// Adds a node whose inputs derive from `sources`.
-Result<DataFrame> add_node(Compilation& compilation, std::span<const DataFrame> sources, Node node, std::string_view blocks = {}) {
+Result<DataFrame> add_node(Compilation& compilation,
+                           std::span<const DataFrame> sources,
+                           Node node,
+                           std::string_view blocks = {}) {
     DataFrame frame{.blocked_by = blocks};
     for (const DataFrame& source : sources) {
         frame.height = std::max(frame.height, source.height + 1);
@@ -25,9 +28,11 @@ Result<DataFrame> add_node(Compilation& compilation, std::span<const DataFrame> 
         if (frame.blocked_by.empty()) frame.blocked_by = source.blocked_by;
     }
     if (frame.height > PLAN_DEPTH_MAX)
-        return make_error(Code::invalid, "a DataFrame has more than the limit of {} consecutive operations", PLAN_DEPTH_MAX);
+        return make_error(Code::invalid, "a DataFrame has more than the limit of {} consecutive operations",
+                          PLAN_DEPTH_MAX);
     if (++compilation.nodes > PLAN_NODES_MAX)
-        return make_error(Code::invalid, "the script has more than the limit of {} DataFrame operations", PLAN_NODES_MAX);
+        return make_error(Code::invalid, "the script has more than the limit of {} DataFrame operations",
+                          PLAN_NODES_MAX);
     if (node.relation.size() > FRAME_COLUMNS_MAX)
         return make_error(Code::invalid, "a DataFrame has more than the limit of {} columns", FRAME_COLUMNS_MAX);
     TRY(compilation.charge(node.relation.size() + sources.size()));
@@ -131,24 +136,28 @@ Result<const AggregateFunction*> resolve_aggregate(std::string_view name, const 
     std::vector<std::string_view> known;
     for (const AggregateFunction& function : aggregate_functions()) {
         if (std::find(known.begin(), known.end(), function.name) == known.end()) known.push_back(function.name);
-        const std::optional<int> cost = function.name == name ? conversion_cost(field.type, function.parameter) : std::nullopt;
+        const std::optional<int> cost =
+            function.name == name ? conversion_cost(field.type, function.parameter) : std::nullopt;
         if (!cost || (best != nullptr && *cost >= best_cost)) continue;
         best = &function;
         best_cost = *cost;
     }
     if (best != nullptr) return best;
-    if (std::find(known.begin(), known.end(), name) == known.end()) return unknown_name("aggregate function", name, known);
+    if (std::find(known.begin(), known.end(), name) == known.end())
+        return unknown_name("aggregate function", name, known);
     return make_error(Code::invalid, "'{}' does not accept the {} column '{}'", name, name_of(field.type), field.name);
 }
 
-/// Resolves `('column', px.function)`. If the column needs a conversion, `frame` gets the converted one as its last column.
+/// Resolves `('column', px.function)`. If the column needs a conversion, `frame` gets the converted one as its last
+/// column.
 Result<AggregateOp::Value> aggregate_value(Compilation& compilation, DataFrame& frame, const ScriptValue& pair) {
     const std::span<const ScriptValue> parts = items_of(pair);
     if (parts.size() != 2 || !std::holds_alternative<FunctionName>(parts[1]))
         return make_error(Code::invalid, "an aggregate has the form name=('column', px.sum)");
     const std::string_view name = TRY(as_string(parts[0], "the column of an aggregate"));
     const size_t column = TRY(column_index(frame.node->relation, name));
-    const AggregateFunction* function = TRY(resolve_aggregate(std::get<FunctionName>(parts[1]).name, frame.node->relation[column]));
+    const AggregateFunction* function =
+        TRY(resolve_aggregate(std::get<FunctionName>(parts[1]).name, frame.node->relation[column]));
     if (function->parameter == frame.node->relation[column].type) return AggregateOp::Value{function, column};
     const Term converted = TRY(convert_term(compilation, column_term(compilation, frame, column), function->parameter));
     const size_t last = frame.node->relation.size();
@@ -163,11 +172,13 @@ Result<ScriptValue> frame_agg(Compilation& compilation, const CallArguments& arg
     if (grouped != nullptr) aggregate.keys = TRY(distinct_columns(compilation, frame.node->relation, grouped->keys));
     Relation relation = projection(frame.node, aggregate.keys).relation;
     for (const auto& [name, pair] : arguments.keywords) {
-        if (find_field(relation, name)) return make_error(Code::invalid, "agg would produce two columns named '{}'", name);
+        if (find_field(relation, name))
+            return make_error(Code::invalid, "agg would produce two columns named '{}'", name);
         const AggregateOp::Value value = TRY(aggregate_value(compilation, frame, pair));
         const table::Semantic input = frame.node->relation[value.column].semantic;
         const SemanticRule rule = value.function->infer_semantic;
-        relation.push_back({std::string(name), value.function->result, rule != nullptr ? rule({&input, 1}) : table::Semantic::none});
+        relation.push_back(
+            {std::string(name), value.function->result, rule != nullptr ? rule({&input, 1}) : table::Semantic::none});
         aggregate.values.push_back(value);
         if (relation.size() > FRAME_COLUMNS_MAX) break;  // add_node reports it
     }
@@ -191,15 +202,16 @@ Status check_join_keys(const JoinOp& join, const Relation& left, const Relation&
         const table::Field& a = left[join.left_keys[i]];
         const table::Field& b = right[join.right_keys[i]];
         if (a.type != b.type)
-            return make_error(Code::invalid, "the join keys '{}' ({}) and '{}' ({}) have different types", a.name, name_of(a.type),
-                              b.name, name_of(b.type));
+            return make_error(Code::invalid, "the join keys '{}' ({}) and '{}' ({}) have different types", a.name,
+                              name_of(a.type), b.name, name_of(b.type));
     }
     return {};
 }
 
 Result<ScriptValue> frame_merge(Compilation& compilation, const CallArguments& arguments) {
     const std::vector<ScriptValue>& values = arguments.positional;
-    const DataFrame sides[] = {std::get<DataFrame>(arguments.self), TRY(as_frame(values[0], "'right'"))};
+    const DataFrame right = TRY(as_frame(values[0], "'right'"));
+    const DataFrame sides[] = {std::get<DataFrame>(arguments.self), right};
     if (is_none(values[2]) || is_none(values[3])) return make_error(Code::invalid, "merge needs left_on and right_on");
     JoinOp join;
     join.kind = TRY(join_kind(values[1]));
@@ -218,7 +230,8 @@ Result<ScriptValue> frame_merge(Compilation& compilation, const CallArguments& a
             if (find_field(sides[1 - side].node->relation, field.name)) field.name += suffix;
             TRY(check_name_size(field.name));
             if (find_field(relation, field.name))
-                return make_error(Code::invalid, "merge would produce two columns named '{}'; choose other suffixes", field.name);
+                return make_error(Code::invalid, "merge would produce two columns named '{}'; choose other suffixes",
+                                  field.name);
             relation.push_back(std::move(field));
             join.outputs.push_back({.input = side, .column = column});
         }
@@ -232,15 +245,18 @@ Result<DataFrame> conform_frame(Compilation& compilation, const DataFrame& frame
     const Relation& own = frame.node->relation;
     for (const table::Field& field : own) {
         if (!find_field(relation, field.name))
-            return make_error(Code::invalid, "append needs the same columns on both sides, but only one has '{}'", field.name);
+            return make_error(Code::invalid, "append needs the same columns on both sides, but only one has '{}'",
+                              field.name);
     }
     ColumnIndexes columns;
     for (const table::Field& field : relation) {
         const std::optional<size_t> column = find_field(own, field.name);
-        if (!column) return make_error(Code::invalid, "append needs the same columns on both sides, but only one has '{}'", field.name);
+        if (!column)
+            return make_error(Code::invalid, "append needs the same columns on both sides, but only one has '{}'",
+                              field.name);
         if (own[*column].type != field.type)
-            return make_error(Code::invalid, "append needs the same types on both sides, but '{}' is {} and {}", field.name,
-                              name_of(field.type), name_of(own[*column].type));
+            return make_error(Code::invalid, "append needs the same types on both sides, but '{}' is {} and {}",
+                              field.name, name_of(field.type), name_of(own[*column].type));
         columns.push_back(*column);
     }
     Node node = projection(frame.node, columns);
@@ -267,7 +283,8 @@ Result<ScriptValue> frame_stream(Compilation& /*compilation*/, const CallArgumen
 
 /// Pixie parses `rolling` but cannot execute it.
 Result<ScriptValue> frame_rolling(Compilation& /*compilation*/, const CallArguments& /*arguments*/) {
-    return make_error(Code::invalid, "rolling is not supported; group by a column such as px.bin(df.time_, px.seconds(10))");
+    return make_error(Code::invalid,
+                      "rolling is not supported; group by a column such as px.bin(df.time_, px.seconds(10))");
 }
 
 }  // namespace
@@ -296,7 +313,8 @@ Result<ScriptValue> read_table(Compilation& compilation, const CallArguments& ar
     Relation relation;
     for (const size_t column : request.columns)
         relation.push_back(stored[column]);
-    return ScriptValue(TRY(add_node(compilation, {}, {without_descriptions(std::move(relation)), {}, std::move(scan)})));
+    return ScriptValue(
+        TRY(add_node(compilation, {}, {without_descriptions(std::move(relation)), {}, std::move(scan)})));
 }
 
 Result<ScriptValue> read_table_function(Compilation& compilation, const TableFunction& function) {
@@ -314,15 +332,20 @@ Result<ScriptValue> frame_subscript(Compilation& compilation, const DataFrame& f
         const ColumnIndexes columns = TRY(distinct_columns(compilation, relation, key));
         return derive(compilation, frame, projection(frame.node, columns));
     }
-    if (const Result<std::string_view> name = as_string(key, "")) return ScriptValue(TRY(frame_column(compilation, frame, *name)));
+    if (const Result<std::string_view> name = as_string(key, ""))
+        return ScriptValue(TRY(frame_column(compilation, frame, *name)));
     const auto* term = std::get_if<Term>(&key);
     if (term == nullptr || term->expression->type != table::Type::boolean)
-        return wrong_value("the subscript of a DataFrame", "a column name, a list of names or a BOOLEAN condition", key);
+        return wrong_value("the subscript of a DataFrame", "a column name, a list of names or a BOOLEAN condition",
+                           key);
     const ExpressionPtr predicate = TRY(bind_term(compilation, *term, frame));
     return derive(compilation, frame, {relation, {frame.node}, FilterOp{predicate}});
 }
 
-Result<DataFrame> assign_column(Compilation& compilation, const DataFrame& frame, std::string_view name, const Term& term) {
+Result<DataFrame> assign_column(Compilation& compilation,
+                                const DataFrame& frame,
+                                std::string_view name,
+                                const Term& term) {
     TRY(check_name_size(name));
     const ExpressionPtr expression = TRY(bind_term(compilation, term, frame));
     ColumnIndexes replaced;

@@ -16,7 +16,9 @@ namespace belfry::pxl {
 /// `df.name`
 [[nodiscard]] Result<Term> frame_column(Compilation& compilation, const DataFrame& frame, std::string_view name);
 /// `df[key]`: a column, a projection or a filter.
-[[nodiscard]] Result<ScriptValue> frame_subscript(Compilation& compilation, const DataFrame& frame, const ScriptValue& key);
+[[nodiscard]] Result<ScriptValue> frame_subscript(Compilation& compilation,
+                                                  const DataFrame& frame,
+                                                  const ScriptValue& key);
 /// `df.name = term`. The column becomes the last one.
 [[nodiscard]] Result<DataFrame> assign_column(Compilation& compilation,
                                               const DataFrame& frame,

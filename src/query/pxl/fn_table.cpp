@@ -45,9 +45,9 @@ Status list_agents(const Environment& environment, BatchBuilder& out) {
     });
     const std::string address =
         external == metadata.cidrs.end() ? "127.0.0.1" : external->substr(0, external->find('/'));
-    // The node that runs the script is alive, so its last heartbeat is now.
+    // The node that runs the script is alive, so its last heartbeat is now. The probes never lack kernel headers: they need none.
     out.append({table::Uint128{.low = metadata.asid}, int64_t{metadata.asid}, metadata.host_name, address,
-                "AGENT_STATE_HEALTHY", environment.started_ns, int64_t{0}});
+                "AGENT_STATE_HEALTHY", environment.started_ns, int64_t{0}, int64_t{1}});
     return {};
 }
 
@@ -98,7 +98,8 @@ std::span<const TableFunction> table_functions() {
           {"ip_address", Type::string, Semantic::ip_address},
           {"agent_state", Type::string},
           {"create_time", Type::time64ns},
-          {"last_heartbeat_ns", Type::int64, Semantic::duration_ns}},
+          {"last_heartbeat_ns", Type::int64, Semantic::duration_ns},
+          {"kernel_headers_installed", Type::boolean}},
          list_agents},
         {"GetUDFList", "The scalar functions.", text_columns({"name", "return_type", "args"}), list_scalar_functions},
         {"GetUDAList", "The aggregate functions.", text_columns({"name", "return_type", "args"}),

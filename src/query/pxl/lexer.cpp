@@ -15,8 +15,8 @@ constexpr std::string_view BYTE_ORDER_MARK = "\xEF\xBB\xBF";
 constexpr std::string_view NO_BREAK_SPACE = "\xC2\xA0";  // common in text that is copied from a web page
 constexpr std::string_view SETTING_PREFIX = "#px:set ";
 constexpr size_t TAB_WIDTH = 8;
-constexpr std::array<std::string_view, 15> LONG_SYMBOLS = {"==", "!=", "<=", ">=", "->", "**", "//", "+=",
-                                                           "-=", "*=", "/=", "%=", "&&", "||", "<>"};
+constexpr std::array<std::string_view, 15> LONG_SYMBOLS = {
+    "==", "!=", "<=", ">=", "->", "**", "//", "+=", "-=", "*=", "/=", "%=", "&&", "||", "<>"};
 constexpr std::string_view SHORT_SYMBOLS = "()[]{},:.;=<>+-*/%&|~^!@";
 
 bool is_decimal_digit(char c) {
@@ -155,7 +155,8 @@ class ScriptLexer {
         size_t size = 1;
         const bool hexadecimal = peek(1) == 'x' || peek(1) == 'X';
         const auto is_exponent_sign = [&] {
-            return !hexadecimal && (peek(size) == '+' || peek(size) == '-') && (peek(size - 1) == 'e' || peek(size - 1) == 'E');
+            return !hexadecimal && (peek(size) == '+' || peek(size) == '-') &&
+                   (peek(size - 1) == 'e' || peek(size - 1) == 'E');
         };
         while (is_name_character(peek(size)) || peek(size) == '.' || is_exponent_sign())
             ++size;
@@ -164,7 +165,8 @@ class ScriptLexer {
     }
 
     Status string(std::string_view prefix) {
-        if (prefix.find('f') != std::string_view::npos) return fail("f-strings are not supported in PxL; join strings with +");
+        if (prefix.find('f') != std::string_view::npos)
+            return fail("f-strings are not supported in PxL; join strings with +");
         const bool raw = prefix.find('r') != std::string_view::npos;
         const std::string_view quote = take(peek(1) == peek() && peek(2) == peek() ? 3 : 1);
         std::string value;
@@ -196,7 +198,8 @@ class ScriptLexer {
         const size_t hex_digits = peek() == 'x' ? 2 : peek() == 'u' ? 4 : peek() == 'U' ? 8 : 0;
         const std::string_view digits = hex_digits > 0 ? rest_.substr(1, hex_digits) : rest_.substr(0, 3);
         uint32_t code_point = 0;
-        const char* end = std::from_chars(digits.data(), digits.data() + digits.size(), code_point, hex_digits > 0 ? 16 : 8).ptr;
+        const char* end =
+            std::from_chars(digits.data(), digits.data() + digits.size(), code_point, hex_digits > 0 ? 16 : 8).ptr;
         const auto used = static_cast<size_t>(end - digits.data());
         if (used == 0 || used < hex_digits || code_point > 0x10FFFF || (code_point >= 0xD800 && code_point <= 0xDFFF)) {
             value += '\\';
@@ -207,7 +210,8 @@ class ScriptLexer {
     }
 
     Status symbol() {
-        const bool is_long = std::find(LONG_SYMBOLS.begin(), LONG_SYMBOLS.end(), rest_.substr(0, 2)) != LONG_SYMBOLS.end();
+        const bool is_long =
+            std::find(LONG_SYMBOLS.begin(), LONG_SYMBOLS.end(), rest_.substr(0, 2)) != LONG_SYMBOLS.end();
         const char c = peek();
         if (!is_long && SHORT_SYMBOLS.find(c) == std::string_view::npos) return unexpected_character();
         if (c == '(' || c == '[' || c == '{') brackets_.push_back(tokens_.size());

@@ -70,7 +70,8 @@ bool is_call_of(const Expression& expression, std::string_view function) {
     return expression.kind == Expression::Kind::call && expression.function->name == function;
 }
 
-/// A filter passes maps whose computed columns it does not read. It never passes another filter: the script's order holds.
+/// A filter passes maps whose computed columns it does not read. It never passes another filter: the script's order
+/// holds.
 NodePtr push_filter(const ExpressionPtr& predicate, const NodePtr& input, const SharedNodes& shared, size_t distance) {
     const MapOp* map = distance < PUSHDOWN_DISTANCE_MAX ? exclusive_map(input, shared) : nullptr;
     bool passes = map != nullptr;
@@ -142,8 +143,9 @@ Status add_scan_hints(Plan& plan, query::Context& context) {
     for (const PlanOutput& output : plan.outputs)
         demands[output.node.get()] = {};
     for (auto node = order.rbegin(); node != order.rend(); ++node) {
-        const Equalities own = input_equalities(**node, demands[node->get()]);
-        for (const NodePtr& input : (*node)->inputs) {
+        const Node& consumer = **node;
+        const Equalities own = input_equalities(consumer, demands[&consumer]);
+        for (const NodePtr& input : consumer.inputs) {
             Equalities& common = demands.try_emplace(input.get(), own).first->second;
             std::erase_if(common, [&](const auto& entry) {
                 return !own.contains(entry.first) || own.at(entry.first) != entry.second;

@@ -12,8 +12,8 @@ namespace belfry::pxl {
                                                query::Context& context,
                                                SourcePosition& error_position);
 
-/// Pushes filters and limits down, gives scans their hints, shares identical subplans, prunes unused columns and merges maps.
-/// It fails only when the query is canceled or times out.
+/// Pushes filters and limits down, gives scans their hints, shares identical subplans, prunes unused columns and merges
+/// maps. It fails only when the query is canceled or times out.
 [[nodiscard]] Status optimize(Plan& plan, query::Context& context);
 
 }  // namespace belfry::pxl

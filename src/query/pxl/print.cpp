@@ -32,7 +32,8 @@ class OperatorPrinter {
         for (size_t i = 0; i < map.columns.size(); ++i) {
             const Expression& value = *map.columns[i];
             word(node_.relation[i].name);
-            if (!exact_ && value.kind == Expression::Kind::column && column(0, value.column) == node_.relation[i].name) continue;
+            if (!exact_ && value.kind == Expression::Kind::column && column(0, value.column) == node_.relation[i].name)
+                continue;
             out_ += '=';
             expression(value);
         }
@@ -130,7 +131,8 @@ std::string print_plan(const Plan& plan) {
         text += '\n';
     }
     for (const PlanOutput& output : plan.outputs)
-        text += fmt::format("{} = #{}{}\n", output.name, numbers[output.node.get()], output.streaming ? " streaming" : "");
+        text +=
+            fmt::format("{} = #{}{}\n", output.name, numbers[output.node.get()], output.streaming ? " streaming" : "");
     return text;
 }
 

@@ -21,7 +21,8 @@ constexpr int64_t DAY_NS = 24 * HOUR_NS;
 constexpr std::string_view TIME_FORMATS[] = {"%Y-%m-%d %H:%M:%S %z", "%Y-%m-%dT%H:%M:%S%z", "%Y-%m-%d %H:%M:%S",
                                              "%Y-%m-%d"};
 
-/// Reads a time with the directives %Y %m %d %H %M %S %z and %%. Seconds may have a fraction, and the default zone is UTC.
+/// Reads a time with the directives %Y %m %d %H %M %S %z and %%. Seconds may have a fraction, and the default zone is
+/// UTC.
 class TimeReader {
   public:
     explicit TimeReader(std::string_view text) : rest_(text) {}

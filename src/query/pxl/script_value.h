@@ -123,7 +123,8 @@ struct Compilation {
     bool has_entry_points = false;
     Plan plan;
     std::vector<ColumnReference> column_references;
-    // Values are owned here and not by each other, so cycles do not leak and deep nesting does not recurse when it is freed.
+    // Values are owned here and not by each other, so cycles do not leak and deep nesting does not recurse when it is
+    // freed.
     std::deque<ScriptList> lists;
     std::deque<ScriptScope> scopes;
     std::deque<ScriptFunction> functions;

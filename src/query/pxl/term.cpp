@@ -75,10 +75,12 @@ Result<Term> fold_call(Compilation& compilation, const Expression& call) {
     return constant_term(call.type, result.cell_at(0), call.semantic);
 }
 
-/// The result of a call that a constant argument decides, such as `contains(x, '')`, which scripts use for optional filters.
+/// The result of a call that a constant argument decides, such as `contains(x, '')`, which scripts use for optional
+/// filters.
 std::optional<Term> short_circuit(std::string_view name, std::span<const Term> arguments) {
     const auto flag = [&](size_t index) -> std::optional<bool> {
-        if (!is_constant_term(arguments[index]) || arguments[index].expression->type != Type::boolean) return std::nullopt;
+        if (!is_constant_term(arguments[index]) || arguments[index].expression->type != Type::boolean)
+            return std::nullopt;
         return arguments[index].expression->value->integers[0] != 0;
     };
     if (name == "contains" && is_constant_term(arguments[1]) && arguments[1].expression->value->string_at(0).empty())
@@ -104,10 +106,12 @@ Result<size_t> resolve_reference(const Compilation::ColumnReference& reference, 
     if (reference.node.get() == &node) return reference.column;
     const table::Field& field = reference.node->relation[reference.column];
     if (!derives_from(&node, reference.node.get()))
-        return make_error(Code::invalid, "column '{}' belongs to a different DataFrame; combine the two with merge", field.name);
+        return make_error(Code::invalid, "column '{}' belongs to a different DataFrame; combine the two with merge",
+                          field.name);
     const std::optional<size_t> column = find_field(node.relation, field.name);
     if (!column || node.relation[*column].type != field.type)
-        return make_error(Code::invalid, "column '{}' was dropped or changed its type after the expression was built", field.name);
+        return make_error(Code::invalid, "column '{}' was dropped or changed its type after the expression was built",
+                          field.name);
     return *column;
 }
 
@@ -156,7 +160,9 @@ std::optional<int> conversion_cost(Type from, Type to) {
 Result<Term> convert_term(Compilation& compilation, const Term& term, Type type) {
     const Type from = term.expression->type;
     if (from == type) return term;
-    const std::string_view name = type == Type::float64 ? "_to_float64" : type == Type::int64 ? "_to_int64" : "_to_time";
+    const std::string_view name = type == Type::float64 ? "_to_float64"
+                                  : type == Type::int64 ? "_to_int64"
+                                                        : "_to_time";
     for (const Function* function : overloads_of(name)) {
         if (function->parameters[0] == from)
             return with_semantic(TRY(call_term(compilation, *function, {&term, 1})), term.expression->semantic);
@@ -197,7 +203,8 @@ Result<Term> call_term(Compilation& compilation, std::string_view function, std:
 
 Result<Term> call_term(Compilation& compilation, const Function& function, std::span<const Term> arguments) {
     TRY(compilation.charge(1));
-    auto call = std::make_shared<Expression>(Expression{.kind = Expression::Kind::call, .type = function.result, .function = &function});
+    auto call = std::make_shared<Expression>(
+        Expression{.kind = Expression::Kind::call, .type = function.result, .function = &function});
     Term term{call};
     std::vector<Semantic> semantics;
     for (const Term& argument : arguments) {
@@ -208,12 +215,15 @@ Result<Term> call_term(Compilation& compilation, const Function& function, std::
     }
     call->semantic = function.infer_semantic != nullptr ? function.infer_semantic(semantics) : function.semantic;
     if (std::all_of(arguments.begin(), arguments.end(), is_constant_term)) return fold_call(compilation, *call);
-    if (const std::optional<Term> decided = short_circuit(function.name, arguments)) return with_semantic(*decided, call->semantic);
+    if (const std::optional<Term> decided = short_circuit(function.name, arguments))
+        return with_semantic(*decided, call->semantic);
     if (term.size > TERM_SIZE_MAX)
-        return make_error(Code::invalid, "an expression has more than the limit of {} operations; assign parts of it to columns",
+        return make_error(Code::invalid,
+                          "an expression has more than the limit of {} operations; assign parts of it to columns",
                           TERM_SIZE_MAX);
     if (term.height > SCRIPT_NESTING_MAX)
-        return make_error(Code::invalid, "an expression is nested deeper than the limit of {} levels", SCRIPT_NESTING_MAX);
+        return make_error(Code::invalid, "an expression is nested deeper than the limit of {} levels",
+                          SCRIPT_NESTING_MAX);
     return term;
 }
 

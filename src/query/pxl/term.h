@@ -10,7 +10,9 @@ namespace belfry::pxl {
 
 // Type checking, overload resolution and constant folding of column expressions.
 
-[[nodiscard]] Term constant_term(table::Type type, const table::Cell& value, table::Semantic semantic = table::Semantic::none);
+[[nodiscard]] Term constant_term(table::Type type,
+                                 const table::Cell& value,
+                                 table::Semantic semantic = table::Semantic::none);
 [[nodiscard]] Result<Term> string_term(Compilation& compilation, std::string_view text);
 [[nodiscard]] Term column_term(Compilation& compilation, const DataFrame& frame, size_t column);
 [[nodiscard]] Term with_semantic(Term term, table::Semantic semantic);
@@ -19,7 +21,9 @@ namespace belfry::pxl {
 /// Calls the overload that needs the cheapest implicit conversions.
 [[nodiscard]] Result<Term> call_term(Compilation& compilation, std::string_view function, std::vector<Term> arguments);
 /// The arguments have the types of the parameters.
-[[nodiscard]] Result<Term> call_term(Compilation& compilation, const Function& function, std::span<const Term> arguments);
+[[nodiscard]] Result<Term> call_term(Compilation& compilation,
+                                     const Function& function,
+                                     std::span<const Term> arguments);
 
 /// Of an implicit conversion; none if there is no such conversion.
 [[nodiscard]] std::optional<int> conversion_cost(table::Type from, table::Type to);

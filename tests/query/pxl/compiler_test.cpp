@@ -1,6 +1,6 @@
-// A file in tests/golden/pxl is a list of cases: "== title", the script, "--", and the tables or the error. `import px` is
-// implied. Two comments are directives: "#plan" prints the plan, and "#run FUNCTION name=value ..." adds an entry point.
-// `make golden` rewrites the expected results.
+// A file in tests/golden/pxl is a list of cases: "== title", the script, "--", and the tables or the error. `import px`
+// is implied. Two comments are directives: "#plan" prints the plan, and "#run FUNCTION name=value ..." adds an entry
+// point. `make golden` rewrites the expected results.
 #include "query/pxl/compiler.h"
 
 #include "base/clock.h"
