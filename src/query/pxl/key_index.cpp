@@ -123,6 +123,20 @@ Result<std::span<const uint32_t>> KeyIndex::find(const table::Batch& batch, std:
 }
 
 Result<std::span<const uint32_t>> KeyIndex::look_up(const table::Batch& batch, std::span<const size_t> keys, bool add) {
+    if (!keys.empty() && narrow_keys_.analyze(batch, keys)) {
+        table::Batch distinct{narrow_keys_.first_rows().size(), std::vector<table::ColumnPtr>(batch.columns.size())};
+        for (const size_t key : keys)
+            distinct.columns[key] = take_rows(batch.columns[key], narrow_keys_.first_rows());
+        TRY(hash_rows(distinct, keys, add));
+        narrow_keys_.expand(batch_numbers_);
+    } else {
+        TRY(hash_rows(batch, keys, add));
+    }
+    TRY(charge_.set(memory_bytes()));
+    return std::span<const uint32_t>(batch_numbers_);
+}
+
+Status KeyIndex::hash_rows(const table::Batch& batch, std::span<const size_t> keys, bool add) {
     const size_t width = keys.size();
     batch_numbers_.resize(batch.rows);
     if (width == 0) {
@@ -151,8 +165,7 @@ Result<std::span<const uint32_t>> KeyIndex::look_up(const table::Batch& batch, s
         else
             probe<0>(add);
     }
-    TRY(charge_.set(memory_bytes()));
-    return std::span<const uint32_t>(batch_numbers_);
+    return {};
 }
 
 void KeyIndex::encode_numbers(const table::Column& column, size_t key) {

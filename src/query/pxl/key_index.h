@@ -2,6 +2,7 @@
 
 #include "base/result.h"
 #include "query/pxl/memory_charge.h"
+#include "query/pxl/narrow_keys.h"
 #include "query/pxl/run_context.h"
 #include "table/column.h"
 
@@ -38,6 +39,7 @@ class KeyIndex {
     [[nodiscard]] Result<std::span<const uint32_t>> look_up(const table::Batch& batch,
                                                             std::span<const size_t> keys,
                                                             bool add);
+    [[nodiscard]] Status hash_rows(const table::Batch& batch, std::span<const size_t> keys, bool add);
     void encode_numbers(const table::Column& column, size_t key);
     /// `Width` is the number of key columns, or 0 for any number.
     template <size_t Width>
@@ -54,6 +56,7 @@ class KeyIndex {
     std::vector<uint64_t> keys_;                        // the words of each key, back to back
     std::vector<uint32_t> slots_;                       // open addressing; the size is a power of two
     size_t size_ = 0;
+    NarrowKeys narrow_keys_;
     std::vector<uint64_t> batch_words_;
     std::vector<uint32_t> batch_numbers_;
 };

@@ -1,6 +1,8 @@
 #include "query/pxl/plan_builder.h"
 #include "query/pxl/row_selection.h"
 
+#include <random>
+
 using namespace belfry;
 using namespace belfry::executor_test;
 using pxl::JoinOp;
@@ -112,6 +114,42 @@ TEST_CASE_FIXTURE(PlanRig, "group-by handles every key type, many groups and emp
     const table::Uint128 id{1, 2};
     odd->add({{0.0, id}, {-0.0, id}, {nan, id}, {-nan, id}, {0.0, table::Uint128{2, 1}}});
     CHECK(rows(group_by(scan_of(odd), {0, 1, 0}, "count", 0)) == TextRows{"0,1:2,0,2", "nan,1:2,nan,2", "0,2:1,0,1"});
+}
+
+TEST_CASE_FIXTURE(PlanRig, "group-by and join agree with a map, whether a batch has few or many key combinations") {
+    const table::Relation relation = {{"a", Type::string}, {"b", Type::int64}, {"c", Type::uint128}};
+    std::mt19937_64 random(3);
+    const auto source = std::make_shared<BatchTable>("t", relation);
+    for (int batch = 0; batch < 30; ++batch) {
+        const int64_t base = std::array<int64_t, 3>{INT64_MIN, -1, INT64_MAX - 2}[random() % 3];
+        table::BatchBuilder entries(relation);
+        for (uint64_t count = 1 + random() % 5; count > 0; --count) {
+            entries.append({std::string(random() % 3, 'x'),
+                            random() % 9 == 0 ? 0 : base + static_cast<int64_t>(random() % 3),
+                            table::Uint128{0, random() % 2}});
+        }
+        std::vector<uint32_t> picked(1 + random() % 200);
+        for (uint32_t& row : picked)
+            row = static_cast<uint32_t>(random() % entries.rows());
+        source->batches.push_back(pxl::take_rows(entries.take(), picked));
+    }
+    const NodePtr scan = scan_of(source);
+    for (const std::vector<size_t>& keys : {std::vector<size_t>{0}, {1}, {0, 1}, {1, 2}, {2, 0, 1}}) {
+        std::vector<pxl::ExpressionPtr> columns;
+        for (const size_t key : keys)
+            columns.push_back(input_column(scan, key));
+        const TextRows all = rows(map_of(scan, columns));
+        TextRows expected;
+        std::map<std::string, int> counts;
+        for (const std::string& key : all)
+            if (counts[key]++ == 0) expected.push_back(key);
+        const int first_count = counts[expected[0]];
+        for (std::string& key : expected)
+            key += fmt::format(",{}", counts[key]);
+        CHECK(rows(group_by(scan, keys, "count", 1)) == expected);
+        const NodePtr joined = join_of(scan, after(scan, pxl::LimitOp{1}), {JoinOp::Kind::inner, keys, keys});
+        CHECK(rows(group_by(joined, {}, "count", 1)) == TextRows{std::to_string(first_count)});
+    }
 }
 
 TEST_CASE_FIXTURE(PlanRig, "joins fill the side without a match, whichever side builds the hash table") {
