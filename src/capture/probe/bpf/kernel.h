@@ -214,7 +214,7 @@ struct pt_regs {
     } name SEC(".maps")
 
 /// The verifier checks a global function once instead of at every call, which keeps loops cheap to verify. Such a
-/// function returns a scalar and must check its pointer arguments for null.
+/// function returns a scalar and must check its pointer arguments for null. Linux 6.1 rejects them as map keys.
 #define GLOBAL_FUNCTION __attribute__((noinline))
 
 /// Keeps the compiler from moving a bounds check to another register, where the verifier would not see it.

@@ -19,16 +19,22 @@ static __always_inline struct ScopeFilter* scope_filter(void) {
     return bpf_map_lookup_elem(&scope, &zero);
 }
 
+/// The current process's PID at a level of nested PID namespaces; 0 unless the namespace at that level is the given one.
+GLOBAL_FUNCTION int pid_at_level(__u32 level, __u32 pidns_inode) {
+    struct task_struct* leader = bpf_get_current_task_btf()->group_leader;
+    struct pid* pid = BPF_CORE_READ(leader, thread_pid);
+    struct upid* number = (struct upid*)((char*)pid->numbers + level * bpf_core_type_size(struct upid));
+    return BPF_CORE_READ(number, ns, ns.inum) == pidns_inode ? BPF_CORE_READ(number, nr) : 0;
+}
+
 /// The current process's PID in a PID namespace; 0 if it is not visible there.
 GLOBAL_FUNCTION int pid_in_namespace(__u32 pidns_inode) {
-    struct pid* pid = bpf_get_current_task_btf()->group_leader->thread_pid;
-    const __u32 deepest = pid->level;
-    __u64 first = 0;
-    bpf_core_read(&first, sizeof(first), &bpf_get_current_task_btf()->group_leader->thread_pid);
-    first += bpf_core_field_offset(pid->numbers);
-    for (__u32 level = 1; level <= MAX_PID_NS_LEVEL && level <= deepest; level++) {
-        struct upid* number = (struct upid*)(first + level * bpf_core_type_size(struct upid));
-        if (BPF_CORE_READ(number, ns, ns.inum) == pidns_inode) return BPF_CORE_READ(number, nr);
+    const __u32 deepest = bpf_get_current_task_btf()->group_leader->thread_pid->level;
+    // With `pid_at_level` inlined, clang 14 emits a loop that the verifier of Linux 6.1 rejects.
+    for (__u32 level = 1; level <= MAX_PID_NS_LEVEL; level++) {
+        if (level > deepest) break;
+        const int pid = pid_at_level(level, pidns_inode);
+        if (pid) return pid;
     }
     return 0;
 }

@@ -72,10 +72,11 @@ static __always_inline void read_user_address(struct SocketRecord* record, __u64
 }
 
 /// Adds the socket unless it is of a kind that is not traced, such as netlink or raw IP.
-GLOBAL_FUNCTION int add_socket(const struct SocketKey* key) {
+GLOBAL_FUNCTION int add_socket(__u64 address, __u64 inode_number) {
     struct SharedState* state = shared_state();
-    if (!key || !state) return false;
-    struct sock* sock = (struct sock*)key->sock;
+    if (!state) return false;
+    const struct SocketKey key = {address, inode_number};
+    struct sock* sock = (struct sock*)address;
     const __u16 family = BPF_CORE_READ(sock, __sk_common.skc_family);
     if (family != AF_UNIX && family != AF_INET && family != AF_INET6) return false;
     const __u16 type = BPF_CORE_READ(sock, sk_type);
@@ -92,8 +93,8 @@ GLOBAL_FUNCTION int add_socket(const struct SocketKey* key) {
     entry.record.socket_id = __sync_fetch_and_add(&state->last_socket_id, 1) + 1;
     entry.record.datagram = type != SOCK_STREAM;
     entry.record.local.family = entry.record.remote.family = family;
-    read_addresses(&entry.record, key->sock);
-    const long error = bpf_map_update_elem(&sockets, key, &entry, BPF_NOEXIST);
+    read_addresses(&entry.record, address);
+    const long error = bpf_map_update_elem(&sockets, &key, &entry, BPF_NOEXIST);
     if (error && error != -EEXIST) COUNT(dropped_events);
     return true;
 }
@@ -110,7 +111,7 @@ static __always_inline bool key_of_file(struct file* file, struct SocketKey* key
 /// Finds or adds the socket, and attributes it to the current process.
 static __always_inline struct Socket* use_socket(const struct SocketKey* key) {
     struct Socket* socket = bpf_map_lookup_elem(&sockets, key);
-    if (!socket && add_socket(key)) socket = bpf_map_lookup_elem(&sockets, key);
+    if (!socket && add_socket(key->sock, key->inode_number)) socket = bpf_map_lookup_elem(&sockets, key);
     if (!socket) return 0;
     const struct ProcessKey process = announce_process();
     socket->record.pid = process.pid;
@@ -183,16 +184,17 @@ static __always_inline bool is_released(const struct SocketKey* key, const struc
 }
 
 /// Reports pending sizes. If the last reference to the socket is gone, also reports that and removes the socket.
-GLOBAL_FUNCTION int check_socket(const struct SocketKey* key) {
-    struct Socket* socket = key ? bpf_map_lookup_elem(&sockets, key) : 0;
+GLOBAL_FUNCTION int check_socket(__u64 address, __u64 inode_number) {
+    const struct SocketKey key = {address, inode_number};
+    struct Socket* socket = bpf_map_lookup_elem(&sockets, &key);
     if (!socket) return 0;
-    const bool released = is_released(key, socket);
+    const bool released = is_released(&key, socket);
     report_ignored_bytes(socket, false);
     report_ignored_bytes(socket, true);
     if (!released) return 0;
     // The entry can be reused as soon as it is deleted. Of two concurrent callers, only one deletes it.
     const struct Socket last = *socket;
-    if (bpf_map_delete_elem(&sockets, key) != 0) return 0;
+    if (bpf_map_delete_elem(&sockets, &key) != 0) return 0;
     if (last.phase == phase_connecting)
         emit_event(&last, record_connect_failed, ECANCELED);
     else if (last.phase == phase_open)
@@ -201,8 +203,7 @@ GLOBAL_FUNCTION int check_socket(const struct SocketKey* key) {
 }
 
 static long sweep_socket(void* map, const struct SocketKey* key, struct Socket* socket, void* context) {
-    const struct SocketKey copy = *key;
-    check_socket(&copy);
+    check_socket(key->sock, key->inode_number);
     return 0;
 }
 

@@ -122,7 +122,7 @@ GLOBAL_FUNCTION int trace_close(__u32 fd) {
     bpf_map_delete_elem(&descriptors, &descriptor);
     struct Socket* socket = bpf_map_lookup_elem(&sockets, &key);
     if (socket) socket->descriptor = 0;
-    return check_socket(&key);
+    return check_socket(key.sock, key.inode_number);
 }
 
 static __always_inline int trace_call(struct DataCall* call, bool sent, enum Layout layout, __u32 flags) {
