@@ -5,10 +5,13 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
+#include <thread>
 
 namespace belfry::capture {
 namespace {
 
+constexpr size_t DETACH_THREADS_MAX = 32;
 constexpr size_t PROCESS_NAME_BYTES_MAX = 15;  // the kernel truncates longer names
 
 struct OpenSslHook {
@@ -47,7 +50,34 @@ std::string tls_process_identity(uint32_t pid, const std::string& openssl_path) 
                        inode_of_path(fmt::format("/proc/{}/exe", pid)), inode_of_path(openssl_path));
 }
 
+/// Each detachment waits for RCU grace periods, about 100 ms in all. Concurrent ones share part of that wait.
+void detach_concurrently(std::vector<BpfLink> links) {
+    std::atomic<size_t> next = 0;
+    std::vector<std::jthread> threads;
+    while (threads.size() < std::min(links.size(), DETACH_THREADS_MAX)) {
+        threads.emplace_back([&] {
+            for (size_t index = next++; index < links.size(); index = next++)
+                links[index].reset();
+        });
+    }
+}
+
 }  // namespace
+
+TlsProbes::~TlsProbes() {
+    release_all_except({});
+}
+
+void TlsProbes::release_all_except(const std::vector<uint32_t>& pids) {
+    const auto is_released = [&](const auto& entry) { return std::count(pids.begin(), pids.end(), entry.first) == 0; };
+    std::vector<BpfLink> links;
+    for (auto& entry : processes_) {
+        if (is_released(entry))
+            std::move(entry.second.links.begin(), entry.second.links.end(), std::back_inserter(links));
+    }
+    std::erase_if(processes_, is_released);
+    detach_concurrently(std::move(links));
+}
 
 TlsProbes::TlsProbes(const BpfObject& object, Scope scope, std::vector<std::string> names)
     : object_(object), scope_(std::move(scope)), names_(std::move(names)) {}
@@ -86,8 +116,7 @@ Result<std::vector<BpfLink>> TlsProbes::attach(uint32_t pid, const std::string& 
 void TlsProbes::update() {
     std::vector<uint32_t> pids = scope_.pids();
     std::erase_if(pids, [&](uint32_t pid) { return !is_selected(pid); });
-    std::erase_if(processes_,
-                  [&](const auto& entry) { return std::count(pids.begin(), pids.end(), entry.first) == 0; });
+    release_all_except(pids);
     const auto is_attached = [](const auto& entry) { return !entry.second.links.empty(); };
     for (const uint32_t pid : pids) {
         const std::string path = openssl_path_of(pid);

@@ -16,6 +16,9 @@ class TlsProbes {
   public:
     /// `object` outlives this.
     TlsProbes(const BpfObject& object, Scope scope, std::vector<std::string> names);
+    TlsProbes(const TlsProbes&) = delete;
+    TlsProbes& operator=(const TlsProbes&) = delete;
+    ~TlsProbes();
 
     /// Scans /proc, attaches to matching processes and releases the probes of those that have exited.
     void update();
@@ -34,6 +37,7 @@ class TlsProbes {
         std::string problem;
     };
 
+    void release_all_except(const std::vector<uint32_t>& pids);
     [[nodiscard]] bool is_selected(uint32_t pid) const;
     [[nodiscard]] Result<std::vector<BpfLink>> attach(uint32_t pid, const std::string& path) const;
 

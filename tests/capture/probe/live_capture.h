@@ -33,7 +33,7 @@ class ForkedChild {
     explicit ForkedChild(const std::function<void()>& body) : pid_(::fork()) {
         if (pid_ == 0) {
             ::alarm(60);
-            body();
+            [&]() noexcept { body(); }();  // an exception must not unwind into a second run of the tests
             ::_exit(0);
         }
         REQUIRE(pid_ > 0);
