@@ -1,5 +1,5 @@
 // A field for a script or its layout: CodeMirror, and a plain textarea until that has loaded.
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { ScriptEditor } from '../../editor/pxl.ts';
 import type { Schema } from '../../lib/pxl/language.ts';
 import { toast } from '../../state/toast.ts';
@@ -30,7 +30,7 @@ export function Code(props: Props) {
             text: latest.current.text,
             label: props.label,
             schema: () => latest.current.schema,
-            onChange: (text) => latest.current.onInput(text),
+            onChange: (text) => text !== latest.current.text && latest.current.onInput(text),
             onRun: () => latest.current.onRun(),
           }),
         ),
@@ -43,8 +43,8 @@ export function Code(props: Props) {
     );
   }, []);
   useEffect(() => () => editor?.destroy(), [editor]);
-  // The text at the time of the effect: an older one would undo what was typed since the render.
-  useEffect(() => editor?.set(latest.current.text), [editor, props.text]);
+  // A deferred effect could run after the next keystroke, and would undo it.
+  useLayoutEffect(() => editor?.set(props.text), [editor, props.text]);
   useEffect(() => editor?.showError(props.error), [editor, props.error]);
   return (
     <div class="px-code" hidden={props.hidden}>
