@@ -53,6 +53,14 @@ bench-alarms: release $(GO_PEERS)/prometheus $(GO_PEERS)/alertmanager
 	@mkdir -p build/bench && g++ -O2 -std=c++20 tests/bench/alarms/sink.cpp -o build/bench/alarm-sink
 	@PATH="$$PWD/$(GO_PEERS):$$PATH" BELFRY=build/release/belfry python3 tests/bench/alarms/storm.py $(ARGS)
 
+## bench-pxl: PxL filters and group-bys on one core beside single-threaded DuckDB
+.PHONY: bench-pxl
+$(SDKS)/duckdb/.installed:
+	@python3 -m venv $(@D) && $(@D)/bin/pip -q install --disable-pip-version-check 'duckdb==2.0.1' && touch $@
+bench-pxl: deps $(SDKS)/duckdb/.installed
+	@+$(call build,release,build/release/bench-pxl)
+	@$(SDKS)/duckdb/bin/python tests/bench/peers/pxl.py build/release/bench-pxl
+
 ## bench: every speed and size that docs/internals/performance.md quotes; B=name for one of them
 .PHONY: bench
 bench: deps
