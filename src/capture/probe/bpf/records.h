@@ -1,4 +1,4 @@
-// The layouts that the BPF programs (C) share with their loader (C++). Both come from one build, so there is no version.
+// The layouts that the BPF programs (C) share with their loader (C++). One build has both, so none is versioned.
 #pragma once
 
 #include <linux/types.h>

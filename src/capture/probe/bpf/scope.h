@@ -19,7 +19,7 @@ static __always_inline struct ScopeFilter* scope_filter(void) {
     return bpf_map_lookup_elem(&scope, &zero);
 }
 
-/// The current process's PID at a level of nested PID namespaces; 0 unless the namespace at that level is the given one.
+/// The current process's PID at a level of nested PID namespaces; 0 if another namespace is at that level.
 GLOBAL_FUNCTION int pid_at_level(__u32 level, __u32 pidns_inode) {
     struct task_struct* leader = bpf_get_current_task_btf()->group_leader;
     struct pid* pid = BPF_CORE_READ(leader, thread_pid);

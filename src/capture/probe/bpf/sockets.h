@@ -34,7 +34,7 @@ struct Socket {
 };
 
 BPF_MAP(sockets, BPF_MAP_TYPE_HASH, struct SocketKey, struct Socket, SOCKETS_MAX, BPF_F_NO_PREALLOC);
-// By PID and descriptor, because the descriptor is gone when close returns. An eviction delays the event until the sweep.
+// By PID and descriptor, because the descriptor is gone when close returns. The sweep makes up for evictions.
 BPF_MAP(descriptors, BPF_MAP_TYPE_LRU_HASH, __u64, struct SocketKey, 32768, 0);
 // Socket IDs from Probes::ignore_data that no system call has picked up yet.
 BPF_MAP(ignore_requests, BPF_MAP_TYPE_LRU_HASH, __u64, __u8, 8192, 0);
@@ -207,7 +207,7 @@ static long sweep_socket(void* map, const struct SocketKey* key, struct Socket* 
     return 0;
 }
 
-/// Never attached: Probes::maintain runs it. It finds the sockets that were released by exit, exec, dup2 or close_range.
+/// Never attached: Probes::maintain runs it. It finds the sockets released by exit, exec, dup2 or close_range.
 SEC("raw_tp")
 int sweep_sockets(void* context) {
     bpf_for_each_map_elem(&sockets, sweep_socket, 0, 0);
