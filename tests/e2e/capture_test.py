@@ -119,3 +119,14 @@ def test_failed_connects_exits_and_statistics_are_recorded():
             not server.rows("process_stats", f"px.upid_to_pid(df.upid) == {os.getppid()}"),
             "a process outside the scope",
         )
+
+
+@in_namespace
+def test_persisted_rows_keep_their_metadata_after_a_restart():
+    with CaptureServer("capture.persist=true") as server:
+        with shop():
+            curl(f"{URL}/before")
+            before = server.exactly(2, "http_events", TO_SHOP)
+        server.stop()
+        server.start()
+        check(eventually(lambda: server.rows("http_events", TO_SHOP), "rows are restored") == before, "other rows")

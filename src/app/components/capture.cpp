@@ -13,6 +13,10 @@ namespace {
 constexpr int64_t MAINTENANCE_MS = 500;
 constexpr int64_t RECENT_SPANS_NS = 300'000'000'000;
 
+void warn_if_failed(const Status& written) {
+    if (!written.ok()) log_warn("capture", "could not write captured tables", {{"error", written.error().message}});
+}
+
 }  // namespace
 
 CaptureComponent::CaptureComponent(Shared& shared, datapath::Metrics& metrics, datapath::Traces& traces)
@@ -41,6 +45,7 @@ Status CaptureComponent::open() {
 
 void CaptureComponent::ready() {
     if (!collector_) return;
+    if (config_.persist) restore();
     collector_->start();
     for (const capture::FacilityStatus& facility : collector_->status())
         if (!facility.active && !facility.remedy.empty())
@@ -49,15 +54,30 @@ void CaptureComponent::ready() {
     maintenance_.emplace("capture-stats", std::min(MAINTENANCE_MS, config_.stats_interval_ms), [this] { maintain(); });
 }
 
+void CaptureComponent::restore() {
+    capture::ProcessRegistry& processes = collector_->processes();
+    persistence_.emplace(
+        shared_.files, store_,
+        store::TablePersistenceOptions{
+            .directory = shared_.data.captured_tables(),
+            .find_process = [&processes](const table::Uint128& upid) { return processes.find(upid); },
+            .restore_process = [&processes](const store::PersistedProcess& stored) { processes.restore(stored); }});
+    persistence_->load(shared_.clock.now_ns());
+}
+
 void CaptureComponent::maintain() {
     collector_->maintain();
     store_.maintain(shared_.clock.now_ns());
+    if (persistence_) warn_if_failed(persistence_->maintain(shared_.clock.now_ns()));
     capture::capture_table_bytes.set(static_cast<double>(store_.memory_bytes()));
 }
 
 void CaptureComponent::stop() {
     maintenance_.reset();
     if (collector_) collector_->stop();
+    if (!persistence_) return;
+    store_.seal_all();
+    warn_if_failed(persistence_->flush(shared_.clock.now_ns()));
 }
 
 std::vector<std::string> CaptureComponent::instrumented_services() const {

@@ -5,6 +5,7 @@
 #include "datapath/metrics.h"
 #include "datapath/traces.h"
 #include "query/pxl/source.h"
+#include "store/table/table_persistence.h"
 #include "store/table/table_store.h"
 #include "table/metadata.h"
 
@@ -35,6 +36,7 @@ class CaptureComponent final : public Component {
     void stop() override;
 
   private:
+    void restore();
     void maintain();
     [[nodiscard]] std::vector<std::string> instrumented_services() const;
 
@@ -44,6 +46,7 @@ class CaptureComponent final : public Component {
     const capture::CaptureConfig& config_;
     store::TableStore store_;
     std::unique_ptr<capture::Collector> collector_;  // null while capture is off
+    std::optional<store::TablePersistence> persistence_;
     std::optional<Periodic> maintenance_;
 };
 
