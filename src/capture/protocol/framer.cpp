@@ -94,7 +94,7 @@ Parser::State FramedParser::feed(Sender sender, const Chunk& chunk, ExchangeSink
         if (const State state = on_frame(sender, frame, sink); state != State::parsing) return end(state, sink);
     }
     if (step == Framer::Step::need_more) return state_;
-    if (step == Framer::Step::invalid || sender == Sender::client || after_gap_ == AfterGap::lose)
+    if (step == Framer::Step::invalid || sender == Sender::client || !can_skip_responses())
         return end(State::lost, sink);
     skipping_ = true;
     skipped_ns_ = chunk.time_ns;

@@ -82,15 +82,11 @@ class FramedParser : public Parser, protected FrameFormat {
     [[nodiscard]] size_t memory_bytes() const final;
 
   protected:
-    enum class AfterGap : uint8_t {
-        lose,            // a gap over a message boundary ends the parser
-        skip_responses,  // such a gap in the server's direction skips its bytes until the client sends again
-    };
-
-    explicit FramedParser(AfterGap after_gap = AfterGap::lose) : after_gap_(after_gap) {}
-
     [[nodiscard]] virtual State on_frame(Sender sender, const Frame& frame, ExchangeSink& sink) = 0;
-    /// With `skip_responses`: the responses to the pending requests were skipped, and ended at `end_ns`.
+    /// Asked after a gap over a message boundary in the server's direction. If true, the server's bytes are skipped
+    /// until the client sends again, and the parser keeps its state. Otherwise it is lost.
+    [[nodiscard]] virtual bool can_skip_responses() const { return false; }
+    /// The responses to the pending requests were skipped, and ended at `end_ns`.
     virtual void on_responses_skipped(int64_t /*end_ns*/, ExchangeSink& /*sink*/) {}
     /// No more frames follow: reports or discards what is pending.
     virtual void on_end(ExchangeSink& sink) = 0;
@@ -101,7 +97,6 @@ class FramedParser : public Parser, protected FrameFormat {
     void end_skipping(ExchangeSink& sink);
     State end(State state, ExchangeSink& sink);
 
-    AfterGap after_gap_;
     State state_ = State::parsing;
     Framer client_{Sender::client};
     Framer server_{Sender::server};

@@ -1,0 +1,178 @@
+#include "capture/protocol/cql_bodies.h"
+
+#include "base/json.h"
+#include "capture/protocol/row_text.h"
+
+namespace belfry::capture {
+namespace {
+
+SqlStatement read_cql_statement(FieldReader& in, const ParserOptions& options) {
+    const std::string_view text = read_cql_bytes(in);
+    return read_sql_statement(text, !in.ok(), SqlDialect::cql, options);
+}
+
+SqlStatement read_cql_prepared(FieldReader& in, PreparedStatements& statements, const ParserOptions& options) {
+    const std::string_view id = read_cql_string(in);
+    const PreparedStatement* known = statements.find(id);
+    return known != nullptr ? known->sql : statement_prepared_earlier(hex_digits(id), options);
+}
+
+/// Appends the bound values to the statement as a JSON array. Their types are unknown, so binary ones are hexadecimal.
+void append_cql_values(SqlStatement& sql, CqlBody& body, size_t limit) {
+    constexpr uint64_t with_values = 0x01;
+    constexpr uint64_t with_names = 0x40;
+    FieldReader& in = body.in;
+    in.bytes(2);  // consistency
+    const uint64_t flags = in.be(body.version >= 5 ? 4 : 1);
+    const uint64_t count = (flags & with_values) != 0 ? in.be(2) : 0;
+    if (count == 0) return;
+    const bool named = (flags & with_names) != 0;  // named values come in any order
+    JsonWriter json;
+    json.begin_array();
+    uint64_t index = 0;
+    for (; index < count && in.ok() && json.text().size() < limit; ++index) {
+        if (named) read_cql_string(in);
+        const std::string_view value = read_cql_bytes(in);
+        const bool secret = named ? sql.has_secrets : sql.secret_parameters.has(index);
+        json.string(secret ? std::string(REDACTED_VALUE) : limit_value(value, limit - json.text().size(), !in.ok()));
+    }
+    if (index < count) json.string(TRUNCATED_SUFFIX);
+    sql.text.append("\n").append(json.end_array().text());
+}
+
+/// A JSON array of the statements, without their values.
+SqlStatement read_cql_batch(FieldReader in, PreparedStatements& statements, const ParserOptions& options) {
+    SqlStatement batch{.operation = "BATCH"};
+    JsonWriter json;
+    json.begin_array();
+    in.u8();  // logged, unlogged or counter
+    uint64_t left = in.be(2);
+    for (; left > 0 && in.ok() && json.text().size() < row_text_limit(options); --left) {
+        const SqlStatement sql =
+            in.u8() == 0 ? read_cql_statement(in, options) : read_cql_prepared(in, statements, options);
+        batch.has_secrets = batch.has_secrets || sql.has_secrets;
+        json.begin_object().field("query", sql.text).end_object();
+        for (uint64_t values = in.be(2); values > 0 && in.ok(); --values)
+            read_cql_bytes(in);
+    }
+    if (left > 0) json.string(TRUNCATED_SUFFIX);
+    batch.has_secrets = batch.has_secrets || (left > 0 && options.redact);
+    batch.text = json.end_array().take();
+    return batch;
+}
+
+void write_cql_strings(FieldReader& in, JsonWriter& json) {
+    json.begin_array();
+    for (uint64_t left = in.be(2); left > 0 && in.ok(); --left)
+        json.string(read_cql_string(in));
+    json.end_array();
+}
+
+/// A `[string map]` or, with `lists`, a `[string multimap]`.
+std::string cql_map_text(FieldReader in, bool lists, size_t limit) {
+    JsonWriter json;
+    json.begin_object();
+    for (uint64_t left = in.be(2); left > 0 && in.ok(); --left) {
+        json.key(read_cql_string(in));
+        if (lists)
+            write_cql_strings(in, json);
+        else
+            json.string(read_cql_string(in));
+    }
+    return limit_text(json.end_object().text(), limit, !in.ok());
+}
+
+void skip_cql_type(FieldReader& in, int depth) {
+    enum Type : uint8_t { custom = 0, list = 0x20, map = 0x21, set = 0x22, user_defined = 0x30, tuple = 0x31 };
+    constexpr int depth_max = 16;
+    if (depth > depth_max) in.fail();
+    const uint64_t type = in.be(2);
+    if (type == custom || type == user_defined) read_cql_string(in);
+    if (type == user_defined) read_cql_string(in);
+    uint64_t parts = type == list || type == set ? 1 : type == map ? 2 : 0;
+    if (type == user_defined || type == tuple) parts = in.be(2);
+    for (; parts > 0 && in.ok(); --parts) {
+        if (type == user_defined) read_cql_string(in);
+        skip_cql_type(in, depth + 1);
+    }
+}
+
+std::string cql_rows_text(FieldReader in, size_t limit) {
+    enum Flag : uint8_t { global_table = 1, more_pages = 2, no_metadata = 4, metadata_changed = 8 };
+    const uint64_t flags = in.be(4);
+    const uint64_t columns = in.be(4);
+    if ((flags & more_pages) != 0) read_cql_bytes(in);
+    if ((flags & metadata_changed) != 0) read_cql_string(in);
+    JsonWriter names;
+    names.begin_array();
+    for (uint64_t i = 0; i < columns && (flags & no_metadata) == 0 && in.ok(); ++i) {
+        if (i == 0 || (flags & global_table) == 0) {
+            read_cql_string(in);  // keyspace
+            read_cql_string(in);  // table
+        }
+        names.string(read_cql_string(in));
+        skip_cql_type(in, 0);
+    }
+    const uint64_t rows = in.be(4);
+    return "ROWS\nNumber of columns = " + std::to_string(columns) + "\n" + limit_text(names.end_array().text(), limit) +
+           "\nNumber of rows = " + (in.ok() ? std::to_string(rows) : std::string(TRUNCATED_SUFFIX));
+}
+
+CqlResponse read_cql_result(FieldReader in, size_t limit) {
+    enum Kind : uint8_t { nothing = 1, rows = 2, set_keyspace = 3, prepared = 4, schema_change = 5 };
+    const std::string prefix = "Response type = ";
+    switch (in.be(4)) {
+        case nothing: return {prefix + "VOID"};
+        case rows: return {prefix + cql_rows_text(in, limit)};
+        case set_keyspace: return {prefix + "SET_KEYSPACE\nKeyspace = " + limit_text(read_cql_string(in), limit)};
+        case prepared: return {prefix + "PREPARED", read_cql_string(in)};
+        case schema_change: return {prefix + "SCHEMA_CHANGE"};
+        default: return {std::string(TRUNCATED_SUFFIX)};
+    }
+}
+
+}  // namespace
+
+SqlStatement read_cql_request(CqlBody body, PreparedStatements& statements, const ParserOptions& options) {
+    const size_t limit = row_text_limit(options);
+    switch (body.opcode) {
+        case CqlOpcode::query:
+        case CqlOpcode::execute: {
+            const bool prepared = body.opcode == CqlOpcode::execute;
+            SqlStatement sql =
+                prepared ? read_cql_prepared(body.in, statements, options) : read_cql_statement(body.in, options);
+            if (prepared && body.version >= 5) read_cql_string(body.in);  // ID of the result metadata
+            append_cql_values(sql, body, limit);
+            return sql;
+        }
+        case CqlOpcode::prepare: return read_cql_statement(body.in, options);
+        case CqlOpcode::batch: return read_cql_batch(body.in, statements, options);
+        case CqlOpcode::startup: return {cql_map_text(body.in, false, limit)};
+        case CqlOpcode::register_events: {
+            JsonWriter json;
+            write_cql_strings(body.in, json);
+            return {limit_text(json.text(), limit)};
+        }
+        default: return {};  // AUTH_RESPONSE holds the credentials
+    }
+}
+
+CqlResponse read_cql_response(CqlBody body, bool has_secrets, size_t limit) {
+    FieldReader& in = body.in;
+    switch (body.opcode) {
+        case CqlOpcode::result: return read_cql_result(in, limit);
+        case CqlOpcode::error: {
+            const std::string code = std::to_string(in.be(4));
+            return {"[" + code + "] " + limit_text(has_secrets ? REDACTED_VALUE : read_cql_string(in), limit)};
+        }
+        case CqlOpcode::supported: return {cql_map_text(in, true, limit)};
+        case CqlOpcode::authenticate: return {limit_text(read_cql_string(in), limit)};
+        case CqlOpcode::event: {
+            const std::string type(read_cql_string(in));
+            return {limit_text(type + " " + std::string(read_cql_string(in)), limit)};
+        }
+        default: return {};
+    }
+}
+
+}  // namespace belfry::capture

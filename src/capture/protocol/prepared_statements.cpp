@@ -1,0 +1,44 @@
+#include "capture/protocol/prepared_statements.h"
+
+#include <utility>
+
+namespace belfry::capture {
+
+size_t PreparedStatements::Entry::memory_bytes() const {
+    constexpr size_t node_bytes = 80;  // of the list and the map
+    return sizeof(Entry) + node_bytes + key.size() + statement.sql.text.size() + statement.parameter_types.size();
+}
+
+void PreparedStatements::put(std::string_view key, PreparedStatement statement) {
+    Entry entry{std::string(key), std::move(statement)};
+    erase(entry.key);
+    bytes_ += entry.memory_bytes();
+    entries_.push_front(std::move(entry));
+    by_key_.emplace(entries_.front().key, entries_.begin());
+    while (bytes_ > PREPARED_BYTES_MAX)
+        erase(entries_.back().key);
+}
+
+const PreparedStatement* PreparedStatements::find(std::string_view key) {
+    const auto found = by_key_.find(key);
+    if (found == by_key_.end()) return nullptr;
+    entries_.splice(entries_.begin(), entries_, found->second);
+    return &found->second->statement;
+}
+
+void PreparedStatements::erase(std::string_view key) {
+    const auto found = by_key_.find(key);
+    if (found == by_key_.end()) return;
+    const auto entry = found->second;
+    bytes_ -= entry->memory_bytes();
+    by_key_.erase(found);
+    entries_.erase(entry);
+}
+
+void PreparedStatements::clear() {
+    by_key_.clear();
+    entries_.clear();
+    bytes_ = 0;
+}
+
+}  // namespace belfry::capture

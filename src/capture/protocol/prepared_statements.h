@@ -1,0 +1,44 @@
+#pragma once
+
+#include "capture/protocol/sql_statement.h"
+
+#include <list>
+#include <map>
+#include <string>
+#include <string_view>
+
+namespace belfry::capture {
+
+/// The prepared statements of a connection use at most this much.
+inline constexpr size_t PREPARED_BYTES_MAX = 32 << 10;
+
+struct PreparedStatement {
+    SqlStatement sql;
+    std::string parameter_types;  // in the protocol's own encoding
+};
+
+/// Prepared statements by name or ID. When it is full, the least recently used ones are evicted; their executions
+/// then say "prepared earlier".
+class PreparedStatements {
+  public:
+    void put(std::string_view key, PreparedStatement statement);
+    /// Valid until the next `put`, `erase` or `clear`.
+    [[nodiscard]] const PreparedStatement* find(std::string_view key);
+    void erase(std::string_view key);
+    void clear();
+    [[nodiscard]] size_t memory_bytes() const { return bytes_; }
+
+  private:
+    struct Entry {
+        std::string key;
+        PreparedStatement statement;
+
+        [[nodiscard]] size_t memory_bytes() const;
+    };
+
+    std::list<Entry> entries_;  // the most recently used first
+    std::map<std::string_view, std::list<Entry>::iterator> by_key_;
+    size_t bytes_ = 0;
+};
+
+}  // namespace belfry::capture

@@ -1,0 +1,99 @@
+#include "capture/protocol/row_text.h"
+
+#include "base/utf8.h"
+
+#include <algorithm>
+#include <array>
+
+namespace belfry::capture {
+namespace {
+
+// Names are compared in lower case and without separators.
+constexpr std::string_view SECRET_NAME_PARTS[] = {"password", "passwd", "passphrase", "secret"};
+constexpr std::string_view SECRET_NAME_ENDINGS[] = {
+    "pwd",        "token",       "apikey",        "privatekey",           "accesskey", "encryptionkey", "requirepass",
+    "masterauth", "credentials", "authorization", "authenticationstring", "saltedhash"};
+/// Only the end of a longer name is examined.
+constexpr size_t SECRET_NAME_BYTES_MAX = 64;
+
+bool is_binary_value(std::string_view bytes) {
+    const auto is_control = [](char c) { return static_cast<uint8_t>(c) < ' ' && c != '\t' && c != '\n' && c != '\r'; };
+    if (std::ranges::any_of(bytes, is_control)) return true;
+    return !is_utf8(bytes);
+}
+
+/// Removes the last character if truncation has split it.
+std::string_view without_split_character(std::string_view text) {
+    const size_t valid = utf8_prefix(text);
+    return text.size() - valid < 4 ? text.substr(0, valid) : text;
+}
+
+}  // namespace
+
+size_t row_text_limit(const ParserOptions& options) {
+    return std::min(options.body_bytes_max, ROW_TEXT_BYTES_MAX);
+}
+
+std::string limit_text(std::string_view text, size_t limit, bool truncated) {
+    if (text.size() <= limit && !truncated) return std::string(text);
+    return std::string(without_split_character(text.substr(0, limit))).append(TRUNCATED_SUFFIX);
+}
+
+std::string limit_value(std::string_view bytes, size_t limit, bool truncated) {
+    const bool whole = bytes.size() <= limit && !truncated;
+    if (!is_binary_value(whole ? bytes : without_split_character(bytes.substr(0, limit))))
+        return limit_text(bytes, limit, truncated);
+    return limit_text("\\x" + hex_digits(bytes.substr(0, limit / 2)), limit, truncated || bytes.size() > limit / 2);
+}
+
+std::string hex_digits(std::string_view bytes) {
+    constexpr std::string_view digits = "0123456789abcdef";
+    std::string out;
+    for (const char c : bytes) {
+        out += digits[static_cast<uint8_t>(c) >> 4];
+        out += digits[static_cast<uint8_t>(c) & 15];
+    }
+    return out;
+}
+
+bool is_printable(std::string_view text) {
+    return std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; });
+}
+
+bool is_secret_name(std::string_view name) {
+    std::array<char, SECRET_NAME_BYTES_MAX> letters{};
+    size_t count = 0;
+    bool possible = false;  // every secret name has one of a few letters, which most SQL keywords lack
+    for (const char c : name.substr(name.size() - std::min(name.size(), letters.size()))) {
+        const char letter = static_cast<char>(c | 0x20);
+        if (letter < 'a' || letter > 'z') continue;
+        letters[count++] = letter;
+        possible = possible || letter == 'p' || letter == 'k' || letter == 'r' || letter == 'h';
+    }
+    if (!possible) return false;
+    const std::string_view plain(letters.data(), count);
+    const auto is_part = [&](std::string_view part) { return plain.find(part) != std::string_view::npos; };
+    const auto is_ending = [&](std::string_view ending) { return plain.ends_with(ending); };
+    return plain == "pass" || name.ends_with("_pass") || std::ranges::any_of(SECRET_NAME_PARTS, is_part) ||
+           std::ranges::any_of(SECRET_NAME_ENDINGS, is_ending);
+}
+
+Match match_prefix(std::string_view bytes, std::string_view prefix, Match sender) {
+    if (bytes.starts_with(prefix)) return sender;
+    return prefix.starts_with(bytes) ? Match::need_more : Match::no;
+}
+
+void emit_row(ExchangeSink& sink,
+              table::TableId table,
+              const PendingRequest& request,
+              RowOutcome outcome,
+              std::initializer_list<table::Cell> cells) {
+    sink.emit({.table = table,
+               .start_ns = request.start_ns,
+               .end_ns = outcome.end_ns,
+               .cells = {cells.begin(), cells.size()},
+               .operation = request.operation,
+               .failed = outcome.failed});
+}
+
+}  // namespace belfry::capture

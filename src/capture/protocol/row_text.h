@@ -1,0 +1,48 @@
+#pragma once
+
+#include "capture/protocol/parser.h"
+#include "capture/protocol/pending_requests.h"
+
+#include <initializer_list>
+#include <string>
+#include <string_view>
+
+namespace belfry::capture {
+
+// What the database and messaging parsers share to fill their columns.
+
+inline constexpr std::string_view TRUNCATED_SUFFIX = "... [TRUNCATED]";
+inline constexpr std::string_view REDACTED_VALUE = "[token]";
+/// The operation of a command that is in no parser's table.
+inline constexpr std::string_view OTHER_OPERATION = "OTHER";
+/// Caps `ParserOptions::body_bytes_max`, so that a parser stays within PARSER_BYTES_MAX.
+inline constexpr size_t ROW_TEXT_BYTES_MAX = 4 << 10;
+
+[[nodiscard]] size_t row_text_limit(const ParserOptions& options);
+
+/// At most `limit` bytes of `text`, and TRUNCATED_SUFFIX if it is longer or was `truncated` before.
+[[nodiscard]] std::string limit_text(std::string_view text, size_t limit, bool truncated = false);
+/// The same for a value that may be binary, which is written as `\x` and hexadecimal digits.
+[[nodiscard]] std::string limit_value(std::string_view bytes, size_t limit, bool truncated = false);
+[[nodiscard]] std::string hex_digits(std::string_view bytes);
+
+/// Whether all bytes are visible ASCII characters or spaces.
+[[nodiscard]] bool is_printable(std::string_view text);
+/// Whether a column, field or key of this name holds a credential: `password`, `user_pwd`, `apiKey`, `auth_token`.
+[[nodiscard]] bool is_secret_name(std::string_view name);
+
+/// `sender` if `bytes` begin with `prefix`, and `need_more` if they are a part of it.
+[[nodiscard]] Match match_prefix(std::string_view bytes, std::string_view prefix, Match sender);
+
+struct RowOutcome {
+    int64_t end_ns = 0;
+    bool failed = false;
+};
+
+void emit_row(ExchangeSink& sink,
+              table::TableId table,
+              const PendingRequest& request,
+              RowOutcome outcome,
+              std::initializer_list<table::Cell> cells);
+
+}  // namespace belfry::capture

@@ -1,0 +1,241 @@
+#include "capture/protocol/sql_statement.h"
+
+#include "base/ascii.h"
+#include "base/number.h"
+#include "capture/protocol/row_text.h"
+
+#include <span>
+#include <utility>
+
+namespace belfry::capture {
+namespace {
+
+constexpr std::string_view SQL_OPERATIONS[] = {
+    "SELECT",  "INSERT",    "UPDATE",  "DELETE", "BEGIN",    "COMMIT",  "ROLLBACK", "WITH",     "SET",
+    "SHOW",    "CALL",      "START",   "END",    "CREATE",   "ALTER",   "DROP",     "TRUNCATE", "REPLACE",
+    "MERGE",   "COPY",      "LOAD",    "USE",    "GRANT",    "REVOKE",  "EXPLAIN",  "ANALYZE",  "VACUUM",
+    "PREPARE", "EXECUTE",   "DECLARE", "FETCH",  "CLOSE",    "LOCK",    "UNLOCK",   "LISTEN",   "NOTIFY",
+    "DO",      "SAVEPOINT", "RELEASE", "RESET",  "DESCRIBE", "DISCARD", "VALUES",   "REFRESH",  "DEALLOCATE"};
+/// Keywords between a secret's name and its value.
+constexpr std::string_view SQL_COMPARISONS[] = {"LIKE", "ILIKE", "IN", "NOT", "TO", "IS"};
+/// Keywords that end the value.
+constexpr std::string_view SQL_CLAUSES[] = {"AND",   "OR",    "WHERE",     "FROM", "LIMIT",
+                                            "ORDER", "GROUP", "RETURNING", "VALID"};
+/// Keywords between a list of columns and their values.
+constexpr std::string_view SQL_ROW_SOURCES[] = {"VALUES", "VALUE", "OVERRIDING", "IN"};
+
+std::string_view find_sql_keyword(std::span<const std::string_view> keywords, std::string_view word) {
+    for (const std::string_view keyword : keywords)
+        if (keyword.size() == word.size() && equals_ignoring_case(keyword, word)) return keyword;
+    return {};
+}
+
+bool is_sql_keyword(const SqlToken& token, std::span<const std::string_view> keywords) {
+    return token.kind == SqlToken::Kind::word && !find_sql_keyword(keywords, token.text).empty();
+}
+
+bool is_sql_keyword(const SqlToken& token, std::string_view keyword) {
+    return is_sql_keyword(token, std::span(&keyword, 1));
+}
+
+/// Whether a string or comment holds a statement or connection string with a password, as the body of a DO block can.
+bool embeds_credential(std::string_view text) {
+    for (size_t at = 0; at + 8 < text.size(); ++at) {
+        const char letter = static_cast<char>(text[at] | 0x20);
+        if (letter == 'i' && equals_ignoring_case(text.substr(at, 11), "identified ")) return true;
+        if (letter != 'p' || !equals_ignoring_case(text.substr(at, 8), "password")) continue;
+        const size_t next = text.find_first_not_of(" \t\r\nE", at + 8);
+        if (next < text.size() - 1 && std::string_view("='\\$(%").find(text[next]) != std::string_view::npos)
+            return true;
+    }
+    return false;
+}
+
+/// Follows the tokens of a statement and says which values are credentials. It errs on the side of redaction.
+class SqlSecretFinder {
+  public:
+    /// Whether `token` is a literal or placeholder that holds a credential.
+    bool is_secret(const SqlToken& token) {
+        if (token.is(';')) {
+            *this = {};
+            return false;
+        }
+        follow_named_value(token);
+        follow_columns(token);
+        if (is_sql_keyword(token, "IDENTIFIED") || (after_set_ && is_sql_keyword(token, "PASSWORD")))
+            rest_is_secret_ = true;
+        after_set_ = std::exchange(at_start_, false) && is_sql_keyword(token, "SET");
+        const bool secret = is_value(token) && (rest_is_secret_ || value_depth_ >= 0 || in_secret_column());
+        const bool secret_name = is_name(token) && is_secret_name(token.text);
+        // `lower(password) = ...` compares the secret too.
+        after_secret_name_ = secret_name || (after_secret_name_ && token.is(')'));
+        follow_brackets(token, secret_name);
+        return secret;
+    }
+
+  private:
+    using Kind = SqlToken::Kind;
+
+    static bool is_value(const SqlToken& token) {
+        return token.kind == Kind::string || token.kind == Kind::number || token.kind == Kind::placeholder;
+    }
+    /// A string counts as a name in a map literal and with MySQL's ANSI_QUOTES.
+    static bool is_name(const SqlToken& token) {
+        return token.kind == Kind::word || token.kind == Kind::quoted_name || token.kind == Kind::string;
+    }
+    static bool is_one_of(const SqlToken& token, std::string_view symbols) {
+        return token.kind == Kind::symbol && symbols.find(token.text[0]) != std::string_view::npos;
+    }
+
+    /// `PASSWORD 'x'`, `token = lower($1)`
+    void follow_named_value(const SqlToken& token) {
+        if (value_depth_ == depth_ && (is_one_of(token, ",)]}") || is_sql_keyword(token, SQL_CLAUSES)))
+            value_depth_ = -1;
+        if (!after_secret_name_ || value_depth_ >= 0) return;
+        const bool prefix = is_sql_keyword(token, "U") || (token.kind == Kind::word && token.text[0] == '_');
+        if (is_value(token) || prefix || is_one_of(token, "=<>!:(") || is_sql_keyword(token, SQL_COMPARISONS))
+            value_depth_ = depth_;
+    }
+
+    /// `(name, password) VALUES ('a', 'x'), ('b', 'y')`
+    void follow_columns(const SqlToken& token) {
+        const PositionSet names = std::exchange(closed_list_, {});
+        const bool query = is_sql_keyword(token, "SELECT") || is_sql_keyword(token, "WITH");
+        if (!names.empty() && (query || is_one_of(token, "=(") || is_sql_keyword(token, SQL_ROW_SOURCES))) {
+            secret_columns_ = names;
+            row_depth_ = depth_ + 1;
+        }
+        // The columns of a query cannot be told apart without parsing it.
+        if (query && !secret_columns_.empty()) rest_is_secret_ = true;
+    }
+
+    void follow_brackets(const SqlToken& token, bool secret_name) {
+        if (secret_name) open_list_.add(list_index_);
+        if (is_one_of(token, "([{")) {
+            if (++depth_ == row_depth_) column_ = 0;
+            open_list_ = {};
+            list_index_ = 0;
+        } else if (is_one_of(token, ")]}")) {
+            if (depth_ > 0) --depth_;
+            closed_list_ = std::exchange(open_list_, {});
+        } else if (token.is(',')) {
+            if (depth_ == row_depth_) ++column_;
+            ++list_index_;
+        }
+    }
+
+    [[nodiscard]] bool in_secret_column() const { return depth_ >= row_depth_ && secret_columns_.has(column_); }
+
+    int depth_ = 0;
+    bool at_start_ = true;
+    bool after_set_ = false;  // a statement that begins with SET, unlike the clause of UPDATE
+    bool after_secret_name_ = false;
+    bool rest_is_secret_ = false;
+    int value_depth_ = -1;  // of the expression that is a secret's value; -1 outside one
+
+    PositionSet open_list_;    // secret names in the innermost brackets
+    PositionSet closed_list_;  // the same, if the previous token closed them
+    uint64_t list_index_ = 0;
+    PositionSet secret_columns_;
+    int row_depth_ = 0;
+    uint64_t column_ = 0;
+};
+
+std::string_view sql_operation(std::string_view sql, SqlDialect dialect) {
+    SqlToken token = next_sql_token(sql, dialect);
+    while (token.kind == SqlToken::Kind::comment || token.is('('))
+        token = next_sql_token(sql, dialect);
+    const std::string_view operation = find_sql_keyword(SQL_OPERATIONS, token.text);
+    return operation.empty() ? OTHER_OPERATION : operation;
+}
+
+}  // namespace
+
+SqlStatement read_sql_statement(std::string_view sql,
+                                bool truncated,
+                                SqlDialect dialect,
+                                const ParserOptions& options) {
+    using Kind = SqlToken::Kind;
+    SqlStatement statement{.operation = sql_operation(sql, dialect)};
+    SqlSecretFinder finder;
+    PositionSet seen_parameters;
+    std::string redacted;
+    size_t copied = 0;
+    std::string_view rest = sql;
+    for (SqlToken token; (token = next_sql_token(rest, dialect)).kind != Kind::end;) {
+        bool secret = options.redact && token.kind != Kind::comment && finder.is_secret(token);
+        if (token.kind == Kind::placeholder) {
+            const uint64_t position =
+                token.text[0] == '$' ? parse_uint(token.text.substr(1)).value_or(0) - 1 : statement.parameter_count;
+            ++statement.parameter_count;
+            if (position < 63) seen_parameters.add(position);
+            if (secret) statement.secret_parameters.add(position);
+            continue;
+        }
+        if (options.redact && (token.kind == Kind::string || token.kind == Kind::comment))
+            secret = secret || embeds_credential(token.text);
+        if (!secret) continue;
+        const size_t end = sql.size() - rest.size();
+        redacted.append(sql.substr(copied, end - token.text.size() - copied));
+        const bool comment = token.kind == Kind::comment;
+        redacted.append(comment ? "/*" : "'").append(REDACTED_VALUE).append(comment ? "*/" : "'");
+        copied = end;
+    }
+    // The part that was not captured can use any other parameter as a credential.
+    if (truncated && options.redact) statement.secret_parameters.bits |= ~seen_parameters.bits;
+    statement.has_secrets = copied > 0 || !statement.secret_parameters.empty();
+    if (copied > 0) sql = redacted.append(sql.substr(copied));
+    statement.text = limit_text(sql, row_text_limit(options), truncated);
+    return statement;
+}
+
+SqlStatement statement_prepared_earlier(std::string_view name, const ParserOptions& options) {
+    constexpr size_t name_bytes_max = 64;
+    return {.text = name.empty() ? "prepared earlier" : "prepared earlier: " + limit_value(name, name_bytes_max),
+            .operation = "EXECUTE",
+            .secret_parameters = options.redact ? PositionSet::all() : PositionSet(),
+            .has_secrets = options.redact};
+}
+
+Match match_sql_text(std::string_view text) {
+    constexpr size_t examined_bytes = 12;  // more than the longest keyword
+    const size_t begin = text.find_first_not_of(" \t\r\n(");
+    if (begin == std::string_view::npos) return Match::need_more;
+    text = text.substr(begin, examined_bytes);
+    const auto is_letter = [](char c) { return (c | 0x20) >= 'a' && (c | 0x20) <= 'z'; };
+    const auto word_size = static_cast<size_t>(std::ranges::find_if_not(text, is_letter) - text.begin());
+    if (word_size == text.size()) return word_size < examined_bytes ? Match::need_more : Match::no;
+    if (!find_sql_keyword(SQL_OPERATIONS, text.substr(0, word_size)).empty()) return Match::from_client;
+    // A leading comment, as ORMs and proxies add.
+    const Match comment = match_prefix(text, text[0] == '-' ? "-- " : "/*", Match::from_client);
+    if (comment != Match::from_client) return comment;
+    if (!is_printable(text.substr(0, 6))) return Match::no;
+    return text.size() < 6 ? Match::need_more : Match::from_client;
+}
+
+ExecutionText::ExecutionText(const SqlStatement& statement, size_t limit)
+    : statement_(statement), text_("query=[" + statement.text + "] params=["), limit_(text_.size() + limit) {}
+
+void ExecutionText::add(std::string_view value, bool truncated) {
+    if (text_.size() >= limit_) truncate();
+    if (full_) return;
+    const size_t room = limit_ - text_.size();
+    if (count_ > 0) text_ += ", ";
+    if (statement_.secret_parameters.has(count_++)) {
+        text_ += REDACTED_VALUE;
+        return;
+    }
+    text_ += limit_value(value, room, truncated);
+    full_ = text_.ends_with(TRUNCATED_SUFFIX);
+}
+
+void ExecutionText::truncate() {
+    if (!std::exchange(full_, true)) text_ += TRUNCATED_SUFFIX;
+}
+
+std::string ExecutionText::finish() {
+    text_ += ']';
+    return std::move(text_);
+}
+
+}  // namespace belfry::capture

@@ -1,0 +1,120 @@
+// Cases of Kafka, MongoDB, CQL and Mux that the recordings do not have.
+#include "capture/protocol/cql.h"
+#include "capture/protocol/kafka.h"
+#include "capture/protocol/mongodb.h"
+#include "capture/protocol/mux.h"
+#include "support/parser_replay.h"
+
+#include <doctest/doctest.h>
+
+namespace belfry::capture {
+namespace {
+
+using tests::big_endian;
+using tests::little_endian;
+using tests::ParserReplay;
+using tests::ReplayRows;
+
+std::string size_prefixed(const std::string& body, uint64_t missing_bytes = 0) {
+    return big_endian(body.size() + missing_bytes, 4) + body;
+}
+std::string kafka_header(uint64_t key, uint64_t version, uint64_t id) {
+    return big_endian(key, 2) + big_endian(version, 2) + big_endian(id, 4) + big_endian(3, 2) + "app";
+}
+std::string bson_of(const std::string& elements) {
+    return little_endian(elements.size() + 5, 4) + elements + '\0';
+}
+std::string mongo_message(uint64_t id, uint64_t response_to, const std::string& body, uint64_t missing_bytes = 0) {
+    return little_endian(21 + body.size() + missing_bytes, 4) + little_endian(id, 4) + little_endian(response_to, 4) +
+           little_endian(2013, 4) + little_endian(0, 5) + body;
+}
+
+TEST_CASE("kafka: records that were not captured still have their size") {
+    ParserReplay replay(make_kafka_parser);
+    const std::string topic = big_endian(1, 4) + big_endian(1, 2) + "t" + big_endian(1, 4) + big_endian(2, 4);
+    replay.client(
+        size_prefixed(kafka_header(0, 0, 5) + big_endian(1, 2) + big_endian(9, 4) + topic + big_endian(1'000'000, 4),
+                      1'000'000),
+        1'000'000);
+    replay.server(size_prefixed(big_endian(4, 4)));  // the response to a request that preceded the capture
+    replay.server(size_prefixed(big_endian(5, 4) + topic + big_endian(6, 2) + big_endian(0, 8)));
+    CHECK(replay.discarded == 1);
+    CHECK(replay.rows ==
+          ReplayRows{R"(0 | app | {"acks":1,"timeout_ms":9,"topics":[{"name":"t","partitions":[{"index":2,)"
+                     R"("message_set":{"size":1000000}}]}],"truncated":true} | {"topics":[{"name":"t",)"
+                     R"("partitions":[{"index":2,"error_code":6,"base_offset":0}]}]} (Produce failed))"});
+}
+
+TEST_CASE("kafka: SASL tokens reach no cell") {
+    const std::string token = std::string(1, '\0') + "ann" + '\0' + "secret";
+    ParserReplay replay(make_kafka_parser);
+    replay.client(size_prefixed(kafka_header(36, 0, 1) + size_prefixed(token)));
+    replay.server(size_prefixed(big_endian(1, 4) + big_endian(0, 4) + size_prefixed(token)));
+    // After version 0 of SaslHandshake, the token has no header.
+    CHECK(replay.client(size_prefixed(token)) == Parser::State::lost);
+    CHECK(replay.rows == ReplayRows{R"(36 | app | {} | {"error_code":0} (SaslAuthenticate))"});
+}
+
+TEST_CASE("mongodb: lengths on the wire allocate nothing") {
+    ParserReplay replay(make_mongodb_parser);
+    replay.checks_json = true;
+    const std::string huge = little_endian(0x7fffffff, 4);
+    replay.client(mongo_message(1, 0, huge + "\2find" + '\0' + huge + "ab", 40'000'000), 40'000'000);
+    std::string nested = bson_of("");
+    for (int i = 0; i < 1000; ++i)
+        nested = bson_of(std::string("\3a") + '\0' + nested);
+    replay.server(mongo_message(2, 1, nested));
+    REQUIRE(replay.rows.size() == 1);
+    CHECK(replay.rows[0].starts_with(R"(find | {"find":"ab... [TRUNCATED]","$truncated":true} | ok: 1 | {"a":{"a")"));
+    CHECK(replay.client(mongo_message(3, 0, "", 1'000'000'000)) == Parser::State::lost);
+}
+
+TEST_CASE("mongodb: a legacy query is paired with its reply") {
+    const auto message = [](uint64_t id, uint64_t response_to, uint64_t opcode, const std::string& body) {
+        return little_endian(16 + body.size(), 4) + little_endian(id, 4) + little_endian(response_to, 4) +
+               little_endian(opcode, 4) + body;
+    };
+    const auto integer = [](const std::string& name, uint64_t value) {
+        return '\x10' + name + '\0' + little_endian(value, 4);
+    };
+    const std::string command = bson_of(integer("saslStart", 1) + integer("payload", 1234));
+    const std::string query = message(7, 0, 2004, little_endian(0, 4) + "admin.$cmd" + std::string(9, '\0') + command);
+    CHECK(match_mongodb(query, Transport::stream) == Match::from_client);
+    ParserReplay replay(make_mongodb_parser);
+    replay.client(query);
+    replay.server(message(8, 7, 1, std::string(20, '\0') + bson_of(integer("ok", 0))));
+    CHECK(replay.rows ==
+          ReplayRows{R"(saslStart | {"saslStart":1,"payload":"[token]"} | ok: 0 | {"ok":0} (OTHER failed))"});
+}
+
+TEST_CASE("cql: responses are paired by stream, and compressed bodies keep their opcodes") {
+    const auto envelope = [](uint64_t version, uint64_t flags, uint64_t stream, uint64_t opcode,
+                             const std::string& body) {
+        return big_endian(version, 1) + big_endian(flags, 1) + big_endian(stream, 2) + big_endian(opcode, 1) +
+               size_prefixed(body);
+    };
+    ParserReplay replay(make_cql_parser);
+    replay.client(envelope(3, 0, 1, 7, size_prefixed("USE a") + big_endian(0, 3)) + envelope(3, 1, 2, 7, "????"));
+    replay.server(envelope(0x83, 1, 2, 0, "????"));
+    replay.server(envelope(0x83, 2, 1, 8, std::string(16, 't') + big_endian(3, 4) + big_endian(1, 2) + "a"));
+    CHECK(replay.rows == ReplayRows{"7 | compressed | 0 | compressed (OTHER failed)",
+                                    "7 | USE a | 8 | Response type = SET_KEYSPACE\nKeyspace = a (USE)"});
+}
+
+TEST_CASE("mux: fragments form one exchange") {
+    constexpr uint64_t more = 1 << 23;
+    const auto message = [](uint64_t type, uint64_t tag, const std::string& body) {
+        return size_prefixed(big_endian(type, 1) + big_endian(tag, 3) + body);
+    };
+    ParserReplay replay(make_mux_parser);
+    replay.client(message(2, more | 5, "a"));
+    replay.client(message(2, 5, "b") + message(2, 6, "c"));
+    replay.server(message(0xfe, more | 5, std::string(1, '\0')) + message(0x80, 6, "error"));
+    replay.server(message(0xfe, 5, "rest"));
+    CHECK(replay.rows == ReplayRows{"2 (Tdispatch failed)", "2 (Tdispatch)"});
+    CHECK(replay.times_ns.back() == std::pair<int64_t, int64_t>(1, 4));
+    CHECK(replay.discarded == 0);
+}
+
+}  // namespace
+}  // namespace belfry::capture

@@ -1,0 +1,109 @@
+#include "capture/protocol/mysql.h"
+
+#include "support/parser_replay.h"
+
+#include <doctest/doctest.h>
+
+namespace belfry::capture {
+namespace {
+
+using tests::little_endian;
+using tests::ParserReplay;
+using tests::ReplayRows;
+
+/// Consecutive packets.
+std::string my(uint8_t sequence, std::initializer_list<std::string> payloads) {
+    std::string out;
+    for (const std::string& payload : payloads)
+        out += little_endian(payload.size(), 3) + static_cast<char>(sequence++) + payload;
+    return out;
+}
+std::string my_ok(char marker = 0) {
+    return marker + little_endian(0, 6);
+}
+std::string my_eof() {
+    return '\xfe' + little_endian(0, 4);
+}
+std::string my_login(uint64_t capabilities) {
+    return little_endian(0x200 | capabilities, 4) + little_endian(1 << 24, 5) + std::string(23, '\0');
+}
+std::string my_execute(uint32_t id, uint8_t flags = 0) {
+    return '\x17' + little_endian(id, 4) + little_endian(flags, 1) + little_endian(1, 4);
+}
+
+TEST_CASE("mysql: both ways to end a result set are recognized without the handshake") {
+    ParserReplay replay(make_mysql_parser);
+    for (const std::string& response :
+         {my(1, {"\1", "\3def", my_eof(), "\1x", my_eof()}), my(1, {"\1", "\3def", "\1x", my_ok('\xfe')}),
+          my(1, {"\1", "\3def", my_eof(), my_eof()}), my(1, {"\1", "\3def", my_ok('\xfe')})}) {
+        replay.client(my(0, {"\3SELECT 1"}));
+        replay.server(response);
+    }
+    const std::string row = "3 | SELECT 1 | 2 | Resultset rows = ";
+    CHECK(replay.rows == ReplayRows{row + "1 (SELECT)", row + "1 (SELECT)", row + "0 (SELECT)", row + "0 (SELECT)"});
+}
+
+TEST_CASE("mysql: the SSL request switches the protocol, and the plaintext begins with the login") {
+    ParserReplay outer(make_mysql_parser);
+    CHECK(outer.client(my(1, {my_login(0x800)})) == Parser::State::switched);
+
+    const std::string login = my(2, {my_login(0x800) + "ann" + '\0' + "\6secret"});
+    CHECK(match_mysql(login, Transport::stream) == Match::from_client);
+    ParserReplay inner(make_mysql_parser);
+    inner.client(login);
+    inner.server(my(3, {"\1\4"}));  // caching_sha2_password asks for the password itself
+    inner.client(my(4, {"secret"}));
+    inner.server(my(5, {my_ok()}));
+    inner.client(my(0, {"\x0e"}));
+    inner.server(my(1, {my_ok()}));
+    CHECK(inner.rows == ReplayRows{"14 |  | 2 | "});
+}
+
+TEST_CASE("mysql: a statement that was prepared before capture says so") {
+    ParserReplay replay(make_mysql_parser);
+    const std::string request = my(0, {my_execute(7) + "parameters"});
+    CHECK(match_mysql(request, Transport::stream) == Match::from_client);
+    replay.client(request);
+    replay.server(my(1, {my_ok()}));
+    CHECK(replay.rows == ReplayRows{"23 | query=[prepared earlier: 7] params=[] | 2 |  (EXECUTE)"});
+}
+
+TEST_CASE("mysql: query attributes are skipped") {
+    ParserReplay replay(make_mysql_parser);
+    const std::string attribute = std::string("\1\1") + '\0' + "\1\xfe" + '\0' + "\1k\1v";
+    for (const std::string& attributes : {little_endian(0x100, 2), attribute}) {
+        const std::string request = my(0, {"\3" + attributes + "COMMIT"});
+        CHECK(match_mysql(request, Transport::stream) == Match::from_client);
+        replay.client(request);
+        replay.server(my(1, {my_ok()}));
+        CHECK(replay.rows.back() == "3 | COMMIT | 2 |  (COMMIT)");
+    }
+    replay.client(my(0, {"\x16"
+                         "DO ?"}));
+    replay.server(my(1, {'\0' + little_endian(1, 6) + little_endian(1, 5), "\3def", my_eof()}));
+    replay.client(my(0, {my_execute(1) + "\1" + '\0' + "\1" + little_endian(1, 3) + "\xff"}));
+    replay.server(my(1, {my_ok()}));
+    CHECK(replay.rows.back() == "23 | query=[DO ?] params=[-1] | 2 |  (DO)");
+}
+
+TEST_CASE("mysql: a statement and a row can span packets") {
+    ParserReplay replay(make_mysql_parser);
+    replay.client(little_endian(0xffffff, 4) + "\3SELECT 1", 0xffffff - 9);
+    replay.client(my(1, {"\3 the rest"}));
+    replay.server(my(2, {"\1", "\3def"}) + little_endian(0x04ffffff, 4) + "\xfe", 0xffffff - 1);
+    replay.server(my(5, {"\xff the rest", my_ok('\xfe')}));
+    CHECK(replay.rows == ReplayRows{"3 | SELECT 1... [TRUNCATED] | 2 | Resultset rows = 1 (SELECT)"});
+}
+
+TEST_CASE("mysql: a gap over rows gives an unknown status, and the next command is parsed") {
+    ParserReplay replay(make_mysql_parser);
+    replay.client(my(0, {"\3SELECT 1"}));
+    replay.server(my(1, {"\1", "\3def", "\1x"}), 100'000);
+    replay.client(my(0, {"\3BEGIN"}));
+    replay.server(my(1, {my_ok()}));
+    CHECK(replay.rows ==
+          ReplayRows{"3 | SELECT 1 | 0 | Resultset rows >= 1... [TRUNCATED] (SELECT)", "3 | BEGIN | 2 |  (BEGIN)"});
+}
+
+}  // namespace
+}  // namespace belfry::capture

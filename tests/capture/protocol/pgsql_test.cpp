@@ -1,0 +1,96 @@
+#include "capture/protocol/pgsql.h"
+
+#include "support/parser_replay.h"
+
+#include <doctest/doctest.h>
+
+namespace belfry::capture {
+namespace {
+
+using tests::big_endian;
+using tests::ParserReplay;
+using tests::ReplayRows;
+
+std::string pg(char type, const std::string& body = "") {
+    return type + big_endian(4 + body.size(), 4) + body;
+}
+std::string pg_text(char type, const std::string& text) {
+    return pg(type, text + '\0');
+}
+std::string pg_parse(const std::string& name, const std::string& sql) {
+    return pg('P', name + '\0' + sql + std::string(3, '\0'));
+}
+/// Bind with one parameter, and Execute.
+std::string pg_execute(const std::string& name, const std::string& value) {
+    return pg('B', '\0' + name + '\0' + big_endian(1, 4) + big_endian(value.size(), 4) + value + big_endian(0, 2)) +
+           pg('E', std::string(5, '\0'));
+}
+std::string pg_done(const std::string& tag) {
+    return pg_text('C', tag) + pg('Z', "I");
+}
+
+TEST_CASE("pgsql: an accepted SSL request switches the protocol") {
+    ParserReplay replay(make_pgsql_parser);
+    CHECK(replay.client(big_endian(8, 4) + big_endian(80877103, 4)) == Parser::State::parsing);
+    CHECK(replay.server("S") == Parser::State::switched);
+}
+
+TEST_CASE("pgsql: a statement that was prepared before capture says so and hides its parameters") {
+    const std::string request = pg_execute("s1", "42") + pg('S');
+    CHECK(match_pgsql(request, Transport::stream) == Match::from_client);
+    for (const bool redact : {true, false}) {
+        ParserReplay replay(make_pgsql_parser, {.redact = redact});
+        replay.client(request);
+        replay.server(pg('2') + pg_done("UPDATE 1"));
+        const std::string value = redact ? "[token]" : "42";
+        CHECK(replay.rows ==
+              ReplayRows{"Execute | query=[prepared earlier: s1] params=[" + value + "] | UPDATE 1 (EXECUTE)"});
+    }
+}
+
+TEST_CASE("pgsql: a gap over rows keeps the request, its end time and the prepared statements") {
+    ParserReplay replay(make_pgsql_parser);
+    replay.client(pg_parse("s", "SELECT $1") + pg_execute("s", "1") + pg('S'));
+    CHECK(replay.server(pg('1') + pg('2') + pg('D', "rows"), 100'000) == Parser::State::parsing);
+    CHECK(replay.server("the middle of a row") == Parser::State::parsing);
+    replay.client(pg_execute("s", "2") + pg('S'));
+    replay.server(pg('2') + pg_done("SELECT 0"));
+    CHECK(replay.rows == ReplayRows{"Parse | SELECT $1 | PARSE COMPLETE",
+                                    "Execute | query=[SELECT $1] params=[1] | ... [TRUNCATED] (SELECT)",
+                                    "Execute | query=[SELECT $1] params=[2] | SELECT 0 (SELECT)"});
+    CHECK(replay.times_ns.at(1).second == 3);
+}
+
+TEST_CASE("pgsql: a statement of a gigabyte is truncated") {
+    ParserReplay replay(make_pgsql_parser);
+    replay.client('Q' + big_endian(1'000'000'012, 4) + "SELECT 1", 1'000'000'000);
+    replay.server(pg_done("SELECT 1"));
+    CHECK(replay.rows == ReplayRows{"Query | SELECT 1... [TRUNCATED] | SELECT 1 (SELECT)"});
+}
+
+TEST_CASE("pgsql: a pipeline beyond the limit is counted, and later requests stay paired") {
+    ParserReplay replay(make_pgsql_parser);
+    constexpr size_t count = 1000;
+    for (size_t i = 0; i < count; ++i)
+        replay.client(pg_execute("s", "1") + (i % 7 == 0 ? pg('S') : ""));
+    replay.client(pg('S'));
+    for (size_t i = 0; i < count; ++i)
+        replay.server(pg('2') + pg_text('C', "UPDATE 1") + (i % 7 == 0 ? pg('Z', "I") : ""));
+    replay.server(pg('Z', "I"));
+    CHECK(replay.discarded > 0);
+    CHECK(replay.rows.size() + replay.discarded == count);
+    replay.client(pg_text('Q', "COMMIT"));
+    replay.server(pg_done("COMMIT"));
+    CHECK(replay.rows.back() == "Query | COMMIT | COMMIT (COMMIT)");
+}
+
+TEST_CASE("pgsql: an error does not repeat a password, and a fatal one is reported at the close") {
+    ParserReplay replay(make_pgsql_parser);
+    replay.client(pg_text('Q', "ALTER ROLE PASSWORD 'x'"));
+    replay.server(pg('E', std::string("VFATAL") + '\0' + "C42601" + '\0' + "Mnear 'x'" + '\0' + '\0'));
+    replay.close();
+    CHECK(replay.rows == ReplayRows{"Query | ALTER ROLE PASSWORD '[token]' | FATAL 42601: [token] (ALTER failed)"});
+}
+
+}  // namespace
+}  // namespace belfry::capture

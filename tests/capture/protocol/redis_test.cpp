@@ -1,0 +1,95 @@
+#include "capture/protocol/redis.h"
+
+#include "support/parser_replay.h"
+
+#include <doctest/doctest.h>
+
+namespace belfry::capture {
+namespace {
+
+using tests::ParserReplay;
+using tests::ReplayRows;
+
+TEST_CASE("redis: inline commands are parsed and redacted") {
+    CHECK(match_redis("SET a b\r\n", Transport::stream) == Match::from_client);
+    ParserReplay replay(make_redis_parser);
+    replay.client("auth ann \"a b\"\r\n\r\nset k 'x y'\nJSON.GET k\r\n");
+    replay.server("-WRONGPASS a b\r\n+OK\r\n_\r\n");
+    CHECK(replay.rows == ReplayRows{R"(AUTH | ["[token]","[token]"] | -WRONGPASS [token] (AUTH failed))",
+                                    R"(SET | {"key":"k","value":"x y"} | OK (SET))",
+                                    R"(JSON.GET | ["k"] | <NULL> (OTHER))"});
+}
+
+TEST_CASE("redis: pushes and attributes do not shift the replies") {
+    ParserReplay replay(make_redis_parser);
+    replay.client("GET a\r\nHGETALL b\r\n");
+    replay.server(">2\r\n+invalidate\r\n*1\r\n+a\r\n|1\r\n+ttl\r\n*1\r\n:5\r\n=5\r\ntxt:x\r\n");
+    replay.server("%2\r\n+f\r\n|1\r\n+k\r\n+v\r\n#t\r\n+g\r\n~0\r\n");
+    CHECK(replay.rows == ReplayRows{R"(PUSH |  | ["invalidate",["a"]])", R"(GET | {"key":"a"} | x (GET))",
+                                    R"(HGETALL | {"key":"b"} | ["f","t","g",[]] (HGETALL))"});
+}
+
+TEST_CASE("redis: commands without a reply do not shift the replies") {
+    ParserReplay replay(make_redis_parser);
+    replay.client("CLIENT REPLY SKIP\r\nINCR a\r\nCLIENT REPLY OFF\r\nINCR b\r\nCLIENT REPLY ON\r\nINCR c\r\n");
+    replay.server("+OK\r\n:3\r\n");
+    CHECK(replay.rows.size() == 6);
+    CHECK(replay.rows.back() == R"(INCR | {"key":"c"} | 3 (INCR))");
+}
+
+TEST_CASE("redis: the value of a key with a secret's name is redacted, also in a transaction") {
+    ParserReplay replay(make_redis_parser);
+    replay.client("SETEX api_key 60 zzz\r\nGET api_key\r\nMULTI\r\nGET api_key\r\nEXEC\r\n");
+    replay.server("+OK\r\n+zzz\r\n+OK\r\n+QUEUED\r\n*1\r\n+zzz\r\n");
+    REQUIRE(replay.rows.size() == 5);
+    for (const std::string& row : replay.rows)
+        CHECK(row.find("zzz") == std::string::npos);
+}
+
+TEST_CASE("redis: a gap inside a value or over elements keeps the exchange") {
+    ParserReplay replay(make_redis_parser);
+    replay.client("*4\r\n$3\r\nSET\r\n$1\r\nk\r\n$500000002\r\nab", 500'000'002);
+    replay.client("$2\r\nNX\r\n");
+    replay.server("+OK\r\n");
+    replay.client("KEYS *\r\n");
+    replay.server("*4000000000\r\n+a\r\n", 100'000);
+    replay.close();
+    CHECK(replay.rows == ReplayRows{R"(SET | {"key":"k","value":"ab... [TRUNCATED]","options":["NX"]} | OK (SET))",
+                                    R"(KEYS | ["*"] | ["a","... [TRUNCATED]"] (KEYS))"});
+}
+
+TEST_CASE("redis: a gap in the name of a command redacts its arguments") {
+    ParserReplay replay(make_redis_parser);
+    replay.client("*2\r\n$4\r\nAU", 2);
+    replay.client("\r\n$3\r\nzzz\r\n");
+    replay.server("+OK\r\n");
+    CHECK(replay.rows == ReplayRows{R"(UNKNOWN | ["[token]"] | [token] (OTHER))"});
+}
+
+TEST_CASE("redis: a pipeline beyond the limit is counted, and later commands stay paired") {
+    ParserReplay replay(make_redis_parser);
+    constexpr size_t count = 1000;
+    size_t answered = 0;
+    for (size_t i = 0; i < count; ++i) {
+        replay.client("ECHO " + std::to_string(i) + "\r\n");
+        if (i > 800) replay.server(":" + std::to_string(answered++) + "\r\n");
+    }
+    while (answered < count)
+        replay.server(":" + std::to_string(answered++) + "\r\n");
+    CHECK(replay.discarded > 0);
+    CHECK(replay.rows.size() + replay.discarded == count);
+    replay.client("ECHO x\r\n");
+    replay.server("+x\r\n");
+    CHECK(replay.rows.back() == R"(ECHO | ["x"] | x (ECHO))");
+}
+
+TEST_CASE("redis: a reply that nests too deeply ends the parser") {
+    ParserReplay replay(make_redis_parser);
+    std::string nested;
+    for (int i = 0; i < 100; ++i)
+        nested += "*1\r\n";
+    CHECK(replay.server(nested) == Parser::State::lost);
+}
+
+}  // namespace
+}  // namespace belfry::capture

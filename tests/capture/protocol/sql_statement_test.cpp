@@ -1,0 +1,112 @@
+#include "capture/protocol/sql_statement.h"
+
+#include "capture/protocol/prepared_statements.h"
+#include "capture/protocol/row_text.h"
+
+#include <doctest/doctest.h>
+
+namespace belfry::capture {
+namespace {
+
+struct SqlExample {
+    SqlDialect dialect;
+    std::string_view sql;
+};
+
+constexpr SqlExample SQL_WITH_PASSWORDS[] = {
+    {SqlDialect::pgsql, "ALTER ROLE ann WITH ENCRYPTED PASSWORD 'a''zzz' VALID UNTIL 'infinity'"},
+    {SqlDialect::pgsql, R"(alter role ann password /* x */ E'a\'zzz')"},
+    {SqlDialect::pgsql, "ALTER ROLE ann PASSWORD $q$a'$$zzz$q$"},
+    {SqlDialect::pgsql, "ALTER ROLE ann PASSWORD U&'zzz'"},
+    {SqlDialect::pgsql, "ALTER ROLE ann PASSWORD 'a'\n'zzz'"},
+    {SqlDialect::pgsql, R"(SELECT 'C:\'; ALTER ROLE ann PASSWORD 'zzz')"},
+    {SqlDialect::pgsql, "DO $$ BEGIN CREATE ROLE ann PASSWORD 'zzz'; END $$"},
+    {SqlDialect::pgsql, "CREATE SUBSCRIPTION s CONNECTION 'host=a password=zzz' PUBLICATION p"},
+    {SqlDialect::pgsql, "CREATE USER MAPPING FOR ann SERVER s OPTIONS (user 'ann', password 'zzz')"},
+    {SqlDialect::pgsql, R"(INSERT INTO t ("a", "api_key") VALUES (ARRAY[1, 2], 'zzz'), (f(1, 2), crypt('zzz', s())))"},
+    {SqlDialect::pgsql, "INSERT INTO t (a, pwd) SELECT 1, 'zzz'"},
+    {SqlDialect::pgsql, "INSERT INTO t (a, pwd) OVERRIDING SYSTEM VALUE VALUES (1, 'zzz')"},
+    {SqlDialect::pgsql, "UPDATE t SET (a, secret) = (1, 'zzz')"},
+    {SqlDialect::pgsql, "UPDATE t SET a = 1, u.password_hash = concat('a', 'zzz') WHERE id = 1"},
+    {SqlDialect::pgsql, "SELECT 1 FROM t WHERE lower(token) IN ('a', 'zzz')"},
+    {SqlDialect::pgsql, "-- ALTER ROLE ann PASSWORD 'zzz'\nSELECT 1"},
+    {SqlDialect::mysql, R"(CREATE USER 'ann'@'%' IDENTIFIED BY 'a\'zzz', bob IDENTIFIED BY "zzz")"},
+    {SqlDialect::mysql, "ALTER USER ann IDENTIFIED WITH sha256_password BY 'zzz' REPLACE 'zzz'"},
+    {SqlDialect::mysql, "CREATE USER ann IDENTIFIED VIA ed25519 USING PASSWORD('zzz')"},
+    {SqlDialect::mysql, "CREATE USER ann /*!50001 IDENTIFIED BY 'zzz' */"},
+    {SqlDialect::mysql, "SET PASSWORD FOR 'ann'@'%' = 'zzz'"},
+    {SqlDialect::mysql, "CHANGE MASTER TO MASTER_USER='ann', MASTER_PASSWORD='zzz'"},
+    {SqlDialect::mysql, "PREPARE s FROM 'CREATE USER ann IDENTIFIED BY ''zzz'''"},
+    {SqlDialect::mysql, "REPLACE INTO t (`a`, `passwd`) VALUE (1--1, _utf8'zzz')"},
+    {SqlDialect::cql, "INSERT INTO t (tags, password) VALUES ({'a': 1, 'b': 2}, $$zzz$$)"},
+    {SqlDialect::cql, "UPDATE t SET settings = {'token': 'zzz'}"},
+};
+
+TEST_CASE("SQL: a password is redacted wherever the statement is truncated") {
+    for (const auto& example : SQL_WITH_PASSWORDS) {
+        const std::string_view sql = example.sql;
+        CAPTURE(sql);
+        CHECK(read_sql_statement(sql, false, example.dialect, {}).has_secrets);
+        CHECK(read_sql_statement(sql, false, example.dialect, {.redact = false}).text == sql);
+        for (size_t size = 0; size <= sql.size(); ++size) {
+            const std::string text =
+                read_sql_statement(sql.substr(0, size), size < sql.size(), example.dialect, {}).text;
+            if (text.find('z') != std::string::npos) FAIL_CHECK(text);
+        }
+    }
+}
+
+TEST_CASE("SQL: other values are kept") {
+    const auto text_of = [](std::string_view sql) {
+        return read_sql_statement(sql, false, SqlDialect::pgsql, {}).text;
+    };
+    CHECK(text_of("INSERT INTO t (a, password, b) VALUES (1, 'x', 'y'), (2, 3, 4)") ==
+          "INSERT INTO t (a, password, b) VALUES (1, '[token]', 'y'), (2, '[token]', 4)");
+    CHECK(text_of("UPDATE t SET a = 1, password = 'x', b = 2 WHERE token = 'y' AND c = 3; SELECT 4") ==
+          "UPDATE t SET a = 1, password = '[token]', b = 2 WHERE token = '[token]' AND c = 3; SELECT 4");
+    for (const std::string_view sql :
+         {"SELECT password, 1 FROM t WHERE id IN (1, 2)", "SELECT md5(password) FROM t LIMIT 1",
+          "SELECT 1 FROM t WHERE kind = 'password' AND token_count > 5", "SELECT 'Reset your password today'"})
+        CHECK(text_of(sql) == sql);
+}
+
+TEST_CASE("SQL: parameters that hold a credential are found") {
+    const auto bits_of = [](std::string_view sql, SqlDialect dialect, bool truncated = false) {
+        return read_sql_statement(sql, truncated, dialect, {}).secret_parameters.bits;
+    };
+    CHECK(bits_of("UPDATE t SET password = $3, a = $1 WHERE b = $2", SqlDialect::pgsql) == 0b100);
+    CHECK(bits_of("INSERT INTO t (a, pwd) VALUES (?, ?), ('?', ?)", SqlDialect::mysql) == 0b110);
+    CHECK(bits_of("ALTER USER ? IDENTIFIED BY ?", SqlDialect::mysql) == 0b10);
+    CHECK(bits_of("UPDATE t SET a = :a, password = :p", SqlDialect::cql) == 0b10);
+    CHECK(bits_of("UPDATE t SET a = $2, pass", SqlDialect::pgsql, true) == ~uint64_t{0b10});
+    CHECK(read_sql_statement("SELECT token = $70", false, SqlDialect::pgsql, {}).secret_parameters.has(69));
+}
+
+TEST_CASE("SQL: the operation comes from a bounded set") {
+    const auto operation_of = [](std::string_view sql) {
+        return read_sql_statement(sql, false, SqlDialect::pgsql, {}).operation;
+    };
+    CHECK(operation_of("/* app */ (select 1)") == "SELECT");
+    CHECK(operation_of("frobnicate") == "OTHER");
+    CHECK(operation_of("") == "OTHER");
+}
+
+TEST_CASE("prepared statements: the least recently used one is evicted") {
+    PreparedStatements statements;
+    for (int i = 0; i < 100; ++i) {
+        statements.put(std::to_string(i), {{std::string(1000, 'a')}});
+        CHECK(statements.find("0") != nullptr);
+        CHECK(statements.memory_bytes() <= PREPARED_BYTES_MAX);
+    }
+    CHECK(statements.find("1") == nullptr);
+    CHECK(statements.find("99") != nullptr);
+}
+
+TEST_CASE("row text: truncation keeps whole characters, and binary values are hexadecimal") {
+    CHECK(limit_text("aé", 3) == "aé");
+    CHECK(limit_value("aé", 2) == "a... [TRUNCATED]");
+    CHECK(limit_value("\x01\xff", 100) == "\\x01ff");
+}
+
+}  // namespace
+}  // namespace belfry::capture
