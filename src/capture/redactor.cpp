@@ -13,6 +13,7 @@ namespace belfry::capture {
 namespace {
 
 constexpr std::string_view REDACTED_JSON = R"("[token]")";
+constexpr std::string_view TRUNCATED_LABEL = " [TRUNCATED]";  // follows "..." in the database parsers
 constexpr std::string_view JSON_SEPARATORS = "{}[],: \t\r\n";
 
 template <typename T>
@@ -27,6 +28,12 @@ size_t closing_quote(std::string_view json) {
     while (at < json.size() && json[at] != '"')
         at += json[at] == '\\' ? 2U : 1U;
     return std::min(at, json.size());
+}
+
+size_t after_blanks(std::string_view json, size_t at) {
+    while (at < json.size() && static_cast<unsigned char>(json[at]) <= ' ')
+        ++at;
+    return at;
 }
 
 /// Decodes the content of a JSON string, which may be truncated. Unpaired surrogates become invalid UTF-8.
@@ -76,6 +83,13 @@ struct Redactor::Rules {
     [[nodiscard]] std::optional<std::string> scrub(std::string_view text, std::string_view name = {}) const {
         return ingest::may_contain_secret(text) ? secrets.scrub(text, name) : std::nullopt;
     }
+
+    [[nodiscard]] std::optional<std::string> scrub_end(std::string_view text) const {
+        const std::string_view label = text.ends_with(TRUNCATED_LABEL) ? TRUNCATED_LABEL : "";
+        std::optional<std::string> out = truncated.scrub(text.substr(0, text.size() - label.size()));
+        if (out && !label.empty()) out->append("...").append(label);
+        return out;
+    }
 };
 
 /// Redacts JSON value by value, so that no replacement damages its syntax. The JSON may be truncated.
@@ -116,12 +130,12 @@ class Redactor::JsonPass {
         const size_t close = closing_quote(rest);
         const std::string_view token = rest.substr(0, close + 1);
         const std::string_view content = rest.substr(1, close - 1);
-        const size_t next = rest.find_first_not_of(" \t\r\n", token.size());
-        const bool is_key = next != rest.npos && rest[next] == ':';
+        const size_t next = after_blanks(rest, token.size());
+        const bool is_key = next < rest.size() && rest[next] == ':';
         const bool is_secret = !is_key && (std::exchange(follows_secret_option_, false) || secret_depth_);
         if (is_secret) {
             if (!content.empty() && token != REDACTED_JSON) replace_secret(token);
-        } else if (ingest::may_contain_secret(content) || content.ends_with("...")) {
+        } else if (ingest::may_contain_secret(content) || has_truncation_marker(content)) {
             inspect_string(token, content, is_key);
         }
         if (is_key) key_ = content;
@@ -136,8 +150,8 @@ class Redactor::JsonPass {
 
         std::optional<std::string> clean = rules_.secrets.scrub(text, key_);
         const bool is_closed = token.size() == content.size() + 2;
-        if (!is_closed || text.ends_with("..."))
-            if (auto shorter = rules_.truncated.scrub(clean ? *clean : text)) clean = std::move(shorter);
+        if (!is_closed || has_truncation_marker(text))
+            if (auto shorter = rules_.scrub_end(clean ? *clean : text)) clean = std::move(shorter);
         if (!clean) return;
         std::string quoted;
         append_json_string(quoted, *clean);
@@ -180,24 +194,33 @@ class Redactor::JsonPass {
     bool follows_secret_option_ = false;   // as in ["--password", "x"]
 };
 
-Redactor::Redactor() : rules_(std::make_unique<const Rules>()) {}
-Redactor::~Redactor() = default;
+Redactor::Redactor() {
+    static const Rules rules;
+    rules_ = &rules;
+}
 
 std::optional<std::string> Redactor::find_and_redact(std::string_view text, Extent extent) const {
     std::optional<std::string> out;
     if (ingest::may_contain_secret(text)) {
         JsonPass json(*rules_, text);
         const bool is_json = (text.starts_with('{') || text.starts_with('[')) && json.run();
-        out = is_json ? json.take() : rules_->secrets.scrub(text);
+        out = json.take();  // also if only the beginning is JSON
+        if (!is_json)
+            if (auto clean = rules_->secrets.scrub(out ? std::string_view(*out) : text)) out = std::move(clean);
     }
-    if (extent == Extent::truncated)
-        if (auto shorter = rules_->truncated.scrub(out ? std::string_view(*out) : text)) out = std::move(shorter);
-    return out;
+    if (extent == Extent::whole) return out;
+    std::optional<std::string> shorter = rules_->scrub_end(out ? std::string_view(*out) : text);
+    const bool is_closed = text.ends_with('}') || text.ends_with(']');
+    return !shorter || (is_closed && JsonView::parse(text).ok()) ? out : shorter;  // complete JSON was not truncated
 }
 
 std::string Redactor::redact(std::string_view bytes, Extent extent) const {
     const std::string text = to_valid_utf8(bytes);
     return find_and_redact(text, extent).value_or(text);
+}
+
+bool has_truncation_marker(std::string_view text) {
+    return text.ends_with("...") || text.ends_with(TRUNCATED_LABEL);
 }
 
 std::string to_valid_utf8(std::string_view bytes) {

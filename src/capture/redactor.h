@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -9,7 +8,7 @@
 namespace belfry::capture {
 
 /// Replaces credentials with `[token]` and payment card numbers with `[card]`, using the rules for spans and logs.
-/// JSON stays valid JSON. Immutable; any thread. Construction compiles the patterns, which takes milliseconds.
+/// JSON stays valid JSON. Immutable; any thread. The first one compiles the patterns.
 class Redactor {
   public:
     enum class Extent : uint8_t {
@@ -18,9 +17,6 @@ class Redactor {
     };
 
     Redactor();
-    ~Redactor();
-    Redactor(const Redactor&) = delete;
-    Redactor& operator=(const Redactor&) = delete;
 
     /// The redacted text if it contains a secret. `text` must be valid UTF-8.
     [[nodiscard]] std::optional<std::string> find_and_redact(std::string_view text, Extent extent) const;
@@ -30,8 +26,11 @@ class Redactor {
   private:
     struct Rules;
     class JsonPass;
-    std::unique_ptr<const Rules> rules_;
+    const Rules* rules_;  // shared by all redactors
 };
+
+/// Whether the text ends with a marker that parsers append on truncation.
+[[nodiscard]] bool has_truncation_marker(std::string_view text);
 
 /// The bytes with each run of invalid UTF-8 replaced by U+FFFD.
 [[nodiscard]] std::string to_valid_utf8(std::string_view bytes);

@@ -20,6 +20,14 @@ constexpr size_t CONN_STATS_BUDGET_DIVISOR = 4;
 /// The nodes of the list and the index, and the text of IPv6 addresses.
 constexpr size_t ENTRY_OVERHEAD_BYTES = 208;
 
+void update_endpoint(NamedEndpoint& named, const Endpoint& endpoint) {
+    if (endpoint.family == 0 || endpoint == named.endpoint) return;
+    const Endpoint plain = normalized(endpoint);
+    if (plain != named.endpoint) named = {.endpoint = plain, .address = address_text(plain)};
+}
+
+}  // namespace
+
 struct ConnectionKey {
     uint64_t socket_id = 0;
     Endpoint peer;  // set only for the peers of a datagram socket
@@ -32,7 +40,7 @@ struct ConnectionKey {
 };
 
 /// A datagram socket has one entry per peer, and one without a peer for `ignored` and `unmatched_datagrams`.
-struct Entry {
+struct TrackerEntry {
     ConnectionKey key;
     Connection connection;
     int64_t used_ns = 0;
@@ -44,14 +52,6 @@ struct Entry {
         return connection.transport == Transport::stream || key.peer.family != 0;
     }
 };
-
-void update_endpoint(NamedEndpoint& named, const Endpoint& endpoint) {
-    if (endpoint.family == 0 || endpoint == named.endpoint) return;
-    const Endpoint plain = normalized(endpoint);
-    if (plain != named.endpoint) named = {.endpoint = plain, .address = address_text(plain)};
-}
-
-}  // namespace
 
 class Tracker::State {
   public:
@@ -102,17 +102,17 @@ class Tracker::State {
     }
 
   private:
-    using Entries = std::list<Entry>;
+    using Entries = std::list<TrackerEntry>;
 
     void on_open(const SocketEvent& event) {
-        Entry& entry = touch({.socket_id = event.socket_id}, event);
+        TrackerEntry& entry = touch({.socket_id = event.socket_id}, event);
         for (std::optional<uint64_t>& offset : entry.connection.wire.next_offsets)
             offset = offset.value_or(0);
         account(entry);
     }
 
     void on_stream_data(const SocketEvent& event) {
-        Entry& entry = touch({.socket_id = event.socket_id}, event);
+        TrackerEntry& entry = touch({.socket_id = event.socket_id}, event);
         Connection& connection = entry.connection;
         if (event.decrypted && !connection.plaintext) {
             connection.plaintext = std::make_unique<Connection::Layer>();
@@ -136,11 +136,11 @@ class Tracker::State {
     }
 
     void on_datagram(const SocketEvent& event) {
-        Entry& socket = touch({.socket_id = event.socket_id}, event);
+        TrackerEntry& socket = touch({.socket_id = event.socket_id}, event);
         account(socket);
         const Endpoint peer = normalized(event.remote.family != 0 ? event.remote : event.local);
         if (peer.family == 0) return;
-        Entry& entry = touch({.socket_id = event.socket_id, .peer = peer}, event);
+        TrackerEntry& entry = touch({.socket_id = event.socket_id, .peer = peer}, event);
         Connection& connection = entry.connection;
         feed(connection, connection.wire, event.sent, {event.bytes, event.missing_bytes, event.time_ns});
         account(entry);
@@ -178,7 +178,7 @@ class Tracker::State {
     }
 
     /// Finds or creates an entry, makes it the most recently used, and updates it from the event.
-    Entry& touch(const ConnectionKey& key, const SocketEvent& event) {
+    TrackerEntry& touch(const ConnectionKey& key, const SocketEvent& event) {
         const auto [at, is_new] = index_.try_emplace(key);
         if (is_new) {
             at->second = entries_.emplace(entries_.end());
@@ -187,7 +187,7 @@ class Tracker::State {
             if (at->second->is_connection()) ++stats_.connections;
         }
         entries_.splice(entries_.end(), entries_, at->second);
-        Entry& entry = *at->second;
+        TrackerEntry& entry = *at->second;
         entry.used_ns = event.time_ns;
         if (!entry.is_connection()) return entry;
 
@@ -217,15 +217,15 @@ class Tracker::State {
         layer.conversation.feed(sent, chunk, context_for(connection, layer));
     }
 
-    void ignore(Entry& entry) {
+    void ignore(TrackerEntry& entry) {
         if (std::exchange(entry.ignored, true)) return;
         ++stats_.ignored_sockets;
         if (callbacks_.ignore_data) callbacks_.ignore_data(entry.key.socket_id);
     }
 
-    void account(Entry& entry) {
+    void account(TrackerEntry& entry) {
         const Connection& connection = entry.connection;
-        size_t bytes = sizeof(Entry) + ENTRY_OVERHEAD_BYTES + connection.wire.conversation.memory_bytes();
+        size_t bytes = sizeof(TrackerEntry) + ENTRY_OVERHEAD_BYTES + connection.wire.conversation.memory_bytes();
         if (connection.plaintext)
             bytes += sizeof(Connection::Layer) + connection.plaintext->conversation.memory_bytes();
         entries_bytes_ += bytes - std::exchange(entry.memory_bytes, bytes);

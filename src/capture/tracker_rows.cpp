@@ -68,7 +68,7 @@ Redactor::Extent ExchangeWriter::extent_of(const table::Relation& relation, size
     // A body's column is followed by that of its whole size, which also reveals truncation by a gap.
     const bool has_size = column + 1 < row_.size() && relation[column + 1].semantic == table::Semantic::bytes;
     const bool is_partial = has_size && std::get<int64_t>(row_[column + 1]) > static_cast<int64_t>(text.size());
-    const bool truncated = is_partial || text.size() >= body_bytes_max_ || text.ends_with("...");
+    const bool truncated = is_partial || text.size() >= body_bytes_max_ || has_truncation_marker(text);
     return truncated ? Redactor::Extent::truncated : Redactor::Extent::whole;
 }
 

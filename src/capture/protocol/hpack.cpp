@@ -15,6 +15,7 @@ constexpr size_t ENTRY_OVERHEAD_BYTES = 32;
 /// Entries of a larger table become unknown early.
 constexpr size_t TABLE_BYTES_MAX = 8192;
 constexpr size_t INFLATER_BYTES = 1536;
+constexpr size_t EMPTY_DEQUE_BYTES = 608;
 /// The largest index that inference accepts: a table of the default size has at most 128 entries.
 constexpr uint64_t PLAUSIBLE_INDEX_MAX = STATIC_ENTRIES + 128;
 
@@ -96,7 +97,8 @@ void HpackDecoder::forget_table() {
 }
 
 size_t HpackDecoder::heap_bytes() const {
-    return (inflater_ ? INFLATER_BYTES : 0) + table_bytes_ + table_.size() * (sizeof(Field) - ENTRY_OVERHEAD_BYTES);
+    return EMPTY_DEQUE_BYTES + (inflater_ ? INFLATER_BYTES : 0) + table_bytes_ +
+           table_.size() * (sizeof(Field) - ENTRY_OVERHEAD_BYTES);
 }
 
 bool HpackDecoder::decode_field(std::string_view& block, const OnField& on_field) {

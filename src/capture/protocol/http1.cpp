@@ -8,8 +8,6 @@
 namespace belfry::capture {
 namespace {
 
-using Event = Http1Reader::Event;
-
 /// Pipelined requests beyond this are discarded.
 constexpr size_t PIPELINE_BYTES_MAX = 56 << 10;
 
@@ -50,6 +48,8 @@ class Http1Parser final : public Parser {
     }
 
   private:
+    using Event = Http1Reader::Event;
+
     void on_request_event(Event event, ExchangeSink& sink) {
         if (event == Event::start || event == Event::gap) {
             if (responses_.unframed()) {  // a client that does not pipeline has seen the end of the response

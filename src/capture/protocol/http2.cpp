@@ -15,6 +15,8 @@ constexpr size_t HEADER_BLOCK_BYTES_MAX = 32 << 10;
 /// Leaves room for the HTTP/1 parser that owns this one after an upgrade.
 constexpr size_t HTTP2_BYTES_MAX = PARSER_BYTES_MAX - (12 << 10);
 constexpr size_t MAP_NODE_BYTES = 48;
+/// A response that stays silent this long after a gap is taken to have ended within the gap.
+constexpr int64_t GAP_SILENCE_NS = 1'000'000'000;
 /// Inference accepts only frames of the default size limit.
 constexpr uint32_t INFERRED_FRAME_BYTES_MAX = 16384;
 
@@ -32,6 +34,7 @@ class Http2Parser final : public Parser {
     State feed(Sender sender, const Chunk& chunk, ExchangeSink& sink) override {
         using Event = Http2FrameReader::Event;
         Direction& direction = directions_[static_cast<size_t>(sender)];
+        if (gap_ns_ && chunk.time_ns - *gap_ns_ >= GAP_SILENCE_NS) finish_interrupted(*gap_ns_, sink);
         Chunk rest = chunk;
         while (true) {
             switch (direction.frames.next(rest)) {
@@ -42,6 +45,7 @@ class Http2Parser final : public Parser {
                 case Event::gap:
                     direction.hpack.forget_table();
                     direction.clear_block();
+                    if (sender == Sender::server) gap_ns_ = chunk.time_ns;
                     break;
             }
             enforce_memory_limit(sink);
@@ -164,6 +168,15 @@ class Http2Parser final : public Parser {
         streams_.erase(stream);
     }
 
+    void finish_interrupted(int64_t gap_ns, ExchangeSink& sink) {
+        gap_ns_.reset();
+        for (auto at = streams_.begin(); at != streams_.end();) {
+            const auto stream = at++;
+            if (stream->second.has_response() && stream->second.message(Sender::server).end_ns <= gap_ns)
+                finish(stream, &sink);
+        }
+    }
+
     /// A stream whose response has begun is reported as far as it was seen.
     void abandon_oldest(ExchangeSink& sink) {
         const bool has_response = streams_.begin()->second.has_response();
@@ -186,6 +199,7 @@ class Http2Parser final : public Parser {
     size_t streams_bytes_ = 0;
     uint32_t last_stream_id_ = 0;
     uint32_t last_evicted_id_ = 0;
+    std::optional<int64_t> gap_ns_;  // of the last gap in the server's direction
 };
 
 Match match_header_block(const Http2Frame& frame, std::string_view payload) {

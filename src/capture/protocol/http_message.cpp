@@ -28,10 +28,11 @@ constexpr std::string_view SECRET_HEADER_SUFFIXES[] = {
 
 bool is_secret_header(std::string_view name) {
     if (name.empty()) return false;
-    return std::any_of(std::begin(SECRET_HEADER_SUFFIXES), std::end(SECRET_HEADER_SUFFIXES), [&](auto suffix) {
-        return (name.back() | 0x20) == suffix.back() && name.size() >= suffix.size() &&
-               equals_ignoring_case(name.substr(name.size() - suffix.size()), suffix);
-    });
+    for (const std::string_view suffix : SECRET_HEADER_SUFFIXES) {
+        if ((name.back() | 0x20) != suffix.back() || name.size() < suffix.size()) continue;
+        if (equals_ignoring_case(name.substr(name.size() - suffix.size()), suffix)) return true;
+    }
+    return false;
 }
 
 HttpMessage::ContentType content_type_of(std::string_view value) {

@@ -39,9 +39,11 @@ class PendingRequests {
 
     void discard_all(ExchangeSink& sink);
     [[nodiscard]] bool empty() const { return requests_.empty(); }
-    [[nodiscard]] size_t memory_bytes() const { return bytes_; }
+    [[nodiscard]] size_t memory_bytes() const { return EMPTY_DEQUE_BYTES + bytes_; }
 
   private:
+    static constexpr size_t EMPTY_DEQUE_BYTES = 608;  // its map and first block
+
     std::deque<PendingRequest> requests_;
     size_t bytes_ = 0;
 };

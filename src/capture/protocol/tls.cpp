@@ -12,7 +12,7 @@ constexpr size_t RECORD_HEADER_BYTES = 5;
 constexpr uint64_t RECORD_BYTES_MAX = 16384 + 2048;
 constexpr uint64_t HELLO_BYTES_MIN = 38;
 constexpr size_t RANDOM_BYTES = 32;
-enum RecordType : uint8_t { alert = 21, handshake = 22, application_data = 23 };
+enum TlsRecordType : uint8_t { alert = 21, handshake = 22, application_data = 23 };
 enum HandshakeType : uint8_t { client_hello = 1 };
 enum ExtensionType : uint8_t { server_name = 0, alpn = 16, supported_versions = 43 };
 /// Of each list in the JSON.
