@@ -1,0 +1,136 @@
+#include "base/bytes.h"
+#include "capture/protocol/hpack.h"
+#include "capture/protocol/http2_frames.h"
+#include "capture/protocol/http_grpc_body.h"
+#include "support/tracker_rig.h"
+
+#include <doctest/doctest.h>
+
+using namespace belfry;
+using namespace belfry::tests;
+using std::string_literals::operator""s;
+using capture::Http2Frame;
+
+namespace {
+
+constexpr int HTTP2_LAST = Http2Frame::end_headers | Http2Frame::end_stream;
+
+std::string h2_frame(Http2Frame::Type type, int flags, uint32_t stream_id, const std::string& payload) {
+    std::string out;
+    put_be32(out, static_cast<uint32_t>(payload.size() << 8) | type);
+    out += static_cast<char>(flags);
+    put_be32(out, stream_id);
+    return out + payload;
+}
+
+/// A GET whose other fields are given in HPACK.
+Transfer h2_get(uint32_t stream_id, const std::string& fields) {
+    return from_client(h2_frame(Http2Frame::headers, HTTP2_LAST, stream_id, "\x82\x86" + fields));
+}
+
+/// A path that is added to the dynamic table.
+std::string h2_path(const std::string& path) {
+    return std::string{'\x44', static_cast<char>(path.size())} + path;
+}
+
+Transfer h2_ok(uint32_t stream_id, int flags = HTTP2_LAST) {
+    return from_server(h2_frame(Http2Frame::headers, flags, stream_id, "\x88"));
+}
+
+}  // namespace
+
+TEST_CASE("HPACK: the requests of RFC 7541, C.4 are decoded") {
+    capture::HpackDecoder decoder;
+    const auto decode = [&](std::string_view block) {
+        std::string out;
+        CHECK(decoder.decode(block, [&](auto name, auto value) { out += fmt::format("{}={} ", name, value); }));
+        return out;
+    };
+    CHECK(decode("\x82\x86\x84\x41\x8c\xf1\xe3\xc2\xe5\xf2\x3a\x6b\xa0\xab\x90\xf4\xff") ==
+          ":method=GET :scheme=http :path=/ :authority=www.example.com ");
+    CHECK(decode("\xbe\x58\x86\xa8\xeb\x10\x64\x9c\xbf") == ":authority=www.example.com cache-control=no-cache ");
+    CHECK_FALSE(decoder.decode("\x41\x84\xff\xff\xff\xff", [](auto, auto) {}));
+    CHECK(decode("\xbe\x58\x86\xa8\xeb\x10\x64\x9c\xbf\xbe") == "= cache-control=no-cache cache-control=no-cache ");
+}
+
+TEST_CASE("captured HTTP/2: with an unknown HPACK table, calls are counted and later entries are learned") {
+    TrackerRig rig;
+    const std::string unknown_name = "\x7f\x05\x07hunter2";
+    rig.play_all({from_client(h2_frame(Http2Frame::ping, 0, 0, "12345678") + h2_get(41, "\xc3\xc0").bytes), h2_ok(41),
+                  h2_get(43, h2_path("/new") + unknown_name), h2_ok(43), h2_get(45, "\xbf\xbe\xc5"), h2_ok(45)});
+    CHECK(rig.take_text({"req_path", "resp_status", "req_headers"}) ==
+          R"([unknown] 200 {":method":"GET",":scheme":"http"}; )"
+          R"(/new 200 {":method":"GET",":scheme":"http",":path":"/new"}; )"
+          R"(/new 200 {":method":"GET",":scheme":"http",":path":"/new"})");
+}
+
+TEST_CASE("captured HTTP/2: after a lost header block, a path is unknown and not another's") {
+    TrackerRig rig;
+    rig.play_all({h2_get(1, h2_path("/a")), h2_ok(1)});
+    rig.lose(h2_get(3, h2_path("/b")));
+    rig.play_all({h2_ok(3), h2_get(5, "\xbe"), h2_ok(5)});
+    CHECK(rig.take_text({"req_path"}) == "/a; [unknown]");
+    CHECK(rig.tracker.stats().discarded_exchanges == 1);
+}
+
+TEST_CASE("captured HTTP/2: padding, priority, CONTINUATION, 103, a push promise and a gap in DATA") {
+    const int first_flags = Http2Frame::end_stream | Http2Frame::padded | Http2Frame::has_priority;
+    const std::string data = h2_frame(Http2Frame::data, Http2Frame::padded, 1, "\2abcdef\0\0"s);
+    const std::vector<Transfer> transfers = {
+        from_client(std::string(capture::HTTP2_PREFACE) +
+                    h2_frame(Http2Frame::headers, first_flags, 1, "\1\0\0\0\0\7\x82\x86\x44\2/\0"s) +
+                    h2_frame(Http2Frame::continuation, Http2Frame::end_headers, 1, "a")),
+        from_server(h2_frame(Http2Frame::headers, Http2Frame::end_headers, 1, "\x08\003103") +
+                    h2_frame(Http2Frame::push_promise, Http2Frame::end_headers, 1, "\0\0\0\2\x40\1k\1v"s) +
+                    h2_frame(Http2Frame::headers, Http2Frame::end_headers, 1, "\x88\xbe")),
+        from_server(data.substr(0, 12), data.size() - 12),
+        from_server(h2_frame(Http2Frame::data, Http2Frame::end_stream, 1, "g"))};
+    TrackerRig rig;
+    for (size_t piece_bytes = 1; piece_bytes < 70; ++piece_bytes) {
+        rig.next_socket();
+        rig.play_all(transfers, piece_bytes);
+        CHECK(rig.take_text({"req_path", "resp_headers", "resp_body", "resp_body_size"}) ==
+              R"(/a {":status":"200","k":"v"} ab 7)");
+    }
+}
+
+TEST_CASE("captured HTTP/2: a response whose end was in a gap is reported after a silence") {
+    TrackerRig rig;
+    rig.play_all({h2_get(1, h2_path("/large")), from_server(h2_ok(1, Http2Frame::end_headers).bytes, 100'000)});
+    rig.play_all({h2_get(3, h2_path("/a")), h2_ok(3)});
+    rig.now_ns += 1'000'000'000;
+    rig.play(h2_get(5, "\x84"));
+    CHECK(rig.take_text({"req_path", "resp_status", "latency"}) == "/a 200 1000; /large 200 1000");
+}
+
+TEST_CASE("captured HTTP/2: RST_STREAM ends a request, and only an error is a failure") {
+    TrackerRig rig;
+    rig.play_all({h2_get(1, "\x84"), h2_get(3, "\x84"), from_server(h2_frame(Http2Frame::reset, 0, 3, "\0\0\0\2"s)),
+                  from_client(h2_frame(Http2Frame::reset, 0, 1, "\0\0\0\x08"s))});
+    CHECK(rig.take_text({"resp_status", "resp_message", "latency"}) ==
+          "0 RST_STREAM INTERNAL_ERROR 1000; 0 RST_STREAM CANCEL 3000");
+    CHECK(rig.requests == std::vector<std::string>{"GET  / true", "GET  / false"});
+}
+
+TEST_CASE("captured HTTP/2: at the memory limit, bodies are dropped before streams") {
+    TrackerRig rig({.redact = false});
+    const auto run = [&](uint32_t streams) {
+        rig.next_socket();
+        for (uint32_t id = 1; id < 2 * streams; id += 2)
+            rig.play_all({h2_get(id, "\x84"), from_client(h2_frame(Http2Frame::data, 0, id, std::string(2000, 'x')))});
+        CHECK(rig.tracker.stats().memory_bytes < capture::PARSER_BYTES_MAX);
+        for (uint32_t id = 1; id < 2 * streams; id += 2)
+            rig.play(h2_ok(id));
+        rig.close();
+        return rig.take().size();
+    };
+    CHECK(run(100) == 100);
+    const size_t rows = run(300);
+    CHECK(rows >= 100);
+    CHECK(rows + rig.tracker.stats().discarded_exchanges == 300);
+}
+
+TEST_CASE("gRPC bodies: several, compressed, truncated and non-Protobuf messages") {
+    CHECK(capture::grpc_body_text("\0\0\0\0\2\x08\1\1\0\0\0\1x\0\0\0\0\2{}"s, 100) == "1: 1\n[compressed message]\n{}");
+    CHECK(capture::grpc_body_text("\0\0\0\1\0\x12\x40\x0a\x20long"s, 100) == R"(2 { 1: "long)");
+}

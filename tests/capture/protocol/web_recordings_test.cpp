@@ -1,0 +1,159 @@
+#include "support/web_recordings.h"
+
+#include <doctest/doctest.h>
+
+using namespace belfry;
+using namespace belfry::tests;
+using table::TableId;
+
+namespace {
+
+/// Columns of the recording's rows, which must not depend on the observed side or on the size of the reads.
+std::string replay_recording(const std::string& name, TableId table, std::initializer_list<std::string> columns) {
+    const std::vector<Transfer> transfers = web_recording(name);
+    TrackerRig rig;
+    rig.play_all(transfers);
+    const std::string whole = rig.take_text(columns, table);
+    for (size_t piece_bytes = name == "node_http2" ? 39 : 1; piece_bytes <= 40; ++piece_bytes) {
+        CAPTURE(piece_bytes);
+        rig.next_socket();
+        rig.side = piece_bytes % 2 == 0 ? capture::Sender::client : capture::Sender::server;
+        rig.play_all(transfers, piece_bytes);
+        REQUIRE(rig.take_text(columns, table) == whole);
+    }
+    CHECK(rig.tracker.stats().discarded_exchanges == 0);
+    CHECK(rig.tracker.stats().parser_resets == 0);
+    return whole;
+}
+
+std::string replay_web(const std::string& name) {
+    return replay_recording(name, TableId::http_events,
+                            {"major_version", "req_method", "req_path", "req_body", "resp_status", "resp_body"});
+}
+
+}  // namespace
+
+TEST_CASE("recorded traffic: HTTP/1 of curl, Python and Go against Node") {
+    CHECK(replay_web("curl_http") == "1 POST /login?token=[token] password=[token]&n=1 200 hello /login?token=[token]");
+    CHECK(replay_web("python_http") == "1 HEAD /a  200 ; 1 PUT /b ping 200 hello /b");
+    CHECK(replay_web("go_http") ==
+          R"(1 POST /gzip ping 200 {"items":[1,2,3]}; 1 POST /missing ping 404 hello /missing)");
+}
+
+TEST_CASE("recorded traffic: HTTP/2 with prior knowledge") {
+    CHECK(replay_web("curl_http2") ==
+          "2 POST /login?token=[token] password=[token]&n=1 200 hello /login?token=[token]");
+    CHECK(replay_web("go_http2") ==
+          R"(2 POST /gzip ping 200 {"items":[1,2,3]}; 2 POST /missing ping 404 hello /missing)");
+}
+
+TEST_CASE("recorded traffic: Node's concurrent streams with padding and CONTINUATION") {
+    CHECK(replay_web("node_http2") == "2 GET /a  200 hello /a; 2 GET /b  200 hello /b");
+}
+
+TEST_CASE("recorded traffic: the request of an h2c upgrade appears once") {
+    CHECK(replay_web("curl_h2c_upgrade") == "2 GET /a  200 hello /a; 2 GET /missing  404 hello /missing");
+}
+
+TEST_CASE("recorded traffic: gRPC calls have their status and readable messages") {
+    CHECK(replay_recording("python_grpc", TableId::http_events,
+                           {"content_type", "req_path", "req_body", "resp_message", "resp_body"}) ==
+          R"(2 /shop.Greeter/Greet 1: "ann" OK 1: "hello" 2 { 1: 7 }; )"
+          R"(2 /shop.Greeter/Greet 1: "bob" OK 1: "hello" 2 { 1: 7 }; 2 /shop.Greeter/Fail  INTERNAL )");
+    CHECK(replay_recording("python_grpc", TableId::http2_messages, {"stream_id", "body_size"}) ==
+          "1 10; 1 16; 3 10; 3 16; 5 5; 5 0");
+
+    TrackerRig rig;
+    rig.play_all(web_recording("python_grpc"));
+    CHECK(JsonView::parse(rig.take().at(0).at("resp_headers"))->string_or("grpc-status", "") == "0");
+    REQUIRE(rig.requests.size() == 3);
+    CHECK(rig.requests[0].ends_with("/shop.Greeter/Greet false"));
+    CHECK(rig.requests[2].ends_with("/shop.Greeter/Fail true"));
+}
+
+TEST_CASE("recorded traffic: gRPC calls are counted when capture begins after the first") {
+    const std::vector<Transfer> transfers = web_recording("python_grpc");
+    const auto second_call = std::find_if(transfers.begin(), transfers.end(), [](const Transfer& one) {
+        return one.bytes.find("\3bob") != one.bytes.npos;
+    });
+    TrackerRig rig;
+    rig.play_all({second_call, transfers.end()});
+    CHECK(rig.take_text({"content_type", "req_path", "req_body", "resp_status"}) ==
+          R"(2 [unknown] 1: "bob" 200; 2 /shop.Greeter/Fail  200)");
+}
+
+TEST_CASE("recorded traffic: no column holds a credential") {
+    for (const char* name : {"curl_http", "curl_http2", "go_http", "go_http2", "python_grpc"}) {
+        for (const bool redact : {true, false}) {
+            TrackerRig rig({.redact = redact});
+            rig.play_all(web_recording(name));
+            const std::string text =
+                rig.take_text({"req_headers", "req_path", "req_body", "resp_headers", "resp_body"}) +
+                rig.take_text({"headers", "body"}, TableId::http2_messages);
+            CAPTURE(text);
+            CHECK((text.find("hunter2") == text.npos) == redact);
+            CHECK((!redact || text.find("Basic") == text.npos));
+        }
+    }
+}
+
+TEST_CASE("recorded traffic: TLS handshakes") {
+    const std::string hello = R"(22 {"extensions":{"server_name":["shop.test"],"alpn":["h2","http/1.1"]},"versions":)";
+    const auto replay = [](const char* name) {
+        return replay_recording(name, TableId::tls_events, {"req_type", "req_body", "resp_body"});
+    };
+    CHECK(replay("curl_tls1.2") ==
+          hello + R"(["TLS 1.2"]} {"version":"TLS 1.2","cipher_suite":"0xc02c","alpn":"http/1.1"})");
+    CHECK(replay("curl_tls1.3") ==
+          hello + R"(["TLS 1.3","TLS 1.2","TLS 1.1","TLS 1.0"]} {"version":"TLS 1.3","cipher_suite":"0x1302"})");
+}
+
+TEST_CASE("recorded traffic: a rejected TLS handshake names the alert") {
+    TrackerRig rig;
+    rig.play_all({web_recording("curl_tls1.2")[0], from_server(std::string("\x15\3\3\0\2\2\x46", 7))});
+    CHECK(rig.take_text({"resp_body"}, TableId::tls_events) == R"({"alert":"protocol_version"})");
+}
+
+TEST_CASE("recorded traffic: dig over TCP and UDP") {
+    const std::string expected =
+        R"({"queries":[{"name":"www.test","type":"A"}]} {"answers":[{"name":"www.test","type":"CNAME",)"
+        R"("cname":"shop.test"},{"name":"shop.test","type":"A","addr":"192.0.2.7"}]}; )"
+        R"({"queries":[{"name":"shop.test","type":"AAAA"}]} )"
+        R"({"answers":[{"name":"shop.test","type":"AAAA","addr":"2001:db8::7"}]}; )"
+        R"({"queries":[{"name":"shop.test","type":"MX"}]} )"
+        R"({"answers":[{"name":"shop.test","type":"MX","target":"mail.test"}]}; )"
+        R"({"queries":[{"name":"absent.test","type":"A"}]} {"answers":[]})";
+    CHECK(replay_recording("dig_tcp", TableId::dns_events, {"req_body", "resp_body"}) == expected);
+
+    TrackerRig rig;
+    rig.socket.transport = capture::Transport::datagram;
+    rig.play_all(web_recording("dig_udp"));
+    CHECK(rig.take_text({"req_body", "resp_body"}, TableId::dns_events) == expected);
+    CHECK(rig.host_names ==
+          std::map<std::string, std::string>{{"192.0.2.7", "www.test"}, {"2001:db8::7", "shop.test"}});
+
+    rig.play_all(web_recording("dig_udp"));
+    const CapturedRow absent = rig.take(TableId::dns_events).at(3);
+    const JsonView request = JsonView::parse(absent.at("req_header")).value();
+    const JsonView response = JsonView::parse(absent.at("resp_header")).value();
+    CHECK(request.int_or("txid", -1) == response.int_or("txid", -2));
+    CHECK(request.int_or("rd", -1) == 1);
+    CHECK(response.int_or("qr", -1) == 1);
+    CHECK(response.int_or("rcode", -1) == 3);
+    CHECK(absent.at("latency") == "1000");
+}
+
+TEST_CASE("recorded traffic: DNS responses may be reordered, queries repeated and pointers circular") {
+    const std::vector<Transfer> dig = web_recording("dig_udp");
+    TrackerRig rig;
+    rig.socket.transport = capture::Transport::datagram;
+    rig.play_all({dig[0], dig[2], dig[0], dig[3], dig[1], dig[1]});
+    CHECK(rig.take_text({"latency"}, TableId::dns_events) == "2000; 4000");
+    CHECK(rig.tracker.stats().discarded_exchanges == 1);
+
+    Transfer circular = dig[1];
+    const size_t pointer = circular.bytes.find("\xc0\x0c", 12);
+    circular.bytes[pointer + 1] = static_cast<char>(pointer);
+    rig.play_all({dig[0], circular});
+    CHECK(rig.take_text({"resp_body"}, TableId::dns_events) == R"({"answers":[]})");
+}

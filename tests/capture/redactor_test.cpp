@@ -1,0 +1,124 @@
+#include "capture/redactor.h"
+
+#include "ingest/traces/secret_prefilter.h"
+#include "ingest/traces/span_rules.h"
+#include "support/tracker_rig.h"
+
+#include <doctest/doctest.h>
+
+#include <random>
+
+using namespace belfry;
+using capture::Redactor;
+
+namespace {
+
+const Redactor& shared_redactor() {
+    static const Redactor redactor;
+    return redactor;
+}
+
+/// Each holds a secret that begins with "hunter" or with a card's digits.
+constexpr std::string_view SECRET_SAMPLES[] = {
+    "user=ann&password=hunter2hunter2&n=1",
+    "pass%77ord=hunter2hunter2",
+    "next=%2Fa%3Faccess_token%3Dhunter2hunter2",
+    R"({"user":"ann","clientSecret": "hunter2\"hunter2","n":1})",
+    R"({"pass\u0077ord":"hunter2hunter2"})",
+    R"({"api_key":{"values":["hunter2","hunter2"]},"n":1})",
+    R"({"inner":"{\"password\":\"hunter2hunter2\"}"})",
+    R"({"argv":["psql","--password","hunter2hunter2"]})",
+    R"({"note":"Bearer hunter2hunter2hunter2"})",
+    "{'password': 'hunter2hunter2'}",
+    R"(login password="hunter2 hunter2" n=1)",
+    "mysql --password 'hunter2 hunter2'",
+    "<a><Password>hunter2hunter2</Password></a>",
+    "ALTER USER ann IDENTIFIED BY 'hunter2hunter2'",
+    "postgres://ann:hunter2hunter2@db/shop",
+    "/file?sig=hunter2hunter2",
+    "ghp_hunter2hunter2hunter2hunter2hunter2hunter2",
+    "AIzahunter2hunter2hunter2hunter2hunter2",
+    "sk_live_hunter2hunter2hunter2",
+    "eyJhunter2hunter2.hunter2hunter2.hunter2",
+    "paid with 4111 1111 1111 1111 today",
+    "card=4111+1111+1111+1111",
+    R"({"pan":4111111111111111})",
+};
+
+bool reveals_secret(std::string_view text) {
+    std::string plain(text);
+    std::erase(plain, ' ');
+    return plain.find("hunter") != plain.npos || plain.find("411111111") != plain.npos;
+}
+
+}  // namespace
+
+TEST_CASE("redactor: secrets are replaced, and JSON stays valid") {
+    for (const std::string_view sample : SECRET_SAMPLES) {
+        const std::string clean = shared_redactor().redact(sample);
+        CAPTURE(clean);
+        CHECK_FALSE(reveals_secret(clean));
+        CHECK(JsonView::parse(clean).ok() == JsonView::parse(sample).ok());
+    }
+    CHECK(shared_redactor().redact(R"({"token":[1,"a"],"key":"b","url":"/?pwd=\"x\"","m":"password: ","é":2})") ==
+          R"({"token":["[token]","[token]"],"key":"b","url":"/?pwd=[token]","m":"password: ","é":2})");
+    CHECK(shared_redactor().redact(R"({"a":"\ud83d\ude00\n secret=x"})") == R"({"a":"😀\n secret=[token]"})");
+}
+
+TEST_CASE("redactor: a secret is hidden wherever the text is truncated") {
+    for (const std::string_view sample : SECRET_SAMPLES) {
+        for (size_t size = 0; size <= sample.size(); ++size) {
+            for (const char* marker : {"", "...", "... [TRUNCATED]"}) {
+                const std::string text = std::string(sample.substr(0, size)) + marker;
+                const std::string clean = shared_redactor().redact(text, Redactor::Extent::truncated);
+                if (reveals_secret(clean)) FAIL_CHECK(clean);
+            }
+        }
+    }
+}
+
+TEST_CASE("redactor: complete JSON is not mistaken for truncated text") {
+    CHECK_FALSE(shared_redactor().find_and_redact(R"({"hint":"use <password> here"})", Redactor::Extent::truncated));
+}
+
+TEST_CASE("redactor: ordinary text is unchanged") {
+    for (const char* text : {"", "/items/17?sort=key&q=a%20b", R"({"time":1700000000000,"mail":"ann@example.org"})",
+                             "SELECT key FROM tokens WHERE id = $1", "http://shop:8080", "[not json"})
+        CHECK_FALSE(shared_redactor().find_and_redact(text, Redactor::Extent::whole));
+}
+
+TEST_CASE("redactor: invalid UTF-8 is replaced and does not end a secret") {
+    CHECK(shared_redactor().redact("a\xff\xfe password=x\xffhunter2 \xc3") == "a\uFFFD password=[token] \uFFFD");
+}
+
+TEST_CASE("redactor: the prefilter passes every text in which the rules find a secret") {
+    const ingest::SpanRules rules = ingest::SpanRules::make({.secrets = {"card", "token"}}).value();
+    std::mt19937 random(1);
+    int found = 0;
+    for (int round = 0; round < 1500; ++round) {
+        std::string text(SECRET_SAMPLES[random() % std::size(SECRET_SAMPLES)]);
+        const size_t at = random() % text.size();
+        if (round % 3 == 0) text.replace(at, 1, fmt::format("%{:02x}", text[at]));
+        if (round % 3 == 1) text.erase(at, random() % 4);
+        if (round % 3 == 2) text[at] = static_cast<char>(std::toupper(text[at]));
+        text.insert(0, random() % 13, ' ');
+        if (!rules.scrub(text)) continue;
+        ++found;
+        if (!ingest::may_contain_secret(text)) FAIL_CHECK(text);
+    }
+    CHECK(found > 1000);
+    CHECK_FALSE(ingest::may_contain_secret(R"({"Host":"shop","Date":"Sat, 26 Dec 2026 20:00:00 GMT"})"));
+}
+
+TEST_CASE("redactor: headers, the path and a body cut by a gap are redacted in rows and callbacks") {
+    tests::TrackerRig rig;
+    rig.play(
+        tests::from_client("PUT /cards/4111111111111111 HTTP/1.1\r\nX-Auth: hunter2\r\nX_Passphrase: hunter2\r\n"
+                           "Referer: /?token=hunter2\r\nContent-Length: 30\r\n\r\n<secret>hunter2",
+                           15));
+    rig.play(tests::from_server("HTTP/1.1 204 No Content\r\n\r\n"));
+    CHECK(rig.take_text({"req_path", "req_headers", "req_body"}) ==
+          R"(/cards/[card] {"X-Auth":"[token]","X_Passphrase":"[token]","Referer":"/?token=[token]",)"
+          R"("Content-Length":"30"} <secret>[token])");
+    CHECK(rig.requests == std::vector<std::string>{"PUT  /cards/[card] false"});
+}
