@@ -32,11 +32,12 @@ CaptureComponent::~CaptureComponent() = default;
 
 Status CaptureComponent::open() {
     if (!config_.enabled) return {};
+    capture::Scope scope = TRY(capture::Scope::resolve(config_.scope));
     collector_ = std::make_unique<capture::Collector>(
         capture::Collector::Parts{.config = config_,
                                   .clock = shared_.clock,
                                   .rows = store_,
-                                  .scope = TRY(capture::Scope::resolve(config_.scope)),
+                                  .scope = std::move(scope),
                                   .node_name = shared_.server.node,
                                   .metrics = metrics_.sink("capture"),
                                   .instrumented_services = [this] { return instrumented_services(); }});
