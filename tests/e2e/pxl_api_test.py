@@ -1,14 +1,16 @@
-"""The PxL API and `belfry px` on a server without capture, where the captured tables are empty."""
+"""The PxL API and `belfry px`. Except for one test, capture is off, so the captured tables are empty."""
 import json
 import os
 import pty
 import select
 import signal
 import subprocess
+import sys
 import tempfile
 import termios
 import time
 
+from capture_rig import CaptureServer, in_namespace, output_of, program
 from cluster_test import Cluster, wait
 from harness import BINARY, Server, check
 
@@ -238,6 +240,29 @@ def test_px_run_prints_tables_json_and_csv():
         )
         check(belfry(s, "px", "show", "mine").stdout == LOGS and "first" in run("mine").stdout, "show and run")
         check(run("px/http_data", "--", "--start_time", "-1m").stdout.startswith("Table: "), "a built-in script")
+
+
+@in_namespace
+def test_px_run_streams_each_captured_request_once_within_its_permissions():
+    script = """import px
+df = px.DataFrame('http_events')
+px.display(df[df.trace_role == 2][['req_path', 'resp_body']].stream().head(3))
+"""
+    web_server = (sys.executable, "-m", "http.server", "8000", "--bind", "127.0.0.1")
+    with CaptureServer() as s, tempfile.TemporaryDirectory() as empty, program(8000, *web_server, cwd=empty):
+        key = new_key(s, "--scope", "read")["Authorization"].split()[1]
+        command = ["timeout", "60", BINARY, "px", "run", "-", "-o", "csv", "--data", s.data, "--key", key]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as run:
+            run.stdin.write(script)
+            run.stdin.close()
+            check(run.stdout.readline() == "req_path,resp_body\n", "the header")
+            for path in ("/a", "/b", "/c"):
+                output_of("curl", "--noproxy", "*", "http://127.0.0.1:8000" + path)
+                line = run.stdout.readline()
+                check(line == path + ",<restricted>\n", line)
+            check(run.stdout.read() == "" and run.wait() == 0, "the stream ends at its head()")
+        check("404" in s.rows("http_events", "df.req_path == '/a'")[0]["resp_body"], "an admin reads the body")
+        check(rows(s, "df = px.DataFrame('http_events')", {**s.admin(), "X-Scope-OrgID": "shop"}) == [], "a tenant")
 
 
 def test_px_live_refreshes_and_restores_the_terminal():

@@ -75,6 +75,13 @@ class RestrictedTable final : public pxl::TableSource {
     const std::shared_ptr<const pxl::TableSource> source_;
 };
 
+Tables empty_captured_tables() {
+    Tables out;
+    for (const table::Schema& schema : table::schemas())
+        out.push_back(std::make_shared<EmptyTable>(schema));
+    return out;
+}
+
 Tables captured_tables_for(const PxlParts& parts, const http::Identity& identity) {
     if (!http::sees_capture(identity)) return empty_captured_tables();
     Tables out = parts.captured_tables();
@@ -85,13 +92,6 @@ Tables captured_tables_for(const PxlParts& parts, const http::Identity& identity
 }
 
 }  // namespace
-
-Tables empty_captured_tables() {
-    Tables out;
-    for (const table::Schema& schema : table::schemas())
-        out.push_back(std::make_shared<EmptyTable>(schema));
-    return out;
-}
 
 pxl::Environment environment_for(const PxlParts& parts, const http::Identity& identity) {
     pxl::Environment out;

@@ -7,9 +7,6 @@ namespace belfry::pixie {
 /// What a payload column contains for a client without the permission `pxl-payloads`.
 inline constexpr std::string_view RESTRICTED = "<restricted>";
 
-/// Every captured table, without rows.
-[[nodiscard]] Tables empty_captured_tables();
-
 /// The tables, metadata and permissions of this client. This is where access to captured data is enforced: a script can
 /// reach nothing that its environment does not contain.
 [[nodiscard]] pxl::Environment environment_for(const PxlParts& parts, const http::Identity& identity);
