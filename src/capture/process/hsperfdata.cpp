@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cmath>
 #include <map>
 
 namespace belfry::capture {
@@ -97,7 +98,10 @@ std::optional<JvmStatistics> parse_hsperfdata(std::string_view bytes) {
     // In G1, eden and the old generation can each grow to the whole heap, and report that as their maximum.
     const double young_max = counters["sun.gc.generation.0.maxCapacity"];
     const double old_max = counters["sun.gc.generation.1.maxCapacity"];
-    const bool shared_heap = counters["sun.gc.generation.0.space.0.maxCapacity"] >= old_max && young_max == old_max;
+    const double eden_max = counters["sun.gc.generation.0.space.0.maxCapacity"];
+    constexpr double G1_PADDING_BYTES_MAX = 64;  // G1 adds a few words to each capacity
+    const bool shared_heap =
+        std::max(std::abs(young_max - old_max), std::abs(eden_max - old_max)) <= G1_PADDING_BYTES_MAX;
     const double tick_ns = 1e9 / ticks_per_second;
     return JvmStatistics{.young_gc_ns = clamp_jvm_value(counters["sun.gc.collector.0.time"] * tick_ns),
                          .full_gc_ns = clamp_jvm_value(counters["sun.gc.collector.1.time"] * tick_ns),

@@ -26,7 +26,7 @@ struct ProcessRegistryOptions {
     std::string node_name;
     uint32_t asid = 0;  // see `node_asid`
     int64_t retention_ms = 24 * 3'600'000LL;
-    uint64_t bytes_max = 16ULL << 20;            // about 40,000 processes
+    uint64_t bytes_max = 16ULL << 20;            // up to about 48,000 processes
     std::function<bool(uint32_t pid)> in_scope;  // for `scan`; if empty, no process is in scope
     CommandLineRedactor redact;                  // called by one thread at a time
 };

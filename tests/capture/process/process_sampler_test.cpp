@@ -9,17 +9,19 @@
 namespace belfry::capture {
 namespace {
 
-std::string make_hsperfdata() {
-    const std::vector<std::pair<std::string, int64_t>> counters = {{"sun.os.hrt.frequency", 1'000'000},
-                                                                   {"sun.gc.collector.0.time", 2},
-                                                                   {"sun.gc.collector.1.time", 3},
-                                                                   {"sun.gc.generation.0.space.0.used", 10},
-                                                                   {"sun.gc.generation.1.space.0.used", 20},
-                                                                   {"sun.gc.generation.0.space.0.capacity", 100},
-                                                                   {"sun.gc.generation.1.space.0.capacity", 200},
-                                                                   {"sun.gc.generation.0.maxCapacity", 1000},
-                                                                   {"sun.gc.generation.1.maxCapacity", 2000},
-                                                                   {"sun.gc.metaspace.used", 7}};
+std::string make_hsperfdata(int64_t young_max = 1000, int64_t eden_max = 800) {
+    const std::vector<std::pair<std::string, int64_t>> counters = {
+        {"sun.os.hrt.frequency", 1'000'000},
+        {"sun.gc.collector.0.time", 2},
+        {"sun.gc.collector.1.time", 3},
+        {"sun.gc.generation.0.space.0.used", 10},
+        {"sun.gc.generation.1.space.0.used", 20},
+        {"sun.gc.generation.0.space.0.capacity", 100},
+        {"sun.gc.generation.1.space.0.capacity", 200},
+        {"sun.gc.generation.0.maxCapacity", young_max},
+        {"sun.gc.generation.0.space.0.maxCapacity", eden_max},
+        {"sun.gc.generation.1.maxCapacity", 2000},
+        {"sun.gc.metaspace.used", 7}};
     std::string out = std::string("\xca\xfe\xc0\xc0\x01\x02\x00\x01", 8) + std::string(16, '\0');
     put_le<uint32_t>(out, 32);
     put_le(out, static_cast<uint32_t>(counters.size()));
@@ -82,6 +84,11 @@ TEST_CASE("jvm_stats come from the hsperfdata file in the JVM's namespaces, and 
     ProcessRegistry registry(host.clock, host.tables, host.options());
     ProcessSampler(host.clock, host.tables, registry).sample();
     CHECK(host.rows(table::TableId::jvm_stats) == "10 2000 3000 30 300 3000\n");
+}
+
+TEST_CASE("the maximum heap of G1 is not counted once per generation") {
+    CHECK(parse_hsperfdata(make_hsperfdata(2016, 2000)).value_or(JvmStatistics()).max_heap_bytes == 2000);
+    CHECK(parse_hsperfdata(make_hsperfdata(2000, 1600)).value_or(JvmStatistics()).max_heap_bytes == 4000);
 }
 
 TEST_CASE("a truncated hsperfdata file is rejected") {
