@@ -4,7 +4,6 @@
 
 namespace belfry::store::table_stats {
 
-inline Gauge memory_bytes{"belfry_capture_table_bytes", "Memory used by captured tables."};
 inline Counter evicted_rows{"belfry_capture_table_evicted_rows_total",
                             "Captured rows evicted to stay within the memory budget."};
 inline Counter expired_rows{"belfry_capture_table_expired_rows_total",

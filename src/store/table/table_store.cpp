@@ -136,7 +136,6 @@ void TableStore::maintain(int64_t now_ns) {
         std::erase_if(target->sealed, expired);
     }
     enforce_budget();
-    table_stats::memory_bytes.set(static_cast<double>(bytes_));
 }
 
 TableScan TableStore::scan(table::TableId id, TableQuery query) const {
