@@ -38,6 +38,7 @@ constexpr std::string_view SECRET_SAMPLES[] = {
     "/file?sig=hunter2hunter2",
     "ghp_hunter2hunter2hunter2hunter2hunter2hunter2",
     "AIzahunter2hunter2hunter2hunter2hunter2",
+    R"({"id":"a","key":"bf_a_hunter2abc_hunter2hunter2hunter2"})",
     "sk_live_hunter2hunter2hunter2",
     "eyJhunter2hunter2.hunter2hunter2.hunter2",
     "paid with 4111 1111 1111 1111 today",

@@ -55,7 +55,8 @@ constexpr std::string_view TRUNCATED =
     R"re(|(--NAME +["'])[^"']+)re"
     R"re(|(<(?:[\w.-]+:)?NAME(?:\s[^<>]*)?>)(?:<!\[CDATA\[[^>]*|[^<]+<?\.*))re"  // an open XML element
     R"re(|(://[^/\s:@"']*:)[^/\s"'@]+)re"                                        // a URL before its @
-    R"re(|\b(?-i:eyJ|gh[pousr]_|github_pat_|glpat-|xox[abposr]-|AKIA|ASIA|AIza|[sr]k_live_|sk-|[Bb]earer |Basic ))re"
+    R"re(|\b(?-i:eyJ|gh[pousr]_|github_pat_|glpat-|xox[abposr]-|AKIA|ASIA|AIza|[sr]k_live_|sk-|[Bb]earer |Basic )re"
+    R"re(|bf_[ailr]_))re"
     R"re([\w.~+/-]+)re"
     R"re(|\b[2-6](?:[ -]?[0-9]){8,17}[ -]?(?:\.\.\.)?)$)re";  // more than the issuer's digits of a card number
 

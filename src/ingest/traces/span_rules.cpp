@@ -31,6 +31,7 @@ constexpr const char* TOKEN =
     R"(\beyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*|\b[Bb]earer +[\w.~+/-]{16,}=*|\b[Bb]asic +[A-Za-z0-9+/]{12,}={1,2})"
     R"(|\bgh[pousr]_[A-Za-z0-9]{36,}|\bgithub_pat_\w{22,}|\bglpat-[\w-]{20,}|\bxox[abposr]-[A-Za-z0-9-]{10,})"
     R"(|\b(?:AKIA|ASIA)[0-9A-Z]{16}\b|\bAIza[\w-]{35}|\b[sr]k_(?:live|test)_[A-Za-z0-9]{16,}|\bsk-[\w-]{20,})"
+    R"(|\bbf_[ailr]_\w{20,})"  // Belfry's own keys
     R"(|-----BEGIN [A-Z ]*PRIVATE KEY-----(?:[^-]|-[^-])*(?:-----END [A-Z ]*PRIVATE KEY-----)?)";
 
 /// A replaced secret is shorter than 16 bytes and may take the place of a single one.
