@@ -107,7 +107,7 @@ TEST_CASE("pending requests: a full queue rejects, and a full map evicts the old
     CHECK(pending.pop().id == 1);
     pending.discard_all(sink);
     CHECK(sink.discarded == static_cast<int>(count) - 1);
-    CHECK(pending.memory_bytes() == 0);
+    CHECK(pending.memory_bytes() == capture::PendingRequests().memory_bytes());
 }
 
 }  // namespace
