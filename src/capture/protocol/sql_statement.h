@@ -1,7 +1,7 @@
 #pragma once
 
 #include "capture/protocol/parser.h"
-#include "capture/protocol/sql_lexer.h"
+#include "model/sql_lexer.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -9,6 +9,9 @@
 #include <string_view>
 
 namespace belfry::capture {
+
+using model::SqlDialect;
+using model::SqlToken;
 
 /// A set of column or parameter positions. All positions from 63 on share one bit.
 struct PositionSet {

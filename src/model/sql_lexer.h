@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string_view>
 
-namespace belfry::capture {
+namespace belfry::model {
 
 enum class SqlDialect : uint8_t { pgsql, mysql, cql };
 
@@ -20,4 +20,4 @@ struct SqlToken {
 /// to the end, as in a truncated statement.
 [[nodiscard]] SqlToken next_sql_token(std::string_view& rest, SqlDialect dialect);
 
-}  // namespace belfry::capture
+}  // namespace belfry::model

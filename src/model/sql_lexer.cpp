@@ -1,8 +1,8 @@
-#include "capture/protocol/sql_lexer.h"
+#include "model/sql_lexer.h"
 
 #include <algorithm>
 
-namespace belfry::capture {
+namespace belfry::model {
 namespace {
 
 bool is_sql_digit(char c) {
@@ -18,6 +18,13 @@ size_t sql_word_end(std::string_view text, size_t at, char extra) {
     while (at < text.size() && (is_sql_letter(text[at]) || is_sql_digit(text[at]) || text[at] == extra))
         ++at;
     return at;
+}
+
+size_t sql_number_end(std::string_view text) {
+    const size_t end = sql_word_end(text, 1, '.');
+    const bool has_sign = end < text.size() && (text[end] == '+' || text[end] == '-');
+    return has_sign && (text[end - 1] | 0x20) == 'e' && !text.starts_with("0x") ? sql_word_end(text, end + 1, '.')
+                                                                                : end;
 }
 
 size_t sql_end_after(std::string_view text, std::string_view closer, size_t from) {
@@ -46,7 +53,8 @@ SqlToken scan_sql_token(std::string_view text, SqlDialect dialect) {
     if (is_sql_letter(first) && second == '\'')
         return token(Kind::string, sql_quote_end(text, 1, mysql || (first | 0x20) == 'e'));
     if (is_sql_letter(first)) return token(Kind::word, sql_word_end(text, 1, '$'));
-    if (is_sql_digit(first)) return token(Kind::number, sql_word_end(text, 1, cql ? '-' : '.'));
+    if (is_sql_digit(first) || (first == '.' && is_sql_digit(second)))
+        return token(Kind::number, cql ? sql_word_end(text, 1, '-') : sql_number_end(text));
     if (first == '\'' || (first == '"' && mysql)) return token(Kind::string, sql_quote_end(text, 0, mysql));
     if (first == '"' || (first == '`' && mysql)) return token(Kind::quoted_name, sql_quote_end(text, 0, false));
     if (first == '?' && dialect != SqlDialect::pgsql) return token(Kind::placeholder, 1);
@@ -78,4 +86,4 @@ SqlToken next_sql_token(std::string_view& rest, SqlDialect dialect) {
     return token;
 }
 
-}  // namespace belfry::capture
+}  // namespace belfry::model
