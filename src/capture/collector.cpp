@@ -97,7 +97,9 @@ void Collector::maintain() {
 
     if (take_turn(next_sample_ms_, now_ms, parts_.config.stats_interval_ms)) sampler_.sample();
     if (!parts_.config.service_metrics) return;
-    service_metrics_.count(*processes_.snapshot(), parts_.clock.now_ms());
+    service_metrics_.count({.process = std::bind_front(&ProcessRegistry::find, &processes_),
+                            .host = std::bind_front(&ProcessRegistry::host_name, &processes_)},
+                           parts_.clock.now_ms());
     if (take_turn(next_metrics_ms_, now_ms, ServiceMetrics::INTERVAL_MS))
         service_metrics_.write(parts_.instrumented_services(), parts_.clock.now_ms());
 }

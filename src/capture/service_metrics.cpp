@@ -48,12 +48,11 @@ std::pair<std::array<uint8_t, 16>, uint16_t> listener_key(const Endpoint& endpoi
 }
 
 /// The name of a server that is not captured.
-std::string external_name(const ObservedRequest& request, const table::Metadata& metadata) {
+std::string external_name(const ObservedRequest& request, const ServiceMetrics::Names& names) {
     if (!request.host.empty()) return request.host;
     std::string address = address_text(request.remote);
     if (request.remote.port == 0) return address;
-    const auto known = metadata.host_names.find(address);
-    if (known != metadata.host_names.end()) return fmt::format("{}:{}", known->second, request.remote.port);
+    if (const auto host = names.host(address)) return fmt::format("{}:{}", *host, request.remote.port);
     return request.remote.family == AF_INET6 ? fmt::format("[{}]:{}", address, request.remote.port)
                                              : fmt::format("{}:{}", address, request.remote.port);
 }
@@ -94,7 +93,7 @@ ServiceMetrics::Service* ServiceMetrics::find_service(std::string_view name, int
     return &found->second;
 }
 
-void ServiceMetrics::count(const table::Metadata& metadata, int64_t now_ms) {
+void ServiceMetrics::count(const Names& names, int64_t now_ms) {
     std::vector<ObservedRequest> requests;
     {
         const std::lock_guard lock(mutex_);
@@ -106,10 +105,8 @@ void ServiceMetrics::count(const table::Metadata& metadata, int64_t now_ms) {
             if (local_addresses_.size() < ENDPOINTS_MAX && role == Role::server)
                 local_addresses_[request.local.address] = now_ms;
             if (request.role != role) continue;
-            const auto process = metadata.processes.find(request.upid);
-            const std::string_view name = process == metadata.processes.end()
-                                              ? "unknown"
-                                              : without_namespace(process->second->workload->service_name);
+            const auto process = names.process(request.upid);
+            const std::string_view name = process ? without_namespace(process->workload->service_name) : "unknown";
             Service* service = find_service(name, now_ms);
             if (service == nullptr) {
                 capture_uncounted_requests.add();
@@ -119,7 +116,7 @@ void ServiceMetrics::count(const table::Metadata& metadata, int64_t now_ms) {
             if (role == Role::server)
                 count_served(name, *service, request, now_ms);
             else if (service->instrumented_until_ms <= now_ms)
-                count_call(name, request, metadata, now_ms);
+                count_call(name, request, names, now_ms);
         }
     }
 }
@@ -170,14 +167,13 @@ void ServiceMetrics::count_served(std::string_view name,
 
 void ServiceMetrics::count_call(std::string_view name,
                                 const ObservedRequest& request,
-                                const table::Metadata& metadata,
+                                const Names& names,
                                 int64_t now_ms) {
     const auto listener = listeners_.find(listener_key(request.remote, request.protocol));
     if (listener != listeners_.end())
         count_edge({name, listener->second.service, "", ""}, request, now_ms);
     else
-        count_edge({name, external_name(request, metadata), connection_type(request.protocol), "server"}, request,
-                   now_ms);
+        count_edge({name, external_name(request, names), connection_type(request.protocol), "server"}, request, now_ms);
 }
 
 void ServiceMetrics::count_edge(std::array<std::string_view, 4> labels,

@@ -29,6 +29,12 @@ class ServiceMetrics {
   public:
     static constexpr int64_t INTERVAL_MS = 5000;
 
+    /// Where names come from. Each returns nothing for an unknown key.
+    struct Names {
+        std::function<std::shared_ptr<const table::Process>(const table::Uint128& upid)> process;
+        std::function<std::optional<std::string>(std::string_view address)> host;
+    };
+
     ServiceMetrics(std::string node, uint64_t routes_max, ingest::MetricSink sink);
 
     /// Queues a request, and never waits for the other methods. Any thread.
@@ -36,7 +42,7 @@ class ServiceMetrics {
 
     // One thread calls these.
     /// Counts the queued requests.
-    void count(const table::Metadata& metadata, int64_t now_ms);
+    void count(const Names& names, int64_t now_ms);
     /// Writes a sample of every series. `instrumented` names the services that have recently sent spans.
     void write(const std::vector<std::string>& instrumented, int64_t now_ms);
 
@@ -56,10 +62,7 @@ class ServiceMetrics {
     [[nodiscard]] Service* find_service(std::string_view name, int64_t now_ms);
     [[nodiscard]] std::string operation_of(Service& service, const ObservedRequest& request) const;
     void count_served(std::string_view name, Service& service, const ObservedRequest& request, int64_t now_ms);
-    void count_call(std::string_view name,
-                    const ObservedRequest& request,
-                    const table::Metadata& metadata,
-                    int64_t now_ms);
+    void count_call(std::string_view name, const ObservedRequest& request, const Names& names, int64_t now_ms);
     void count_edge(std::array<std::string_view, 4> labels, const ObservedRequest& request, int64_t now_ms);
     [[nodiscard]] trend::Row* row_of(trend::RowTable& table, std::initializer_list<std::string_view> labels);
     void drop_instrumented(trend::RowTable& table, int64_t now_ms);

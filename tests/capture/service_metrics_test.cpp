@@ -37,7 +37,9 @@ struct Rig {
                         {.end_ns = 2000, .operation = "GET", .path = path});
     }
     void write(const std::vector<std::string>& instrumented = {}) {
-        metrics.count(metadata, NOW_MS);
+        metrics.count({.process = [this](auto upid) { return metadata.processes.at(upid); },
+                       .host = [](auto) { return std::nullopt; }},
+                      NOW_MS);
         metrics.write(instrumented, NOW_MS);
     }
     /// The sum of the newest samples of a metric whose series contain all the texts.

@@ -184,6 +184,12 @@ std::shared_ptr<const table::Process> ProcessRegistry::find(const table::Uint128
     return processes_.find(upid);
 }
 
+std::optional<std::string> ProcessRegistry::host_name(std::string_view address) const {
+    const std::lock_guard lock(mutex_);
+    const auto found = host_names_.find(address);
+    return found == host_names_.end() ? std::nullopt : std::optional(found->second);
+}
+
 void ProcessRegistry::restore(const store::PersistedProcess& persisted) {
     const table::Process& process = *persisted.process;
     const std::lock_guard lock(mutex_);

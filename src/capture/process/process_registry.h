@@ -58,6 +58,7 @@ class ProcessRegistry {
     [[nodiscard]] std::shared_ptr<const table::Metadata> snapshot() const;
     /// One process, without building a snapshot. Null if it is unknown.
     [[nodiscard]] std::shared_ptr<const table::Process> find(const table::Uint128& upid) const;
+    [[nodiscard]] std::optional<std::string> host_name(std::string_view address) const;
     /// Adds a process of an earlier run as exited. A scan corrects that if it still runs.
     void restore(const store::PersistedProcess& persisted);
     /// Connects `find` and `restore` to the files of captured rows. The registry outlives the result.
