@@ -68,7 +68,6 @@ class ParserReplay final : capture::ExchangeSink {
     size_t discarded = 0;
     bool checks_json = false;
 
-  private:
     void emit(const capture::Exchange& exchange) override {
         const table::Relation& relation = table::schema_of(exchange.table).relation;
         // The protocol's columns follow `encrypted`.
@@ -91,6 +90,7 @@ class ParserReplay final : capture::ExchangeSink {
     }
     void count_discarded() override { ++discarded; }
 
+  private:
     static void check_json(std::string_view text) {
         if (!text.empty() && !JsonView::parse(text).ok()) FAIL("invalid JSON: ", text);
     }

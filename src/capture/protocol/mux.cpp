@@ -107,7 +107,7 @@ class MuxParser final : public FramedParser {
     PendingRequests pending_;
 };
 
-/// A dispatch begins with its contexts, whose keys are names such as "com.twitter.finagle.Retries", and its destination.
+/// A dispatch begins with its contexts, whose keys are like "com.twitter.finagle.Retries", and its destination.
 Match match_mux_dispatch(FieldReader in) {
     constexpr uint64_t contexts_max = 64;
     constexpr uint64_t key_bytes_max = 256;

@@ -151,15 +151,15 @@ class RedisParser final : public FramedParser {
 
     void answer(std::string text, RowOutcome outcome, ExchangeSink& sink) {
         const PendingRequest request = pending_.pop();
+        const bool ends_secret_transaction = request.operation == "EXEC" && transaction_has_secrets_;
         if (outcome.failed && request.detail != none)
             text = text.substr(0, text.find(' ')).append(" ").append(REDACTED_VALUE);
-        else if (request.detail == reply)
-            text = REDACTED_VALUE;
-        else if (request.operation == "EXEC" && std::exchange(transaction_has_secrets_, false))
+        else if (request.detail == reply || ends_secret_transaction)
             text = REDACTED_VALUE;
         if (request.detail == reply) transaction_has_secrets_ = in_transaction_;
         if (request.operation == "MULTI") in_transaction_ = true;
-        if (request.operation == "EXEC" || request.operation == "DISCARD") in_transaction_ = false;
+        if (request.operation == "EXEC" || request.operation == "DISCARD")
+            in_transaction_ = transaction_has_secrets_ = false;
         report(request, text, outcome, sink);
     }
 

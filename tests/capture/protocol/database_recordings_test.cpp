@@ -1,7 +1,10 @@
+#include "capture/tracker.h"
 #include "support/golden_file.h"
 #include "support/parser_replay.h"
 
 #include <doctest/doctest.h>
+
+#include <sys/socket.h>
 
 #include <random>
 
@@ -92,6 +95,48 @@ TEST_CASE("database recordings: the rows are those of the golden files, without 
         CHECK(text == tests::golden_file("capture/" + name + ".txt", text));
         CHECK_FALSE(replay.rows.empty());
         CHECK_FALSE(shows_recorded_password(replay.rows));
+    }
+}
+
+TEST_CASE("database recordings: the tracker infers protocol and role on both sides, and keeps the cells") {
+    struct IgnoredRows : table::RowSink {
+        void append(table::TableId /*table*/, std::span<const table::Cell> /*row*/) override {}
+    } ignored;
+    ParserReplay* tracked = nullptr;
+    Role role = Role::unknown;
+    const auto on_exchange = [&](const ExchangeSide& side, const Exchange& exchange) {
+        CHECK(side.role == role);
+        tracked->emit(exchange);
+    };
+    Tracker tracker({}, ignored, {.on_exchange = on_exchange});
+    SocketEvent event{.remote = {.family = AF_INET}};
+    for (const std::string name : DATABASE_RECORDINGS) {
+        CAPTURE(name);
+        const auto chunks = tests::read_recorded_chunks(name);
+        ParserReplay direct(spec_of_recording(name).make);
+        replay_whole(direct, chunks);
+        for (const Sender side : {Sender::client, Sender::server}) {
+            ParserReplay rows(spec_of_recording(name).make);
+            tracked = &rows;
+            role = side == Sender::client ? Role::client : Role::server;
+            ++event.socket_id;
+            std::array<uint64_t, 2> offsets{};
+            for (const RecordedChunk& chunk : chunks) {
+                event.sent = chunk.sender == side;
+                event.bytes = chunk.bytes;
+                event.offset = offsets[event.sent ? 1 : 0];
+                offsets[event.sent ? 1 : 0] += chunk.bytes.size();
+                tracker.on_event(event);
+            }
+            REQUIRE(rows.rows.size() == direct.rows.size());
+            // The general redaction removes the quotes around a value that is redacted already.
+            for (size_t i = 0; i < direct.rows.size(); ++i) {
+                std::erase(rows.rows[i], '\'');
+                std::erase(direct.rows[i], '\'');
+                CHECK(rows.rows[i] == direct.rows[i]);
+            }
+            tracked = nullptr;
+        }
     }
 }
 

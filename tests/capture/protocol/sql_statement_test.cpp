@@ -2,6 +2,7 @@
 
 #include "capture/protocol/prepared_statements.h"
 #include "capture/protocol/row_text.h"
+#include "capture/redactor.h"
 
 #include <doctest/doctest.h>
 
@@ -80,6 +81,21 @@ TEST_CASE("SQL: parameters that hold a credential are found") {
     CHECK(bits_of("UPDATE t SET a = :a, password = :p", SqlDialect::cql) == 0b10);
     CHECK(bits_of("UPDATE t SET a = $2, pass", SqlDialect::pgsql, true) == ~uint64_t{0b10});
     CHECK(read_sql_statement("SELECT token = $70", false, SqlDialect::pgsql, {}).secret_parameters.has(69));
+}
+
+TEST_CASE("SQL: the general redaction keeps the form of an execution") {
+    const Redactor redactor;
+    for (const std::string_view sql : {"UPDATE t SET password = $1", "UPDATE t SET password=$1", "DO api_key = ?",
+                                       "DO $1, password = 'x'", "DO $1, password='x'"}) {
+        const SqlDialect dialect = sql.ends_with('?') ? SqlDialect::mysql : SqlDialect::pgsql;
+        const SqlStatement statement = read_sql_statement(sql, false, dialect, {});
+        ExecutionText execution(statement, 100);
+        execution.add("1");
+        const std::string text = redactor.redact(execution.finish());
+        CAPTURE(text);
+        CHECK(text.find("] params=[") != std::string::npos);
+        CHECK(text.ends_with(']'));
+    }
 }
 
 TEST_CASE("SQL: the operation comes from a bounded set") {
