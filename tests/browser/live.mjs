@@ -125,11 +125,9 @@ export const journeys = [
       await shows(page, '.board', /250\sms/);
       await picture(page, 'live-panel-dark');
       await button(page, 'Done').click();
-      const saved = page.waitForResponse(
-        (r) => /dashboards/.test(r.url()) && r.request().method() !== 'GET',
-      );
-      await page.keyboard.press('Control+s');
-      assert.ok((await saved).ok(), 'the server accepts the panel');
+      await button(page, 'Save').click();
+      await page.getByRole('textbox', { name: 'Dashboard name' }).fill('Operations');
+      await page.keyboard.press('Enter');
       await until('the saved dashboard', () => !path(page).startsWith('/dash/new'));
 
       await page.goto(server.base + '/live/team%2Foperations?edit=1');
@@ -147,7 +145,9 @@ export const journeys = [
       await page.goto(base + '/live');
       await shows(page, widget('Recent requests'), /Truncated to 500 rows/);
       await shows(page, '.px-summary', /Data since .*1,200 events dropped/);
-      await shows(page, '.px-notice', /Unavailable: tls/);
+      await button(page, '1 probe inactive').click();
+      await shows(page, '.pop', /tls: uprobes require/);
+      await button(page, '1 probe inactive').click();
       assert.equal(await page.locator('.px-grid canvas').count(), 4);
       assert.match(
         await page.getByRole('link', { name: 'pprof' }).getAttribute('href'),

@@ -32,7 +32,6 @@ const all = [
   ...chain,
   ...charts,
   ...dashboards,
-  ...live,
   ...logs,
   ...queue,
   ...nodes,
@@ -44,6 +43,7 @@ const all = [
   ...logSearch,
   ...paging,
   ...sdkApp,
+  ...live,
 ].filter((j) => !only.length || only.some((part) => j.name.includes(part)));
 const browser = await launch();
 let server,

@@ -24,7 +24,7 @@ export interface ScriptResult {
 
 export interface CaptureStatus {
   enabled: boolean;
-  probes: { name: string; active: boolean; reason: string }[];
+  probes: { name: string; active: boolean; reason: string; remedy?: string }[];
   enable_command: string;
   dropped_events: number;
   discarded_exchanges: number;

@@ -79,6 +79,8 @@ const labelRoom = (u: uPlot, labels: string[] | null): number => {
   return Math.max(PAD_LEFT, Math.ceil(longest / devicePixelRatio) + 14);
 };
 
+const timeLabelCount = (widthPx: number): number => (widthPx < 280 ? 3 : widthPx < 500 ? 5 : 8);
+
 export function Chart(p: ChartProps) {
   const box = useRef<HTMLDivElement>(null),
     plot = useRef<uPlot | null>(null),
@@ -176,13 +178,13 @@ export function Chart(p: ChartProps) {
             size: 26,
             gap: 6,
             splits: () =>
-              timeTicks(latest.current.fromMs, latest.current.toMs, el.clientWidth < 500 ? 5 : 8)
+              timeTicks(latest.current.fromMs, latest.current.toMs, timeLabelCount(el.clientWidth))
                 .ticks,
             values: (_, s) => {
               const { step } = timeTicks(
                 latest.current.fromMs,
                 latest.current.toMs,
-                el.clientWidth < 500 ? 5 : 8,
+                timeLabelCount(el.clientWidth),
               );
               return s.map((t) => timeLabel(t, step));
             },

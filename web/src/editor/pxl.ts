@@ -22,7 +22,7 @@ const INDENT = '    ';
 
 const theme = EditorView.theme({
   '&': { height: '100%', maxHeight: 'none' },
-  '.cm-gutters': { background: 'var(--surface)' },
+  '.cm-gutters': { background: 'var(--surface)', paddingLeft: '6px' },
   '.cm-completionInfo': { whiteSpace: 'pre-line' },
   '.cm-tooltip-autocomplete': { overflow: 'visible' },
   '.cm-lintRange-error': { backgroundImage: 'none', textDecoration: 'underline wavy var(--alarm)' },

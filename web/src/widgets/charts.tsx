@@ -9,7 +9,7 @@ import { fmt, plural, whole } from '../lib/units.ts';
 import { LegendList } from '../parts/legend.tsx';
 import { setAbsolute, zoomOut } from '../state/time.ts';
 
-const LEGEND_PX = 30,
+const LEGEND_PX = { oneLine: 30, twoLines: 54, character: 7, entry: 26 },
   NOTE_PX = 18,
   BARS_MAX = 200;
 
@@ -17,11 +17,13 @@ export function TimeSeriesWidget({
   data,
   title,
   range,
+  width,
   height,
 }: {
   data: TimeSeries;
   title: string;
   range: Range;
+  width: number;
   height: number;
 }) {
   const [chosen, setChosen] = useState(ALL_SHOWN),
@@ -31,6 +33,8 @@ export function TimeSeriesWidget({
     choice = effective(chosen, names),
     drawn = <T,>(list: readonly T[]): T[] => list.filter((_, i) => isShown(choice, names[i]!)),
     matrix = useMemo(() => ({ ...data.matrix, series: drawn(data.matrix.series) }), [data, chosen]),
+    legendWidth = names.join('').length * LEGEND_PX.character + names.length * LEGEND_PX.entry,
+    legendPx = legendWidth > width - 24 ? LEGEND_PX.twoLines : LEGEND_PX.oneLine,
     hasMore = data.seriesCount > names.length;
   return (
     <>
@@ -41,7 +45,7 @@ export function TimeSeriesWidget({
         unit={data.unit}
         fromMs={range.fromMs}
         toMs={range.toMs}
-        height={Math.max(60, height - LEGEND_PX - (hasMore ? NOTE_PX : 0))}
+        height={Math.max(60, height - legendPx - (hasMore ? NOTE_PX : 0))}
         stacked={data.stacked}
         draw={data.area ? 'area' : 'lines'}
         chosen={-1}
@@ -66,7 +70,7 @@ export function TimeSeriesWidget({
         }))}
         choice={choice}
         onChoose={setChosen}
-        maxPx={LEGEND_PX}
+        maxPx={legendPx}
       />
     </>
   );

@@ -54,7 +54,7 @@ export function GraphWidget({ data }: { data: Graph }) {
     calls = useMemo(() => callsOf(data), [data]),
     cell = data.edges.flatMap((e) => [e.from, e.to]).find((c) => c.text === chosen);
   return (
-    <>
+    <div class={'px-graph' + (data.edges.some((e) => e.failed !== null) ? '' : ' no-errors')}>
       {cell?.link && (
         <p class="px-chosen">
           Open <CellText cell={cell} />
@@ -66,7 +66,7 @@ export function GraphWidget({ data }: { data: Graph }) {
         thicker={`more ${data.weightName}`}
         onOpen={(n) => setChosen(n.name === chosen ? '' : n.name)}
       />
-    </>
+    </div>
   );
 }
 

@@ -31,9 +31,7 @@ const graph: Prepare = (t, w) => {
 const KINDS: Record<string, Prepare> = {
   TimeseriesChart: (t, w, range) => {
     const data = timeSeriesOf(t, w.spec, range, SERIES_MAX);
-    return ({ height }) => (
-      <TimeSeriesWidget data={data} title={w.name} range={range} height={height} />
-    );
+    return (size) => <TimeSeriesWidget data={data} title={w.name} range={range} {...size} />;
   },
   HistogramChart: (t, w) => {
     const data = histogramOf(t, w.spec);

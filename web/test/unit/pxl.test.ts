@@ -190,8 +190,8 @@ test('a time series has gaps for missing intervals, and omits partial ones', () 
   assert.deepEqual(
     matrix.series.map((s) => s.values),
     [
-      [2, null, 2],
       [9, null, null],
+      [2, null, 2],
     ],
   );
   const top = timeSeriesOf(t, spec, range, 1);

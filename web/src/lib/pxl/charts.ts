@@ -39,7 +39,7 @@ function timeAxis(present: readonly number[], range: Range): { timesMs: number[]
 
 export interface TimeSeries {
   matrix: Matrix;
-  /** One for each series. They are ordered by their total if there are more than `seriesMax`. */
+  /** One for each series. Series that come from the values of a column are ordered by their total. */
   names: string[];
   /** Including those that were left out. */
   seriesCount: number;
@@ -80,7 +80,7 @@ export function timeSeriesOf(
     }
   }
   const all = [...found];
-  if (all.length > seriesMax) all.sort((a, b) => b[1].total - a[1].total);
+  if (lines.some((line) => line['series'])) all.sort((a, b) => b[1].total - a[1].total);
   const kept = all.slice(0, seriesMax),
     series = kept.map(([name, { points }]) => ({
       labels: { series: name },

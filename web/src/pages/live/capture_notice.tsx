@@ -1,42 +1,71 @@
-// Says which parts of capture are unavailable, and gives the command that enables them.
+// Says which parts of capture are unavailable, and how to enable them.
+import { useState } from 'preact/hooks';
 import type { CaptureStatus } from '../../api/pxl.ts';
+import { plural } from '../../lib/units.ts';
 import { Copyable } from '../../parts/copyable.tsx';
 import { Ico } from '../../parts/icon.tsx';
+import { Pop } from '../../parts/pop.tsx';
+
+/** Without the socket probe there are no requests. The others are optional. */
+const capturesRequests = (s: CaptureStatus): boolean =>
+  s.enabled && s.probes.some((p) => p.name === 'sockets' && p.active);
+
+const inactiveProbes = (s: CaptureStatus): CaptureStatus['probes'] =>
+  s.probes.filter((p) => !p.active);
+
+const Reasons = ({ status }: { status: CaptureStatus }) => (
+  <ul>
+    {inactiveProbes(status).map((p) => (
+      <li key={p.name}>
+        <b>{p.name}</b>: {p.reason}
+        {p.remedy && <div class="faint">{p.remedy}</div>}
+      </li>
+    ))}
+  </ul>
+);
 
 export function CaptureNotice({ status }: { status: CaptureStatus }) {
-  const inactive = status.enabled ? status.probes.filter((p) => !p.active) : [];
-  if (status.enabled && !inactive.length) return null;
-  const reasons = (
-      <ul>
-        {inactive.map((p) => (
-          <li key={p.name}>
-            <b>{p.name}</b>: {p.reason}
-          </li>
-        ))}
-      </ul>
-    ),
-    command = status.enable_command && <Copyable text={status.enable_command} what="Command" />;
-  if (!status.enabled)
-    return (
-      <section class="panel px-notice" aria-label="Capture status">
-        <h2 class="h2">Capture is off</h2>
+  if (capturesRequests(status)) return null;
+  return (
+    <section class="panel px-notice" aria-label="Capture status">
+      <h2 class="h2">{status.enabled ? 'Requests are not being captured' : 'Capture is off'}</h2>
+      {status.enabled ? (
+        <Reasons status={status} />
+      ) : (
         <p>
           Requests, connections, process statistics and CPU profiles are not being recorded. Scripts
-          can still read Belfry’s metrics, logs, spans and alarms. To enable capture, run:
+          can still read Belfry’s metrics, logs, spans and alarms.
         </p>
-        {command}
-      </section>
-    );
+      )}
+      <p>To enable capture, start the server with:</p>
+      <Copyable text={status.enable_command} what="Command" />
+    </section>
+  );
+}
+
+export function InactiveProbes({ status }: { status: CaptureStatus }) {
+  const [open, setOpen] = useState(false),
+    count = inactiveProbes(status).length;
+  if (!count || !capturesRequests(status)) return null;
   return (
-    <details class="panel px-notice" open={inactive.length * 2 >= status.probes.length}>
-      <summary>
-        <Ico n="alert" s c="c-warn" />
-        <span>Unavailable: {inactive.map((p) => p.name).join(', ')}</span>
+    <span class="anchor">
+      <button
+        type="button"
+        class="ctl sm ghost"
+        aria-haspopup="dialog"
+        aria-expanded={open}
+        onClick={() => setOpen(!open)}
+      >
+        {plural(count, 'probe')} inactive
         <Ico n="down" s />
-      </summary>
-      {reasons}
-      {command && <p>To run capture with the required privileges:</p>}
-      {command}
-    </details>
+      </button>
+      {open && (
+        <Pop label="Inactive probes" right wide onClose={() => setOpen(false)}>
+          <div class="px-notice">
+            <Reasons status={status} />
+          </div>
+        </Pop>
+      )}
+    </span>
   );
 }

@@ -25,7 +25,7 @@ import { RowDetails } from '../../widgets/row_details.tsx';
 import { useRun, type RunState } from '../../widgets/run.ts';
 import { mayRunScripts, SignInPrompt } from '../../widgets/sign_in.tsx';
 import type { OpenRow } from '../../widgets/table.tsx';
-import { CaptureNotice } from './capture_notice.tsx';
+import { CaptureNotice, InactiveProbes } from './capture_notice.tsx';
 import { EditorDrawer, errorText } from './editor.tsx';
 import { Grid } from './grid.tsx';
 import { Picker } from './picker.tsx';
@@ -159,6 +159,7 @@ function ScriptView({ name }: { name: string }) {
             onFocus={() => setSchemaVersion((n) => n + 1)}
           />
           {result && <Summary run={result} capture={capture} />}
+          {capture && <InactiveProbes status={capture} />}
         </div>
         {capture && <CaptureNotice status={capture} />}
         {result && run.l.error && (
