@@ -22,7 +22,7 @@ tsan-unit:
 	@$(MAKE) unit BUILD=tsan
 tsan-rooms:
 	@$(MAKE) tsan-unit M=cluster_links,consumer,http,journal,queue,raft,store ROOMS="base cluster/links codec consumer http journal kafka model net \
-	  queue raft schema store ingest/traces/tail_sampler.cpp"
+	  queue raft schema store table ingest/traces/tail_sampler.cpp"
 
 ## asan-load, tsan-load: concurrent clients on every API, against one node and against three with failovers; LOAD_SECONDS=45
 .PHONY: asan-load tsan-load
