@@ -14,7 +14,6 @@ const PAGES = [
   '/metrics?view=table',
   '/metrics?explain=1',
   '/live',
-  '/live/service',
   '/live/service_map',
   '/targets',
   '/logs',

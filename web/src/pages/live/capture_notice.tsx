@@ -13,16 +13,23 @@ const capturesRequests = (s: CaptureStatus): boolean =>
 const inactiveProbes = (s: CaptureStatus): CaptureStatus['probes'] =>
   s.probes.filter((p) => !p.active);
 
-const Reasons = ({ status }: { status: CaptureStatus }) => (
-  <ul>
-    {inactiveProbes(status).map((p) => (
-      <li key={p.name}>
-        <b>{p.name}</b>: {p.reason}
-        {p.remedy && <div class="faint">{p.remedy}</div>}
-      </li>
-    ))}
-  </ul>
-);
+/** Probes that are inactive for the same reason share an entry. */
+function Reasons({ status }: { status: CaptureStatus }) {
+  const probes = inactiveProbes(status);
+  return (
+    <ul>
+      {[...new Set(probes.map((p) => p.reason))].map((reason) => {
+        const group = probes.filter((p) => p.reason === reason);
+        return (
+          <li key={reason}>
+            <b>{group.map((p) => p.name).join(', ')}</b>: {reason}
+            <div class="faint">{group[0]!.remedy}</div>
+          </li>
+        );
+      })}
+    </ul>
+  );
+}
 
 export function CaptureNotice({ status }: { status: CaptureStatus }) {
   if (capturesRequests(status)) return null;
