@@ -2,6 +2,7 @@
 
 #include "base/json.h"
 #include "capture/process/node_identity.h"
+#include "capture/profile/profiler.h"
 #include "capture/stats.h"
 
 #include <pthread.h>
@@ -29,6 +30,10 @@ Collector::Collector(Parts parts)
       service_metrics_(parts_.node_name, parts_.config.routes_max, parts_.metrics),
       tracker_(parts_.config, parts_.rows, tracker_callbacks()) {}
 
+Collector::~Collector() {
+    stop();
+}
+
 ProcessRegistryOptions Collector::registry_options() {
     return {.node_name = parts_.node_name,
             .asid = node_asid({}, parts_.node_name),
@@ -55,6 +60,7 @@ TrackerCallbacks Collector::tracker_callbacks() {
 
 void Collector::start() {
     probes_ = Probes::open(parts_.config, parts_.scope, processes_.options().asid, parts_.clock);
+    profiler_ = std::make_unique<Profiler>(parts_.config, parts_.scope, processes_.options().asid, parts_.clock, parts_.rows);
     record_status(parts_.clock.monotonic_ms());
     thread_ = std::thread([this] { run(); });
 }
@@ -62,6 +68,7 @@ void Collector::start() {
 void Collector::stop() {
     stopping_ = true;
     if (thread_.joinable()) thread_.join();
+    profiler_.reset();
     probes_.reset();
 }
 
@@ -95,7 +102,10 @@ void Collector::maintain() {
     capture_truncated_calls.add(truncations - std::exchange(published_truncations_, truncations));
     record_status(now_ms);
 
-    if (take_turn(next_sample_ms_, now_ms, parts_.config.stats_interval_ms)) sampler_.sample();
+    if (take_turn(next_sample_ms_, now_ms, parts_.config.stats_interval_ms)) {
+        sampler_.sample();
+        profiler_->collect();
+    }
     if (!parts_.config.service_metrics) return;
     service_metrics_.count({.process = std::bind_front(&ProcessRegistry::find, &processes_),
                             .host = std::bind_front(&ProcessRegistry::host_name, &processes_)},
@@ -105,7 +115,8 @@ void Collector::maintain() {
 }
 
 void Collector::record_status(int64_t now_ms) {
-    const std::vector<FacilityStatus> current = probes_->status();
+    std::vector<FacilityStatus> current = probes_->status();
+    current.push_back(profiler_->status());
     std::vector<FacilityStatus> previous;
     {
         const std::lock_guard lock(mutex_);

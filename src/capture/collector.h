@@ -15,6 +15,8 @@
 
 namespace belfry::capture {
 
+class Profiler;
+
 /// Connects the probes to the parsers, the process metadata and the tables. It reads events on a thread of its own.
 class Collector final : private EventSink {
   public:
@@ -30,12 +32,12 @@ class Collector final : private EventSink {
     };
 
     explicit Collector(Parts parts);
-    ~Collector() override { stop(); }
+    ~Collector() override;
 
     /// Attaches the probes that the kernel permits.
     void start();
     void stop();
-    /// Samples processes and writes service metrics when they are due. Call it about once per second, between `start` and `stop`.
+    /// Samples processes and writes profiles and service metrics when they are due. Call it about once per second, between `start` and `stop`.
     void maintain();
 
     /// Any thread.
@@ -57,6 +59,7 @@ class Collector final : private EventSink {
     ProcessSampler sampler_;
     ServiceMetrics service_metrics_;
     std::unique_ptr<Probes> probes_;  // between `start` and `stop`
+    std::unique_ptr<Profiler> profiler_;  // between `start` and `stop`
 
     // The event thread
     Tracker tracker_;

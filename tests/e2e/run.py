@@ -36,6 +36,7 @@ ONE_SERVER = {
     "manual_test": "runs the examples for a single node",
     "mixed_load_test": "starts clusters itself",
     "test_a_three_node_cluster_opens_and_fails_over": "starts a cluster itself",
+    "capture_profile_test": "captured tables stay on their node",
     "capture_test": "captured tables stay on their node",
     "pxl_api_test": "a script runs on one node, which counts its own streams",
     "released_test": "asks the program, not a server",

@@ -1,6 +1,7 @@
 #include "app/components/pxl.h"
 
 #include "api/pixie/pixie_api.h"
+#include "api/pixie/profile_route.h"
 #include "api/pixie/telemetry_tables.h"
 #include "base/time_units.h"
 
@@ -23,6 +24,7 @@ void PxlComponent::add_routes(http::Router& router) {
     };
     pixie::add_pxl_routes(router, parts);
     pixie::add_vizier_methods(router, parts);
+    pixie::add_profile_route(router, parts, shared_.config.capture.profile_hz);
 }
 
 }  // namespace belfry::app

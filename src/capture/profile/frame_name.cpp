@@ -1,0 +1,65 @@
+#include "capture/profile/frame_name.h"
+
+#include "base/utf8.h"
+
+#include <cxxabi.h>
+
+#include <algorithm>
+#include <cstdlib>
+
+namespace belfry::capture {
+namespace {
+
+// The demangled text can grow exponentially with the number of back references, and the demangler has no limit.
+// With this many, it stays within some MiB.
+constexpr size_t BACK_REFERENCES_MAX = 24;
+constexpr size_t PACK_EXPANSION_WEIGHT = 8;
+
+/// An upper bound of the substitutions (S_, S0_) and template parameters (T_, T0_), plus the weight of pack expansions.
+size_t count_back_references(std::string_view symbol) {
+    size_t count = 0;
+    for (size_t i = 0; i < symbol.size(); ++i) {
+        if (symbol.substr(i, 2) == "Dp") count += PACK_EXPANSION_WEIGHT;
+        if (symbol[i] != 'S' && symbol[i] != 'T') continue;
+        const size_t end = symbol.find_first_not_of("0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ", i);
+        if (end == std::string_view::npos || symbol[end] != '_') continue;
+        ++count;
+        i = end;
+    }
+    return count;
+}
+
+std::string demangle_symbol(std::string_view symbol) {
+    std::string name(symbol);
+    if (!symbol.starts_with("_Z") || symbol.size() > SYMBOL_BYTES_MAX ||
+        count_back_references(symbol) > BACK_REFERENCES_MAX)
+        return name;
+    if (char* demangled = abi::__cxa_demangle(name.c_str(), nullptr, nullptr, nullptr)) {
+        name = demangled;
+        std::free(demangled);
+    }
+    return name;
+}
+
+}  // namespace
+
+std::string frame_name(std::string_view symbol) {
+    constexpr std::string_view ellipsis = "...";
+    const std::string demangled = demangle_symbol(symbol);
+    const bool too_long = demangled.size() > FRAME_NAME_BYTES_MAX;
+    const size_t bytes_max = too_long ? FRAME_NAME_BYTES_MAX - ellipsis.size() : FRAME_NAME_BYTES_MAX;
+    std::string name;
+    for (std::string_view rest = demangled; !rest.empty();) {
+        const size_t length = utf8_length(rest);
+        std::string_view character = rest.substr(0, std::max<size_t>(length, 1));
+        rest.remove_prefix(character.size());
+        if (length == 0 || static_cast<unsigned char>(character[0]) < ' ' || character[0] == '\x7f') character = "?";
+        if (character == ";") character = ":";
+        if (name.size() + character.size() > bytes_max) break;
+        name += character;
+    }
+    if (too_long) name += ellipsis;
+    return name;
+}
+
+}  // namespace belfry::capture

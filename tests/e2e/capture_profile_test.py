@@ -1,0 +1,164 @@
+"""The CPU profiler with real programs, from the kernel to scripts and pprof."""
+import contextlib
+import gzip
+import os
+import shutil
+import subprocess
+import tempfile
+import time
+
+from capture_rig import CaptureServer, Unavailable, eventually, in_namespace, output_of
+from harness import Server, check
+
+HZ = 199
+# For each line of input, a new thread uses that many milliseconds of CPU time. Then the program prints a line.
+BURNER = r"""
+#include <pthread.h>
+#include <stdio.h>
+#include <time.h>
+volatile unsigned long sink;
+void hot_loop(void) { for (int i = 0; i < 200000; i++) sink += i; }
+void* burn_cpu(void* ms) {
+    for (struct timespec used = {0}; used.tv_sec * 1000 + used.tv_nsec / 1000000 < *(long*)ms;) {
+        hot_loop();
+        clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+    }
+    return 0;
+}
+int main(void) {
+    for (long ms; scanf("%ld", &ms) == 1; puts("done"), fflush(stdout)) {
+        pthread_t thread;
+        pthread_create(&thread, 0, burn_cpu, &ms);
+        pthread_join(thread, 0);
+    }
+}
+"""
+GO_BURNER = """package main
+var sink int
+//go:noinline
+func hotLoop() { for i := 0; i < 1000000; i++ { sink += i } }
+func main() { for { hotLoop() } }
+"""
+
+
+@contextlib.contextmanager
+def compiled(file_name, source, *command):
+    if not shutil.which(command[0]):
+        raise Unavailable(f"{command[0]} is not installed")
+    with tempfile.TemporaryDirectory() as directory:
+        with open(os.path.join(directory, file_name), "w") as file:
+            file.write(source)
+        subprocess.run([*command, "-o", "burner", file_name], cwd=directory, check=True)
+        yield os.path.join(directory, "burner")
+
+
+def burner():
+    return compiled("burner.c", BURNER, "cc", "-O0", "-fPIE", "-pie", "-pthread")
+
+
+@contextlib.contextmanager
+def running(*words):
+    with subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1) as process:
+        try:
+            yield process
+        finally:
+            process.kill()
+
+
+def burn(process, ms):
+    process.stdin.write(f"{ms}\n")
+    check(process.stdout.readline() == "done\n", "the program has exited")
+
+
+def profiler_of(server):
+    return next(probe for probe in server.capture_status()["probes"] if probe["name"] == "profiler")
+
+
+def stacks_of(server, process):
+    return server.rows("stack_traces.beta", f"px.upid_to_pid(df.upid) == {process.pid}")
+
+
+def samples(rows, frames=""):
+    return sum(row["count"] for row in rows if frames in row["stack_trace"])
+
+
+def download(server, query=""):
+    status, body, _ = server.request("GET", f"/api/v1/capture/profile{query}", headers=server.admin())
+    check(status == 200, body[:300])
+    return body
+
+
+@in_namespace
+def test_a_busy_program_appears_in_the_table_the_flame_graph_and_pprof():
+    with burner() as path, CaptureServer(f"capture.profile_hz={HZ}") as server, running(path) as process:
+        check(profiler_of(server)["active"], profiler_of(server))
+        time.sleep(0.5)
+        os.unlink(path)  # as after an upgrade
+        burn(process, 1500)
+        time.sleep(0.6)
+        rows = stacks_of(server, process)
+        # The thread has an inherited event and one of its own. Counting both would double this.
+        count = samples(rows, "burn_cpu;hot_loop")
+        check(0.6 < count / (1.5 * HZ) < 1.3, f"{count} samples: {rows}")
+        pairs = {(row["stack_trace"], row["stack_trace_id"]) for row in rows}
+        check(len(pairs) == len(dict(pairs)) == len({id for _, id in pairs}) < len(rows), "IDs are not stable")
+
+        service = rows[0]["service"]
+        graph = next(iter(server.pxl(name="perf_flamegraph", args={"service": service}).values()))
+        check(service and samples(graph, "burn_cpu;hot_loop") == count, graph)
+
+        profile = download(server, f"?start=-5m&service={service}&pid={process.pid}")
+        check(b"hot_loop" in gzip.decompress(profile), "the profile lacks the function")
+        for query in ("?service=no-such-service", "?pid=1", "?start=-10m&end=-5m"):
+            check(b"hot_loop" not in gzip.decompress(download(server, query)), query)
+        if shutil.which("go"):
+            with open(path + ".pb.gz", "wb") as file:
+                file.write(profile)
+            traces = output_of("go", "tool", "pprof", "-top", "-cum", "-sample_index=samples", path + ".pb.gz")
+            cumulative = {line.split()[-1]: line.split()[3] for line in traces.splitlines() if line.count("%") == 3}
+            check(cumulative.get("hot_loop") == str(samples(rows, "hot_loop")), traces)
+
+
+@in_namespace
+def test_a_busy_process_of_another_namespace_is_not_sampled():
+    with burner() as path, CaptureServer(f"capture.profile_hz={HZ}") as server:
+        # It inherits this process's perf event, so only the filter in the kernel excludes it.
+        with running("unshare", "-n", path) as outside, running(path) as inside:
+            burn(outside, 500)
+            burn(inside, 200)
+            eventually(lambda: samples(stacks_of(server, inside), "hot_loop"), "the process in scope is sampled")
+            check(samples(stacks_of(server, outside)) < 10, "more samples than unshare itself can cause")
+
+
+@in_namespace
+def test_kernel_frames_follow_the_user_frames():
+    with CaptureServer() as server, running("dd", "if=/dev/zero", "of=/dev/null", "bs=1M") as process:
+        rows = eventually(lambda: [r for r in stacks_of(server, process) if ";[k] " in r["stack_trace"]], "a stack")
+        marks = [frame.startswith("[k] ") for frame in rows[0]["stack_trace"].split(";")]
+        check(marks == sorted(marks) and not marks[0], rows[0])
+        if "kallsyms" not in profiler_of(server)["reason"]:
+            eventually(lambda: samples(stacks_of(server, process), "[k] vfs_read"), "kernel frames have names")
+
+
+@in_namespace
+def test_a_stripped_go_program_has_function_names():
+    with compiled("main.go", GO_BURNER, "go", "build", "-ldflags=-s -w") as path:
+        with CaptureServer() as server, running(path) as process:
+            eventually(lambda: samples(stacks_of(server, process), "main.hotLoop"), "the function is sampled")
+
+
+@in_namespace
+def test_a_frequency_of_zero_disables_the_profiler():
+    with CaptureServer("capture.profile_hz=0") as server:
+        status = profiler_of(server)
+        check(not status["active"] and "capture.profile_hz" in status["reason"], status)
+        check("perf_event" not in output_of("ls", "-l", f"/proc/{server.process.pid}/fd"), "a perf event is open")
+
+
+def test_the_profile_needs_a_credential_and_valid_parameters():
+    with Server() as server:
+        check(server.request("GET", "/api/v1/capture/profile")[0] == 401, "the profile needs no credential")
+        check(b"nanoseconds" in gzip.decompress(download(server)), "the profile of no samples is not valid")
+        for query in ("start=soon", "pid=-1", "start=-1m&end=-2m"):
+            status, body, _ = server.request("GET", f"/api/v1/capture/profile?{query}", headers=server.admin())
+            check(status == 400, f"{query}: {status} {body}")
