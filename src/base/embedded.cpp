@@ -9,7 +9,7 @@ struct EmbeddedEntry {
     const char* begin;
     const char* end;
 };
-extern "C" const EmbeddedEntry belfry_embedded_table[];
+extern "C" const EmbeddedEntry belfry_embedded_table[];  // NOLINT(readability-identifier-naming)
 
 std::vector<EmbeddedFile> embedded_files() {
     std::vector<EmbeddedFile> files;

@@ -36,7 +36,7 @@ http::Response capture_status(const FactSource& source, const http::Request& req
 
 }  // namespace
 
-void add_capture_status_route(http::Router& router, std::function<CaptureFacts()> facts) {
+void add_capture_status_route(http::Router& router, const std::function<CaptureFacts()>& facts) {
     http::add_routes<FactSource>(router, facts,
                                  {{"GET", "/api/v1/capture/status", http::Access::read, capture_status}});
 }

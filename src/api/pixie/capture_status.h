@@ -28,6 +28,6 @@ struct CaptureFacts {
 };
 
 /// GET /api/v1/capture/status
-void add_capture_status_route(http::Router& router, std::function<CaptureFacts()> facts);
+void add_capture_status_route(http::Router& router, const std::function<CaptureFacts()>& facts);
 
 }  // namespace belfry::pixie

@@ -24,7 +24,7 @@ class Http2Parser final : public Parser {
   public:
     explicit Http2Parser(const ParserOptions& options) : options_(options) {}
 
-    Http2Stream& open_stream(uint32_t id, HttpMessage request) {
+    Http2Stream& open_stream(uint32_t id, HttpMessage&& request) {
         last_stream_id_ = id;
         Http2Stream& stream = streams_.try_emplace(id, std::move(request)).first->second;
         streams_bytes_ += sizeof stream + MAP_NODE_BYTES + stream.heap_bytes();

@@ -92,8 +92,8 @@ std::string random_script(std::mt19937& random) {
         "{0} = {1}.sort(['a', 'path'], ascending=[False, True])",
         "{0} = {1}.append({2})",
         "{0} = {1}.groupby('path').agg(a=('b', px.sum), time_=('time_', px.max), b=('a', px.count))",
-        "{0} = {1}.merge({2}, 'left', 'path', 'path', ['', '_r'])\n{0}.b = {0}.a_r\n{0} = {0}[['b', 'path', 'a', "
-        "'time_']]",
+        ("{0} = {1}.merge({2}, 'left', 'path', 'path', ['', '_r'])\n{0}.b = {0}.a_r\n"
+         "{0} = {0}[['b', 'path', 'a', 'time_']]"),
         "px.display({1}[['b']])",
         "px.display({1}.agg(rows=('a', px.count)))",
     };
