@@ -82,8 +82,10 @@ def samples(rows, frames=""):
     return sum(row["count"] for row in rows if frames in row["stack_trace"])
 
 
-def download(server, query=""):
-    status, body, _ = server.request("GET", f"/api/v1/capture/profile{query}", headers=server.admin())
+def download(server, query="", headers=None):
+    status, body, _ = server.request(
+        "GET", f"/api/v1/capture/profile{query}", headers={**server.admin(), **(headers or {})}
+    )
     check(status == 200, body[:300])
     return body
 
@@ -111,6 +113,8 @@ def test_a_busy_program_appears_in_the_table_the_flame_graph_and_pprof():
         check(b"hot_loop" in gzip.decompress(profile), "the profile lacks the function")
         for query in ("?service=no-such-service", "?pid=1", "?start=-10m&end=-5m"):
             check(b"hot_loop" not in gzip.decompress(download(server, query)), query)
+        of_tenant = download(server, headers={"X-Scope-OrgID": "shop"})
+        check(b"hot_loop" not in gzip.decompress(of_tenant), "another tenant sees the samples")
         if shutil.which("go"):
             with open(path + ".pb.gz", "wb") as file:
                 file.write(profile)

@@ -16,7 +16,7 @@
 namespace belfry::capture {
 namespace {
 
-using namespace std::string_view_literals;
+using std::string_view_literals::operator""sv;
 
 /// The file's offset 0x1000 is at the virtual address 0x401000. `first` and `shop::checkout(int)` are in the symbol
 /// table, at 0x1000 and 0x1010, and `main.serve` is in Go's table, at 0x1100. Each has 16 bytes.
@@ -35,8 +35,12 @@ std::string sample_elf(uint32_t table_type = SHT_SYMTAB) {
     const uint64_t go_at = symbols_at + symbols.size();
     std::string file;
     put_le(file, Elf64_Ehdr{.e_ident = {0x7F, 'E', 'L', 'F', ELFCLASS64, ELFDATA2LSB},
-                            .e_phoff = sizeof(Elf64_Ehdr), .e_shoff = go_at + go.size(), .e_phnum = 1, .e_shnum = 4});
-    put_le(file, Elf64_Phdr{.p_type = PT_LOAD, .p_flags = PF_X, .p_offset = 0x1000, .p_vaddr = 0x401000, .p_filesz = 0x1000});
+                            .e_phoff = sizeof(Elf64_Ehdr),
+                            .e_shoff = go_at + go.size(),
+                            .e_phnum = 1,
+                            .e_shnum = 4});
+    put_le(file,
+           Elf64_Phdr{.p_type = PT_LOAD, .p_flags = PF_X, .p_offset = 0x1000, .p_vaddr = 0x401000, .p_filesz = 0x1000});
     file.append(names).append(symbols).append(go);
     put_le(file, Elf64_Shdr{.sh_type = SHT_STRTAB, .sh_offset = names_at, .sh_size = names.size()});
     put_le(file, Elf64_Shdr{.sh_type = table_type, .sh_offset = symbols_at, .sh_size = symbols.size()});
@@ -56,7 +60,8 @@ struct SymbolizedHost {
         REQUIRE(::stat(directory.file("7/root/lib/shop.so").c_str(), &status) == 0);
         write("7/maps", fmt::format("6000-7000 r--p 00000000 08:01 {0} /lib/shop.so\n"
                                     "7000-8000 r-xp 00001000 08:01 {0}    /lib/shop.so (deleted)\n"
-                                    "9000-a000 rwxp 00000000 00:00 0 \n", status.st_ino));
+                                    "9000-a000 rwxp 00000000 00:00 0 \n",
+                                    status.st_ino));
     }
 
     void write(const std::string& name, std::string_view content, std::ios::openmode mode = std::ios::out) const {
@@ -77,7 +82,8 @@ struct SymbolizedHost {
 
 TEST_CASE("a folded stack has the root first and the kernel frames last") {
     SymbolizedHost host;
-    host.write("kallsyms", "ffffffff81000100 t xmit\t[veth]\nffffffff81000000 T do_syscall_64\nffffffff81000110 D table\n");
+    host.write("kallsyms",
+               "ffffffff81000100 t xmit\t[veth]\nffffffff81000000 T do_syscall_64\nffffffff81000110 D table\n");
     // The return address 0x7010 follows the last instruction of `first`.
     CHECK(host.fold({0x7010, 0x7010}, {0xffffffff81000120, 0xffffffff81000020}) ==
           "first;shop::checkout(int);[k] do_syscall_64;[k] xmit");
@@ -155,7 +161,9 @@ TEST_CASE("a truncated or corrupt ELF file yields no more symbols than it has") 
 }
 
 TEST_CASE("frame names are short and printable UTF-8") {
-    CHECK(frame_name("a;b\n\xFFé") == "a:b?" "?é");
+    CHECK(frame_name("a;b\n\xFFé") ==
+          "a:b?"
+          "?é");
     CHECK(frame_name("_Zinvalid") == "_Zinvalid");
     CHECK(frame_name(std::string(508, 'a') + "ééé") == std::string(508, 'a') + "...");
 }
