@@ -5,7 +5,7 @@
 #include "base/number.h"
 #include "base/text.h"
 #include "codec/compress.h"
-#include "codec/protobuf.h"
+#include "codec/otlp_response.h"
 #include "forward/span_file.h"
 #include "forward/split_request.h"
 #include "forward/stats.h"
@@ -44,22 +44,6 @@ Result<std::string> secret_of(const Secret& secret) {
     std::string out = TRY(read_text(secret.file, SECRET_BYTES_MAX));
     while (!out.empty() && (out.back() == '\n' || out.back() == '\r' || out.back() == ' '))
         out.pop_back();
-    return out;
-}
-
-struct PartialSuccess {
-    uint64_t rejected = 0;
-    std::string_view message;
-};
-/// Of an OTLP export response.
-PartialSuccess partial_success_of(std::string_view response) {
-    PartialSuccess out;
-    codec::ProtoReader outer(response);
-    if (!outer.next() || outer.field() != 1) return out;
-    for (codec::ProtoReader reader(outer.bytes()); reader.next();) {
-        if (reader.field() == 1) out.rejected = reader.uint64();
-        if (reader.field() == 2) out.message = reader.bytes().substr(0, BODY_SHOWN_BYTES);
-    }
     return out;
 }
 
@@ -198,12 +182,15 @@ Sender::Outcome Sender::send(const std::string& message,
             const bool is_confirmed = config_.protocol == Protocol::span_lines && answer->status / 100 == 2;
             switch (is_confirmed ? Verdict::taken : judge(answer->status, answer->body)) {
                 case Verdict::taken: {
-                    const PartialSuccess partial =
-                        config_.protocol == Protocol::otlp ? partial_success_of(answer->body) : PartialSuccess{};
+                    const codec::OtlpPartialSuccess partial = config_.protocol == Protocol::otlp
+                                                                  ? codec::read_otlp_response(answer->body)
+                                                                  : codec::OtlpPartialSuccess{};
                     const uint64_t rejected = std::min(partial.rejected, items);
                     counters.sent.at({config_.name}).add(items - rejected);
                     bytes_sent.at({config_.name}).add(body.size());
-                    if (rejected > 0) return drop("refused", rejected, answer->status, std::string(partial.message));
+                    if (rejected > 0)
+                        return drop("refused", rejected, answer->status,
+                                    std::string(partial.message.substr(0, BODY_SHOWN_BYTES)));
                     set_trouble("");
                     return Outcome::taken;
                 }

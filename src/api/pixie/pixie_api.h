@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "catalog/changes.h"
+#include "http/fetch.h"
 #include "http/router.h"
 #include "query/budget.h"
 #include "query/pxl/environment.h"
@@ -25,6 +26,9 @@ struct PxlParts {
     std::function<Tables()> captured_tables;
     std::function<std::shared_ptr<const table::Metadata>()> metadata;
     Tables telemetry_tables;  // these read the tenant of the query's context
+    /// For `px.export`: serves a request to this server's OTLP routes, and sends one to another server.
+    http::Handler ingest;
+    std::function<Result<http::FetchResponse>(const http::Url&, const http::FetchRequest&)> fetch;
     int64_t started_ns = 0;
     std::string version;
     std::shared_ptr<std::atomic<uint32_t>> open_streams = std::make_shared<std::atomic<uint32_t>>(0);

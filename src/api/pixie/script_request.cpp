@@ -86,7 +86,11 @@ Result<RunRequest> parse_script_request(std::string_view body, const FindScript&
     JsonView vis = json->get("vis");
     if (!vis.is_null() && !vis.is_object()) return make_error(Code::invalid, "\"vis\" must be an object");
 
+    if (json->has("export") && !json->get("export").is_bool())
+        return make_error(Code::invalid, "\"export\" must be true or false");
+
     RunRequest out;
+    out.allows_exports = json->bool_or("export", true);
     out.script.text = text.value_or("");
     if (name) {
         NamedScript named = TRY(find(*name));

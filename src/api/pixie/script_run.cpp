@@ -1,5 +1,6 @@
 #include "api/pixie/script_run.h"
 
+#include "api/pixie/export_sink.h"
 #include "api/pixie/result_buffer.h"
 #include "api/pixie/stream_slot.h"
 #include "api/pixie/visibility.h"
@@ -48,6 +49,7 @@ class ScriptRun {
     const bool may_export_;
     const bool may_trace_;
     const std::unique_ptr<ResultEncoder> encoder_;
+    std::vector<pxl::PlanOutput> tables_;  // as the client sees them
     std::unique_ptr<Round> round_;
     std::optional<pxl::Execution> execution_;
     std::shared_ptr<void> stream_slot_;
@@ -67,7 +69,8 @@ pxl::Environment ScriptRun::environment() const {
 
 Status ScriptRun::start(const RunRequest& run, std::optional<pxl::SourcePosition>& error_position) {
     const int64_t began_ns = parts_.clock.monotonic_ns();
-    const pxl::Environment visible = environment();
+    pxl::Environment visible = environment();
+    visible.exports_disabled = !run.allows_exports;
     round_ = std::make_unique<Round>(parts_, request_);
     pxl::SourcePosition position;
     Result<pxl::Plan> plan = pxl::compile(run.script, visible, round_->context, position);
@@ -82,8 +85,9 @@ Status ScriptRun::start(const RunRequest& run, std::optional<pxl::SourcePosition
         if (streaming) open_streams_.insert(output);
     }
     if (!open_streams_.empty()) stream_slot_ = TRY(take_stream_slot(parts_.open_streams));
-    const pxl::Execution& execution = execution_.emplace(*std::move(plan));
-    head_ = encoder_->begin(execution.plan().outputs);
+    tables_ = client_tables(plan->outputs);
+    execution_.emplace(*std::move(plan));
+    head_ = encoder_->begin(tables_);
     TRY(execute(visible));
     // Without a place for warnings, corrupt data fails a later round.
     if (const auto warnings = std::exchange(request_.warnings, nullptr)) summary_.warnings = warnings->finish();
@@ -92,8 +96,10 @@ Status ScriptRun::start(const RunRequest& run, std::optional<pxl::SourcePosition
 
 Status ScriptRun::execute(const pxl::Environment& visible) {
     const int64_t began_ns = parts_.clock.monotonic_ns();
-    ResultBuffer& results = round_->results.emplace(execution_->plan().outputs, *encoder_, round_->context);
-    TRY(execution_->run(visible, round_->context, results));
+    ResultBuffer& results = round_->results.emplace(tables_, *encoder_, round_->context);
+    ExportSink exports(parts_, request_, execution_->plan().outputs, round_->context, results);
+    TRY(execution_->run(visible, round_->context, exports));
+    TRY(exports.finish_round());
     for (const size_t output : results.ended())
         open_streams_.erase(output);
     summary_.truncated.insert(summary_.truncated.end(), results.truncated().begin(), results.truncated().end());

@@ -13,6 +13,8 @@ struct RunRequest {
     pxl::Script script;
     /// False: `df.stream()` is ignored, and its table has the rows that exist.
     bool allows_streams = true;
+    /// False: a script that exports is rejected. For runs that the user did not start explicitly.
+    bool allows_exports = true;
     // A saved script gets a permission only if its author had it, too.
     bool may_export = true;
     bool may_trace = true;

@@ -4,6 +4,7 @@
 #include "api/pixie/profile_route.h"
 #include "api/pixie/telemetry_tables.h"
 #include "base/time_units.h"
+#include "notify/net_line.h"
 
 namespace belfry::app {
 
@@ -19,6 +20,17 @@ void PxlComponent::add_routes(http::Router& router) {
                              pixie::logs_table(uses_.logs.source(), [this] { uses_.logs.settle(); }),
                              pixie::spans_table(uses_.traces.source(), [this] { uses_.traces.settle(); }),
                              pixie::alarms_table(uses_.alarms.store(), [this] { uses_.alarms.settle(); })},
+        .ingest =
+            [&router](const http::Request& request) {
+                const http::Route* route = router.find(request.method, request.path).route;
+                INVARIANT(route != nullptr, "the OTLP routes are always registered");
+                return route->handler(request);
+            },
+        .fetch = [this](const http::Url& url, const http::FetchRequest& request) -> Result<http::FetchResponse> {
+            const auto& rules = shared_.config.notify;
+            const notify::Networks networks = TRY(notify::Networks::make(rules.allow_networks, rules.deny_networks));
+            return notify::NetLine(shared_.clock, networks, -1).fetch(url, request);
+        },
         .started_ns = ns_of_ms(shared_.server.start_ms),
         .version = shared_.server.version,
     };

@@ -356,6 +356,16 @@ Result<DataFrame> assign_column(Compilation& compilation,
     return add_node(compilation, {&frame, 1}, std::move(node));
 }
 
+Result<DataFrame> compute_columns(Compilation& compilation, const DataFrame& frame, std::span<const Term> terms) {
+    Node node = projection(frame.node, {});
+    for (const Term& term : terms) {
+        const ExpressionPtr expression = TRY(bind_term(compilation, term, frame));
+        node.relation.push_back({std::to_string(node.relation.size()), expression->type, expression->semantic});
+        std::get<MapOp>(node.op).columns.push_back(expression);
+    }
+    return add_node(compilation, {&frame, 1}, std::move(node));
+}
+
 std::span<const Builtin> methods_of(const ScriptValue& self) {
     static const std::vector<Builtin> methods = {
         {"agg", {}, 0, frame_agg, true},  // these two also follow groupby

@@ -24,6 +24,10 @@ namespace belfry::pxl {
                                               const DataFrame& frame,
                                               std::string_view name,
                                               const Term& term);
+/// A frame with one column per term, named by its index.
+[[nodiscard]] Result<DataFrame> compute_columns(Compilation& compilation,
+                                                const DataFrame& frame,
+                                                std::span<const Term> terms);
 /// The methods of a DataFrame or of the result of `groupby`.
 [[nodiscard]] std::span<const Builtin> methods_of(const ScriptValue& self);
 

@@ -18,6 +18,7 @@ struct Environment {
     int64_t started_ns = 0;  // when the server started
     bool may_export = false;
     bool may_trace = false;
+    bool exports_disabled = false;  // by the request, whatever the permissions
 };
 
 }  // namespace belfry::pxl

@@ -53,8 +53,7 @@ class PlanRunner {
         }
         for (const auto& [output, node] : schedule_.outputs) {
             const bool streaming = plan_.outputs[output].streaming;
-            operators.push_back(
-                make_output_operator({sink, output, streaming ? ALL_ROWS : plan_.rows_max, streaming}, context));
+            operators.push_back(make_output_operator({sink, output, plan_.rows_max_of(output), streaming}, context));
             operators[node]->connect(*operators.back());
         }
         return operators;

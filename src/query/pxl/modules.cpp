@@ -2,6 +2,7 @@
 
 #include "base/json.h"
 #include "query/pxl/data_frame.h"
+#include "query/pxl/otel_module.h"
 #include "query/pxl/script_limits.h"
 #include "query/pxl/script_time.h"
 #include "query/pxl/term.h"
@@ -129,16 +130,6 @@ Result<ScriptValue> px_script_reference(Compilation& compilation, const CallArgu
     return ScriptValue(TRY(call_term(compilation, script_reference_function(terms.size() / 2 - 1), terms)));
 }
 
-Status check_export(const Environment& environment) {
-    if (!environment.may_export) return make_error(Code::invalid, "px.export needs the permission pxl-export");
-    return make_error(Code::invalid, "px.export is not supported; use px.display");
-}
-
-Result<ScriptValue> px_export(Compilation& compilation, const CallArguments& /*arguments*/) {
-    TRY(check_export(compilation.environment));
-    return ScriptValue();
-}
-
 Status check_plugin(const Environment& /*environment*/) {
     return make_error(Code::invalid, "px.plugin is not supported; pass start_time and end_time as arguments");
 }
@@ -148,7 +139,7 @@ std::span<const Builtin> px_builtins() {
         {"DataFrame", {"table", "select", "start_time", "end_time"}, 1, read_table},
         {"display", {"out", "name", "cols"}, 1, px_display},
         {"debug", {"out", "name", "cols"}, 1, px_debug},
-        {"export", {"out", "export_spec"}, 1, px_export},
+        {"export", {"out", "export_spec"}, 2, export_frame},
         {"equals_any", {"value", "comparisons"}, 2, px_equals_any},
         {"uint128", {"uuid"}, 1, px_uint128},
         {"make_upid", {"asid", "pid", "ts_ns"}, 3, px_make_upid},
@@ -171,8 +162,7 @@ ScriptScope* make_px(Compilation& compilation) {
         for (const Builtin& builtin : family)
             px.variables[builtin.name] = &builtin;
     }
-    px.variables["otel"] =
-        &compilation.scopes.emplace_back(ScriptScope{.name = "px.otel", .check_access = check_export});
+    px.variables["otel"] = make_otel_module(compilation);
     px.variables["plugin"] =
         &compilation.scopes.emplace_back(ScriptScope{.name = "px.plugin", .check_access = check_plugin});
     return &px;

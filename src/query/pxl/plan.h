@@ -1,6 +1,7 @@
 #pragma once
 
 #include "query/pxl/aggregate.h"
+#include "query/pxl/export_spec.h"
 #include "query/pxl/function.h"
 #include "query/pxl/source.h"
 #include "table/column.h"
@@ -103,11 +104,16 @@ struct PlanOutput {
     std::string name;
     NodePtr node;
     bool streaming = false;  // `df.stream()`: only scans, maps, filters, unions and limits lead to it
+    std::shared_ptr<const ExportSpec> export_spec = {};  // set by `px.export`
 };
 
 struct Plan {
     std::vector<PlanOutput> outputs;
-    uint64_t rows_max = 10'000;  // per output that is not streaming
+    uint64_t rows_max = 10'000;  // per output that is neither streaming nor exported
+
+    [[nodiscard]] uint64_t rows_max_of(size_t output) const {
+        return outputs[output].streaming || outputs[output].export_spec ? UINT64_MAX : rows_max;
+    }
 };
 
 }  // namespace belfry::pxl

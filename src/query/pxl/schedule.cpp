@@ -97,12 +97,13 @@ class PlanScheduler {
 }  // namespace
 
 Result<Schedule> schedule_plan(const Plan& plan, bool streaming) {
-    // One more row than the limit shows that an output is truncated.
-    const uint64_t rows_needed = streaming || plan.rows_max == UINT64_MAX ? UINT64_MAX : plan.rows_max + 1;
     PlanScheduler scheduler;
-    for (size_t output = 0; output < plan.outputs.size(); ++output)
-        if (plan.outputs[output].streaming == streaming)
-            TRY(scheduler.add_output(output, *plan.outputs[output].node, rows_needed));
+    for (size_t output = 0; output < plan.outputs.size(); ++output) {
+        if (plan.outputs[output].streaming != streaming) continue;
+        // One more row than the limit shows that an output is truncated.
+        const uint64_t rows_max = plan.rows_max_of(output);
+        TRY(scheduler.add_output(output, *plan.outputs[output].node, rows_max == UINT64_MAX ? rows_max : rows_max + 1));
+    }
     return std::move(scheduler).finish();
 }
 

@@ -55,6 +55,7 @@ std::string describe(const ScriptValue& value) {
     if (std::holds_alternative<DataFrame>(value)) return "a DataFrame";
     if (std::holds_alternative<GroupedFrame>(value)) return "a groupby without agg";
     if (std::holds_alternative<FrameContext>(value)) return "ctx without a key";
+    if (std::holds_alternative<OtelObject>(value)) return "a px.otel object";
     if (std::holds_alternative<const ScriptType*>(value)) return "a type";
     return std::holds_alternative<ScriptScope*>(value) ? "a module" : "a function";
 }

@@ -60,12 +60,20 @@ struct ScriptType {
     table::Semantic semantic = table::Semantic::none;
 };
 
+/// The result of a function of `px.otel`.
+struct OtelObject {
+    enum class Kind : uint8_t { data, endpoint, gauge, summary, span };
+    Kind kind = Kind::data;
+    const ScriptList* arguments = nullptr;  // one per parameter
+};
+
 using ScriptValue = std::variant<std::monostate,  // None
                                  Term,
                                  DataFrame,
                                  GroupedFrame,
                                  FrameContext,
                                  FunctionName,
+                                 OtelObject,
                                  const TableFunction*,
                                  const ScriptType*,
                                  const ScriptList*,

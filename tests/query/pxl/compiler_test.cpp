@@ -231,11 +231,8 @@ TEST_CASE("PxL entry points take the arguments that they leave open from the scr
     CHECK(script_result(script) == "shared: status:INT64\n  200\n  404\nown: status:INT64\n  500\n");
 }
 
-TEST_CASE("PxL reports pxtrace and px.export as unsupported to users who have the permission") {
+TEST_CASE("PxL reports pxtrace as unsupported to users who have the permission") {
     pxl::Environment environment = tests::pxl_environment();
-    environment.may_export = true;
     environment.may_trace = true;
     CHECK(script_result({.text = "import pxtrace"}, environment).starts_with("error at 1:8: pxtrace is not supported"));
-    CHECK(script_result({.text = "import px\npx.export(1)"}, environment)
-              .starts_with("error at 2:4: px.export is not supported"));
 }

@@ -48,9 +48,10 @@ export const getSchema = (signal?: AbortSignal): Promise<Schema> => get(`${PXL}/
 export async function runScript(
   { script, vis }: Source,
   args: Arguments,
+  mayExport: boolean,
   signal?: AbortSignal,
 ): Promise<ScriptResult> {
-  const body = { script, vis: vis ?? undefined, args };
+  const body = { script, vis: vis ?? undefined, args, export: mayExport };
   return (await ask<ScriptResult>(PXL, { method: 'POST', body, signal })).body;
 }
 

@@ -26,14 +26,19 @@ export interface RunState {
   again: () => void;
 }
 
-async function run(source: Source, args: Arguments, signal: AbortSignal): Promise<Run> {
+async function run(
+  source: Source,
+  args: Arguments,
+  mayExport: boolean,
+  signal: AbortSignal,
+): Promise<Run> {
   const time = timeArguments(source.vis, range.peek(), live.peek(), serverNow()),
     began = performance.now(),
-    result = await runScript(source, { ...args, ...time.args }, signal);
+    result = await runScript(source, { ...args, ...time.args }, mayExport, signal);
   return { ...result, source, range: time.range, elapsedMs: performance.now() - began };
 }
 
-/** Nothing runs while `source` is null. */
+/** Nothing runs while `source` is null. A run that refreshes by itself cannot export. */
 export function useRun(source: Source | null, args: Arguments, refreshes = true): RunState {
   const [turn, setTurn] = useState(0),
     [scriptError, setScriptError] = useState<ScriptError | null>(null),
@@ -44,7 +49,7 @@ export function useRun(source: Source | null, args: Arguments, refreshes = true)
       (async (signal) => {
         setScriptError(null);
         try {
-          return await run(source, args, signal);
+          return await run(source, args, !refreshes, signal);
         } catch (e) {
           if (e instanceof ApiError && e.position)
             setScriptError({ message: e.message, ...e.position });

@@ -68,7 +68,8 @@ export default function LivePage() {
 /** A script with side effects runs only when the user runs it, and not again when its input changes. */
 function useConfirmedRun(source: Source | null, args: Arguments) {
   const [confirmed, setConfirmed] = useState(''),
-    keyOf = (s: Source | null): string => JSON.stringify([s?.script, args, param('t')]),
+    keyOf = (s: Source | null): string =>
+      JSON.stringify([s?.script, args, param('t'), param('tenant')]),
     manual = !!source && hasSideEffects(source.script),
     held = manual && confirmed !== keyOf(source),
     missing = missingVariables(source?.vis ?? null, args).map((v) => v.name),
