@@ -119,6 +119,7 @@ Result<PxScript> load_px_script(const config::CommandLine& line, const Remote& r
         json.field("name", line.script_name);
     else
         json.field("script", out.text).key("vis").raw(vis.dump());
+    if (line.command == config::Command::px_live) json.field("export", false);  // each refresh would export again
     json.key("args").begin_object();
     for (const auto& [name, value] : arguments)
         json.field(name, value);
