@@ -5,6 +5,7 @@
 #include "capture/probe/bpf/records.h"
 #include "capture/probe/privileges.h"
 #include "capture/probe/procfs.h"
+#include "capture/probe/uprobe_multi.h"
 
 #include <bpf/bpf.h>
 #include <bpf/btf.h>
@@ -58,6 +59,10 @@ void BpfLinkCloser::operator()(bpf_link* link) const {
     bpf_link__destroy(link);
 }
 
+UniqueFd::~UniqueFd() {
+    if (fd_ >= 0) ::close(fd_);
+}
+
 BpfObject::BpfObject(bpf_object* object, Scope scope) : object_(object), scope_(std::move(scope)) {}
 
 BpfObject::~BpfObject() {
@@ -86,6 +91,7 @@ Result<std::unique_ptr<BpfObject>> BpfObject::load(const std::string& file_name,
         bpf_map__set_max_entries(bpf_object__find_map_by_name(opened, name.c_str()), size);
     for (const std::string& name : options.skipped_programs)
         bpf_program__set_autoload(object->find_program(name.c_str()), false);
+    object->uprobe_multi_ = prepare_uprobe_multi(opened);
     if (const int error = bpf_object__load(opened); error != 0) return explain_load_failure(-error, options.btf_path);
     TRY(object->set_scope());
     return object;
@@ -143,16 +149,17 @@ Result<BpfLink> BpfObject::attach_perf_event(const char* program, int perf_fd) c
     return checked_link(bpf_program__attach_perf_event(find_program(program), perf_fd), program);
 }
 
-Result<BpfLink> BpfObject::attach_uprobe(const char* program, const UprobeTarget& target) const {
+Result<UprobeLink> BpfObject::attach_uprobe(const char* program, const UprobeTarget& target) const {
     const auto pid = static_cast<pid_t>(target.pid);
     INVARIANT(pid > 0, "a uprobe is attached to one process, never to all");
+    if (uprobe_multi_) return UprobeLink{.multi = TRY(attach_uprobe_multi(find_program(program), target))};
     bpf_uprobe_opts options{};
     options.sz = sizeof(options);
     options.retprobe = target.on_return;
     options.func_name = target.function.empty() ? nullptr : target.function.c_str();
-    return checked_link(
-        bpf_program__attach_uprobe_opts(find_program(program), pid, target.path.c_str(), target.offset, &options),
-        program);
+    bpf_link* link =
+        bpf_program__attach_uprobe_opts(find_program(program), pid, target.path.c_str(), target.offset, &options);
+    return UprobeLink{.perf_event = TRY(checked_link(link, program))};
 }
 
 Status BpfObject::run(const char* program) const {

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 struct bpf_link;
@@ -20,6 +21,30 @@ struct BpfLinkCloser {
 };
 /// An attached program. Destruction detaches it.
 using BpfLink = std::unique_ptr<bpf_link, BpfLinkCloser>;
+
+/// Owns a file descriptor, or nothing if it is negative.
+class UniqueFd {
+  public:
+    UniqueFd() = default;
+    explicit UniqueFd(int fd) : fd_(fd) {}
+    UniqueFd(UniqueFd&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
+    UniqueFd& operator=(UniqueFd&& other) noexcept {
+        std::swap(fd_, other.fd_);
+        return *this;
+    }
+    ~UniqueFd();
+
+    [[nodiscard]] int get() const { return fd_; }
+
+  private:
+    int fd_ = -1;
+};
+
+/// An attached uprobe: a multi-uprobe link where the kernel supports it, and otherwise a perf event.
+struct UprobeLink {
+    BpfLink perf_event;
+    UniqueFd multi;
+};
 
 struct BpfOptions {
     std::map<std::string, uint32_t> map_sizes;  // entries, or bytes for a ring buffer
@@ -53,7 +78,7 @@ class BpfObject {
     /// On success, the link owns `perf_fd`.
     [[nodiscard]] Result<BpfLink> attach_perf_event(const char* program, int perf_fd) const;
     /// Before a return probe, see uretprobe_safety.h.
-    [[nodiscard]] Result<BpfLink> attach_uprobe(const char* program, const UprobeTarget& target) const;
+    [[nodiscard]] Result<UprobeLink> attach_uprobe(const char* program, const UprobeTarget& target) const;
     /// Runs a raw_tp program once, on the calling thread.
     [[nodiscard]] Status run(const char* program) const;
 
@@ -75,6 +100,7 @@ class BpfObject {
 
     bpf_object* object_;
     Scope scope_;
+    bool uprobe_multi_ = false;         // the type of link that the uprobe programs were loaded for
     std::vector<uint64_t> cgroup_ids_;  // the keys of the map `scope_cgroups`
 };
 

@@ -50,14 +50,14 @@ std::string tls_process_identity(uint32_t pid, const std::string& openssl_path) 
                        inode_of_path(fmt::format("/proc/{}/exe", pid)), inode_of_path(openssl_path));
 }
 
-/// Each detachment waits for RCU grace periods, about 100 ms in all. Concurrent ones share part of that wait.
-void detach_concurrently(std::vector<BpfLink> links) {
+/// Each detachment waits for RCU grace periods. Multi-uprobe links share that wait, and perf events a part of it.
+void detach_concurrently(std::vector<UprobeLink> links) {
     std::atomic<size_t> next = 0;
     std::vector<std::jthread> threads;
     while (threads.size() < std::min(links.size(), DETACH_THREADS_MAX)) {
         threads.emplace_back([&] {
             for (size_t index = next++; index < links.size(); index = next++)
-                links[index].reset();
+                links[index] = {};
         });
     }
 }
@@ -70,7 +70,7 @@ TlsProbes::~TlsProbes() {
 
 void TlsProbes::release_all_except(const std::vector<uint32_t>& pids) {
     const auto is_released = [&](const auto& entry) { return std::count(pids.begin(), pids.end(), entry.first) == 0; };
-    std::vector<BpfLink> links;
+    std::vector<UprobeLink> links;
     for (auto& entry : processes_) {
         if (is_released(entry))
             std::move(entry.second.links.begin(), entry.second.links.end(), std::back_inserter(links));
@@ -95,9 +95,9 @@ bool TlsProbes::is_selected(uint32_t pid) const {
                        [&](const std::string& name) { return comm == name.substr(0, PROCESS_NAME_BYTES_MAX) + '\n'; });
 }
 
-Result<std::vector<BpfLink>> TlsProbes::attach(uint32_t pid, const std::string& path) const {
+Result<std::vector<UprobeLink>> TlsProbes::attach(uint32_t pid, const std::string& path) const {
     TRY(check_process_allows_uretprobes(pid));
-    std::vector<BpfLink> links;
+    std::vector<UprobeLink> links;
     for (const OpenSslHook& hook : OPENSSL_HOOKS) {
         // The return probe comes first, so that no call is entered without being left.
         UprobeTarget target{.pid = pid, .path = path, .function = hook.function, .on_return = hook.needs_return};

@@ -33,13 +33,13 @@ class TlsProbes {
   private:
     struct Process {
         std::string identity;  // changes on exec, when libssl is loaded, and when the PID is reused
-        std::vector<BpfLink> links;
+        std::vector<UprobeLink> links;
         std::string problem;
     };
 
     void release_all_except(const std::vector<uint32_t>& pids);
     [[nodiscard]] bool is_selected(uint32_t pid) const;
-    [[nodiscard]] Result<std::vector<BpfLink>> attach(uint32_t pid, const std::string& path) const;
+    [[nodiscard]] Result<std::vector<UprobeLink>> attach(uint32_t pid, const std::string& path) const;
 
     const BpfObject& object_;
     Scope scope_;

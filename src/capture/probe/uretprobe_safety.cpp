@@ -79,7 +79,7 @@ Status check_process_allows_uretprobes(uint32_t pid) {
 
 Status check_kernel_allows_uretprobes(const BpfObject& object, const char* program) {
     const uint64_t offset = TRY(canary_file_offset());
-    BpfLink link;
+    UprobeLink link;
     const auto attach = [&](int pid) -> Status {
         const UprobeTarget target{
             .pid = static_cast<uint32_t>(pid), .path = "/proc/self/exe", .offset = offset, .on_return = true};

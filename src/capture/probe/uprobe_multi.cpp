@@ -1,0 +1,113 @@
+#include "capture/probe/uprobe_multi.h"
+
+#include <bpf/bpf.h>
+#include <bpf/libbpf.h>
+#include <fcntl.h>
+#include <gelf.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <array>
+
+namespace belfry::capture {
+namespace {
+
+constexpr uint32_t UPROBE_MULTI_ATTACH_TYPE = 48;  // BPF_TRACE_UPROBE_MULTI
+constexpr uint32_t UPROBE_MULTI_RETURN = 1;        // BPF_F_UPROBE_MULTI_RETURN
+
+/// `bpf_attr.link_create` with its member `uprobe_multi`.
+struct UprobeMultiAttributes {
+    uint32_t program_fd = 0;
+    uint32_t target_fd = 0;
+    uint32_t attach_type = UPROBE_MULTI_ATTACH_TYPE;
+    uint32_t link_flags = 0;
+    uint64_t path = 0;
+    uint64_t offsets = 0;
+    uint64_t reference_counter_offsets = 0;
+    uint64_t cookies = 0;
+    uint32_t count = 1;
+    uint32_t flags = 0;
+    uint32_t pid = 0;
+    uint32_t padding = 0;
+};
+
+/// A descriptor, or -1 with errno set.
+int create_uprobe_multi_link(int program_fd, const UprobeTarget& target, const uint64_t& offset) {
+    const UprobeMultiAttributes attributes{.program_fd = static_cast<uint32_t>(program_fd),
+                                           .path = reinterpret_cast<uint64_t>(target.path.c_str()),
+                                           .offsets = reinterpret_cast<uint64_t>(&offset),
+                                           .flags = target.on_return ? UPROBE_MULTI_RETURN : 0,
+                                           .pid = target.pid};
+    return static_cast<int>(::syscall(SYS_bpf, BPF_LINK_CREATE, &attributes, sizeof(attributes)));
+}
+
+/// Attaches nothing, because the path is a directory. Before Linux 6.10, a link observed only one thread of its
+/// process. The fix for that also made a negative PID an EINVAL.
+bool kernel_supports_uprobe_multi() {
+    constexpr std::array<bpf_insn, 2> RETURN_ZERO = {
+        {{BPF_ALU64 | BPF_MOV | BPF_K, 0, 0, 0, 0}, {BPF_JMP | BPF_EXIT, 0, 0, 0, 0}}};
+    bpf_prog_load_opts options{};
+    options.sz = sizeof(options);
+    options.expected_attach_type = static_cast<bpf_attach_type>(UPROBE_MULTI_ATTACH_TYPE);
+    const UniqueFd program(
+        bpf_prog_load(BPF_PROG_TYPE_KPROBE, nullptr, "GPL", RETURN_ZERO.data(), RETURN_ZERO.size(), &options));
+    const auto fails_with = [&](uint32_t pid, int error) {
+        return create_uprobe_multi_link(program.get(), {.pid = pid, .path = "/"}, 0) < 0 && errno == error;
+    };
+    return program.get() >= 0 && fails_with(static_cast<uint32_t>(::getpid()), EBADF) && fails_with(UINT32_MAX, EINVAL);
+}
+
+std::optional<uint64_t> function_offset_in_section(Elf* elf, Elf_Scn* section, std::string_view function) {
+    GElf_Shdr table{};
+    if (gelf_getshdr(section, &table) == nullptr || (table.sh_type != SHT_DYNSYM && table.sh_type != SHT_SYMTAB))
+        return std::nullopt;
+    Elf_Data* symbols = elf_getdata(section, nullptr);
+    GElf_Sym symbol{};
+    for (int index = 0; gelf_getsym(symbols, index, &symbol) != nullptr; ++index) {
+        if (GELF_ST_TYPE(symbol.st_info) != STT_FUNC || symbol.st_shndx == SHN_UNDEF) continue;
+        const char* name = elf_strptr(elf, table.sh_link, symbol.st_name);
+        GElf_Shdr code{};
+        if (name != nullptr && name == function && gelf_getshdr(elf_getscn(elf, symbol.st_shndx), &code) != nullptr)
+            return symbol.st_value - code.sh_addr + code.sh_offset;
+    }
+    return std::nullopt;
+}
+
+Result<uint64_t> uprobe_file_offset(const UprobeTarget& target) {
+    if (target.function.empty()) return target.offset;
+    const UniqueFd file(::open(target.path.c_str(), O_RDONLY | O_CLOEXEC));
+    if (file.get() < 0) return errno_error("open the file to probe", errno);
+    elf_version(EV_CURRENT);
+    Elf* elf = elf_begin(file.get(), ELF_C_READ, nullptr);
+    std::optional<uint64_t> offset;
+    for (Elf_Scn* section = nullptr; !offset && (section = elf_nextscn(elf, section)) != nullptr;)
+        offset = function_offset_in_section(elf, section, target.function);
+    elf_end(elf);
+    if (!offset) return make_error(Code::not_found, "{} does not define {}", target.path, target.function);
+    return *offset;
+}
+
+}  // namespace
+
+bool prepare_uprobe_multi(bpf_object* object) {
+    std::vector<bpf_program*> uprobes;
+    for (bpf_program* program = nullptr; (program = bpf_object__next_program(object, program)) != nullptr;) {
+        const std::string_view section = bpf_program__section_name(program);
+        if (bpf_program__autoload(program) && (section == "uprobe" || section == "uretprobe"))
+            uprobes.push_back(program);
+    }
+    if (uprobes.empty() || !kernel_supports_uprobe_multi()) return false;
+    for (bpf_program* program : uprobes)
+        bpf_program__set_expected_attach_type(program, static_cast<bpf_attach_type>(UPROBE_MULTI_ATTACH_TYPE));
+    return true;
+}
+
+Result<UniqueFd> attach_uprobe_multi(const bpf_program* program, const UprobeTarget& target) {
+    const uint64_t offset = TRY(uprobe_file_offset(target));
+    const int link = create_uprobe_multi_link(bpf_program__fd(program), target, offset);
+    if (link >= 0) return UniqueFd(link);
+    const int error = errno;
+    return errno_error(fmt::format("attach the BPF program {}", bpf_program__name(program)), error);
+}
+
+}  // namespace belfry::capture

@@ -1,0 +1,18 @@
+#pragma once
+
+#include "base/result.h"
+#include "capture/probe/bpf_object.h"
+
+// Multi-uprobe links (Linux 6.6), which libbpf 1.1 does not support. The kernel detaches them concurrently, whereas it
+// detaches perf events one at a time under a global lock.
+
+namespace belfry::capture {
+
+/// Selects multi-uprobe links for the uprobe programs of an object that is not loaded yet. False if it has no such
+/// program or the kernel is too old.
+[[nodiscard]] bool prepare_uprobe_multi(bpf_object* object);
+
+/// Closing the descriptor detaches the program. `not_found` if the file does not define the function.
+[[nodiscard]] Result<UniqueFd> attach_uprobe_multi(const bpf_program* program, const UprobeTarget& target);
+
+}  // namespace belfry::capture
