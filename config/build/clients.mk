@@ -60,7 +60,7 @@ $(TRACE_PAGES)/bin/jaeger-query:
 $(TRACE_PAGES)/zipkin-lens/index.html: | $(TRACE_PAGES)/bin/jaeger-query
 	@mvn -q dependency:copy -Dartifact=io.zipkin:zipkin-lens:3.5.1 -DoutputDirectory=$(TRACE_PAGES) -Dmdep.stripVersion=true
 	@cd $(TRACE_PAGES) && jar xf zipkin-lens.jar zipkin-lens && touch zipkin-lens/index.html
-clients: release pxapi-test $(KAFKA_CLIENTS) $(SDKS)/python/.installed $(SDKS)/java/Shop.class $(SDKS)/go/shop $(TRACE_PAGES)/bin/jaeger-query $(TRACE_PAGES)/zipkin-lens/index.html
+clients: release pxapi-test capture-clients $(KAFKA_CLIENTS) $(SDKS)/python/.installed $(SDKS)/java/Shop.class $(SDKS)/go/shop $(TRACE_PAGES)/bin/jaeger-query $(TRACE_PAGES)/zipkin-lens/index.html
 	@BELFRY=build/release/belfry SDKS=$(SDKS) python3 tests/e2e/sdk_clients.py
 	@BELFRY=build/release/belfry SDKS=$(SDKS) python3 tests/e2e/kafka_newer_clients.py
 	@$(KAFKA_ORACLE)
@@ -74,6 +74,17 @@ $(SDKS)/pxapi/.installed: tests/clients/pxapi/requirements.txt
 	@python3 -m venv $(@D) && $(@D)/bin/pip -q install --disable-pip-version-check -r $< && touch $@
 pxapi-test: release $(SDKS)/pxapi/.installed
 	@BELFRY=build/release/belfry $(SDKS)/pxapi/bin/python -B tests/clients/pxapi/run.py
+
+## capture-clients: eBPF capture of Go, gRPC, PostgreSQL, MariaDB and Redis in a network namespace; part of clients
+.PHONY: capture-clients
+DATABASES := build/databases/usr/sbin/mariadbd
+$(DATABASES): | build/deps.stamp
+	@$(call unpack,build/databases,postgresql-15 postgresql-client-15 libpq5 mariadb-server-core mariadb-client-core libmariadb3 \
+	  redis-server redis-tools libaio1 libnuma1 liburing2 libjemalloc2 liblzf1 libatomic1 libedit2 libncurses6 libicu72 libxml2)
+build/capture-go/goshop: $(wildcard tests/clients/capture/go/*)
+	@cd tests/clients/capture/go && go build -o "$(CURDIR)/$@" .
+capture-clients: release test-deps $(DATABASES) build/capture-go/goshop
+	@BELFRY=build/release/belfry python3 tests/e2e/capture_clients.py $(ARGS)
 
 ## pixie-library: run Pixie's script library against the server (SCRIPTS=the directory src/pxl_scripts of a Pixie checkout)
 .PHONY: pixie-library

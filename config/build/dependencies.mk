@@ -6,7 +6,7 @@ PACKAGES := g++ make git python3 ca-certificates libsqlite3-dev liblmdb-dev libu
   libfmt-dev libyaml-dev libraft-dev libbpf-dev libelf-dev clang-19 ccache mold dpkg-dev curl zstd
 DEV_PACKAGES := libclang-rt-19-dev llvm-19
 TEST_PACKAGES := chromium netcat-openbsd python3-monascaclient python3-monasca-statsd python3-py-zipkin kcat python3-kafka python3-pip \
-  ruby-jaeger-client librdkafka-dev iproute2 nftables
+  ruby-jaeger-client librdkafka-dev iproute2 nftables wget bind9-dnsutils openssl
 LINT_PACKAGES := clang-format-14 clang-tidy-14 black pyflakes3 mypy
 SUDO := $(shell [ "$$(id -u)" = 0 ] || echo sudo)
 HAS_APT := $(shell command -v apt-get >/dev/null && command -v dpkg-query)

@@ -1,9 +1,11 @@
 """A capturing server in a network namespace of the test's own. Only the processes that the test starts there are observed."""
+import collections
 import contextlib
 import ctypes
 import functools
 import json
 import os
+import re
 import socket
 import subprocess
 import time
@@ -49,6 +51,7 @@ class CaptureServer(Server):
 
     def start(self):
         check(os.readlink("/proc/thread-self/ns/net") == own_namespace, "capture tests need @in_namespace")
+        self.started_ns = time.monotonic_ns()
         super().start()
         sockets = eventually(lambda: self.capture_status()["probes"], "the probes are reported")[0]
         if sockets["active"]:
@@ -113,5 +116,63 @@ def program(port, *words, **options):
         process.wait(30)
 
 
+@contextlib.contextmanager
+def interactive(*words, **options):
+    """Runs a client until the block ends. Yields a function that sends it a line and returns the line it prints."""
+    with subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, **options) as process:
+
+        def send(line):
+            print(line, file=process.stdin, flush=True)
+            return process.stdout.readline().strip()
+
+        try:
+            yield send
+        finally:
+            process.kill()
+
+
 def output_of(*words, **options):
     return subprocess.run(words, capture_output=True, text=True, timeout=60, **options).stdout
+
+
+def both_sides(server, table, count, where):
+    """The client's and the server's rows of `count` requests, each in the order of time."""
+    rows = sorted(server.exactly(2 * count, table, where), key=lambda row: int(row["time_"]))
+    sides = [[row for row in rows if row["trace_role"] == role] for role in (CLIENT, SERVER)]
+    check([len(side) for side in sides] == [count, count], f"not {count} rows per side: {str(rows)[:2000]}")
+    return sides
+
+
+def on_port(port):
+    return f"(df.remote_port == {port} or df.local_port == {port})"
+
+
+def check_same(actual, expected):
+    """Compares two collections without regard to order."""
+    actual, expected = collections.Counter(actual), collections.Counter(expected)
+    check(actual == expected, f"unexpected: {actual - expected}, missing: {expected - actual}"[:3000])
+
+
+def check_http(server, where, expected):
+    """Checks that each side has exactly the `expected` (path, status, response body), and returns both sides.
+
+    A path with `delay_ms=N` must have taken that long, and no request longer than the time since the server started."""
+    sides = both_sides(server, "http_events", len(expected), where)
+    for side in sides:
+        check_same([(row["req_path"], row["resp_status"], row["resp_body"]) for row in side], expected)
+        for row in side:
+            delay = re.search(r"delay_ms=(\d+)", row["req_path"])
+            check_latency(server, row, int(delay[1]) if delay else 0)
+    return sides
+
+
+def check_latency(server, row, delay_ms=0):
+    # A server's timer can fire a millisecond early.
+    check(max(0, delay_ms - 2) * 1e6 <= row["latency"] < time.monotonic_ns() - server.started_ns, row)
+
+
+def edges(server):
+    """The rows of the script `service_map` as (client, server, protocol, requests), without the test's own queries."""
+    (rows,) = server.pxl(name="service_map").values()
+    rows = [row for row in rows if not row["server"].endswith(f":{server.port}")]
+    return [(row["client"], row["server"], row["protocol"], row["requests"]) for row in rows]

@@ -38,6 +38,7 @@ ONE_SERVER = {
     "test_a_three_node_cluster_opens_and_fails_over": "starts a cluster itself",
     "capture_profile_test": "captured tables stay on their node",
     "capture_test": "captured tables stay on their node",
+    "capture_programs_test": "captured tables stay on their node",
     "pxl_api_test": "a script runs on one node, which counts its own streams",
     "released_test": "asks the program, not a server",
     "proxy_test": "a server recognizes a proxy by its process; here that is three_nodes.py",

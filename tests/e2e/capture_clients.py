@@ -1,0 +1,253 @@
+"""Capture of Go, gRPC, PostgreSQL, MariaDB and Redis. `make capture-clients` builds and unpacks them.
+
+    python3 tests/e2e/capture_clients.py [part of a name]
+"""
+import contextlib
+import glob
+import json
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+
+import parallel
+from capture_rig import CaptureServer, both_sides, check_http, check_latency, check_same, edges
+from capture_rig import eventually, in_namespace, interactive, on_port, output_of, program
+from harness import check
+
+GO = os.path.abspath("build/capture-go/goshop")
+DATABASES = os.path.abspath("build/databases")
+LIBRARIES = ("usr/lib/*-linux-gnu", "lib/*-linux-gnu")
+PASSWORD = "hunter2"
+
+
+def environment(root):
+    """Finds the programs and libraries that are unpacked in `root` first."""
+    programs = [f"{root}/usr/lib/postgresql/15/bin", f"{root}/usr/bin", f"{root}/usr/sbin", os.environ["PATH"]]
+    libraries = [path for pattern in LIBRARIES for path in glob.glob(f"{root}/{pattern}")]
+    return {"PATH": ":".join(programs), "LD_LIBRARY_PATH": ":".join(libraries)}
+
+
+def client(*words, **options):
+    return output_of(*words, env={**environment(DATABASES), "PGPASSWORD": PASSWORD}, **options)
+
+
+def set_up(*words, **options):
+    result = subprocess.run(words, capture_output=True, text=True, timeout=120, **options)
+    check(result.returncode == 0, result.stdout + result.stderr)
+
+
+@contextlib.contextmanager
+def postgresql():
+    """PostgreSQL does not run as root, and `nobody` may not reach the build directory, so it runs from a copy."""
+    with tempfile.TemporaryDirectory() as directory:
+        ignored = shutil.ignore_patterns("bitcode", "locale", "mysql", "maria*", "*.deb")
+        shutil.copytree(DATABASES, directory, symlinks=True, ignore=ignored, dirs_exist_ok=True)
+        shutil.chown(directory, "nobody")
+        with open(f"{directory}/password", "w") as file:
+            file.write(PASSWORD)
+        options = {"user": "nobody", "cwd": directory, "env": environment(directory)}
+        set_up(*"initdb -N -D data -U ann -A scram-sha-256 --pwfile password".split(), **options)
+        with program(5432, "postgres", "-F", "-D", "data", "-k", directory, **options):
+            eventually(lambda: "accepting" in client("pg_isready", "-h", directory), "PostgreSQL is ready")
+            yield directory
+
+
+@contextlib.contextmanager
+def mariadb():
+    with tempfile.TemporaryDirectory() as directory:
+        options = ["--no-defaults", f"--basedir={DATABASES}/usr", f"--datadir={directory}/data", "--user=root"]
+        set_up("mariadb-install-db", *options, "--force", "--skip-test-db", env=environment(DATABASES))
+        with program(3306, "mariadbd", *options, f"--socket={directory}/socket", env=environment(DATABASES)):
+            statements = f"CREATE USER ann@localhost IDENTIFIED BY '{PASSWORD}'; GRANT ALL ON *.* TO ann@localhost"
+            connection = ["mariadb", "--no-defaults", "-S", f"{directory}/socket"]
+            set_up(*connection, "-e", f"{statements}; CREATE DATABASE shop", env=environment(DATABASES))
+            yield directory
+
+
+def check_exchanges(server, table, where, columns, expected):
+    """Each side has exactly the `expected` values in `columns`. A statement that sleeps takes 200 ms."""
+    sides = both_sides(server, table, len(expected), where)
+    for side in sides:
+        check_same([tuple(row[column] for column in columns) for row in side], expected)
+        for row in side:
+            check_latency(server, row, 200 if "0.2" in row[columns[1]] else 0)
+    return sides
+
+
+def check_password_is_redacted(server, table):
+    rows = server.rows(table)
+    check(PASSWORD not in json.dumps(rows) and "[token]" in json.dumps(rows), rows)
+
+
+def calls_by_query(server):
+    calls = {}
+    for row in server.pxl(name="sql_queries")["sql_queries"]:
+        calls[row["query"]] = calls.get(row["query"], 0) + row["calls"]
+    return calls
+
+
+@in_namespace
+def test_go_http_server_and_concurrent_client():
+    with program(8080, GO, "serve"), CaptureServer() as server:
+        output_of(GO, "http", "http://127.0.0.1:8080/items", "300")
+        paths = {"/broken?status=500": 500, "/slow?delay_ms=200": 200}
+        output_of("curl", "-sg", "--noproxy", "*", *(f"http://[::1]:8080{path}" for path in paths))
+        expected = {**paths, **{f"/items/{number}": 200 for number in range(300)}}
+        clients, servers = check_http(
+            server, on_port(8080), [(path, status, path) for path, status in expected.items()]
+        )
+        go, curl = servers[0]["service"], clients[-1]["service"]
+        check_same(edges(server), [(go, go, "HTTP", 300), (curl, go, "HTTP", 2)])
+
+
+@in_namespace
+def test_concurrent_grpc_calls():
+    with program(8080, GO, "serve"), CaptureServer() as server:
+        check("NotFound" in output_of(GO, "grpc", "40"), "the last call did not fail")
+        for side in both_sides(server, "http_events", 41, on_port(50051)):
+            calls = [
+                (row["req_body"], row["resp_body"], json.loads(row["resp_headers"])["grpc-status"]) for row in side
+            ]
+            check_same(calls, [('1: "shop"', "1: 1", "0")] * 40 + [('1: "missing"', "", "5")])
+            for row in side:
+                check((row["req_path"], row["content_type"]) == ("/grpc.health.v1.Health/Check", 2), row)
+                check_latency(server, row, 100)
+
+
+@in_namespace
+def test_postgresql_over_tcp_and_a_unix_socket():
+    queries = [
+        ("SELECT 42 AS answer", "answer\n42\nSELECT 1"),
+        ("SELECT 1 AS one FROM pg_sleep(0.2)", "one\n1\nSELECT 1"),
+        ("SELECT * FROM missing", 'ERROR 42P01: relation "missing" does not exist'),
+    ]
+    with postgresql() as directory, CaptureServer() as server:
+        for host, address in (("127.0.0.1", "127.0.0.1"), (directory, "unix")):
+            psql = ["psql", "-X", "-h", host, "-U", "ann", "postgres"]
+            client(*psql, *(f"--command={query}" for query, _ in queries))
+            source = f"host={host} user=ann password={PASSWORD} dbname=postgres"
+            client(GO, "sql", "pgx", source, "SELECT upper($1)", "a", "b")
+            expected = [("Query", *query) for query in queries]
+            expected += [("Parse", "SELECT upper($1)", "PARSE COMPLETE")]
+            expected += [("Execute", f"query=[SELECT upper($1)] params=[{value}]", "SELECT 1") for value in "ab"]
+            where = f"df.remote_addr == '{address}' and px.contains(df.req, 'SELECT')"
+            clients, servers = check_exchanges(server, "pgsql_events", where, ("req_cmd", "req", "resp"), expected)
+        calls = calls_by_query(server)
+        check(calls["SELECT $1 AS answer"] == 2 and calls["SELECT upper($1)"] == 4, calls)
+        check((clients[0]["service"], servers[0]["service"], "PostgreSQL", 6) in edges(server), edges(server))
+
+        client(*psql, "-c", f"ALTER ROLE ann PASSWORD '{PASSWORD}'")
+        both_sides(server, "pgsql_events", 1, "px.contains(df.req, 'ALTER')")
+        check_password_is_redacted(server, "pgsql_events")
+
+
+@in_namespace
+def test_postgresql_with_concurrent_prepared_statements():
+    with postgresql() as directory, CaptureServer() as server:
+        script = "\\set number :client_id\nSELECT :number::int + 1;"
+        options = "-h 127.0.0.1 -U ann -n -M prepared -c 8 -j 2 -t 50 -f - postgres"
+        client("pgbench", *options.split(), input=script, cwd=directory)
+        expected = [("Execute", f"query=[SELECT $1::int + 1;] params=[{number}]") for number in range(8)] * 50
+        check_exchanges(server, "pgsql_events", "df.req_cmd == 'Execute'", ("req_cmd", "req"), expected)
+
+
+@in_namespace
+def test_mariadb_over_tcp_and_a_unix_socket():
+    query, prepare, execute, ok, error = 3, 22, 23, 2, 3
+    queries = [
+        ("SELECT 1 UNION SELECT 2", ok, "Resultset rows = 2"),
+        ("SELECT sleep(0.2)", ok, "Resultset rows = 1"),
+        ("SELECT * FROM missing", error, "ERROR 1146: Table 'shop.missing' doesn't exist"),
+    ]
+    with mariadb() as directory, CaptureServer() as server:
+        transports = {
+            "127.0.0.1": (["-h", "127.0.0.1", "-P", "3306"], "tcp(127.0.0.1:3306)"),
+            "unix": (["-S", f"{directory}/socket"], f"unix({directory}/socket)"),
+        }
+        for address, (options, source) in transports.items():
+            shell = ["mariadb", "--no-defaults", *options, "-uann", f"-p{PASSWORD}", "shop", "-e"]
+            client(*shell, ";".join(text for text, _, _ in queries))
+            client(GO, "sql", "mysql", f"ann:{PASSWORD}@{source}/shop", "SELECT upper(?)", "a", "b")
+            expected = [(query, *exchange) for exchange in queries]
+            expected += [(execute, f"query=[SELECT upper(?)] params=[{x}]", ok, "Resultset rows = 1") for x in "ab"]
+            where = f"df.remote_addr == '{address}' and px.contains(df.req_body, 'SELECT') and df.req_cmd != {prepare}"
+            columns = ("req_cmd", "req_body", "resp_status", "resp_body")
+            clients, servers = check_exchanges(server, "mysql_events", where, columns, expected)
+        calls = calls_by_query(server)
+        check(calls["SELECT sleep(?)"] == 2 and calls["SELECT upper(?)"] == 4, calls)
+        check((clients[0]["service"], servers[0]["service"], "MySQL") in [e[:3] for e in edges(server)], edges(server))
+
+        client(*shell, f"CREATE USER bob IDENTIFIED BY '{PASSWORD}'")
+        both_sides(server, "mysql_events", 1, "px.contains(df.req_body, 'CREATE USER')")
+        check_password_is_redacted(server, "mysql_events")
+
+
+@in_namespace
+def test_redis_commands_and_concurrent_pipelines():
+    redis = ["redis-server", "--bind", "127.0.0.1", "--save", "", "--requirepass", PASSWORD]
+    with program(6379, *redis, env=environment(DATABASES)), CaptureServer() as server:
+        for command in ("SET color red", "GET color", "GET missing", "INCR color", "BLPOP jobs 0.2"):
+            client("redis-cli", "-a", PASSWORD, *command.split())
+        expected = [
+            ("SET", '{"key":"color","value":"red"}', "OK"),
+            ("GET", '{"key":"color"}', "red"),
+            ("GET", '{"key":"missing"}', "<NULL>"),
+            ("INCR", '{"key":"color"}', "-ERR value is not an integer or out of range"),
+            ("BLPOP", '["jobs","0.2"]', "<NULL>"),
+        ]
+        columns = ("req_cmd", "req_args", "resp")
+        clients, servers = check_exchanges(server, "redis_events", "df.req_cmd != 'AUTH'", columns, expected)
+        (shown,) = server.pxl(name="redis_data").values()
+        check_same([tuple(row[column] for column in columns) for row in shown if row["req_cmd"] != "AUTH"], expected)
+        check_same(edges(server), [(clients[0]["service"], servers[0]["service"], "Redis", 10)])
+
+        client("redis-benchmark", "-a", PASSWORD, *"-c 8 -P 10 -n 800 INCR counter".split())
+        total = int(client("redis-cli", "-a", PASSWORD, "GET", "counter"))
+        for side in both_sides(
+            server, "redis_events", total, "df.req_cmd == 'INCR' and px.contains(df.req_args, 'counter')"
+        ):
+            check_same([int(row["resp"]) for row in side], range(1, total + 1))
+        check_password_is_redacted(server, "redis_events")
+
+
+@in_namespace
+def test_database_connections_that_were_opened_before_capture_started():
+    env = {**environment(DATABASES), "PGPASSWORD": PASSWORD}
+    psql = "psql -XAt -h 127.0.0.1 -U ann postgres"
+    mysql = f"mariadb --no-defaults -nN -h 127.0.0.1 -P 3306 -uann -p{PASSWORD}"
+    clients = {
+        "pgsql_events": (psql, "SELECT {};", "req"),
+        "mysql_events": (mysql, "SELECT {};", "req_body"),
+        "redis_events": ("redis-cli", "ECHO {}", "req_args"),
+    }
+    with postgresql(), mariadb(), program(6379, "redis-server", "--save", "", env=env), contextlib.ExitStack() as stack:
+        sessions = {}
+        for table, (command, statement, _) in clients.items():
+            sessions[table] = stack.enter_context(interactive(*command.split(), env=env))
+            check(sessions[table](statement.format(1)) == "1", f"{command} is not connected")
+        with CaptureServer() as server:
+            for table, (_, statement, column) in clients.items():
+                for number in ("20", "30"):
+                    sessions[table](statement.format(number))
+                for first, second in both_sides(server, table, 2, "True"):
+                    check("20" in first[column] and "30" in second[column], (first, second))
+
+
+def main():
+    wanted = sys.argv[1] if len(sys.argv) > 1 else ""
+    start = f"import sys; sys.path.insert(0, {os.path.dirname(os.path.abspath(__file__))!r}); import capture_clients"
+    names = [name for name in globals() if name.startswith("test_") and wanted in name]
+    jobs = [parallel.Job(name, [sys.executable, "-c", f"{start}; capture_clients.{name}()"]) for name in names]
+    failed = []
+    for done in parallel.run(jobs, parallel.job_count(per_core=1)):
+        failed += [] if done.ok else [done.name]
+        print(
+            f"{'ok    ' if done.ok else 'FAILED'} {done.name} ({done.seconds:.1f} s)\n{done.output}", end="", flush=True
+        )
+    return parallel.summary(len(jobs) - len(failed), failed)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,269 @@
+"""Capture of real clients and servers: each request appears once per side. capture_clients.py has the heavier ones."""
+import concurrent.futures
+import contextlib
+import http.client
+import json
+import os
+import ssl
+import sys
+import tempfile
+import time
+
+import proxy_test
+from capture_rig import CaptureServer, Unavailable, both_sides, check_http, check_latency, check_same, edges
+from capture_rig import eventually, in_namespace, interactive, on_port, output_of, program
+from harness import Server, check
+
+PROGRAMS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "clients", "capture")
+PYTHON_SERVER, NODE_PROGRAM = os.path.join(PROGRAMS, "server.py"), os.path.join(PROGRAMS, "program.mjs")
+PATHS = ["/ok", "/missing?status=404", "/broken?status=503", "/slow?delay_ms=200"]
+ECHOES = list(zip(PATHS, (200, 404, 503, 200), PATHS))
+FILE = "".join(f"line {number}\n" for number in range(100_000))
+NGINX = """
+daemon off; user root; worker_processes {workers}; pid pid; error_log errors; events {{}}
+http {{
+    access_log off; client_body_temp_path t; proxy_temp_path t; fastcgi_temp_path t; uwsgi_temp_path t; scgi_temp_path t;
+    upstream echo {{ server 127.0.0.1:8080; keepalive 8; }}
+    server {{
+        listen 127.0.0.1:80; listen [::1]:80; listen unix:{directory}/socket; listen 127.0.0.1:443 ssl http2;
+        ssl_certificate cert.pem; ssl_certificate_key key.pem; root {directory};
+        location /file {{ sendfile on; }}
+        location /copy {{ sendfile off; }}
+        location /local {{ return 200 $request_uri; }}
+        location / {{ proxy_pass http://echo; proxy_http_version 1.1; proxy_set_header Connection ""; }}
+    }}
+}}
+"""
+
+
+def curl(*words):
+    return output_of("curl", "-sgk", "--noproxy", "*", *words)
+
+
+def urls(base, paths=PATHS):
+    return [base + path for path in paths]
+
+
+def echoes(paths):
+    return [(path, 200, path) for path in paths]
+
+
+def python_server(*arguments):
+    return program(8080, sys.executable, PYTHON_SERVER, *arguments)
+
+
+def node_server(*arguments):
+    return program(8080, "node", NODE_PROGRAM, "serve", *arguments)
+
+
+@contextlib.contextmanager
+def certificate_directory():
+    with tempfile.TemporaryDirectory() as directory:
+        options = (
+            "-x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=test -keyout key.pem -out cert.pem"
+        )
+        output_of("openssl", "req", *options.split(), cwd=directory)
+        yield directory
+
+
+@contextlib.contextmanager
+def nginx(workers=2):
+    found = proxy_test.program("nginx")
+    if not found:
+        raise Unavailable("nginx is missing")
+    with certificate_directory() as directory:
+        for name, text in {
+            "conf": NGINX.format(directory=directory, workers=workers),
+            "file": FILE,
+            "copy": FILE,
+        }.items():
+            with open(os.path.join(directory, name), "w") as file:
+                file.write(text)
+        with program(80, found[0], "-p", directory, "-c", "conf", env=found[1]):
+            yield directory
+
+
+def wait_for_uprobes(server, request):
+    """Repeats `request` for the path /warmup until its plaintext is captured."""
+    eventually(lambda: request() and server.rows("http_events", "df.req_path == '/warmup'"), "uprobes are attached")
+    time.sleep(1)  # the other processes that the same scan found
+
+
+@in_namespace
+def test_curl_and_wget_against_a_python_server():
+    with CaptureServer() as server, python_server():
+        printed = curl("-w", "\n%{time_total}\n", *urls("http://127.0.0.1:8080"))
+        output_of("wget", "-qO-", "--no-proxy", "--content-on-error", *urls("http://127.0.0.1:8080"))
+        clients, _ = check_http(server, on_port(8080), ECHOES * 2)
+        check([row["program"] for row in clients] == ["curl"] * 4 + ["wget"] * 4, clients)
+        for row, seconds in zip(clients, printed.split()[1::2]):
+            check(row["latency"] <= float(seconds) * 1e9, f"curl measured {seconds} s: {row}")
+        (shown,) = server.pxl(name="http_data").values()
+        check_same([(row["req_path"], row["resp_status"], row["resp_body"]) for row in shown], ECHOES * 2)
+        check({row["side"] for row in shown} == {"server"}, shown)
+
+
+@in_namespace
+def test_uploads_and_head_requests_keep_a_connection_in_step():
+    with CaptureServer() as server, node_server():
+        url = "http://127.0.0.1:8080"
+        with tempfile.NamedTemporaryFile("w") as upload:
+            upload.write(FILE)
+            upload.flush()
+            body = ["--data-binary", f"@{upload.name}"]
+            then = ["--next", "--noproxy", "*"]
+            curl(
+                *[*body, "-H", "Expect: 100-continue", f"{url}/expect"],
+                *[*then, *body, "-H", "Transfer-Encoding: chunked", f"{url}/chunked"],
+                *[*then, "-I", f"{url}/head"],
+                *[*then, "-d", "a=1", f"{url}/form"],
+            )
+        expected = [*echoes(["/expect", "/chunked", "/form"]), ("/head", 200, "")]
+        for side in check_http(server, on_port(8080), expected):
+            check([row["req_body_size"] for row in side] == [len(FILE), len(FILE), 0, 3], side)
+            check([row["req_body"][:500] for row in side] == [FILE[:500], FILE[:500], "", "a=1"], side)
+
+
+@in_namespace
+def test_nginx_files_over_ipv4_ipv6_and_a_unix_socket():
+    with CaptureServer() as server, nginx() as directory:
+        transports = {
+            "127.0.0.1": ["http://127.0.0.1"],
+            "::1": ["http://[::1]"],
+            "unix": ["--unix-socket", f"{directory}/socket", "http://nginx"],
+        }
+        for address, (*options, base) in transports.items():
+            curl(*options, *urls(base, ["/file", "/copy", "/local"]))
+            for side in both_sides(
+                server, "http_events", 3, f"df.remote_addr == '{address}' and df.remote_port != {server.port}"
+            ):
+                sizes = [(row["req_path"], row["resp_status"], row["resp_body_size"]) for row in side]
+                check(sizes == [("/file", 200, len(FILE)), ("/copy", 200, len(FILE)), ("/local", 200, 6)], sizes)
+                check(side[1]["resp_body"][:500] == FILE[:500] and side[2]["resp_body"] == "/local", side)
+                check(len({(row["local_port"], row["remote_port"]) for row in side}) == 1, "not one connection")
+
+
+@in_namespace
+def test_nginx_as_a_reverse_proxy_with_concurrent_clients():
+    with CaptureServer() as server, node_server(), nginx():
+        paths = [f"/items/{number}?delay_ms={number % 20}" for number in range(200)]
+        curl("--parallel", "--parallel-immediate", "--parallel-max", "16", *urls("http://127.0.0.1", paths + PATHS))
+        clients, proxy = check_http(server, on_port(80), echoes(paths) + ECHOES)
+        _, backend = check_http(server, on_port(8080), echoes(paths) + ECHOES)
+        client, proxy, backend = (side[0]["service"] for side in (clients, proxy, backend))
+        check_same(edges(server), [(client, proxy, "HTTP", 204), (proxy, backend, "HTTP", 204)])
+
+
+@in_namespace
+def test_concurrent_connections_that_were_opened_before_capture_started():
+    def get(connection, path):
+        connection.request("GET", path)
+        return connection.getresponse().read()
+
+    with python_server():
+        connections = [http.client.HTTPConnection("127.0.0.1", 8080) for _ in range(8)]
+        for connection in connections:
+            get(connection, "/before")
+        paths = [[f"/{client}/{number}" for number in range(10)] for client in range(len(connections))]
+        with CaptureServer() as server, concurrent.futures.ThreadPoolExecutor(len(connections)) as threads:
+            list(threads.map(lambda connection, own: [get(connection, path) for path in own], connections, paths))
+            check_http(server, on_port(8080), echoes(sum(paths, [])))
+
+
+@in_namespace
+def test_multiplexed_http2_between_node_programs():
+    with CaptureServer() as server, node_server("http2"):
+        paths = [f"/streams/{number}?delay_ms={50 - number}" for number in range(50)]
+        output_of("node", NODE_PROGRAM, "http2", input=" ".join(paths + PATHS))
+        curl("--http2-prior-knowledge", "http://127.0.0.1:8080/curl")
+        for side in check_http(server, on_port(8080), echoes([*paths, "/curl"]) + ECHOES):
+            check({row["major_version"] for row in side} == {2}, side)
+
+
+@in_namespace
+def test_an_http2_connection_that_was_opened_before_capture_started():
+    with node_server("http2"), interactive("node", NODE_PROGRAM, "http2") as request:
+        request("/before")
+        with CaptureServer() as server:
+            request(" ".join(PATHS))
+            request("/last")
+            check_http(server, on_port(8080), ECHOES + echoes(["/last"]))
+
+
+@in_namespace
+def test_dig_over_udp_and_tcp():
+    with CaptureServer() as server, program(53, sys.executable, os.path.join(PROGRAMS, "dns_server.py")):
+        lookups = [("shop.test", "+notcp"), ("slow.test", "+notcp"), ("missing.test", "+notcp"), ("shop.test", "+tcp")]
+        for name, transport in lookups:
+            output_of("dig", "-r", "@127.0.0.1", "+tries=1", transport, name)
+        for side in both_sides(server, "dns_events", 4, on_port(53)):
+            names = [json.loads(row["req_body"])["queries"][0]["name"] for row in side]
+            check(names == [name for name, _ in lookups], side)
+            check([json.loads(row["resp_header"])["rcode"] for row in side] == [0, 0, 3, 0], side)
+            check(["192.0.2.7" in row["resp_body"] for row in side] == [True, True, False, True], side)
+            check_latency(server, side[1], 200)
+        shown = server.pxl(name="dns_data")
+        summary = [(row["name"], row["requests"], row["error_rate"]) for row in shown["dns_names"]]
+        check_same(summary, [("shop.test", 2, 0), ("slow.test", 1, 0), ("missing.test", 1, 1)])
+        check([row["type"] for row in shown["dns_data"]] == ["A"] * 4, shown)
+
+
+@in_namespace
+def test_kcat_against_the_kafka_port_of_another_belfry():
+    produce, fetch = 0, 1
+    with CaptureServer() as server, Server(env={"BELFRY_KAFKA__LISTEN": "127.0.0.1:9092"}):
+        kcat = ["kcat", "-b", "127.0.0.1:9092", "-t", "orders", "-p", "0"]
+        for record in ("first", "second", "third"):
+            output_of(*kcat, "-P", input=record)
+        check(output_of(*kcat, "-C", "-e", "-o", "0").split() == ["first", "second", "third"], "other records")
+        for side in both_sides(server, "kafka_events.beta", 3, f"df.req_cmd == {produce}"):
+            topics = [json.loads(row["resp"])["topics"][0] for row in side]
+            offsets = [(topic["name"], topic["partitions"][0]["base_offset"]) for topic in topics]
+            check(offsets == [("orders", 0), ("orders", 1), ("orders", 2)], side)
+            for row in side:
+                check_latency(server, row)
+        first_fetch = f"""df.req_cmd == {fetch} and px.contains(df.req_body, '"fetch_offset":0')"""
+        for (row,) in both_sides(server, "kafka_events.beta", 1, first_fetch):
+            check(row["client_id"] == "rdkafka" and "orders" in row["req_body"], row)
+
+
+@in_namespace
+def test_openssl_plaintext_of_the_selected_processes_only():
+    with nginx(), python_server(), CaptureServer("capture.tls_processes=nginx") as server:
+        wait_for_uprobes(server, lambda: curl("https://127.0.0.1/warmup"))
+        for version in ("--http1.1", "--http2"):
+            curl(version, *urls("https://127.0.0.1"))
+        rows = server.exactly(8, "http_events", f"{on_port(443)} and df.req_path != '/warmup'")
+        check_same([(row["req_path"], row["resp_status"], row["resp_body"]) for row in rows], ECHOES * 2)
+        check_same(
+            [(row["program"], row["encrypted"], row["major_version"]) for row in rows],
+            [("nginx", True, 1), ("nginx", True, 2)] * 4,
+        )
+
+
+@in_namespace
+def test_openssl_plaintext_on_both_sides():
+    def get(*paths):
+        connection = http.client.HTTPSConnection("127.0.0.1", 8080, context=ssl._create_unverified_context())
+        return [connection.request("GET", path) or connection.getresponse().read() for path in paths]
+
+    with open("/proc/self/comm") as own_name:
+        selected = f"capture.tls_processes=node,{own_name.read().strip()}"
+    with certificate_directory() as directory, node_server("https", directory), CaptureServer(selected) as server:
+        wait_for_uprobes(server, lambda: get("/warmup"))
+        with concurrent.futures.ThreadPoolExecutor(4) as threads:
+            list(threads.map(lambda _: get(*PATHS), range(4)))
+        for side in check_http(server, f"{on_port(8080)} and df.req_path != '/warmup'", ECHOES * 4):
+            check(all(row["encrypted"] for row in side), side)
+
+
+@in_namespace
+def test_shutdown_is_quick_with_many_tls_processes():
+    if tuple(map(int, os.uname().release.split(".")[:2])) < (6, 10):
+        raise Unavailable("this kernel detaches uprobes one at a time")
+    with nginx(workers=60), CaptureServer("capture.tls_processes=nginx") as server:
+        descriptors = f"/proc/{server.process.pid}/fd"
+        eventually(lambda: output_of("ls", "-l", descriptors).count("bpf_link") >= 61 * 9, "uprobes are attached", 60)
+        began = time.monotonic()
+        server.stop(60)
+        check(time.monotonic() - began < 8, f"the shutdown took {time.monotonic() - began:.1f} s")
