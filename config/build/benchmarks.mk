@@ -61,6 +61,13 @@ bench-pxl: deps $(SDKS)/duckdb/.installed
 	@+$(call build,release,build/release/bench-pxl)
 	@$(SDKS)/duckdb/bin/python tests/bench/peers/pxl.py build/release/bench-pxl
 
+## bench-capture: the CPU cost, drops, peak memory and script latency of eBPF capture, in a network namespace (ARGS="--rounds 5")
+.PHONY: bench-capture
+build/bench/capture-load: tests/bench/capture/load.cpp
+	@mkdir -p $(@D) && g++ -O2 -std=c++20 $< -o $@
+bench-capture: release build/bench/capture-load
+	@BELFRY=build/release/belfry python3 tests/bench/capture/run.py $(ARGS)
+
 ## bench: every speed and size that docs/internals/performance.md quotes; B=name for one of them
 .PHONY: bench
 bench: deps
