@@ -32,7 +32,7 @@ inline CounterFamily blobs_dropped("belfry_forward_blobs_dropped_total",
 inline CounterFamily requests_retried("belfry_forward_retries_total", "Requests that were retried.", {"destination"});
 inline CounterFamily records_given_up(
     "belfry_forward_records_given_up_total",
-    "WAL records dropped before they could be forwarded (forward.keep_bytes, forward.keep, or a full disk).",
+    "WAL records dropped before they could be forwarded (forward.keep_bytes, forward.keep).",
     {"destination"});
 
 struct ItemCounters {

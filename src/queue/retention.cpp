@@ -87,13 +87,7 @@ bool Queue::Impl::is_kept(const LogPart& part, uint64_t newer_bytes, Cheap cheap
     if (is_held_for_cluster(part, newer_bytes)) return true;
     const int64_t now_ms = clock.settled_ms();
     const bool low = disk_guard != DiskGuard::ok;
-    uint64_t lag_bytes_max = config.log_bytes_max / 2;  // appends must not be refused for what only a laggard needs
-    if (disk_guard == DiskGuard::full) {
-        // Laggards lose only enough for writes to resume, and nothing if the whole log is too small for that.
-        const uint64_t required = required_free_bytes(config, disk);
-        const uint64_t missing = required - std::min(required, disk.free_bytes) + 1;
-        if (missing <= log_used_bytes) lag_bytes_max = std::min(lag_bytes_max, log_used_bytes - missing);
-    }
+    const uint64_t lag_bytes_max = config.log_bytes_max / 2;  // a lagging consumer must not exhaust the WAL size limit
     for (const auto& [id, end] : part.end_offsets) {
         const auto at = places.find(id);
         if (at == places.end() || at->second == groups_place) continue;  // the log's own; written anew
@@ -155,7 +149,6 @@ void Queue::Impl::retire(const std::vector<LogPart>& parts) {
     bool end_last = false;
     bool renew = false;  // positions of groups would go
     uint64_t below = 0;
-    std::set<std::string> losers;  // consumers that lose records to a full disk
     {
         const std::lock_guard lock(mutex);
         if (!retention_on) return;
@@ -164,14 +157,6 @@ void Queue::Impl::retire(const std::vector<LogPart>& parts) {
             if (is_kept(part, newer_bytes, Cheap::count)) break;
             below = part.end_index;
             newer_bytes -= part.used_bytes;
-            if (disk_guard != DiskGuard::full) continue;
-            for (const auto& [id, end] : part.end_offsets) {
-                const auto at = places.find(id);
-                if (at == places.end() || (&part == &parts.back() && part.used_bytes <= config.trim_bytes)) continue;
-                for (const auto& consumer : partitions[at->second].consumers)
-                    if (consumer->options.keep_bytes > 0 && consumer->stored < end)
-                        losers.insert(consumer->options.name);
-            }
         }
         const LogPart& last = parts.back();
         // All of the last part may go; or a store has just flushed most of it, so that ending it now lets it go at the next
@@ -191,8 +176,6 @@ void Queue::Impl::retire(const std::vector<LogPart>& parts) {
     if (done.ok() && renew) done = renew_groups();
     if (done.ok()) done = log->forget_below(below);
     if (!done.ok()) log_warn("queue", "retention failed; retrying later", {{"error", done.error().message}});
-    for (const std::string& name : losers)
-        log_error("queue", "disk is full; deleting the oldest records of a lagging consumer", {{"consumer", name}});
     if (shared == nullptr) return;
     std::vector<LogPart> held = below > 0 ? log->parts() : std::vector<LogPart>();
     std::erase_if(held, [&](const LogPart& part) { return part.end_index > below; });

@@ -516,7 +516,7 @@ TEST_CASE("a full disk refuses writers before the file system does") {
     put(*q, Topic::metrics, "x");
 }
 
-TEST_CASE("a lagging consumer loses records to a full disk only as far as that lets writes resume") {
+TEST_CASE("a full disk rejects writes and keeps the records of a lagging consumer until it catches up") {
     constexpr uint64_t CAPACITY = 16 << 20;
     Bench b;
     b.files.set_capacity_bytes(CAPACITY);
@@ -537,14 +537,21 @@ TEST_CASE("a lagging consumer loses records to a full disk only as far as that l
     leave_free(CAPACITY / 10);
     CHECK(q->snapshot().disk_guard == DiskGuard::low);
     CHECK(q->begin_offset(0) == 0);
-    leave_free(CAPACITY / 200);  // deleting the whole log would not help
-    CHECK(q->snapshot().disk_guard == DiskGuard::full);
-    CHECK(q->begin_offset(0) == 0);
-    leave_free(CAPACITY / 20 - 100'000);
+    for (const uint64_t free_bytes : {CAPACITY / 200, CAPACITY / 20 - 100'000}) {
+        leave_free(free_bytes);
+        q->housekeep_now();
+        CHECK(q->snapshot().disk_guard == DiskGuard::full);
+        REQUIRE(q->begin_offset(0) == 0);
+        const auto rejected = q->append(Topic::metrics, "x");
+        REQUIRE_FALSE(rejected.ok());
+        CHECK(rejected.error().code == Code::try_again);
+    }
+    CHECK(drain(*lagging).size() == 100);
+    lagging->stored_up_to(100);
+    q->housekeep_now();
     q->housekeep_now();
     CHECK(q->snapshot().disk_guard == DiskGuard::low);
-    CHECK(q->begin_offset(0) > 0);
-    CHECK(q->begin_offset(0) < 60);
+    put(*q, Topic::metrics, "x");
 }
 
 TEST_CASE("a burst between two periodic disk checks does not use up the disk reserve") {

@@ -278,14 +278,24 @@ std::string unreachable_nodes(const ClusterHealth& cluster) {
     return out.empty() ? out : out + ".";
 }
 
+/// Includes the other errors, because one of them may be the cause, such as an undelivered forwarding buffer.
+std::string describe_full_disk(const StatusFacts& facts) {
+    std::string out = "The disk is full: new data is rejected until space is freed.";
+    for (const ProblemFacts& problem : facts.problems) {
+        const bool is_redundant =
+            problem.sentence.ends_with("disk is full.") || out.find(problem.sentence) != std::string::npos;
+        if (problem.is_error && !is_redundant) out += " " + problem.sentence;
+    }
+    return out;
+}
+
 Judgement judge_this_node(const StatusFacts& facts) {
     for (const ConsumerFacts& c : facts.consumers) {
         if (c.state == ConsumerState::stopped)
             return {"error",
                     fmt::format("The {} has stopped: {}.", c.title, c.error.empty() ? "see the server log" : c.error)};
     }
-    if (facts.disk.guard == DiskGuard::full)
-        return {"error", "The disk is full: new data is rejected until space is freed."};
+    if (facts.disk.guard == DiskGuard::full) return {"error", describe_full_disk(facts)};
     for (const StoreFacts& s : facts.stores) {
         if (s.damaged > 0)
             return {"error", fmt::format("{}: {} {} corrupt and cannot be read; everything else is available.", s.title,

@@ -5,6 +5,9 @@
 namespace belfry::app {
 namespace {
 
+constexpr std::string_view BUFFER_IS_KEPT =
+    "The forwarding buffer is kept, and its disk space is freed when the destination accepts the data.";
+
 /// Every tenant sees this, so the URL and the response body appear only in the consumer's error.
 std::optional<api::ProblemFacts> problem_of(const forward::DestinationStatus& d, std::string_view title) {
     const bool is_discarding =
@@ -60,12 +63,14 @@ void ForwardComponent::add_status(api::StatusFacts& out) const {
     for (const forward::DestinationStatus& d : forwarder_->status()) {
         std::string text = d.trouble.empty() ? "" : fmt::format("{}: {}", d.url, d.trouble);
         if (d.records_given_up > 0)
-            text += fmt::format("{}{} records dropped (forward.keep_bytes, forward.keep, or a full disk)",
-                                text.empty() ? "" : "; ", d.records_given_up);
+            text += fmt::format("{}{} records dropped (forward.keep_bytes, forward.keep)", text.empty() ? "" : "; ",
+                                d.records_given_up);
         for (api::ConsumerFacts& consumer : out.consumers) {
             if (consumer.id != d.consumer) continue;
             consumer.error = text;
             if (auto problem = problem_of(d, consumer.title)) out.problems.push_back(*std::move(problem));
+            if (out.disk.guard == api::DiskGuard::full && consumer.position < consumer.end)
+                out.problems.push_back({true, std::string(BUFFER_IS_KEPT)});
         }
     }
 }

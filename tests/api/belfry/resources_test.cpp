@@ -118,6 +118,11 @@ TEST_CASE("the judgement is the worst that is true") {
     CHECK(judge(facts).state == "warn");
     facts.disk.guard = api::DiskGuard::full;
     CHECK(judge(facts).state == "error");
+    facts.problems = {{true, "The buffer is kept."},
+                      {true, "The buffer is kept."},
+                      {false, "A warning."},
+                      {true, "Topics reject all producers: the disk is full."}};
+    CHECK(judge(facts).sentence == "The disk is full: new data is rejected until space is freed. The buffer is kept.");
     facts.consumers[0].state = api::ConsumerState::stopped;
     facts.consumers[0].error = "bad crc";
     CHECK(judge(facts).sentence == "The metric store has stopped: bad crc.");
