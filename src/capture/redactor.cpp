@@ -36,6 +36,14 @@ size_t after_blanks(std::string_view json, size_t at) {
     return at;
 }
 
+/// Removes trailing whitespace, and then `last` if the text ends with it.
+bool strip_last(std::string_view& json, char last) {
+    json = json.substr(0, json.find_last_not_of(" \t\r\n") + 1);
+    if (!json.ends_with(last)) return false;
+    json.remove_suffix(1);
+    return true;
+}
+
 /// Decodes the content of a JSON string, which may be truncated. Unpaired surrogates become invalid UTF-8.
 std::string unescape(std::string_view content) {
     constexpr std::string_view LETTERS = "bfnrt";
@@ -121,7 +129,10 @@ class Redactor::JsonPass {
     void read_separator(char c) {
         ++at_;
         if (c == '{' || c == '[') ++depth_;
-        if (c == '}' || c == ']') --depth_;
+        if (c == '}' || c == ']') {
+            --depth_;
+            follows_secret_name_ = false;
+        }
         if (secret_depth_ && (depth_ < *secret_depth_ || (c == ',' && depth_ == *secret_depth_))) secret_depth_.reset();
     }
 
@@ -132,7 +143,7 @@ class Redactor::JsonPass {
         const std::string_view content = rest.substr(1, close - 1);
         const size_t next = after_blanks(rest, token.size());
         const bool is_key = next < rest.size() && rest[next] == ':';
-        const bool is_secret = !is_key && (std::exchange(follows_secret_option_, false) || secret_depth_);
+        const bool is_secret = !is_key && (std::exchange(follows_secret_name_, false) || secret_depth_);
         if (is_secret) {
             if (!content.empty() && token != REDACTED_JSON) replace_secret(token);
         } else if (ingest::may_contain_secret(content) || has_truncation_marker(content)) {
@@ -146,7 +157,8 @@ class Redactor::JsonPass {
         if (is_key && json_.substr(at_ + token.size() + 1).starts_with(REDACTED_JSON)) return;  // by the parser
         const std::string text = to_valid_utf8(unescape(content));
         if (is_key && !secret_depth_ && rules_.secrets.names_secret(text)) secret_depth_ = depth_;
-        if (!is_key && text.starts_with('-')) follows_secret_option_ = rules_.secrets.names_secret(text);
+        if (!is_key && (text.starts_with('-') || is_pair_name(token)))
+            follows_secret_name_ = rules_.secrets.names_secret(text);
 
         std::optional<std::string> clean = rules_.secrets.scrub(text, key_);
         const bool is_closed = token.size() == content.size() + 2;
@@ -156,6 +168,16 @@ class Redactor::JsonPass {
         std::string quoted;
         append_json_string(quoted, *clean);
         replace(token, quoted);
+    }
+
+    /// Whether the current string is the name in [["name", "x"]] or {"name": "name", "value": "x"}.
+    [[nodiscard]] bool is_pair_name(std::string_view token) const {
+        std::string_view before = json_.substr(0, at_);
+        if (strip_last(before, '['))
+            return strip_last(before, '[') || (strip_last(before, ',') && strip_last(before, ']'));
+        const size_t comma = after_blanks(json_, at_ + token.size());
+        return (key_ == "name" || key_ == "key") && json_.substr(comma).starts_with(',') &&
+               json_.substr(after_blanks(json_, comma + 1)).starts_with(R"("value")");
     }
 
     bool read_word() {
@@ -191,7 +213,7 @@ class Redactor::JsonPass {
     std::string_view key_;
     int64_t depth_ = 0;
     std::optional<int64_t> secret_depth_;  // of the member whose values are all secret
-    bool follows_secret_option_ = false;   // as in ["--password", "x"]
+    bool follows_secret_name_ = false;     // as in ["--password", "x"] and [["cookie", "x"]]
 };
 
 Redactor::Redactor() {

@@ -1,9 +1,12 @@
 #include "ingest/traces/named_secrets.h"
 
+#include <algorithm>
+
 namespace belfry::ingest {
 namespace {
 
 constexpr size_t SCRUBBED_BYTES_MAX = 256ULL << 20;
+constexpr size_t STATEMENT_NAME_BYTES_MIN = std::string_view("db.statement").size();
 
 struct FormText {
     /// WORDS stands for SECRET_WORDS, NAME for names that end with one of them, and for "token". Of the groups only the value is
@@ -20,6 +23,14 @@ constexpr FormText FORMS[] = {
     {R"re(((?:'NAME'\s*(?::|=>)|\(b?'NAME',)\s*[bu]?')(?:[^'\\]|\\.)+)re", "$1[token]"},
     {R"re(('NAME'\s*(?::|=>)\s*")(?:[^"\\]|\\.)+)re", "$1[token]"},
     {R"re(('NAME'\s*:\s*)\[[^\]]+\])re", "$1'[token]'"},
+    // Name-value pairs. A lone ["password","email"] is more likely a list of field names.
+    {R"re((PAIR"NAME"\s*,\s*(?:\[\s*)?b?")(?:[^"\\]|\\.)+)re", "$1[token]"},
+    {R"re((PAIR'NAME'\s*,\s*(?:\[\s*)?b?')(?:[^'\\]|\\.)+)re", "$1[token]"},
+    {R"re((PAIR\\"NAME\\"\s*,\s*(?:\[\s*)?\\")(?:[^"\\]|\\\\(?:\\["\\]|[^"\\])|\\/)+)re", "$1[token]"},
+    {R"re(("(?:name|key)"\s*:\s*"NAME"\s*,\s*"value"\s*:\s*")(?:[^"\\]|\\.)+)re", "$1[token]"},
+    // A database statement as a field within the text.
+    {R"re((STATEMENT\\?"?\s*[:=]\s*\\?"(?:[^"]*?(?:\\n|; ?))??REDIS)UNMASKED(?:[^"\\]|\\.)*)re", "$1[token]"},
+    {R"re((STATEMENT'?\s*[:=]\s*'(?:[^']*?(?:\\n|; ?))??REDIS)UNMASKED(?:[^'\\]|\\.)*)re", "$1[token]"},
     {R"re((cookie ?: ?)(?:="\w[^"]*"|[^\s"'\\]|\\[^"']| )+)re", "$1[token]"},
     {R"re((authorization ?: ?)[a-z][\w-]* +(?:PARAMETER(?:, *PARAMETER)*|[^\s"',\\\]]+))re", "$1[token]"},
     {R"re(((?:[\w.-]*WORDSCOLOR(?:\]? *=> *| ?:[ \t]*| += +|\]?=)|\btokenCOLOR=)COLOR)VALUE)re", "$1[token]"},
@@ -45,8 +56,22 @@ constexpr std::string_view VALUE =
     R"re((?:"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|(?:\[[^\]"\n]*\]|[^\s"'&,;\\]|\\[^\s"'])+))re";
 constexpr std::string_view PARAMETER = R"re([\w-]+=(?:"\w[^"]*"|[^\s"',\\]+))re";
 constexpr std::string_view COLOR = R"((?:(?:\x1b|\\u001b)\[[0-9;]*m)*)";
+/// The start of a pair in a list of pairs: [[...], [...]], [(...), (...)] or Elixir's [{...}, {...}].
+constexpr std::string_view PAIR = R"((?:\[|[\])}]\s*,)\s*[\[({]\s*b?)";
+/// Names of attributes and log fields that hold a database statement, also nested: {"db": {"statement": ...}}.
+constexpr std::string_view STATEMENT =
+    R"re((?:db(?:[._]|"\s*:\s*\{[^{}]*")(?:statement|query[._]text)|redis[._]raw_command))re";
+/// A Redis command, up to its credentials. Each alternative needs a keyword in secret_prefilter.cpp.
+constexpr std::string_view REDIS =
+    R"re((?:(?:auth|(?:hello|migrate) [^\n]*? auth2?|config set (?:[^\n]*? )??(?:requirepass|masterauth)) +)re"
+    R"re(|acl setuser [^\n]*? [<>#!]))re";
+/// The start of arguments other than the placeholders of instrumentation: `? ?` and `[2 other arguments]`.
+constexpr std::string_view UNMASKED = R"re((?:;|[? ]*(?:[^?;\s\["'\\]|\\[^n"]|\[[0-9]*[^0-9 "'\\])))re";
+/// In a statement or a pipeline of them. A password can contain spaces and quotes, so the rest of the line is redacted.
+constexpr std::string_view REDIS_CREDENTIALS = R"re(((?:^ *|\n|; ?)REDIS)(?:\\?["']|UNMASKED)[^\r\n]*)re";
 constexpr std::string_view HINT =
-    R"(WORDS|\btoken["'\\=>:\x1b]|[<:]token\s|\bpwd|[?&;-]sig(?:nature)?=|://[^/\s@]*@|@(?:tcp|unix)\(|identified )";
+    R"(WORDS|\btoken["'\\=>:\x1b]|[<:]token\s|\bpwd|[?&;-]sig(?:nature)?=|://[^/\s@]*@|@(?:tcp|unix)\(|identified )"
+    R"(|STATEMENT.*(?:auth2?|requirepass|setuser) )";
 
 /// Anchored at the end, so RE2 reads the text backwards. The groups hold what precedes the secret.
 constexpr std::string_view TRUNCATED =
@@ -64,7 +89,8 @@ constexpr std::string_view TRUNCATED =
 Result<model::Pattern> make_pattern(std::string_view regex) {
     std::string out = "(?is)" + std::string(regex);
     constexpr std::pair<std::string_view, std::string_view> MEANINGS[] = {
-        {"NAME", NAME}, {"VALUE", VALUE}, {"PARAMETER", PARAMETER}, {"COLOR", COLOR}, {"WORDS", SECRET_WORDS}};
+        {"NAME", NAME},           {"VALUE", VALUE}, {"PARAMETER", PARAMETER}, {"COLOR", COLOR},       {"PAIR", PAIR},
+        {"STATEMENT", STATEMENT}, {"REDIS", REDIS}, {"UNMASKED", UNMASKED},   {"WORDS", SECRET_WORDS}};
     for (const auto& [word, meaning] : MEANINGS)
         for (size_t at = out.find(word); at != std::string::npos; at = out.find(word, at + meaning.size()))
             out.replace(at, word.size(), meaning);
@@ -74,21 +100,23 @@ Result<model::Pattern> make_pattern(std::string_view regex) {
 }  // namespace
 
 Result<NamedSecrets> NamedSecrets::make() {
-    NamedSecrets out(TRY(make_pattern(HINT)));
+    NamedSecrets out(TRY(make_pattern(HINT)), TRY(make_pattern("STATEMENT$")),
+                     {TRY(make_pattern(REDIS_CREDENTIALS)), "$1[token]"});
     for (const FormText& form : FORMS)
         out.forms_.push_back({TRY(make_pattern(form.regex)), form.replacement});
     return out;
 }
 
-std::optional<std::string> NamedSecrets::scrub(std::string_view text) const {
+std::optional<std::string> NamedSecrets::scrub(std::string_view text, std::string_view name) const {
     std::optional<std::string> out;
-    if (!hint_.found_in(text)) return out;
-    for (const Form& form : forms_) {
+    const auto apply = [&](const Form& form) {
         const std::string_view now = out ? std::string_view(*out) : text;
-        if (!form.pattern.found_in(now)) continue;
+        if (!form.pattern.found_in(now)) return;
         const Result<std::string> changed = form.pattern.replace_all(now, form.replacement, SCRUBBED_BYTES_MAX);
         out = changed.ok() ? *changed : "[token]";
-    }
+    };
+    if (name.size() >= STATEMENT_NAME_BYTES_MIN && statement_names_.found_in(name)) apply(redis_credentials_);
+    if (hint_.found_in(text)) std::for_each(forms_.begin(), forms_.end(), apply);
     if (out && *out == text) out.reset();  // it was redacted before
     return out;
 }

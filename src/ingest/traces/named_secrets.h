@@ -22,18 +22,24 @@ inline constexpr std::string_view SECRET_WORDS =
 class NamedSecrets {
   public:
     [[nodiscard]] static Result<NamedSecrets> make();
-    /// The text with `[token]` in their place, when it has some.
-    [[nodiscard]] std::optional<std::string> scrub(std::string_view text) const;
+    /// The text with `[token]` in their place, when it has some. If `name`, the text's attribute name, denotes a
+    /// database statement, the credentials of Redis commands are redacted too.
+    [[nodiscard]] std::optional<std::string> scrub(std::string_view text, std::string_view name) const;
 
   private:
     struct Form {
         model::Pattern pattern;
         std::string_view replacement;
     };
-    explicit NamedSecrets(model::Pattern hint) : hint_(std::move(hint)) {}
+    NamedSecrets(model::Pattern hint, model::Pattern statement_names, Form redis_credentials)
+        : hint_(std::move(hint)),
+          statement_names_(std::move(statement_names)),
+          redis_credentials_(std::move(redis_credentials)) {}
 
     model::Pattern hint_;  // most texts have none, and are read once
     std::vector<Form> forms_;
+    model::Pattern statement_names_;
+    Form redis_credentials_;
 };
 
 /// Finds a secret that the other rules miss because the text was truncated within it, possibly followed by "...".

@@ -16,7 +16,8 @@ constexpr std::string_view KEYWORDS[] = {"authorization", "cookie",      "passw"
                                          "token",         "pwd",         "sig=",   "signature=", "identified", "eyj",
                                          "bearer",        "basic",       "ghp_",   "gho_",       "ghu_",       "ghs_",
                                          "ghr_",          "github_pat_", "glpat-", "xox",        "akia",       "asia",
-                                         "aiza",          "sk-",         "k_live", "k_test",     "bf_"};
+                                         "aiza",          "sk-",         "k_live", "k_test",     "bf_",        "auth ",
+                                         "auth2 ",        "requirepass", "setuser"};
 constexpr size_t TRIGRAM_BYTES = 3;
 constexpr size_t CARD_DIGITS_MIN = 13;
 

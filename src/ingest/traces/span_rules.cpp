@@ -126,7 +126,7 @@ std::optional<std::string> SpanRules::scrub_plain(std::string_view text, std::st
             count(finder.kind);
         }
     if (!named_) return out;
-    if (std::optional<std::string> clean = named_->scrub(out ? std::string_view(*out) : text)) {
+    if (std::optional<std::string> clean = named_->scrub(out ? std::string_view(*out) : text, name)) {
         out = std::move(clean);
         count("token");
     }
@@ -252,6 +252,12 @@ class SpanRules::Run {
     }
 
     void scrub(model::Span& span, const Place& place) {
+        // Some tracers name a span after its statement, which is recognized only by its attribute name.
+        const auto attributes = batch_.attributes_of(span.attributes);
+        const auto source = std::find_if(attributes.begin(), attributes.end(), [&](const Attribute& one) {
+            return one.value.kind == ValueKind::text && one.value.text == span.name;
+        });
+        const std::string_view name_key = source == attributes.end() ? "" : source->key;
         scrub(span.attributes, place);
         for (uint32_t i = 0; i < span.events.count; ++i) {
             model::SpanEvent& event = batch_.events[span.events.begin + i];
@@ -265,12 +271,12 @@ class SpanRules::Run {
         }
         scrub(span.trace_state, place);
         scrub(span.status_message, place);
-        scrub(span.name, place);
+        scrub(span.name, place, name_key);
     }
 
-    void scrub(std::string_view& text, const Place& place) {
+    void scrub(std::string_view& text, const Place& place, std::string_view key = {}) {
         if (text.empty() || rules_.kept(place, "")) return;
-        std::optional<std::string> clean = rules_.scrub(text);
+        std::optional<std::string> clean = rules_.scrub(text, key);
         if (!clean) return;
         text = texts_.emplace_back(std::move(*clean));
         found(place, "");

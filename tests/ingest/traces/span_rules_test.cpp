@@ -227,3 +227,56 @@ TEST_CASE("secrets in attribute names are redacted, and the names stay distinct"
     const Changed broad({.secret_patterns = {"name"}}, span);
     CHECK(service_of(broad.batch, broad.span()) == "shop");
 }
+
+TEST_CASE("credentials of Redis commands are redacted in database statements") {
+    const SpanRules rules = SpanRules::make({.secrets = {"token"}}).value();
+    const std::pair<std::string_view, std::string_view> cases[] = {
+        {"AUTH kiwi", "AUTH [token]"},
+        {"auth ann kiwi fig", "auth [token]"},
+        {"AUTH ?kiwi", "AUTH [token]"},
+        {"HELLO 3 AUTH ann kiwi", "HELLO 3 AUTH [token]"},
+        {"MIGRATE db 6379 k 0 50 AUTH2 ann kiwi", "MIGRATE db 6379 k 0 50 AUTH2 [token]"},
+        {"CONFIG SET requirepass kiwi masterauth fig", "CONFIG SET requirepass [token]"},
+        {"ACL SETUSER ann on >kiwi ~*", "ACL SETUSER ann on >[token]"},
+        {"SELECT 1;AUTH kiwi", "SELECT 1;AUTH [token]"},
+        {"AUTH ? ?", "AUTH ? ?"},
+        {"AUTH [1 other arguments]", "AUTH [1 other arguments]"},
+        {"GET auth x", "GET auth x"},
+        {"SELECT auth FROM users", "SELECT auth FROM users"},
+    };
+    for (const auto& [text, clean] : cases) {
+        for (const char* name : {"db.statement", "db.query.text", "db_statement", "db_query_text", "redis.raw_command"})
+            CHECK(rules.scrub(text, name).value_or(std::string(text)) == clean);
+        for (const char* form : {R"({{"db.statement": "{}","n":1}})", R"({{"db":{{"type":"redis","statement":"{}"}}}})",
+                                 R"(db_query_text="{}" n=1)", "{{'db.statement': '{}'}}"}) {
+            const std::string line = fmt::format(fmt::runtime(form), text);
+            CHECK(rules.scrub(line).value_or(line) == fmt::format(fmt::runtime(form), clean));
+        }
+        CHECK_FALSE(rules.scrub(clean, "db.statement"));
+    }
+    CHECK(rules.scrub("PING\nAUTH \"a b\"\nGET k", "db.statement") == "PING\nAUTH [token]\nGET k");
+    CHECK_FALSE(rules.scrub("AUTH failed for ann"));
+
+    TaggedSpan span = span_with({{"db.query.text", "AUTH kiwi"}});
+    span.span.name = "AUTH kiwi";
+    const Changed got({.secrets = {"token"}}, span);
+    CHECK(got.attributes() == Texts{"db.query.text=AUTH [token]"});
+    CHECK(got.span().name == "AUTH [token]");
+}
+
+TEST_CASE("secrets in lists of name-value pairs are redacted") {
+    const SpanRules rules = SpanRules::make({.secrets = {"token"}}).value();
+    for (const char* form : {
+             R"([["authorization","{0}"],["cookie","{0}"],["host","a"],["X-Api-Key", "{0}"]])",
+             R"({{"msg":"[[\"authorization\",\"{0}\"],[\"host\",\"a\"]]"}})",
+             R"([["set-cookie",["{0}"]]])",
+             "[ [ 'host', 'a' ],\n  [ 'authorization', '{0}' ] ]",
+             "[[b'cookie', b'{0}']]",
+             R"([("host", "a"), ("authorization", "{0}")])",
+             R"([{{"authorization", "{0}"}}])",
+             R"([{{"name":"Authorization","value":"{0}"}}])",
+         })
+        CHECK(rules.scrub(fmt::format(fmt::runtime(form), "Token kiwi")).value_or("unchanged") ==
+              fmt::format(fmt::runtime(form), "[token]"));
+    CHECK_FALSE(rules.scrub(R"({"required":["password","email"]})"));
+}
