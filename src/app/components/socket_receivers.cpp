@@ -23,7 +23,7 @@ Status SocketReceiverComponent::listen() {
         statsd_sink = cluster::with_node_label(std::move(statsd_sink), shared_.server.node);
     statsd_ = TRY(ingest::statsd::StatsdReceiver::open(shared_.clock, shared_.config.statsd, std::move(statsd_sink),
                                                        shared_.receivers.add("statsd", "statsd", "")));
-    jaeger_ = TRY(ingest::jaeger::open_agent(shared_.config.jaeger, traces_.sink(),
+    jaeger_ = TRY(ingest::jaeger::open_agent(shared_.clock, shared_.config.jaeger, traces_.sink(),
                                              shared_.receivers.add("jaeger_agent", "Jaeger agent", "")));
     xray_ = TRY(ingest::xray::open_daemon(shared_.clock, shared_.config.xray, traces_.sink(),
                                           shared_.receivers.add("xray", "AWS X-Ray", "")));

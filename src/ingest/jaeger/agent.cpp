@@ -4,8 +4,12 @@
 
 namespace belfry::ingest::jaeger {
 
-Result<std::unique_ptr<DatagramReceiver>> open_agent(const JaegerConfig& config, SpanSink sink, ReceiverStats& stats) {
-    return DatagramReceiver::open({.section = "jaeger",
+Result<std::unique_ptr<DatagramReceiver>> open_agent(const Clock& clock,
+                                                     const JaegerConfig& config,
+                                                     SpanSink sink,
+                                                     ReceiverStats& stats) {
+    return DatagramReceiver::open(clock,
+                                  {.section = "jaeger",
                                    .addresses = {config.listen, config.binary_listen},
                                    .waiting_bytes_max = config.waiting_bytes_max,
                                    .decode = &decode_call},

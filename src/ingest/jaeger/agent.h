@@ -8,7 +8,8 @@
 namespace belfry::ingest::jaeger {
 
 /// The UDP ports of Jaeger's agent, where its clients send unless they are told otherwise.
-[[nodiscard]] Result<std::unique_ptr<DatagramReceiver>> open_agent(const JaegerConfig& config,
+[[nodiscard]] Result<std::unique_ptr<DatagramReceiver>> open_agent(const Clock& clock,
+                                                                   const JaegerConfig& config,
                                                                    SpanSink sink,
                                                                    ReceiverStats& stats);
 

@@ -3,6 +3,7 @@
 #include "base/time_units.h"
 #include "codec/otlp_spans.h"
 #include "codec/span_record.h"
+#include "ingest/traces/clock_behind.h"
 #include "ingest/traces/span_truncation.h"
 #include "ingest/traces/stats.h"
 #include "model/span_parts.h"
@@ -144,8 +145,7 @@ Result<SpanOutcome> SpanWriter::write(std::string_view tenant, std::string messa
     SpanOutcome outcome = check(tenant, spans->batch, changed);
     const uint64_t ahead = outcome.by_reason[static_cast<size_t>(SpanRefusal::too_far_ahead)];
     if (outcome.accepted == 0 && ahead > 0 && ahead == outcome.refused && clock_.behind())
-        return make_error(Code::try_again,
-                          "the server's clock appears to be behind the span timestamps (span.future_max): retry later");
+        return Error{Code::try_again, std::string(SPAN_CLOCK_BEHIND)};
     if (outcome.accepted > 0) {
         std::deque<std::string> texts;
         const bool may_be_oversized = changed;

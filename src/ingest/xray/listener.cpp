@@ -42,6 +42,7 @@ Result<std::unique_ptr<DatagramReceiver>> open_daemon(const Clock& clock,
                                                       ReceiverStats& stats) {
     const auto parts = std::make_shared<WaitingParts>(clock);
     return DatagramReceiver::open(
+        clock,
         {.section = "xray",
          .addresses = {config.listen},
          .waiting_bytes_max = config.waiting_bytes_max,

@@ -26,7 +26,8 @@ struct Fixture {
     ingest::ReceiverStats stats{clock, "jaeger_agent_test", "Jaeger agent", ""};
     tests::RecordedSpans recorded;
     std::unique_ptr<ingest::DatagramReceiver> receiver =
-        ingest::jaeger::open_agent({.listen = "127.0.0.1:0", .binary_listen = ""}, recorded.sink(), stats).value();
+        ingest::jaeger::open_agent(clock, {.listen = "127.0.0.1:0", .binary_listen = ""}, recorded.sink(), stats)
+            .value();
 
     [[nodiscard]] const model::Span& span(std::string_view name) const {
         for (const model::Span& one : recorded.batch.spans)
