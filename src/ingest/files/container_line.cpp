@@ -38,6 +38,10 @@ ContainerLine ContainerLine::read(std::string_view line) {
     return has_time ? read_cri(line) : ContainerLine();
 }
 
+bool looks_like_container_log(std::string_view head) {
+    return head.starts_with(DOCKER_BEGIN) || !ContainerLine::read(head).stream.empty();
+}
+
 std::string join_container_lines(std::string_view lines) {
     size_t end = lines.find('\n');
     if (end == std::string_view::npos) return {};

@@ -15,6 +15,9 @@ struct ContainerLine {
     [[nodiscard]] static ContainerLine read(std::string_view line);
 };
 
+/// Whether a container runtime wrote the file that starts with these bytes.
+[[nodiscard]] bool looks_like_container_log(std::string_view head);
+
 /// Several such lines as one, with the time of the first; "" when it is one line, or none of a container.
 [[nodiscard]] std::string join_container_lines(std::string_view lines);
 

@@ -137,6 +137,7 @@ void FollowedFile::extend_fingerprint() {
         return;
     position_.begin_bytes = begin->size();
     position_.begin_hash = hash64(*begin);
+    is_container_log_ = looks_like_container_log(*begin);
 }
 
 Result<std::string> FollowedFile::bytes_at(uint64_t offset, size_t count) const {
@@ -243,6 +244,8 @@ void FollowedFile::find_charset() {
 
 int64_t FollowedFile::line_rest_ms(std::string_view unread) const {
     const bool has_lines = position_.offset > 0 || unread.find('\n') != std::string_view::npos;
+    // The rest of a partial line may be in the log's next file, which only a scan finds.
+    if (is_container_log_ && !is_listed && !is_deleted() && unread.ends_with('\n')) return ACTIVE_LINE_REST_MS;
     if (!is_listed || is_deleted() || unpacked_ || !has_lines || unread.size() >= PIECE_BYTES) return LINE_REST_MS;
     return is_buffered_ ? BUFFERED_LINE_REST_MS : ACTIVE_LINE_REST_MS;
 }

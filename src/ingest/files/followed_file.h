@@ -98,6 +98,7 @@ class FollowedFile {
     void wait_for_more();
 
     [[nodiscard]] bool is_compressed() const { return unpacked_ != nullptr; }
+    [[nodiscard]] bool is_container_log() const { return is_container_log_; }
     /// Why a compressed file ends before its end; told once.
     [[nodiscard]] std::optional<Error> take_damage() { return unpacked_ ? unpacked_->take_damage() : std::nullopt; }
 
@@ -162,6 +163,7 @@ class FollowedFile {
     bool saw_end_ = false;     // the last piece was all there is
     bool is_overdue_ = false;  // the last piece has been idle for LINE_REST_MS, but is not final
     bool is_stalled_ = false;
+    bool is_container_log_ = false;
     bool is_buffered_ = false;  // it last grew by a multiple of BUFFER_BYTES
     bool is_stuck_ = false;     // the last piece had no whole record, although the file goes on
 };

@@ -1,5 +1,6 @@
 #include "ingest/files/listener.h"
 
+#include "ingest/files/rotation_links.h"
 #include "ingest/files/stats.h"
 #include "ingest/http_answer.h"
 #include "ingest/logs/line_answer.h"
@@ -90,11 +91,14 @@ bool FileFollower::work() {
     const int64_t now_ms = parts_.clock.now_ms();
     const FileTracker::OpenFiles& files = tracker_.open_files();
     LineBuilder lines = parts_.sink.begin(model::DEFAULT_TENANT);
+    const RotationLinks links(files);
     uint64_t bytes = 0;
     auto at = files.lower_bound(next_);
     for (size_t left = files.size(); left > 0 && bytes < WRITE_BYTES_MAX; --left) {
         if (at == files.end()) at = files.begin();
-        if (take(*at->second, now_ms, lines)) bytes += taken_.back().bytes;
+        FollowedFile& file = *at->second;
+        if (!links.is_successor(file) && take(file, links.successor_of(file), now_ms, lines))
+            bytes += taken_.back().bytes;
         ++at;
     }
     next_ = at == files.end() ? FileId{} : at->first;
@@ -102,7 +106,24 @@ bool FileFollower::work() {
     return (bytes >= FollowedFile::PIECE_BYTES / 2 || (bytes > 0 && tracker_.has_waiting())) && !is_waiting_;
 }
 
-bool FileFollower::take(FollowedFile& file, int64_t now_ms, LineBuilder& to) {
+std::string FileFollower::complete_record(std::string_view tail, FollowedFile& successor, int64_t now_ms) {
+    const Result<FollowedFile::Piece> head = successor.read(now_ms);
+    tracker_.check(successor);
+    if (!head.ok() || head->bytes.empty()) return {};
+    const std::string both = std::string(tail) + head->bytes;
+    RecordCutter cutter(both, successor.form(), head->end);
+    if (std::string_view record; !cutter.next(record)) {
+        successor.wait_for_more();
+        return {};
+    }
+    if (cutter.position() > tail.size()) {
+        const std::string_view used = std::string_view(head->bytes).substr(0, cutter.position() - tail.size());
+        taken_.push_back({.file = &successor, .to = successor.position_after(used), .bytes = used.size()});
+    }
+    return both.substr(0, cutter.position());
+}
+
+bool FileFollower::take(FollowedFile& file, FollowedFile* successor, int64_t now_ms, LineBuilder& to) {
     if (waits(file)) return false;
     Result<FollowedFile::Piece> piece = file.read(now_ms);
     tracker_.check(file);
@@ -119,10 +140,19 @@ bool FileFollower::take(FollowedFile& file, int64_t now_ms, LineBuilder& to) {
                        .is_history = piece->is_old && tracker_.has_history(file)},
                       clock_, to);
     uint64_t lines = 0;
-    const size_t consumed = read_records(bytes, file.form(), piece->end, to, [&](std::string_view text) {
+    const auto add = [&](std::string_view text) {
         ++lines;
         if (!mapper.add(text)) lines_too_old.add();
-    });
+    };
+    End end = piece->end;
+    const bool is_finished =
+        successor != nullptr && end != End::goes_on && file.position().offset + bytes.size() >= file.size();
+    if (is_finished) end = bytes.ends_with('\n') ? End::resting : End::final;  // `resting` leaves a partial line
+    size_t consumed = read_records(bytes, file.form(), end, to, add);
+    if (consumed == 0 && is_finished) {
+        const std::string_view record = to.keep(complete_record(bytes, *successor, now_ms));
+        consumed = std::min(read_records(record, file.form(), End::final, to, add), bytes.size());
+    }
     if (consumed == 0) {
         file.wait_for_more();
         return false;

@@ -52,8 +52,10 @@ class FileFollower {
     };
     /// For the files before it, or for another one that is decompressed: each takes up to 70 MiB.
     [[nodiscard]] bool waits(FollowedFile& file);
-    /// False when nothing was taken.
-    bool take(FollowedFile& file, int64_t now_ms, LineBuilder& to);
+    /// False when nothing was taken. `successor` may be null; see `RotationLinks`.
+    bool take(FollowedFile& file, FollowedFile* successor, int64_t now_ms, LineBuilder& to);
+    /// Completes the record in `tail` by taking the start of `successor`. Empty if it is still incomplete.
+    [[nodiscard]] std::string complete_record(std::string_view tail, FollowedFile& successor, int64_t now_ms);
     void write(LineBuilder lines);
     /// Until it is done nothing is read.
     void finish_write();

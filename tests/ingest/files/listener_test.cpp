@@ -669,3 +669,58 @@ TEST_CASE("expired history that is unread at a restart is still skipped") {
     CHECK(f.texts().size() == 1);
     CHECK(f.positions->find("unread history").empty());
 }
+
+TEST_CASE("a partial container log line is joined across rotations, exactly once") {
+    const auto cri = [](const std::string& text, bool is_part) {
+        return fmt::format("2026-11-22T12:00:00Z stdout {} {}\n", is_part ? 'P' : 'F', text);
+    };
+    const auto docker = [](const std::string& text, bool is_part) {
+        return R"({"log":")" + text + (is_part ? "" : "\\n") + R"(","stream":"stdout","time":"2026-11-22T12:00:00Z"})" +
+               "\n";
+    };
+    for (const bool is_docker : {false, true}) {
+        const auto line = [&](const std::string& text) { return is_docker ? docker(text, false) : cri(text, false); };
+        const auto part = [&](const std::string& text) { return is_docker ? docker(text, true) : cri(text, true); };
+        for (const std::string mode : {"running", "slow writer", "killed each turn", "stopped", "compressed"}) {
+            CAPTURE(is_docker);
+            CAPTURE(mode);
+            Fixture f;
+            const auto work = [&](int turns) {
+                for (int i = 0; i < turns; ++i) {
+                    f.follower->work();
+                    f.clock.advance_ms(ingest::files::FileTracker::SCAN_MS);
+                    if (mode == "killed each turn") f.kill();
+                }
+            };
+            const bool is_stopped = mode == "stopped" || mode == "compressed";
+            const std::string suffix = mode == "compressed" ? ".gz" : "";
+            f.append("0.log", line("one") + part("t"));
+            work(2);
+            if (is_stopped) f.kill();
+            f.append("0.log", part("w"));
+            f.rotate("0.log", "0.log.20261122-120000" + suffix, 0);
+            if (mode == "slow writer") work(3);
+            f.clock.advance_ms(1'000);
+            f.append("0.log", line("o") + line("three") + part("fo"));
+            if (!is_stopped) work(4);
+            f.rotate("0.log", "0.log.20261122-120100" + suffix, 0);
+            f.clock.advance_ms(1'000);
+            f.append("0.log", line("ur") + line("five"));
+            if (is_stopped) f.clock.advance_ms(600'000);
+            work(8);
+            CHECK(f.texts() == Texts{"one", "two", "three", "four", "five"});
+        }
+    }
+}
+
+TEST_CASE("a partial container log line is stored if its rest never arrives") {
+    Fixture f;
+    f.append("0.log", "2026-11-22T12:00:00Z stdout P one\n");
+    f.follower->work();
+    f.rotate("0.log", "0.log.1", 0);
+    f.append("0.log", "");
+    f.read_all();
+    f.clock.advance_ms(ingest::files::FollowedFile::ACTIVE_LINE_REST_MS);
+    f.read_all();
+    CHECK(f.texts() == Texts{"one"});
+}
