@@ -17,6 +17,13 @@ std::string text_of(const JsonView& value) {
     return value.as_string().value_or(value.is_string() || value.is_null() ? "" : value.dump());
 }
 
+/// GELF specifies a syslog severity from 0 to 7. Clients also send it as "3" or 3.0.
+std::optional<uint32_t> severity_of(std::string_view level) {
+    if (level.ends_with(".0")) level.remove_suffix(2);
+    if (level.size() != 1 || level[0] < '0' || level[0] > '7') return std::nullopt;
+    return static_cast<uint32_t>(level[0] - '0');
+}
+
 }  // namespace
 
 Status decode(std::string_view json, std::string_view host, int64_t arrived_ns, LineBuilder& to) {
@@ -45,10 +52,12 @@ Status decode(std::string_view json, std::string_view host, int64_t arrived_ns, 
     const bool has_time = time_ns && *time_ns != 0 && to.takes(*time_ns);
     to.add(has_time ? *time_ns : arrived_ns, to.keep(std::move(text)));
     if (!has_time && !said.is_null()) to.add_label("timestamp", to.keep(text_of(said)));
-    if (const auto level = message.get("level").as_int(); level && *level >= 0 && *level < 8)
-        to.add_priority(static_cast<uint32_t>(*level), syslog::severity_name(static_cast<uint32_t>(*level)));
+    const std::string level = text_of(message.get("level"));
+    const std::optional<uint32_t> severity = severity_of(level);
+    if (severity) to.add_priority(*severity, syslog::severity_name(*severity));
     for (const model::Label& label : own)
         to.add_label(label.name, label.value);
+    if (!severity) to.add_label("level", to.keep(level));
     return {};
 }
 

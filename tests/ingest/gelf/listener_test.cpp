@@ -107,3 +107,25 @@ TEST_CASE("a line feed ends a GELF message on TCP, and bad values are repaired")
     CHECK(found[0].text == "caf\ufffd {");
     CHECK(found[1].text == "404");
 }
+
+TEST_CASE("a GELF level that is not an integer from 0 to 7 is kept") {
+    using Labels = std::map<std::string, std::string>;
+    const std::pair<std::string_view, Labels> cases[] = {
+        {R"("3")", {{"severity", "err"}, {"detected_level", "error"}}},
+        {"3.0", {{"severity", "err"}, {"detected_level", "error"}}},
+        {R"("error")", {{"level", "error"}, {"detected_level", "error"}}},
+        {R"("WARNING")", {{"level", "WARNING"}, {"detected_level", "warn"}}},
+        {"50", {{"level", "50"}, {"detected_level", "error"}}},
+        {R"("audit")", {{"level", "audit"}}},
+        {"null", {}},
+    };
+    for (const auto& [level, labels] : cases) {
+        const std::string json = fmt::format(R"({{"short_message":"a","level":{}}})", level);
+        CAPTURE(json);
+        tests::RecordedLines sink;
+        ingest::LineBuilder lines = sink.begin("default");
+        REQUIRE(ingest::gelf::decode(json, "10.0.0.7", 5, lines).ok());
+        REQUIRE(sink.write(std::move(lines)).ok());
+        CHECK(sink.lines.at(0).labels == labels);
+    }
+}
