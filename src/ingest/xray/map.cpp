@@ -1,5 +1,6 @@
 #include "ingest/xray/map.h"
 
+#include "base/number.h"
 #include "ingest/traces/json_value.h"
 #include "model/span_parts.h"
 
@@ -38,6 +39,13 @@ int64_t ns_of_seconds(double seconds) {
     return std::isfinite(seconds) && std::abs(seconds) < SECONDS_MAX ? std::llround(seconds * US_PER_S) * 1'000 : -1;
 }
 
+/// OpenTelemetry's HTTP semantic conventions leave the status of a server span unset for a 4xx response.
+bool is_client_error(const JsonView& segment) {
+    const JsonView status = segment.get("http").get("response").get("status");
+    const int64_t code = status.as_int().value_or(parse_int(status.as_string().value_or("")).value_or(0));
+    return code >= 400 && code < 500 && !segment.bool_or("fault", false);
+}
+
 class Mapper {
   public:
     Mapper(const model::TraceId& trace, uint32_t service, SpanBuilder& to)
@@ -74,7 +82,7 @@ class Mapper {
         if (from.has("user")) out.tags.push_back(text_attribute("user.id", to_.keep(from.string_or("user", ""))));
         if (from.has("origin"))
             out.tags.push_back(text_attribute("aws.xray.origin", to_.keep(from.string_or("origin", ""))));
-        add_outcome(from, out);
+        add_outcome(from, is_part, out);
         add_links(from, out);
 
         const model::SpanId id = out.span.span_id;
@@ -121,9 +129,10 @@ class Mapper {
         return to_.keep(std::move(out));
     }
 
-    void add_outcome(const JsonView& from, TaggedSpan& out) {
+    void add_outcome(const JsonView& from, bool is_subsegment, TaggedSpan& out) {
+        const bool is_failure = is_subsegment || !is_client_error(from);
         for (const std::string_view flag : {"error", "fault", "throttle"})
-            if (add_flag(from, flag, out.tags)) out.span.status = model::SpanStatus::error;
+            if (add_flag(from, flag, out.tags) && is_failure) out.span.status = model::SpanStatus::error;
         const JsonView exceptions = from.get("cause").get("exceptions");  // or a cause is the id of one told elsewhere
         for (size_t i = 0; i < exceptions.size(); ++i) {
             const JsonView one = exceptions.at(i);
@@ -132,7 +141,7 @@ class Mapper {
             event.attributes = {text_attribute("exception.type", to_.keep(one.string_or("type", ""))),
                                 text_attribute("exception.message", message),
                                 text_attribute("exception.stacktrace", stack_text(one.get("stack")))};
-            if (out.span.status_message.empty()) out.span.status_message = message;
+            if (is_failure && out.span.status_message.empty()) out.span.status_message = message;
             out.events.push_back(std::move(event));
         }
     }

@@ -24,7 +24,7 @@ namespace belfry::ingest::xray {
 ///   http, sql, user             OpenTelemetry's attributes for them; what it has none for: `aws.xray.<group>.<key>`
 ///   aws                         attributes `aws.<key>`
 ///   cause                       events `exception`
-///   error, fault, throttle      status error, and an attribute `aws.xray.<word>`
+///   error, fault, throttle      an attribute `aws.xray.<word>`; status error, except for a segment's 4xx response
 ///   precursor_ids, links        links
 void add_document(const JsonView& document, uint32_t service, SpanBuilder& to);
 

@@ -192,3 +192,27 @@ TEST_CASE("the error for an invalid X-Ray trace ID does not quote it") {
     CHECK(taken.error().message.starts_with("trace_id is not an X-Ray trace ID"));
     CHECK(taken.error().message.find("ann@") == std::string::npos);
 }
+
+TEST_CASE("a 4xx response is an error for an X-Ray subsegment, but not for a segment") {
+    const std::pair<std::string_view, bool> cases[] = {
+        {R"("error":true,"http":{"response":{"status":404}})", false},
+        {R"("error":true,"http":{"response":{"status":"404"}})", false},
+        {R"("error":true,"throttle":true,"http":{"response":{"status":429}})", false},
+        {R"("fault":true,"http":{"response":{"status":404}})", true},
+        {R"("fault":true,"http":{"response":{"status":500}})", true},
+        {R"("error":true,"http":{"response":{"status":200}})", true},
+        {R"("error":true)", true},
+    };
+    for (const auto& [outcome, segment_fails] : cases) {
+        const std::string members =
+            fmt::format(R"("id":"0000000000000001","name":"web",{0},"subsegments":[)"
+                        R"({{"id":"0000000000000002","name":"a","namespace":"remote","start_time":1000,{0}}}])",
+                        outcome);
+        CAPTURE(members);
+        Joined joined;
+        REQUIRE(joined.take(document(members)) == 2);
+        const model::SpanBatch& batch = joined.taken.back().batch();
+        CHECK((batch.spans[0].status == model::SpanStatus::error) == segment_fails);
+        CHECK(batch.spans[1].status == model::SpanStatus::error);
+    }
+}
