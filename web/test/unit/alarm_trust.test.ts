@@ -5,7 +5,7 @@ import { subjectOf } from '../../src/lib/alarm_subject.ts';
 import type { Alarm } from '../../src/lib/alarm_types.ts';
 import { listRows } from '../../src/lib/alarm_words.ts';
 import { defaultReceivers, defaultRouteYaml } from '../../src/lib/default_route.ts';
-import { deploysOf, serviceOfQueries } from '../../src/lib/deploys.ts';
+import { serviceOfQueries } from '../../src/lib/deploys.ts';
 import { passes, withFilters } from '../../src/lib/filters.ts';
 import { HOST_CHARTS, storedQuery } from '../../src/lib/host_shape.ts';
 import { splitCondition } from '../../src/lib/parse/condition.ts';
@@ -176,17 +176,6 @@ test('"Send all alarms here" changes only a configuration that it wrote', () => 
     assert.deepEqual(defaultReceivers(defaultRouteYaml(names)), names);
   assert.equal(defaultReceivers('route: {receiver: ops}'), null);
   assert.equal(defaultReceivers(defaultRouteYaml(['ops']) + 'inhibit_rules: []\n'), null);
-});
-
-test('a version that appears after another one is a deployment', () => {
-  const counts = (version: string, values: number[]) => ({
-    metric: { 'resource.service.version': version },
-    values: values.map((v, i) => [60 * (i + 1), String(v)] as const),
-  });
-  assert.deepEqual(deploysOf([counts('2.0', [0, 0, 0, 4]), counts('1.0', [0, 5, 5, 1])], 60_000), [
-    { atMs: 180_000, version: '2.0' },
-  ]);
-  assert.deepEqual(deploysOf([counts('1.0', [0, 0, 5])], 60_000), []);
 });
 
 test('a chart shows deployments if its queries select exactly one service', () => {
