@@ -302,6 +302,7 @@ Result<TopicPtr> Broker::make_topic(TopicInfo wanted) {
     const TopicPtr out = TRY(open_topic(wanted, nullptr));
     const std::lock_guard lock(mutex_);
     topics_[key_of(wanted)] = out;
+    apply_rejections();
     return out;
 }
 
@@ -338,6 +339,7 @@ Status Broker::change_topic(TopicInfo wanted) {
     const TopicPtr after = TRY(open_topic(wanted, before.get()));
     const std::lock_guard lock(mutex_);
     topics_[key_of(wanted)] = after;
+    apply_rejections();
     return {};
 }
 
@@ -363,6 +365,22 @@ Status Broker::delete_records(const Topic& topic, uint32_t partition, uint64_t o
     TRY(write(change));
     topic.partitions[partition]->set_begin(offset);
     return {};
+}
+
+void Broker::reject_tenants(std::set<std::string> tenants) {
+    const std::lock_guard lock(mutex_);
+    rejected_tenants_ = std::move(tenants);
+    apply_rejections();
+}
+
+void Broker::apply_rejections() {
+    std::set<journal::PartitionId> slots;
+    for (const std::string& tenant : rejected_tenants_)
+        for (auto at = topics_.lower_bound(std::pair(tenant, std::string()));
+             at != topics_.end() && at->first.first == tenant; ++at)
+            for (const auto& partition : at->second->partitions)
+                slots.insert(partition->slot_id());
+    queue_.reject_producers(std::move(slots));
 }
 
 // ---------------------------------------------------------------- groups, producers

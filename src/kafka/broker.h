@@ -83,6 +83,8 @@ class Broker {
     [[nodiscard]] Status remove_topic(std::string_view tenant, std::string_view name);
     /// Records before `offset` are gone.
     [[nodiscard]] Status delete_records(const Topic& topic, uint32_t partition, uint64_t offset);
+    /// Replaces the set of tenants whose producers are rejected, also in partitions that are created later.
+    void reject_tenants(std::set<std::string> tenants);
 
     using Offsets = std::map<PartitionKey, SavedOffset>;
     [[nodiscard]] Status save_offsets(const GroupKey& group, const Offsets& offsets);
@@ -124,6 +126,8 @@ class Broker {
     [[nodiscard]] Result<TopicPtr> open_topic(const TopicInfo& info, const Topic* before);
     /// `compacted_place` under the lock.
     [[nodiscard]] std::shared_ptr<CompactedPlace> place_of(PartitionKey key);
+    /// Tells the queue the partitions of `rejected_tenants_`. Under the lock, together with each change of `topics_`.
+    void apply_rejections();
     /// Null when none has that name. Under the lock.
     [[nodiscard]] TopicPtr find_own(std::string_view tenant, std::string_view name) const;
     [[nodiscard]] Result<TopicPtr> make_at_leader(TopicInfo wanted);
@@ -180,6 +184,7 @@ class Broker {
     mutable std::mutex mutex_;                 // guards what follows, and the order of changes in the log
     State state_;
     Topics topics_;
+    std::set<std::string> rejected_tenants_;
     std::map<PartitionKey, std::shared_ptr<CompactedPlace>> compacted_;
     std::vector<OwnTopic> own_;
     mutable Topics own_topics_;      // as they were asked for

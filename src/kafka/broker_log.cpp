@@ -105,6 +105,7 @@ Status Broker::open_topics(bool all) {
     {
         const std::lock_guard lock(mutex_);
         topics_ = std::move(now);
+        apply_rejections();
         topics_moved_ = missing;
         topics_doubtful_ = false;
     }

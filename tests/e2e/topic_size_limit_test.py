@@ -71,6 +71,10 @@ def test_one_tenant_cannot_fill_bytes_max():
         check(b"their share of kafka.bytes_max" in call("shop")[1], "the error does not name the limit")
         check(s.counter("belfry_queue_refused_total", reason="tenant_size") >= 2, "rejections are not counted")
         wait("the log names the tenant", lambda: any("tenant=shop" in line for line in s.output))
+        for day in range(3):
+            check(
+                call("shop", path=f"topics/day{day}/records")[0] == 503, "accepted in a topic that it has just created"
+            )
         check(call("bank")[0] == call("default")[0] == 200, "other tenants are rejected")
         check(call("shop", "DELETE", "topics/a", None)[0] == 204, "the topic is not deleted")
         wait("the tenant is accepted again", lambda: call("shop")[0] == 200)

@@ -133,3 +133,20 @@ TEST_CASE("a topic that exceeds the log's partition limit is not saved, and does
     CHECK(broker->find("default", "a")->partitions.size() == 1);
     CHECK(broker->find("default", "b") == nullptr);
 }
+
+TEST_CASE("a rejected tenant is also rejected in the topics and partitions that it adds") {
+    KafkaBroker b;
+    const auto produce = [](Partition& partition) {
+        return tests::send(partition, tests::batch_of(-1, -1, -1, 1)).first;
+    };
+    b.broker->reject_tenants({"shop"});
+    TopicInfo info = b.broker->find_or_make("shop", "a").value()->info;
+    CHECK(produce(*b.broker->find("shop", "a")->partitions[0]) == Fault::not_enough_replicas);
+    ++info.partitions;
+    REQUIRE(b.broker->change_topic(info).ok());
+    const TopicPtr grown = b.broker->find("shop", "a");
+    CHECK(produce(*grown->partitions.back()) == Fault::not_enough_replicas);
+    CHECK(produce(*b.topic("a")->partitions[0]) == Fault::none);
+    b.broker->reject_tenants({});
+    CHECK(produce(*grown->partitions.back()) == Fault::none);
+}

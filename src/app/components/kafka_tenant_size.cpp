@@ -12,7 +12,6 @@ void KafkaTenantSize::tick() {
     if (config.retention_bytes > 0) return;  // eviction shrinks the largest topics instead
     queue::SharedUse use{.total = queue_.log_use().used_bytes, .limit = config.bytes_max};
     std::set<std::string> tenants;
-    std::set<journal::PartitionId> partitions;
     if (use.is_in_reserve()) {
         const Result<std::vector<uint64_t>> live = queue_.live_bytes();
         if (!live.ok()) return;  // the last decision stands until the next tick
@@ -25,19 +24,17 @@ void KafkaTenantSize::tick() {
                 bytes[topic->info.tenant] += size;
                 use.total += size;
             }
-        for (const kafka::TopicPtr& topic : topics) {
-            const std::string& tenant = topic->info.tenant;
-            use.own = bytes[tenant];
+        for (const auto& [tenant, own] : bytes) {
+            use.own = own;
             if (!use.rejects(tenant)) continue;
-            for (const auto& partition : topic->partitions)
-                partitions.insert(partition->slot_id());
-            if (tenants.insert(tenant).second && !rejected_.contains(tenant))
+            tenants.insert(tenant);
+            if (!rejected_.contains(tenant))
                 log_error("kafka", "rejecting the producers of a tenant that exceeds its share of kafka.bytes_max",
                           {{"tenant", tenant}, {"bytes", use.own}});
         }
     }
-    rejected_ = std::move(tenants);
-    queue_.reject_producers(std::move(partitions));
+    rejected_ = tenants;
+    broker_.reject_tenants(std::move(tenants));
 }
 
 }  // namespace belfry::app

@@ -11,12 +11,12 @@ namespace belfry::app {
 class KafkaTenantSize {
   public:
     /// Both outlive it.
-    KafkaTenantSize(const kafka::Broker& broker, queue::Queue& queue) : broker_(broker), queue_(queue) {}
+    KafkaTenantSize(kafka::Broker& broker, queue::Queue& queue) : broker_(broker), queue_(queue) {}
 
     void tick();
 
   private:
-    const kafka::Broker& broker_;
+    kafka::Broker& broker_;
     queue::Queue& queue_;
     std::set<std::string> rejected_;  // tenants
 };
