@@ -10,7 +10,7 @@ Keys<HttpConfig> http_keys() {
     return {
         count_key("http.workers", "threads", {0, 1024}, &HttpConfig::workers,
                   "Number of request worker threads; 0 uses twice the number of cores plus 2, at least 6. With more "
-                  "than 4, queries leave 2 of them free."),
+                  "than 4, one tenant's queries leave 2 of them free."),
         count_key("http.queue_max", "requests", {1, 1'000'000}, &HttpConfig::queue_max,
                   "Maximum requests queued for a worker; further requests get 503."),
         count_key("http.connections_max", "connections", {16, 1'000'000}, &HttpConfig::connections_max,

@@ -67,6 +67,10 @@ Response needs_login(std::string_view message) {
     return out;
 }
 
+Response refuse_shed_query() {
+    return refuse("queue_full", 503, "unavailable", "too many queries are waiting (http.queue_max); try again");
+}
+
 bool is_cross_site(const Job& job, const Request& request) {
     const std::string_view origin = request.header("origin");
     const std::string_view site = request.header("sec-fetch-site");
@@ -113,6 +117,19 @@ bool is_tenant_name(std::string_view text) {
     });
 }
 
+std::string Dispatcher::tenant_of(const Job& job) const {
+    if (const auto* live = job.more.target<LiveBody>()) return live->tenant;
+    if (job.deferred) return job.deferred->request.identity.tenant;
+    Request request;
+    request.headers = job.head.headers;
+    request.remote_address = job.peer_host;
+    request.identity.loopback = is_from_here(job, request);
+    const Result<Identity> identity = parts_.authenticator.authenticate(request);
+    if (!identity.ok()) return "";
+    const std::string_view named = request.header("x-scope-orgid");
+    return identity->tenant_bound || !is_tenant_name(named) ? identity->tenant : std::string(named);
+}
+
 Response Dispatcher::answer(Job& job) const {
     if (job.upload && job.upload->body) return take_part(job);
     if (job.deferred) return resume(job);
@@ -152,6 +169,7 @@ Response Dispatcher::finish(const Job& job,
 }
 
 Response Dispatcher::run(Job& job, Request& request, std::string* route_label) const {
+    if (job.is_shed) return refuse_shed_query();
     if (auto refused = check_origin(job, request)) return *std::move(refused);
     if (auto preflight = preflight_response(parts_.router, job.entrance->path_prefix, request)) {
         *route_label = "preflight";
@@ -214,6 +232,7 @@ Response Dispatcher::attempt(Job& job, Request& request, const Route& route, int
         offer->socket->set_access_check(
             [this, request, access = route.access] { return is_still_allowed(request, access); });
     if (auto* live = response.more.target<LiveBody>()) {
+        live->tenant = request.identity.tenant;
         live->disconnected = request.disconnected;
         live->is_still_allowed = [this, request, access = route.access] { return is_still_allowed(request, access); };
     }
@@ -231,6 +250,8 @@ Response Dispatcher::resume(Job& job) const {
     Response response;
     if (job.disconnected && job.disconnected->load(std::memory_order_relaxed))
         response = error_response(503, "unavailable", "the client closed the connection while its request was waiting");
+    else if (job.is_shed)
+        response = refuse_shed_query();
     else if (route.access != Access::open && !is_still_allowed(request, route.access))
         response = needs_login("the credential was revoked while the request was waiting");
     else

@@ -27,6 +27,8 @@ class Dispatcher {
 
     /// The whole answer to a job, framed: takes its body.
     [[nodiscard]] Response answer(Job& job) const;
+    /// The tenant that a job is scheduled for; "" if its credential is invalid. Only `answer` checks permissions.
+    [[nodiscard]] std::string tenant_of(const Job& job) const;
 
   private:
     [[nodiscard]] Response run(Job& job, Request& request, std::string* route_label) const;

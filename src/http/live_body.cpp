@@ -7,7 +7,8 @@ std::optional<Error> abort_reason(const LiveBody& body, const Job& job, bool dra
     if (job.connection.expired() || (body.disconnected && body.disconnected->load(std::memory_order_relaxed)))
         return make_error(Code::unavailable, "the client closed the connection");
     if (draining) return make_error(Code::unavailable, "the server is shutting down");
-    if (job.last_attempt) return make_error(Code::unavailable, "too many requests are waiting (http.queue_max)");
+    if (job.last_attempt || job.is_shed)
+        return make_error(Code::unavailable, "too many requests are waiting (http.queue_max)");
     if (body.is_still_allowed && !body.is_still_allowed())
         return make_error(Code::invalid, "the credential has expired, or its permissions were revoked");
     return std::nullopt;

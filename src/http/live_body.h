@@ -22,6 +22,7 @@ struct LiveBody {
     int64_t idle_ms = 0;
 
     // set by the dispatcher
+    std::string tenant = {};
     std::shared_ptr<const std::atomic<bool>> disconnected = {};
     std::function<bool()> is_still_allowed = {};
 

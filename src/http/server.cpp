@@ -7,6 +7,7 @@
 #include "http/http1_connection.h"
 #include "http/live_body.h"
 #include "http/message.h"
+#include "http/query_scheduler.h"
 #include "http/runner.h"
 #include "http/stats.h"
 #include "net/listener.h"
@@ -69,7 +70,9 @@ Result<std::unique_ptr<Server>> Server::start(const Parts& parts) {
     constexpr uint64_t RESERVED_WORKERS = 2;
     const uint64_t workers =
         parts.config.workers > 0 ? parts.config.workers : std::max(WORKERS_MIN, 2 * cores) + RESERVED_WORKERS;
-    out->query_slots_ = workers > WORKERS_MIN ? workers - RESERVED_WORKERS : workers;
+    // Even with the scheduler's reserved slot in use, a worker is left for ingestion and probes.
+    out->queries_ = std::make_unique<QueryScheduler>(QueryScheduler::Limits{
+        .slots = workers > WORKERS_MIN ? workers - RESERVED_WORKERS : workers, .waiting_max = parts.config.queue_max});
     for (uint64_t i = 0; i < workers; ++i)
         out->workers_.emplace_back([server = out.get()] { server->work(); });
     return out;
@@ -119,20 +122,14 @@ bool Server::is_query(const Job& job) const {
 }
 
 void Server::run_query(Runner& runner, std::unique_ptr<Job> job) {
-    std::unique_lock lock(query_mutex_);
-    // Past the limit, queries take the other workers too. The request queue then fills up and rejects new ones.
-    const bool waits = running_queries_ >= query_slots_ && waiting_queries_.size() < parts_.config.queue_max;
-    waiting_queries_.push_back(std::move(job));
-    if (waits) return;
-    ++running_queries_;
-    do {
-        std::unique_ptr<Job> next = std::move(waiting_queries_.front());
-        waiting_queries_.pop_front();
-        lock.unlock();
-        run(runner, std::move(next));
-        lock.lock();
-    } while (!waiting_queries_.empty() && running_queries_ <= query_slots_);
-    --running_queries_;
+    std::string tenant = dispatcher_->tenant_of(*job);
+    QueryScheduler::Submitted submitted = queries_->submit({std::move(tenant), std::move(job)});
+    if (submitted.shed) {
+        submitted.shed->is_shed = true;
+        run(runner, std::move(submitted.shed));
+    }
+    for (auto query = std::move(submitted.started); query; query = queries_->finish(query->tenant))
+        run(runner, std::move(query->job));
 }
 
 void Server::run(Runner& runner, std::unique_ptr<Job> job) {

@@ -9,10 +9,8 @@
 #include "http/proxy_watch.h"
 #include "net/fwd.h"
 
-#include <deque>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <thread>
 #include <vector>
@@ -22,6 +20,7 @@ namespace belfry::http {
 class Runner;
 
 class DeferredJobs;
+class QueryScheduler;
 
 /// The front door: listeners and connections on one loop, requests on workers. Opened, given its entrances and stopped
 /// by the main thread.
@@ -75,10 +74,7 @@ class Server {
     std::unique_ptr<DeferredJobs> deferred_;  // loop thread; null once the connections are closed
     std::vector<std::unique_ptr<net::TcpListener>> listeners_;
     std::vector<std::shared_ptr<const Entrance>> entrances_;
-    size_t query_slots_ = 0;  // fewer than the workers, so that slow queries cannot block ingestion and probes
-    std::mutex query_mutex_;  // guards the next two
-    size_t running_queries_ = 0;
-    std::deque<std::unique_ptr<Job>> waiting_queries_;
+    std::unique_ptr<QueryScheduler> queries_;
     std::vector<std::thread> workers_;
     bool stopped_ = false;
 };

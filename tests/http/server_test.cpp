@@ -54,6 +54,36 @@ TEST_CASE("slow queries leave workers for ingestion, and all of them are answere
         CHECK(query.receive().body == "done");
 }
 
+TEST_CASE("one tenant's slow queries neither delay nor displace those of another") {
+    std::atomic<bool> is_released = false;
+    std::atomic<int> running = 0;
+    HttpFixture f;
+    f.config.workers = 5;
+    f.config.queue_max = 4;
+    f.authenticator.keys["small"] = {.role = Role::read, .tenant = "small", .tenant_bound = true};
+    add_echo(f);
+    f.router.add("GET", "/slow", Access::read, [&](const Request&) {
+        ++running;
+        is_released.wait(false);
+        return json_response("done");
+    });
+    f.start();
+    std::deque<RawClient> queries;
+    for (int i = 0; i < 8; ++i) {
+        queries.emplace_back(f.client()).send("GET /slow HTTP/1.1\r\nHost: localhost\r\n\r\n");
+        CHECK(tests::eventually([&] { return running >= std::min(i + 1, 3); }));
+        CHECK(f.get("/hello/you", "Authorization: Bearer small\r\n").body == "hello you");
+    }
+    CHECK(f.get("/hello/you", "X-Scope-OrgID: other\r\n").body == "hello you");
+    is_released = true;
+    is_released.notify_all();
+    for (RawClient& query : queries) {
+        const int status = query.receive().status;
+        CHECK((status == 200 || status == 503));
+    }
+    CHECK(running >= 7);
+}
+
 TEST_CASE("pipelined requests are answered in order") {
     HttpFixture f;
     add_echo(f);
