@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/checksummed_file.h"
 #include "base/hash.h"
+#include "base/json.h"
 #include "catalog/database_file.h"
 #include "catalog/secret.h"
 #include "catalog/sqlite_wal.h"
@@ -38,7 +39,11 @@ Status whole_file(FileSystem& files, const std::string& path, const ReadPace& pa
 
 template <TextFormat format>
 Status check_text(std::string_view bytes) {
-    TRY(strip_checksum(bytes, format));
+    const std::string content = TRY(strip_checksum(bytes, format));
+    // Files of earlier releases have no checksum, and neither has a truncated one.
+    if (content.size() < bytes.size()) return {};
+    if (content.empty() || (format == TextFormat::json && !JsonView::parse(content).ok()))
+        return make_error(Code::damaged, "the file is truncated");
     return {};
 }
 

@@ -10,12 +10,16 @@ uint64_t first_record(const Entry& row, const queue::Queue& wal) {
     return wal.begin_offset(static_cast<uint32_t>(row.topic));
 }
 
+bool is_journal(const Entry& row) {
+    return row.kind == Entry::Kind::wal || row.kind == Entry::Kind::topics;
+}
+
 }  // namespace
 
 bool has_essential_file(FileSystem& files, const Layout& data, const Entry& row) {
     const std::string path = data.essential_file(row);
     if (!files.exists(path)) return false;
-    if (row.kind == Entry::Kind::wal || row.kind == Entry::Kind::topics) {
+    if (is_journal(row)) {
         const auto names = files.list(path);
         return !names.ok() || !names->empty();
     }
@@ -24,6 +28,10 @@ bool has_essential_file(FileSystem& files, const Layout& data, const Entry& row)
     if (!file.ok()) return true;  // opening the database reports the error
     const Result<uint64_t> bytes = (*file)->size();
     return !bytes.ok() || *bytes > 0;
+}
+
+bool is_present(FileSystem& files, const Layout& data, const Entry& row) {
+    return is_journal(row) ? has_essential_file(files, data, row) : files.exists(data.path_of(row));
 }
 
 Status check_marker(FileSystem& files, const Layout& data, const Entry& row) {

@@ -10,6 +10,9 @@ namespace belfry::datapath {
 /// An empty database file or journal directory does not count, because it would be treated as new. A database must not be open.
 [[nodiscard]] bool has_essential_file(FileSystem& files, const Layout& data, const Entry& row);
 
+/// Like `has_essential_file` for a journal. Other entries only have to exist, so a database may be open.
+[[nodiscard]] bool is_present(FileSystem& files, const Layout& data, const Entry& row);
+
 /// Fails if an entry is missing although its marker exists.
 [[nodiscard]] Status check_marker(FileSystem& files, const Layout& data, const Entry& row);
 [[nodiscard]] Status write_marker(FileSystem& files, const Layout& data, const Entry& row);

@@ -3,6 +3,7 @@ import glob
 import json
 import os
 import random
+import shutil
 import subprocess
 import tarfile
 import tempfile
@@ -10,7 +11,7 @@ import time
 import urllib.parse
 
 from cluster_restore_test import refused_start
-from cluster_test import wait
+from cluster_test import Cluster, wait
 from harness import BINARY, Server, check
 from logs_test import QUIET, push
 
@@ -208,6 +209,25 @@ def test_what_is_deleted_under_a_running_server_is_reported():
         check(
             all(f"{name}: missing" in found for name in ("topics", "alarms.sqlite", "traces", "catalog.sqlite")), found
         )
+
+
+def test_verify_reports_missing_and_truncated_files_of_a_cluster_node():
+    with Cluster(1) as cluster:
+        node, copy = cluster.nodes[0], cluster.dir + "/copy"
+        check(node.stop() == 0, "a clean stop")
+        check(belfry("verify", node.data).returncode == 0, "an intact node")
+        raft_files = [f"{journal}/raft-{name}" for journal in ("log", "topics") for name in ("start", "vote")]
+        cases = [(["rm", "-r", name], "missing") for name in ("log", "cluster.json", *raft_files)]
+        for size in "0", "20":
+            cases += [
+                (["truncate", "-s", size, n], "the file is truncated") for n in ("cluster.json", "cluster.json.spare")
+            ]
+        for command, problem in cases:
+            subprocess.run(["cp", "-a", node.data, copy], check=True)
+            subprocess.run(command, cwd=copy, check=True)
+            verified = belfry("verify", copy)
+            check(verified.returncode == 1 and f"{command[-1]}: {problem}" in verified.stdout, (command, verified))
+            shutil.rmtree(copy)
 
 
 def test_a_start_without_the_wal_reports_the_loss():

@@ -1,5 +1,6 @@
 #include "app/backup/verification.h"
 
+#include "cluster/membership/node_file.h"
 #include "datapath/file_checks.h"
 #include "datapath/layout.h"
 #include "datapath/missing_data.h"
@@ -72,6 +73,33 @@ Status verify_other_files(FileSystem& files, const datapath::Layout& data, Verif
     return {};
 }
 
+std::vector<std::string> missing_entries(FileSystem& files, const datapath::Layout& data) {
+    // Every release that writes the blob store's marker also creates the entries that have no marker.
+    const bool has_all_entries = files.exists(data.created_marker(datapath::entry::BLOBS));
+    const auto must_exist = [&](const datapath::Entry& row) {
+        // A backup has no WAL, and no lock file until a server has run on it.
+        if (row.kind == datapath::Entry::Kind::wal)
+            return has_all_entries && files.exists(data.path_of(datapath::entry::LOCK));
+        return !row.holds.empty() && (row.has_marker ? files.exists(data.created_marker(row)) : has_all_entries);
+    };
+    std::vector<std::string> out;
+    for (const datapath::Entry& row : datapath::ENTRIES)
+        if (must_exist(row) && !datapath::is_present(files, data, row)) out.emplace_back(row.name);
+    return out;
+}
+
+/// A cluster node has a node file, and Raft's state in each journal.
+std::vector<std::string> missing_cluster_files(FileSystem& files, const datapath::Layout& data) {
+    if (!files.exists(data.node_file()) && !files.exists(cluster::spare_of(data.node_file()))) return {};
+    std::vector<std::string> out{std::string(datapath::entry::NODE_FILE.name)};
+    for (const datapath::Entry& row : {datapath::entry::WAL, datapath::entry::TOPICS})
+        if (datapath::is_present(files, data, row))
+            for (const char* name : {"raft-start", "raft-vote"})
+                out.push_back(fmt::format("{}/{}", row.name, name));
+    std::erase_if(out, [&](const std::string& name) { return files.exists(data.file(name)); });
+    return out;
+}
+
 }  // namespace
 
 kv::CheckValues value_check_of(std::string_view name) {
@@ -93,14 +121,10 @@ Result<Verification> verify_directory(FileSystem& files, const std::string& dire
             TRY(verify_store(files, path, format, out));
         }
     }
-    // Every release that writes the blob store's marker also creates the entries that have no marker.
-    const bool has_all_entries = files.exists(data.created_marker(datapath::entry::BLOBS));
-    for (const datapath::Entry& row : datapath::ENTRIES) {
-        const bool must_exist = row.has_marker ? files.exists(data.created_marker(row)) : has_all_entries;
-        const bool exists = row.kind == datapath::Entry::Kind::topics ? datapath::has_essential_file(files, data, row)
-                                                                      : files.exists(data.path_of(row));
-        if (!row.holds.empty() && must_exist && !exists) out.problems.push_back(fmt::format("{}: missing", row.name));
-    }
+    for (const std::string& name : missing_entries(files, data))
+        out.problems.push_back(name + ": missing");
+    for (const std::string& name : missing_cluster_files(files, data))
+        out.problems.push_back(name + ": missing");
     if (!has_store) return make_error(Code::invalid, "{} is neither a data directory nor a backup", directory);
     TRY(verify_other_files(files, data, out));
     return out;

@@ -14,7 +14,7 @@ Status IntegrityComponent::listen() {
     using Kind = datapath::Entry::Kind;
     for (const Kind kind : {Kind::wal, Kind::topics, Kind::database})
         for (const datapath::Entry& row : datapath::entries_of(kind))
-            if (exists(row)) held_open_.push_back(row);
+            if (datapath::is_present(shared_.files, shared_.data, row)) held_open_.push_back(row);
     constexpr int64_t DELETION_CHECK_MS = 10'000;
     const int64_t poll_ms = datapath::ScrubSchedule::poll_ms(shared_.config.server.scrub_interval_ms);
     scrubber_.emplace("scrubber", std::min(poll_ms, DELETION_CHECK_MS), [this] {
@@ -26,14 +26,10 @@ Status IntegrityComponent::listen() {
     return {};
 }
 
-bool IntegrityComponent::exists(const datapath::Entry& row) const {
-    return row.kind == datapath::Entry::Kind::database ? shared_.files.exists(shared_.data.path_of(row))
-                                                       : datapath::has_essential_file(shared_.files, shared_.data, row);
-}
-
 void IntegrityComponent::check_held_open() const {
     for (const datapath::Entry& row : held_open_)
-        if (!exists(row)) report_corruption(shared_.data.path_of(row), journal::MISSING_FILE);
+        if (!datapath::is_present(shared_.files, shared_.data, row))
+            report_corruption(shared_.data.path_of(row), journal::MISSING_FILE);
 }
 
 Status IntegrityComponent::scrub() {

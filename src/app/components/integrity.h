@@ -21,7 +21,6 @@ class IntegrityComponent final : public Component {
     void stop() override;
 
   private:
-    [[nodiscard]] bool exists(const datapath::Entry& row) const;
     /// Writes to an open file still succeed after it has been deleted.
     void check_held_open() const;
     [[nodiscard]] Status scrub();
