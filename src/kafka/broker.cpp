@@ -99,9 +99,14 @@ Result<queue::Ticket> Broker::append(std::string record) {
     queue::Append append;
     append.topic = *changes_topic_;
     append.expected_epoch = epoch_;
-    append.admission = changes_topics(record) ? queue::Admission::cleanup : queue::Admission::metadata;
+    const bool defines_topics = changes_topics(record);
+    append.admission = defines_topics ? queue::Admission::cleanup : queue::Admission::metadata;
     append.payload = std::move(record);
-    return queue_.append(std::move(append));
+    if (!defines_topics || ask_leader_) return queue_.append(std::move(append));
+    // Whole topics depend on this record, and there is no replica to repair it from. Applying it twice is harmless.
+    const queue::Ticket original = TRY(queue_.append(append));
+    Result<queue::Ticket> copy = queue_.append(std::move(append));
+    return copy.ok() ? *std::move(copy) : original;  // the original takes effect either way
 }
 
 Status Broker::write(const Change& change) {

@@ -150,3 +150,32 @@ TEST_CASE("a rejected tenant is also rejected in the topics and partitions that 
     b.broker->reject_tenants({});
     CHECK(produce(*grown->partitions.back()) == Fault::none);
 }
+
+TEST_CASE("one corrupt record of the broker's state loses no topic, and brings back no deleted one") {
+    for (const bool is_checkpoint : {false, true}) {
+        CAPTURE(is_checkpoint);
+        KafkaBroker b;
+        b.fill("precious", 1);
+        b.fill("deleted", 1);
+        const uint32_t deleted_id = b.topic("deleted")->info.id;
+        REQUIRE(b.broker->remove_topic("default", "deleted").ok());
+        Change deletion;
+        deletion.topic_gone = deleted_id;
+        b.stop(is_checkpoint);
+        const auto names_topic = [](const auto& block) {
+            return block.partition != 0 && (block.flags & journal::LogEntry::FILLER) == 0 &&
+                   block.body->find("precious") != std::string::npos;
+        };
+        b.corrupt_first(names_topic);
+        if (is_checkpoint) {  // the records before a checkpoint are trimmed in time
+            b.corrupt_first(names_topic);
+            b.corrupt_first(names_topic);
+        }
+        b.corrupt_first([&](const auto& block) { return *block.body == encode(deletion); });
+        b.start();
+        const TopicPtr topic = b.broker->find("default", "precious");
+        REQUIRE(topic);
+        CHECK(topic->partitions[0]->read(0, 1).value().size() == 1);
+        CHECK_FALSE(b.broker->find("default", "deleted"));
+    }
+}

@@ -34,6 +34,16 @@ struct KafkaBroker {
         stop(in_order);
         start();
     }
+    /// Reads skip the first block that matches, as they skip a corrupt one. Only while it is stopped.
+    template <typename Matches>
+    void corrupt_first(const Matches& matches) {
+        for (MemoryLog::Disk::Block& block : disk->blocks)
+            if (matches(block)) {
+                block.flags |= journal::LogEntry::FILLER;
+                return;
+            }
+        INVARIANT(false, "the test names a block that exists");
+    }
     kafka::TopicPtr topic(const std::string& name, uint32_t partitions = 1) {
         if (auto there = broker->find("default", name)) return there;
         return broker->make_topic({.tenant = "default", .name = name, .partitions = partitions, .settings = {}})
