@@ -465,9 +465,11 @@ std::optional<TransactionInfo> Broker::transaction(const TransactionKey& key) co
 
 Status Broker::save_transaction(const TransactionKey& key,
                                 const TransactionInfo& info,
-                                const std::map<GroupKey, Offsets>& offsets) {
+                                const std::map<GroupKey, Offsets>& offsets,
+                                Markers markers) {
     Change change;
     change.transaction = {key, info};
+    if (!ask_leader_) change.markers = std::move(markers);  // a cluster repairs a corrupt marker from a replica
     for (const auto& [group, saved] : offsets)
         for (const auto& [partition, offset] : saved)
             change.offsets.push_back({group, {partition, offset}});

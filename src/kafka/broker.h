@@ -98,10 +98,12 @@ class Broker {
 
     [[nodiscard]] std::map<TransactionKey, TransactionInfo> transactions() const;
     [[nodiscard]] std::optional<TransactionInfo> transaction(const TransactionKey& key) const;
-    /// The positions of groups count from the same moment.
+    using Markers = std::map<PartitionKey, MarkerCopies>;
+    /// The positions of groups count from the same moment. `markers`: those written for it since the last call.
     [[nodiscard]] Status save_transaction(const TransactionKey& key,
                                           const TransactionInfo& info,
-                                          const std::map<GroupKey, Offsets>& offsets = {});
+                                          const std::map<GroupKey, Offsets>& offsets = {},
+                                          Markers markers = {});
     [[nodiscard]] Status forget_transaction(const TransactionKey& key);
 
     /// Periodic work, about once a second.

@@ -169,10 +169,17 @@ Status Broker::catch_up() {
             ends.push_back(partition->end());
     // If one of these ends covers records of a slot's next topic, this finds the deletion that precedes them in the log.
     TRY(take_changes());
+    Markers markers;
+    {
+        const std::lock_guard lock(mutex_);
+        markers.swap(state_.markers);
+    }
     auto end = ends.begin();
     for (const TopicPtr& topic : topics)
-        for (const auto& partition : topic->partitions)
-            TRY(partition->catch_up(*end++).context("read topic {}", topic->info.name));
+        for (uint32_t i = 0; i < topic->partitions.size(); ++i)
+            TRY(topic->partitions[i]
+                    ->catch_up(*end++, markers[{topic->info.id, i}])
+                    .context("read topic {}", topic->info.name));
     return {};
 }
 

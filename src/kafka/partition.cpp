@@ -95,6 +95,46 @@ Partition::Partition(queue::Queue& queue, uint32_t queue_topic, Show show)
       compacted_(std::make_shared<CompactedPlace>()) {}
 
 Result<std::vector<queue::RecordPtr>> Partition::read(uint64_t offset, uint64_t bytes) const {
+    const uint64_t known_end = end();  // before the read, so that a later append does not look like a gap
+    std::vector<queue::RecordPtr> stored = TRY(read_stored(offset, bytes));
+    std::vector<queue::RecordPtr> out;
+    out.reserve(stored.size());
+    for (queue::RecordPtr& batch : stored) {
+        if (batch->offset > offset) rebuild_abort_markers(offset, batch->offset, batch.get(), out);
+        offset = batch->next_offset();
+        out.push_back(std::move(batch));
+    }
+    if (out.empty() && known_end > offset) rebuild_abort_markers(offset, known_end, nullptr, out);
+    return out;
+}
+
+void Partition::rebuild_abort_markers(uint64_t from,
+                                      uint64_t to,
+                                      const queue::Record* next,
+                                      std::vector<queue::RecordPtr>& out) const {
+    // Gaps are normal below the start and in the compacted file.
+    const auto file = compacted_->file();
+    if (file && to <= file->end()) return;
+    from = std::max({from, begin(), file ? file->end() : 0});
+    std::vector<AbortedRange> ranges = aborted(from, to);
+    std::ranges::sort(ranges, {}, &AbortedRange::last);
+    const std::lock_guard lock(mutex_);
+    for (const AbortedRange& range : ranges) {
+        if (range.last >= to || retired_) break;
+        const auto producer = producers_.find(range.producer_id);
+        const int64_t last_write_ms = producer != producers_.end() ? producer->second.time_ms : 0;
+        auto marker = std::make_shared<queue::Record>();
+        marker->record_count = 1;
+        marker->offset = range.last;
+        marker->time_ms = next != nullptr ? next->time_ms : last_write_ms;
+        marker->payload_storage =
+            make_marker(range.producer_id, 0, false, marker->time_ms);  // consumers ignore the epoch
+        marker->payload = marker->payload_storage;
+        out.push_back(std::move(marker));
+    }
+}
+
+Result<std::vector<queue::RecordPtr>> Partition::read_stored(uint64_t offset, uint64_t bytes) const {
     if (show_) return read_shown(offset, bytes);
     while (true) {
         const auto file = compacted_->file();
@@ -162,16 +202,23 @@ Result<std::vector<queue::RecordPtr>> Partition::read_shown(uint64_t offset, uin
     }
 }
 
-Status Partition::catch_up(uint64_t end) {
+Status Partition::catch_up(uint64_t end, const MarkerCopies& copies) {
     const std::lock_guard lock(mutex_);
     if (retired_) return {};
     uint64_t at = std::max(read_to_, log_begin());
+    auto copy = copies.lower_bound(read_to_);
+    const auto apply_copies_below = [&](uint64_t offset) {
+        for (; copy != copies.end() && copy->first < offset; ++copy)
+            close({copy->second.producer_id, copy->second.epoch}, copy->second.committed, copy->first);
+    };
     while (at < end) {
         const std::vector<queue::RecordPtr> records = TRY(read_log(at, READ_BYTES, HEAD_BYTES));
         if (records.empty()) break;
         for (const queue::RecordPtr& record : records) {
             const BatchHeader header = read_batch_header(record->payload);
             if (record->offset < read_to_ || record->offset >= end) continue;
+            apply_copies_below(record->offset);
+            copy = copies.lower_bound(record->next_offset());  // copies only fill gaps
             *written_bytes_ += header.size;
             note_timestamp(header, record->time_ms);
             if (header.is_control())
@@ -189,6 +236,10 @@ Status Partition::catch_up(uint64_t end) {
         }
         at = records.back()->next_offset();
     }
+    apply_copies_below(end);
+    // Recovery cannot tell the offset of a partition's last block if that is corrupt, so the offset is free again.
+    for (; copy != copies.end(); ++copy)
+        lost_markers_.push_back(copy->second);
     if (std::exchange(read_to_, end) != end) queue_.wake_watches(queue_topic_, number_);   // a follower's stable end
     if (const auto keeper = compacted_->keeper()) keeper->applied_up_to(log_offset(end));  // nobody waits for it
     return {};
@@ -351,9 +402,10 @@ Result<Partition::Marker> Partition::append_marker(const BatchProducer& producer
     return out;
 }
 
-Status Partition::await_marker(const Marker& marker) {
+Status Partition::await_marker(const Marker& marker, MarkerCopies* copies) {
     if (marker.ticket.empty()) return {};
     const uint64_t offset = own_offset(TRY(marker.ticket.wait()));
+    if (copies != nullptr) (*copies)[offset] = {marker.producer.id, marker.producer.epoch, marker.committed};
     const std::lock_guard lock(mutex_);
     close(marker.producer, marker.committed, offset);
     queue_.wake_watches(queue_topic_, number_);
@@ -362,6 +414,11 @@ Status Partition::await_marker(const Marker& marker) {
 
 Status Partition::end_transaction(int64_t producer_id, int16_t epoch, bool committed, int64_t time_ms) {
     return await_marker(TRY(append_marker({producer_id, epoch}, committed, time_ms)));
+}
+
+std::vector<MarkerCopy> Partition::take_lost_markers() {
+    const std::lock_guard lock(mutex_);
+    return std::exchange(lost_markers_, {});
 }
 
 uint64_t Partition::stable_end() const {
@@ -380,6 +437,14 @@ std::vector<AbortedRange> Partition::aborted(uint64_t from, uint64_t to) const {
     for (const AbortedRange& range : aborted_)
         if (range.first < to && range.last >= from) out.push_back(range);
     return out;
+}
+
+std::optional<uint64_t> Partition::uncommitted_from(int64_t producer_id, uint64_t offset) const {
+    const std::lock_guard lock(mutex_);
+    if (const auto open = open_.find(producer_id); open != open_.end() && open->second <= offset) return open->second;
+    for (const AbortedRange& range : aborted_)
+        if (range.producer_id == producer_id && range.first <= offset && offset <= range.last) return range.first;
+    return std::nullopt;
 }
 
 uint64_t Partition::begin() const {
@@ -472,7 +537,7 @@ Result<uint64_t> Partition::seek_start(int64_t time_ms) const {
     uint64_t high = end();
     while (low < high) {
         const uint64_t middle = low + (high - low) / 2;
-        const std::vector<queue::RecordPtr> found = TRY(read(middle, 1));
+        const std::vector<queue::RecordPtr> found = TRY(read_stored(middle, 1));
         if (!found.empty() && ends_earlier(found.front()->time_ms))
             low = found.front()->next_offset();
         else

@@ -57,8 +57,9 @@ class Partition {
     /// Of a topic that is written by others, in a form of their own. Nothing can be appended.
     Partition(queue::Queue& queue, uint32_t queue_topic, Show show);
 
-    /// Takes in what was written after the state was saved, or since the last call, up to `end`.
-    [[nodiscard]] Status catch_up(uint64_t end);
+    /// Takes in what was written after the state was saved, or since the last call, up to `end`. `copies` stand in for
+    /// markers that cannot be read.
+    [[nodiscard]] Status catch_up(uint64_t end, const MarkerCopies& copies = {});
 
     /// In a cluster: batches are taken from now on, in this epoch of the queue only (0: in any).
     void lead(uint64_t epoch);
@@ -78,7 +79,7 @@ class Partition {
     /// What the queue and its consumers call this offset.
     [[nodiscard]] uint64_t log_offset(uint64_t offset) const { return std::min(offset, UINT64_MAX - base_) + base_; }
     [[nodiscard]] journal::PartitionId slot_id() const { return slot_id_; }
-    /// Batches from the one that has `offset` on.
+    /// Batches from the one that has `offset` on. A corrupt abort marker is rebuilt, because clients rely on it.
     [[nodiscard]] Result<std::vector<queue::RecordPtr>> read(uint64_t offset, uint64_t bytes) const;
     /// Where its records are, for those who wait for more.
     [[nodiscard]] const queue::Queue& queue() const { return queue_; }
@@ -101,6 +102,10 @@ class Partition {
     [[nodiscard]] uint64_t stable_end() const;
     /// Cancelled transactions with records in [from, to).
     [[nodiscard]] std::vector<AbortedRange> aborted(uint64_t from, uint64_t to) const;
+    /// Where the open or aborted transaction with the producer's batch at `offset` begins. Nothing if it has committed.
+    [[nodiscard]] std::optional<uint64_t> uncommitted_from(int64_t producer_id, uint64_t offset) const;
+    /// Markers that `catch_up` found missing beyond the end. They have to be written again before any other record.
+    [[nodiscard]] std::vector<MarkerCopy> take_lost_markers();
     struct Marker {
         BatchProducer producer;
         bool committed = false;
@@ -108,8 +113,8 @@ class Partition {
     };
     /// Starts writing the marker that ends a producer's transaction. The transaction stays open until `await_marker`.
     [[nodiscard]] Result<Marker> append_marker(const BatchProducer& producer, bool committed, int64_t time_ms);
-    /// Returns when the marker is durable.
-    [[nodiscard]] Status await_marker(const Marker& marker);
+    /// Returns when the marker is durable, and adds it to `copies` unless that is null.
+    [[nodiscard]] Status await_marker(const Marker& marker, MarkerCopies* copies = nullptr);
     /// Both steps.
     [[nodiscard]] Status end_transaction(int64_t producer_id, int16_t epoch, bool committed, int64_t time_ms);
 
@@ -145,6 +150,12 @@ class Partition {
         /// While none is known: the number of the one that was refused, for what its producer sent behind it comes earlier.
         std::optional<int32_t> expected;
     };
+    [[nodiscard]] Result<std::vector<queue::RecordPtr>> read_stored(uint64_t offset, uint64_t bytes) const;
+    /// Appends the abort markers that belong in a gap. `next`: the batch after it, if any.
+    void rebuild_abort_markers(uint64_t from,
+                               uint64_t to,
+                               const queue::Record* next,
+                               std::vector<queue::RecordPtr>& out) const;
     [[nodiscard]] Result<std::vector<queue::RecordPtr>> read_shown(uint64_t offset, uint64_t bytes) const;
     [[nodiscard]] uint64_t own_offset(uint64_t in_log) const { return in_log - std::min(in_log, base_); }
     [[nodiscard]] uint64_t log_begin() const { return own_offset(queue_.begin_offset(queue_topic_, number_)); }
@@ -181,6 +192,7 @@ class Partition {
     std::map<int64_t, Producer> producers_;
     std::map<int64_t, uint64_t> open_;  // transactions: none of their records stands before that offset
     std::vector<AbortedRange> aborted_;
+    std::vector<MarkerCopy> lost_markers_;  // see `take_lost_markers`
 };
 
 }  // namespace belfry::kafka

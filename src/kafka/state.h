@@ -72,6 +72,13 @@ struct AbortedRange {
     uint64_t first = 0;
     uint64_t last = 0;  // where it was cancelled
 };
+/// What a transaction marker says, kept in the broker's state in case the marker becomes corrupt.
+struct MarkerCopy {
+    int64_t producer_id = 0;
+    int16_t epoch = 0;
+    bool committed = false;
+};
+using MarkerCopies = std::map<uint64_t, MarkerCopy>;  // by the marker's offset
 /// What is known of a partition's records without reading them.
 struct PartitionState {
     uint64_t begin = 0;    // records before it were deleted
@@ -120,6 +127,7 @@ struct Change {
     std::optional<std::pair<PartitionKey, uint64_t>> begin;
     std::optional<std::pair<TransactionKey, TransactionInfo>> transaction;
     std::optional<TransactionKey> transaction_gone;
+    std::map<PartitionKey, MarkerCopies> markers;  // `State::apply` ignores them
 };
 
 /// What a broker remembers beside the records.
@@ -130,6 +138,7 @@ struct State {
     std::map<GroupKey, std::map<PartitionKey, SavedOffset>> offsets;
     std::map<PartitionKey, PartitionState> partitions;
     std::map<TransactionKey, TransactionInfo> transactions;
+    std::map<PartitionKey, MarkerCopies> markers;  // from `apply_record`, until the partitions have caught up
 
     void apply(const Change& change);
     /// Does it take more room afterwards, for positions or producers of transactions?

@@ -11,6 +11,7 @@ using codec::ProtoWriter;
 // Record   1 topic   2 id of a topic that is gone   3 offset*   4 group that is gone   5 next producer id   6 partition*
 //          7 1: this is all of the state   8 next topic id   9 transaction*   10 transaction that is gone {1 tenant   2 id}
 //          11 partition*, all that is known of it   12 of all of the state: the offset from which on there are such records
+//          13 marker* {1 topic   2 partition   3 offset   4 producer   5 epoch   6 1: committed}
 // Topic    1 id   2 tenant   3 name   4 partitions   5 setting* {1 name   2 value}
 //          6 reused slot* {1 partition ID in the log   2 base offset}, one for each of the last partitions
 // Offset   1 tenant   2 group   3 topic   4 partition   5 offset, zigzag   6 leader epoch, zigzag   7 metadata   8 time
@@ -34,7 +35,8 @@ enum Field : uint32_t {
     TRANSACTION,
     TRANSACTION_GONE,
     KNOWN_PARTITION,
-    FROM
+    FROM,
+    MARKER
 };
 
 template <typename Fill>
@@ -145,6 +147,17 @@ void put(ProtoWriter& out, const TransactionKey& key, const TransactionInfo& tra
     });
 }
 
+void put(ProtoWriter& out, PartitionKey key, uint64_t offset, const MarkerCopy& marker) {
+    message(out, MARKER, [&](ProtoWriter& to) {
+        to.varint(1, key.topic);
+        to.varint(2, key.number);
+        to.varint(3, offset);
+        to.int64(4, marker.producer_id);
+        to.int64(5, marker.epoch);
+        if (marker.committed) to.varint(6, 1);
+    });
+}
+
 /// Calls `read(field, reader)` for each field.
 template <typename Read>
 Status each_field(std::string_view bytes, const Read& read) {
@@ -238,6 +251,22 @@ Status read_partition(std::string_view bytes, PartitionKey& key, PartitionState&
     return inner;
 }
 
+Status read_marker(std::string_view bytes, State& out) {
+    PartitionKey key;
+    uint64_t offset = 0;
+    MarkerCopy marker;
+    TRY(each_field(bytes, [&](uint32_t field, ProtoReader& in) {
+        if (field == 1) key.topic = in.uint32();
+        if (field == 2) key.number = in.uint32();
+        if (field == 3) offset = in.uint64();
+        if (field == 4) marker.producer_id = in.int64();
+        if (field == 5) marker.epoch = static_cast<int16_t>(in.int64());
+        if (field == 6) marker.committed = in.boolean();
+    }));
+    out.markers[key][offset] = marker;
+    return {};
+}
+
 TransactionInfo::Stage stage_of(uint64_t number) {
     return static_cast<TransactionInfo::Stage>(std::min<uint64_t>(number, 3));
 }
@@ -291,6 +320,9 @@ std::string encode(const Change& change) {
     if (change.next_producer_id) to.int64(PRODUCER_ID, *change.next_producer_id);
     if (change.begin) put_begin(to, change.begin->first, change.begin->second);
     if (change.transaction) put(to, change.transaction->first, change.transaction->second);
+    for (const auto& [key, markers] : change.markers)
+        for (const auto& [offset, marker] : markers)
+            put(to, key, offset, marker);
     if (change.transaction_gone)
         message(to, TRANSACTION_GONE, [&](ProtoWriter& gone) {
             gone.bytes(1, change.transaction_gone->tenant);
@@ -342,6 +374,7 @@ Status apply_record(std::string_view record, State& state) {
     if (whole_from(record, 0)) {
         State all;
         all.partitions = std::move(state.partitions);
+        all.markers = std::move(state.markers);
         state = std::move(all);
     }
     Status inner;
@@ -382,6 +415,7 @@ Status apply_record(std::string_view record, State& state) {
                     (part == 1 ? change.transaction_gone->tenant : change.transaction_gone->id) = gone.bytes();
                 });
                 break;
+            case MARKER: inner = read_marker(in.bytes(), state); break;
             default: break;
         }
         if (inner.ok()) state.apply(change);

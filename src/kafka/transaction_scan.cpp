@@ -64,6 +64,11 @@ Result<queue::RecordPtr> TransactionReader::next(const Partition& partition) {
             if (first_ < stable_end) state_ = was_aborted(partition) ? State::aborted : State::committed;
             break;
         }
+        has_gap_ = has_gap_ || batch->offset > wanted;
+        if (has_gap_ && begins_next_transaction(partition, *batch)) {
+            state_ = was_aborted(partition) ? State::aborted : State::committed;
+            break;
+        }
         cursor_.skip(*batch);
         const BatchHeader header = read_batch_header(batch->payload);
         if (!header_.is_transactional()) {
@@ -78,6 +83,14 @@ Result<queue::RecordPtr> TransactionReader::next(const Partition& partition) {
         if (!header.is_control()) return batch;
     }
     return queue::RecordPtr();
+}
+
+bool TransactionReader::begins_next_transaction(const Partition& partition, const queue::Record& batch) const {
+    const BatchHeader header = read_batch_header(batch.payload);
+    if (!header_.is_transactional() || !has_records_of_transaction(header) || header.producer_id != header_.producer_id)
+        return false;
+    return header.producer_epoch != header_.producer_epoch ||
+           partition.uncommitted_from(header.producer_id, batch.offset).value_or(0) > first_;
 }
 
 bool TransactionReader::was_aborted(const Partition& partition) const {

@@ -54,6 +54,9 @@ class TransactionReader {
     void release() { cursor_.release(); }
 
   private:
+    /// After a gap, which may have held the commit marker.
+    [[nodiscard]] bool begins_next_transaction(const Partition& partition, const queue::Record& batch) const;
+
     BatchCursor cursor_;
     BatchHeader header_;  // of the first batch
     uint64_t first_;
@@ -61,6 +64,7 @@ class TransactionReader {
     int64_t time_ms_;
     State state_ = State::open;
     bool may_be_truncated_;
+    bool has_gap_ = false;  // a corrupt batch was skipped
 };
 
 /// Finds the transactions that begin at or after an offset. Its memory grows only with the number of producers.

@@ -10,7 +10,18 @@ using Stage = TransactionInfo::Stage;
 
 constexpr int64_t FORGOTTEN_MS = 7LL * 86'400'000;  // of a producer that does nothing
 
-/// A transaction whose marker was corrupt would hold back read_committed consumers forever. Its outcome is unknown.
+void rewrite_lost_markers(Broker& broker) {
+    for (const TopicPtr& topic : broker.all_topics())
+        for (const auto& partition : topic->partitions)
+            for (const MarkerCopy& marker : partition->take_lost_markers()) {
+                const Status ended = partition->end_transaction(marker.producer_id, marker.epoch, marker.committed,
+                                                                broker.clock().now_ms());
+                log_warn("kafka", "rewriting a lost transaction marker",
+                         {{"topic", topic->info.name}, {"error", ended.ok() ? "" : ended.error().message}});
+            }
+}
+
+/// A transaction with no marker and no copy would block read_committed consumers forever. Its outcome is unknown.
 void abort_hanging_transactions(Broker& broker) {
     if (journal::bad_blocks.value() == 0 && broker.queue().snapshot().quarantined.empty()) return;
     std::set<int64_t> active;
@@ -54,6 +65,7 @@ void Transactions::lead() {
             if (info.stage != Stage::idle) active_[info.producer_id] = entry;
         }
     }
+    rewrite_lost_markers(broker_);
     abort_hanging_transactions(broker_);
     leads_ = true;
     tick();
@@ -89,9 +101,9 @@ Fault Transactions::check(const Entry& entry, const Producer& producer) {
     return entry.gone ? Fault::not_coordinator : check(entry.info, producer);
 }
 
-Status Transactions::save(const TransactionKey& key, Entry& entry, TransactionInfo info) {
+Status Transactions::save(const TransactionKey& key, Entry& entry, TransactionInfo info, Broker::Markers markers) {
     info.changed_ms = broker_.clock().now_ms();
-    TRY(broker_.save_transaction(key, info));
+    TRY(broker_.save_transaction(key, info, {}, std::move(markers)));
     publish(entry, std::move(info));
     return {};
 }
@@ -104,25 +116,27 @@ void Transactions::publish(Entry& entry, TransactionInfo info) {
 }
 
 // All markers are appended before the first wait, so that they share a sync.
-Status Transactions::write_markers(const TransactionInfo& info,
-                                   const std::set<PartitionKey>& partitions,
-                                   bool committed) const {
+Result<Broker::Markers> Transactions::write_markers(const TransactionInfo& info,
+                                                    const std::set<PartitionKey>& partitions,
+                                                    bool committed) const {
     // With the next epoch in it, a marker fences the ended epoch in its partition.
     const int16_t epoch = info.renews && info.epoch < INT16_MAX ? static_cast<int16_t>(info.epoch + 1) : info.epoch;
-    std::vector<std::pair<std::shared_ptr<Partition>, Partition::Marker>> appended;
+    std::vector<std::tuple<PartitionKey, std::shared_ptr<Partition>, Partition::Marker>> appended;
     Status out;
     for (const PartitionKey& key : partitions) {
         std::shared_ptr<Partition> partition = broker_.partition(key);
         if (!partition) continue;
         auto marker = partition->append_marker({info.producer_id, epoch}, committed, broker_.clock().now_ms());
         if (marker.ok())
-            appended.emplace_back(std::move(partition), *std::move(marker));
+            appended.emplace_back(key, std::move(partition), *std::move(marker));
         else
             out = marker.error();
     }
-    for (const auto& [partition, marker] : appended)
-        if (Status durable = partition->await_marker(marker); !durable.ok()) out = std::move(durable);
-    return out;
+    Broker::Markers copies;
+    for (const auto& [key, partition, marker] : appended)
+        if (Status durable = partition->await_marker(marker, &copies[key]); !durable.ok()) out = std::move(durable);
+    TRY(std::move(out));
+    return copies;
 }
 
 /// Writes the ends, then the positions of groups, which count from then on.
@@ -130,7 +144,7 @@ Status Transactions::finish(const TransactionKey& key, Entry& entry) {
     TRY(finish_partitions(key, entry));
     TransactionInfo info = entry.info;
     const bool committed = info.stage == Stage::committing;
-    TRY(write_markers(info, info.partitions, committed));
+    Broker::Markers markers = TRY(write_markers(info, info.partitions, committed));
     std::map<GroupKey, Broker::Offsets> offsets = std::exchange(info.offsets, {});
     if (!committed) offsets.clear();
     for (auto& [group, pending] : offsets) {
@@ -145,7 +159,7 @@ Status Transactions::finish(const TransactionKey& key, Entry& entry) {
     info.partitions.clear();
     if (std::exchange(info.renews, false)) TRY(renew(info));
     info.changed_ms = broker_.clock().now_ms();
-    TRY(broker_.save_transaction(key, info, offsets));
+    TRY(broker_.save_transaction(key, info, offsets, std::move(markers)));
     publish(entry, std::move(info));
     return {};
 }
@@ -306,11 +320,11 @@ Transactions::Begun Transactions::end_and_renew(const Producer& producer, bool c
 Status Transactions::finish_partitions(const TransactionKey& key, Entry& entry) {
     TransactionInfo info = entry.info;
     if (info.ending.empty()) return {};
-    TRY(write_markers(info, info.ending, info.ending_committed));
+    Broker::Markers markers = TRY(write_markers(info, info.ending, info.ending_committed));
     for (const PartitionKey& at : info.ending)
         info.partitions.erase(at);
     info.ending.clear();
-    return save(key, entry, std::move(info));
+    return save(key, entry, std::move(info), std::move(markers));
 }
 
 Fault Transactions::end_partitions(const Producer& producer,

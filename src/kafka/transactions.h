@@ -90,14 +90,17 @@ class Transactions {
     [[nodiscard]] static Fault check(const TransactionInfo& info, const Producer& producer);
     [[nodiscard]] static Fault check(const Entry& entry, const Producer& producer);
     /// Under the entry's mutex; `entry.info` is `info` afterwards.
-    [[nodiscard]] Status save(const TransactionKey& key, Entry& entry, TransactionInfo info);
+    [[nodiscard]] Status save(const TransactionKey& key,
+                              Entry& entry,
+                              TransactionInfo info,
+                              Broker::Markers markers = {});
     /// Sets `entry.info`, which is already durable.
     void publish(Entry& entry, TransactionInfo info);
     /// Commit times decide which offset of a partition wins, so these must be later than all pending ones.
     void order_after_pending(const GroupKey& group, Broker::Offsets& offsets) const;
-    [[nodiscard]] Status write_markers(const TransactionInfo& info,
-                                       const std::set<PartitionKey>& partitions,
-                                       bool committed) const;
+    [[nodiscard]] Result<Broker::Markers> write_markers(const TransactionInfo& info,
+                                                        const std::set<PartitionKey>& partitions,
+                                                        bool committed) const;
     [[nodiscard]] Status finish(const TransactionKey& key, Entry& entry);
     [[nodiscard]] Status finish_partitions(const TransactionKey& key, Entry& entry);
     /// `decided` is that of the entry with what its end brings beside.

@@ -363,6 +363,30 @@ def test_the_status_fails_after_a_corrupt_record_was_skipped():
         check("corrupt" in status_of(server)[1], status_of(server)[1])
 
 
+def test_a_corrupt_transaction_marker_changes_no_outcome():
+    outcomes = ("cancel", "commit", "cancel", "commit")
+    with Server(env=QUIET) as server:
+        ask(server, "POST", "topics", {"name": "orders"})
+        for number, outcome in enumerate(outcomes):
+            epoch = ask(server, "POST", "transactions/t", {})["epoch"]
+            ask(server, "POST", f"transactions/t/topics/orders?epoch={epoch}", {"value": f"order {number}"})
+            ask(server, "POST", f"transactions/t/{outcome}?epoch={epoch}", status=204)
+        server.kill()
+        (path,) = [p for p in glob.glob(server.data + "/topics/*.seg") if b"order 0" in open(p, "rb").read(1 << 20)]
+        with open(path, "r+b") as file:
+            content = file.read(1 << 20)
+            for number in range(len(outcomes)):
+                # The marker follows its record. It has the attributes "transactional, control" and one offset.
+                file.seek(content.index(b"\0\x30\0\0\0\0", content.index(b"order %d" % number)))
+                file.write(b"\xff")
+        for stop in server.kill, server.stop, server.kill:
+            server.start()
+            check(values(server, "orders") == ["order 1", "order 3"], values(server, "orders"))
+            listed = [t["state"] for t in ask(server, "GET", "topics/orders/transactions")["transactions"]]
+            check(listed == ["cancelled", "committed"] * 2, listed)
+            stop()
+
+
 def test_forwarding_splits_large_records_of_built_in_topics():
     broker, address = external_broker()
     with broker, forwarding(address, ("belfry.spans", "spans"), ("belfry.logs", "logs")) as server:

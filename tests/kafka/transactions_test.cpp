@@ -1,4 +1,6 @@
 #include "journal/stats.h"
+#include "kafka/record_reader.h"
+#include "kafka/transaction_scan.h"
 #include "support/kafka_broker.h"
 
 #include <doctest/doctest.h>
@@ -345,4 +347,45 @@ TEST_CASE("after corruption, a transaction that no coordinator knows is aborted,
     CHECK(topic->partitions[0]->stable_end() == 2);
     CHECK(topic->partitions[0]->aborted(0, 1).size() == 1);
     CHECK(topic->partitions[1]->stable_end() == 0);
+}
+
+TEST_CASE("a corrupt marker changes the outcome of neither its transaction nor the next one") {
+    for (const int variant : {0, 1, 2, 3}) {
+        CAPTURE(variant);
+        const bool first_commits = (variant & 1) != 0;
+        const bool has_checkpoint = (variant & 2) != 0;
+        KafkaBroker b;
+        {
+            const TopicPtr topic = b.topic("a");
+            Transactions all(*b.broker);
+            const Transactions::Producer producer = begin(all);
+            for (const int32_t sequence : {0, 1}) {  // in one epoch, as before transaction version 2
+                REQUIRE(all.add_partitions(producer, {{topic->info.id, 0}}) == Fault::none);
+                put(*topic->partitions[0], producer, sequence);
+                REQUIRE(all.end(producer, first_commits == (sequence == 0)) == Fault::none);
+            }
+        }
+        const journal::PartitionId slot = b.topic("a")->partitions[0]->slot_id();
+        b.stop(has_checkpoint);
+        b.corrupt_first([&](const auto& block) { return block.partition == slot && block.offset == 1; });
+        b.start();
+        const Partition& p = *b.topic("a")->partitions[0];
+        std::vector<int64_t> visible;
+        const auto collect = [&](const BatchRecord& record) {
+            visible.push_back(record.offset);
+            return true;
+        };
+        CHECK(read_records(p, {.only_committed = true}, collect).ok());
+        CHECK(visible == std::vector<int64_t>{first_commits ? 0 : 2});
+
+        // Kafka clients drop a producer's batches until they see its abort marker.
+        const queue::RecordPtr second = p.read(0, 1 << 20).value().at(1);
+        CHECK(read_batch_header(second->payload).is_control() == !first_commits);
+
+        TransactionReader reader(BatchCursor(0), *p.read(0, 1).value().at(0));
+        CHECK(reader.next(p).value() != nullptr);
+        CHECK(reader.next(p).value() == nullptr);
+        CHECK(reader.state() ==
+              (first_commits ? TransactionReader::State::committed : TransactionReader::State::aborted));
+    }
 }
