@@ -278,6 +278,17 @@ def test_ingestion_from_an_external_broker_uses_the_configured_group():
             check(committed() == ["staging"], f"groups: {committed()}")
 
 
+def test_a_future_timestamp_does_not_block_ingestion_from_an_external_broker():
+    broker, address = external_broker()
+    with broker:
+        ask(broker, "POST", "topics/air/records", {"value": f"tomorrow 1 {int(time.time() + 86400) * 1000}"})
+        feeds = '[{topic = "air", as = "prometheus", brokers = "%s"}]' % address
+        with Server("--set", "kafka.ingest=" + feeds, env=QUIET) as server:
+            eventually("the record is read", lambda: any("metric.future_max" in line for line in server.output))
+            ask(broker, "POST", "topics/air/records", {"value": "today 1"})
+            eventually("the next record is ingested", lambda: server.query("today"))
+
+
 def forwarding(address, *topics):
     outlets = ", ".join('{from = "%s", topic = "%s", brokers = "%s"}' % (*pair, address) for pair in topics)
     return Server("--set", f"kafka.send=[{outlets}]", env=QUIET)

@@ -140,13 +140,17 @@ void ExternalFeed::run() {
             if (id.ok()) rewind_if_recreated(*std::move(id));
             check_ms = system_clock().monotonic_ms() + TOPIC_CHECK_MS;
         }
-        const PartitionList done = take(records);
-        if (done->cnt == 0) continue;
+        std::vector<PartitionList> done;
+        done.push_back(take(records));
+        if (done.back()->cnt == 0) continue;
         while (!records.send()) {
             if (stopping_) return;  // they come again after the next start
             std::this_thread::sleep_for(std::chrono::milliseconds(PAUSE_MS));
+            if (!records.needs_more_records()) continue;
+            if (PartitionList more = take(records); more->cnt > 0) done.push_back(std::move(more));
         }
-        commit(*done);
+        for (const PartitionList& offsets : done)
+            commit(*offsets);
     }
 }
 

@@ -13,6 +13,8 @@ using belfry::kafka::FeedFormat;
 
 constexpr size_t BYTES = 1UL << 20;  // that are sent together
 constexpr size_t BODIES = 100;
+// In the 503 responses of the metric, span and log writers.
+constexpr std::string_view CLOCK_BEHIND = "the server's clock appears to be";
 
 CounterFamily feed_records{"belfry_kafka_feed_records_total",
                            "Records ingested from user topics, by topic and outcome.",
@@ -112,6 +114,10 @@ bool RecordIntake::add(std::optional<std::string_view> value, int64_t time_ms) {
         body.text += json ? std::string_view(*json) : *value;
     if (format_.lines && !body.text.ends_with('\n')) body.text += '\n';
     bytes_ += value->size();
+    return has_room();
+}
+
+bool RecordIntake::has_room() const {
     return bytes_ < BYTES && bodies_.size() < BODIES;
 }
 
@@ -120,7 +126,7 @@ void RecordIntake::clear() {
     empty_records_ = bytes_ = 0;
 }
 
-std::optional<uint64_t> RecordIntake::send(const Body& records) const {
+RecordIntake::Sent RecordIntake::send(const Body& records) const {
     const std::string& body = records.text;
     http::Request request;
     request.method = "POST";
@@ -134,26 +140,36 @@ std::optional<uint64_t> RecordIntake::send(const Body& records) const {
     request.identity.tenant = intake_.tenant;
     request.body = body;
     const http::Response answer = send_(std::move(request));
-    if (answer.status < 300) return 0;
+    if (answer.status < 300) return {};
     const bool is_retried = answer.status == 429 || answer.status >= 500;
     uint64_t more = 0;
     if (refusal_log.allow(&more))
         log_warn("kafka",
                  is_retried ? "cannot ingest records from a topic; retrying" : "records from a topic were rejected",
                  {{"path", format_.path}, {"answer", std::string_view(answer.body).substr(0, 300)}, {"more", more}});
-    if (is_retried) return std::nullopt;
-    return std::min(rejected_count(answer.body).value_or(records.records), records.records);
+    if (is_retried)
+        return {.rejected_records = records.records,
+                .needs_retry = true,
+                .is_ahead_of_clock = answer.body.find(CLOCK_BEHIND) != std::string::npos};
+    return {.rejected_records = std::min(rejected_count(answer.body).value_or(records.records), records.records)};
 }
 
 bool RecordIntake::send() {
     uint64_t records = empty_records_;
     uint64_t refused = 0;
+    bool has_future_records = false;
+    is_ahead_of_clock_ = false;
     for (const Body& body : bodies_) {
-        const std::optional<uint64_t> rejected = send(body);
-        if (!rejected) return false;  // all of them again: the same twice changes nothing but logs
+        const Sent sent = send(body);
+        if (sent.needs_retry && !sent.is_ahead_of_clock)
+            return false;  // all of them again: the same twice changes nothing but logs
+        has_future_records |= sent.is_ahead_of_clock;
         records += body.records;
-        refused += *rejected;
+        refused += sent.rejected_records;
     }
+    // As within one request, future timestamps are retried only if nothing else was accepted.
+    is_ahead_of_clock_ = has_future_records && records == refused + empty_records_;
+    if (is_ahead_of_clock_) return false;
     if (records > refused) feed_records.at({intake_.topic, "taken"}).add(records - refused);
     if (refused > 0) feed_records.at({intake_.topic, "refused"}).add(refused);
     clear();

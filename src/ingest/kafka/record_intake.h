@@ -24,6 +24,9 @@ class RecordIntake {
     bool add(std::optional<std::string_view> value, int64_t time_ms);
     /// All that was added. False: whoever takes them is busy; the same again later. What is refused is counted and logged.
     [[nodiscard]] bool send();
+    /// After a failed `send`: all records are ahead of a clock that may be behind, and there is room for more. One
+    /// with a valid timestamp would settle it.
+    [[nodiscard]] bool needs_more_records() const { return is_ahead_of_clock_ && has_room(); }
     /// Begins anew.
     void clear();
 
@@ -34,8 +37,13 @@ class RecordIntake {
         bool takes_more = false;  // lines of further records may follow
         int64_t time_ms = 0;      // for samples without a timestamp; not positive: now
     };
-    /// The number of rejected records; nothing when the request has to be retried.
-    [[nodiscard]] std::optional<uint64_t> send(const Body& records) const;
+    struct Sent {
+        uint64_t rejected_records = 0;
+        bool needs_retry = false;
+        bool is_ahead_of_clock = false;  // the reason for the retry
+    };
+    [[nodiscard]] Sent send(const Body& records) const;
+    [[nodiscard]] bool has_room() const;
 
     const belfry::kafka::TopicIntake& intake_;
     const Send& send_;
@@ -43,6 +51,7 @@ class RecordIntake {
     std::vector<Body> bodies_;
     size_t empty_records_ = 0;
     size_t bytes_ = 0;
+    bool is_ahead_of_clock_ = false;
 };
 
 }  // namespace belfry::ingest::kafka

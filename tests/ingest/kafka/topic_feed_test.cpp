@@ -79,3 +79,19 @@ TEST_CASE("a backlog gives the same samples as single records, and each entry fo
     CHECK(f.sent == std::vector<std::string>{"- up 1 1000\nup 2 2000\n", "102 up 3 3\n# EOF\n", "103 up{a=\"b 1\"} 4\n",
                                              "104  up 5\n"});
 }
+
+TEST_CASE("a record that is ahead of the server's clock waits only until a later one is accepted") {
+    Feeds f;
+    TopicFeeds feeds(*f.broker.broker, {{"t", "prometheus", "default"}}, [&](const http::Request& request) {
+        if (request.body.starts_with("future"))
+            return http::error_response(503, "unavailable", "the server's clock appears to be 86400 s behind");
+        f.sent.push_back(request.body);
+        return http::empty_response();
+    });
+    f.put("t", {"future 1 99999999999"});
+    CHECK_FALSE(feeds.take_once());
+    f.put("t", {"good 1"});
+    CHECK(feeds.take_once());
+    CHECK_FALSE(feeds.take_once());
+    CHECK(f.sent == std::vector<std::string>{"good 1\n"});
+}
