@@ -332,6 +332,18 @@ def test_the_status_shows_forwarding_that_keeps_failing():
         eventually("it is reported", lambda: "kafka.send cannot forward orders" in status_of(server)[1])
 
 
+def test_the_status_shows_bridges_whose_local_topic_does_not_exist():
+    broker, address = external_broker()
+    send = 'kafka.send=[{from = "orders", topic = "copy", brokers = "%s"}]' % address
+    with broker, Server("--set", send, "--set", 'kafka.ingest=[{topic = "air", as = "influx"}]', env=QUIET) as server:
+        for bridge, topic in ("kafka.ingest", "air"), ("kafka.send", "orders"):
+            is_reported = lambda: f"{bridge} is waiting for topic {topic}" in status_of(server)[1]
+            eventually("it is reported", is_reported)
+            check(status_of(server)[0] == 0, "a topic that is yet to be created is no failure")
+            ask(server, "POST", "topics", {"name": topic})
+            eventually("the report ends", lambda: not is_reported())
+
+
 def test_the_status_shows_ingestion_from_an_unreachable_broker():
     broker, address = external_broker()
     feeds = '[{topic = "air", as = "influx", brokers = "%s"}]' % address

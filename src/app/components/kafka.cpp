@@ -207,6 +207,21 @@ void KafkaComponent::lead() {
     }
 }
 
+void KafkaComponent::check_source_topics() {
+    std::vector<std::string> missing;
+    const auto check = [&](std::string_view bridge, const std::string& tenant, const std::string& topic) {
+        if (broker_->leads() && !broker_->find(tenant, topic))
+            missing.push_back(
+                fmt::format("{} is waiting for topic {} of tenant {}, which does not exist.", bridge, topic, tenant));
+    };
+    for (const kafka::TopicIntake& intake : shared_.config.kafka.ingest)
+        if (intake.external.brokers.empty()) check("kafka.ingest", intake.tenant, intake.topic);
+    for (const kafka::TopicOutlet& outlet : shared_.config.kafka.send)
+        check("kafka.send", outlet.tenant, outlet.from);
+    const std::lock_guard lock(bridge_status_mutex_);
+    missing_sources_ = std::move(missing);
+}
+
 void KafkaComponent::note_skipped(const std::string& message) {
     const std::lock_guard lock(bridge_status_mutex_);
     ++skipped_.total;
@@ -219,6 +234,8 @@ void KafkaComponent::add_status(api::StatusFacts& out) const {
     if (skipped_.total > 0) out.refusals.push_back(skipped_);
     for (const auto& [bridge, problem] : bridge_problems_)
         if (!problem.empty()) out.problems.push_back({false, problem});
+    for (const std::string& problem : missing_sources_)
+        out.problems.push_back({false, problem});
 }
 
 void KafkaComponent::follow() {
@@ -237,6 +254,7 @@ std::vector<std::string> KafkaComponent::not_open() const {
 void KafkaComponent::every_second() {
     broker_->tick();
     if (tenant_size_) tenant_size_->tick();
+    check_source_topics();
     groups_->tick();
     quotas_->tick();
     transactions_->tick();

@@ -67,6 +67,8 @@ class KafkaComponent final : public Component {
     void add_own_topics();
     /// Keeps the WAL records that readers of the built-in topics need after a failover.
     void hold_wal() const;
+    /// Reports bridges whose local source topic does not exist.
+    void check_source_topics();
     void note_skipped(const std::string& message);
 
     Shared& shared_;
@@ -91,7 +93,8 @@ class KafkaComponent final : public Component {
     std::atomic<bool> stopping_{false};
     const http::Router* router_ = nullptr;
     const ingest::kafka::RecordIntake::Send send_ = [this](const http::Request& request) { return take_in(request); };
-    mutable std::mutex bridge_status_mutex_;              // guards skipped_ and bridge_problems_
+    mutable std::mutex bridge_status_mutex_;  // guards the next three
+    std::vector<std::string> missing_sources_;
     std::map<const void*, std::string> bridge_problems_;  // by configuration entry
     api::RefusalFacts skipped_{.receiver = "kafka.send", .reason = "rejected"};
     std::vector<std::unique_ptr<ingest::kafka::ExternalFeed>> external_feeds_;
