@@ -115,6 +115,10 @@ struct TransactionInfo {
     bool renews = false;    // what is decided ends the producer's epoch, too: it goes on in the next one
     int64_t ended_id = -1;  // whose request began this epoch: when it comes again it is answered alike
     int16_t ended_epoch = -1;
+    // For retried requests.
+    std::map<PartitionKey, bool> ended_partitions;  // that ended before the rest; true: committed
+    uint64_t committed_epochs = 0;                  // bit i: a commit ended the epoch i + 1 before this one
+    uint64_t aborted_epochs = 0;                    // the same for an abort
 };
 
 /// One change of `State`, or all of it.

@@ -22,7 +22,8 @@ using codec::ProtoWriter;
 // Transaction  1 tenant   2 id   3 producer   4 epoch   5 timeout   6 changed   7 stage   8 how the last one ended
 //              9 partition* {1 topic   2 number}   10 offset*, as above   11 partition that ends before the others*
 //              12 1: these are committed   13 1: the epoch ends with it   14, 15 producer and epoch that ended the last one
-//              16 start time; without it, the same as 6
+//              16 start time; without it, the same as 6   17, 18 bit sets of committed and aborted earlier epochs
+//              19 partition that has ended before the others* {1 topic   2 number   3 1: committed}
 enum Field : uint32_t {
     TOPIC = 1,
     TOPIC_GONE,
@@ -136,6 +137,14 @@ void put(ProtoWriter& out, const TransactionKey& key, const TransactionInfo& tra
         put_partitions(11, transaction.ending);
         if (transaction.started_ms != transaction.changed_ms) to.int64(16, transaction.started_ms);
         if (transaction.ending_committed) to.varint(12, 1);
+        if (transaction.committed_epochs != 0) to.varint(17, transaction.committed_epochs);
+        if (transaction.aborted_epochs != 0) to.varint(18, transaction.aborted_epochs);
+        for (const auto& ended : transaction.ended_partitions)
+            message(to, 19, [&](ProtoWriter& one) {
+                one.varint(1, ended.first.topic);
+                one.varint(2, ended.first.number);
+                if (ended.second) one.varint(3, 1);
+            });
         if (transaction.renews) to.varint(13, 1);
         if (transaction.ended_id >= 0) {
             to.int64(14, transaction.ended_id);
@@ -290,12 +299,20 @@ Status read_transaction(std::string_view bytes, TransactionKey& key, Transaction
         if (field == 14) out.ended_id = in.int64();
         if (field == 15) out.ended_epoch = static_cast<int16_t>(in.int64());
         if (field == 16) started_ms = in.int64();
-        if ((field != 9 && field != 11) || !inner.ok()) return;
+        if (field == 17) out.committed_epochs = in.uint64();
+        if (field == 18) out.aborted_epochs = in.uint64();
+        if ((field != 9 && field != 11 && field != 19) || !inner.ok()) return;
         PartitionKey partition;
+        bool committed = false;
         inner = each_field(in.bytes(), [&](uint32_t part, ProtoReader& one) {
-            (part == 1 ? partition.topic : partition.number) = one.uint32();
+            if (part == 1) partition.topic = one.uint32();
+            if (part == 2) partition.number = one.uint32();
+            if (part == 3) committed = one.boolean();
         });
-        (field == 9 ? out.partitions : out.ending).insert(partition);
+        if (field == 19)
+            out.ended_partitions[partition] = committed;
+        else
+            (field == 9 ? out.partitions : out.ending).insert(partition);
     }));
     out.started_ms = started_ms.value_or(out.changed_ms);
     for (const auto& [group, what] : offsets.offsets)

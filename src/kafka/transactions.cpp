@@ -49,6 +49,15 @@ void mark_open(TransactionInfo& info, int64_t now_ms) {
 
 }  // namespace
 
+std::optional<bool> was_committed(const TransactionInfo& info, int16_t epoch) {
+    // After the last epoch, a producer goes on at 0.
+    const auto age = static_cast<uint32_t>(info.epoch - epoch - 1) & static_cast<uint32_t>(INT16_MAX);
+    if (epoch < 0 || age >= std::numeric_limits<uint64_t>::digits) return std::nullopt;
+    const uint64_t bit = 1ULL << age;
+    if (((info.committed_epochs | info.aborted_epochs) & bit) == 0) return std::nullopt;
+    return (info.committed_epochs & bit) != 0;
+}
+
 Transactions::Transactions(Broker& broker) : broker_(broker) {
     if (broker.leads()) lead();
 }
@@ -157,7 +166,11 @@ Status Transactions::finish(const TransactionKey& key, Entry& entry) {
     info.ended_by = info.stage;
     info.stage = Stage::idle;
     info.partitions.clear();
-    if (std::exchange(info.renews, false)) TRY(renew(info));
+    info.ended_partitions.clear();
+    if (std::exchange(info.renews, false)) {
+        TRY(renew(info));
+        (committed ? info.committed_epochs : info.aborted_epochs) |= 1U;
+    }
     info.changed_ms = broker_.clock().now_ms();
     TRY(broker_.save_transaction(key, info, offsets, std::move(markers)));
     publish(entry, std::move(info));
@@ -182,6 +195,8 @@ Status Transactions::cancel_and_renew(const TransactionKey& key, Entry& entry, A
 }
 
 Status Transactions::renew(TransactionInfo& info) const {
+    info.committed_epochs <<= 1U;
+    info.aborted_epochs <<= 1U;
     if (info.producer_id >= 0 && info.epoch < INT16_MAX) {
         ++info.epoch;
         return {};
@@ -321,8 +336,10 @@ Status Transactions::finish_partitions(const TransactionKey& key, Entry& entry) 
     TransactionInfo info = entry.info;
     if (info.ending.empty()) return {};
     Broker::Markers markers = TRY(write_markers(info, info.ending, info.ending_committed));
-    for (const PartitionKey& at : info.ending)
+    for (const PartitionKey& at : info.ending) {
         info.partitions.erase(at);
+        info.ended_partitions[at] = info.ending_committed;
+    }
     info.ending.clear();
     return save(key, entry, std::move(info), std::move(markers));
 }
@@ -337,6 +354,11 @@ Fault Transactions::end_partitions(const Producer& producer,
     if (entry->info.stage != Stage::open) return Fault::invalid_transaction_state;
     if (!finish_partitions(producer.key, *entry).ok()) return Fault::coordinator_not_available;
     TransactionInfo info = entry->info;
+    const auto has_ended_alike = [&](const PartitionKey& at) {
+        const auto ended = info.ended_partitions.find(at);
+        return !info.partitions.contains(at) && ended != info.ended_partitions.end() && ended->second == committed;
+    };
+    if (std::ranges::all_of(partitions, has_ended_alike)) return Fault::none;  // a retry
     for (const PartitionKey& at : partitions)
         if (!info.partitions.contains(at)) return Fault::invalid_transaction_state;
     info.ending.insert(partitions.begin(), partitions.end());

@@ -14,6 +14,9 @@ namespace belfry::kafka {
 
 inline constexpr int64_t TRANSACTION_TIMEOUT_MS_MAX = 15 * 60'000;
 
+/// The outcome of the transaction that ended one of a producer's last 64 epochs. Nothing for any other epoch.
+[[nodiscard]] std::optional<bool> was_committed(const TransactionInfo& info, int16_t epoch);
+
 /// Writes to several partitions, and positions of groups, that count together or not at all. What is decided is in the log
 /// before the first end of a partition is written, so that a restart finishes it. Any thread.
 class Transactions {
@@ -57,7 +60,7 @@ class Transactions {
     /// before the next transaction gets the same answer.
     [[nodiscard]] Begun end_and_renew(const Producer& producer, bool committed);
 
-    /// Ends these partitions alone; the others stay open.
+    /// Ends these partitions alone; the others stay open. A retry succeeds while the transaction is open.
     [[nodiscard]] Fault end_partitions(const Producer& producer,
                                        const std::vector<PartitionKey>& partitions,
                                        bool committed);

@@ -58,6 +58,38 @@ def test_a_transaction_counts_whole_with_positions_of_groups():
         ask(server, "POST", "topics/belfry.metrics/records", {"value": "mine"}, 409)
 
 
+def test_a_retried_commit_gets_the_outcome_of_the_first():
+    with Server(env=QUIET) as server:
+        for name in "abc":
+            ask(server, "POST", "topics", {"name": name})
+
+        def begin():
+            epoch = ask(server, "POST", "transactions/t", {})["epoch"]
+            for topic in "abc":
+                ask(server, "POST", f"transactions/t/topics/{topic}?epoch={epoch}", {"value": str(epoch)})
+            return epoch
+
+        def end(epoch, outcome, part=""):
+            ask(server, "POST", f"transactions/t/{outcome}?epoch={epoch}{part}", status=204)
+            opposite = "cancel" if outcome == "commit" else "commit"
+            ask(server, "POST", f"transactions/t/{opposite}?epoch={epoch}{part}", status=409)
+
+        committed = begin()
+        end(committed, "commit")
+        cancelled = begin()
+        end(cancelled, "cancel")
+        still_open = begin()
+        for _ in range(2):
+            end(still_open, "commit", "&topic=a")
+            end(still_open, "cancel", "&topic=b&partition=0")
+            end(committed, "commit")
+            end(cancelled, "cancel")
+            server.kill()
+            server.start()
+        check(values(server, "a") == [str(committed), str(still_open)], "each is committed once")
+        check(values(server, "b") == values(server, "c") == [str(committed)], "a retry ended the open transaction")
+
+
 def test_programs_that_wait_for_a_transaction_have_it_after_each_other():
     with Server(env=QUIET) as server, ThreadPoolExecutor() as programs:
         ask(server, "POST", "topics", {"name": "out"})

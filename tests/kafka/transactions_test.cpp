@@ -183,7 +183,8 @@ TEST_CASE("one partition of a transaction ends alone, also when the server is ki
         CHECK(end_of(0) == 2);
         CHECK(end_of(1) == 0);
         CHECK(all.begin_write(producer, {{id, 0}}).fault() == Fault::invalid_transaction_state);
-        CHECK(all.end_partitions(producer, {{id, 0}}, true) == Fault::invalid_transaction_state);
+        CHECK(all.end_partitions(producer, {{id, 0}}, true) == Fault::none);  // a retry
+        CHECK(all.end_partitions(producer, {{id, 0}}, false) == Fault::invalid_transaction_state);
         TransactionInfo decided = b.broker->transaction(KEY).value();
         decided.ending = {{id, 1}};
         decided.ending_committed = false;  // and there it was killed

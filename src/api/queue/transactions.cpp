@@ -143,23 +143,38 @@ Result<http::Response> keep_open(const QueueApiParts& parts, const http::Request
     return http::empty_response();
 }
 
+/// The partitions of a topic in which a transaction is open. If there are none, those that it has ended, for a retry.
+std::vector<kafka::PartitionKey> partitions_in(const TransactionInfo& info, uint32_t topic) {
+    std::vector<kafka::PartitionKey> out;
+    for (const kafka::PartitionKey& partition : info.partitions)
+        if (partition.topic == topic) out.push_back(partition);
+    if (!out.empty()) return out;
+    for (const auto& [partition, committed] : info.ended_partitions)
+        if (partition.topic == topic) out.push_back(partition);
+    return out;
+}
+
 /// All of it, or with `topic` (and `partition`) that part alone.
 Result<http::Response> end(const QueueApiParts& parts, const http::Request& request, bool committed) {
     const Transactions::Producer producer = TRY(producer_of(parts, request));
     const auto name = request.param("topic");
     if (!name) {
         if (request.param("partition")) return make_error(Code::invalid, "partition requires topic");
-        TRY(status_of(parts.transactions.end_and_renew(producer, committed).fault));
+        const Fault fault = parts.transactions.end_and_renew(producer, committed).fault;
+        // A retry may arrive after others have opened and ended transactions of the same name.
+        const auto info = fault == Fault::none ? std::nullopt : parts.broker.transaction(producer.key);
+        const bool is_retry = info && kafka::was_committed(*info, producer.epoch) == committed;
+        if (!is_retry) TRY(status_of(fault));
         return http::empty_response();
     }
     const kafka::TopicPtr topic = parts.broker.find(request.identity.tenant, *name);
     if (!topic) return make_error(Code::not_found, "topic {} not found", *name);
     const auto only = request.param("partition");
     std::vector<kafka::PartitionKey> partitions;
-    const auto info = parts.broker.transaction(producer.key);
-    for (uint32_t i = 0; i < topic->partitions.size(); ++i)
-        if (only ? *only == std::to_string(i) : info && info->partitions.contains({topic->info.id, i}))
-            partitions.push_back({topic->info.id, i});
+    if (!only)
+        partitions = partitions_in(parts.broker.transaction(producer.key).value_or(TransactionInfo()), topic->info.id);
+    for (uint32_t i = 0; only && i < topic->partitions.size(); ++i)
+        if (*only == std::to_string(i)) partitions.push_back({topic->info.id, i});
     if (partitions.empty())
         return make_error(Code::not_found, "the transaction has no records in that topic or partition");
     TRY(status_of(parts.transactions.end_partitions(producer, partitions, committed)));
