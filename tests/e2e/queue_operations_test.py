@@ -202,6 +202,29 @@ def test_requests_that_wait_for_a_transaction_hold_no_worker_and_keep_their_orde
         check(values(server, "out") == list("123456"), f"in the order of arrival: {values(server, 'out')}")
 
 
+def test_a_subscriber_group_misses_nothing_that_was_produced_after_it_started():
+    port = free_port()
+    with Server(env={**QUIET, "BELFRY_KAFKA__LISTEN": f"127.0.0.1:{port}"}) as server:
+        ask(server, "POST", "topics/t/records", {"value": "before"})
+        path = ROOT + "topics/t/subscribe?group=g&from=newest"
+        groups = lambda: ask(server, "GET", "groups")["groups"]
+        with WebSocket(server.port, path):
+            eventually("the start offset is committed", lambda: any(g["positions"] for g in groups()))
+        eventually("the subscriber is gone", lambda: not groups()[0]["members"])
+        with socket.create_connection(("127.0.0.1", port), 15) as kafka:
+            secret = b"\0any\0" + server.admin()["Authorization"].split()[1].encode()
+            kafka_request(kafka, 17, 1, b"\0\5PLAIN")
+            kafka_request(kafka, 36, 0, struct.pack(">i", len(secret)) + secret)
+            create_partitions = struct.pack(">ih1siii?", 1, 1, b"t", 2, -1, 10_000, False)
+            check(kafka_request(kafka, 37, 0, create_partitions)[11:13] == b"\0\0", "a partition is added")
+        ask(server, "POST", "topics/t/records", [{"value": f"p{p}", "partition": p} for p in (0, 1)])
+        with WebSocket(server.port, path) as subscriber:
+            found = []
+            while len(found) < 2:
+                found += [record["value"] for record in json.loads(subscriber.read())["records"]]
+        check(sorted(found) == ["p0", "p1"], found)
+
+
 def test_a_subscriber_gets_whole_transactions_in_order_and_resumes_between_overlapping_ones():
     with Server(env=QUIET) as server:
         ask(server, "POST", "topics", {"name": "out"})

@@ -310,6 +310,22 @@ def test_ingestion_from_an_external_broker_uses_the_configured_group():
             check(committed() == ["staging"], f"groups: {committed()}")
 
 
+def test_ingestion_entries_that_share_a_topic_and_a_group_id_each_get_all_records():
+    broker, address = external_broker()
+    with broker, tempfile.NamedTemporaryFile("w") as properties:
+        print("group.id=staging", file=properties, flush=True)
+        ask(broker, "POST", "topics", {"name": "air", "partitions": 4})
+        ask(broker, "POST", "topics/air/records", [{"value": f"air,room={p} t=1", "partition": p} for p in range(4)])
+        entry = '{topic = "air", as = "influx", tenant = "%s", brokers = "%s", properties = "%s"}'
+        feeds = ", ".join(entry % (tenant, address, properties.name) for tenant in "ab")
+        with Server("--set", f"kafka.ingest=[{feeds}]", env=QUIET) as server:
+            for tenant in "ab":
+                query = lambda: server.request("GET", "/api/v1/query?query=air_t", headers={"X-Scope-OrgID": tenant})
+                eventually(f"{tenant} has all records", lambda: len(json.loads(query()[1])["data"]["result"]) == 4)
+            names = sorted(group["name"] for group in ask(broker, "GET", "groups")["groups"])
+            check([n.split("-")[:4] for n in names] == [["belfry", "ingest", t, "influx"] for t in "ab"], names)
+
+
 def test_a_future_timestamp_does_not_block_ingestion_from_an_external_broker():
     broker, address = external_broker()
     with broker:

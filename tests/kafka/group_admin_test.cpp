@@ -91,3 +91,14 @@ TEST_CASE("a transaction times out from its start, and its producer can abort an
     CHECK(c.transactions.end_and_renew(producer, false).epoch == producer.epoch + 1);
     CHECK(c.transactions.begin(producer, 1'000).epoch == producer.epoch + 1);
 }
+
+TEST_CASE("the group of an ingestion entry does not depend on the order of the entries") {
+    std::vector<kafka::TopicIntake> entries{
+        {"t", "influx", "default"}, {"t", "log_json", "default"}, {"u", "influx", "default"}};
+    for (int round = 0; round < 2; ++round) {
+        for (const kafka::TopicIntake& entry : entries)
+            CHECK(kafka::ingestion_group(entries, entry) ==
+                  (entry.topic == "u" ? "belfry" : "belfry-ingest-default-" + entry.as));
+        std::ranges::reverse(entries);
+    }
+}
