@@ -231,6 +231,21 @@ TEST_CASE("a full disk refuses the append and takes nothing") {
     CHECK(read_all(*log, id).size() == 2);
 }
 
+TEST_CASE("a disk without room to preallocate still takes a small record, such as a topic's deletion") {
+    FaultyFileSystem files(1);
+    ManualClock clock(1000);
+    JournalConfig config = small_config();
+    config.segment_bytes = 16 << 20;
+    const auto log = open_log(files, clock, config);
+    const PartitionId id = log->open_partition("t").value();
+    REQUIRE(append_one(*log, id, std::string(1 << 20, 'x')).ok());  // larger than a step, so nothing is preallocated
+    const DiskSpace disk = log->space().value();
+    files.set_capacity_bytes(disk.total_bytes - disk.free_bytes + (8 << 10));
+    CHECK_FALSE(append_one(*log, id, std::string(64 << 10, 'x')).ok());
+    CHECK(append_one(*log, id, "delete the topic").ok());
+    CHECK(read_all(*log, id).size() == 2);
+}
+
 TEST_CASE("a failed sync is fatal and never tried again") {
     FaultyFileSystem files(1);
     ManualClock clock(1000);
