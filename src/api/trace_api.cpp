@@ -7,6 +7,7 @@
 #include "api/query_context.h"
 #include "api/tempo/tempo_api.h"
 #include "api/trace_archive.h"
+#include "api/trace_memory.h"
 #include "api/zipkin/zipkin_api.h"
 #include "http/route_table.h"
 #include "model/span_text.h"
@@ -62,7 +63,12 @@ Status newest_traces(const TraceApiParts& parts,
     Status charged;
     TRY(traceql::search(parts.source, query, {wanted.range.from_ns, wanted.range.to_ns, wanted.needs}, context,
                         [&](const traceql::Match& match) {
+                            // `use` may write only a part of the trace, so the query's own limit applies later.
+                            const uint64_t reserved_bytes = serialized_bytes_min(match.trace.batch());
+                            charged = context.charge_memory(reserved_bytes);
+                            if (!charged.ok() && charged.error().code != Code::exhausted) return false;
                             use(match, query);
+                            if (charged.ok()) context.release_memory(reserved_bytes);
                             const size_t bytes = answer.size();
                             charged = context.charge_memory(bytes - std::exchange(charged_bytes, bytes));
                             return charged.ok() && ++count < wanted.limit;

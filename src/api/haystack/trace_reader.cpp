@@ -2,6 +2,7 @@
 
 #include "api/query_context.h"
 #include "api/span_filter.h"
+#include "api/trace_memory.h"
 #include "base/ascii.h"
 #include "codec/protobuf.h"
 #include "http/grpc.h"
@@ -60,9 +61,11 @@ Status read_trace(
     if (id.empty()) return make_error(Code::invalid, "a trace ID is required");
     const std::string digits = model::hex_of(model::trace_id_of_text(id).id);
     return api::with_trace(parts, request, digits, [&](const model::SpanBatch& batch, query::Budget& budget) {
-        WireTrace trace(batch);
-        if (form == Form::merged) merge_calls(trace);
-        return budget.charge_memory(use(trace));
+        return api::charge_serialization(budget, batch, [&] {
+            WireTrace trace(batch);
+            if (form == Form::merged) merge_calls(trace);
+            return use(trace);
+        });
     });
 }
 

@@ -12,6 +12,7 @@
 #include "api/query_context.h"
 #include "api/span_filter.h"
 #include "api/trace_archive.h"
+#include "api/trace_memory.h"
 #include "base/number.h"
 #include "http/route_table.h"
 #include "model/span_text.h"
@@ -120,9 +121,11 @@ Answer search(const TraceApiParts& parts, const http::Request& request) {
     const auto ids = request.params("traceID");
     for (const std::string& id : ids) {
         const Status found = with_trace(parts, request, id, [&](const model::SpanBatch& trace, query::Budget& budget) {
-            jaeger::write_trace(json, trace, raw);
-            ++count;
-            return budget.charge_memory(json.text().size());
+            return api::charge_serialization(budget, trace, [&] {
+                jaeger::write_trace(json, trace, raw);
+                ++count;
+                return json.text().size();
+            });
         });
         if (!found && found.error().code != Code::not_found) return found.error();
     }
@@ -146,8 +149,10 @@ Answer trace_by_id(const TraceApiParts& parts, const http::Request& request) {
     json.begin_array();
     TRY(with_trace(parts, request, request.path_params.at("id"),
                    [&](const model::SpanBatch& trace, query::Budget& budget) {
-                       jaeger::write_trace(json, trace, raw);
-                       return budget.charge_memory(json.text().size());
+                       return api::charge_serialization(budget, trace, [&] {
+                           jaeger::write_trace(json, trace, raw);
+                           return json.text().size();
+                       });
                    }));
     json.end_array();
     return enveloped(json.text(), 1);

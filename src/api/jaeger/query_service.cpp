@@ -6,6 +6,7 @@
 #include "api/jaeger/summary.h"
 #include "api/jaeger/trace_proto.h"
 #include "api/query_context.h"
+#include "api/trace_memory.h"
 #include "api/unique_span_ids.h"
 #include "codec/otlp_spans.h"
 #include "codec/protobuf.h"
@@ -92,8 +93,10 @@ Answer get_trace(const TraceApiParts& parts, const http::Request& request, std::
     }
     std::string stream;
     TRY(with_trace(parts, request, id, [&](const model::SpanBatch& trace, query::Budget& budget) {
-        append(trace, stream);
-        return budget.charge_memory(stream.size());
+        return api::charge_serialization(budget, trace, [&] {
+            append(trace, stream);
+            return stream.size();
+        });
     }));
     return streamed(std::move(stream));
 }

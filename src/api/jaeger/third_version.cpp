@@ -6,6 +6,7 @@
 #include "api/jaeger/summary.h"
 #include "api/otlp_json.h"
 #include "api/query_context.h"
+#include "api/trace_memory.h"
 #include "api/unique_span_ids.h"
 #include "http/route_table.h"
 
@@ -63,8 +64,10 @@ Answer trace_by_id(const TraceApiParts& parts, const http::Request& request) {
     json.begin_object().key("result").begin_object().key("resourceSpans").begin_array();
     TRY(with_trace(parts, request, request.path_params.at("id"),
                    [&](const model::SpanBatch& trace, query::Budget& budget) {
-                       append_trace(json, trace);
-                       return budget.charge_memory(json.text().size());
+                       return api::charge_serialization(budget, trace, [&] {
+                           append_trace(json, trace);
+                           return json.text().size();
+                       });
                    }));
     json.end_array().end_object().end_object();
     return http::json_response(json.take());

@@ -6,6 +6,7 @@
 #include "api/tempo/search.h"
 #include "api/tempo/tag_values.h"
 #include "api/tempo/tags.h"
+#include "api/trace_memory.h"
 #include "base/rfc3339.h"
 
 namespace belfry::tempo {
@@ -48,8 +49,10 @@ Answer whole_trace(const TraceApiParts& parts, const http::Request& request) {
     json.begin_object().key("resourceSpans").begin_array();
     TRY(with_trace(parts, request, request.param("trace_id").value_or(""),
                    [&](const model::SpanBatch& trace, query::Budget& budget) {
-                       append_resource_spans(json, trace, api::OtlpJson::standard);
-                       return budget.charge_memory(json.text().size());
+                       return api::charge_serialization(budget, trace, [&] {
+                           append_resource_spans(json, trace, api::OtlpJson::standard);
+                           return json.text().size();
+                       });
                    }));
     json.end_array().end_object();
     return http::json_response(json.take());

@@ -5,6 +5,7 @@
 #include "api/tempo/messages.h"
 #include "api/tempo/streaming.h"
 #include "api/tempo/trace_part.h"
+#include "api/trace_memory.h"
 #include "api/unique_span_ids.h"
 #include "codec/otlp_spans.h"
 #include "codec/protobuf.h"
@@ -34,17 +35,19 @@ Answer first_trace(const TraceApiParts& parts, const http::Request& request) {
                    [&](const model::SpanBatch& stored, query::Budget& budget) {
                        model::SpanBatch copy;
                        const model::SpanBatch& trace = with_unique_span_ids(stored, copy);
-                       if (accepts_protobuf(request)) {
-                           codec::encode_otlp_spans(trace, out.body);
-                           out.content_type = "application/protobuf";
-                           return budget.charge_memory(out.body.size());
-                       }
-                       JsonWriter json;
-                       json.begin_object().key("batches").begin_array();
-                       append_resource_spans(json, trace, OtlpJson::tempo);
-                       json.end_array().end_object();
-                       out = http::json_response(json.take());
-                       return budget.charge_memory(out.body.size());
+                       return api::charge_serialization(budget, trace, [&] {
+                           if (accepts_protobuf(request)) {
+                               codec::encode_otlp_spans(trace, out.body);
+                               out.content_type = "application/protobuf";
+                               return out.body.size();
+                           }
+                           JsonWriter json;
+                           json.begin_object().key("batches").begin_array();
+                           append_resource_spans(json, trace, OtlpJson::tempo);
+                           json.end_array().end_object();
+                           out = http::json_response(json.take());
+                           return out.body.size();
+                       });
                    }));
     return out;
 }
@@ -58,23 +61,25 @@ Answer second_trace(const TraceApiParts& parts, const http::Request& request) {
                        const model::SpanBatch& whole = with_unique_span_ids(stored, copy);
                        const model::SpanBatch trace = TRY(tempo::wanted_part(request, whole, budget));
                        const bool is_part = trace.spans.size() < whole.spans.size();
-                       if (accepts_protobuf(request)) {
-                           std::string message;
-                           codec::encode_otlp_spans(trace, message);
-                           codec::ProtoWriter writer(out.body);
-                           writer.bytes(1, message);
-                           if (is_part) writer.varint(3, 1);
-                           out.content_type = "application/protobuf";
-                           return budget.charge_memory(out.body.size());
-                       }
-                       JsonWriter json;
-                       json.begin_object().key("trace").begin_object().key("resourceSpans").begin_array();
-                       append_resource_spans(json, trace, OtlpJson::tempo);
-                       json.end_array().end_object();
-                       if (is_part) json.field("status", "PARTIAL");
-                       json.end_object();
-                       out = http::json_response(json.take());
-                       return budget.charge_memory(out.body.size());
+                       return api::charge_serialization(budget, trace, [&] {
+                           if (accepts_protobuf(request)) {
+                               std::string message;
+                               codec::encode_otlp_spans(trace, message);
+                               codec::ProtoWriter writer(out.body);
+                               writer.bytes(1, message);
+                               if (is_part) writer.varint(3, 1);
+                               out.content_type = "application/protobuf";
+                               return out.body.size();
+                           }
+                           JsonWriter json;
+                           json.begin_object().key("trace").begin_object().key("resourceSpans").begin_array();
+                           append_resource_spans(json, trace, OtlpJson::tempo);
+                           json.end_array().end_object();
+                           if (is_part) json.field("status", "PARTIAL");
+                           json.end_object();
+                           out = http::json_response(json.take());
+                           return out.body.size();
+                       });
                    }));
     return out;
 }

@@ -3,6 +3,7 @@
 #include "api/dependencies.h"
 #include "api/query_context.h"
 #include "api/span_filter.h"
+#include "api/trace_memory.h"
 #include "api/zipkin/span_json.h"
 #include "base/ascii.h"
 #include "base/number.h"
@@ -149,8 +150,10 @@ Answer trace_by_id(const TraceApiParts& parts, const http::Request& request) {
     JsonWriter json;
     TRY(with_trace(parts, request, request.path_params.at("id"),
                    [&](const model::SpanBatch& trace, query::Budget& budget) {
-                       zipkin::write_trace(json, trace);
-                       return budget.charge_memory(json.text().size());
+                       return api::charge_serialization(budget, trace, [&] {
+                           zipkin::write_trace(json, trace);
+                           return json.text().size();
+                       });
                    }));
     return http::json_response(json.take());
 }
@@ -171,8 +174,10 @@ Answer several_traces(const TraceApiParts& parts, const http::Request& request) 
         const size_t end = std::min(ids.find(',', begin), ids.size());
         const Status found = with_trace(parts, request, std::string_view(ids).substr(begin, end - begin),
                                         [&](const model::SpanBatch& trace, query::Budget& budget) {
-                                            zipkin::write_trace(json, trace);
-                                            return budget.charge_memory(json.text().size());
+                                            return api::charge_serialization(budget, trace, [&] {
+                                                zipkin::write_trace(json, trace);
+                                                return json.text().size();
+                                            });
                                         });
         if (!found && found.error().code != Code::not_found) return found.error();
         begin = end + 1;

@@ -3,6 +3,7 @@
 #include "api/belfry/traces/trace_part.h"
 #include "api/belfry/traces/trace_shape.h"
 #include "api/otlp_json.h"
+#include "api/trace_memory.h"
 #include "codec/otlp_value.h"
 #include "model/span_text.h"
 #include "query/traceql/trace_view.h"
@@ -184,12 +185,14 @@ Result<http::Response> one_trace(const TraceApiParts& parts, const http::Request
                        if (format == "shape") {
                            const TraceTree tree(trace);
                            write_shape(json, trace, analysis::shape_of(trace, tree, TRY(spans_of(part, trace, tree))));
-                       } else {
+                           return budget.charge_memory(json.text().size());
+                       }
+                       return charge_serialization(budget, trace, [&] {
                            json.begin_object().key("resourceSpans").begin_array();
                            append_resource_spans(json, trace, OtlpJson::standard);
                            json.end_array().end_object();
-                       }
-                       return budget.charge_memory(json.text().size());
+                           return json.text().size();
+                       });
                    }));
     return http::json_response(json.take());
 }
