@@ -70,7 +70,7 @@ struct ParserOptions {
 };
 
 /// A parser holds at most this much, whatever the lengths on the wire say.
-inline constexpr size_t PARSER_BYTES_MAX = 128 << 10;
+inline constexpr size_t PARSER_BYTES_MAX = 1 << 20;
 
 /// Parses both directions of one connection, which may have begun before capture did. One thread.
 class Parser {
