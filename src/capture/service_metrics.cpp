@@ -42,7 +42,7 @@ std::string_view connection_type(Protocol protocol) {
 }
 
 /// A Unix socket has no port. Its server is taken to be the last one that answered in the same protocol.
-std::pair<std::array<uint8_t, 16>, uint16_t> listener_key(const Endpoint& endpoint, Protocol protocol) {
+std::pair<std::array<uint8_t, 16>, uint16_t> endpoint_key(const Endpoint& endpoint, Protocol protocol) {
     if (endpoint.family == AF_UNIX) return {{0xff}, static_cast<uint16_t>(protocol)};
     return {endpoint.address, endpoint.port};
 }
@@ -145,15 +145,16 @@ void ServiceMetrics::count_served(std::string_view name,
                                   Service& service,
                                   const ObservedRequest& request,
                                   int64_t now_ms) {
-    if (const auto key = listener_key(request.local, request.protocol);
+    if (const auto key = endpoint_key(request.local, request.protocol);
         listeners_.size() < ENDPOINTS_MAX || listeners_.contains(key)) {
         Listener& listener = listeners_[key];
         listener.service = name;
         listener.active_ms = now_ms;
     }
+    if (local_addresses_.contains(request.remote.address)) keep_server_duration(request, now_ms);
     if (service.instrumented_until_ms > now_ms) return;
     if (!local_addresses_.contains(request.remote.address))
-        count_edge({"user", name, "virtual_node", "client"}, request, now_ms);
+        count_edge({"user", name, "virtual_node", "client"}, request, request.duration_ns, now_ms);
 
     const std::string operation = operation_of(service, request);
     const std::string_view kind = trend::kind_label(model::SpanKind::server);
@@ -169,21 +170,43 @@ void ServiceMetrics::count_call(std::string_view name,
                                 const ObservedRequest& request,
                                 const Names& names,
                                 int64_t now_ms) {
-    const auto listener = listeners_.find(listener_key(request.remote, request.protocol));
+    const auto listener = listeners_.find(endpoint_key(request.remote, request.protocol));
     if (listener != listeners_.end())
-        count_edge({name, listener->second.service, "", ""}, request, now_ms);
+        count_edge({name, listener->second.service, "", ""}, request, take_server_duration(request), now_ms);
     else
-        count_edge({name, external_name(request, names), connection_type(request.protocol), "server"}, request, now_ms);
+        count_edge({name, external_name(request, names), connection_type(request.protocol), "server"}, request,
+                   request.duration_ns, now_ms);
+}
+
+void ServiceMetrics::keep_server_duration(const ObservedRequest& request, int64_t now_ms) {
+    if (served_count_ >= QUEUE_MAX) return;
+    const auto key = endpoint_key(request.remote, request.protocol);
+    if (served_.size() >= ENDPOINTS_MAX && !served_.contains(key)) return;
+    ServedRequests& served = served_[key];
+    if (served.durations_ns.empty()) served.since_ms = now_ms;
+    served.durations_ns.push_back(request.duration_ns);
+    ++served_count_;
+}
+
+int64_t ServiceMetrics::take_server_duration(const ObservedRequest& call) {
+    const auto served = served_.find(endpoint_key(call.local, call.protocol));
+    if (served == served_.end()) return call.duration_ns;
+    const int64_t duration_ns = served->second.durations_ns.front();
+    served->second.durations_ns.pop_front();
+    --served_count_;
+    if (served->second.durations_ns.empty()) served_.erase(served);
+    return duration_ns;
 }
 
 void ServiceMetrics::count_edge(std::array<std::string_view, 4> labels,
                                 const ObservedRequest& request,
+                                int64_t server_ns,
                                 int64_t now_ms) {
     trend::Row* row = row_of(edges_, {labels[0], labels[1], labels[2], labels[3], ""});
     if (row == nullptr) row = row_of(edges_, {"", "", "", "", "true"});
     if (row == nullptr) return;
     const auto client_ns = request.role == Role::client ? std::optional(request.duration_ns) : std::nullopt;
-    trend::count_call(*row, {.failed = request.failed, .client_ns = client_ns, .server_ns = request.duration_ns});
+    trend::count_call(*row, {.failed = request.failed, .client_ns = client_ns, .server_ns = server_ns});
     row->changed_ms = now_ms;
 }
 
@@ -207,6 +230,11 @@ void ServiceMetrics::write(const std::vector<std::string>& instrumented, int64_t
     const int64_t idle_ms = now_ms - IDLE_MS;
     std::erase_if(services_, [&](const auto& entry) { return entry.second.active_ms < idle_ms; });
     std::erase_if(listeners_, [&](const auto& entry) { return entry.second.active_ms < idle_ms; });
+    std::erase_if(served_, [&](const auto& entry) {
+        const bool expired = entry.second.since_ms < now_ms - INTERVAL_MS;
+        if (expired) served_count_ -= entry.second.durations_ns.size();
+        return expired;
+    });
     std::erase_if(local_addresses_, [&](const auto& entry) { return entry.second < idle_ms; });
 }
 

@@ -6,6 +6,7 @@
 #include "trend/row_table.h"
 #include "trend/row_writer.h"
 
+#include <list>
 #include <map>
 #include <mutex>
 #include <set>
@@ -57,13 +58,24 @@ class ServiceMetrics {
         std::string service;
         int64_t active_ms = 0;
     };
+    /// The server's durations of the requests on one connection, until their client's side arrives.
+    struct ServedRequests {
+        std::list<int64_t> durations_ns;
+        int64_t since_ms = 0;
+    };
     using Address = std::array<uint8_t, 16>;
 
     [[nodiscard]] Service* find_service(std::string_view name, int64_t now_ms);
     [[nodiscard]] std::string operation_of(Service& service, const ObservedRequest& request) const;
     void count_served(std::string_view name, Service& service, const ObservedRequest& request, int64_t now_ms);
     void count_call(std::string_view name, const ObservedRequest& request, const Names& names, int64_t now_ms);
-    void count_edge(std::array<std::string_view, 4> labels, const ObservedRequest& request, int64_t now_ms);
+    void count_edge(std::array<std::string_view, 4> labels,
+                    const ObservedRequest& request,
+                    int64_t server_ns,
+                    int64_t now_ms);
+    void keep_server_duration(const ObservedRequest& request, int64_t now_ms);
+    /// The client's own duration if the server's is unknown.
+    [[nodiscard]] int64_t take_server_duration(const ObservedRequest& call);
     [[nodiscard]] trend::Row* row_of(trend::RowTable& table, std::initializer_list<std::string_view> labels);
     void drop_instrumented(trend::RowTable& table, int64_t now_ms);
 
@@ -74,6 +86,8 @@ class ServiceMetrics {
 
     std::map<std::string, Service, std::less<>> services_;
     std::map<std::pair<Address, uint16_t>, Listener> listeners_;
+    std::map<std::pair<Address, uint16_t>, ServedRequests> served_;  // by the client's endpoint
+    size_t served_count_ = 0;
     std::map<Address, int64_t> local_addresses_;  // of captured processes, with the time of their last request
     trend::RowBudget span_budget_;
     trend::RowBudget edge_budget_;

@@ -72,6 +72,8 @@ TEST_CASE("a request that is captured on both sides counts once for its service 
     CHECK(rig.total(EDGES, {R"(client="user")", R"(server="shop")"}) == 1);
     CHECK(rig.total(EDGES, {R"(server="192.0.2.1:5432")", R"(connection_type="database")"}) == 1);
     CHECK(rig.total(EDGES) == 3);
+    CHECK(rig.total("traces_service_graph_request_server_seconds_sum", {R"(client="proxy")"}) == 1e-6);
+    CHECK(rig.total("traces_service_graph_request_client_seconds_sum", {R"(client="proxy")"}) == 2e-6);
 }
 
 TEST_CASE("routes past the limit of a service are counted together") {
