@@ -1,6 +1,7 @@
 """`belfry serve --capture` with real programs, from the kernel to scripts and service metrics."""
 import json
 import os
+import subprocess
 import sys
 
 from capture_rig import CLIENT, SERVER, CaptureServer, eventually, in_namespace, output_of, program
@@ -41,6 +42,8 @@ def test_capture_is_off_by_default_even_for_root():
         check(not status["enabled"] and not status["probes"] and "--capture" in status["enable_command"], status)
         descriptors = f"/proc/{server.process.pid}/fd"
         check("bpf" not in output_of("ls", "-l", descriptors), "the server holds a BPF object")
+        done = subprocess.run([BINARY, "px", "run", "http_data", "--data", server.data], capture_output=True, text=True)
+        check(done.returncode == 0 and "capture is off" in done.stderr, done)
         check(server.request("GET", "/api/v1/capture/status")[0] == 401, "the status needs no credential")
 
 

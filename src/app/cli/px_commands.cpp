@@ -17,6 +17,8 @@ class PxPrinter {
     bool receive(std::string_view bytes);
     /// `transfer` is the status of the HTTP request.
     [[nodiscard]] Outcome finish(const Status& transfer);
+    /// The script found no row to read, and returned none.
+    [[nodiscard]] bool scanned_nothing() const { return scanned_nothing_; }
 
   private:
     struct Table {
@@ -40,6 +42,8 @@ class PxPrinter {
     std::vector<Table> tables_;
     const Table* last_printed_ = nullptr;
     bool is_complete_ = false;
+    bool printed_rows_ = false;
+    bool scanned_nothing_ = false;
     int write_errno_ = 0;
     std::optional<Error> error_;
 };
@@ -74,6 +78,7 @@ void PxPrinter::take_line(const JsonView& line) {
         for (size_t i = 0; i < warnings.size(); ++i)
             note(warnings.at(i).as_string().value_or(""));
         is_complete_ = true;
+        scanned_nothing_ = line.int_or("rows_scanned", -1) == 0 && !printed_rows_;
     }
 }
 
@@ -120,6 +125,7 @@ void PxPrinter::print(Table& table) {
             text += format_ == "csv" ? px_csv_row(table.columns, row) : px_json_row(table.name, table.columns, row);
     }
     if (std::fwrite(text.data(), 1, text.size(), output_) != text.size()) write_errno_ = errno;
+    printed_rows_ |= !table.rows.empty();
     table.rows.clear();
     table.has_begun = true;
     last_printed_ = &table;
@@ -138,6 +144,19 @@ Outcome PxPrinter::finish(const Status& transfer) {
     return is_complete_ ? Outcome{} : failed(make_error(Code::unavailable, "the response is incomplete"));
 }
 
+/// Why the captured tables are empty, if the server knows a reason.
+std::string inactive_capture_note(const Remote& remote) {
+    const Result<JsonView> status = remote.call("GET", "/api/v1/capture/status");
+    if (!status.ok()) return {};
+    if (!status->bool_or("enabled", false))
+        return fmt::format("belfry: capture is off; enable it with: {}\n",
+                           printable(status->string_or("enable_command", ""), false));
+    const JsonView sockets = status->get("probes").at(0);
+    if (sockets.bool_or("active", true)) return {};
+    return fmt::format("belfry: requests are not being captured: {}\n",
+                       printable(sockets.string_or("reason", "") + ". " + sockets.string_or("remedy", ""), false));
+}
+
 }  // namespace
 
 Outcome px_run_command(const config::CommandLine& line, const Remote& remote, std::FILE* input, std::FILE* output) {
@@ -153,7 +172,9 @@ Outcome px_run_command(const config::CommandLine& line, const Remote& remote, st
                      .headers = {{"Accept", "application/x-ndjson"}},
                      .receive = [&printer](std::string_view bytes) { return printer.receive(bytes); }});
     if (response.ok() && response->status != 200) return px_failure(*script, *response);
-    return printer.finish(response.ok() ? Status() : Status(response.error()));
+    Outcome outcome = printer.finish(response.ok() ? Status() : Status(response.error()));
+    if (printer.scanned_nothing()) outcome.err += inactive_capture_note(remote);
+    return outcome;
 }
 
 Outcome px_list_command(const config::CommandLine& line, const Remote& remote) {
