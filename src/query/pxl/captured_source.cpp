@@ -14,9 +14,12 @@ class CapturedSource : public TableSource {
     [[nodiscard]] Result<uint64_t> scan(const ScanRequest& request,
                                         query::Context& context,
                                         const BatchConsumer& consume) const override {
-        store::TableScan rows = tables_.scan(
-            schema_.id,
-            {.columns = request.columns, .from_ns = request.from_ns, .to_ns = request.to_ns, .cursor = request.cursor});
+        store::TableScan rows = tables_.scan(schema_.id, {.columns = request.columns,
+                                                          .from_ns = request.from_ns,
+                                                          .to_ns = request.to_ns,
+                                                          .cursor = request.cursor,
+                                                          .time_floor_ns = request.time_floor_ns.get()});
+        warn_if_evicted(request, context);
         while (true) {
             TRY(context.check());
             std::optional<table::Batch> batch = TRY(rows.next());
@@ -32,6 +35,14 @@ class CapturedSource : public TableSource {
     }
 
   private:
+    void warn_if_evicted(const ScanRequest& request, query::Context& context) const {
+        const store::TableStatistics table = tables_.statistics(schema_.id);
+        if (!context.warnings() || table.evicted_rows == 0 || table.complete_since_ns <= request.from_ns) return;
+        // A response that has begun reports this as `since`.
+        (void)context.warnings()->add(fmt::format(
+            "{} does not cover the whole time range: older rows were evicted (capture.table_bytes_max)", schema_.name));
+    }
+
     const store::TableStore& tables_;  // outlives this
     const table::Schema& schema_;      // static
 };

@@ -105,6 +105,36 @@ NodePtr push_down(const Node& /*original*/, Node node, const SharedNodes& shared
     return filter->predicate->value->integers[0] != 0 ? node.inputs[0] : push_limit(0, node.inputs[0], shared, 0);
 }
 
+/// A private copy of the maps and filters down to a scan, which gets the floor. Null unless `column` is that scan's `time_`.
+NodePtr with_time_floor(const Node& node, size_t column, const std::shared_ptr<int64_t>& floor_ns, size_t distance) {
+    Node copy = node;
+    if (auto* scan = std::get_if<ScanOp>(&copy.op)) {
+        if (scan->source->relation()[scan->request.columns[column]].name != "time_") return nullptr;
+        scan->request.time_floor_ns = floor_ns;
+        return own_node(std::move(copy));
+    }
+    const auto* map = std::get_if<MapOp>(&node.op);
+    const bool passes = map != nullptr ? map->columns[column]->kind == Expression::Kind::column
+                                       : std::holds_alternative<FilterOp>(node.op);
+    if (!passes || distance == PUSHDOWN_DISTANCE_MAX) return nullptr;
+    NodePtr input = with_time_floor(*node.inputs[0], map != nullptr ? map->columns[column]->column : column, floor_ns,
+                                    distance + 1);
+    return input ? with_input(std::move(copy), std::move(input)) : nullptr;
+}
+
+/// A sort that keeps the newest rows lets its scan skip the older ones.
+NodePtr read_newest_first(const Node& /*original*/, Node node, const SharedNodes& /*shared*/) {
+    auto* sort = std::get_if<SortOp>(&node.op);
+    if (sort == nullptr || !sort->limit || sort->keys.empty() || !sort->keys[0].descending)
+        return own_node(std::move(node));
+    const auto floor_ns = std::make_shared<int64_t>(INT64_MIN);
+    if (NodePtr input = with_time_floor(*node.inputs[0], sort->keys[0].column, floor_ns, 0)) {
+        sort->time_floor_ns = floor_ns;
+        node.inputs[0] = std::move(input);
+    }
+    return own_node(std::move(node));
+}
+
 /// The string that a column must equal, by column index. The strings belong to the plan's constants.
 using Equalities = std::map<size_t, std::string_view>;
 
@@ -165,6 +195,8 @@ Status add_scan_hints(Plan& plan, query::Context& context) {
 Status share_subplans(Plan& plan, query::Context& context) {
     std::unordered_map<std::string, NodePtr> by_identity;
     return rewrite_plan(plan, context, [&](const Node& /*original*/, Node node, const SharedNodes& /*shared*/) {
+        const auto* scan = std::get_if<ScanOp>(&node.op);
+        if (scan != nullptr && scan->request.time_floor_ns) return own_node(std::move(node));  // it has one consumer
         NodePtr& known = by_identity[node_identity(node)];
         if (!known) known = own_node(std::move(node));
         return known;
@@ -221,6 +253,7 @@ NodePtr merge_maps(const Node& /*original*/, Node node, const SharedNodes& share
 
 Status optimize(Plan& plan, query::Context& context) {
     TRY(rewrite_plan(plan, context, push_down));
+    TRY(rewrite_plan(plan, context, read_newest_first));
     TRY(add_scan_hints(plan, context));
     TRY(share_subplans(plan, context));
     prune_columns(plan);

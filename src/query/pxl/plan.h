@@ -83,6 +83,7 @@ struct SortOp {
     };
     std::vector<Key> keys;
     std::optional<uint64_t> limit;
+    std::shared_ptr<int64_t> time_floor_ns;  // of the scan that feeds it, if it keeps the newest rows
 };
 
 struct LimitOp {

@@ -34,7 +34,9 @@ class SortOperator final : public PhysicalOperator {
           relation_(relation),
           keys_(std::move(op.keys)),
           limit_(op.limit.value_or(ALL_ROWS)),
+          time_floor_ns_(std::move(op.time_floor_ns)),
           buffer_(std::make_unique<RowBuffer>(relation, context)) {
+        if (time_floor_ns_) *time_floor_ns_ = INT64_MIN;
         if (limit_ == 0) close();
     }
 
@@ -54,6 +56,7 @@ class SortOperator final : public PhysicalOperator {
         TRY(best->append(take_rows(buffer_->batch(), TRY(sorted_rows()))));
         buffer_ = std::move(best);
         has_cutoff_ = true;
+        if (time_floor_ns_) *time_floor_ns_ = buffer_->batch().columns[keys_[0].column]->integers[limit_ - 1];
         return {};
     }
 
@@ -104,6 +107,7 @@ class SortOperator final : public PhysicalOperator {
     const table::Relation& relation_;
     const std::vector<SortOp::Key> keys_;
     const uint64_t limit_;
+    const std::shared_ptr<int64_t> time_floor_ns_;
     std::unique_ptr<RowBuffer> buffer_;
     bool has_cutoff_ = false;  // the buffer starts with `limit_` sorted rows
 };

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <limits>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -25,6 +26,9 @@ struct ScanRequest {
     int64_t to_ns = std::numeric_limits<int64_t>::max();  // exclusive
     uint64_t cursor = 0;  // the result of an earlier scan: only rows that were added since are read
     std::vector<EqualityHint> hints;
+    /// Set when only the newest rows are needed. The source may then read from newest to oldest, and skip the rows before
+    /// this time, which the consumer raises during the scan.
+    std::shared_ptr<const int64_t> time_floor_ns;
 };
 
 /// Receives a batch, and returns false when it needs no more.

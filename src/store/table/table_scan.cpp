@@ -79,6 +79,11 @@ table::Batch TableScan::read_hot() {
 
 Result<std::optional<table::Batch>> TableScan::next() {
     table::Batch batch;
+    if (query_.time_floor_ns != nullptr) {
+        if (!hot_columns_.empty()) batch = read_hot();
+        for (; batch.rows == 0 && !sealed_.empty(); sealed_.pop_back())
+            if (sealed_.back().batch->extent.max_ns >= *query_.time_floor_ns) batch = TRY(read(sealed_.back()));
+    }
     while (batch.rows == 0 && next_index_ < sealed_.size())
         batch = TRY(read(std::exchange(sealed_[next_index_++], {})));
     if (batch.rows == 0 && !hot_columns_.empty()) batch = read_hot();

@@ -16,6 +16,8 @@ struct TableQuery {
     int64_t from_ns = INT64_MIN;
     int64_t to_ns = INT64_MAX;  // exclusive
     uint64_t cursor = 0;        // `TableScan::cursor` of an earlier scan: only rows that were added since are read
+    /// If set, batches are read from newest to oldest, and one that ends before the current value is skipped.
+    const int64_t* time_floor_ns = nullptr;
 };
 
 /// Reads the rows that existed when `TableStore::scan` was called, in the order of their arrival. It holds no lock, and keeps
