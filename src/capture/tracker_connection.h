@@ -21,6 +21,8 @@ struct PeerKey {
     table::Uint128 upid;
     Endpoint remote;
     Role role = Role::unknown;
+    Protocol protocol = Protocol::unknown;
+    bool encrypted = false;
     bool operator==(const PeerKey&) const = default;
 };
 

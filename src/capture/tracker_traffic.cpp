@@ -14,7 +14,11 @@ constexpr int64_t IDLE_ROW_INTERVAL_NS = 30'000'000'000;
 constexpr int64_t PEER_RETENTION_NS = 600'000'000'000;
 
 PeerKey peer_key_of(const Connection& connection) {
-    PeerKey key{.upid = connection.upid, .remote = connection.remote.endpoint, .role = connection.role()};
+    PeerKey key{.upid = connection.upid,
+                .remote = connection.remote.endpoint,
+                .role = connection.role(),
+                .protocol = connection.protocol(),
+                .encrypted = connection.encrypted()};
     if (key.role != Role::client) key.remote.port = 0;  // clients' ports are ephemeral
     return key;
 }
@@ -45,8 +49,6 @@ void TrafficWriter::report(Connection& connection, int64_t now_ns) {
         connection.counted_as = key;
         ++peer.opened;
     }
-    if (connection.protocol() != Protocol::unknown) peer.protocol = connection.protocol();
-    peer.encrypted |= connection.encrypted();
     peer.sent_bytes += traffic.sent_bytes;
     peer.received_bytes += traffic.received_bytes;
     peer.changed = true;
@@ -101,8 +103,8 @@ void TrafficWriter::write_peer_row(const PeerKey& key, const Peer& peer, int64_t
                                int64_t{key.remote.port},
                                static_cast<int64_t>(key.role),
                                int64_t{key.remote.family},
-                               static_cast<int64_t>(peer.protocol),
-                               int64_t{peer.encrypted},
+                               static_cast<int64_t>(key.protocol),
+                               int64_t{key.encrypted},
                                peer.opened,
                                peer.closed,
                                peer.opened - peer.closed,

@@ -22,8 +22,6 @@ class TrafficWriter {
 
   private:
     struct Peer {
-        Protocol protocol = Protocol::unknown;
-        bool encrypted = false;
         bool changed = false;
         int64_t written_ns = 0;
         int64_t opened = 0;

@@ -199,6 +199,17 @@ TEST_CASE("tracker: conn_stats accumulates per peer, and tcp_stats_events is per
     CHECK(rig.tracker.stats().memory_bytes == 0);
 }
 
+TEST_CASE("tracker: each protocol of a peer has its own conn_stats counters") {
+    TrackerRig rig;
+    rig.play_all(one_request());
+    rig.close();
+    rig.tracker.flush(rig.now_ns);
+    rig.next_socket();
+    rig.play(from_client("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"));
+    rig.tracker.flush(rig.now_ns);
+    CHECK(rig.take_text({"protocol", "conn_open", "bytes_sent"}, TableId::conn_stats) == "1 1 19; 2 1 24");
+}
+
 TEST_CASE("tracker: a failed connect is a row and not a connection") {
     TrackerRig rig;
     rig.socket.error = ECONNREFUSED;
