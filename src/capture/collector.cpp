@@ -11,6 +11,7 @@ namespace belfry::capture {
 namespace {
 
 constexpr int POLL_MS = 100;
+constexpr int64_t DROP_CHECK_INTERVAL_MS = 1000;
 // Scripts read the last five minutes by default, so an unchanged status is repeated.
 constexpr int64_t STATUS_INTERVAL_MS = 60'000;
 
@@ -51,6 +52,7 @@ TrackerCallbacks Collector::tracker_callbacks() {
     callbacks.on_dns_answer = [this](std::string_view address, std::string_view name) {
         processes_.on_dns_answer(address, name);
     };
+    callbacks.last_drop_ns = [this] { return last_drop_ns(); };
     if (parts_.config.service_metrics)
         callbacks.on_exchange = [this](const ExchangeSide& side, const Exchange& exchange) {
             service_metrics_.observe(side, exchange);
@@ -58,9 +60,17 @@ TrackerCallbacks Collector::tracker_callbacks() {
     return callbacks;
 }
 
+int64_t Collector::last_drop_ns() {
+    if (!take_turn(next_drop_check_ms_, parts_.clock.monotonic_ms(), 1)) return last_drop_ns_;  // it takes system calls
+    const uint64_t drops = probes_->dropped_events();
+    if (std::exchange(seen_drops_, drops) != drops) last_drop_ns_ = parts_.clock.now_ns();
+    return last_drop_ns_;
+}
+
 void Collector::start() {
     probes_ = Probes::open(parts_.config, parts_.scope, processes_.options().asid, parts_.clock);
-    profiler_ = std::make_unique<Profiler>(parts_.config, parts_.scope, processes_.options().asid, parts_.clock, parts_.rows);
+    profiler_ =
+        std::make_unique<Profiler>(parts_.config, parts_.scope, processes_.options().asid, parts_.clock, parts_.rows);
     record_status(parts_.clock.monotonic_ms());
     thread_ = std::thread([this] { run(); });
 }
@@ -77,6 +87,8 @@ void Collector::run() {
     int64_t next_flush_ms = 0;
     while (!stopping_) {
         capture_events.add(probes_->poll(POLL_MS, *this));
+        // A drop is dated when it is noticed, and excuses the missing responses of all earlier requests.
+        if (parts_.clock.monotonic_ms() - next_drop_check_ms_ >= DROP_CHECK_INTERVAL_MS) last_drop_ns();
         if (take_turn(next_flush_ms, parts_.clock.monotonic_ms(), parts_.config.stats_interval_ms))
             tracker_.flush(parts_.clock.now_ns());
         publish_counters();

@@ -51,6 +51,7 @@ class Collector final : private EventSink {
     [[nodiscard]] TrackerCallbacks tracker_callbacks();
     [[nodiscard]] ProcessRegistryOptions registry_options();
     void publish_counters();
+    int64_t last_drop_ns();
     void record_status(int64_t now_ms);
 
     const Parts parts_;
@@ -58,11 +59,14 @@ class Collector final : private EventSink {
     ProcessRegistry processes_;
     ProcessSampler sampler_;
     ServiceMetrics service_metrics_;
-    std::unique_ptr<Probes> probes_;  // between `start` and `stop`
+    std::unique_ptr<Probes> probes_;      // between `start` and `stop`
     std::unique_ptr<Profiler> profiler_;  // between `start` and `stop`
 
     // The event thread
     Tracker tracker_;
+    uint64_t seen_drops_ = 0;
+    int64_t last_drop_ns_ = 0;
+    int64_t next_drop_check_ms_ = 0;
     TrackerStats published_;
     std::atomic<bool> stopping_ = false;
     std::thread thread_;

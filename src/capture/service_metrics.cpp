@@ -70,6 +70,7 @@ ServiceMetrics::ServiceMetrics(std::string node, uint64_t routes_max, ingest::Me
 
 void ServiceMetrics::observe(const ExchangeSide& side, const Exchange& exchange) {
     if (exchange.operation.empty()) return;
+    if (exchange.status_unknown) return capture_unknown_status_requests.add();
     ObservedRequest request{side,
                             std::string(exchange.operation),
                             std::string(exchange.path.substr(0, TEXT_BYTES_MAX)),

@@ -19,11 +19,15 @@ inline Counter capture_evicted_connections("belfry_capture_evicted_connections_t
 inline Counter capture_uncounted_requests(
     "belfry_capture_uncounted_requests_total",
     "Captured requests that are missing from the service metrics, because a limit was reached.");
+inline Counter capture_unknown_status_requests(
+    "belfry_capture_unknown_status_requests_total",
+    "Captured requests that are missing from the service metrics, because their HTTP/2 or gRPC status is unknown.");
 inline Counter capture_profile_samples("belfry_capture_profile_samples_total", "CPU profile samples.");
 inline Counter capture_lost_profile_samples(
     "belfry_capture_lost_profile_samples_total",
     "CPU profile samples lost in the kernel, because the stack map was full or the stack was unreadable.");
-inline Gauge capture_symbol_cache_bytes("belfry_capture_symbol_cache_bytes", "Memory used for symbolizing CPU profiles.");
+inline Gauge capture_symbol_cache_bytes("belfry_capture_symbol_cache_bytes",
+                                        "Memory used for symbolizing CPU profiles.");
 inline Gauge capture_connections("belfry_capture_connections", "Tracked connections.");
 inline Gauge capture_buffer_bytes("belfry_capture_buffer_bytes", "Memory used for tracking and parsing connections.");
 inline Gauge capture_table_bytes("belfry_capture_table_bytes", "Memory used by captured tables.");

@@ -84,6 +84,8 @@ class Tracker::State {
     void flush(int64_t now_ns) {
         for (auto at = entries_.begin(); at != entries_.end();) {
             const auto entry = at++;
+            for_each_layer(entry->connection, &Conversation::expire, now_ns);
+            account(*entry);
             const bool is_peer = entry->key.peer.family != 0;
             if (now_ns - entry->used_ns >= (is_peer ? DATAGRAM_IDLE_NS_MAX : STREAM_IDLE_NS_MAX)) {
                 close(entry, now_ns);
@@ -150,8 +152,11 @@ class Tracker::State {
 
     void on_close(const SocketEvent& event) {
         auto at = index_.lower_bound({.socket_id = event.socket_id});
-        while (at != index_.end() && at->first.socket_id == event.socket_id)
-            close((at++)->second, event.time_ns);
+        while (at != index_.end() && at->first.socket_id == event.socket_id) {
+            const Entries::iterator entry = (at++)->second;
+            for_each_layer(entry->connection, &Conversation::fail_unanswered, event.time_ns);
+            close(entry, event.time_ns);
+        }
     }
 
     void on_connect_failed(const SocketEvent& event) {
@@ -209,6 +214,13 @@ class Tracker::State {
         return {.specs = specs_, .options = options_, .sink = exchanges_, .stats = stats_};
     }
 
+    void for_each_layer(Connection& connection,
+                        void (Conversation::*method)(int64_t, const ConversationContext&),
+                        int64_t time_ns) {
+        for (Connection::Layer* layer : {&connection.wire, connection.plaintext.get()})
+            if (layer != nullptr) (layer->conversation.*method)(time_ns, context_for(connection, *layer));
+    }
+
     void feed(Connection& connection, Connection::Layer& layer, bool sent, const Chunk& chunk) {
         const uint64_t size = chunk.bytes.size() + chunk.missing_bytes;
         if (size == 0) return;
@@ -242,8 +254,7 @@ class Tracker::State {
 
     void close(Entries::iterator entry, int64_t now_ns) {
         Connection& connection = entry->connection;
-        for (Connection::Layer* layer : {&connection.wire, connection.plaintext.get()})
-            if (layer != nullptr) layer->conversation.close(now_ns, context_for(connection, *layer));
+        for_each_layer(connection, &Conversation::close, now_ns);
         if (entry->is_connection()) traffic_.report_closed(connection, now_ns);
         erase(entry);
     }

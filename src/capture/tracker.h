@@ -29,6 +29,8 @@ struct TrackerCallbacks {
     /// Follows each row of a protocol table, after redaction. The exchange's `path` has no query string.
     std::function<void(const ExchangeSide& side, const Exchange& exchange)> on_exchange;
     std::function<void(std::string_view address, std::string_view name)> on_dns_answer;
+    /// A time that is not before the kernel last dropped an event, or 0 if it has dropped none.
+    std::function<int64_t()> last_drop_ns;
 };
 
 /// Turns socket events into redacted rows of the protocol and connection tables. All its state stays within

@@ -28,6 +28,15 @@ void Conversation::feed(bool sent, const Chunk& chunk, const ConversationContext
     if (!parser_ || !parse(sent, chunk, context)) infer(sent, chunk, context);
 }
 
+void Conversation::fail_unanswered(int64_t time_ns, const ConversationContext& context) {
+    const Sender side = role_ == Role::client ? Sender::client : Sender::server;
+    if (parser_) parser_->fail_unanswered({.side = side, .time_ns = time_ns}, context.sink);
+}
+
+void Conversation::expire(int64_t now_ns, const ConversationContext& context) {
+    if (parser_) parser_->expire(now_ns, context.sink);
+}
+
 void Conversation::close(int64_t time_ns, const ConversationContext& context) {
     if (parser_) parser_->close(time_ns, context.sink);
     parser_.reset();

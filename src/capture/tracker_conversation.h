@@ -26,6 +26,9 @@ class Conversation {
     /// The role is known from `connect` or `accept`, so messages that contradict it are not used for inference.
     void fix_role(Role role) { role_ = fixed_role_ = role; }
     void feed(bool sent, const Chunk& chunk, const ConversationContext& context);
+    /// The observed process has closed the socket. `close` follows.
+    void fail_unanswered(int64_t time_ns, const ConversationContext& context);
+    void expire(int64_t now_ns, const ConversationContext& context);
     void close(int64_t time_ns, const ConversationContext& context);
 
     [[nodiscard]] Role role() const { return role_; }

@@ -28,6 +28,9 @@ class ExchangeWriter final : public ExchangeSink {
     void emit(const Exchange& exchange) override;
     void count_discarded() override { ++stats_.discarded_exchanges; }
     void resolved(const Endpoint& address, std::string_view name) override;
+    [[nodiscard]] bool dropped_events_since(int64_t time_ns) override {
+        return callbacks_.last_drop_ns && callbacks_.last_drop_ns() >= time_ns;
+    }
 
   private:
     /// Which of the common columns a table has.

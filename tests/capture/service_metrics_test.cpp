@@ -1,5 +1,6 @@
 #include "capture/service_metrics.h"
 
+#include "capture/stats.h"
 #include "support/recording_sink.h"
 
 #include <doctest/doctest.h>
@@ -97,4 +98,14 @@ TEST_CASE("a service that sends spans is not counted from captured requests") {
         rig.write();
     }
     CHECK(rig.sink.rows.empty());
+}
+
+TEST_CASE("a request whose status is unknown is counted apart from the service metrics") {
+    Rig rig;
+    const auto before = capture_unknown_status_requests.value();
+    rig.metrics.observe({SHOP, Role::server, Protocol::http2, SHOP_PORT, EPHEMERAL},
+                        {.operation = "GET", .status_unknown = true});
+    rig.write();
+    CHECK(rig.sink.rows.empty());
+    CHECK(capture_unknown_status_requests.value() == before + 1);
 }

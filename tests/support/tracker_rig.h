@@ -98,6 +98,7 @@ class TrackerRig : private table::RowSink {
                                 .remote = ip_endpoint("10.0.0.2", 80)};
     capture::Sender side = capture::Sender::client;  // the observed process
     int64_t now_ns = 1'000'000'000;
+    int64_t last_drop_ns = 0;
     std::vector<uint64_t> ignored;
     std::vector<std::string> requests;  // from `on_exchange`: "operation host path failed"
     std::map<std::string, std::string> host_names;
@@ -110,11 +111,12 @@ class TrackerRig : private table::RowSink {
         return {.ignore_data = [this](uint64_t socket_id) { ignored.push_back(socket_id); },
                 .on_exchange =
                     [this](const capture::ExchangeSide&, const capture::Exchange& exchange) {
-                        if (exchange.operation.empty()) return;
+                        if (exchange.operation.empty() || exchange.status_unknown) return;
                         requests.push_back(fmt::format("{} {} {} {}", exchange.operation, exchange.host, exchange.path,
                                                        exchange.failed));
                     },
-                .on_dns_answer = [this](auto address, auto name) { host_names[std::string(address)] = name; }};
+                .on_dns_answer = [this](auto address, auto name) { host_names[std::string(address)] = name; },
+                .last_drop_ns = [this] { return last_drop_ns; }};
     }
 
     void append(table::TableId table, std::span<const table::Cell> cells) override {

@@ -16,6 +16,16 @@ constexpr size_t QUESTION_BYTES_MIN = 5;
 constexpr size_t QUESTION_BYTES_MAX = 260;
 constexpr int RECORDS_MAX = 1024;  // of a plausible response
 constexpr int RCODE_NAME_ERROR = 3;
+constexpr int64_t TIMEOUT_NS = 10'000'000'000;
+/// A resolver that closes its socket sooner has not timed out: it was canceled, or another server has answered.
+constexpr int64_t TIMEOUT_AT_CLOSE_NS = 500'000'000;
+
+/// Multicast DNS and LLMNR queries are answered by another peer than they were sent to, or by none.
+bool is_link_local(const DnsHeader& header, const DnsQuestion& question) {
+    constexpr uint16_t RECURSION_DESIRED = 0x0100;
+    return (header.flags & RECURSION_DESIRED) == 0 &&
+           (header.id == 0 || question.name.ends_with(".local") || question.name.find('.') == std::string::npos);
+}
 
 bool is_plausible(const DnsHeader& header) {
     constexpr uint16_t RESERVED_FLAG = 0x0040;
@@ -67,6 +77,12 @@ class DnsParser final : public Parser, private FrameFormat {
         }
     }
 
+    void fail_unanswered(const SocketClose& socket_close, ExchangeSink& sink) override {
+        time_out(TIMEOUT_AT_CLOSE_NS, socket_close.time_ns, sink);
+    }
+
+    void expire(int64_t now_ns, ExchangeSink& sink) override { time_out(TIMEOUT_NS, now_ns, sink); }
+
     void close(int64_t /*time_ns*/, ExchangeSink& sink) override { pending_.discard_all(sink); }
 
     [[nodiscard]] size_t memory_bytes() const override {
@@ -110,6 +126,7 @@ class DnsParser final : public Parser, private FrameFormat {
         const bool fits =
             asked && (echoed ? echoed->type == asked->type && equals_ignoring_case(echoed->name, asked->name)
                              : header.questions == 0 && header.is_response());
+        if (!fits && !echoed) std::ignore = pending_.take(header.id);  // unreadable, but not a timeout
         if (!fits) return sink.count_discarded();
 
         const std::string texts[] = {
@@ -125,6 +142,28 @@ class DnsParser final : public Parser, private FrameFormat {
                    .operation = dns_type_name(asked->type),
                    .failed = header.rcode() != 0 && header.rcode() != RCODE_NAME_ERROR});
         std::ignore = pending_.take(header.id);
+    }
+
+    void time_out(int64_t timeout_ns, int64_t now_ns, ExchangeSink& sink) {
+        while (!pending_.empty() && now_ns - pending_.front().start_ns >= timeout_ns) {
+            const PendingRequest query = pending_.pop();
+            const DnsHeader header = DnsHeader::parse(query.text);
+            const std::optional<DnsQuestion> asked = DnsQuestion::parse(query.text);
+            if (!asked || is_link_local(header, *asked) || sink.dropped_events_since(query.start_ns)) {
+                sink.count_discarded();
+                continue;
+            }
+            const std::string texts[] = {header.json(), asked->json()};
+            const table::Cell cells[] = {std::string_view(texts[0]), std::string_view(texts[1]),
+                                         std::string_view(R"({"rcode":-1,"error":"timeout"})"),
+                                         std::string_view(R"({"answers":[]})")};
+            sink.emit({.table = table::TableId::dns_events,
+                       .start_ns = query.start_ns,
+                       .end_ns = now_ns,
+                       .cells = cells,
+                       .operation = dns_type_name(asked->type),
+                       .failed = true});
+        }
     }
 
     const Transport transport_;

@@ -8,8 +8,8 @@
 namespace belfry::capture {
 namespace {
 
-/// Pipelined requests beyond this are discarded.
-constexpr size_t PIPELINE_BYTES_MAX = 56 << 10;
+/// At this size, pipelined requests lose their headers and bodies, and then are discarded. The rest is for the readers.
+constexpr size_t PIPELINE_BYTES_MAX = PARSER_BYTES_MAX - (128 << 10);
 
 size_t queued_bytes(const HttpMessage& request) {
     return sizeof request + request.heap_bytes();
@@ -25,6 +25,7 @@ class Http1Parser final : public Parser {
         Chunk rest = chunk;
         while (!upgraded_) {
             const Event event = (sender == Sender::client ? requests_ : responses_).next(rest);
+            responses_in_gap_ |= responses_.unframed() && !pipeline_.empty();
             if (event == Event::need_more) return State::parsing;
             if (event == Event::invalid) return State::lost;
             if (sender == Sender::client) {
@@ -34,6 +35,27 @@ class Http1Parser final : public Parser {
             }
         }
         return upgraded_->feed(sender, rest, sink);
+    }
+
+    void fail_unanswered(const SocketClose& socket_close, ExchangeSink& sink) override {
+        if (upgraded_) return upgraded_->fail_unanswered(socket_close, sink);
+        if (responses_.in_body()) {
+            finish_response(sink);
+            responses_.abandon();
+        }
+        if (responses_in_gap_ || responses_.announces_close()) return;
+        if (std::exchange(has_request_, false)) queue_request();
+        const HttpMessage response{.end_ns = socket_close.time_ns, .reason = std::string(HTTP_CONNECTION_CLOSED)};
+        for (; !pipeline_.empty(); pipeline_.pop_front()) {
+            HttpMessage& request = pipeline_.front();
+            pipeline_bytes_ -= queued_bytes(request);
+            if (fails_at_close(request, last_response_ns_, socket_close, sink)) {
+                request.decode_body(options_);
+                emit_http_exchange(request, response, true, sink);
+            } else {
+                sink.count_discarded();
+            }
+        }
     }
 
     void close(int64_t time_ns, ExchangeSink& sink) override {
@@ -63,11 +85,24 @@ class Http1Parser final : public Parser {
 
     void queue_request() {
         HttpMessage& request = requests_.message();
-        if (skipped_ > 0 || pipeline_bytes_ + queued_bytes(request) > PIPELINE_BYTES_MAX) {
+        const auto fits = [&] { return pipeline_bytes_ + queued_bytes(request) <= PIPELINE_BYTES_MAX; };
+        if (pipeline_.empty()) drops_payloads_ = false;
+        if (!drops_payloads_ && !fits()) drop_payloads();
+        if (drops_payloads_) request.drop_payload();
+        if (skipped_ > 0 || !fits()) {
             ++skipped_;
             return;
         }
         pipeline_bytes_ += queued_bytes(pipeline_.emplace_back(std::move(request)));
+    }
+
+    void drop_payloads() {
+        drops_payloads_ = true;
+        pipeline_bytes_ = 0;
+        for (HttpMessage& request : pipeline_) {
+            request.drop_payload();
+            pipeline_bytes_ += queued_bytes(request);
+        }
     }
 
     State on_response_event(Event event, ExchangeSink& sink) {
@@ -104,6 +139,7 @@ class Http1Parser final : public Parser {
     void finish_response(ExchangeSink& sink) {
         HttpMessage& response = responses_.message();
         if (response.status < 200 && response.status != 101) return;  // the final response follows
+        last_response_ns_ = response.end_ns;
         const bool is_paired = std::exchange(is_paired_, false);
         HttpMessage* request = is_paired ? oldest_request() : nullptr;
         if (request == nullptr) {
@@ -141,7 +177,10 @@ class Http1Parser final : public Parser {
     std::list<HttpMessage> pipeline_;
     size_t pipeline_bytes_ = 0;
     uint64_t skipped_ = 0;
+    int64_t last_response_ns_ = 0;
     bool has_request_ = false;
+    bool drops_payloads_ = false;       // until the pipeline is empty
+    bool responses_in_gap_ = false;     // a gap may have hidden responses to pipelined requests
     bool is_paired_ = false;            // a request preceded the current response
     std::unique_ptr<Parser> upgraded_;  // after `Upgrade: h2c`
 };

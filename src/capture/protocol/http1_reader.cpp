@@ -20,6 +20,9 @@ constexpr std::string_view METHODS[] = {"GET ",     "POST ",  "PUT ",   "DELETE 
                                         "CONNECT ", "TRACE ", "QUERY ", "PURGE ",  "PROPFIND ", "PROPPATCH ", "MKCOL ",
                                         "COPY ",    "MOVE ",  "LOCK ",  "UNLOCK ", "REPORT ",   "SEARCH "};
 constexpr size_t METHOD_BYTES_MAX = 15;
+/// A few short chunks say little about the size of those in a gap.
+constexpr uint64_t ASSUMED_CHUNK_BYTES_MIN = 1024;
+constexpr uint64_t ASSUMED_CHUNK_BYTES_MAX = UINT32_MAX;
 
 /// Compares as many bytes as both have. `#` stands for a digit.
 bool fits_pattern(std::string_view bytes, std::string_view pattern) {
@@ -46,6 +49,17 @@ Match match_request_line(std::string_view bytes) {
     const std::string_view version = rest.substr(target_size + 1);
     if (target_size == 0 || rest[target_size] != ' ' || !fits_pattern(version, VERSION_PATTERN)) return Match::no;
     return version.size() >= VERSION_PATTERN.size() ? Match::from_client : Match::need_more;
+}
+
+/// The content in the end of a chunked body, from the line break after a chunk, if all but the last chunk have one size.
+uint64_t chunked_content_bytes(uint64_t wire_bytes, uint64_t chunk_bytes) {
+    constexpr uint64_t LAST_CHUNK_BYTES = 7;  // with the line breaks around it
+    const auto framing_bytes = [](uint64_t size) -> uint64_t { return fmt::formatted_size("\r\n{:x}\r\n", size); };
+    wire_bytes -= std::min(wire_bytes, LAST_CHUNK_BYTES);
+    chunk_bytes = std::clamp(chunk_bytes, ASSUMED_CHUNK_BYTES_MIN, ASSUMED_CHUNK_BYTES_MAX);
+    const uint64_t period = chunk_bytes + framing_bytes(chunk_bytes);
+    const uint64_t rest = wire_bytes % period;
+    return wire_bytes / period * chunk_bytes + rest - std::min(rest, framing_bytes(rest));
 }
 
 }  // namespace
@@ -148,10 +162,14 @@ void Http1Reader::begin_message() {
 std::optional<Http1Reader::Event> Http1Reader::read_framing_line(Chunk& chunk) {
     if (chunk.bytes.empty()) {
         buffer_.clear();
+        framing_.framed_body_bytes = message_.body_bytes;
         const bool in_head = std::exchange(step_, Step::unframed) == Step::header;
         return in_head ? std::optional(Event::head) : std::nullopt;
     }
-    if (!read_line(chunk)) return std::nullopt;
+    const size_t size_before = chunk.bytes.size();
+    const bool is_complete = read_line(chunk);
+    if (step_ == Step::chunk_size) framing_.bytes_after_chunk += size_before - chunk.bytes.size();
+    if (!is_complete) return std::nullopt;
     return step_ == Step::chunk_size ? on_chunk_size_line() : on_header_line();
 }
 
@@ -167,6 +185,7 @@ std::optional<Http1Reader::Event> Http1Reader::on_header_line() {
                 : until_close     ? Step::until_close
                 : left_bytes_ > 0 ? Step::content
                                   : Step::complete;
+        framing_.closes |= step_ == Step::until_close;
         return Event::head;
     }
     if (line_[0] == ' ' || line_[0] == '\t') return std::nullopt;  // obsolete line folding
@@ -184,6 +203,8 @@ std::optional<Http1Reader::Event> Http1Reader::on_header_line() {
         framing_.chunked = lower(value).ends_with("chunked");
     } else if (is("expect")) {
         framing_.expects_continue = true;
+    } else if (is("connection")) {
+        framing_.closes = equals_ignoring_case(value, "close");
     } else if (is("upgrade")) {
         framing_.h2c = equals_ignoring_case(value, "h2c");
     }
@@ -197,6 +218,8 @@ std::optional<Http1Reader::Event> Http1Reader::on_chunk_size_line() {
     const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), left_bytes_, 16);
     if (error != std::errc() || end != digits.data() + digits.size()) return Event::invalid;
     step_ = left_bytes_ == 0 ? Step::trailer : Step::chunk_content;
+    framing_.largest_chunk_bytes = std::max(framing_.largest_chunk_bytes, left_bytes_);
+    framing_.bytes_after_chunk = 0;
     return std::nullopt;
 }
 
@@ -219,7 +242,11 @@ void Http1Reader::read_unframed(Chunk& chunk) {
         return;
     }
     message_.end_ns = chunk.time_ns;
-    message_.add_body({}, chunk.bytes.size() + chunk.missing_bytes, options_);
+    framing_.bytes_after_chunk += chunk.bytes.size() + chunk.missing_bytes;
+    message_.body_bytes = framing_.chunked
+                              ? framing_.framed_body_bytes +
+                                    chunked_content_bytes(framing_.bytes_after_chunk, framing_.largest_chunk_bytes)
+                              : framing_.content_length.value_or(framing_.bytes_after_chunk);
     const bool has_last_chunk = chunk.bytes == "0\r\n\r\n" || chunk.bytes.ends_with("\r\n0\r\n\r\n");
     if (has_last_chunk && chunk.missing_bytes == 0) step_ = Step::complete;
     chunk = {.time_ns = chunk.time_ns};

@@ -37,6 +37,8 @@ class Http1Reader {
     /// A gap has hidden the framing of the current message, so only the beginning of another shows its end.
     [[nodiscard]] bool unframed() const { return step_ == Step::unframed; }
     [[nodiscard]] bool expects_continue() const { return framing_.expects_continue; }
+    /// The current or last message is the last one of the connection.
+    [[nodiscard]] bool announces_close() const { return framing_.closes; }
     [[nodiscard]] bool upgrades_to_h2c() const { return framing_.h2c; }
     [[nodiscard]] size_t heap_bytes() const { return buffer_.capacity() + message_.heap_bytes(); }
 
@@ -59,6 +61,11 @@ class Http1Reader {
         bool chunked = false;
         bool expects_continue = false;
         bool h2c = false;
+        bool closes = false;
+        // For the size of a body whose framing is hidden
+        uint64_t largest_chunk_bytes = 0;
+        uint64_t framed_body_bytes = 0;
+        uint64_t bytes_after_chunk = 0;  // on the wire, since the content of the last known chunk
     };
 
     [[nodiscard]] std::optional<Event> step(Chunk& chunk);

@@ -20,6 +20,13 @@ constexpr int64_t GAP_SILENCE_NS = 1'000'000'000;
 /// Inference accepts only frames of the default size limit.
 constexpr uint32_t INFERRED_FRAME_BYTES_MAX = 16384;
 
+/// The content of DATA frames that take `wire_bytes`, if all but the last have one size.
+uint64_t data_content_bytes(uint64_t wire_bytes, uint64_t frame_bytes) {
+    const uint64_t period = Http2Frame::HEADER_BYTES + frame_bytes;
+    const uint64_t rest = wire_bytes % period;
+    return wire_bytes / period * frame_bytes + rest - std::min<uint64_t>(rest, Http2Frame::HEADER_BYTES);
+}
+
 class Http2Parser final : public Parser {
   public:
     explicit Http2Parser(const ParserOptions& options) : options_(options) {}
@@ -42,13 +49,21 @@ class Http2Parser final : public Parser {
                 case Event::invalid: return State::lost;
                 case Event::content: on_content(sender, direction); break;
                 case Event::end: on_frame(sender, direction, chunk.time_ns, sink); break;
-                case Event::gap:
-                    direction.hpack.forget_table();
-                    direction.clear_block();
-                    if (sender == Sender::server) gap_ns_ = chunk.time_ns;
-                    break;
+                case Event::gap: on_gap(sender, direction, chunk.time_ns); break;
             }
             enforce_memory_limit(sink);
+        }
+    }
+
+    void fail_unanswered(const SocketClose& socket_close, ExchangeSink& sink) override {
+        for (auto at = streams_.begin(); at != streams_.end() && at->first <= last_accepted_id_;) {
+            const auto entry = at++;
+            Http2Stream& stream = entry->second;
+            if (stream.has_response() || overlaps_gap(stream, Sender::server) ||
+                !fails_at_close(stream.message(Sender::client), last_response_ns_, socket_close, sink))
+                continue;
+            update(stream, [&] { stream.fail(socket_close.time_ns); });
+            finish(entry, &sink);
         }
     }
 
@@ -70,10 +85,15 @@ class Http2Parser final : public Parser {
     struct Direction {
         Http2FrameReader frames;
         HpackDecoder hpack;
-        std::string block;  // a header block, or the payload of RST_STREAM
+        std::string block;  // a header block, or the payload of RST_STREAM or GOAWAY
         bool block_is_partial = false;
         std::optional<Http2Frame> block_frame;  // the frame that began the header block
         int64_t block_start_ns = 0;
+        std::optional<int64_t> last_gap_ns;
+        // For the size of a body that continues in a gap
+        uint32_t sending_stream_id = 0;  // of the last HEADERS or DATA frame, unless it ended the message
+        uint32_t data_frame_bytes = INFERRED_FRAME_BYTES_MAX;  // the largest so far
+        uint64_t gap_content_bytes = 0;                        // already added for the current gap
 
         void clear_block() {
             std::string().swap(block);
@@ -87,7 +107,27 @@ class Http2Parser final : public Parser {
     void update(Http2Stream& stream, Change change) {
         streams_bytes_ -= stream.heap_bytes();
         change();
+        if (drops_payloads_) stream.drop_payloads();
         streams_bytes_ += stream.heap_bytes();
+    }
+
+    [[nodiscard]] bool overlaps_gap(Http2Stream& stream, Sender sender) const {
+        const std::optional<int64_t>& gap_ns = directions_[static_cast<size_t>(sender)].last_gap_ns;
+        return gap_ns && *gap_ns >= stream.message(Sender::client).start_ns;
+    }
+
+    /// The skipped bytes are taken to be DATA frames of the message that was being sent.
+    void on_gap(Sender sender, Direction& direction, int64_t time_ns) {
+        direction.hpack.forget_table();
+        direction.clear_block();
+        direction.last_gap_ns = time_ns;
+        if (sender == Sender::server) gap_ns_ = time_ns;
+        const auto found = streams_.find(direction.sending_stream_id);
+        if (found == streams_.end()) return;
+        const uint64_t content_bytes = data_content_bytes(direction.frames.skipped_bytes(), direction.data_frame_bytes);
+        HttpMessage& message = found->second.message(sender);
+        message.body_bytes += content_bytes - std::exchange(direction.gap_content_bytes, content_bytes);
+        message.end_ns = time_ns;
     }
 
     void on_content(Sender sender, Direction& direction) {
@@ -98,7 +138,8 @@ class Http2Parser final : public Parser {
             if (found == streams_.end()) return;
             HttpMessage& message = found->second.message(sender);
             update(found->second, [&] { message.add_body(content.bytes, content.missing_bytes, options_); });
-        } else if ((frame.has_header_block() || frame.type == Http2Frame::reset) && !direction.block_is_partial) {
+        } else if ((frame.has_header_block() || frame.type == Http2Frame::reset || frame.type == Http2Frame::goaway) &&
+                   !direction.block_is_partial) {
             direction.block_is_partial =
                 content.missing_bytes > 0 || direction.block.size() + content.bytes.size() > HEADER_BLOCK_BYTES_MAX;
             append_bounded(direction.block, content.bytes, HEADER_BLOCK_BYTES_MAX);
@@ -107,6 +148,7 @@ class Http2Parser final : public Parser {
 
     void on_frame(Sender sender, Direction& direction, int64_t time_ns, ExchangeSink& sink) {
         const Http2Frame& frame = direction.frames.frame();
+        direction.gap_content_bytes = 0;
         if (frame.has_header_block()) {
             if (frame.type != Http2Frame::continuation) {
                 direction.block_frame = frame;
@@ -117,7 +159,14 @@ class Http2Parser final : public Parser {
             if (direction.block_is_partial || !direction.block_frame) direction.hpack.forget_table();
             direction.clear_block();
         } else if (frame.type == Http2Frame::data) {
+            direction.data_frame_bytes = std::max(direction.data_frame_bytes, frame.size);
             advance(sender, frame, time_ns, sink);
+        } else if (frame.type == Http2Frame::goaway) {
+            // A graceful shutdown: the client retries the later streams on another connection.
+            FieldReader payload(direction.block);
+            const auto last_id = static_cast<uint32_t>(payload.be(4));
+            if (sender == Sender::server && payload.be(4) == 0) last_accepted_id_ = last_id;
+            direction.clear_block();
         } else if (frame.type == Http2Frame::reset) {
             const auto error_code = static_cast<uint32_t>(FieldReader(direction.block).be(4));
             direction.clear_block();
@@ -151,6 +200,9 @@ class Http2Parser final : public Parser {
 
     /// Follows each HEADERS and DATA frame.
     void advance(Sender sender, const Http2Frame& frame, int64_t time_ns, ExchangeSink& sink) {
+        directions_[static_cast<size_t>(sender)].sending_stream_id =
+            frame.has(Http2Frame::end_stream) ? 0 : frame.stream_id;
+        if (sender == Sender::server) last_response_ns_ = time_ns;
         const bool ends_response = sender == Sender::server && frame.has(Http2Frame::end_stream);
         const auto found = streams_.find(frame.stream_id);
         if (found == streams_.end()) {
@@ -164,6 +216,8 @@ class Http2Parser final : public Parser {
     /// Removes the stream, and emits it if there is a sink.
     void finish(Streams::iterator stream, ExchangeSink* sink) {
         streams_bytes_ -= sizeof stream->second + MAP_NODE_BYTES + stream->second.heap_bytes();
+        for (const Sender sender : {Sender::client, Sender::server})
+            if (overlaps_gap(stream->second, sender)) stream->second.mark_gap(sender);
         if (sink != nullptr) stream->second.emit(stream->first, options_, *sink);
         streams_.erase(stream);
     }
@@ -186,9 +240,13 @@ class Http2Parser final : public Parser {
     }
 
     void enforce_memory_limit(ExchangeSink& sink) {
+        if (streams_.size() <= drops_payloads_until_) drops_payloads_ = false;
         if (memory_bytes() <= HTTP2_BYTES_MAX) return;
-        for (auto& entry : streams_)
-            update(entry.second, [&] { entry.second.drop_bodies(); });
+        if (!std::exchange(drops_payloads_, true)) {
+            drops_payloads_until_ = streams_.size() / 2;
+            for (auto& entry : streams_)
+                update(entry.second, [] {});
+        }
         while (memory_bytes() > HTTP2_BYTES_MAX && !streams_.empty())
             abandon_oldest(sink);
     }
@@ -199,7 +257,11 @@ class Http2Parser final : public Parser {
     size_t streams_bytes_ = 0;
     uint32_t last_stream_id_ = 0;
     uint32_t last_evicted_id_ = 0;
-    std::optional<int64_t> gap_ns_;  // of the last gap in the server's direction
+    uint32_t last_accepted_id_ = UINT32_MAX;  // from the server's GOAWAY
+    int64_t last_response_ns_ = 0;
+    bool drops_payloads_ = false;      // `update` drops headers and bodies, because the memory limit was reached
+    size_t drops_payloads_until_ = 0;  // this few streams are open
+    std::optional<int64_t> gap_ns_;    // of the last gap in the server's direction
 };
 
 Match match_header_block(const Http2Frame& frame, std::string_view payload) {

@@ -92,12 +92,13 @@ Http2FrameReader::Event Http2FrameReader::read_header(Chunk& chunk) {
         if (!is_extension || frame_.size > DEFAULT_FRAME_BYTES_MAX) return Event::invalid;
     }
     header_.clear();
-    position_ = padding_bytes_ = 0;
+    position_ = padding_bytes_ = skipped_bytes_ = 0;
     in_payload_ = synchronized_ = true;
     return Event::content;
 }
 
 Http2FrameReader::Event Http2FrameReader::skip_chunk(Chunk& chunk) {
+    skipped_bytes_ += header_.size() + chunk.bytes.size() + chunk.missing_bytes;
     header_.clear();
     synchronized_ = false;
     chunk = {.time_ns = chunk.time_ns};

@@ -51,6 +51,8 @@ class Http2FrameReader {
     [[nodiscard]] Event next(Chunk& chunk);
     [[nodiscard]] const Http2Frame& frame() const { return frame_; }
     [[nodiscard]] const Chunk& content() const { return content_; }
+    /// After `gap`: the bytes that were skipped since the end of the last frame.
+    [[nodiscard]] uint64_t skipped_bytes() const { return skipped_bytes_; }
     /// When the frame's first byte was seen.
     [[nodiscard]] int64_t start_ns() const { return start_ns_; }
 
@@ -66,6 +68,7 @@ class Http2FrameReader {
     int64_t start_ns_ = 0;
     uint64_t position_ = 0;  // in the payload
     uint64_t padding_bytes_ = 0;
+    uint64_t skipped_bytes_ = 0;
     bool in_payload_ = false;
     bool synchronized_ = false;  // the frame boundaries are known
 };

@@ -8,8 +8,8 @@
 namespace belfry::capture {
 namespace {
 
-/// For a method or path in a part of the HPACK table that predates capture.
-constexpr std::string_view UNKNOWN_FIELD = "[unknown]";
+constexpr auto CLIENT = static_cast<size_t>(Sender::client);
+constexpr auto SERVER = static_cast<size_t>(Sender::server);
 constexpr size_t METHOD_NAME_BYTES_MAX = 15;
 constexpr uint64_t HTTP_STATUS_MAX = 999;
 
@@ -57,7 +57,7 @@ void Http2Stream::add_field(Sender sender,
                             std::string_view value,
                             const ParserOptions& options) {
     if (name.empty()) {  // the value is omitted too, because it may be a credential
-        has_unknown_fields_ = true;
+        has_unknown_fields_[static_cast<size_t>(sender)] = true;
         return;
     }
     HttpMessage& target = message(sender);
@@ -66,7 +66,9 @@ void Http2Stream::add_field(Sender sender,
     } else if (name == ":path") {
         target.set_path(value);
     } else if (name == ":status") {
-        target.status = static_cast<uint16_t>(std::min(parse_uint(value).value_or(0), HTTP_STATUS_MAX));
+        target.status = static_cast<int16_t>(std::min(parse_uint(value).value_or(0), HTTP_STATUS_MAX));
+    } else if (name == "content-length") {
+        content_lengths_[static_cast<size_t>(sender)] = parse_uint(value);
     } else if (name == "grpc-status") {
         grpc_status_ = parse_uint(value);
     }
@@ -85,9 +87,14 @@ void Http2Stream::reset(uint32_t error_code) {
     reset_code_ = error_code;
 }
 
-void Http2Stream::drop_bodies() {
-    std::string().swap(request_.body);
-    std::string().swap(response_.body);
+void Http2Stream::fail(int64_t time_ns) {
+    response_.end_ns = time_ns;
+    response_.reason = HTTP_CONNECTION_CLOSED;
+}
+
+void Http2Stream::drop_payloads() {
+    request_.drop_payload();
+    response_.drop_payload();
 }
 
 bool Http2Stream::is_grpc() const {
@@ -96,21 +103,38 @@ bool Http2Stream::is_grpc() const {
         return true;
     // Without the content type, a call is recognized by the length prefix of its only message.
     FieldReader body(request_.body);
-    return has_unknown_fields_ && body.u8() <= 1 && body.be(4) + 5 == request_.body_bytes && body.ok();
+    return (has_unknown_fields_[CLIENT] || has_unknown_fields_[SERVER]) && body.u8() <= 1 &&
+           body.be(4) + 5 == request_.body_bytes && body.ok();
+}
+
+bool Http2Stream::settle_status() {
+    const bool is_unanswered = !has_response() && !has_gap_[SERVER] && (reset_code_ || !response_.reason.empty());
+    if (response_.status == HTTP_NO_RESPONSE && !is_unanswered) response_.status = HTTP_STATUS_UNKNOWN;
+    if (grpc_status_ && *grpc_status_ < std::size(GRPC_STATUSES)) {
+        response_.reason = GRPC_STATUSES[*grpc_status_].name;
+        return GRPC_STATUSES[*grpc_status_].is_server_error;
+    }
+    if (reset_code_) {
+        response_.reason = std::string("RST_STREAM ") + nghttp2_http2_strerror(*reset_code_);
+        if (*reset_code_ != NGHTTP2_NO_ERROR && *reset_code_ != NGHTTP2_CANCEL) return true;
+    }
+    const bool grpc_status_unknown =
+        response_.status == 200 && !reset_code_ && has_unknown_fields_[SERVER] && is_grpc();
+    if (response_.status == HTTP_STATUS_UNKNOWN || grpc_status_unknown) response_.reason = HTTP_UNKNOWN_FIELD;
+    return false;
 }
 
 void Http2Stream::emit(uint32_t stream_id, const ParserOptions& options, ExchangeSink& sink) {
     if (is_grpc()) request_.content_type = response_.content_type = HttpMessage::ContentType::grpc;
-    if (request_.method.empty()) request_.method = UNKNOWN_FIELD;
-    if (request_.path.empty()) request_.path = request_.method == "CONNECT" ? request_.host : UNKNOWN_FIELD;
-    bool failed = false;
-    if (grpc_status_ && *grpc_status_ < std::size(GRPC_STATUSES)) {
-        response_.reason = GRPC_STATUSES[*grpc_status_].name;
-        failed = GRPC_STATUSES[*grpc_status_].is_server_error;
-    } else if (reset_code_) {
-        response_.reason = std::string("RST_STREAM ") + nghttp2_http2_strerror(*reset_code_);
-        failed = *reset_code_ != NGHTTP2_NO_ERROR && *reset_code_ != NGHTTP2_CANCEL;
+    if (request_.method.empty()) request_.method = HTTP_UNKNOWN_FIELD;
+    if (request_.path.empty()) request_.path = request_.method == "CONNECT" ? request_.host : HTTP_UNKNOWN_FIELD;
+    for (const Sender sender : {Sender::client, Sender::server}) {
+        const auto index = static_cast<size_t>(sender);
+        uint64_t& body_bytes = message(sender).body_bytes;
+        if (has_gap_[index] && body_bytes > 0 && !reset_code_)
+            body_bytes = content_lengths_[index].value_or(body_bytes);
     }
+    const bool failed = settle_status();
     request_.decode_body(options);
     response_.decode_body(options);
     emit_http_exchange(request_, response_, failed, sink);

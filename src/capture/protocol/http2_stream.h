@@ -2,6 +2,7 @@
 
 #include "capture/protocol/http_message.h"
 
+#include <array>
 #include <optional>
 
 namespace belfry::capture {
@@ -17,8 +18,12 @@ class Http2Stream {
     /// Follows the fields of each of the server's header blocks.
     void end_response_headers();
     void reset(uint32_t error_code);
-    /// Frees the memory of the bodies. Their sizes are still counted.
-    void drop_bodies();
+    /// The connection was closed before a response.
+    void fail(int64_t time_ns);
+    /// Some of the sender's frames may have been in a gap.
+    void mark_gap(Sender sender) { has_gap_[static_cast<size_t>(sender)] = true; }
+    /// Frees the memory of the headers and bodies.
+    void drop_payloads();
     /// Writes one row of `http_events` and a row of `http2_messages.beta` for each message. Call it once.
     void emit(uint32_t stream_id, const ParserOptions& options, ExchangeSink& sink);
 
@@ -27,13 +32,18 @@ class Http2Stream {
 
   private:
     [[nodiscard]] bool is_grpc() const;
+    /// Sets the response's status and reason. True for a gRPC server error or a reset with an error.
+    [[nodiscard]] bool settle_status();
 
     HttpMessage request_;
     HttpMessage response_;
     uint32_t response_header_blocks_ = 0;
     std::optional<uint64_t> grpc_status_;
     std::optional<uint32_t> reset_code_;
-    bool has_unknown_fields_ = false;
+    // By Sender
+    std::array<std::optional<uint64_t>, 2> content_lengths_;
+    std::array<bool, 2> has_gap_{};
+    std::array<bool, 2> has_unknown_fields_{};
 };
 
 }  // namespace belfry::capture

@@ -19,6 +19,9 @@ constexpr size_t HOST_BYTES_MAX = 261;  // a DNS name and a port
 constexpr size_t ENCODING_BYTES_MAX = 15;
 /// A compressed body begins with its Huffman tables, so this much is kept even if the body limit is lower.
 constexpr size_t COMPRESSED_BYTES_MIN = 512;
+/// A client that closes within a round trip of reusing an idle connection has run into the server's keep-alive timeout.
+constexpr int64_t KEEP_ALIVE_IDLE_NS_MIN = 1'000'000'000;
+constexpr int64_t ROUND_TRIP_NS_MAX = 250'000'000;
 
 /// Headers whose names end with one of these carry credentials.
 constexpr std::string_view SECRET_HEADER_SUFFIXES[] = {
@@ -112,6 +115,13 @@ void HttpMessage::add_body(std::string_view bytes, uint64_t missing_bytes, const
     body_bytes += bytes.size() + missing_bytes;
 }
 
+void HttpMessage::drop_payload() {
+    std::string().swap(body);
+    if (headers.empty()) return;
+    std::string(R"({"...":"..."})").swap(headers);
+    headers_full = true;
+}
+
 void HttpMessage::clear() {
     const HttpMessage released = std::move(*this);  // assignment alone would keep the capacities
     *this = {};
@@ -148,7 +158,18 @@ void emit_http_exchange(const HttpMessage& request, const HttpMessage& response,
                .operation = request.method,
                .path = std::string_view(request.path).substr(0, request.path.find('?')),
                .host = request.host,
-               .failed = failed || response.status >= 500});
+               .failed = failed || response.status >= 500 || response.status == HTTP_NO_RESPONSE,
+               .status_unknown = request.major_version == 2 && response.reason == HTTP_UNKNOWN_FIELD});
+}
+
+bool fails_at_close(const HttpMessage& request,
+                    int64_t last_response_ns,
+                    const SocketClose& socket_close,
+                    ExchangeSink& sink) {
+    const bool was_idle = last_response_ns != 0 && request.start_ns - last_response_ns >= KEEP_ALIVE_IDLE_NS_MIN;
+    const bool was_stale =
+        socket_close.side == Sender::client && was_idle && socket_close.time_ns - request.start_ns <= ROUND_TRIP_NS_MAX;
+    return !was_stale && !sink.dropped_events_since(request.start_ns);
 }
 
 }  // namespace belfry::capture

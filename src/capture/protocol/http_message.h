@@ -8,6 +8,14 @@
 
 namespace belfry::capture {
 
+/// Stands for a method, path or status in a part of the HPACK table that predates capture, or in a gap.
+inline constexpr std::string_view HTTP_UNKNOWN_FIELD = "[unknown]";
+/// The `resp_message` of a request whose connection was closed before a response.
+inline constexpr std::string_view HTTP_CONNECTION_CLOSED = "Connection closed before response";
+// Values of `resp_status`
+inline constexpr int16_t HTTP_NO_RESPONSE = 0;
+inline constexpr int16_t HTTP_STATUS_UNKNOWN = -1;
+
 /// What is kept of a request or a response of any HTTP version. Every part is bounded; truncated text ends in "...".
 struct HttpMessage {
     enum class ContentType : uint8_t { other = 0, json = 1, grpc = 2 };  // the values of the column
@@ -22,7 +30,7 @@ struct HttpMessage {
     std::string content_encoding;
     std::string body;  // its beginning, as on the wire
     uint64_t body_bytes = 0;
-    uint16_t status = 0;
+    int16_t status = HTTP_NO_RESPONSE;
     uint8_t major_version = 1;
     uint8_t minor_version = 0;
     ContentType content_type = ContentType::other;
@@ -31,6 +39,8 @@ struct HttpMessage {
     void set_path(std::string_view target);
     void add_header(std::string_view name, std::string_view value, const ParserOptions& options);
     void add_body(std::string_view bytes, uint64_t missing_bytes, const ParserOptions& options);
+    /// Frees the memory of the headers and the body. The body's size is still counted.
+    void drop_payload();
     /// Resets the message and releases its memory.
     void clear();
 
@@ -40,8 +50,16 @@ struct HttpMessage {
     [[nodiscard]] size_t heap_bytes() const;
 };
 
-/// Emits a row of `http_events` from messages whose bodies are decoded. A 5xx status is always a failure.
+/// Emits a row of `http_events` from messages whose bodies are decoded. A 5xx status or a missing response is
+/// always a failure. `http_outcomes` in pxviews.pxl derives the same outcome from the row.
 void emit_http_exchange(const HttpMessage& request, const HttpMessage& response, bool failed, ExchangeSink& sink);
+
+/// Whether a request that has no response at the close has failed. It has not if the response may have been dropped, or
+/// if it was sent on an idle connection that the server had closed. `last_response_ns` is 0 before the first response.
+[[nodiscard]] bool fails_at_close(const HttpMessage& request,
+                                  int64_t last_response_ns,
+                                  const SocketClose& socket_close,
+                                  ExchangeSink& sink);
 
 /// Appends as much as fits into `bytes_max`, and keeps the capacity within that size too.
 void append_bounded(std::string& out, std::string_view bytes, size_t bytes_max);

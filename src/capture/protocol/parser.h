@@ -50,6 +50,7 @@ struct Exchange {
     std::string_view path;       // HTTP only
     std::string_view host;       // HTTP only
     bool failed = false;
+    bool status_unknown = false;  // neither a success nor a failure
 };
 
 class ExchangeSink {
@@ -60,6 +61,8 @@ class ExchangeSink {
     virtual void count_discarded() = 0;
     /// A DNS response has resolved `name` to `address`.
     virtual void resolved(const Endpoint& /*address*/, std::string_view /*name*/) {}
+    /// Whether a response may be missing because the kernel has dropped events, of any socket, since that time.
+    [[nodiscard]] virtual bool dropped_events_since(int64_t /*time_ns*/) { return false; }
 };
 
 struct ParserOptions {
@@ -67,6 +70,12 @@ struct ParserOptions {
     size_t body_bytes_max = 1024;  // longer bodies and statements are truncated
     /// Replace the credentials that only the protocol can identify, such as the arguments of Redis' AUTH.
     bool redact = true;
+};
+
+/// The observed process has closed its socket, or has exited.
+struct SocketClose {
+    Sender side = Sender::client;
+    int64_t time_ns = 0;
 };
 
 /// A parser holds at most this much, whatever the lengths on the wire say.
@@ -83,7 +92,11 @@ class Parser {
 
     virtual ~Parser() = default;
     [[nodiscard]] virtual State feed(Sender sender, const Chunk& chunk, ExchangeSink& sink) = 0;
-    /// The connection has ended.
+    /// Reports the requests that the close leaves without a response. `close` follows.
+    virtual void fail_unanswered(const SocketClose& /*socket_close*/, ExchangeSink& /*sink*/) {}
+    /// Reports the requests that have timed out. Called periodically.
+    virtual void expire(int64_t /*now_ns*/, ExchangeSink& /*sink*/) {}
+    /// Parsing ends: the connection was closed, evicted or idle, or its bytes were rejected.
     virtual void close(int64_t /*time_ns*/, ExchangeSink& /*sink*/) {}
     /// An estimate of the heap memory in use, for the common budget of all connections.
     [[nodiscard]] virtual size_t memory_bytes() const = 0;

@@ -142,7 +142,7 @@ TEST_CASE("captured HTTP/1: a gap that hides the framing does not shift later pa
     const std::string chunked = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nab";
     TrackerRig rig;
     rig.play_all({http_get("/a"), from_server(chunked, 100), http_get("/b"), http_ok("x")});
-    CHECK(http_summary(rig) == "GET /a 200 ab 102; GET /b 200 x 1");
+    CHECK(http_summary(rig) == "GET /a 200 ab 89; GET /b 200 x 1");
     rig.play_all({http_get("/c"), from_server(chunked, 100), from_server("cd\r\n0\r\n\r\n")});
     CHECK(rig.take_text({"req_path", "latency"}) == "/c 2000");
     rig.play_all({from_client("GET /d HTTP/1.1\r\nCookie: a", 9000), http_ok("d"), http_get("/e"), http_ok("e")});
@@ -174,14 +174,16 @@ TEST_CASE("captured HTTP/1: a response that precedes every request is dropped") 
 
 TEST_CASE("captured HTTP/1: a pipeline beyond the memory limit discards requests and stays in step") {
     TrackerRig rig({.redact = false});
-    for (int i = 0; i < 1000; ++i)
+    for (int i = 0; i < 4000; ++i)
         rig.play(http_get("/" + std::to_string(i)));
     CHECK(rig.tracker.stats().memory_bytes < capture::PARSER_BYTES_MAX);
-    for (int i = 0; i < 1000; ++i)
+    for (int i = 0; i < 4000; ++i)
         rig.play(http_ok("/" + std::to_string(i)));
     const std::vector<CapturedRow> rows = rig.take();
-    CHECK(rows.size() + rig.tracker.stats().discarded_exchanges == 1000);
-    CHECK(rows.back().at("req_path") == "/999");
+    CHECK(rows.size() + rig.tracker.stats().discarded_exchanges == 4000);
+    CHECK(rows.back().at("req_path") == "/3999");
+    CHECK(rows.size() > 2000);
+    CHECK(rows.size() < 4000);
     for (const CapturedRow& row : rows)
         CHECK(row.at("req_path") == row.at("resp_body"));
 }
@@ -194,4 +196,70 @@ TEST_CASE("captured HTTP/1: the beginning of a compressed body is decoded and re
                   http_ok("not gzip", "Content-Encoding: gzip\r\n")});
     CHECK(rig.take_text({"resp_body"}) ==
           R"({"password":"[token]","padding":"aaaaaaa; [br-encoded body]; [gzip-encoded body])");
+}
+
+TEST_CASE("captured HTTP/1: a long pipeline loses headers before it loses requests") {
+    TrackerRig rig({.redact = false});
+    for (int i = 0; i < 500; ++i)
+        rig.play(http_get("/a", "X: " + std::string(1000, 'x') + "\r\nY: " + std::string(1000, 'y') + "\r\n"));
+    for (int i = 0; i < 500; ++i)
+        rig.play(http_ok(""));
+    const std::vector<CapturedRow> rows = rig.take();
+    REQUIRE(rows.size() == 500);
+    CHECK(rows[0].at("req_headers") == R"({"...":"..."})");
+}
+
+TEST_CASE("captured HTTP/1: the size of a chunked body excludes the framing in a gap") {
+    std::string response = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
+    for (int i = 0; i < 20; ++i)
+        response += "7d0\r\n" + std::string(2000, 'a') + "\r\n";
+    response += "11\r\n" + std::string(17, 'a') + "\r\n0\r\n\r\n";
+    TrackerRig rig;
+    for (size_t copied = 4050; copied < 4080; ++copied, rig.next_socket()) {
+        rig.play_all({http_get("/a"), from_server(response.substr(0, copied), response.size() - copied)});
+        rig.close();
+        CHECK(rig.take_text({"resp_body_size"}) == "40017");
+    }
+}
+
+TEST_CASE("captured HTTP/1: requests without a response fail at the close") {
+    for (const auto side : {capture::Sender::client, capture::Sender::server}) {
+        TrackerRig rig;
+        rig.side = side;
+        rig.play_all({http_get("/a"), http_get("/b"), http_get("/c"), http_ok("a")});
+        rig.close();
+        CHECK(rig.take_text({"resp_status", "resp_message", "latency"}) ==
+              "200 OK 3000; 0 Connection closed before response 3000; 0 Connection closed before response 2000");
+        CHECK(rig.requests == std::vector<std::string>{"GET shop /a false", "GET shop /b true", "GET shop /c true"});
+    }
+}
+
+TEST_CASE("captured HTTP/1: a missing response that is not the server's error is no failure") {
+    TrackerRig rig;
+    rig.play_all({http_get("/a"), http_ok("a")});
+    SUBCASE("an idle connection") {}
+    SUBCASE("a request on a connection that the server had closed") {
+        rig.now_ns += 5'000'000'000;
+        rig.play(http_get("/b"));
+    }
+    SUBCASE("a pipelined request after the announced close") {
+        rig.play_all({http_get("/b"), http_get("/c"), http_ok("b", "Connection: close\r\n")});
+    }
+    SUBCASE("a gap") {
+        rig.play_all({http_get("/b"), from_server("", 100)});
+    }
+    SUBCASE("a gap in the previous response") {
+        rig.play_all({http_get("/b"), http_get("/c"), from_server("HTTP/1.1 200 OK\r\n", 100)});
+    }
+    SUBCASE("a dropped event") {
+        rig.play(http_get("/b"));
+        rig.last_drop_ns = rig.now_ns;
+    }
+    SUBCASE("expired state") {
+        rig.play(http_get("/b"));
+        rig.tracker.flush(rig.now_ns += 7'200'000'000'000);
+    }
+    rig.close();
+    for (const CapturedRow& row : rig.take())
+        CHECK(row.at("resp_status") == "200");
 }

@@ -103,16 +103,16 @@ TEST_CASE("captured HTTP/2: a response whose end was in a gap is reported after 
     CHECK(rig.take_text({"req_path", "resp_status", "latency"}) == "/a 200 1000; /large 200 1000");
 }
 
-TEST_CASE("captured HTTP/2: RST_STREAM ends a request, and only an error is a failure") {
+TEST_CASE("captured HTTP/2: RST_STREAM ends a request, which fails if it has no response") {
     TrackerRig rig;
     rig.play_all({h2_get(1, "\x84"), h2_get(3, "\x84"), from_server(h2_frame(Http2Frame::reset, 0, 3, "\0\0\0\2"s)),
                   from_client(h2_frame(Http2Frame::reset, 0, 1, "\0\0\0\x08"s))});
     CHECK(rig.take_text({"resp_status", "resp_message", "latency"}) ==
           "0 RST_STREAM INTERNAL_ERROR 1000; 0 RST_STREAM CANCEL 3000");
-    CHECK(rig.requests == std::vector<std::string>{"GET  / true", "GET  / false"});
+    CHECK(rig.requests == std::vector<std::string>{"GET  / true", "GET  / true"});
 }
 
-TEST_CASE("captured HTTP/2: at the memory limit, bodies are dropped before streams") {
+TEST_CASE("captured HTTP/2: at the memory limit, headers and bodies are dropped before streams") {
     TrackerRig rig({.redact = false});
     const auto run = [&](uint32_t streams) {
         rig.next_socket();
@@ -124,13 +124,59 @@ TEST_CASE("captured HTTP/2: at the memory limit, bodies are dropped before strea
         rig.close();
         return rig.take().size();
     };
-    CHECK(run(100) == 100);
-    const size_t rows = run(300);
-    CHECK(rows >= 100);
-    CHECK(rows + rig.tracker.stats().discarded_exchanges == 300);
+    CHECK(run(1000) == 1000);
+    const size_t rows = run(2000);
+    CHECK(rows >= 1000);
+    CHECK(rows + rig.tracker.stats().discarded_exchanges == 2000);
 }
 
 TEST_CASE("gRPC bodies: several, compressed, truncated and non-Protobuf messages") {
     CHECK(capture::grpc_body_text("\0\0\0\0\2\x08\1\1\0\0\0\1x\0\0\0\0\2{}"s, 100) == "1: 1\n[compressed message]\n{}");
     CHECK(capture::grpc_body_text("\0\0\0\1\0\x12\x40\x0a\x20long"s, 100) == R"(2 { 1: "long)");
+}
+
+TEST_CASE("captured HTTP/2: a stream without a response fails at the close, unless it is excused") {
+    TrackerRig rig;
+    rig.play_all({h2_get(1, "\x84"), h2_get(3, "\x84")});
+    std::string expected;
+    SUBCASE("both fail") {
+        expected = "0 Connection closed before response 2000; 0 Connection closed before response 1000";
+    }
+    SUBCASE("a graceful GOAWAY") {
+        rig.play(from_server(h2_frame(Http2Frame::goaway, 0, 0, "\0\0\0\1\0\0\0\0"s)));
+        expected = "0 Connection closed before response 3000";
+    }
+    SUBCASE("a gap") {
+        rig.play(from_server("", 100));
+    }
+    SUBCASE("a dropped event") {
+        rig.last_drop_ns = rig.now_ns;
+    }
+    rig.close();
+    CHECK(rig.take_text({"resp_status", "resp_message", "latency"}) == expected);
+}
+
+TEST_CASE("captured HTTP/2: an unknown HTTP or gRPC status is neither a success nor a failure") {
+    TrackerRig rig;
+    rig.play_all({h2_get(41, "\x84"), from_server(h2_frame(Http2Frame::headers, HTTP2_LAST, 41, "\xc0")),
+                  h2_get(43, "\x84\x0f\x10\020application/grpc"), h2_ok(43, Http2Frame::end_headers),
+                  from_server(h2_frame(Http2Frame::headers, HTTP2_LAST, 43, "\xc1"))});
+    CHECK(rig.take_text({"resp_status", "resp_message"}) == "-1 [unknown]; 200 [unknown]");
+    CHECK(rig.requests.empty());
+}
+
+TEST_CASE("captured HTTP/2: the size of a body includes the DATA frames in a gap") {
+    TrackerRig rig;
+    const std::string frame = h2_frame(Http2Frame::data, 0, 1, std::string(16384, 'a'));
+    rig.play(h2_get(1, "\x84"));
+    SUBCASE("from the size of the gap") {
+        rig.play_all({h2_ok(1, Http2Frame::end_headers), from_server(frame.substr(0, 100), 2 * frame.size()),
+                      from_server(frame.substr(100), 9 + 848)});
+    }
+    SUBCASE("from content-length") {
+        rig.play_all({from_server(h2_frame(Http2Frame::headers, Http2Frame::end_headers, 1, "\x88\x0f\x0d\00550000")),
+                      from_server(frame, 90'000)});
+    }
+    rig.play(from_server(h2_frame(Http2Frame::data, Http2Frame::end_stream, 1, "")));
+    CHECK(rig.take_text({"resp_body_size"}) == "50000");
 }

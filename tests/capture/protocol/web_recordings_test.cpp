@@ -157,3 +157,26 @@ TEST_CASE("recorded traffic: DNS responses may be reordered, queries repeated an
     rig.play_all({dig[0], circular});
     CHECK(rig.take_text({"resp_body"}, TableId::dns_events) == R"({"answers":[]})");
 }
+
+TEST_CASE("recorded traffic: a DNS query that times out is a failure") {
+    TrackerRig rig;
+    rig.socket.transport = capture::Transport::datagram;
+    rig.play(web_recording("dig_udp")[0]);
+    std::string expected;
+    SUBCASE("on an open socket") {
+        rig.tracker.flush(rig.now_ns += 9'000'000'000);
+        rig.tracker.flush(rig.now_ns += 1'000'000'000);
+        expected = R"({"rcode":-1,"error":"timeout"} 10000000000)";
+    }
+    SUBCASE("at the close") {
+        rig.now_ns += 1'000'000'000;
+        expected = R"({"rcode":-1,"error":"timeout"} 1000001000)";
+    }
+    SUBCASE("but not if it is canceled at once") {}
+    SUBCASE("or if events were dropped") {
+        rig.last_drop_ns = rig.now_ns += 1'000'000'000;
+    }
+    rig.close();
+    CHECK(rig.take_text({"resp_header", "latency"}, TableId::dns_events) == expected);
+    CHECK(rig.requests == std::vector<std::string>(expected.empty() ? 0 : 1, "A   true"));
+}

@@ -51,19 +51,22 @@ table::Cell cell_for(const table::Field& field, const NamedCells& given, std::mt
     return static_cast<int64_t>(field.type == table::Type::boolean ? random() % 2 : 1 + random() % 1000);
 }
 
-std::shared_ptr<const pxl::TableSource> seeded_table(const table::Schema& schema, std::mt19937& random) {
+std::shared_ptr<const pxl::TableSource> seeded_table(const table::Schema& schema,
+                                                     const NamedCells& fixed,
+                                                     std::mt19937& random) {
     table::BatchBuilder builder(schema.relation);
     for (int64_t i = 0; i < ROWS_PER_SIDE; ++i) {
         for (const Side& side : SIDES) {
-            const NamedCells given = {{"time_", NOW_NS - (ROWS_PER_SIDE - i) * 5 * SECOND_NS},
-                                      {"upid", side.upid},
-                                      {"trace_role", side.role},
-                                      {"local_addr", side.local_addr},
-                                      {"local_port", side.local_port},
-                                      {"remote_addr", side.remote_addr},
-                                      {"remote_port", side.remote_port},
-                                      {"cpu_utime_ns", i * SECOND_NS},
-                                      {"cpu_ktime_ns", i * SECOND_NS / 4}};
+            NamedCells given = {{"time_", NOW_NS - (ROWS_PER_SIDE - i) * 5 * SECOND_NS},
+                                {"upid", side.upid},
+                                {"trace_role", side.role},
+                                {"local_addr", side.local_addr},
+                                {"local_port", side.local_port},
+                                {"remote_addr", side.remote_addr},
+                                {"remote_port", side.remote_port},
+                                {"cpu_utime_ns", i * SECOND_NS},
+                                {"cpu_ktime_ns", i * SECOND_NS / 4}};
+            if (schema.name == "http_events") given.insert(fixed.begin(), fixed.end());
             std::vector<table::Cell> row;
             for (const table::Field& field : schema.relation)
                 row.push_back(cell_for(field, given, random));
@@ -75,7 +78,7 @@ std::shared_ptr<const pxl::TableSource> seeded_table(const table::Schema& schema
     return out;
 }
 
-pxl::Environment seeded_environment(std::mt19937::result_type seed) {
+pxl::Environment seeded_environment(std::mt19937::result_type seed, const NamedCells& http_cells = {}) {
     auto metadata = std::make_shared<table::Metadata>();
     for (const auto& [upid, name] : {std::pair{WEB, "system/web"}, {API, "system/api"}}) {
         const auto workload = std::make_shared<const table::Workload>(
@@ -86,7 +89,7 @@ pxl::Environment seeded_environment(std::mt19937::result_type seed) {
     pxl::Environment out{.metadata = metadata, .now_ns = NOW_NS};
     std::mt19937 random(seed);
     for (const table::Schema& schema : table::schemas())
-        out.tables.push_back(seeded_table(schema, random));
+        out.tables.push_back(seeded_table(schema, http_cells, random));
     return out;
 }
 
@@ -134,13 +137,19 @@ struct ColumnSink : pxl::ResultSink {
     Status end(size_t /*output*/, bool /*truncated*/) override { return {}; }
 };
 
-/// An empty table is absent from the result.
-Tables run_library_script(const std::string& name, pxl::ScriptArguments values = {}) {
+const pxl::Environment& default_environment() {
     static const pxl::Environment ENVIRONMENT = seeded_environment(25);
+    return ENVIRONMENT;
+}
+
+/// An empty table is absent from the result.
+Tables run_library_script(const std::string& name,
+                          pxl::ScriptArguments values = {},
+                          const pxl::Environment& environment = default_environment()) {
     ManualClock clock{0};
     query::Context context("", {}, clock);
     pxl::SourcePosition position;
-    Result<pxl::Plan> plan = pxl::compile(script_of(name, std::move(values)), ENVIRONMENT, context, position);
+    Result<pxl::Plan> plan = pxl::compile(script_of(name, std::move(values)), environment, context, position);
     if (!plan.ok()) {
         FAIL_CHECK(fmt::format("{}.pxl:{}:{}: {}", name, position.line, position.column, plan.error().message));
         return {};
@@ -148,7 +157,7 @@ Tables run_library_script(const std::string& name, pxl::ScriptArguments values =
     pxl::Execution execution(std::move(*plan));
     ColumnSink sink;
     sink.plan = &execution.plan();
-    const Status status = execution.run(ENVIRONMENT, context, sink);
+    const Status status = execution.run(environment, context, sink);
     if (!status.ok()) FAIL_CHECK(fmt::format("{}: {}", name, status.error().message));
     return std::move(sink.tables);
 }
@@ -221,6 +230,31 @@ TEST_CASE("the library's service map finds a loopback server by its port") {
     CHECK(executor_test::sorted(edges) == std::vector<std::string>{"198.51.100.9 system/web 20",
                                                                    "system/api 192.0.2.7:443 20",
                                                                    "system/web system/api 20"});
+}
+
+TEST_CASE("library scripts count the same failures as the service metrics") {
+    struct Case {
+        int64_t status;
+        std::string_view message;
+        std::string error_rate;  // empty: the request is left out
+    };
+    const Case cases[] = {{200, "OK", "0"},
+                          {200, "NOT_FOUND", "0"},
+                          {200, "RST_STREAM CANCEL", "0"},
+                          {200, "INTERNAL", "1"},
+                          {200, "RST_STREAM INTERNAL_ERROR", "1"},
+                          {0, "RST_STREAM CANCEL", "1"},
+                          {0, "Connection closed before response", "1"},
+                          {-1, "[unknown]", ""},
+                          {200, "[unknown]", ""}};
+    for (const Case& one : cases) {
+        CAPTURE(one.message);
+        const pxl::Environment environment = seeded_environment(
+            25, {{"major_version", int64_t{2}}, {"resp_status", one.status}, {"resp_message", one.message}});
+        CHECK(run_library_script("services", {}, environment)["services"]["error_rate"] ==
+              std::vector<std::string>(one.error_rate.empty() ? 0 : 2, one.error_rate));
+        CHECK(run_library_script("http_errors", {}, environment).contains("recent_errors") == (one.error_rate == "1"));
+    }
 }
 
 TEST_CASE("the library derives CPU use from the counters of a process") {
