@@ -53,7 +53,11 @@ constexpr FormText FORMS[] = {
 constexpr std::string_view NAME = R"((?:[\w.-]*WORDS|token|(?-i:[Pp]wd)))";
 constexpr std::string_view VALUE =
     R"re((?:(?:basic|bearer|digest|token|apikey) +)?)re"
-    R"re((?:"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|(?:\[[^\]"\n]*\]|[^\s"'&,;\\]|\\[^\s"'])+))re";
+    R"re((?:"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|UNQUOTED(?:\[[^\]"\n]*\]|[^\s"'&,;\\]|\\[^\s"'])*))re";
+/// The start of an unquoted value that is not an SQL placeholder: `?` or `$1`, possibly before `)`, `]` or a `::` cast.
+constexpr std::string_view UNQUOTED =
+    R"re((?:\[[^\]"\n]*\]|[^\s"'&,;\\$?]|\\[^\s"'])re"
+    R"re(|[$?](?:[0-9]{4}|[0-9]*(?:[)\]]*[^\s"'&,;\\)\]0-9:]|[)\]]+[0-9:]|:[^\s"'&,;\\:]))))re";
 constexpr std::string_view PARAMETER = R"re([\w-]+=(?:"\w[^"]*"|[^\s"',\\]+))re";
 constexpr std::string_view COLOR = R"((?:(?:\x1b|\\u001b)\[[0-9;]*m)*)";
 /// The start of a pair in a list of pairs: [[...], [...]], [(...), (...)] or Elixir's [{...}, {...}].
@@ -90,7 +94,7 @@ Result<model::Pattern> make_pattern(std::string_view regex) {
     std::string out = "(?is)" + std::string(regex);
     constexpr std::pair<std::string_view, std::string_view> MEANINGS[] = {
         {"NAME", NAME},           {"VALUE", VALUE}, {"PARAMETER", PARAMETER}, {"COLOR", COLOR},       {"PAIR", PAIR},
-        {"STATEMENT", STATEMENT}, {"REDIS", REDIS}, {"UNMASKED", UNMASKED},   {"WORDS", SECRET_WORDS}};
+        {"STATEMENT", STATEMENT}, {"REDIS", REDIS}, {"UNMASKED", UNMASKED},   {"WORDS", SECRET_WORDS}, {"UNQUOTED", UNQUOTED}};
     for (const auto& [word, meaning] : MEANINGS)
         for (size_t at = out.find(word); at != std::string::npos; at = out.find(word, at + meaning.size()))
             out.replace(at, word.size(), meaning);
