@@ -1,8 +1,10 @@
 #include "capture/redactor.h"
 
+#include "base/ascii.h"
 #include "base/json.h"
 #include "base/utf8.h"
 #include "capture/tracker_stats.h"
+#include "capture/url_secrets.h"
 #include "ingest/traces/secret_prefilter.h"
 #include "ingest/traces/span_rules.h"
 
@@ -81,6 +83,17 @@ bool is_json_literal(std::string_view word) {
     return std::any_of(std::begin(LITERALS), std::end(LITERALS), [&](auto one) { return one.starts_with(word); });
 }
 
+bool mentions_credentials(std::string_view text) {
+    return text.find("credential") != text.npos || text.find("Credential") != text.npos;
+}
+
+/// A JSON member name that is a secret only in captured data. The CORS header Access-Control-Allow-Credentials is not.
+bool names_credentials(std::string_view name) {
+    if (!mentions_credentials(name)) return false;
+    const std::string plain = upper(name);
+    return (plain.ends_with("CREDENTIAL") || plain.ends_with("CREDENTIALS")) && !plain.ends_with("ALLOW-CREDENTIALS");
+}
+
 }  // namespace
 
 struct Redactor::Rules {
@@ -149,6 +162,7 @@ class Redactor::JsonPass {
         } else if (ingest::may_contain_secret(content) || has_truncation_marker(content)) {
             inspect_string(token, content, is_key);
         }
+        if (is_key && !secret_depth_ && names_credentials(content)) secret_depth_ = depth_;
         if (is_key) key_ = content;
         at_ += token.size();
     }
@@ -223,12 +237,16 @@ Redactor::Redactor() {
 
 std::optional<std::string> Redactor::find_and_redact(std::string_view text, Extent extent) const {
     std::optional<std::string> out;
-    if (ingest::may_contain_secret(text)) {
+    if (ingest::may_contain_secret(text) || mentions_credentials(text)) {
         JsonPass json(*rules_, text);
         const bool is_json = (text.starts_with('{') || text.starts_with('[')) && json.run();
         out = json.take();  // also if only the beginning is JSON
         if (!is_json)
             if (auto clean = rules_->secrets.scrub(out ? std::string_view(*out) : text)) out = std::move(clean);
+    }
+    if (auto clean = redact_url_secrets(out ? std::string_view(*out) : text)) {
+        capture_redactions.at({"token"}).add();
+        out = std::move(clean);
     }
     if (extent == Extent::whole) return out;
     std::optional<std::string> shorter = rules_->scrub_end(out ? std::string_view(*out) : text);

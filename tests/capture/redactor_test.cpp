@@ -127,3 +127,39 @@ TEST_CASE("redactor: headers, the path and a body cut by a gap are redacted in r
           R"("Content-Length":"30"} <secret>[token])");
     CHECK(rig.requests == std::vector<std::string>{"PUT  /cards/[card] false"});
 }
+
+TEST_CASE("redactor: URL parameters and names that are secrets only in captured data") {
+    const std::pair<std::string_view, std::string_view> rows[] = {
+        {"/a?pass=x&jwt=y&key=z&n=1", "/a?pass=[token]&jwt=[token]&key=[token]&n=1"},
+        {"/a;jsessionid=x?PHPSESSID=y", "/a;jsessionid=[token]"},
+        {"/a?PHPSESSID=abc...", "/a?PHPSESSID=[token]..."},
+        {"/cb?code=x&state=1", "/cb?code=[token]&state=1"},
+        {"pass=x&user=ann", "pass=[token]&user=ann"},
+        {"/bot123456789:AAH-x_y/getMe", "/bot123456789:[token]/getMe"},
+        {R"({"Location":"/cb?a=1\u0026code=x","n":1})", R"({"Location":"/cb?a=1\u0026code=[token]","n":1})"},
+        {R"({"credentials":{"id":"x"},"n":1})", R"({"credentials":{"id":"[token]"},"n":1})"},
+    };
+    for (const auto& [text, expected] : rows)
+        CHECK(shared_redactor().redact(text) == expected);
+    for (const char* text : {"code=404", "get key=user:1", "/a?zipcode=1&bypass=2&key=", "/bot1:a",
+                             R"({"Access-Control-Allow-Credentials":"true"})"})
+        CHECK_FALSE(shared_redactor().find_and_redact(text, Redactor::Extent::whole));
+    const ingest::SpanRules span_rules = ingest::SpanRules::make({.secrets = {"token"}}).value();
+    CHECK_FALSE(span_rules.scrub("/a?key=user:1&code=404"));
+}
+
+TEST_CASE("redactor: the credential headers of ClickHouse and Honeycomb") {
+    tests::TrackerRig rig;
+    rig.play(tests::from_client("GET / HTTP/1.1\r\nX-ClickHouse-Key: a\r\nX-Honeycomb-Team: b\r\n\r\n"));
+    rig.play(tests::from_server("HTTP/1.1 204 No Content\r\n\r\n"));
+    CHECK(rig.take_text({"req_headers"}) == R"({"X-ClickHouse-Key":"[token]","X-Honeycomb-Team":"[token]"})");
+}
+
+TEST_CASE("redactor: SQL placeholders are kept, and passwords that begin like one are not") {
+    for (const char* text : {"UPDATE u SET password = $1 WHERE id = $2", "UPDATE u SET password=?, name=?",
+                             "SELECT 1 WHERE (password = $12)", "SELECT 1 WHERE password = $1::text",
+                             "query=[SELECT 1 WHERE password = ?] params=[[token]]"})
+        CHECK(shared_redactor().redact(text) == text);
+    for (const char* value : {"$2b$10$abc", "$1x", "?x", "$12345", "$1)x", "$1)2", "$1:x", "$$"})
+        CHECK(shared_redactor().redact(std::string("password = ") + value) == "password = [token]");
+}

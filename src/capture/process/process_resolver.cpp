@@ -4,6 +4,7 @@
 #include "base/utf8.h"
 #include "capture/process/container_name.h"
 #include "capture/process/program_name.h"
+#include "capture/process/secret_arguments.h"
 #include "ingest/host/decode.h"
 #include "ingest/host/proc_file.h"
 
@@ -72,8 +73,9 @@ std::optional<ProcessIdentity> ProcessResolver::read(const table::Uint128& upid,
 
     std::string command_line = arguments.empty() ? std::string(stat->name) : arguments;
     std::replace(command_line.begin(), command_line.end(), '\0', ' ');
-    if (redact_) command_line = redact_(command_line);
-    std::string_view program = interpreted_program(split_nonempty(arguments, '\0'));
+    const std::vector<std::string_view> words = split_nonempty(arguments, '\0');
+    if (redact_) command_line = redact_(words.empty() ? command_line : join_without_secrets(words));
+    std::string_view program = interpreted_program(words);
     // The value of an unknown option looks like a script, and must not become a name if it is a secret.
     if (program.empty() || command_line.find(program) == std::string::npos) program = stat->name;
 
