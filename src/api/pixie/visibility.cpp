@@ -43,8 +43,31 @@ table::ColumnPtr placeholder_column(table::Type type, size_t rows) {
     return column;
 }
 
-/// Hides the payload columns of a table. They are never read and never used as hints, so neither the rows nor the statistics
-/// of a script depend on them.
+bool has_query_strings(const table::Field& field) {
+    return field.name == "req_path";
+}
+
+/// Replaces what follows the `?` of each path. A dictionary column is rewritten once per entry.
+table::ColumnPtr without_query_strings(const table::ColumnPtr& paths) {
+    const table::StringPool& strings = paths->dictionary ? paths->dictionary->strings : paths->strings;
+    auto plain = std::make_shared<table::Column>();
+    plain->type = table::Type::string;
+    for (size_t index = 0; index < strings.size(); ++index) {
+        const std::string_view path = strings[index];
+        const size_t mark = path.find('?');
+        if (mark == path.npos)
+            plain->strings.push_back(path);
+        else
+            plain->strings.push_back(std::string(path.substr(0, mark + 1)).append(RESTRICTED));
+    }
+    if (!paths->dictionary) return plain;
+    auto encoded = std::make_shared<table::Column>(*paths);
+    encoded->dictionary = std::move(plain);
+    return encoded;
+}
+
+/// Hides the payload columns and the query strings of a table. Payload columns are never read, and neither is used as a
+/// hint, so a script cannot test a guess.
 class RestrictedTable final : public pxl::TableSource {
   public:
     explicit RestrictedTable(std::shared_ptr<const pxl::TableSource> source) : source_(std::move(source)) {}
@@ -60,13 +83,19 @@ class RestrictedTable final : public pxl::TableSource {
         const table::Relation& fields = relation();
         pxl::ScanRequest permitted = request;
         std::erase_if(permitted.columns, [&](size_t column) { return fields[column].payload; });
-        std::erase_if(permitted.hints, [&](const pxl::EqualityHint& hint) { return fields[hint.column].payload; });
+        std::erase_if(permitted.hints, [&](const pxl::EqualityHint& hint) { return fields[hint.column].payload || has_query_strings(fields[hint.column]); });
         return source_->scan(permitted, context, [&](table::Batch batch) {
             table::Batch out{.rows = batch.rows};
             size_t next = 0;
-            for (const size_t column : request.columns)
-                out.columns.push_back(fields[column].payload ? placeholder_column(fields[column].type, batch.rows)
-                                                             : std::move(batch.columns[next++]));
+            for (const size_t column : request.columns) {
+                const table::Field& field = fields[column];
+                if (field.payload)
+                    out.columns.push_back(placeholder_column(field.type, batch.rows));
+                else if (has_query_strings(field))
+                    out.columns.push_back(without_query_strings(batch.columns[next++]));
+                else
+                    out.columns.push_back(std::move(batch.columns[next++]));
+            }
             return consume(std::move(out));
         });
     }
@@ -100,6 +129,7 @@ pxl::Environment environment_for(const PxlParts& parts, const http::Identity& id
     out.metadata = http::sees_capture(identity) ? parts.metadata() : std::make_shared<const table::Metadata>();
     out.now_ns = parts.clock.now_ns();
     out.started_ns = parts.started_ns;
+    out.arguments_restricted = !http::has_permission(identity, http::Permission::payloads);
     out.may_export = http::has_permission(identity, http::Permission::exporting);
     out.may_trace = http::has_permission(identity, http::Permission::tracing);
     return out;

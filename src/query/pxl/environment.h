@@ -19,6 +19,7 @@ struct Environment {
     bool may_export = false;
     bool may_trace = false;
     bool exports_disabled = false;  // by the request, whatever the permissions
+    bool arguments_restricted = false;  // command lines show only the process name
 };
 
 }  // namespace belfry::pxl

@@ -144,10 +144,15 @@ void add_property_functions(std::vector<Function>& out) {
     }
 }
 
-template <std::string table::Process::*FIELD>
-std::string_view process_text(const Environment& environment, table::Uint128 upid) {
+std::string_view upid_to_process_name(const Environment& environment, table::Uint128 upid) {
     const table::Process* process = find_process(environment, upid);
-    return process == nullptr ? std::string_view() : process->*FIELD;
+    return process == nullptr ? std::string_view() : process->name;
+}
+
+std::string_view upid_to_cmdline(const Environment& environment, table::Uint128 upid) {
+    const table::Process* process = find_process(environment, upid);
+    if (process == nullptr) return {};
+    return environment.arguments_restricted ? process->name : process->command_line;
 }
 
 int64_t upid_to_pid(table::Uint128 upid) {
@@ -188,8 +193,8 @@ std::vector<Function> metadata_functions() {
         row_function<upid_to_asid>("upid_to_asid", "ID of the node that runs a process.", Semantic::asid),
         row_function<upid_to_start_ticks>("upid_to_start_ts", "Start of a process in clock ticks since boot."),
         row_function<upid_to_string>("upid_to_string", "A unique process ID as ASID:PID:START."),
-        row_function<process_text<&table::Process::command_line>>("upid_to_cmdline", "Command line of a process."),
-        row_function<process_text<&table::Process::name>>("upid_to_process_name", "Name of a process."),
+        row_function<upid_to_cmdline>("upid_to_cmdline", "Command line of a process."),
+        row_function<upid_to_process_name>("upid_to_process_name", "Name of a process."),
         row_function<build_upid>("upid", "Builds a unique process ID from ASID, PID and start ticks.", Semantic::upid),
         row_function<build_local_upid>("upid", "Builds a unique process ID of this node from PID and start ticks.",
                                        Semantic::upid),

@@ -158,6 +158,20 @@ TEST_CASE("pxl: without the permission, payloads cannot be read, filtered or gro
     CHECK(f.rows(guess) == R"([["/a"]])");
 }
 
+TEST_CASE("pxl: query strings and command-line arguments need the payload permission") {
+    PxlFixture f;
+    f.requests->rows = {{"/a?p=x"}, {"/b"}};
+    f.metadata->processes[table::make_upid(1, 2, 3)] =
+        std::make_shared<table::Process>(table::Process{"tool", "tool -x secret", std::make_shared<table::Workload>()});
+    f.identity = {.role = http::Role::editor, .user = "ann"};
+    const std::string all = "df = px.DataFrame('http_events')\ndf.c = df.ctx['cmdline']\ndf = df[['req_path', 'c']]";
+    CHECK(f.rows(all) == R"([["/a?<restricted>","tool"],["/b","tool"]])");
+    CHECK(f.rows("df = px.DataFrame('http_events')\ndf = df[df.req_path == '/a?p=x']") == "[]");
+    CHECK(f.requests->last_scan.hints.empty());
+    f.identity.roles = {"pxl-payloads"};
+    CHECK(f.rows(all) == R"([["/a?p=x","tool -x secret"],["/b","tool -x secret"]])");
+}
+
 TEST_CASE("pxl: another tenant has empty captured tables and no metadata") {
     PxlFixture f;
     f.requests->rows = {{"/a"}};
