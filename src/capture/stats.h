@@ -9,11 +9,12 @@ inline Counter capture_dropped_events("belfry_capture_dropped_events_total",
                                       "Events lost in the kernel, usually because the ring buffer was full.");
 inline Counter capture_truncated_calls(
     "belfry_capture_truncated_calls_total",
-    "System calls of which only a prefix was copied, because the ring buffer was over half full.");
+    "System calls of which only a prefix was copied, because the ring buffer was over a quarter full.");
 inline Counter capture_exchanges("belfry_capture_exchanges_total", "Captured requests.");
 inline Counter capture_discarded_exchanges(
     "belfry_capture_discarded_exchanges_total",
-    "Requests and responses that were discarded, because their counterpart was not captured or a limit was reached.");
+    "Requests and responses that were discarded, because their counterpart was not captured or a limit was reached. "
+    "A gap that hides an unknown number of messages counts as one.");
 inline Counter capture_evicted_connections("belfry_capture_evicted_connections_total",
                                            "Connections evicted to stay within capture.buffer_bytes_max.");
 inline Counter capture_uncounted_requests(

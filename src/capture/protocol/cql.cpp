@@ -81,6 +81,7 @@ class CqlEnvelopeParser final : public FramedParser {
         if (header.opcode == CqlOpcode::startup) compressed_ = in.rest().find("COMPRESSION") != std::string_view::npos;
         if (header.opcode == CqlOpcode::prepare) statements_.put(key_of(header.stream), {sql});
         const std::string_view operation = header.opcode == CqlOpcode::prepare ? "" : sql.operation;
+        shorten_for_backlog(sql.text, pending_);
         pending_.insert({frame.first_ns, header.stream, static_cast<int32_t>(header.opcode), sql.has_secrets, operation,
                          std::move(sql.text)},
                         sink);

@@ -92,10 +92,14 @@ Parser::State FramedParser::feed(Sender sender, const Chunk& chunk, ExchangeSink
     Framer::Step step = Framer::Step::frame;
     while ((step = framer.next(*this, rest, frame)) == Framer::Step::frame) {
         if (const State state = on_frame(sender, frame, sink); state != State::parsing) return end(state, sink);
+        has_frames_ = true;
     }
     if (step == Framer::Step::need_more) return state_;
-    if (step == Framer::Step::invalid || sender == Sender::client || !can_skip_responses())
+    if (step == Framer::Step::invalid || sender == Sender::client || !can_skip_responses()) {
+        // How many messages are lost is unknown. An invalid first header only means that the protocol is another one.
+        if (step == Framer::Step::gap || has_frames_) sink.count_discarded();
         return end(State::lost, sink);
+    }
     skipping_ = true;
     skipped_ns_ = chunk.time_ns;
     return state_;

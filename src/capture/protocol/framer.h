@@ -100,6 +100,7 @@ class FramedParser : public Parser, protected FrameFormat {
     State state_ = State::parsing;
     Framer client_{Sender::client};
     Framer server_{Sender::server};
+    bool has_frames_ = false;
     bool skipping_ = false;
     int64_t skipped_ns_ = 0;
 };

@@ -167,6 +167,7 @@ class MysqlParser final : public FramedParser {
 
     /// After an overflow, commands are discarded until the server has answered all of them.
     void enqueue(PendingRequest request, ExchangeSink& sink) {
+        shorten_for_backlog(request.text, pending_);
         if (discarded_ == 0 && pending_.push(std::move(request))) return;
         ++discarded_;
         sink.count_discarded();

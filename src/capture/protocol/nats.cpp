@@ -140,7 +140,7 @@ class NatsParser final : public FramedParser {
         FieldReader in(payload);
         const auto add_part = [&](std::string_view name, uint64_t size) {
             const std::string_view part = in.bytes(size);
-            json.field(name, limit_value(part, limit_, part.size() < size));
+            json.field(name, limit_value(part, pending_.text_limit(limit_), part.size() < size));
         };
         if (operation.sizes > 1) add_part("headers", line.header_bytes);
         if (operation.sizes > 0) add_part("payload", line.total_bytes - line.header_bytes);

@@ -31,7 +31,7 @@ PendingRequest PendingRequests::pop() {
 
 void PendingRequests::insert(PendingRequest request, ExchangeSink& sink) {
     if (take(request.id)) sink.count_discarded();
-    while (!empty() && bytes_ + request_bytes(request) > PENDING_BYTES_MAX) {
+    while (requests_.size() >= MULTIPLEXED_REQUESTS_MAX || (!empty() && bytes_ + request_bytes(request) > PENDING_BYTES_MAX)) {
         pop();
         sink.count_discarded();
     }
@@ -50,6 +50,10 @@ std::optional<PendingRequest> PendingRequests::take(uint64_t id) {
     requests_.erase(found);
     bytes_ -= request_bytes(request);
     return request;
+}
+
+size_t PendingRequests::text_limit(size_t limit) const {
+    return bytes_ > PENDING_BACKLOG_BYTES ? std::min(limit, BACKLOG_TEXT_BYTES_MAX) : limit;
 }
 
 void PendingRequests::discard_all(ExchangeSink& sink) {

@@ -11,7 +11,12 @@
 namespace belfry::capture {
 
 /// The pending requests of a connection, with their text, use at most this much.
-inline constexpr size_t PENDING_BYTES_MAX = 48 << 10;
+inline constexpr size_t PENDING_BYTES_MAX = 768 << 10;
+/// Beyond this much, parsers keep only BACKLOG_TEXT_BYTES_MAX of each further request, so that more requests fit.
+inline constexpr size_t PENDING_BACKLOG_BYTES = 128 << 10;
+inline constexpr size_t BACKLOG_TEXT_BYTES_MAX = 128;
+/// Bounds the linear search by ID.
+inline constexpr size_t MULTIPLEXED_REQUESTS_MAX = 2048;
 
 struct PendingRequest {
     int64_t start_ns = 0;
@@ -39,6 +44,8 @@ class PendingRequests {
 
     void discard_all(ExchangeSink& sink);
     [[nodiscard]] bool empty() const { return requests_.empty(); }
+    /// How much text the next request may keep, at most `limit`.
+    [[nodiscard]] size_t text_limit(size_t limit) const;
     [[nodiscard]] size_t memory_bytes() const { return EMPTY_DEQUE_BYTES + bytes_; }
 
   private:

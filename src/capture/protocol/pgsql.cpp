@@ -136,6 +136,7 @@ class PgsqlParser final : public FramedParser {
     void enqueue(PendingRequest request, ExchangeSink& sink) {
         const int32_t type = request.code;
         const bool overflowed = discarded_batches_ > 0 || discarding_batch_;
+        shorten_for_backlog(request.text, pending_);
         if (!overflowed && pending_.push(std::move(request))) return;
         if (type == 'Q' || type == 'E') sink.count_discarded();
         discarding_batch_ = !ends_batch(type);

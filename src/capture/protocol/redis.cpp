@@ -71,6 +71,7 @@ class RedisParser final : public FramedParser {
             return --words_left_ == 0 ? on_command(frame.last_ns, sink) : State::parsing;
         }
         command_ns_ = frame.first_ns;
+        command_.lower_limit(pending_.text_limit(options_.body_bytes_max));
         if (frame.bytes[0] == '*') {
             words_left_ = read_resp_element(frame).children;
             return State::parsing;

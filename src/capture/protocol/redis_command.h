@@ -3,6 +3,7 @@
 #include "base/json.h"
 #include "capture/protocol/parser.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -17,6 +18,8 @@ class RedisCommand {
   public:
     explicit RedisCommand(const ParserOptions& options);
 
+    /// Keeps at most this much of the arguments. Called before the first `add`.
+    void lower_limit(size_t limit) { limit_ = std::min(limit_, limit); }
     /// Adds the name or the next argument. Its last `missing_bytes` were not captured.
     void add(std::string_view word, uint64_t missing_bytes);
     /// The arguments as JSON: an object for the most common commands, otherwise an array.

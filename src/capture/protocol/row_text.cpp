@@ -46,6 +46,11 @@ std::string limit_value(std::string_view bytes, size_t limit, bool truncated) {
     return limit_text("\\x" + hex_digits(bytes.substr(0, limit / 2)), limit, truncated || bytes.size() > limit / 2);
 }
 
+void shorten_for_backlog(std::string& text, const PendingRequests& pending) {
+    const size_t limit = pending.text_limit(text.size());
+    if (text.size() > limit + TRUNCATED_SUFFIX.size()) text = limit_text(text, limit);
+}
+
 std::string hex_digits(std::string_view bytes) {
     constexpr std::string_view digits = "0123456789abcdef";
     std::string out;

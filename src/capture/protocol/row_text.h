@@ -24,6 +24,8 @@ inline constexpr size_t ROW_TEXT_BYTES_MAX = 4 << 10;
 [[nodiscard]] std::string limit_text(std::string_view text, size_t limit, bool truncated = false);
 /// The same for a value that may be binary, which is written as `\x` and hexadecimal digits.
 [[nodiscard]] std::string limit_value(std::string_view bytes, size_t limit, bool truncated = false);
+/// Truncates the plain text of a request that is about to join a backlog.
+void shorten_for_backlog(std::string& text, const PendingRequests& pending);
 [[nodiscard]] std::string hex_digits(std::string_view bytes);
 
 /// Whether all bytes are visible ASCII characters or spaces.

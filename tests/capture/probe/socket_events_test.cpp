@@ -136,19 +136,33 @@ TEST_CASE("probes copy each of 1024 parts of a vector and nothing between or aft
     CHECK(live.stream(false) == expected);
 }
 
-TEST_CASE("probes copy 128 KiB of a call and report the size of the rest") {
+TEST_CASE("probes copy 1 MiB of a call and report the size of the rest") {
     LiveCapture live;
+    live.options.ring_bytes = 16U << 20;
     if (!live.start()) return;
-    const std::string bytes = numbered_bytes(200'000);
+    const std::string bytes = numbered_bytes(1'100'000);
     live.run([&] {
         const LoopbackConnection connection;
         connection.transfer(bytes.substr(0, 40'000));
         connection.transfer(bytes);
     });
     const std::string expected =
-        bytes.substr(0, 40'000) + bytes.substr(0, 131'072) + std::string(200'000 - 131'072, '?');
+        bytes.substr(0, 40'000) + bytes.substr(0, 1 << 20) + std::string(bytes.size() - (1 << 20), '?');
     CHECK((live.stream(true) == expected));
     CHECK((live.stream(false) == expected));
+}
+
+TEST_CASE("probes copy 128 KiB of a call while the ring buffer is a quarter full") {
+    LiveCapture live;
+    live.options.ring_bytes = 1U << 20;
+    if (!live.start()) return;
+    const std::string bytes = numbered_bytes(300'000);
+    ForkedChild child([&] { LoopbackConnection().transfer(bytes); });
+    REQUIRE(child.wait() == 0);
+    live.drain();
+    CHECK((live.stream(true) == bytes));
+    CHECK((live.stream(false) == bytes.substr(0, 131'072) + std::string(300'000 - 131'072, '?')));
+    CHECK(live.probes->truncated_calls() == 1);
 }
 
 TEST_CASE("probes count the bytes of sendfile and splice") {

@@ -68,9 +68,21 @@ TEST_CASE("pgsql: a statement of a gigabyte is truncated") {
     CHECK(replay.rows == ReplayRows{"Query | SELECT 1... [TRUNCATED] | SELECT 1 (SELECT)"});
 }
 
+TEST_CASE("pgsql: a batch of 2,000 long statements is complete, with less text in its backlog") {
+    ParserReplay replay(make_pgsql_parser);
+    constexpr size_t count = 2000;
+    for (size_t i = 0; i < count; ++i)
+        replay.client(pg_text('Q', "SELECT " + std::string(500, '1')));
+    for (size_t i = 0; i < count; ++i)
+        replay.server(pg_done("SELECT 1"));
+    REQUIRE(replay.rows.size() == count);
+    CHECK(replay.rows.front().find("[TRUNCATED]") == std::string::npos);
+    CHECK(replay.rows.back().find("[TRUNCATED]") != std::string::npos);
+}
+
 TEST_CASE("pgsql: a pipeline beyond the limit is counted, and later requests stay paired") {
     ParserReplay replay(make_pgsql_parser);
-    constexpr size_t count = 1000;
+    constexpr size_t count = 10'000;
     for (size_t i = 0; i < count; ++i)
         replay.client(pg_execute("s", "1") + (i % 7 == 0 ? pg('S') : ""));
     replay.client(pg('S'));

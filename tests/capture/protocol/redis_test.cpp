@@ -66,13 +66,34 @@ TEST_CASE("redis: a gap in the name of a command redacts its arguments") {
     CHECK(replay.rows == ReplayRows{R"(UNKNOWN | ["[token]"] | [token] (OTHER))"});
 }
 
+TEST_CASE("redis: a pipeline of 2,000 large values is complete") {
+    ParserReplay replay(make_redis_parser);
+    constexpr size_t count = 2000;
+    for (size_t i = 0; i < count; ++i)
+        replay.client("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$2000\r\n" + std::string(2000, 'v') + "\r\n");
+    for (size_t i = 0; i < count; ++i)
+        replay.server("+OK\r\n");
+    REQUIRE(replay.rows.size() == count);
+    CHECK(replay.rows.back().ends_with(R"(v... [TRUNCATED]"} | OK (SET))"));
+}
+
+TEST_CASE("redis: commands that are lost in a gap or after invalid framing are counted") {
+    for (const bool gap : {true, false}) {
+        ParserReplay replay(make_redis_parser);
+        replay.client("GET a\r\n");
+        replay.server("+x\r\n");
+        replay.client(gap ? "" : "\x01", gap ? 1000 : 0);
+        CHECK(replay.discarded == 1);
+    }
+}
+
 TEST_CASE("redis: a pipeline beyond the limit is counted, and later commands stay paired") {
     ParserReplay replay(make_redis_parser);
-    constexpr size_t count = 1000;
+    constexpr size_t count = 12'000;
     size_t answered = 0;
     for (size_t i = 0; i < count; ++i) {
         replay.client("ECHO " + std::to_string(i) + "\r\n");
-        if (i > 800) replay.server(":" + std::to_string(answered++) + "\r\n");
+        if (i > 11'000) replay.server(":" + std::to_string(answered++) + "\r\n");
     }
     while (answered < count)
         replay.server(":" + std::to_string(answered++) + "\r\n");

@@ -6,9 +6,10 @@
 enum {
     CHUNK_BYTES_MIN = 64,
     CHUNK_BYTES_MAX = 16 << 10,  // per event
-    CALL_BYTES_MAX = 128 << 10,  // per call; the rest is reported as missing
-    CALL_BYTES_CONGESTED =
-        4 << 10,                   // the same while the ring buffer is half full, so that bulk data yields to requests
+    // Per call; the rest is reported as missing. Bulk data yields to requests as the ring buffer fills.
+    CALL_BYTES_MAX = 1 << 20,
+    CALL_BYTES_BUSY = 128 << 10,  // while it is a quarter full
+    CALL_BYTES_CONGESTED = 4 << 10,  // while it is half full
     GATHERED_BYTES_MAX = 4 << 10,  // of a datagram in several parts
     GATHERED_PARTS_MAX = 8,
     COPY_STEPS_MAX = UIO_MAXIOV + CALL_BYTES_MAX / CHUNK_BYTES_MAX,
@@ -114,6 +115,17 @@ static __always_inline bool is_ignored(struct Socket* socket) {
     return true;
 }
 
+GLOBAL_FUNCTION int limit_by_ring_usage(struct Transfer* transfer) {
+    if (!transfer) return 0;
+    const __u64 used = bpf_ringbuf_query(&events, BPF_RB_AVAIL_DATA);
+    const __u64 size = bpf_ringbuf_query(&events, BPF_RB_RING_SIZE);
+    const __u64 limit = used > size / 2 ? CALL_BYTES_CONGESTED : CALL_BYTES_BUSY;
+    if (used <= size / 4 || transfer->budget_bytes <= limit) return 0;
+    transfer->budget_bytes = limit;
+    COUNT(truncated_calls);
+    return 0;
+}
+
 GLOBAL_FUNCTION int emit_transfer(struct Socket* socket, struct Transfer* transfer) {
     if (!socket || !transfer || transfer->remaining_bytes == 0) return 0;
     struct SocketRecord* record = &transfer->record;
@@ -125,10 +137,7 @@ GLOBAL_FUNCTION int emit_transfer(struct Socket* socket, struct Transfer* transf
     record->kind = record_data;
     record->time_ns = bpf_ktime_get_ns();
     transfer->budget_bytes = ignored ? 0 : smaller(transfer->remaining_bytes, CALL_BYTES_MAX);
-    if (transfer->budget_bytes > CALL_BYTES_CONGESTED && ring_is_half_full()) {
-        transfer->budget_bytes = CALL_BYTES_CONGESTED;
-        COUNT(truncated_calls);
-    }
+    if (transfer->budget_bytes > CALL_BYTES_CONGESTED) limit_by_ring_usage(transfer);
     if (record->datagram) {
         copy_datagram(transfer);
         return 0;

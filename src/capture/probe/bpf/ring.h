@@ -37,7 +37,3 @@ static __always_inline void submit_record(void* record, __u64 bytes) {
     const bool crossed = pending >= WAKEUP_BYTES && pending % WAKEUP_BYTES < bytes + BPF_RINGBUF_HDR_SZ;
     bpf_ringbuf_submit(record, crossed ? BPF_RB_FORCE_WAKEUP : BPF_RB_NO_WAKEUP);
 }
-
-static __always_inline bool ring_is_half_full(void) {
-    return bpf_ringbuf_query(&events, BPF_RB_AVAIL_DATA) > bpf_ringbuf_query(&events, BPF_RB_RING_SIZE) / 2;
-}
