@@ -44,7 +44,7 @@ Status CaptureComponent::open() {
     return {};
 }
 
-void CaptureComponent::ready() {
+void CaptureComponent::start() {
     if (!collector_) return;
     if (config_.persist) restore();
     collector_->start();

@@ -31,7 +31,7 @@ class CaptureComponent final : public Component {
 
     [[nodiscard]] Status open() override;
     void add_routes(http::Router& router) override;
-    void ready() override;
+    void start() override;
     void add_status(api::StatusFacts& out) const override;
     void stop() override;
 
