@@ -13,7 +13,7 @@ struct CaptureConfig {
     bool redact = true;
     bool persist = false;
     bool service_metrics = true;
-    uint64_t table_bytes_max = 128ULL << 20;
+    uint64_t table_bytes_max = 96ULL << 20;
     uint64_t buffer_bytes_max = 32ULL << 20;
     uint64_t body_bytes_max = 1024;
     uint64_t routes_max = 100;
