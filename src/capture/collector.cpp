@@ -40,7 +40,8 @@ ProcessRegistryOptions Collector::registry_options() {
             .asid = node_asid({}, parts_.node_name),
             .retention_ms = parts_.config.retention_ms,
             .in_scope = [this](uint32_t pid) { return parts_.scope.contains(pid); },
-            .redact = parts_.config.redact ? [this](std::string_view text) { return redactor_.redact(text); } : CommandLineRedactor()};
+            .redact = parts_.config.redact ? [this](std::string_view text) { return redactor_.redact(text); }
+                                           : CommandLineRedactor()};
 }
 
 TrackerCallbacks Collector::tracker_callbacks() {

@@ -59,7 +59,8 @@ Status add_profile_samples(const pxl::Environment& visible,
             PprofBuilder::Sample sample{.stack = batch.columns[1]->string_at(row),
                                         .pid = table::pid_of(upid),
                                         .count = batch.columns[2]->integers[row]};
-            if (const auto process = visible.metadata->processes.find(upid); process != visible.metadata->processes.end())
+            if (const auto process = visible.metadata->processes.find(upid);
+                process != visible.metadata->processes.end())
                 sample.service = process->second->workload->service_name;
             if (selection.pid.value_or(sample.pid) == sample.pid &&
                 sample.service.find(selection.service) != std::string_view::npos)

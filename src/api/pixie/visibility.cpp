@@ -83,7 +83,9 @@ class RestrictedTable final : public pxl::TableSource {
         const table::Relation& fields = relation();
         pxl::ScanRequest permitted = request;
         std::erase_if(permitted.columns, [&](size_t column) { return fields[column].payload; });
-        std::erase_if(permitted.hints, [&](const pxl::EqualityHint& hint) { return fields[hint.column].payload || has_query_strings(fields[hint.column]); });
+        std::erase_if(permitted.hints, [&](const pxl::EqualityHint& hint) {
+            return fields[hint.column].payload || has_query_strings(fields[hint.column]);
+        });
         return source_->scan(permitted, context, [&](table::Batch batch) {
             table::Batch out{.rows = batch.rows};
             size_t next = 0;

@@ -121,7 +121,8 @@ void CaptureComponent::add_routes(http::Router& router) {
 void CaptureComponent::add_status(api::StatusFacts& out) const {
     if (!collector_) return;
     out.memory.parts.push_back({"Captured tables", store_.memory_bytes()});
-    out.memory.parts.push_back({"Profiler symbols", static_cast<uint64_t>(capture::capture_symbol_cache_bytes.value())});
+    out.memory.parts.push_back(
+        {"Profiler symbols", static_cast<uint64_t>(capture::capture_symbol_cache_bytes.value())});
     out.limits.push_back({"capture.buffer_bytes_max", static_cast<double>(config_.buffer_bytes_max),
                           capture::capture_buffer_bytes.value(), "bytes"});
     const std::vector<capture::FacilityStatus> facilities = collector_->status();

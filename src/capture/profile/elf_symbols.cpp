@@ -99,7 +99,9 @@ class ElfSymbolReader {
             if (!symbol) break;
             if (ELF64_ST_TYPE(symbol->st_info) == STT_FUNC && symbol->st_shndx != SHN_UNDEF &&
                 symbol->st_name < names.sh_size)
-                add({.start = symbol->st_value, .size = symbol->st_size, .name_offset = names.sh_offset + symbol->st_name});
+                add({.start = symbol->st_value,
+                     .size = symbol->st_size,
+                     .name_offset = names.sh_offset + symbol->st_name});
         }
         return true;
     }

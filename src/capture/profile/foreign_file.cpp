@@ -63,7 +63,8 @@ uint64_t for_each_line(const ReadAt& read,
         pending += block;
         size_t begin = 0;
         for (size_t end = 0; from + begin < to && (end = pending.find('\n', begin)) != std::string::npos;) {
-            if (!std::exchange(overlong, false)) visit(std::string_view(pending).substr(begin, end - begin), from + begin);
+            if (!std::exchange(overlong, false))
+                visit(std::string_view(pending).substr(begin, end - begin), from + begin);
             begin = end + 1;
         }
         if (begin == 0 && pending.size() == line_bytes_max) {

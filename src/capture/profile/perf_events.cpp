@@ -57,7 +57,8 @@ Result<BpfLink> PerfEvents::open(int target) const {
     if (!per_cpu) attributes.inherit = 1;
     const int thread = per_cpu ? -1 : target;
     const int cpu = per_cpu ? target : -1;
-    const auto fd = static_cast<int>(::syscall(SYS_perf_event_open, &attributes, thread, cpu, -1, PERF_FLAG_FD_CLOEXEC));
+    const auto fd =
+        static_cast<int>(::syscall(SYS_perf_event_open, &attributes, thread, cpu, -1, PERF_FLAG_FD_CLOEXEC));
     if (fd < 0) {
         if (errno == ESRCH || errno == ENODEV) return BpfLink();  // the thread has exited, or the CPU is offline
         return errno_error("open a cpu-clock perf event", errno);

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::string_view UNKNOWN_FRAME = "[unknown]";
 constexpr std::string_view KERNEL_FRAME_PREFIX = "[k] ";
-constexpr size_t CACHE_NODE_BYTES = 96;            // the overhead of a map node and its allocations
+constexpr size_t CACHE_NODE_BYTES = 96;             // the overhead of a map node and its allocations
 constexpr size_t PROCESS_MAPS_BYTES_MAX = 1 << 20;  // about 5,000 executable mappings
 
 /// A caller's frame holds the return address, which can already belong to the next function.

@@ -9,7 +9,7 @@ namespace belfry::capture {
 namespace {
 
 constexpr uint64_t PERF_MAP_READ_BYTES_MAX = 32 << 20;
-constexpr size_t KERNEL_NAMES_BYTES_MAX = 6 << 20;       // a distribution's kernel has about 3 MiB
+constexpr size_t KERNEL_NAMES_BYTES_MAX = 6 << 20;        // a distribution's kernel has about 3 MiB
 constexpr uint64_t KERNEL_FUNCTION_BYTES_MAX = 64 << 10;  // kallsyms has no sizes
 
 /// Removes a field and the blanks after it.

@@ -25,9 +25,10 @@ constexpr int64_t ROUND_TRIP_NS_MAX = 250'000'000;
 
 /// Headers whose names end with one of these carry credentials.
 constexpr std::string_view SECRET_HEADER_SUFFIXES[] = {
-    "authorization", "authentication", "cookie",     "token",     "secret",           "password",
-    "api-key",       "apikey",         "access-key", "auth-key",  "subscription-key", "functions-key",
-    "-auth",         "signature",      "-jwt",       "assertion", "session-id",       "credentials-bin", "clickhouse-key", "honeycomb-team"};
+    "authorization",    "authentication", "cookie",          "token",          "secret",
+    "password",         "api-key",        "apikey",          "access-key",     "auth-key",
+    "subscription-key", "functions-key",  "-auth",           "signature",      "-jwt",
+    "assertion",        "session-id",     "credentials-bin", "clickhouse-key", "honeycomb-team"};
 
 bool is_secret_header(std::string_view name) {
     if (name.empty()) return false;

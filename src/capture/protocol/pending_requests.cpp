@@ -31,7 +31,8 @@ PendingRequest PendingRequests::pop() {
 
 void PendingRequests::insert(PendingRequest request, ExchangeSink& sink) {
     if (take(request.id)) sink.count_discarded();
-    while (requests_.size() >= MULTIPLEXED_REQUESTS_MAX || (!empty() && bytes_ + request_bytes(request) > PENDING_BYTES_MAX)) {
+    while (requests_.size() >= MULTIPLEXED_REQUESTS_MAX ||
+           (!empty() && bytes_ + request_bytes(request) > PENDING_BYTES_MAX)) {
         pop();
         sink.count_discarded();
     }

@@ -93,8 +93,9 @@ constexpr std::string_view TRUNCATED =
 Result<model::Pattern> make_pattern(std::string_view regex) {
     std::string out = "(?is)" + std::string(regex);
     constexpr std::pair<std::string_view, std::string_view> MEANINGS[] = {
-        {"NAME", NAME},           {"VALUE", VALUE}, {"PARAMETER", PARAMETER}, {"COLOR", COLOR},       {"PAIR", PAIR},
-        {"STATEMENT", STATEMENT}, {"REDIS", REDIS}, {"UNMASKED", UNMASKED},   {"WORDS", SECRET_WORDS}, {"UNQUOTED", UNQUOTED}};
+        {"NAME", NAME},          {"VALUE", VALUE},         {"PARAMETER", PARAMETER}, {"COLOR", COLOR},
+        {"PAIR", PAIR},          {"STATEMENT", STATEMENT}, {"REDIS", REDIS},         {"UNMASKED", UNMASKED},
+        {"WORDS", SECRET_WORDS}, {"UNQUOTED", UNQUOTED}};
     for (const auto& [word, meaning] : MEANINGS)
         for (size_t at = out.find(word); at != std::string::npos; at = out.find(word, at + meaning.size()))
             out.replace(at, word.size(), meaning);

@@ -18,7 +18,7 @@ struct Environment {
     int64_t started_ns = 0;  // when the server started
     bool may_export = false;
     bool may_trace = false;
-    bool exports_disabled = false;  // by the request, whatever the permissions
+    bool exports_disabled = false;      // by the request, whatever the permissions
     bool arguments_restricted = false;  // command lines show only the process name
 };
 

@@ -8,9 +8,9 @@ enum {
     CHUNK_BYTES_MAX = 16 << 10,  // per event
     // Per call; the rest is reported as missing. Bulk data yields to requests as the ring buffer fills.
     CALL_BYTES_MAX = 1 << 20,
-    CALL_BYTES_BUSY = 128 << 10,  // while it is a quarter full
+    CALL_BYTES_BUSY = 128 << 10,     // while it is a quarter full
     CALL_BYTES_CONGESTED = 4 << 10,  // while it is half full
-    GATHERED_BYTES_MAX = 4 << 10,  // of a datagram in several parts
+    GATHERED_BYTES_MAX = 4 << 10,    // of a datagram in several parts
     GATHERED_PARTS_MAX = 8,
     COPY_STEPS_MAX = UIO_MAXIOV + CALL_BYTES_MAX / CHUNK_BYTES_MAX,
 };
