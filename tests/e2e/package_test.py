@@ -52,7 +52,18 @@ def test_package(folder):
     for path in ("/THIRD-PARTY-NOTICES", "/usr/share/doc/belfry/THIRD-PARTY-NOTICES"):
         with open(folder + path, encoding="utf-8") as f:
             notices = f.read()
-        for name in ("openssl", "lmdb", "raft", "cli11", "cpp-httplib", "librdkafka", "libbpf", "elfutils", "preact", "uplot"):
+        for name in (
+            "openssl",
+            "lmdb",
+            "raft",
+            "cli11",
+            "cpp-httplib",
+            "librdkafka",
+            "libbpf",
+            "elfutils",
+            "preact",
+            "uplot",
+        ):
             check(f"=\n{name}" in notices, f"{path} has no notice of {name}")
 
 
