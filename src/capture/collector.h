@@ -37,7 +37,8 @@ class Collector final : private EventSink {
     /// Attaches the probes that the kernel permits.
     void start();
     void stop();
-    /// Samples processes and writes profiles and service metrics when they are due. Call it about once per second, between `start` and `stop`.
+    /// Samples processes and writes profiles and service metrics when they are due.
+    /// Call it about once per second, between `start` and `stop`.
     void maintain();
 
     /// Any thread.

@@ -87,7 +87,8 @@ def test_secrets_are_redacted_and_payloads_need_a_permission():
 @in_namespace
 def test_traffic_of_another_namespace_is_not_captured():
     with CaptureServer() as server, shop():
-        elsewhere = f'ip link set lo up; "$0" -c "$1" & curl -s --noproxy "*" --retry 20 --retry-connrefused --retry-delay 1 {URL}/elsewhere; kill $!'
+        retrying_curl = 'curl -s --noproxy "*" --retry 20 --retry-connrefused --retry-delay 1'
+        elsewhere = f'ip link set lo up; "$0" -c "$1" & {retrying_curl} {URL}/elsewhere; kill $!'
         check("/elsewhere" in output_of("unshare", "-n", "sh", "-c", elsewhere, sys.executable, SHOP), "no response")
         curl(f"{URL}/here")
         check({row["req_path"] for row in server.exactly(2, "http_events", TO_SHOP)} == {"/here"}, "other paths")

@@ -112,7 +112,8 @@ enum class Match : uint8_t {
 struct ProtocolSpec {
     Protocol protocol = Protocol::unknown;
     std::string_view name;
-    /// Examines the bytes at the beginning of a message in either direction. It checks several fields, because other traffic must not match.
+    /// Examines the bytes at the beginning of a message in either direction.
+    /// It checks several fields, because other traffic must not match.
     Match (*match)(std::string_view bytes, Transport transport) = nullptr;
     std::unique_ptr<Parser> (*make)(const ParserOptions& options) = nullptr;
 };
