@@ -152,10 +152,10 @@ void ServiceMetrics::count_served(std::string_view name,
         listener.service = name;
         listener.active_ms = now_ms;
     }
-    if (local_addresses_.contains(request.remote.address)) keep_server_duration(request, now_ms);
+    const bool has_local_client = local_addresses_.contains(request.remote.address);
+    if (has_local_client) keep_server_duration(request, now_ms);
     if (service.instrumented_until_ms > now_ms) return;
-    if (!local_addresses_.contains(request.remote.address))
-        count_edge({"user", name, "virtual_node", "client"}, request, request.duration_ns, now_ms);
+    if (!has_local_client) count_edge({"user", name, "virtual_node", "client"}, request, request.duration_ns, now_ms);
 
     const std::string operation = operation_of(service, request);
     const std::string_view kind = trend::kind_label(model::SpanKind::server);

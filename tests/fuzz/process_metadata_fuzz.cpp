@@ -1,4 +1,5 @@
 // Input: what an observed process controls: its hsperfdata file, its cgroup file or its command line.
+#include "capture/probe/procfs.h"
 #include "capture/process/cgroup.h"
 #include "capture/process/hsperfdata.h"
 #include "capture/process/program_name.h"

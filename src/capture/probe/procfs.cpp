@@ -21,7 +21,7 @@ std::string read_procfs(const std::string& path) {
     return content;
 }
 
-std::vector<std::string_view> procfs_fields(std::string_view text, char separator) {
+std::vector<std::string_view> split_nonempty(std::string_view text, char separator) {
     std::vector<std::string_view> fields;
     while (!text.empty()) {
         const size_t end = std::min(text.find(separator), text.size());
@@ -32,7 +32,7 @@ std::vector<std::string_view> procfs_fields(std::string_view text, char separato
 }
 
 std::string_view procfs_value(std::string_view text, std::string_view prefix) {
-    for (const std::string_view line : procfs_fields(text, '\n')) {
+    for (const std::string_view line : split_nonempty(text, '\n')) {
         if (line.starts_with(prefix))
             return line.substr(std::min(line.find_first_not_of(" \t", prefix.size()), line.size()));
     }

@@ -9,8 +9,8 @@ namespace belfry::capture {
 
 /// The content of a file in /proc; empty if it cannot be read, as when the process has exited.
 [[nodiscard]] std::string read_procfs(const std::string& path);
-/// The non-empty parts of `text` between separators.
-[[nodiscard]] std::vector<std::string_view> procfs_fields(std::string_view text, char separator);
+/// The non-empty parts of `text` between separators. Valid as long as `text`.
+[[nodiscard]] std::vector<std::string_view> split_nonempty(std::string_view text, char separator);
 /// The rest of the first line that starts with `prefix`, without leading white space; empty if there is none.
 [[nodiscard]] std::string_view procfs_value(std::string_view text, std::string_view prefix);
 /// 0 if `text` does not start with a hexadecimal number.

@@ -18,9 +18,9 @@ struct CgroupMount {
 
 Result<CgroupMount> find_cgroup2_mount() {
     const std::string mounts = read_procfs("/proc/self/mountinfo");
-    for (const std::string_view line : procfs_fields(mounts, '\n')) {
+    for (const std::string_view line : split_nonempty(mounts, '\n')) {
         if (line.find(" - cgroup2 ") == std::string_view::npos) continue;
-        const auto fields = procfs_fields(line, ' ');
+        const auto fields = split_nonempty(line, ' ');
         if (fields.size() > 4)
             return CgroupMount{std::string(fields[3] == "/" ? "" : fields[3]), std::string(fields[4])};
     }
@@ -38,7 +38,7 @@ Result<Scope::Cgroup> resolve_cgroup(const std::string& entry) {
                           "capture.scope: \"{}\" is not host, netns or a cgroup path such as /system.slice", entry);
     }
     std::string path;
-    for (const std::string_view part : procfs_fields(entry, '/')) {
+    for (const std::string_view part : split_nonempty(entry, '/')) {
         if (part == "." || part == "..")
             return make_error(Code::invalid, "capture.scope: the cgroup path \"{}\" contains \"{}\"", entry, part);
         path.append("/").append(part);

@@ -33,7 +33,7 @@ constexpr std::array<OpenSslHook, 5> OPENSSL_HOOKS = {{
 /// containers and files that an upgrade has replaced.
 std::string openssl_path_of(uint32_t pid) {
     const std::string maps = read_procfs(fmt::format("/proc/{}/maps", pid));
-    for (const std::string_view line : procfs_fields(maps, '\n')) {
+    for (const std::string_view line : split_nonempty(maps, '\n')) {
         const std::string_view file = line.substr(line.rfind('/') + 1);
         if (!file.starts_with("libssl.so") && !file.starts_with("libssl-")) continue;
         return fmt::format("/proc/{}/map_files/{:x}-{:x}", pid, procfs_hex(line),
@@ -45,7 +45,7 @@ std::string openssl_path_of(uint32_t pid) {
 std::string tls_process_identity(uint32_t pid, const std::string& openssl_path) {
     constexpr size_t START_TIME_FIELD = 19;  // counted from the field after the name
     const std::string stat = read_procfs(fmt::format("/proc/{}/stat", pid));
-    const auto fields = procfs_fields(std::string_view(stat).substr(stat.rfind(')') + 1), ' ');
+    const auto fields = split_nonempty(std::string_view(stat).substr(stat.rfind(')') + 1), ' ');
     return fmt::format("{} {} {}", fields.size() > START_TIME_FIELD ? fields[START_TIME_FIELD] : "",
                        inode_of_path(fmt::format("/proc/{}/exe", pid)), inode_of_path(openssl_path));
 }

@@ -52,8 +52,8 @@ void call_canary_under_seccomp() {
 Result<uint64_t> canary_file_offset() {
     const auto address = reinterpret_cast<uint64_t>(&uretprobe_canary);
     const std::string maps = read_procfs("/proc/self/maps");
-    for (const std::string_view line : procfs_fields(maps, '\n')) {
-        const auto fields = procfs_fields(line, ' ');  // start-end, permissions, offset, ...
+    for (const std::string_view line : split_nonempty(maps, '\n')) {
+        const auto fields = split_nonempty(line, ' ');  // start-end, permissions, offset, ...
         const uint64_t start = procfs_hex(line);
         const uint64_t end = procfs_hex(line.substr(line.find('-') + 1));
         if (fields.size() > 2 && start <= address && address < end) return address - start + procfs_hex(fields[2]);

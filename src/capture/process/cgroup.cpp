@@ -1,5 +1,6 @@
 #include "capture/process/cgroup.h"
 
+#include "capture/probe/procfs.h"
 #include "capture/process/host_files.h"
 
 #include <sys/stat.h>

@@ -1,6 +1,7 @@
 #include "capture/process/host_files.h"
 
 #include "base/number.h"
+#include "capture/probe/procfs.h"
 #include "ingest/host/proc_file.h"
 
 #include <dirent.h>
@@ -28,16 +29,6 @@ std::vector<DirectoryEntry> list_subdirectories(const std::string& path) {
         if (is_directory && name != "." && name != "..") out.push_back({std::string(name), entry->d_ino});
     }
     ::closedir(directory);
-    return out;
-}
-
-std::vector<std::string_view> split_nonempty(std::string_view text, char separator) {
-    std::vector<std::string_view> out;
-    while (!text.empty()) {
-        const size_t end = std::min(text.find(separator), text.size());
-        if (end != 0) out.push_back(text.substr(0, end));
-        text.remove_prefix(std::min(end + 1, text.size()));
-    }
     return out;
 }
 

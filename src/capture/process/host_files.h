@@ -29,8 +29,6 @@ struct DirectoryEntry {
 /// Without symbolic links. Empty on an error.
 [[nodiscard]] std::vector<DirectoryEntry> list_subdirectories(const std::string& path);
 
-/// The nonempty parts of a text. Valid as long as the text.
-[[nodiscard]] std::vector<std::string_view> split_nonempty(std::string_view text, char separator);
 /// The last number in the line that starts with `key`, as in /proc/PID/status and /proc/PID/io. 0 if there is none.
 [[nodiscard]] uint64_t proc_field(std::string_view text, std::string_view key);
 

@@ -2,6 +2,7 @@
 
 #include "base/hash.h"
 #include "base/number.h"
+#include "capture/probe/procfs.h"
 #include "ingest/host/proc_file.h"
 
 #include <arpa/inet.h>

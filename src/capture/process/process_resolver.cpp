@@ -2,6 +2,7 @@
 
 #include "base/hash.h"
 #include "base/utf8.h"
+#include "capture/probe/procfs.h"
 #include "capture/process/container_name.h"
 #include "capture/process/program_name.h"
 #include "capture/process/secret_arguments.h"

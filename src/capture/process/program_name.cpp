@@ -1,5 +1,6 @@
 #include "capture/process/program_name.h"
 
+#include "capture/probe/procfs.h"
 #include "capture/process/host_files.h"
 
 #include <algorithm>

@@ -57,7 +57,7 @@ void HotBatch::HotColumn::grow_slots() {
 }
 
 void HotBatch::HotColumn::clear() {
-    // A buffer that was mostly unused is released, so that one large value does not occupy the budget for good.
+    // A buffer that was mostly unused is released, so that one large value does not permanently occupy the budget.
     const bool oversized = entries.bytes.size() < entries.bytes.capacity() / 4;
     values.clear();
     entries.bytes.clear();

@@ -49,7 +49,7 @@ bool has_cgroup(const TestCgroup& cgroup) {
 
 uint64_t start_ticks_in_procfs(uint32_t pid) {
     const std::string stat = read_procfs(fmt::format("/proc/{}/stat", pid));
-    return parse_uint(procfs_fields(std::string_view(stat).substr(stat.rfind(')') + 1), ' ').at(19)).value();
+    return parse_uint(split_nonempty(std::string_view(stat).substr(stat.rfind(')') + 1), ' ').at(19)).value();
 }
 
 }  // namespace
