@@ -1,5 +1,4 @@
 // Deployments, derived from the first spans of each service.version. Pure.
-import { serviceOfJob } from './alarm_subject.ts';
 
 export interface Deploy {
   atMs: number;
@@ -105,22 +104,4 @@ export function deploysOf(
   return [...rollouts(steps), ...rollbacks(steps)]
     .filter((d) => d.atMs >= startMs && d.atMs + counts.stepMs > fromMs)
     .sort((a, b) => a.atMs - b.atMs);
-}
-
-const SERVICE_MATCHER =
-  /[{,|&(]\s*(service|service_name|resource\.service\.name|job)\s*(=~?)\s*"((?:[^"\\]|\\.)*)"/g;
-
-/** The one service that these PromQL, LogQL or TraceQL queries select; '' if they name none or several. */
-export function serviceOfQueries(queries: readonly string[]): string {
-  const matchers = [...queries.join('\n').matchAll(SERVICE_MATCHER)],
-    named = matchers.filter(([, name]) => name !== 'job'),
-    services = new Set(
-      (named.length ? named : matchers).map(([, name, op, written]) => {
-        // The search bar's filter on `job` and a dashboard variable put a single name in a regular expression.
-        const value =
-          op === '=' ? written! : (/^(?:\(\.\*\/\)\?)?\(?([\w-]+)\)?$/.exec(written!)?.[1] ?? '');
-        return name === 'job' ? serviceOfJob(value) : value;
-      }),
-    );
-  return services.size === 1 ? [...services][0]! : '';
 }

@@ -1,6 +1,6 @@
 // The deployments of a service in the time range, as markers for its charts.
 import { traceCurves } from '../api/traceql.ts';
-import { deploysOf, needsHistory, type VersionCounts } from '../lib/deploys.ts';
+import type { VersionCounts } from '../lib/deploys.ts';
 import { quote } from '../lib/parse/promql.ts';
 import { queryStep } from '../lib/ticks.ts';
 import { useAsk } from './live.ts';
@@ -36,7 +36,8 @@ async function historyOf(service: string, toMs: number): Promise<VersionCounts> 
 }
 
 async function loadMarkers(service: string, fromMs: number, toMs: number, stepMs: number) {
-  const startMs = (Math.floor(fromMs / HISTORY_STEP_MS) - 1) * HISTORY_STEP_MS,
+  const { deploysOf, needsHistory } = await import('../lib/deploys.ts'),
+    startMs = (Math.floor(fromMs / HISTORY_STEP_MS) - 1) * HISTORY_STEP_MS,
     counts = await countVersions(service, startMs, toMs, stepMs),
     // A busy service can exceed the query limits. Markers then rely on the time range alone.
     history = needsHistory(counts, fromMs)

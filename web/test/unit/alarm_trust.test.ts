@@ -5,7 +5,7 @@ import { subjectOf } from '../../src/lib/alarm_subject.ts';
 import type { Alarm } from '../../src/lib/alarm_types.ts';
 import { listRows } from '../../src/lib/alarm_words.ts';
 import { defaultReceivers, defaultRouteYaml } from '../../src/lib/default_route.ts';
-import { serviceOfQueries } from '../../src/lib/deploys.ts';
+import { serviceOfQueries } from '../../src/lib/service_of_queries.ts';
 import { passes, withFilters } from '../../src/lib/filters.ts';
 import { HOST_CHARTS, storedQuery } from '../../src/lib/host_shape.ts';
 import { splitCondition } from '../../src/lib/parse/condition.ts';

@@ -4,7 +4,7 @@ import type { AlarmDetail } from '../../api/alarms.ts';
 import { Chart } from '../../draw/chart.tsx';
 import { timesInAlarm } from '../../lib/alarm_words.ts';
 import { Colours } from '../../lib/color.ts';
-import { serviceOfQueries } from '../../lib/deploys.ts';
+import { serviceOfQueries } from '../../lib/service_of_queries.ts';
 import { splitCondition } from '../../lib/parse/condition.ts';
 import { metricsOf } from '../../lib/parse/promql.ts';
 import type { Stretch } from '../../lib/samples.ts';

@@ -4,7 +4,7 @@ import { Chart, type Limit } from '../../draw/chart.tsx';
 import { HeatMap } from '../../draw/heat.tsx';
 import type { Panel } from '../../lib/dash/model.ts';
 import { Colours } from '../../lib/color.ts';
-import { serviceOfQueries } from '../../lib/deploys.ts';
+import { serviceOfQueries } from '../../lib/service_of_queries.ts';
 import { keyOf, seriesNames, shares, summarize } from '../../lib/series.ts';
 import { lookOf, written } from '../../lib/dash/looks.ts';
 import { ALL_SHOWN, clicked, effective, isShown, isSingle, single } from '../../lib/shown.ts';

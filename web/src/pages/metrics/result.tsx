@@ -3,7 +3,7 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { Chart } from '../../draw/chart.tsx';
 import { HeatMap } from '../../draw/heat.tsx';
 import { TakeAway } from '../../draw/take_away.tsx';
-import { serviceOfQueries } from '../../lib/deploys.ts';
+import { serviceOfQueries } from '../../lib/service_of_queries.ts';
 import { seriesSheet } from '../../lib/csv.ts';
 import { fmt } from '../../lib/units.ts';
 import { Colours } from '../../lib/color.ts';
