@@ -119,6 +119,9 @@ TEST_CASE("table scans match a list of rows across sealing and eviction") {
 
 TEST_CASE("an empty table store allocates nothing and has every table") {
     (void)table::schemas();
+    // Measuring allocates too, and changes the result until the allocator's cache has settled.
+    for (int round = 0; round < 100; ++round)
+        (void)tests::heap_bytes();
     const uint64_t before = tests::heap_bytes();
     TableStore tables({.started_ns = 7});
     tables.maintain(TABLE_SECOND_NS);
