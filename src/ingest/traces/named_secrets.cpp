@@ -1,5 +1,7 @@
 #include "ingest/traces/named_secrets.h"
 
+#include "ingest/traces/header_lists.h"
+
 #include <algorithm>
 
 namespace belfry::ingest {
@@ -18,6 +20,8 @@ struct FormText {
 constexpr FormText FORMS[] = {
     {R"re(("NAME"\s*(?::|=>)\s*")(?:[^"\\]|\\.)+)re", "$1[token]"},
     {R"re((\\"NAME\\"\s*:\s*\\")(?:[^"\\]|\\\\(?:\\["\\]|[^"\\]))+)re", "$1[token]"},
+    {R"re((\\{3}"NAME\\{3}"\s*:\s*\\{3}")(?:[^"\\]|\\{4}(?:\\{3}"|\\{4}|[^"\\]))+)re", "$1[token]"},
+    {R"re(("NAME"\s*:\s*)\{(?:QUOTED|[^{}"]|\{(?:QUOTED|[^{}"])*\})+\})re", R"($1"[token]")"},
     {R"re(("NAME"\s*:\s*\[\]string\{)[^}]+)re", R"($1"[token]")"},  // Go
     {R"re(("NAME"\s*:\s*)(?:-?[0-9][\w.+-]*|\[[^\]]+\]))re", R"($1"[token]")"},
     {R"re(((?:'NAME'\s*(?::|=>)|\(b?'NAME',)\s*[bu]?')(?:[^'\\]|\\.)+)re", "$1[token]"},
@@ -27,7 +31,9 @@ constexpr FormText FORMS[] = {
     {R"re((PAIR"NAME"\s*,\s*(?:\[\s*)?b?")(?:[^"\\]|\\.)+)re", "$1[token]"},
     {R"re((PAIR'NAME'\s*,\s*(?:\[\s*)?b?')(?:[^'\\]|\\.)+)re", "$1[token]"},
     {R"re((PAIR\\"NAME\\"\s*,\s*(?:\[\s*)?\\")(?:[^"\\]|\\\\(?:\\["\\]|[^"\\])|\\/)+)re", "$1[token]"},
-    {R"re(("(?:name|key)"\s*:\s*"NAME"\s*,\s*"value"\s*:\s*")(?:[^"\\]|\\.)+)re", "$1[token]"},
+    {R"re(("(?:name|key)"\s*:\s*"NAME"\s*,\s*"value"\s*:\s*(?:\{\s*"stringValue"\s*:\s*)?")(?:[^"\\]|\\.)+)re",
+     "$1[token]"},
+    {R"re((\{\s*"value"\s*:\s*")(?:[^"\\]|\\.)+("\s*,\s*"(?:name|key)"\s*:\s*"NAME"))re", "$1[token]$2"},
     // A database statement as a field within the text.
     {R"re((STATEMENT\\?"?\s*[:=]\s*\\?"(?:[^"]*?(?:\\n|; ?))??REDIS)UNMASKED(?:[^"\\]|\\.)*)re", "$1[token]"},
     {R"re((STATEMENT'?\s*[:=]\s*'(?:[^']*?(?:\\n|; ?))??REDIS)UNMASKED(?:[^'\\]|\\.)*)re", "$1[token]"},
@@ -47,17 +53,21 @@ constexpr FormText FORMS[] = {
     {R"re((\b(?:key|name)=\\?["']NAME\\?["']\s+value=\\?["'])(?:[^"'\\]|\\[^"'])+)re", "$1[token]"},
     {R"re((; ?name="(?:[^"]*WORDS\]?|token)"\r?\n(?:[^\r\n]+\r?\n)*\r?\n)[^\r\n]+)re", "$1[token]"},  // multipart
     {R"re(([?&;](?:(?:x-amz-|x-goog-)?signature|sig)=)[^\s"'&<\\]+)re", "$1[token]"},
+    {R"re((;jsessionid=)[^\s"'&<\\?;#]+)re", "$1[token]"},
+    {R"re((\bcurl[ "](?:[^\n|;&]*?[ "])??(?-i:-u|--user)[ =",']+[^\s:"']*:)[^\s"'\\]+)re", "$1[token]"},
+    {R"re((\bmysql(?:dump|admin)?(?: [^\n|;&"]*?)?? (?-i:-p))(?:'[^']*'|[^\s"'\\]+))re", "$1[token]"},
     {R"re((://[^/\s:@"']*:)[^/\s"']+@)re", "$1[token]@"},
     {R"re((\w:)[^\s:"']+(@(?:tcp|unix)\())re", "$1[token]$2"},  // Go's MySQL driver
 };
 constexpr std::string_view NAME = R"((?:[\w.-]*WORDS|token|(?-i:[Pp]wd)))";
 constexpr std::string_view VALUE =
     R"re((?:(?:basic|bearer|digest|token|apikey) +)?)re"
-    R"re((?:"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|UNQUOTED(?:\[[^\]"\n]*\]|[^\s"'&,;\\]|\\[^\s"'])*))re";
+    R"re((?:QUOTED|\w+\(QUOTED\)|b?'(?:[^'\\]|\\.)*'|UNQUOTED(?:\[[^\]"\n]*\]|[^\s"'&,;\\]|\\[^\s"'])*))re";
 /// The start of an unquoted value that is not an SQL placeholder: `?` or `$1`, possibly before `)`, `]` or a `::` cast.
 constexpr std::string_view UNQUOTED =
     R"re((?:\[[^\]"\n]*\]|[^\s"'&,;\\$?]|\\[^\s"'])re"
     R"re(|[$?](?:[0-9]{4}|[0-9]*(?:[)\]]*[^\s"'&,;\\)\]0-9:]|[)\]]+[0-9:]|:[^\s"'&,;\\:]))))re";
+constexpr std::string_view QUOTED = R"re("(?:[^"\\]|\\.)*")re";
 constexpr std::string_view PARAMETER = R"re([\w-]+=(?:"\w[^"]*"|[^\s"',\\]+))re";
 constexpr std::string_view COLOR = R"((?:(?:\x1b|\\u001b)\[[0-9;]*m)*)";
 /// The start of a pair in a list of pairs: [[...], [...]], [(...), (...)] or Elixir's [{...}, {...}].
@@ -75,7 +85,7 @@ constexpr std::string_view UNMASKED = R"re((?:;|[? ]*(?:[^?;\s\["'\\]|\\[^n"]|\[
 constexpr std::string_view REDIS_CREDENTIALS = R"re(((?:^ *|\n|; ?)REDIS)(?:\\?["']|UNMASKED)[^\r\n]*)re";
 constexpr std::string_view HINT =
     R"(WORDS|\btoken["'\\=>:\x1b]|[<:]token\s|\bpwd|[?&;-]sig(?:nature)?=|://[^/\s@]*@|@(?:tcp|unix)\(|identified )"
-    R"(|STATEMENT.*(?:auth2?|requirepass|setuser) )";
+    R"(|;jsessionid=|\bcurl[ "]|\bmysql\w* |STATEMENT.*(?:auth2?|requirepass|setuser) )";
 
 /// Anchored at the end, so RE2 reads the text backwards. The groups hold what precedes the secret.
 constexpr std::string_view TRUNCATED =
@@ -95,7 +105,7 @@ Result<model::Pattern> make_pattern(std::string_view regex) {
     constexpr std::pair<std::string_view, std::string_view> MEANINGS[] = {
         {"NAME", NAME},          {"VALUE", VALUE},         {"PARAMETER", PARAMETER}, {"COLOR", COLOR},
         {"PAIR", PAIR},          {"STATEMENT", STATEMENT}, {"REDIS", REDIS},         {"UNMASKED", UNMASKED},
-        {"WORDS", SECRET_WORDS}, {"UNQUOTED", UNQUOTED}};
+        {"WORDS", SECRET_WORDS}, {"UNQUOTED", UNQUOTED},   {"QUOTED", QUOTED}};
     for (const auto& [word, meaning] : MEANINGS)
         for (size_t at = out.find(word); at != std::string::npos; at = out.find(word, at + meaning.size()))
             out.replace(at, word.size(), meaning);
@@ -105,7 +115,7 @@ Result<model::Pattern> make_pattern(std::string_view regex) {
 }  // namespace
 
 Result<NamedSecrets> NamedSecrets::make() {
-    NamedSecrets out(TRY(make_pattern(HINT)), TRY(make_pattern("STATEMENT$")),
+    NamedSecrets out(TRY(make_pattern(HINT)), TRY(make_pattern("^NAME$")), TRY(make_pattern("STATEMENT$")),
                      {TRY(make_pattern(REDIS_CREDENTIALS)), "$1[token]"});
     for (const FormText& form : FORMS)
         out.forms_.push_back({TRY(make_pattern(form.regex)), form.replacement});
@@ -121,7 +131,10 @@ std::optional<std::string> NamedSecrets::scrub(std::string_view text, std::strin
         out = changed.ok() ? *changed : "[token]";
     };
     if (name.size() >= STATEMENT_NAME_BYTES_MIN && statement_names_.found_in(name)) apply(redis_credentials_);
-    if (hint_.found_in(text)) std::for_each(forms_.begin(), forms_.end(), apply);
+    if (hint_.found_in(text)) {
+        if (auto clean = redact_header_lists(out ? std::string_view(*out) : text, names_)) out = std::move(clean);
+        std::for_each(forms_.begin(), forms_.end(), apply);
+    }
     if (out && *out == text) out.reset();  // it was redacted before
     return out;
 }

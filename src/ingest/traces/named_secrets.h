@@ -12,8 +12,8 @@ namespace belfry::ingest {
 
 /// Regular expression of what names end with whose value is a secret: "password", "x.api_key", "clientSecret".
 inline constexpr std::string_view SECRET_WORDS =
-    R"((?:authorization|cookie|(?:password|passwd)(?:[_.-]?(?:confirm|confirmation|new|old|repeat|hash|[0-9]))?|passphrase)"
-    R"(|secret|(?:api|secret|private|access|account|encryption)[_.-]?key|[_.-]token|(?-i:[a-z]Token))"
+    R"((?:authorization|cookies?|(?:password|passwd)(?:[_.-]?(?:confirm|confirmation|new|old|repeat|hash|[0-9]))?|passphrase)"
+    R"(|secret|(?:api|secret|private|access|account|encryption|subscription)[_.-]?key|[_.-]token|(?-i:[a-z]Token))"
     R"(|(?:access|refresh|auth|id|session|api|csrf|xsrf|bearer|private|security|deploy|vault)token))";
 
 /// Finds the values that follow such a name in a text: in JSON (also nested in a JSON string), dictionaries, URL-encoded and
@@ -31,12 +31,14 @@ class NamedSecrets {
         model::Pattern pattern;
         std::string_view replacement;
     };
-    NamedSecrets(model::Pattern hint, model::Pattern statement_names, Form redis_credentials)
+    NamedSecrets(model::Pattern hint, model::Pattern names, model::Pattern statement_names, Form redis_credentials)
         : hint_(std::move(hint)),
+          names_(std::move(names)),
           statement_names_(std::move(statement_names)),
           redis_credentials_(std::move(redis_credentials)) {}
 
     model::Pattern hint_;  // most texts have none, and are read once
+    model::Pattern names_;
     std::vector<Form> forms_;
     model::Pattern statement_names_;
     Form redis_credentials_;

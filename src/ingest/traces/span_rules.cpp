@@ -98,8 +98,8 @@ Result<SpanRules> SpanRules::make(SpanRulesConfig config, CounterFamily* redacti
         if (kind == "mail") TRY(add(MAIL, "mail"));
         if (kind == "token") {
             TRY(add(TOKEN, "token"));
-            out.secret_names_ = TRY(model::Pattern::make(
-                fmt::format(R"((?i)(?:^token|(?:^|[_.])(?-i:[Pp]wd)|{}\]?)(?:_[0-9]+)?$)", SECRET_WORDS)));
+            out.secret_names_ = TRY(model::Pattern::make(fmt::format(
+                R"((?i)(?:^token|(?:^|[_.])(?-i:[Pp]wd)|\bcookies\.[^.]+|{}\]?)(?:[_.][0-9]+)?$)", SECRET_WORDS)));
             out.named_ = TRY(NamedSecrets::make());
         }
     }

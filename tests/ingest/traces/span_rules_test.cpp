@@ -2,6 +2,7 @@
 #include "model/span_text.h"
 
 #include "codec/otlp_value.h"
+#include "ingest/traces/secret_prefilter.h"
 #include "ingest/traces/span_builder.h"
 #include "ingest/traces/stats.h"
 
@@ -279,4 +280,39 @@ TEST_CASE("secrets in lists of name-value pairs are redacted") {
         CHECK(rules.scrub(fmt::format(fmt::runtime(form), "Token kiwi")).value_or("unchanged") ==
               fmt::format(fmt::runtime(form), "[token]"));
     CHECK_FALSE(rules.scrub(R"({"required":["password","email"]})"));
+}
+
+TEST_CASE("secrets in flat header lists, nested objects and client commands are redacted") {
+    const SpanRules rules = SpanRules::make({.secrets = {"token"}}).value();
+    const std::pair<std::string_view, std::string_view> cases[] = {
+        {R"(["Authorization","Token a","Cookie","b=\"c\""])", R"(["Authorization","[token]","Cookie","[token]"])"},
+        {R"(["Vary","Cookie","Set-Cookie","a=b"])", R"(["Vary","Cookie","Set-Cookie","[token]"])"},
+        {R"(["Host","[::1]","apikey","a","Age","1"])", R"(["Host","[::1]","apikey","[token]","Age","1"])"},
+        {"[\n  'X-Api-Key',\n  \"it's\"\n]", "[\n  'X-Api-Key',\n  \"[token]\"\n]"},
+        {R"({"m":"[\n  'cookie',\n  'a'\n]"})", R"({"m":"[\n  'cookie',\n  '[token]'\n]"})"},
+        {R"(["[\"cookie\",\"a=\\\"b\\\"\",\"Age\",\"1\"]"])", R"(["[\"cookie\",\"[token]\",\"Age\",\"1\"]"])"},
+        {R"(["Cookie","trunc\)", R"(["Cookie","[token])"},
+        {R"([\"Cookie\",\"trunc\\)", R"([\"Cookie\",\"[token])"},
+        {R"({"password":{"new":"a}","b":{"c":1}},"d":2})", R"({"password":"[token]","d":2})"},
+        {R"({"cookies":{"sid":"a"}})", R"({"cookies":"[token]"})"},
+        {R"({"value":"a","name":"Cookie"})", R"({"value":"[token]","name":"Cookie"})"},
+        {R"("key":"pwd","value":{"stringValue":"a"})", R"("key":"pwd","value":{"stringValue":"[token]"})"},
+        {R"({\\\"password\\\":\\\"a\\\\\\\"b\\\"})", R"({\\\"password\\\":\\\"[token]\\\"})"},
+        {R"(Login { password: Some("a b") })", "Login { password: [token] }"},
+        {"Login(password=b'a b', n=1)", "Login(password=[token], n=1)"},
+        {"/cart;jsessionid=A1?b=c", "/cart;jsessionid=[token]?b=c"},
+        {"curl -s -u ann:kiwi localhost", "curl -s -u ann:[token] localhost"},
+        {R"(["curl","--user","ann:kiwi"])", R"(["curl","--user","ann:[token]"])"},
+        {"mysqldump -P3306 -pkiwi shop", "mysqldump -P3306 -p[token] shop"},
+    };
+    for (const auto& [text, clean] : cases) {
+        CHECK(may_contain_secret(text));
+        CHECK(rules.scrub(text).value_or("unchanged") == clean);
+        CHECK(rules.scrub(clean).value_or(std::string(clean)) == clean);
+    }
+    for (const std::string_view text : {R"(["db-secret","tls-secret"])", R"(["host","port","password","user"])",
+                                        R"(["Cookie",""])", "mysql -p shop", "curl -u ann localhost:80"})
+        CHECK(rules.scrub(text).value_or("unchanged") == "unchanged");
+    for (const char* name : {"headers.cookie.0", "request.cookies.sid", "Ocp-Apim-Subscription-Key"})
+        CHECK(rules.names_secret(name));
 }
