@@ -376,6 +376,8 @@ std::vector<DestinationConfig> destinations_at(const std::string& url, const Sec
         one.send_exemplars = one.send_native_histograms = true;
         // the other one makes the metrics of spans and of lines anew
         one.send_span_metrics = false;
+        // An earlier release buffered blobs and other tenants' data, but saved no offsets for them.
+        if (kind.protocol == Protocol::blobs) one.starts_with_offset_of = "belfry_spans";
         if (kind.protocol == Protocol::remote_write)
             one.relabel.push_back(model::Relabel::make({.action = model::RelabelRule::Action::drop,
                                                         .source_labels = {"__name__"},
@@ -385,6 +387,7 @@ std::vector<DestinationConfig> destinations_at(const std::string& url, const Sec
         if (!key.file.empty()) one.file_headers.push_back({"Authorization", "Bearer ", key.file});
     }
     for (DestinationConfig& one : std::vector(out)) {
+        one.starts_with_offset_of = one.name;
         one.name += "_tenants";
         one.other_tenants = true;
         out.push_back(std::move(one));

@@ -50,6 +50,7 @@ struct DestinationConfig {
     bool send_native_histograms = false;
     bool send_metadata = true;
     bool send_span_metrics = true;      // those that this server derives; other generators' series are always sent
+    std::string starts_with_offset_of;  // an earlier destination; applies while this one has no saved offset
     uint64_t samples_per_send = 2'000;  // or spans, or lines
     int64_t batch_deadline_ms = 1'000;  // Prometheus: 5 s
     int64_t min_backoff_ms = 30;

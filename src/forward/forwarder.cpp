@@ -57,7 +57,8 @@ class Forwarder::Destination {
           outgoing_(outgoing_for(config, parts, external)),
           topic_(static_cast<uint32_t>(outgoing_->topic())) {}
 
-    Status open() {
+    /// Without a saved offset, forwarding starts at `first_offset`, or else at the end of the WAL.
+    Status open(std::optional<uint64_t> first_offset) {
         const uint64_t end = parts_.queue.end_offset(topic_);
         auto saved = position_.load();
         if (!saved.ok()) {
@@ -65,7 +66,7 @@ class Forwarder::Destination {
                       {{"destination", config.name}, {"error", saved.error().message}});
             done_ = parts_.queue.begin_offset(topic_);
         } else {
-            done_ = std::min(saved->value_or(end), end);  // a new destination gets what comes from now on
+            done_ = std::min(saved->value_or(first_offset.value_or(end)), end);
         }
         if (!parts_.positions_in_log && (!saved.ok() || !saved->has_value())) TRY(position_.save(done_));
         consumer_ = TRY(parts_.queue.add_consumer({.name = consumer_name,
@@ -103,6 +104,9 @@ class Forwarder::Destination {
         if (consumer_) consumer_->wake();
         if (thread_.joinable()) thread_.join();
     }
+
+    /// Before `start`.
+    [[nodiscard]] uint64_t offset() const { return done_; }
 
     [[nodiscard]] uint64_t given_up() const { return consumer_->skipped(); }
 
@@ -256,7 +260,10 @@ Result<std::unique_ptr<Forwarder>> Forwarder::open(Parts parts) {
     TRY(out->parts_.files.make_dirs(out->parts_.dir));
     for (DestinationConfig& destination : read.list) {
         auto one = std::make_unique<Destination>(out->parts_, std::move(destination), external);
-        TRY(one->open().context("destination {}", one->config.name));
+        std::optional<uint64_t> first_offset;
+        for (const auto& earlier : out->destinations_)
+            if (earlier->config.name == one->config.starts_with_offset_of) first_offset = earlier->offset();
+        TRY(one->open(first_offset).context("destination {}", one->config.name));
         out->destinations_.push_back(std::move(one));
     }
     return out;

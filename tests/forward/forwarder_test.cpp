@@ -477,3 +477,38 @@ TEST_CASE("spans that an OTLP partial success rejects are reported as dropped") 
     CHECK(spans_dropped.at({config.name, "refused"}).value() == 3);
     CHECK(sender.trouble() == "rejects spans: too old");
 }
+
+TEST_CASE("after an upgrade, blobs and other tenants are forwarded from the offsets that the earlier release saved") {
+    Bench b;
+    for (const queue::Topic topic : {queue::Topic::metrics, queue::Topic::spans, queue::Topic::logs})
+        for (int i = 0; i < 5; ++i) {
+            queue::Append record;
+            record.topic = static_cast<uint32_t>(topic);
+            record.payload = "buffered";
+            REQUIRE(b.queue->append(std::move(record))->wait().ok());
+        }
+    const auto offset_file = [&](const char* name) {
+        return PositionFile(b.files, fmt::format("{}/belfry_{}.position", b.dir, name));
+    };
+    REQUIRE(b.files.make_dirs(b.dir).ok());
+    REQUIRE(offset_file("samples").save(1).ok());
+    REQUIRE(offset_file("spans").save(2).ok());
+    REQUIRE(offset_file("lines").save(3).ok());
+    REQUIRE(offset_file("spans_tenants").save(4).ok());
+    ForwardConfig config;
+    config.to = "http://h:1";
+    REQUIRE(Forwarder::open({.queue = *b.queue,
+                             .files = b.files,
+                             .clock = system_clock(),
+                             .dir = b.dir,
+                             .config = config,
+                             .external_labels = {},
+                             .names = {},
+                             .post = [&](const DestinationConfig&, Clock&, int) { return b.receiver.post(); }})
+                .ok());
+    CHECK(offset_file("samples_tenants").load().value() == 1);
+    CHECK(offset_file("blobs").load().value() == 2);
+    CHECK(offset_file("blobs_tenants").load().value() == 2);
+    CHECK(offset_file("lines_tenants").load().value() == 3);
+    CHECK(offset_file("spans_tenants").load().value() == 4);
+}
