@@ -72,12 +72,33 @@ bool is_loopback(std::string_view address) {
     return address == "localhost" || address == "::1" || address == "[::1]" || address.starts_with("127.");
 }
 
+/// "" for a relative URL.
+std::string_view host_of(std::string_view url) {
+    const size_t scheme = url.find_first_of(":/?#");
+    if (scheme == url.npos || !url.substr(scheme).starts_with("://")) return {};
+    url.remove_prefix(scheme + 3);
+    url = url.substr(0, url.find_first_of("/?#"));
+    if (const size_t at = url.rfind('@'); at != url.npos) url.remove_prefix(at + 1);
+    return url.starts_with('[') ? url.substr(1, url.find(']') - 1) : url.substr(0, url.find(':'));
+}
+
+/// Some HTTP instrumentation, such as that of Python's `requests`, reports only the URL.
+Peer peer_of_url(const model::SpanBatch& batch, const model::Span& span) {
+    for (const model::Attribute& attribute : batch.attributes_of(span.attributes)) {
+        if (attribute.value.kind != model::ValueKind::text) continue;
+        if (attribute.key != "url.full" && attribute.key != "http.url") continue;
+        if (const std::string_view host = host_of(attribute.value.text); !host.empty())
+            return {Peer::Kind::service, host};
+    }
+    return {};
+}
+
 }  // namespace
 
 Peer peer_of_call(const model::SpanBatch& batch, const model::Span& span) {
     const Names names = names_of(batch, span);
     const std::string_view name = first_of(names, 0);
-    if (name.empty()) return {};
+    if (name.empty()) return peer_of_url(batch, span);
     if (first_of(names, FIRST_DATABASE).empty()) return {Peer::Kind::service, name};
     const std::string_view system = first_of(names, FIRST_DATABASE_SYSTEM);  // a host may run several
     return {Peer::Kind::database, is_loopback(name) && !system.empty() ? system : name};

@@ -15,6 +15,7 @@ constexpr std::string_view MESSAGING = "messaging_system";
 constexpr std::string_view DATABASE = "database";
 constexpr std::string_view VIRTUAL = "virtual_node";
 constexpr std::string_view USER = "user";
+constexpr std::string_view OTHER = "(other)";
 constexpr int COVERED_LEVELS_MAX = 4;  // bounds the recursion
 
 bool calls(SpanKind kind) {
@@ -22,6 +23,10 @@ bool calls(SpanKind kind) {
 }
 bool answers(SpanKind kind) {
     return kind == SpanKind::server || kind == SpanKind::consumer;
+}
+
+bool is_internal(SpanKind kind) {
+    return !calls(kind) && !answers(kind);
 }
 
 /// 0 without a span id.
@@ -49,6 +54,12 @@ WaitingSpan error_part_of(const model::Span& part, int64_t time_ms) {
 bool wraps(const WaitingSpan& outer, const WaitingSpan& inner) {
     return answers(outer.kind) && outer.kind == inner.kind && outer.service == inner.service && outer.id != inner.id &&
            !inner.link && !inner.error_part;
+}
+
+/// Whether a parent and its child may be on the way from one server span to another, with internal spans between them.
+bool leads_to_server(const WaitingSpan& parent, const WaitingSpan& child) {
+    return parent.service == child.service &&
+           (child.above_server || (child.kind == SpanKind::server && is_internal(parent.kind)));
 }
 
 /// Datadog gives a database call the service name of the database. Its caller is then the parent's service.
@@ -92,7 +103,12 @@ void ServiceGraph::count(const Call& call) {
         make_key(call, "");
         if (table_.find(key_) == nullptr && !table_.has_room(key_)) {
             trend_overflow_calls.add();
-            make_key({}, "true");
+            // The service that reached its limit keeps its name, so its totals stay correct.
+            if (call.virtual_node == "client")
+                make_key({.client = OTHER, .server = call.server, .type = VIRTUAL, .virtual_node = "client"}, "true");
+            else
+                make_key({.client = call.client, .server = OTHER, .type = VIRTUAL, .virtual_node = "server"}, "true");
+            if (table_.find(key_) == nullptr && !table_.has_room_for_overflow()) make_key({}, "true");
         }
         known = &table_.at(key_);
         table_.keep_known(labels, key_);
@@ -123,6 +139,7 @@ bool ServiceGraph::add_error(WaitingSpan& span, WaitingSpan& part) {
     if (!span.inner_failed) correct(span, LATE_ERRORS);
     window_.each_with_id(span.caller, [&](WaitingSpan& outer) {
         if (wraps(outer, span)) nest_answer(outer, span);
+        if (span.kind == SpanKind::server && leads_to_server(outer, span)) nest_across_internal(outer, true);
         return false;
     });
     return true;
@@ -136,6 +153,20 @@ void ServiceGraph::nest_answer(WaitingSpan& outer, const WaitingSpan& inner) {
     outer.wrapper = true;
     outer.inner_failed = outer.inner_failed || inner.failed;
     outer.delegated = outer.delegated || inner.linked;
+}
+
+void ServiceGraph::nest_across_internal(WaitingSpan& parent, bool failed) {
+    for (WaitingSpan* next = &parent; next != nullptr;) {
+        WaitingSpan& span = *std::exchange(next, nullptr);
+        if (span.kind == SpanKind::server) return nest_answer(span, {.failed = failed});
+        if (!is_internal(span.kind) || (span.above_server && (span.above_failed || !failed))) return;
+        span.above_server = true;
+        span.above_failed = failed;
+        window_.each_with_id(span.caller, [&](WaitingSpan& outer) {
+            if (outer.service == span.service) next = &outer;
+            return next != nullptr;
+        });
+    }
 }
 
 void ServiceGraph::cover(WaitingSpan& call, int levels) {
@@ -163,6 +194,8 @@ void ServiceGraph::nest_call(WaitingSpan& outer, WaitingSpan& inner) {
 bool ServiceGraph::pair(WaitingSpan& caller, WaitingSpan& called) {
     if (called.error_part) return add_error(caller, called);
     if (wraps(caller, called)) nest_answer(caller, called);
+    if (leads_to_server(caller, called))
+        nest_across_internal(caller, called.above_server ? called.above_failed : called.failed);
     const bool by_call = calls(caller.kind);
     // A gateway or a service without server spans: the caller's child is in another service, but does not answer.
     const bool indirect = by_call && !answers(called.kind);

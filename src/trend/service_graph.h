@@ -43,8 +43,8 @@ class ServiceGraph {
         std::string_view type;          // Tempo's connection_type
         std::string_view virtual_node;  // "client" or "server", when that sends no spans
         bool failed = false;
-        std::optional<int64_t> client_ns;
-        std::optional<int64_t> server_ns;
+        std::optional<int64_t> client_ns = std::nullopt;
+        std::optional<int64_t> server_ns = std::nullopt;
         uint32_t late_slot = 0;
     };
     void count(const Call& call);
@@ -61,6 +61,8 @@ class ServiceGraph {
     /// These two take a parent and a child of one service: two server or two consumer spans, and two outgoing calls.
     void nest_answer(WaitingSpan& outer, const WaitingSpan& inner);
     void nest_call(WaitingSpan& outer, WaitingSpan& inner);
+    /// Reports a server span below `parent` to the server span that encloses both, across internal spans such as middleware.
+    void nest_across_internal(WaitingSpan& parent, bool failed);
     void cover(WaitingSpan& call, int levels);
     void find_others(WaitingSpan& span);
     bool pair(WaitingSpan& caller, WaitingSpan& called);

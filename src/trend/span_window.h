@@ -38,6 +38,8 @@ struct WaitingSpan {
     bool counted : 1 = false;       // a database call that an edge has counted
     bool wrapper : 1 = false;       // a server or consumer span with a child of the same kind and service
     bool inner_failed : 1 = false;  // such a child failed
+    bool above_server : 1 = false;  // an internal span with a server span of its service below it
+    bool above_failed : 1 = false;  // such a server span failed
     bool error_part : 1 = false;    // not a span, but a separate report that the span `caller` failed
 };
 

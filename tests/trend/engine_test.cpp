@@ -121,7 +121,7 @@ TEST_CASE("past the limit new names of a service count together, then new servic
     CHECK(f.book.at("default traces_spanmetrics_calls_total{metric_overflow=\"true\",span_kind=\"SPAN_KIND_SERVER\","
                     "status_code=\"STATUS_CODE_UNSET\"}",
                     at) == 45);
-    CHECK(f.engine.row_count() == 12 + 11);  // of spans, and of the calls of users
+    CHECK(f.engine.row_count() == 12 + 12);  // of spans, and of the calls of users
 }
 
 TEST_CASE("one service or tenant leaves rows for the others") {

@@ -342,4 +342,59 @@ TEST_CASE("client spans that are each other's parent do not loop") {
     CHECK(f.edges() == "shop>redis database 1/0");
 }
 
+TEST_CASE("a call that reports only its URL goes to the URL's host") {
+    for (const char* key : {"url.full", "http.url"})
+        for (const auto& [url, edges] : {std::pair{"https://pay.example/v1?a=@b", "web>pay.example"},
+                                         {"http://ann:kiwi@pay:8080", "web>pay"},
+                                         {"http://[fd00::1]:80/", "web>fd00::1"},
+                                         {"/login?next=http://pay", ""}}) {
+            Fixture f;
+            Wanted call = CLIENT;
+            call.attributes = {{key, url}};
+            f.put(call);
+            f.graph.settle(INT64_MAX, 60'000, true);
+            CHECK(f.edges().substr(0, f.edges().find(' ')) == edges);
+        }
+}
+
+TEST_CASE("calls beyond a service's edge limit still count for that service") {
+    Fixture f;
+    f.rows.service_max = 1;
+    for (uint64_t i = 1; i <= 3; ++i) {
+        const std::string name = std::to_string(i);
+        f.put({.service = "web", .kind = SpanKind::client, .trace = i, .attributes = {{"db.name", name}}});
+        f.put({.service = "cart", .trace = i, .id = 2, .attributes = {{"peer.service", name}}});
+    }
+    CHECK(f.edges() ==
+          "(other)>cart virtual_node client 2/0; 1>cart virtual_node client 1/0; "
+          "web>(other) virtual_node server 2/0; web>1 database 1/0");
+}
+
+TEST_CASE("server spans with internal spans between them are one call, in any order") {
+    const Wanted spans[] = {{.status = SpanStatus::error},
+                            {.kind = SpanKind::internal, .id = 2, .parent = 1},
+                            {.kind = SpanKind::internal, .id = 3, .parent = 2},
+                            {.id = 4, .parent = 3},
+                            {.status = SpanStatus::error, .id = 5, .parent = 3}};
+    std::array<size_t, std::size(spans)> order = {0, 1, 2, 3, 4};
+    do {
+        Fixture f;
+        for (const size_t i : order)
+            f.put(spans[i]);
+        REQUIRE(f.graph.corrections().rows().size() == 1);
+        const Row& row = f.graph.corrections().rows().begin()->second;
+        CHECK(row.cells[WRAPPER_CALLS] == 1);
+        CHECK(row.cells[WRAPPER_ERRORS] == 1);
+    } while (std::next_permutation(order.begin(), order.end()));
+}
+
+TEST_CASE("a service that calls itself through a client span has two calls") {
+    Fixture f;
+    f.put({});
+    f.put({.kind = SpanKind::client, .id = 2, .parent = 1});
+    f.put({.kind = SpanKind::internal, .id = 3, .parent = 2});
+    f.put({.id = 4, .parent = 3});
+    CHECK(f.graph.corrections().rows().empty());
+}
+
 }  // namespace belfry::trend
