@@ -3,7 +3,7 @@ import { attributesSeen } from '../api/traces.ts';
 import type { Groups } from '../lib/trace/filters.ts';
 import { range } from './time.ts';
 
-export async function typedFilters(text: string): Promise<Groups> {
+export async function typedFilters(text: string, services?: readonly string[]): Promise<Groups> {
   const names = async (scope?: string): Promise<string[]> =>
       (/[=:<>]/.test(text)
         ? await attributesSeen(range.peek(), undefined, scope).catch(() => [])
@@ -15,5 +15,5 @@ export async function typedFilters(text: string): Promise<Groups> {
       names('event'),
       names('link'),
     ]);
-  return readFilters(text, own, scoped.flat());
+  return readFilters(text, own, scoped.flat(), services);
 }

@@ -223,3 +223,17 @@ test('a stored view sets only the parameters of a search', () => {
   assert.deepEqual([w, cols, Object.values(rest).join('')], ['error', '', '']);
   assert.equal(viewParams(null).w, '');
 });
+
+test('service names and attributes with unusual names or values are found as displayed', () => {
+  const own = ['order id', 'items[0]', 'k:v', '1st', 'f'];
+  for (const [text, traceql] of [
+    ['order id=a', '{ ."order id" = "a" }'],
+    ['-items[0]=a k:v=b', '{ .items[0] != "a" && .k:v = "b" }'],
+    ['f="x k:v=b"', '{ .f = "x k:v=b" }'],
+    ['1st=a', '{ ."1st" = "a" }'],
+    ['f=1e-7', '{ (.f = 1e-7 || .f = "1e-7") }'],
+    ['Pay Svc', '{ (name =~ ".*Pay Svc.*" || resource.service.name = "Pay Svc") }'],
+    ['Pay', '{ name =~ ".*Pay.*" }'],
+  ])
+    assert.equal(traceqlOfGroups(readFilters(text!, own, [], ['Pay Svc'])), traceql, text);
+});

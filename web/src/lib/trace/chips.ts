@@ -38,7 +38,7 @@ export const KNOWN_KEYS = [
 ];
 export const SCOPED = /^(span|resource|event|link|instrumentation)\./;
 const DURATION = /^\d+(\.\d+)?(ns|us|µs|ms|s|m|h)$/;
-const NUMBER = /^-?\d+(\.\d+)?$/;
+const NUMBER = /^-?\d+(\.\d+)?(e[+-]\d\d?)?$/;
 const kindOf = (key: string): Kind | null =>
   Object.hasOwn(INTRINSICS, key) ? INTRINSICS[key]! : null;
 
@@ -51,7 +51,7 @@ export function fieldOf(key: string): string {
   if (kindOf(key) || key.startsWith('json(')) return key;
   const scope = SCOPED.exec(key)?.[0] ?? '.',
     name = key.replace(SCOPED, '').replace(/^\./, '');
-  return scope + (/^[^\s"'`\\{}()=~!<>&|^,]+$/.test(name) ? name : JSON.stringify(name));
+  return scope + (/^(?!\d)[^\s"'`\\{}()=~!<>&|^,]+$/.test(name) ? name : JSON.stringify(name));
 }
 const quote = (v: string): string => JSON.stringify(v);
 

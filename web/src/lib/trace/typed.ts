@@ -1,5 +1,6 @@
 // Parses the filters that are typed on Traces, using the attribute names that spans have. Pure.
 import { readWords, signOf, valuesRegex, type Word } from '../filter_syntax.ts';
+import { escapeRegex } from '../parse/promql.ts';
 import { fieldOf, isBuiltIn, SCOPED } from './chips.ts';
 import { ENUMS, groupsOf, keyFor, type Groups } from './filters.ts';
 
@@ -43,16 +44,33 @@ function meaningsOf(w: Word, attributes: readonly string[], scoped: readonly str
   return w.not ? all.slice(0, 1) : all.map((x, i) => (i ? { ...x, or: true } : x));
 }
 
-/** Consecutive words of free text are one part of a span name. `scoped`: names such as `event.exception.type`. */
+/** As `readWords`, but `names` may contain any characters, as in `items[0]=a` or `order id=7`. */
+function readWithNames(text: string, names: readonly string[]): Word[] {
+  const odd = names.filter((k) => /[^\w.-]/.test(k) && text.includes(k));
+  if (!odd.length) return readWords(text);
+  const name = RegExp(
+    `"(?:[^"\\\\]|\\\\.)*"|(?<=(?:^|\\s)-?)(${odd.map(escapeRegex).join('|')})(?=!?=|!~|[<>])`,
+    'g',
+  );
+  return readWords(text.replace(name, (all, k?: string) => (k ? `__${odd.indexOf(k)}` : all))).map(
+    (w) => ({ ...w, field: w.field.replace(/^__(\d+)$/, (all, i: string) => odd[+i] ?? all) }),
+  );
+}
+
+/**
+ * Consecutive words of free text are one part of a span name, or the whole name of one of the `services`.
+ * `scoped`: names such as `event.exception.type`.
+ */
 export function readFilters(
   text: string,
   attributes: readonly string[] = [],
   scoped: readonly string[] = [],
+  services: readonly string[] = [],
 ): Groups {
   const out: Word[] = [],
     isPhrase = (w?: Word): w is Word =>
       !!w && !w.field && !w.not && !w.or && w.any.length === 1 && !/^errors?$/i.test(w.any[0]!);
-  for (let w of readWords(text)) {
+  for (let w of readWithNames(text, [...attributes, ...scoped.map((k) => k.replace(SCOPED, ''))])) {
     // Attribute names may have characters that the syntax leaves to free text, as in app.kubernetes.io/name=cart.
     const [, field, not, value] = (!w.field && /^([\w@][\w@./-]*)(!?)=(.+)$/.exec(w.any[0]!)) || [];
     if (field && w.any.length === 1) w = { ...w, field, not: w.not !== !!not, any: [value!] };
@@ -64,5 +82,11 @@ export function readFilters(
     if (isPhrase(before) && isPhrase(w)) before.any = [`${before.any[0]} ${w.any[0]}`];
     else out.push(...(w.field ? meaningsOf(w, attributes, scoped) : [w]));
   }
-  return groupsOf(out);
+  return groupsOf(
+    out.flatMap((w) =>
+      !w.field && !w.not && w.any.some((v) => services.includes(v))
+        ? [w, { ...w, field: 'service', or: true }]
+        : [w],
+    ),
+  );
 }

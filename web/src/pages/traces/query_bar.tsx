@@ -70,7 +70,7 @@ export function QueryBar({ services }: { services: readonly string[] }) {
       return;
     }
     setText('');
-    void typedFilters(text).then((more) => search(withGroups(param('q'), more)));
+    void typedFilters(text, services).then((more) => search(withGroups(param('q'), more)));
   };
   const key = /^([^\s=!<>~]+(=~|!=|!~|=))/.exec(text)?.[1];
   return (
