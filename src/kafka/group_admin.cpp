@@ -61,12 +61,13 @@ std::vector<Groups::GroupInfo> list_groups(const Broker& broker, const Groups& g
     return out;
 }
 
-Status delete_group(Broker& broker, Groups& groups, const GroupKey& key) {
+Status delete_group(Broker& broker, Groups& groups, Transactions& transactions, const GroupKey& key) {
     const std::optional<Groups::GroupInfo> group = describe_group(broker, groups, key);
     if (!group) return make_error(Code::not_found, "consumer group {} not found", key.group);
     if (!group->members.empty())
         return make_error(Code::conflict, "consumer group {} has {} active members; stop them first", key.group,
                           group->members.size());
+    TRY(transactions.drop_offsets(key, [](PartitionKey) { return true; }));
     TRY(broker.forget_group(key));
     groups.forget_if_empty(key);
     return {};
@@ -147,7 +148,7 @@ Result<bool> OffsetExpiry::check(const GroupKey& key, const Groups::GroupInfo& g
     }
     if (is_active || !may_expire) return false;
     if (broker_.clock().settled_ms() - used_ms <= broker_.config().offsets_retention_ms) return false;
-    const Status deleted = delete_group(broker_, groups_, key);
+    const Status deleted = delete_group(broker_, groups_, transactions_, key);
     if (!deleted.ok() && deleted.error().code == Code::conflict) return false;  // a member has just joined
     TRY(Status(deleted));
     expired_groups.add();

@@ -25,7 +25,7 @@ namespace belfry::kafka {
                                                          const Groups& groups,
                                                          std::string_view tenant);
 /// `conflict`: it has members. `not_found`: there is no such group.
-[[nodiscard]] Status delete_group(Broker& broker, Groups& groups, const GroupKey& key);
+[[nodiscard]] Status delete_group(Broker& broker, Groups& groups, Transactions& transactions, const GroupKey& key);
 
 /// The default tenant, and those with topics or with groups in memory.
 [[nodiscard]] std::set<std::string> tenants_of(const Broker& broker, const Groups& groups);
@@ -56,7 +56,7 @@ class OffsetExpiry {
     /// Does the group have a consumer that is not a member, such as a WebSocket subscriber?
     using IsInUse = std::function<bool(const GroupKey&)>;
     /// The references outlive it.
-    OffsetExpiry(Broker& broker, Groups& groups, const Transactions& transactions, IsInUse is_in_use)
+    OffsetExpiry(Broker& broker, Groups& groups, Transactions& transactions, IsInUse is_in_use)
         : broker_(broker), groups_(groups), transactions_(transactions), is_in_use_(std::move(is_in_use)) {}
 
     /// About once a minute. Does nothing on a follower.
@@ -68,7 +68,7 @@ class OffsetExpiry {
 
     Broker& broker_;
     Groups& groups_;
-    const Transactions& transactions_;
+    Transactions& transactions_;
     const IsInUse is_in_use_;
     std::set<std::string> tenants_;            // all that were seen
     std::optional<int64_t> leading_since_ms_;  // monotonic

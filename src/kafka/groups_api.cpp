@@ -403,7 +403,8 @@ void answer_delete_groups(Service& service, Call& call) {
     for (const std::string& name : names) {
         const GroupKey key{call.client.rights.tenant, name};
         Fault fault = may_delete(service, call, key);
-        if (fault == Fault::none) fault = fault_of_deletion(delete_group(service.broker, service.groups, key));
+        if (fault == Fault::none)
+            fault = fault_of_deletion(delete_group(service.broker, service.groups, service.transactions, key));
         out.text(name) << fault;
         out.end_struct();
     }
@@ -433,7 +434,9 @@ void answer_offset_delete(Service& service, Call& call) {
                     deleted[{topic->info.id, static_cast<uint32_t>(number)}] = {};
             }
         }
-        if (fault == Fault::none && !service.broker.save_offsets(key, deleted).ok())
+        const auto is_deleted = [&](PartitionKey partition) { return deleted.contains(partition); };
+        if (fault == Fault::none && (!service.transactions.drop_offsets(key, is_deleted).ok() ||
+                                     !service.broker.save_offsets(key, deleted).ok()))
             fault = Fault::coordinator_not_available;
     }
     if (fault != Fault::none) topics.clear();

@@ -9,6 +9,8 @@ namespace {
 using Stage = TransactionInfo::Stage;
 
 constexpr int64_t FORGOTTEN_MS = 7LL * 86'400'000;  // of a producer that does nothing
+// In `ended_partitions`: the outcome of the request that ended all that was open in a topic.
+constexpr uint32_t WHOLE_TOPIC = UINT32_MAX;
 
 void rewrite_lost_markers(Broker& broker) {
     for (const TopicPtr& topic : broker.all_topics())
@@ -362,8 +364,35 @@ Fault Transactions::end_partitions(const Producer& producer,
     for (const PartitionKey& at : partitions)
         if (!info.partitions.contains(at)) return Fault::invalid_transaction_state;
     info.ending.insert(partitions.begin(), partitions.end());
+    for (const PartitionKey& at : partitions)
+        info.ended_partitions.erase({at.topic, WHOLE_TOPIC});
+    return end_part(producer.key, *entry, std::move(info), committed);
+}
+
+Fault Transactions::end_topic(const Producer& producer, uint32_t topic, bool committed) {
+    const std::shared_ptr<Entry> entry = find(producer.key);
+    if (!entry) return missing();
+    const std::lock_guard lock(entry->mutex);
+    if (const Fault fault = check(*entry, producer); fault != Fault::none) return fault;
+    if (entry->info.stage != Stage::open) return Fault::invalid_transaction_state;
+    if (!finish_partitions(producer.key, *entry).ok()) return Fault::coordinator_not_available;
+    TransactionInfo info = entry->info;
+    const PartitionKey whole{topic, WHOLE_TOPIC};
+    info.ending.insert(info.partitions.lower_bound({topic, 0}), info.partitions.lower_bound(whole));
+    if (info.ending.empty()) {  // a retry
+        const auto& ended = info.ended_partitions;
+        const bool is_alike =
+            std::all_of(ended.lower_bound(ended.contains(whole) ? whole : PartitionKey{topic, 0}),
+                        ended.upper_bound(whole), [&](const auto& one) { return one.second == committed; });
+        return is_alike ? Fault::none : Fault::invalid_transaction_state;
+    }
+    info.ended_partitions[whole] = committed;
+    return end_part(producer.key, *entry, std::move(info), committed);
+}
+
+Fault Transactions::end_part(const TransactionKey& key, Entry& entry, TransactionInfo info, bool committed) {
     info.ending_committed = committed;
-    const bool done = save(producer.key, *entry, std::move(info)).ok() && finish_partitions(producer.key, *entry).ok();
+    const bool done = save(key, entry, std::move(info)).ok() && finish_partitions(key, entry).ok();
     return done ? Fault::none : Fault::coordinator_not_available;
 }
 
@@ -406,6 +435,24 @@ void Transactions::order_after_pending(const GroupKey& group, Broker::Offsets& o
 Status Transactions::commit_offsets(const GroupKey& group, Broker::Offsets offsets) {
     order_after_pending(group, offsets);
     return broker_.save_offsets(group, offsets);
+}
+
+Status Transactions::drop_offsets(const GroupKey& group, const std::function<bool(PartitionKey)>& is_deleted) {
+    std::vector<std::pair<TransactionKey, std::shared_ptr<Entry>>> holders;
+    {
+        const std::lock_guard lock(mutex_);
+        for (const auto& [key, entry] : entries_)
+            if (entry->info.offsets.contains(group)) holders.emplace_back(key, entry);
+    }
+    for (const auto& [key, entry] : holders) {
+        const std::lock_guard lock(entry->mutex);
+        if (entry->gone) return make_error(Code::unavailable, "another node is the leader");
+        TransactionInfo info = entry->info;
+        if (std::erase_if(info.offsets[group], [&](const auto& one) { return is_deleted(one.first); }) == 0) continue;
+        if (info.offsets[group].empty()) info.offsets.erase(group);
+        TRY(save(key, *entry, std::move(info)));
+    }
+    return {};
 }
 
 bool Transactions::is_open(int64_t producer_id, PartitionKey partition) const {

@@ -60,6 +60,8 @@ class Transactions {
     /// before the next transaction gets the same answer.
     [[nodiscard]] Begun end_and_renew(const Producer& producer, bool committed);
 
+    /// Ends the open partitions of a topic. A retry succeeds while the transaction is open.
+    [[nodiscard]] Fault end_topic(const Producer& producer, uint32_t topic, bool committed);
     /// Ends these partitions alone; the others stay open. A retry succeeds while the transaction is open.
     [[nodiscard]] Fault end_partitions(const Producer& producer,
                                        const std::vector<PartitionKey>& partitions,
@@ -73,6 +75,8 @@ class Transactions {
 
     /// Commits offsets outside a transaction. They take precedence over those that open transactions already hold.
     [[nodiscard]] Status commit_offsets(const GroupKey& group, Broker::Offsets offsets);
+    /// Removes the group's offsets that `is_deleted` selects from open transactions, so that a commit does not restore them.
+    [[nodiscard]] Status drop_offsets(const GroupKey& group, const std::function<bool(PartitionKey)>& is_deleted);
     /// Does that producer have an open transaction that includes the partition?
     [[nodiscard]] bool is_open(int64_t producer_id, PartitionKey partition) const;
 
@@ -106,6 +110,8 @@ class Transactions {
                                                         bool committed) const;
     [[nodiscard]] Status finish(const TransactionKey& key, Entry& entry);
     [[nodiscard]] Status finish_partitions(const TransactionKey& key, Entry& entry);
+    /// `info` is that of the entry, with what else changes.
+    [[nodiscard]] Fault end_part(const TransactionKey& key, Entry& entry, TransactionInfo info, bool committed);
     /// `decided` is that of the entry with what its end brings beside.
     [[nodiscard]] Status end_now(const TransactionKey& key, Entry& entry, TransactionInfo decided, bool committed);
     /// Aborts the transaction and ends its epoch. A producer that only timed out may still ask for the next epoch.

@@ -54,7 +54,7 @@ Result<http::Response> remove(const QueueApiParts& parts, const http::Request& r
     const kafka::GroupKey key{request.identity.tenant, request.path_params.at("group")};
     if (parts.subscribers.has_group(key))
         return make_error(Code::conflict, "consumer group {} has active subscribers; stop them first", key.group);
-    TRY(kafka::delete_group(parts.broker, parts.groups, key));
+    TRY(kafka::delete_group(parts.broker, parts.groups, parts.transactions, key));
     return http::empty_response();
 }
 

@@ -143,15 +143,10 @@ Result<http::Response> keep_open(const QueueApiParts& parts, const http::Request
     return http::empty_response();
 }
 
-/// The partitions of a topic in which a transaction is open. If there are none, those that it has ended, for a retry.
-std::vector<kafka::PartitionKey> partitions_in(const TransactionInfo& info, uint32_t topic) {
-    std::vector<kafka::PartitionKey> out;
-    for (const kafka::PartitionKey& partition : info.partitions)
-        if (partition.topic == topic) out.push_back(partition);
-    if (!out.empty()) return out;
-    for (const auto& [partition, committed] : info.ended_partitions)
-        if (partition.topic == topic) out.push_back(partition);
-    return out;
+/// Whether the transaction is open in a partition of the topic, or has ended one.
+bool has_written(const TransactionInfo& info, uint32_t topic) {
+    return std::ranges::any_of(info.partitions, [&](const auto& one) { return one.topic == topic; }) ||
+           std::ranges::any_of(info.ended_partitions, [&](const auto& one) { return one.first.topic == topic; });
 }
 
 /// All of it, or with `topic` (and `partition`) that part alone.
@@ -171,8 +166,10 @@ Result<http::Response> end(const QueueApiParts& parts, const http::Request& requ
     if (!topic) return make_error(Code::not_found, "topic {} not found", *name);
     const auto only = request.param("partition");
     std::vector<kafka::PartitionKey> partitions;
-    if (!only)
-        partitions = partitions_in(parts.broker.transaction(producer.key).value_or(TransactionInfo()), topic->info.id);
+    if (!only && has_written(parts.broker.transaction(producer.key).value_or(TransactionInfo()), topic->info.id)) {
+        TRY(status_of(parts.transactions.end_topic(producer, topic->info.id, committed)));
+        return http::empty_response();
+    }
     for (uint32_t i = 0; only && i < topic->partitions.size(); ++i)
         if (*only == std::to_string(i)) partitions.push_back({topic->info.id, i});
     if (partitions.empty())
