@@ -123,7 +123,8 @@ Result<bool> TransactionScan::continues(const Partition& partition, const queue:
     const BatchHeader header = read_batch_header(batch.payload);
     // Sequence numbers restart with each epoch, and no transaction spans two epochs.
     while (!open_epochs_.contains(header.producer_id) && header.base_sequence != 0 &&
-           looked_back_to_ > partition.begin() && looked_back_to_ms_ >= batch.time_ms - LOOK_BACK_MS)
+           looked_back_to_ > partition.begin() &&
+           (header.base_sequence == CONTINUED_SEQUENCE || looked_back_to_ms_ >= batch.time_ms - LOOK_BACK_MS))
         TRY(look_back(partition));
     const auto known = open_epochs_.find(header.producer_id);
     return known != open_epochs_.end() && known->second == header.producer_epoch;

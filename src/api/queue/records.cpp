@@ -130,7 +130,7 @@ Result<http::Response> read(const QueueApiParts& parts, const http::Request& req
                                              }
                                              return left > 0 && !is_full();
                                          }));
-        next.push_back(at);
+        next.push_back(std::min(at, partition.end()));  // a client that polls must not skip later records
     }
     const bool is_truncated = is_full();
     json.end_array().key("next").begin_array();

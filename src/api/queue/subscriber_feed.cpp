@@ -58,6 +58,7 @@ class SubscriberFeed::Builder {
     /// For further fields.
     JsonWriter& end_records() { return json_.end_array(); }
     [[nodiscard]] Message finish() {
+        if (feed_.expired_ > 0) json_.field("expired_offsets", feed_.expired_);
         json_.end_object();
         return {.text = json_.take(), .oversized = oversized_, .has_more = true};
     }
@@ -77,7 +78,12 @@ SubscriberFeed::SubscriberFeed(Mode mode, uint32_t partition, uint64_t from, con
       scan_(from) {}
 
 Result<SubscriberFeed::Message> SubscriberFeed::next(const kafka::Partition& partition) {
-    return mode_ == Mode::records ? next_records(partition) : next_of_transaction(partition);
+    const uint64_t at = std::max(counted_to_, mode_ == Mode::records ? next_offset_ : scan_.offset());
+    counted_to_ = std::max(at, partition.begin());
+    expired_ += counted_to_ - at;
+    Message out = TRY(mode_ == Mode::records ? next_records(partition) : next_of_transaction(partition));
+    if (!out.text.empty()) expired_ = 0;
+    return out;
 }
 
 void SubscriberFeed::release() {

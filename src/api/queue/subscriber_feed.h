@@ -46,7 +46,9 @@ class SubscriberFeed {
     const Mode mode_;
     const uint32_t partition_;
     const size_t record_json_bytes_max_;
-    uint64_t next_offset_;  // of Mode::records
+    uint64_t next_offset_;     // of Mode::records
+    uint64_t counted_to_ = 0;  // the offsets below it are delivered, or counted in `expired_`
+    uint64_t expired_ = 0;     // for the next message
     kafka::TransactionScan scan_;
     std::optional<Current> current_;
 };

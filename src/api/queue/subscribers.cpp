@@ -58,6 +58,11 @@ Result<http::Response> Subscribers::add(const http::Request& request, Wanted wan
         const uint64_t from = at != saved.end() ? static_cast<uint64_t>(at->second.offset)
                               : resumes         ? 0
                                                 : TRY(start(*topic.partitions[i]));
+        // It would skip the records that arrive until the partition reaches that offset. A follower may just be behind.
+        if (const uint64_t end = topic.partitions[i]->end(); from > end)
+            return make_error(broker_.leads() ? Code::conflict : Code::try_again,
+                              "offset {} is beyond the end of partition {}, which is {}{}", from, i, end,
+                              at == saved.end() ? "" : "; reset the offsets of the consumer group");
         one->feeds.try_emplace(i, one->wanted.mode, i, from, broker_.config());
         if (at == saved.end()) one->acknowledged[i] = from;  // committed, so that a reconnect resumes here
     }
