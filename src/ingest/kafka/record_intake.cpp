@@ -105,14 +105,14 @@ bool RecordIntake::add(std::optional<std::string_view> value, int64_t time_ms) {
     const bool is_alone = needs_own_request(format_, *value);
     const bool takes_more = format_.lines && !is_array && !is_alone;
     if (!takes_more || bodies_.empty() || !bodies_.back().takes_more)
-        bodies_.push_back({.text = "", .takes_more = takes_more, .time_ms = is_alone ? time_ms : 0});
+        bodies_.push_back({.text = "", .records = {}, .takes_more = takes_more, .time_ms = is_alone ? time_ms : 0});
     Body& body = bodies_.back();
-    ++body.records;
     if (format_.name == "monasca_metrics")
         body.text = without_monasca_envelope(*value);
     else
         body.text += json ? std::string_view(*json) : *value;
     if (format_.lines && !body.text.ends_with('\n')) body.text += '\n';
+    body.records.push_back({.end = body.text.size(), .time_ms = time_ms});
     bytes_ += value->size();
     return has_room();
 }
@@ -139,6 +139,8 @@ RecordIntake::Sent RecordIntake::send(const Body& records) const {
     request.identity.role = http::Role::ingest;
     request.identity.tenant = intake_.tenant;
     request.body = body;
+    set_record_times(request, records.records);
+    const uint64_t count = records.records.size();
     const http::Response answer = send_(std::move(request));
     if (answer.status < 300) return {};
     const bool is_retried = answer.status == 429 || answer.status >= 500;
@@ -148,10 +150,10 @@ RecordIntake::Sent RecordIntake::send(const Body& records) const {
                  is_retried ? "cannot ingest records from a topic; retrying" : "records from a topic were rejected",
                  {{"path", format_.path}, {"answer", std::string_view(answer.body).substr(0, 300)}, {"more", more}});
     if (is_retried)
-        return {.rejected_records = records.records,
+        return {.rejected_records = count,
                 .needs_retry = true,
                 .is_ahead_of_clock = answer.body.find(CLOCK_BEHIND) != std::string::npos};
-    return {.rejected_records = std::min(rejected_count(answer.body).value_or(records.records), records.records)};
+    return {.rejected_records = std::min(rejected_count(answer.body).value_or(count), count)};
 }
 
 bool RecordIntake::send() {
@@ -164,7 +166,7 @@ bool RecordIntake::send() {
         if (sent.needs_retry && !sent.is_ahead_of_clock)
             return false;  // all of them again: the same twice changes nothing but logs
         has_future_records |= sent.is_ahead_of_clock;
-        records += body.records;
+        records += body.records.size();
         refused += sent.rejected_records;
     }
     // As within one request, future timestamps are retried only if nothing else was accepted.

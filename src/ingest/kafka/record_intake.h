@@ -1,6 +1,7 @@
 #pragma once
 
 #include "http/message.h"
+#include "ingest/record_times.h"
 #include "kafka/feed_formats.h"
 #include "kafka/kafka_config.h"
 
@@ -20,7 +21,7 @@ class RecordIntake {
     /// Both outlive this.
     RecordIntake(const belfry::kafka::TopicIntake& intake, const Send& send);
 
-    /// Null and empty values are skipped. False: the batch is full. `time_ms`: for samples without a timestamp.
+    /// Null and empty values are skipped. False: the batch is full. `time_ms`: for samples and log lines without a timestamp.
     bool add(std::optional<std::string_view> value, int64_t time_ms);
     /// All that was added. False: whoever takes them is busy; the same again later. What is refused is counted and logged.
     [[nodiscard]] bool send();
@@ -33,7 +34,7 @@ class RecordIntake {
   private:
     struct Body {
         std::string text;
-        uint64_t records = 0;
+        std::vector<RecordTime> records;
         bool takes_more = false;  // lines of further records may follow
         int64_t time_ms = 0;      // for samples without a timestamp; not positive: now
     };

@@ -7,6 +7,7 @@
 #include "ingest/logs/line_answer.h"
 #include "ingest/logs/line_time.h"
 #include "ingest/logs/record.h"
+#include "ingest/record_times.h"
 #include "ingest/text_write.h"
 
 namespace belfry::ingest::log_lines {
@@ -88,6 +89,20 @@ std::string_view read_file(
     return text.substr(files::read_records(text, {}, is_last ? files::End::final : files::End::goes_on, lines, add));
 }
 
+/// Each Kafka record is read on its own, so the result does not depend on how records were batched.
+void read_kafka_records(std::string_view text,
+                        std::span<const RecordTime> records,
+                        const RecordFields& fields,
+                        LineBuilder& lines) {
+    size_t begin = 0;
+    for (const RecordTime& record : records) {
+        Total own;
+        lines.set_default_time(record.time_ms);
+        (void)read_file(text.substr(begin, record.end - begin), true, fields, own, lines);
+        begin = record.end;
+    }
+}
+
 void read_json_lines(std::string_view text, uint64_t lines_before, RecordReader& to, BadLines& bad) {
     std::string_view rest = text;
     for (uint64_t number = lines_before + 1; !rest.empty(); ++number) {
@@ -134,12 +149,16 @@ http::Response take(bool takes_text, const Parts& parts, const http::Request& re
     BadLines bad;
     const bool is_first = request.block.lines_before == 0;
     total.is_list = total.is_list || (is_first && JsonList::begins(request.body));
-    if (total.is_list) {
+    const std::vector<RecordTime> records = record_times(request);
+    if (total.is_list && records.size() <= 1) {
+        if (!records.empty()) lines.set_default_time(records[0].time_ms);
         const std::string_view text = lines.keep(std::exchange(total.rest, {}) + request.body);
         if (Status read = read_list(text, total.rest, reader, bad); !read.ok())
             return refuse_lines(std::move(read).error().context("failed after storing {} lines", total.lines.accepted),
                                 parts.stats);
         if (request.block.last && !total.rest.empty()) bad.add(0, "unterminated JSON array", total.rest);
+    } else if (!records.empty()) {
+        read_kafka_records(lines.keep(request.body), records, *fields, lines);
     } else if (takes_text) {
         const std::string_view text = lines.keep(std::exchange(total.rest, {}) + request.body);
         total.rest = read_file(text, request.block.last, *fields, total, lines);

@@ -149,13 +149,20 @@ void LineBuilder::begin_stream(std::vector<model::Label> labels, bool is_inferre
     streams_.emplace(lines_->streams.back().labels, stream_);
 }
 
+void LineBuilder::set_default_time(int64_t time_ms) {
+    if (time_ms <= 0 || time_ms <= times_.oldest_ns / MS_NS || time_ms >= times_.newest_ns / MS_NS)
+        default_ns_ = 0;
+    else if (default_ns_ / MS_NS != time_ms)  // else the nanoseconds continue, which keeps the order of the lines
+        default_ns_ = time_ms * MS_NS;
+}
+
 void LineBuilder::add(int64_t time_ns, std::string_view text) {
     end_line();
     const int64_t sent_ns = time_ns;
     const bool is_replaced = tolerates_wrong_clocks_ && time_ns != 0 && !takes(time_ns) &&
                              (time_ns < YEAR_2001_NS || time_ns > times_.newest_ns);
     if (time_ns == 0 || is_replaced) {
-        time_ns = times_.now_ns;
+        time_ns = default_ns_ == 0 ? times_.now_ns : default_ns_++;
         has_arrival_times_ = true;
     }
     if (stream_is_bad_)

@@ -76,6 +76,8 @@ class LineBuilder {
     void begin_stream(std::vector<model::Label> labels);
     /// The same for labels that Belfry picked from a message. Those that exceed a limit become fields, and no line is rejected.
     void begin_inferred_stream(std::vector<model::Label> labels);
+    /// The time of the following lines that have none, in place of the time of arrival. Ignored if it would be rejected.
+    void set_default_time(int64_t time_ms);
     /// `time_ns` 0: now. A line that is too long is cut, and its label `original_bytes` says how long it was.
     void add(int64_t time_ns, std::string_view text);
     /// A field of the line that was added last. Its name is made one that LogQL can refer to: "http.route" becomes
@@ -159,6 +161,7 @@ class LineBuilder {
     uint64_t part_ = 0;
     bool has_unique_times_ = false;  // the timestamps of accepted lines differ, or are finer than milliseconds
     bool has_arrival_times_ = false;
+    int64_t default_ns_ = 0;  // 0: the time of arrival
     std::set<Hash128> message_keys_;
 };
 

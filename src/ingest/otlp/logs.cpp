@@ -1,4 +1,5 @@
 #include "ingest/otlp/logs.h"
+#include "ingest/record_times.h"
 
 #include "codec/otlp_schema.h"
 #include "codec/otlp_value.h"
@@ -183,6 +184,8 @@ struct Receiver {
     ExportOutcome take(std::string_view message, const http::Request& request, size_t wire_bytes) const {
         LineBuilder lines = sink.begin(request.identity.tenant);
         lines.detect_retries(LineBuilder::Retries::by_timestamps);
+        for (const RecordTime& record : record_times(request))  // at most one
+            lines.set_default_time(record.time_ms);
         if (const Status decoded = decode_logs(lines.keep(std::string(message)), lines); !decoded)
             return refuse_export(decoded.error(), "malformed", stats);
         const Result<LineOutcome> written = sink.write(std::move(lines));
