@@ -240,7 +240,7 @@ void Broker::hold_own_topics() const {
         const bool is_sent = std::ranges::find(config_.send, own.name, &TopicOutlet::from) != config_.send.end();
         uint64_t from = is_sent ? 0 : UINT64_MAX;
         for (const auto& [group, offsets] : state_.offsets)
-            if (const auto at = offsets.find({OWN_TOPIC_ID + i, 0}); at != offsets.end())
+            if (const auto at = offsets.find({OWN_TOPIC_ID + i, 0}); at != offsets.end() && !group.tenant.empty())
                 from = std::min(from, static_cast<uint64_t>(at->second.offset));
         if (const Result<uint32_t> number = own.queue->open_topic(own.topic); number.ok())
             own.queue->hold_for_failover(*number, own.name, {.from = from});
@@ -435,6 +435,8 @@ Result<int64_t> Broker::new_producer_id() {
         next = state_.next_producer_id;
         if (producer_ids_left_ > 0) return next - producer_ids_left_--;
     }
+    // The clock keeps a restored broker from reissuing the IDs of running producers, whose batches would pass for retries.
+    next = std::max(next, clock_.now_ms() * PRODUCER_IDS);
     Change change;
     change.next_producer_id = next + PRODUCER_IDS;
     TRY(write(change));

@@ -179,3 +179,11 @@ TEST_CASE("one corrupt record of the broker's state loses no topic, and brings b
         CHECK_FALSE(b.broker->find("default", "deleted"));
     }
 }
+
+TEST_CASE("a restored broker does not reissue the producer IDs that were issued after the backup") {
+    tests::KafkaBroker original;
+    tests::KafkaBroker restored;  // from a backup of the empty broker
+    const int64_t issued = original.broker->new_producer_id().value();
+    restored.clock.advance_ms(1'000);
+    CHECK(restored.broker->new_producer_id().value() > issued);
+}

@@ -57,7 +57,11 @@ Status KafkaComponent::open() {
     TRY(open_sign_in());
     TRY(check_external());
     TRY(open_compactor());
-    if (node == nullptr) return {};
+    if (node == nullptr) {
+        for (const kafka::TopicOutlet& outlet : config.kafka.send)
+            send_holds_[&outlet] = forward::ExternalSender::hold(*broker_, outlet);
+        return {};
+    }
     hold_wal();
     service_->cluster = [this] { return cluster::kafka_brokers(node_context(shared_)); };
     groups_->follow();
@@ -196,14 +200,16 @@ void KafkaComponent::lead() {
         if (intake.external.brokers.empty()) continue;
         const auto failing = report_as(&intake, "kafka.ingest cannot consume " + intake.topic);
         const std::string group = kafka::ingestion_group(shared_.config.kafka.ingest, intake);
-        keep(external_feeds_, ingest::kafka::ExternalFeed::open(intake, send_, installation, failing, group),
+        keep(external_feeds_, ingest::kafka::ExternalFeed::open(*broker_, intake, send_, installation, failing, group),
              intake.topic);
     }
     for (const kafka::TopicOutlet& outlet : shared_.config.kafka.send) {
         const forward::ExternalSender::Reports reports{
             .skipped = [this](const std::string& message) { note_skipped(message); },
             .failing = report_as(&outlet, "kafka.send cannot forward " + outlet.from)};
-        keep(external_senders_, forward::ExternalSender::open(*broker_, outlet, installation, reports), outlet.topic);
+        keep(external_senders_,
+             forward::ExternalSender::open(*broker_, outlet, installation, reports, send_holds_[&outlet]),
+             outlet.topic);
     }
 }
 

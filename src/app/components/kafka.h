@@ -97,6 +97,8 @@ class KafkaComponent final : public Component {
     std::vector<std::string> missing_sources_;
     std::map<const void*, std::string> bridge_problems_;  // by configuration entry
     api::RefusalFacts skipped_{.receiver = "kafka.send", .reason = "rejected"};
+    // On a single node they last from before retention starts until after it has stopped, so a restart drops no backlog.
+    std::map<const kafka::TopicOutlet*, forward::ExternalSender::Hold> send_holds_;
     std::vector<std::unique_ptr<ingest::kafka::ExternalFeed>> external_feeds_;
     std::vector<std::unique_ptr<forward::ExternalSender>> external_senders_;
     std::unique_ptr<ingest::kafka::TopicFeeds> feeds_;

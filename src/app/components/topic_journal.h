@@ -22,6 +22,8 @@ class TopicJournalComponent final : public Component {
     [[nodiscard]] Status listen() override;
     void start() override;
     [[nodiscard]] Status copy_to(const SnapshotRequest& request) override;
+    /// The bridges' offsets must not be ahead of the stores.
+    [[nodiscard]] bool is_copied_first() const override { return true; }
     void add_status(api::StatusFacts& out) const override;
     void stop() override;
 

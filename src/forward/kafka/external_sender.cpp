@@ -10,7 +10,6 @@
 
 #include <pthread.h>
 
-#include <cstdlib>
 #include <cstring>
 #include <numeric>
 
@@ -27,7 +26,8 @@ constexpr int64_t WAIT_MS = 200;                 // for more records
 constexpr int ANSWER_MS = 30'000;                // of the external broker
 constexpr int ATTEMPT_MS = 5'000;                // of a request that cannot be resumed: the longest delay of a shutdown
 constexpr int64_t TOPIC_CHECK_MS = 5 * WAIT_MS;  // while messages are not delivered
-constexpr size_t POSITIONS_BYTES_MAX = 4'000;    // that a broker takes beside an offset
+constexpr int64_t STALE_COMMIT_MS = 10'000;      // until offsets that moved without a record are committed
+constexpr int64_t IDLE_COMMIT_MS = 3'600'000;    // well within a broker's offsets.retention.minutes
 constexpr int64_t FIRST_PAUSE_MS = 500;
 constexpr int64_t PAUSE_MS_MAX = 30'000;
 
@@ -96,11 +96,35 @@ size_t size_of(const BatchRecord& record) {
     return out;
 }
 
-size_t number_setting(rd_kafka_t* client, const char* name) {
+std::string setting(rd_kafka_t* client, const char* name) {
     std::array<char, 32> text{};
     size_t size = text.size();
     (void)rd_kafka_conf_get(rd_kafka_conf(client), name, text.data(), &size);
-    return parse_uint(text.data()).value_or(1);
+    return text.data();
+}
+
+size_t number_setting(rd_kafka_t* client, const char* name) {
+    return parse_uint(setting(client, name)).value_or(1);
+}
+
+auto partitioner_of(rd_kafka_t* client) {
+    const std::map<std::string, decltype(&rd_kafka_msg_partitioner_random)> all = {
+        {"random", rd_kafka_msg_partitioner_random},
+        {"consistent", rd_kafka_msg_partitioner_consistent},
+        {"consistent_random", rd_kafka_msg_partitioner_consistent_random},
+        {"murmur2", rd_kafka_msg_partitioner_murmur2},
+        {"fnv1a", rd_kafka_msg_partitioner_fnv1a},
+        {"fnv1a_random", rd_kafka_msg_partitioner_fnv1a_random}};
+    const auto at = all.find(setting(client, "partitioner"));
+    return at == all.end() ? rd_kafka_msg_partitioner_murmur2_random : at->second;
+}
+
+/// Empty if the cluster has none. The client has its metadata already.
+std::string cluster_id_of(rd_kafka_t* client) {
+    char* const id = rd_kafka_clusterid(client, ATTEMPT_MS);
+    std::string out = id == nullptr ? "" : id;
+    rd_kafka_mem_free(client, id);
+    return out;
 }
 
 bool is_too_large(rd_kafka_resp_err_t error) {
@@ -136,7 +160,10 @@ Status await(const std::atomic<bool>& stopping,
 }  // namespace
 
 Result<kafka::ExternalClient> ExternalSender::open_producer() {
-    kafka::ClientSettings settings = {{"transactional.id", id_}, {"delivery.report.only.error", "true"}};
+    kafka::ClientSettings settings = {
+        {"transactional.id", id_},
+        {"delivery.report.only.error", "true"},
+        {"sticky.partitioning.linger.ms", "0"}};  // else records without a key bypass the partitioner
     if (batch_bytes_ != 0) settings.emplace_back("batch.size", std::to_string(batch_bytes_));
     if (singles_left_ > 0) settings.emplace_back("batch.num.messages", "1");
     const kafka::ClientSettings defaults = {
@@ -149,19 +176,37 @@ Result<kafka::ExternalClient> ExternalSender::open_producer() {
             rd_kafka_conf_set_dr_msg_cb(&conf, [](rd_kafka_t*, const rd_kafka_message_t* message, void*) {
                 static_cast<Outgoing*>(message->_private)->error = message->err;
             });
+            rd_kafka_topic_conf_t* const topics = rd_kafka_topic_conf_new();
+            rd_kafka_topic_conf_set_partitioner_cb(topics, [](const rd_kafka_topic_t* topic, const void* key,
+                                                              size_t key_bytes, int32_t count, void*, void* message) {
+                const Outgoing& one = *static_cast<const Outgoing*>(message);
+                if (one.partitioner != nullptr) return one.partitioner(topic, key, key_bytes, count, nullptr, nullptr);
+                return static_cast<int32_t>(one.id.partition % static_cast<size_t>(count));
+            });
+            rd_kafka_conf_set_default_topic_conf(&conf, topics);
         }));
+    partitioner_ = partitioner_of(out.get());
     batch_bytes_ = std::min(number_setting(out.get(), "batch.size"), number_setting(out.get(), "message.max.bytes"));
     return out;
+}
+
+ExternalSender::Hold ExternalSender::hold(kafka::Broker& broker, const kafka::TopicOutlet& outlet) {
+    const TopicPtr topic = broker.find(outlet.tenant, outlet.from);
+    if (!topic || &topic->partitions[0]->queue() == &broker.queue()) return nullptr;
+    auto reader = topic->partitions[0]->add_reader("sends " + outlet.from, topic->partitions[0]->begin());
+    return reader.ok() ? Hold(*std::move(reader)) : nullptr;
 }
 
 Result<std::unique_ptr<ExternalSender>> ExternalSender::open(kafka::Broker& broker,
                                                              const kafka::TopicOutlet& outlet,
                                                              std::string_view installation,
-                                                             Reports reports) {
+                                                             Reports reports,
+                                                             Hold held) {
     std::unique_ptr<ExternalSender> out(new ExternalSender(
         broker, outlet, fmt::format("belfry-{}-{}-{}-{}", installation, outlet.tenant, outlet.from, outlet.topic),
         std::move(reports)));
     (void)TRY(out->open_producer());  // a wrong setting shows at once
+    out->hold_ = held ? std::move(held) : hold(broker, outlet);
     out->thread_ = std::thread([sender = out.get()] {
         ::pthread_setname_np(::pthread_self(), "kafka-send");
         sender->run();
@@ -193,32 +238,80 @@ void ExternalSender::run() {
     }
 }
 
-// "12,0,7": by partition. It stands beside an offset of the topic's first partition there.
-// That offset is the sum of the positions plus the ID of the source topic.
-Result<ExternalSender::Positions> ExternalSender::read_positions() {
-    const kafka::ExternalClient reader =
-        TRY(kafka::open_client(RD_KAFKA_CONSUMER, outlet_.external, {{"group.id", id_}}));
-    const kafka::PartitionList asked(rd_kafka_topic_partition_list_new(1));
-    rd_kafka_topic_partition_list_add(asked.get(), outlet_.topic.c_str(), 0);
-    TRY(await(stopping_, ATTEMPT_MS, "fetch the committed offset", [&](int timeout_ms) {
-        const rd_kafka_resp_err_t error = rd_kafka_committed(reader.get(), asked.get(), timeout_ms);
-        return error == RD_KAFKA_RESP_ERR_NO_ERROR ? nullptr : rd_kafka_error_new(error, "%s", rd_kafka_err2str(error));
-    }));
-    const rd_kafka_topic_partition_t& found = asked->elems[0];
-    std::string_view left(static_cast<const char*>(found.metadata), found.metadata_size);
-    Positions out;
-    while (found.offset >= 0 && !left.empty()) {
-        const size_t comma = std::min(left.find(','), left.size());
-        const auto one = parse_uint(left.substr(0, comma));
-        if (!one)
+std::string ExternalSender::group_of(size_t part) const {
+    return part == 0 ? id_ : fmt::format("{}+{}", id_, part);
+}
+
+// They are the metadata of an offset in the destination's first partition. That offset is the sum of the positions plus
+// the ID of the source topic.
+Result<SentOffsets> ExternalSender::read_positions() {
+    SentOffsets out;
+    int64_t offset = 0;
+    bool has_more = true;
+    for (size_t part = 0; has_more; ++part) {
+        const kafka::ExternalClient reader =
+            TRY(kafka::open_client(RD_KAFKA_CONSUMER, outlet_.external, {{"group.id", group_of(part)}}));
+        const kafka::PartitionList asked(rd_kafka_topic_partition_list_new(1));
+        const rd_kafka_topic_partition_t& found =
+            *rd_kafka_topic_partition_list_add(asked.get(), outlet_.topic.c_str(), 0);
+        TRY(await(stopping_, ATTEMPT_MS, "fetch the committed offset", [&](int timeout_ms) {
+            rd_kafka_resp_err_t error = rd_kafka_committed(reader.get(), asked.get(), timeout_ms);
+            if (error == RD_KAFKA_RESP_ERR_NO_ERROR && found.err != RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART)
+                error = found.err;
+            return error == RD_KAFKA_RESP_ERR_NO_ERROR ? nullptr
+                                                       : rd_kafka_error_new(error, "%s", rd_kafka_err2str(error));
+        }));
+        if (found.offset < 0) break;
+        offset = found.offset;
+        const std::optional<bool> decoded =
+            decode_sent_offsets({static_cast<const char*>(found.metadata), found.metadata_size}, out);
+        if (!decoded)
             return make_error(Code::corrupt, "consumer group {} on the external broker is used by another application",
-                              id_);
-        out.push_back(*one);
-        left.remove_prefix(std::min(comma + 1, left.size()));
+                              group_of(part));
+        has_more = *decoded;
     }
-    const uint64_t sum = std::accumulate(out.begin(), out.end(), uint64_t{0});
-    topic_id_ = out.empty() ? 0 : std::max(static_cast<uint64_t>(found.offset), sum) - sum;
+    const uint64_t sum = std::accumulate(out.positions.begin(), out.positions.end(), uint64_t{0});
+    // After a missing part, the sum is incomplete.
+    topic_id_ = out.positions.empty() || has_more ? 0 : std::max(static_cast<uint64_t>(offset), sum) - sum;
     return out;
+}
+
+bool ExternalSender::rewind(const kafka::Topic& topic, SentOffsets& sent) {
+    bool has_moved = false;
+    for (uint32_t i = 0; i < sent.positions.size(); ++i) {
+        uint64_t position = sent.positions[i];
+        if (sent.is_checkpointed) {
+            const auto saved = checkpointed_.find({topic.info.id, i});
+            position =
+                saved == checkpointed_.end() ? 0 : std::min(position, static_cast<uint64_t>(saved->second.offset));
+        }
+        // This node is the leader of the WAL, but it may lag in the log of the topics.
+        const bool knows_end = broker_.leads() || &topic.partitions[0]->queue() != &broker_.queue();
+        if (knows_end && (i >= topic.partitions.size() || position > topic.partitions[i]->end())) position = 0;
+        if (position == sent.positions[i]) continue;
+        // The offsets below the start of a restored WAL were forwarded before the restore.
+        if (topic.is_own) position = std::max(position, std::min(sent.positions[i], topic.partitions[i]->begin()));
+        has_moved |= std::exchange(sent.positions[i], position) != position;
+    }
+    if (has_moved)
+        log_warn("kafka", "the offsets on the external broker are ahead of the topic, as after a restore; rewinding",
+                 {{"topic", outlet_.from}});
+    return has_moved;
+}
+
+bool ExternalSender::save_checkpoint(const kafka::Topic& topic, const Positions& positions) {
+    kafka::Broker::Offsets changed;
+    for (uint32_t i = 0; i < positions.size(); ++i) {
+        const auto offset = static_cast<int64_t>(positions[i]);
+        const auto saved = checkpointed_.find({topic.info.id, i});
+        if (offset != (saved == checkpointed_.end() ? 0 : saved->second.offset))
+            changed[{topic.info.id, i}] = {.offset = offset, .metadata = "", .time_ms = 0};
+    }
+    // Forwarding continues when the disk is full, and `refresh` saves the checkpoint later.
+    if (!checkpoint_ || !checkpoint_->save(changed).ok()) return false;
+    for (auto& [key, saved] : changed)
+        checkpointed_[key] = std::move(saved);
+    return true;
 }
 
 bool ExternalSender::adopt(const kafka::Topic& topic, Positions& positions) {
@@ -236,8 +329,9 @@ bool ExternalSender::adopt(const kafka::Topic& topic, Positions& positions) {
     return true;
 }
 
-Status ExternalSender::produce(rd_kafka_t* producer, const BatchRecord& record, MessageId id) {
-    Outgoing& outgoing = outgoing_.emplace_back(Outgoing{.id = id, .bytes = size_of(record)});
+Status ExternalSender::produce(rd_kafka_t* producer, const BatchRecord& record, MessageId id, bool is_ordered) {
+    Outgoing& outgoing = outgoing_.emplace_back(
+        Outgoing{.id = id, .bytes = size_of(record), .partitioner = is_ordered ? nullptr : partitioner_});
     if (rejected_.contains(id)) return {};
     rd_kafka_headers_t* headers = rd_kafka_headers_new(record.headers.size());
     for (const kafka::RecordHeader& header : record.headers)
@@ -283,11 +377,12 @@ Status ExternalSender::produce_pieces(rd_kafka_t* producer,
                                       BatchRecord record) {
     const size_t piece_bytes = batch_bytes_ / 10 * 9;  // leaves room for the framing
     MessageId id{.partition = partition, .offset = record.offset};
-    if (!topic.is_own || !record.value || record.value->size() <= piece_bytes) return produce(producer, record, id);
+    if (!topic.is_own || !record.value || record.value->size() <= piece_bytes)
+        return produce(producer, record, id, !topic.is_own && !record.key);
     const auto split = topic.info.name == "belfry.spans" ? split_spans : split_lines;
     for (const std::string& piece : split(*record.value, piece_bytes)) {
         record.value = piece;
-        TRY(produce(producer, record, id));
+        TRY(produce(producer, record, id, false));
         ++id.piece;
     }
     return {};
@@ -364,43 +459,51 @@ void ExternalSender::report_skipped() {
     }
 }
 
-Status ExternalSender::commit(rd_kafka_t* producer, const Positions& positions) const {
-    std::string text;
-    uint64_t sum = 0;
-    for (const uint64_t position : positions) {
-        text += fmt::format("{}{}", text.empty() ? "" : ",", position);
-        sum += position;
+Status ExternalSender::commit(rd_kafka_t* producer, const SentOffsets& sent) {
+    const std::vector<std::string> parts = encode_sent_offsets(sent);
+    for (size_t part = 0; part < parts.size(); ++part) {
+        const std::string& text = parts[part];
+        const kafka::PartitionList places(rd_kafka_topic_partition_list_new(1));
+        rd_kafka_topic_partition_t* const place =
+            rd_kafka_topic_partition_list_add(places.get(), outlet_.topic.c_str(), 0);
+        place->offset = static_cast<int64_t>(std::accumulate(sent.positions.begin(), sent.positions.end(), topic_id_));
+        kafka::set_metadata(*place, text);
+        const std::unique_ptr<rd_kafka_consumer_group_metadata_t, decltype(&rd_kafka_consumer_group_metadata_destroy)>
+            group(rd_kafka_consumer_group_metadata_new(group_of(part).c_str()),
+                  rd_kafka_consumer_group_metadata_destroy);
+        TRY(await(stopping_, ATTEMPT_MS, "commit the offset", [&](int timeout_ms) {
+            return rd_kafka_send_offsets_to_transaction(producer, places.get(), group.get(), timeout_ms);
+        }));
     }
-    if (text.size() > POSITIONS_BYTES_MAX)
-        return make_error(Code::exhausted, "{} has too many partitions to store their offsets on the external broker",
-                          outlet_.from);
-    const kafka::PartitionList places(rd_kafka_topic_partition_list_new(1));
-    rd_kafka_topic_partition_t* const place = rd_kafka_topic_partition_list_add(places.get(), outlet_.topic.c_str(), 0);
-    place->offset = static_cast<int64_t>(sum + topic_id_);
-    place->metadata = std::malloc(text.size());  // librdkafka frees it
-    if (place->metadata == nullptr) return make_error(Code::try_again, "out of memory");
-    std::memcpy(place->metadata, text.data(), text.size());
-    place->metadata_size = text.size();
-    const std::unique_ptr<rd_kafka_consumer_group_metadata_t, decltype(&rd_kafka_consumer_group_metadata_destroy)>
-        group(rd_kafka_consumer_group_metadata_new(id_.c_str()), rd_kafka_consumer_group_metadata_destroy);
-    TRY(await(stopping_, ATTEMPT_MS, "commit the offset", [&](int timeout_ms) {
-        return rd_kafka_send_offsets_to_transaction(producer, places.get(), group.get(), timeout_ms);
-    }));
-    return await(stopping_, WAIT_MS, "commit",
-                 [&](int timeout_ms) { return rd_kafka_commit_transaction(producer, timeout_ms); });
+    TRY(await(stopping_, WAIT_MS, "commit",
+              [&](int timeout_ms) { return rd_kafka_commit_transaction(producer, timeout_ms); }));
+    committed_ = sent;
+    committed_ms_ = broker_.clock().monotonic_ms();
+    return {};
+}
+
+Status ExternalSender::commit_alone(rd_kafka_t* producer, const SentOffsets& sent) {
+    TRY(status_of(rd_kafka_begin_transaction(producer), "begin a transaction"));
+    return commit(producer, sent);
+}
+
+Status ExternalSender::refresh(rd_kafka_t* producer, const kafka::Topic& topic, const Positions& positions) {
+    const bool is_current = committed_.is_checkpointed && committed_.positions == positions;
+    const int64_t now_ms = broker_.clock().monotonic_ms();
+    if (committed_.positions.empty() || now_ms - committed_ms_ < (is_current ? IDLE_COMMIT_MS : STALE_COMMIT_MS))
+        return {};
+    // A destination that was deleted takes no offsets, and gets the retained records again.
+    TRY(check_destination(producer));
+    return commit_alone(producer, {positions, save_checkpoint(topic, positions)});
 }
 
 /// Own topics lie in a log that keeps them for its stores only.
 void ExternalSender::keep_log(const kafka::Topic& topic, const Positions& positions) {
     if (&topic.partitions[0]->queue() == &broker_.queue()) return;
-    if (places_.empty()) {
-        auto place = topic.partitions[0]->add_reader("sends " + outlet_.from, positions[0]);
-        if (place.ok()) places_.push_back(*std::move(place));
-    }
-    for (const auto& place : places_) {
-        place->applied_up_to(positions[0]);
-        place->stored_up_to(positions[0]);
-    }
+    if (!hold_) hold_ = hold(broker_, outlet_);
+    if (!hold_) return;
+    hold_->applied_up_to(positions[0]);
+    hold_->stored_up_to(positions[0]);
 }
 
 Result<bool> ExternalSender::send_some(rd_kafka_t* producer, const kafka::Topic& topic, Positions& positions) {
@@ -411,7 +514,9 @@ Result<bool> ExternalSender::send_some(rd_kafka_t* producer, const kafka::Topic&
     Status sent;
     outgoing_.clear();
     std::vector<kafka::ExpiredRecords> expired;
-    for (size_t i = 0; i < next.size() && sent.ok(); ++i) {
+    ++first_partition_;
+    for (size_t n = 0; n < next.size() && sent.ok() && records < records_max && bytes < BYTES; ++n) {
+        const size_t i = (first_partition_ + n) % next.size();
         // A built-in topic holds no records for a sender that has not started yet.
         if (const uint64_t begin = topic.partitions[i]->begin(); begin > next[i] && (next[i] > 0 || !topic.is_own))
             expired.push_back({.bridge = "send", .topic = outlet_.from, .partition = i, .from = next[i], .to = begin});
@@ -424,7 +529,7 @@ Result<bool> ExternalSender::send_some(rd_kafka_t* producer, const kafka::Topic&
     }
     // A rejected batch also makes later calls fail, and `flush` tells why.
     if (records > 0) TRY(flush(producer));
-    if (sent.ok() && records > 0) sent = commit(producer, next);
+    if (sent.ok() && records > 0) sent = commit(producer, {next, save_checkpoint(topic, next)});
     TRY(std::move(sent));
     for (const kafka::ExpiredRecords& one : expired)
         kafka::report_expired(one);
@@ -445,7 +550,12 @@ Status ExternalSender::send_all() {
               [&](int timeout_ms) { return rd_kafka_init_transactions(producer.get(), timeout_ms); }));
     destination_id_.reset();
     TRY(check_destination(producer.get()));
-    Positions positions = TRY(read_positions());
+    checkpoint_.emplace(broker_, fmt::format("send {} {}", id_, cluster_id_of(producer.get())));
+    checkpointed_ = TRY(checkpoint_->load());
+    SentOffsets sent = committed_ = TRY(read_positions());
+    committed_ms_ = broker_.clock().monotonic_ms() - IDLE_COMMIT_MS;  // their age is unknown
+    Positions& positions = sent.positions;
+    bool is_verified = false;
     const bool sends_singles = singles_left_ > 0;
     while (!stopping_ && sends_singles == (singles_left_ > 0)) {
         const TopicPtr topic = broker_.find(outlet_.tenant, outlet_.from);
@@ -454,9 +564,13 @@ Status ExternalSender::send_all() {
         if (topic && adopt(*topic, positions)) {
             for (const auto& partition : topic->partitions)
                 partition->add_to(watch);
+            const bool is_rewound = !std::exchange(is_verified, true) && rewind(*topic, sent);
             positions.resize(topic->partitions.size(), 0);
+            // This comes before the checkpoint advances, or a crash would leave the old offsets and no sign of the restore.
+            if (is_rewound) TRY(commit_alone(producer.get(), sent));
             keep_log(*topic, positions);
             came = TRY(send_some(producer.get(), *topic, positions));
+            TRY(refresh(producer.get(), *topic, positions));
         }
         if (std::exchange(is_failing_, false)) reports_.failing("");
         if (!came) (void)watch.wait(WAIT_MS);

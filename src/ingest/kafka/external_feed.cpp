@@ -1,16 +1,18 @@
 #include "ingest/kafka/external_feed.h"
 
 #include "base/clock.h"
+#include "base/hash.h"
 #include "base/log.h"
 #include "kafka/expired_records.h"
 
 #include <pthread.h>
 
+#include <span>
+
 namespace belfry::ingest::kafka {
 namespace {
 
 using belfry::kafka::EventQueue;
-using belfry::kafka::ExternalClient;
 using belfry::kafka::ExternalMessage;
 using belfry::kafka::PartitionList;
 
@@ -23,7 +25,8 @@ LogLimiter error_log;
 
 }  // namespace
 
-Result<std::unique_ptr<ExternalFeed>> ExternalFeed::open(const belfry::kafka::TopicIntake& intake,
+Result<std::unique_ptr<ExternalFeed>> ExternalFeed::open(belfry::kafka::Broker& broker,
+                                                         const belfry::kafka::TopicIntake& intake,
                                                          const RecordIntake::Send& send,
                                                          std::string_view installation,
                                                          Failing failing,
@@ -31,19 +34,31 @@ Result<std::unique_ptr<ExternalFeed>> ExternalFeed::open(const belfry::kafka::To
     belfry::kafka::ClientSettings required = {{"enable.auto.commit", "false"}};
     // Entries that share a topic may also share their properties, and would then split its partitions.
     if (group != "belfry") required.emplace_back("group.id", fmt::format("{}-{}", group, installation));
-    ExternalClient client = TRY(
+    const std::string entry =
+        fmt::format("{} {} {} {}", intake.tenant, intake.as, intake.topic, intake.external.brokers);
+    std::unique_ptr<ExternalFeed> out(new ExternalFeed(
+        intake, send, {broker, fmt::format("belfry-{}-{:x}", installation, hash64(entry, 0))}, std::move(failing)));
+    const auto on_rebalance = [&](rd_kafka_conf_t& conf) {
+        rd_kafka_conf_set_opaque(&conf, out.get());
+        rd_kafka_conf_set_rebalance_cb(
+            &conf, [](rd_kafka_t*, rd_kafka_resp_err_t event, rd_kafka_topic_partition_list_t* partitions, void* feed) {
+                static_cast<ExternalFeed*>(feed)->rebalance(event, *partitions);
+            });
+    };
+    out->client_ = TRY(
         belfry::kafka::open_client(RD_KAFKA_CONSUMER, intake.external, required,
                                    {{"client.id", "belfry"},
                                     {"group.id", group},
                                     {"group.instance.id", fmt::format("{}-{}-{}", group, installation, intake.topic)},
                                     {"auto.offset.reset", "earliest"},
-                                    {"isolation.level", "read_committed"}}));
-    (void)rd_kafka_poll_set_consumer(client.get());
+                                    {"isolation.level", "read_committed"},
+                                    {"topic.metadata.refresh.interval.ms", "10000"}},  // finds added partitions
+                                   on_rebalance));
+    (void)rd_kafka_poll_set_consumer(out->client_.get());
     const PartitionList topics(rd_kafka_topic_partition_list_new(1));
     rd_kafka_topic_partition_list_add(topics.get(), intake.topic.c_str(), RD_KAFKA_PARTITION_UA);
-    if (const auto error = rd_kafka_subscribe(client.get(), topics.get()); error != RD_KAFKA_RESP_ERR_NO_ERROR)
+    if (const auto error = rd_kafka_subscribe(out->client_.get(), topics.get()); error != RD_KAFKA_RESP_ERR_NO_ERROR)
         return make_error(Code::invalid, "{}: {}", intake.topic, rd_kafka_err2str(error));
-    std::unique_ptr<ExternalFeed> out(new ExternalFeed(intake, send, std::move(client), std::move(failing)));
     out->thread_ = std::thread([feed = out.get()] {
         ::pthread_setname_np(::pthread_self(), "kafka-ingest");
         feed->run();
@@ -56,9 +71,62 @@ ExternalFeed::~ExternalFeed() {
     if (thread_.joinable()) thread_.join();
 }
 
+// An offset that an operator or another consumer has committed has other metadata, and is respected.
+Status ExternalFeed::rewind_if_restored(rd_kafka_topic_partition_list_t& partitions) {
+    if (partitions.cnt == 0) return {};
+    const PartitionList committed(rd_kafka_topic_partition_list_copy(&partitions));
+    if (const auto error = rd_kafka_committed(client_.get(), committed.get(), COMMIT_WAIT_MS);
+        error != RD_KAFKA_RESP_ERR_NO_ERROR)
+        return make_error(Code::try_again, "fetch the committed offsets: {}", rd_kafka_err2str(error));
+    if (topic_id_.empty()) {
+        const Result<std::string> id = belfry::kafka::topic_id_of(client_.get(), intake_.topic.c_str());
+        if (id.ok()) topic_id_ = *id;
+    }
+    belfry::kafka::Broker::Offsets saved = TRY(checkpoint_.load());
+    for (const rd_kafka_topic_partition_t& found : std::span(committed->elems, static_cast<size_t>(committed->cnt))) {
+        if (std::string_view(static_cast<const char*>(found.metadata), found.metadata_size) != checkpoint_.name())
+            continue;
+        const belfry::kafka::SavedOffset& own = saved[{0, static_cast<uint32_t>(found.partition)}];
+        const bool is_recreated = !own.metadata.empty() && !topic_id_.empty() && own.metadata != topic_id_;
+        const int64_t ingested = is_recreated ? -1 : own.offset;
+        if (found.offset <= ingested) continue;
+        rd_kafka_topic_partition_list_set_offset(&partitions, found.topic, found.partition,
+                                                 ingested < 0 ? RD_KAFKA_OFFSET_BEGINNING : ingested);
+        if (ingested >= 0) {
+            next_offsets_[found.partition] = ingested;
+            rewound_.insert(found.partition);
+        }
+        log_warn("kafka",
+                 "the offset on the external broker is ahead of the stored data, as after a restore; rewinding",
+                 {{"topic", intake_.topic},
+                  {"partition", found.partition},
+                  {"from", found.offset},
+                  {"to", std::max<int64_t>(ingested, 0)}});
+    }
+    return {};
+}
+
+void ExternalFeed::rebalance(rd_kafka_resp_err_t event, rd_kafka_topic_partition_list_t& partitions) {
+    const bool is_assigned = event == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS;
+    while (is_assigned) {
+        if (stopping_) return;
+        const Status checked = rewind_if_restored(partitions);
+        if (checked.ok()) break;
+        if (failing_) failing_(checked.error().message);
+        std::this_thread::sleep_for(std::chrono::milliseconds(WAIT_MS));
+    }
+    if (std::string_view(rd_kafka_rebalance_protocol(client_.get())) != "COOPERATIVE") {
+        (void)rd_kafka_assign(client_.get(), is_assigned ? &partitions : nullptr);
+        return;
+    }
+    const auto change = is_assigned ? rd_kafka_incremental_assign : rd_kafka_incremental_unassign;
+    if (rd_kafka_error_t* const error = change(client_.get(), &partitions)) rd_kafka_error_destroy(error);
+}
+
 // Compaction and transactions leave gaps too, but not below the partition's start offset.
 void ExternalFeed::count_expired(int32_t partition, int64_t offset) {
     const int64_t expected = std::exchange(next_offsets_[partition], offset + 1);
+    const bool is_rewound = rewound_.erase(partition) > 0;
     if (offset <= expected) return;
     int64_t start = 0;
     int64_t end = 0;
@@ -69,7 +137,7 @@ void ExternalFeed::count_expired(int32_t partition, int64_t offset) {
     const PartitionList committed(rd_kafka_topic_partition_list_new(1));
     rd_kafka_topic_partition_list_add(committed.get(), intake_.topic.c_str(), partition);
     (void)rd_kafka_committed(client_.get(), committed.get(), COMMIT_WAIT_MS);
-    const int64_t from = std::max(expected, committed->elems[0].offset);
+    const int64_t from = is_rewound ? expected : std::max(expected, committed->elems[0].offset);
     if (from == 0 && committed->elems[0].offset < 0) return;  // a new group has missed nothing
     belfry::kafka::report_expired({.bridge = "ingest",
                                    .topic = intake_.topic,
@@ -105,7 +173,14 @@ PartitionList ExternalFeed::take(RecordIntake& to) {
 }
 
 // The next commit makes up for one that fails.
-void ExternalFeed::commit(const rd_kafka_topic_partition_list_t& offsets) const {
+void ExternalFeed::commit(rd_kafka_topic_partition_list_t& offsets) const {
+    const std::span all(offsets.elems, static_cast<size_t>(offsets.cnt));
+    belfry::kafka::Broker::Offsets ingested;
+    for (const rd_kafka_topic_partition_t& one : all)
+        ingested[{0, static_cast<uint32_t>(one.partition)}] = {.offset = one.offset, .metadata = topic_id_};
+    if (checkpoint_.save(ingested).ok())
+        for (rd_kafka_topic_partition_t& one : all)
+            belfry::kafka::set_metadata(one, checkpoint_.name());
     const EventQueue replies(rd_kafka_queue_new(client_.get()));
     if (rd_kafka_commit_queue(client_.get(), &offsets, replies.get(), nullptr, nullptr) != RD_KAFKA_RESP_ERR_NO_ERROR)
         return;

@@ -1,11 +1,13 @@
 #pragma once
 
 #include "ingest/kafka/record_intake.h"
+#include "kafka/bridge_checkpoint.h"
 #include "kafka/client/external_client.h"
 
 #include <atomic>
 #include <map>
 #include <memory>
+#include <set>
 #include <thread>
 
 namespace belfry::ingest::kafka {
@@ -16,9 +18,10 @@ class ExternalFeed {
   public:
     /// Called on the feed's thread, every few seconds. "": the topic is available.
     using Failing = std::function<void(const std::string& error)>;
-    /// `send` and the intake outlive it. `installation` tells this Belfry from others, so that it has its partitions back at once
+    /// The broker, `send` and the intake outlive it. `installation` tells this Belfry from others, so that it has its partitions back at once
     /// after a restart.
-    [[nodiscard]] static Result<std::unique_ptr<ExternalFeed>> open(const belfry::kafka::TopicIntake& intake,
+    [[nodiscard]] static Result<std::unique_ptr<ExternalFeed>> open(belfry::kafka::Broker& broker,
+                                                                    const belfry::kafka::TopicIntake& intake,
                                                                     const RecordIntake::Send& send,
                                                                     std::string_view installation,
                                                                     Failing failing = nullptr,
@@ -30,13 +33,17 @@ class ExternalFeed {
   private:
     ExternalFeed(const belfry::kafka::TopicIntake& intake,
                  const RecordIntake::Send& send,
-                 belfry::kafka::ExternalClient client,
+                 belfry::kafka::BridgeCheckpoint checkpoint,
                  Failing failing)
-        : intake_(intake), send_(send), client_(std::move(client)), failing_(std::move(failing)) {}
+        : intake_(intake), send_(send), checkpoint_(std::move(checkpoint)), failing_(std::move(failing)) {}
     void run();
     /// The client would otherwise continue in a recreated topic at the offsets of the old one.
     void rewind_if_recreated(std::string id);
-    void commit(const rd_kafka_topic_partition_list_t& offsets) const;
+    /// Called by the client while it is polled.
+    void rebalance(rd_kafka_resp_err_t event, rd_kafka_topic_partition_list_t& partitions);
+    /// Sets the start offset of those partitions whose committed offset is ahead of the checkpoint.
+    [[nodiscard]] Status rewind_if_restored(rd_kafka_topic_partition_list_t& partitions);
+    void commit(rd_kafka_topic_partition_list_t& offsets) const;
     /// Waits a moment for the first record, and takes those that are there.
     [[nodiscard]] belfry::kafka::PartitionList take(RecordIntake& to);
     /// Reports the offsets before this record that were deleted before the group consumed them.
@@ -44,11 +51,13 @@ class ExternalFeed {
 
     const belfry::kafka::TopicIntake& intake_;
     const RecordIntake::Send& send_;
-    const belfry::kafka::ExternalClient client_;
+    const belfry::kafka::BridgeCheckpoint checkpoint_;  // its name is the metadata of the offsets that it covers
     const Failing failing_;
     std::string topic_id_;                     // empty: not known
     std::map<int32_t, int64_t> next_offsets_;  // by partition
+    std::set<int32_t> rewound_;                // partitions whose committed offset is ahead of what was ingested
     std::atomic<bool> stopping_{false};
+    belfry::kafka::ExternalClient client_;
     std::thread thread_;
 };
 

@@ -49,7 +49,9 @@ bool TopicFeeds::take(const TopicIntake& intake, const belfry::kafka::Topic& top
     const PartitionKey key{topic.info.id, partition};
     const auto saved = broker_.offsets_of(group);
     const auto known = saved.find(key);
-    const uint64_t from = known == saved.end() ? 0 : static_cast<uint64_t>(known->second.offset);
+    const uint64_t committed = known == saved.end() ? 0 : static_cast<uint64_t>(known->second.offset);
+    // An offset beyond the end would skip the records that arrive until the partition reaches it.
+    const uint64_t from = topic.is_own ? committed : std::min(committed, topic.partitions[partition]->end());
     const uint64_t begin = topic.partitions[partition]->begin();
     RecordIntake records(intake, send_);
     const Result<uint64_t> read = belfry::kafka::read_records(
@@ -60,7 +62,7 @@ bool TopicFeeds::take(const TopicIntake& intake, const belfry::kafka::Topic& top
     if (!read.ok() && limiter.allow(&suppressed))
         log_warn("kafka", "cannot read a topic for ingestion; retrying",
                  {{"topic", intake.topic}, {"error", read.error().message}, {"suppressed", suppressed}});
-    if (!read.ok() || *read == from || !records.send()) return false;
+    if (!read.ok() || *read == committed || !records.send()) return false;
     const Status done = broker_.save_offsets(
         group, {{key, {.offset = static_cast<int64_t>(*read), .metadata = "", .time_ms = broker_.clock().now_ms()}}});
     if (done.ok())

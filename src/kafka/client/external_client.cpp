@@ -68,6 +68,11 @@ Result<ExternalClient> open_client(rd_kafka_type_t type,
     return out;
 }
 
+void set_metadata(rd_kafka_topic_partition_t& offset, std::string_view text) {
+    offset.metadata = rd_kafka_mem_malloc(nullptr, text.size() + 1);  // freed with the list
+    offset.metadata_size = text.copy(static_cast<char*>(offset.metadata), text.size());
+}
+
 Result<std::string> topic_id_of(rd_kafka_t* client, const char* topic) {
     const EventQueue replies(rd_kafka_queue_new(client));
     rd_kafka_TopicCollection_t* const topics = rd_kafka_TopicCollection_of_topic_names(&topic, 1);

@@ -43,6 +43,9 @@ using ClientSettings = std::vector<std::pair<std::string, std::string>>;  // lib
                                                  const ClientSettings& defaults = {},
                                                  const std::function<void(rd_kafka_conf_t&)>& prepare = nullptr);
 
+/// Sets the metadata that is committed with an offset.
+void set_metadata(rd_kafka_topic_partition_t& offset, std::string_view text);
+
 /// Empty if the broker has no topic IDs. `not_found`: the topic does not exist.
 [[nodiscard]] Result<std::string> topic_id_of(rd_kafka_t* client, const char* topic);
 

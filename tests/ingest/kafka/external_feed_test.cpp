@@ -1,5 +1,6 @@
 #include "ingest/kafka/external_feed.h"
 
+#include "support/kafka_broker.h"
 #include "support/mock_kafka.h"
 
 #include <doctest/doctest.h>
@@ -44,7 +45,8 @@ TEST_CASE("records of an external broker are taken in, also when what takes them
     taken.busy = 1;
     const RecordIntake::Send send = [&](const http::Request& request) { return taken.take(request); };
     cluster.put("air", "a x=1");
-    const auto feed = ExternalFeed::open(intake, send, "test").value();
+    const tests::KafkaBroker local;
+    const auto feed = ExternalFeed::open(*local.broker, intake, send, "test").value();
     taken.wait_for("a x=1\n");
     cluster.put("air", "a x=2");
     taken.wait_for("a x=1\na x=2\n");
