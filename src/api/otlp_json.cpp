@@ -1,5 +1,6 @@
 #include "api/otlp_json.h"
 
+#include "api/trace_memory.h"
 #include "base/base64.h"
 #include "codec/otlp_value.h"
 #include "model/span_text.h"
@@ -134,6 +135,7 @@ class Writer {
 }  // namespace
 
 void append_resource_spans(JsonWriter& json, const model::SpanBatch& trace, OtlpJson style) {
+    reserve_for_json(json.buffer(), trace);
     Writer(json, trace, style).resource_spans();
 }
 

@@ -51,6 +51,10 @@ Status with_trace(const TraceApiParts& parts, const http::Request& request, std:
     return !used && used.error().code == Code::not_found ? missing : used;
 }
 
+uint64_t whole_trace_bytes(const traceql::Match& match, const traceql::Query&) {
+    return serialized_bytes_min(match.trace.batch());
+}
+
 Status newest_traces(const TraceApiParts& parts,
                      const http::Request& request,
                      const Wanted& wanted,
@@ -63,12 +67,15 @@ Status newest_traces(const TraceApiParts& parts,
     Status charged;
     TRY(traceql::search(parts.source, query, {wanted.range.from_ns, wanted.range.to_ns, wanted.needs}, context,
                         [&](const traceql::Match& match) {
-                            // `use` may write only a part of the trace, so the query's own limit applies later.
-                            const uint64_t reserved_bytes = serialized_bytes_min(match.trace.batch());
+                            const uint64_t added_bytes = wanted.bytes_of ? wanted.bytes_of(match, query) : 0;
+                            // A string that outgrows its capacity is in memory twice while it is copied.
+                            const bool may_grow = answer.size() + 2 * added_bytes > answer.capacity();
+                            const uint64_t reserved_bytes =
+                                std::max<uint64_t>(added_bytes, may_grow ? answer.size() : 0);
                             charged = context.charge_memory(reserved_bytes);
-                            if (!charged.ok() && charged.error().code != Code::exhausted) return false;
+                            if (!charged.ok()) return false;
                             use(match, query);
-                            if (charged.ok()) context.release_memory(reserved_bytes);
+                            context.release_memory(reserved_bytes);
                             const size_t bytes = answer.size();
                             charged = context.charge_memory(bytes - std::exchange(charged_bytes, bytes));
                             return charged.ok() && ++count < wanted.limit;

@@ -50,7 +50,11 @@ struct Wanted {
     RangeNs range;
     size_t limit = 20;
     model::SpanNeeds needs = {};  // what `use` looks at; see traceql::SearchRange
+    /// About how much `use` appends for a match; charged before it runs. Null if that is always little.
+    std::function<uint64_t(const traceql::Match& match, const traceql::Query& query)> bytes_of = {};
 };
+/// `Wanted::bytes_of` for a response that has whole traces.
+[[nodiscard]] uint64_t whole_trace_bytes(const traceql::Match& match, const traceql::Query& query);
 using UseMatch = std::function<void(const traceql::Match& match, const traceql::Query& query)>;
 [[nodiscard]] Status newest_traces(const TraceApiParts& parts,
                                    const http::Request& request,

@@ -17,6 +17,16 @@ uint64_t serialized_bytes_min(const model::SpanBatch& trace) {
     return bytes;
 }
 
+void reserve_for_json(std::string& body, const model::SpanBatch& trace) {
+    constexpr size_t LARGE_TRACE_SPANS = 256;
+    constexpr uint64_t SPAN_SYNTAX_BYTES = 320;
+    constexpr uint64_t ATTRIBUTE_SYNTAX_BYTES = 80;  // with a typical key
+    if (trace.spans.size() < LARGE_TRACE_SPANS) return;
+    const uint64_t bytes = body.size() + serialized_bytes_min(trace) + trace.spans.size() * SPAN_SYNTAX_BYTES +
+                           trace.attributes.size() * ATTRIBUTE_SYNTAX_BYTES;
+    if (bytes > body.capacity()) body.reserve(bytes);
+}
+
 Status charge_serialization(query::Budget& budget,
                             const model::SpanBatch& trace,
                             const std::function<size_t()>& serialize) {

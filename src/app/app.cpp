@@ -129,9 +129,10 @@ Result<std::unique_ptr<App>> App::start(const config::Loaded& loaded, Clock& clo
     forget_corruption_below(data->path());  // a repair may have replaced the files
     config::Loaded in_effect = loaded;
     if (cluster) TRY(cluster::use_agreed_settings(in_effect, cluster->file.settings));
+    in_effect = fit_to_memory(std::move(in_effect), memory_limit_bytes());
+    limit_allocator_retention(in_effect.config);
     std::unique_ptr<App> app(new App);
-    app->running_ = std::make_unique<Running>(fit_to_memory(in_effect, memory_limit_bytes()), clock, *std::move(data),
-                                              std::move(cluster));
+    app->running_ = std::make_unique<Running>(std::move(in_effect), clock, *std::move(data), std::move(cluster));
     const Status opened = app->running_->open();
     if (!opened.ok() && opened.error().code == Code::damaged && app->running_->cluster) {
         const auto damaged = cluster::damaged_parts({.reported = corruption_below(app->running_->data.path())});

@@ -86,6 +86,24 @@ uint64_t memory_limit_bytes(const std::string& root) {
     return out;
 }
 
+std::shared_ptr<void> reserve_from(const std::shared_ptr<query::MemoryPool>& pool, uint64_t bytes) {
+    if (!pool->take(bytes)) return nullptr;
+    return {pool.get(), [pool, bytes](void*) { pool->give_back(bytes); }};
+}
+
+// glibc raises its mmap threshold up to 32 MiB as large blocks are freed, and then retains twice that in each arena.
+// That saves page faults, so it stays in effect where the limit is large enough.
+void limit_allocator_retention(const config::Config& config) {
+    constexpr uint64_t THRESHOLD_BYTES_MIN = 1 << 20;
+    constexpr uint64_t THRESHOLD_BYTES_MAX = 32 << 20;
+    constexpr uint64_t SHARE = 64;  // eight workers together retain at most a quarter of the limit
+    if (!config.query.all_memory) return;
+    const uint64_t bytes = std::max(config.query.all_memory->bytes_max() / SHARE, THRESHOLD_BYTES_MIN);
+    if (bytes >= THRESHOLD_BYTES_MAX) return;
+    ::mallopt(M_MMAP_THRESHOLD, static_cast<int>(bytes));
+    ::mallopt(M_TRIM_THRESHOLD, static_cast<int>(2 * bytes));
+}
+
 void release_start_code() {
     const auto release = [](dl_phdr_info* program, size_t, void*) {
         const auto page_bytes = static_cast<uintptr_t>(::sysconf(_SC_PAGESIZE));
@@ -129,6 +147,7 @@ config::Loaded fit_to_memory(config::Loaded loaded, uint64_t memory_bytes) {
         fit("metric.column_cache_bytes_max", c.metric_store.column_cache_bytes_max, 32);
         fit("queue.ring_bytes", c.queue.ring_bytes, 32);
         fit("queue.pending_bytes_max", c.queue.pending_bytes_max, 32);
+        fit("http.unsent_bytes_max", c.http.unsent_bytes_max, 8);
         fit("query.memory_bytes_max", c.query.memory_bytes_max, 4);
     }
     uint64_t all_bytes = c.query.all_memory_bytes_max;

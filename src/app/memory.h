@@ -3,6 +3,7 @@
 #include "config/load.h"
 
 #include <cstdint>
+#include <memory>
 #include <string>
 
 namespace belfry::app {
@@ -14,6 +15,13 @@ namespace belfry::app {
 /// Reduces budgets that are not configured where there is little memory, and sets that of all queries together. Reports
 /// name "memory of this machine" as the source of these values.
 [[nodiscard]] config::Loaded fit_to_memory(config::Loaded loaded, uint64_t memory_bytes);
+
+/// Charges `pool` until the result is destroyed. Null: the pool does not have that much.
+[[nodiscard]] std::shared_ptr<void> reserve_from(const std::shared_ptr<query::MemoryPool>& pool, uint64_t bytes);
+
+/// Keeps the freed memory that glibc retains for each thread small in relation to the limit of all queries.
+/// Process-wide.
+void limit_allocator_retention(const config::Config& config);
 
 /// Unmaps the program's code and constants, much of which only startup needs. What runs again comes back
 /// from the file's cache, page by page.

@@ -144,13 +144,17 @@ std::string deflate_all(std::string_view bytes, int window, int level) {
     z_stream z{};
     const int rc = deflateInit2(&z, level == 0 ? 5 : level, Z_DEFLATED, window, 8, Z_DEFAULT_STRATEGY);
     INVARIANT(rc == Z_OK, "zlib has memory and a valid level");
-    std::string out(deflateBound(&z, bytes.size()), '\0');
+    constexpr size_t STEP_BYTES = 1 << 20;  // most of the bound stays unused, and so need not become resident
+    const size_t bound = deflateBound(&z, bytes.size());
+    std::string out;
+    out.reserve(bound);
     size_t read = 0;
     size_t used = 0;
     int state = Z_OK;
     while (state != Z_STREAM_END) {
+        out.resize(std::min(bound, used + STEP_BYTES));
         const auto in_room = static_cast<uInt>(std::min<size_t>(bytes.size() - read, 1U << 30));
-        const auto out_room = static_cast<uInt>(std::min<size_t>(out.size() - used, 1U << 30));
+        const auto out_room = static_cast<uInt>(out.size() - used);
         z.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(bytes.data() + read));
         z.avail_in = in_room;
         z.next_out = reinterpret_cast<Bytef*>(out.data() + used);

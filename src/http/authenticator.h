@@ -16,6 +16,10 @@ class Authenticator {
     /// wrong, expired or empty: an Error (the answer is 401), never a fallback to none.
     [[nodiscard]] virtual Result<Identity> authenticate(const Request& request) = 0;
 
+    /// For a query, `authenticate` is called without the method, before the query has a slot. This call follows once it
+    /// has one. A replica overrides it to wait for revocations that it has not applied yet.
+    [[nodiscard]] virtual Result<Identity> confirm(const Request&, Result<Identity> known) { return known; }
+
     /// Asked for every change that comes with a cookie session: does header X-Belfry-Csrf fit that session?
     [[nodiscard]] virtual bool csrf_fits(const Request& request, const Identity& identity) = 0;
 };

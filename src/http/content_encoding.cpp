@@ -66,6 +66,7 @@ void compress_response(const Request& request, Response& response) {
     constexpr int FAST = 1;
     std::string packed = codec::compress(codec::Coding::gzip, response.body, FAST);
     if (packed.size() >= response.body.size()) return;
+    packed.shrink_to_fit();  // http.unsent_bytes_max counts the size, not the capacity
     response.body = std::move(packed);
     response.set_header("Content-Encoding", "gzip");
 }

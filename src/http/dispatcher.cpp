@@ -9,7 +9,6 @@
 #include "http/deferred.h"
 #include "http/form.h"
 #include "http/grpc.h"
-#include "http/job.h"
 #include "http/live_body.h"
 #include "http/long_body.h"
 #include "http/refusal.h"
@@ -95,6 +94,11 @@ RouteMatch find_route(const Router& router, const Job& job) {
     return second;
 }
 
+RouteMatch& route_once(const Router& router, Job& job) {
+    if (!job.match) job.match = find_route(router, job);
+    return *job.match;
+}
+
 /// The tenant that VictoriaLogs clients select: "12" for AccountID 12, "12-34" with ProjectID 34, and "" for the default.
 std::string victoria_logs_tenant(const Request& request) {
     if (!request.path.starts_with("/insert/")) return {};
@@ -117,14 +121,17 @@ bool is_tenant_name(std::string_view text) {
     });
 }
 
-std::string Dispatcher::tenant_of(const Job& job) const {
-    if (const auto* live = job.more.target<LiveBody>()) return live->tenant;
+std::optional<std::string> Dispatcher::query_tenant(Job& job) const {
+    if (const auto* live = job.more.target<LiveBody>()) return live->tenant;  // a poll runs a query
+    if (job.more) return std::nullopt;
+    const Route* route = route_once(parts_.router, job).route;
+    if (route == nullptr || route->access != Access::read || route->options.skips_query_queue) return std::nullopt;
     if (job.deferred) return job.deferred->request.identity.tenant;
     Request request;
     request.headers = job.head.headers;
     request.remote_address = job.peer_host;
-    request.identity.loopback = is_from_here(job, request);
-    const Result<Identity> identity = parts_.authenticator.authenticate(request);
+    describe_peer(job, request);
+    const Result<Identity>& identity = job.identity.emplace(parts_.authenticator.authenticate(request));
     if (!identity.ok()) return "";
     const std::string_view named = request.header("x-scope-orgid");
     return identity->tenant_bound || !is_tenant_name(named) ? identity->tenant : std::string(named);
@@ -163,9 +170,18 @@ Response Dispatcher::finish(const Job& job,
     if (is_browser_ingest(parts_.router, job.entrance->path_prefix, request)) allow_any_origin(response);
     if (response.status == 503 && !response.has_header("Retry-After"))
         response.set_header("Retry-After", std::to_string(RETRY_AFTER_S));
-    compress_response(request, response);
+    compress(request, response);
     requests_total.at({route_label, std::to_string(response.status)}).add();
     return response;
+}
+
+/// The query has released its budget by now. Without memory for both copies, a large body is sent uncompressed.
+void Dispatcher::compress(const Request& request, Response& response) const {
+    constexpr size_t CHARGED_BYTES_MIN = 1 << 20;
+    const size_t bytes = response.body.size();
+    const bool is_charged = parts_.reserve_memory && bytes >= CHARGED_BYTES_MIN;
+    const std::shared_ptr<void> reserved = is_charged ? parts_.reserve_memory(bytes + bytes / 2) : nullptr;
+    if (!is_charged || reserved) compress_response(request, response);
 }
 
 Response Dispatcher::run(Job& job, Request& request, std::string* route_label) const {
@@ -179,7 +195,7 @@ Response Dispatcher::run(Job& job, Request& request, std::string* route_label) c
         return refuse("bad_query", 400, "bad_data", std::move(bad).context("query string").error().message);
 
     // an alias of another system's port finds that system's paths first
-    RouteMatch match = find_route(parts_.router, job);
+    RouteMatch& match = route_once(parts_.router, job);
     const Access access = match.route != nullptr ? match.route->access : Access::read;
 
     // /metrics is a page for a browser and an exposition for everybody else
@@ -196,13 +212,9 @@ Response Dispatcher::run(Job& job, Request& request, std::string* route_label) c
             }
         }
     }
-    const bool key_only = !is_safe(request.method) && is_cross_site(job, request);  // see cors.h
-    if (key_only) request.headers.erase("cookie");
-    request.identity.loopback = !key_only && is_from_here(job, request);
-    if (job.encrypted)
-        request.headers["x-forwarded-proto"] = "https";  // handlers learn it in one way, with a proxy or without
+    describe_peer(job, request);
     if (access != Access::open) {
-        if (auto refused = identify(request)) return *std::move(refused);
+        if (auto refused = identify(request, authenticate(job, request))) return *std::move(refused);
         // what exists is told only to those who may read
         if (auto refused = check_access(request, access)) return *std::move(refused);
     }
@@ -262,7 +274,8 @@ Response Dispatcher::resume(Job& job) const {
 bool Dispatcher::is_still_allowed(Request request, Access access) const {
     const Identity before = request.identity;
     // An identity service that is unavailable has not revoked anything.
-    if (const auto refused = identify(request)) return refused->status == 503;
+    if (const auto refused = identify(request, parts_.authenticator.authenticate(request)))
+        return refused->status == 503;
     // An expired session on loopback, or a user who has lost a role, may still read, but less than before.
     const Identity& now = request.identity;
     const bool keeps_roles = std::all_of(before.roles.begin(), before.roles.end(), [&now](const std::string& role) {
@@ -310,6 +323,19 @@ Response Dispatcher::finish_grpc(Response response, const std::string& route_lab
     return response;
 }
 
+void Dispatcher::describe_peer(const Job& job, Request& request) const {
+    const bool key_only = !is_safe(job.head.method) && is_cross_site(job, request);  // see cors.h
+    if (key_only) request.headers.erase("cookie");
+    request.identity.loopback = !key_only && is_from_here(job, request);
+    if (job.encrypted)
+        request.headers["x-forwarded-proto"] = "https";  // handlers learn it in one way, with a proxy or without
+}
+
+Result<Identity> Dispatcher::authenticate(Job& job, const Request& request) const {
+    if (!job.identity) return parts_.authenticator.authenticate(request);
+    return parts_.authenticator.confirm(request, *std::exchange(job.identity, std::nullopt));
+}
+
 /// A program of this machine that speaks for itself. The address alone proves nothing: a proxy has it, too.
 bool Dispatcher::is_from_here(const Job& job, const Request& request) const {
     return job.local_peer != nullptr && !job.entrance->for_proxies && names_loopback(job.head.authority) &&
@@ -331,8 +357,7 @@ std::optional<Response> Dispatcher::check_origin(const Job& job, const Request& 
                   "cross-site requests are not allowed, except to send telemetry with Authorization: Bearer <key>");
 }
 
-std::optional<Response> Dispatcher::identify(Request& request) const {
-    auto identity = parts_.authenticator.authenticate(request);
+std::optional<Response> Dispatcher::identify(Request& request, Result<Identity> identity) const {
     if (!identity.ok()) {
         if (identity.error().code == Code::unavailable) return error_response(identity.error());
         return needs_login(identity.error().message);

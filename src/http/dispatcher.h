@@ -5,6 +5,7 @@
 #include "http/fwd.h"
 #include "http/host_policy.h"
 #include "http/http_config.h"
+#include "http/job.h"
 #include "http/message.h"
 #include "http/proxy_watch.h"
 
@@ -22,13 +23,15 @@ class Dispatcher {
         const StaticFiles* files;  // null: no pages
         Clock& clock;
         ProxyWatch& proxies;
+        ReserveMemory reserve_memory = {};
     };
-    explicit Dispatcher(Parts parts) : parts_(parts), hosts_(parts.config.hosts) {}
+    explicit Dispatcher(Parts parts) : parts_(std::move(parts)), hosts_(parts_.config.hosts) {}
 
     /// The whole answer to a job, framed: takes its body.
     [[nodiscard]] Response answer(Job& job) const;
-    /// The tenant that a job is scheduled for; "" if its credential is invalid. Only `answer` checks permissions.
-    [[nodiscard]] std::string tenant_of(const Job& job) const;
+    /// The tenant that a query is scheduled for, "" if its credential is invalid, or nothing if the job is not a query.
+    /// Leaves the route and the identity in the job for `answer`, which checks the permissions.
+    [[nodiscard]] std::optional<std::string> query_tenant(Job& job) const;
 
   private:
     [[nodiscard]] Response run(Job& job, Request& request, std::string* route_label) const;
@@ -46,9 +49,13 @@ class Dispatcher {
     [[nodiscard]] Response begin_long_body(Job& job, Request& request, const Route& route) const;
     [[nodiscard]] Response take_part(Job& job) const;
     [[nodiscard]] Response finish_grpc(Response response, const std::string& route_label) const;
+    void compress(const Request& request, Response& response) const;
+    /// Sets what the authenticator reads besides the client's headers.
+    void describe_peer(const Job& job, Request& request) const;
+    [[nodiscard]] Result<Identity> authenticate(Job& job, const Request& request) const;
     [[nodiscard]] bool is_from_here(const Job& job, const Request& request) const;
     [[nodiscard]] std::optional<Response> check_origin(const Job& job, const Request& request) const;
-    [[nodiscard]] std::optional<Response> identify(Request& request) const;
+    [[nodiscard]] std::optional<Response> identify(Request& request, Result<Identity> identity) const;
     [[nodiscard]] std::optional<Response> check_access(const Request& request, Access access) const;
     [[nodiscard]] std::optional<Response> take_body(Job& job, Request& request, const RouteOptions& options) const;
 

@@ -60,13 +60,14 @@ void add_health_routes(Router& router, const Readiness& readiness) {
 }
 
 void add_own_metrics_route(Router& router) {
-    router.add("GET", "/metrics", Access::read, [](const Request& request) {
+    const auto expose = [](const Request& request) {
         if (!sees_installation(request.identity))  // names of destinations and checks are among the labels
             return error_response(403, "forbidden", "Belfry's own metrics belong to the default tenant");
         Response out = text_response(200, expose_counters());
         out.content_type = "text/plain; version=0.0.4; charset=utf-8";
         return out;
-    });
+    };
+    router.add("GET", "/metrics", Access::read, expose, {.skips_query_queue = true});
 }
 
 }  // namespace belfry::http

@@ -4,10 +4,13 @@
 #include "http/head.h"
 #include "http/local_peer.h"
 #include "http/message.h"
+#include "http/router.h"
 #include "net/connection.h"
 
 #include <atomic>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 namespace belfry::http {
@@ -19,6 +22,9 @@ struct Entrance {
     std::string path_prefix;   // "/loki": paths are looked up below it first, then as they are
     bool for_proxies = false;  // nobody who comes by it counts as a program of this machine
 };
+
+/// Charges the memory that all queries share, until the result is destroyed. Null: there is not enough. Any thread.
+using ReserveMemory = std::function<std::shared_ptr<void>(uint64_t bytes)>;
 
 struct Upload;           // long_body.h
 struct DeferredRequest;  // deferred.h
@@ -43,6 +49,8 @@ struct Job {
     std::shared_ptr<DeferredRequest> deferred;  // set: no response yet, the handler is to be called again
     bool last_attempt = false;                  // it may not be deferred again
     bool is_shed = false;                       // a query that is rejected because too many are waiting
+    std::optional<RouteMatch> match;            // set by the dispatcher when it first routes the job
+    std::optional<Result<Identity>> identity;   // of a query, which is authenticated before it is scheduled
 };
 
 /// What a worker hands back.

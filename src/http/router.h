@@ -29,6 +29,8 @@ struct RouteOptions {
     bool long_body = false;
     /// A body as it is sent may be this long, even if http.body_bytes_max is less.
     uint64_t body_bytes_max = 0;
+    /// A cheap `read` route that does not wait for a query slot, so that an overloaded server can still be monitored.
+    bool skips_query_queue = false;
 };
 
 struct Route {

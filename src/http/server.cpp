@@ -52,8 +52,9 @@ Result<std::unique_ptr<Server>> Server::start(const Parts& parts) {
         log_warn("http", "the open file limit allows few connections; raise it",
                  {{"connections_max", connections_max}, {"open_files", files}});
     out->loop_ = TRY(net::Loop::start("http-loop"));
-    out->dispatcher_ = std::make_unique<Dispatcher>(Dispatcher::Parts{
-        parts.config, out->parts_.policy, parts.router, parts.authenticator, parts.files, parts.clock, out->proxies_});
+    out->dispatcher_ = std::make_unique<Dispatcher>(Dispatcher::Parts{parts.config, out->parts_.policy, parts.router,
+                                                                      parts.authenticator, parts.files, parts.clock,
+                                                                      out->proxies_, parts.reserve_memory});
     out->front_ = std::make_unique<Front>(parts.config, connections_max, parts.clock);
     out->front_->limits_of_route = [&config = parts.config, &router = parts.router](const RequestHead& head,
                                                                                     const Entrance& entrance) {
@@ -107,29 +108,24 @@ void Server::work() {
                   parts_.config.idle_timeout_ms);
     while (auto next = front_->jobs.pop()) {
         queue_depth.set(static_cast<double>(front_->jobs.depth()));
-        if (is_query(**next))
-            run_query(runner, *std::move(next));
+        if (auto tenant = dispatcher_->query_tenant(**next))
+            run_query(runner, *std::move(tenant), *std::move(next));
         else
             run(runner, *std::move(next));
     }
 }
 
-bool Server::is_query(const Job& job) const {
-    if (job.more.target<LiveBody>() != nullptr) return true;  // a poll runs a query
-    if (job.more || job.head.path == "/metrics" || job.head.path == "/api/v1/belfry/status") return false;
-    const Route* route = parts_.router.find(job.head.method, job.entrance->path_prefix, job.head.path).route;
-    return route != nullptr && route->access == Access::read;
-}
-
-void Server::run_query(Runner& runner, std::unique_ptr<Job> job) {
-    std::string tenant = dispatcher_->tenant_of(*job);
+void Server::run_query(Runner& runner, std::string tenant, std::unique_ptr<Job> job) {
     QueryScheduler::Submitted submitted = queries_->submit({std::move(tenant), std::move(job)});
     if (submitted.shed) {
         submitted.shed->is_shed = true;
         run(runner, std::move(submitted.shed));
     }
-    for (auto query = std::move(submitted.started); query; query = queries_->finish(query->tenant))
+    for (auto query = std::move(submitted.started); query;) {
         run(runner, std::move(query->job));
+        query = queries_->finish(query->tenant);
+        if (query) query->job->identity.reset();  // its credential may have been revoked while it waited
+    }
 }
 
 void Server::run(Runner& runner, std::unique_ptr<Job> job) {

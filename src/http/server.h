@@ -39,6 +39,7 @@ class Server {
         /// See Front. Both are called on the loop.
         std::function<void(int socket, std::string received)> take_link = {};
         std::function<bool()> links_only = {};
+        ReserveMemory reserve_memory = {};  // for compressing large responses
     };
     [[nodiscard]] static Result<std::unique_ptr<Server>> start(const Parts& parts);
     /// Stops if nobody did.
@@ -61,9 +62,8 @@ class Server {
     explicit Server(const Parts& parts);
     void work();
     void run(Runner& runner, std::unique_ptr<Job> job);
-    [[nodiscard]] bool is_query(const Job& job) const;
     /// Runs the query and then waiting ones, or leaves it to a worker that has a query slot.
-    void run_query(Runner& runner, std::unique_ptr<Job> job);
+    void run_query(Runner& runner, std::string tenant, std::unique_ptr<Job> job);
     void defer_job(std::unique_ptr<Job> job);
 
     Parts parts_;

@@ -42,6 +42,7 @@ ONE_SERVER = {
     "pxl_api_test": "a script runs on one node, which counts its own streams",
     "released_test": "asks the program, not a server",
     "proxy_test": "a server recognizes a proxy by its process; here that is three_nodes.py",
+    "query_memory_test": "measures the memory of one process",
     "machine_test": "takes memory and files away from one process",
     "test_one_command_encrypts_every_port_and_the_command_line_speaks_it": "a certificate belongs to one node",
     "test_a_kafka_client_behind_a_local_proxy_must_authenticate": "connects to the Kafka port of one node",

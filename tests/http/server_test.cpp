@@ -84,6 +84,46 @@ TEST_CASE("one tenant's slow queries neither delay nor displace those of another
     CHECK(running >= 7);
 }
 
+TEST_CASE("a route can skip the query queue, and a key that is revoked while its query waits is refused") {
+    std::atomic<bool> is_released = false;
+    std::atomic<int> running = 0;
+    HttpFixture f;
+    f.config.workers = 5;
+    f.authenticator.keys["reader"] = {.role = Role::read};
+    add_echo(f);
+    f.router.add("GET", "/slow", Access::read, [&](const Request&) {
+        ++running;
+        is_released.wait(false);
+        return json_response("done");
+    });
+    f.router.add("GET", "/gauges", Access::read, [](const Request&) { return json_response("up"); },
+                 {.skips_query_queue = true});
+    f.start();
+    std::deque<RawClient> queries;
+    for (int i = 0; i < 3; ++i)
+        queries.emplace_back(f.client()).send("GET /slow HTTP/1.1\r\nHost: localhost\r\n\r\n");
+    CHECK(tests::eventually([&] { return running == 3; }));
+    RawClient waiting = f.client();
+    waiting.send("GET /hello/a%2Fb HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer reader\r\n\r\n");
+    CHECK(tests::eventually([&] { return f.authenticator.calls == 4; }));
+    f.authenticator.keys.clear();
+    CHECK(f.get("/gauges").body == "up");
+    is_released = true;
+    is_released.notify_all();
+    CHECK(waiting.receive().status == 401);
+}
+
+TEST_CASE("a query that does not wait is authenticated once") {
+    HttpFixture f;
+    f.authenticator.keys["reader"] = {.role = Role::read};
+    add_echo(f);
+    f.start();
+    CHECK(f.get("/hello/you", "Authorization: Bearer reader\r\n").status == 200);
+    CHECK(f.authenticator.calls == 1);
+    CHECK(f.get("/hello/you", "Authorization: Bearer wrong\r\n").status == 401);
+    CHECK(f.authenticator.calls == 2);
+}
+
 TEST_CASE("pipelined requests are answered in order") {
     HttpFixture f;
     add_echo(f);

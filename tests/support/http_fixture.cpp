@@ -11,6 +11,12 @@
 namespace belfry::tests {
 
 Result<http::Identity> TableAuthenticator::authenticate(const http::Request& request) {
+    Result<http::Identity> identity = look_up(request);
+    ++calls;
+    return identity;
+}
+
+Result<http::Identity> TableAuthenticator::look_up(const http::Request& request) const {
     std::string key;
     std::string session;
     if (const std::string_view header = request.header("authorization"); !header.empty()) {

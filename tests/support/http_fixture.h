@@ -4,6 +4,7 @@
 #include "http/router.h"
 #include "http/server.h"
 
+#include <atomic>
 #include <map>
 #include <memory>
 #include <string>
@@ -15,8 +16,12 @@ namespace belfry::tests {
 class TableAuthenticator : public http::Authenticator {
   public:
     std::map<std::string, http::Identity> keys;
+    std::atomic<int> calls = 0;  // of `authenticate`, counted when it returns
     [[nodiscard]] Result<http::Identity> authenticate(const http::Request& request) override;
     [[nodiscard]] bool csrf_fits(const http::Request& request, const http::Identity& identity) override;
+
+  private:
+    [[nodiscard]] Result<http::Identity> look_up(const http::Request& request) const;
 };
 
 /// A blocking TCP client that says exactly what it is told. Every wait ends after 10 s.

@@ -4,9 +4,13 @@
 
 namespace belfry::jaeger {
 
-http::Response enveloped(std::string_view data, size_t count, const Error* error) {
+http::Response enveloped(std::string data, size_t count, const Error* error) {
     JsonWriter json;
-    json.begin_object().key("data").raw(data).field("total", count).field("limit", 0).field("offset", 0).key("errors");
+    // `data` can be very large, so it becomes the buffer instead of being copied.
+    json.begin_object().key("data").raw("");
+    data.insert(0, json.text());
+    json.buffer() = std::move(data);
+    json.field("total", count).field("limit", 0).field("offset", 0).key("errors");
     http::Response out;
     if (error != nullptr) {
         out.status = http::error_response(*error).status;

@@ -2,12 +2,12 @@
 
 #include "http/message.h"
 
-#include <string_view>
+#include <string>
 
 namespace belfry::jaeger {
 
 /// What stands around the answers of the first version: `{"data":...,"total":1,...,"errors":null}`. `data` is JSON.
-[[nodiscard]] http::Response enveloped(std::string_view data, size_t count, const Error* error = nullptr);
+[[nodiscard]] http::Response enveloped(std::string data, size_t count, const Error* error = nullptr);
 
 /// An error as its clients read it.
 [[nodiscard]] http::Response or_errors(Result<http::Response> answer);

@@ -33,7 +33,7 @@ Answer names(const std::vector<query::TraceSource::Seen>& seen) {
     for (const auto& one : seen)
         json.string(one.name);
     json.end_array();
-    return enveloped(json.text(), seen.size());
+    return enveloped(json.take(), seen.size());
 }
 
 Answer services(const TraceApiParts& parts, const http::Request& request) {
@@ -55,7 +55,7 @@ Answer operations(const TraceApiParts& parts, const http::Request& request) {
     for (const jaeger::Operation& one : found)
         json.begin_object().field("name", one.name).field("spanKind", one.kind).end_object();
     json.end_array();
-    return enveloped(json.text(), found.size());
+    return enveloped(json.take(), found.size());
 }
 
 /// `start` and `end` in microseconds, or the time that `lookback` names.
@@ -133,14 +133,14 @@ Answer search(const TraceApiParts& parts, const http::Request& request) {
         const std::string query = TRY(query_of(parts, request));
         const RangeNs range = TRY(range_of(parts, request));
         const size_t limit = TRY(limit_up_to(request, LIMIT_DEFAULT, LIMIT_MAX));
-        TRY(newest_traces(parts, request, {query, range, limit}, json.text(),
+        TRY(newest_traces(parts, request, {query, range, limit, {}, api::whole_trace_bytes}, json.text(),
                           [&](const traceql::Match& match, const traceql::Query&) {
                               jaeger::write_trace(json, match.trace.batch(), raw);
                               ++count;
                           }));
     }
     json.end_array();
-    return enveloped(json.text(), count);
+    return enveloped(json.take(), count);
 }
 
 Answer trace_by_id(const TraceApiParts& parts, const http::Request& request) {
@@ -155,7 +155,7 @@ Answer trace_by_id(const TraceApiParts& parts, const http::Request& request) {
                        });
                    }));
     json.end_array();
-    return enveloped(json.text(), 1);
+    return enveloped(json.take(), 1);
 }
 
 Answer dependency_list(const TraceApiParts& parts, const http::Request& request) {
@@ -172,7 +172,7 @@ Answer dependency_list(const TraceApiParts& parts, const http::Request& request)
             .field("callCount", one.calls)
             .end_object();
     json.end_array();
-    return enveloped(json.text(), found.size());
+    return enveloped(json.take(), found.size());
 }
 
 Result<const TraceArchive*> archive_of(const TraceApiParts& parts) {

@@ -107,7 +107,7 @@ Answer find_traces(const TraceApiParts& parts, const http::Request& request, std
     const Search wanted = TRY(search_message(TRY(bytes_field(message, 1)), api::event_keys_of(parts, request)));
     std::string stream;
     TRY(newest_traces(
-        parts, request, {wanted.query, wanted.range, wanted.depth}, stream,
+        parts, request, {wanted.query, wanted.range, wanted.depth, {}, api::whole_trace_bytes}, stream,
         [&](const traceql::Match& match, const traceql::Query&) { append(match.trace.batch(), stream); }));
     return streamed(std::move(stream));
 }

@@ -78,8 +78,8 @@ Answer search(const TraceApiParts& parts, const http::Request& request) {
     bool found = false;
     JsonWriter json;
     json.begin_object().key("result").begin_object().key("resourceSpans").begin_array();
-    TRY(newest_traces(parts, request, {wanted.query, wanted.range, wanted.depth}, json.text(),
-                      [&](const traceql::Match& match, const traceql::Query&) {
+    TRY(newest_traces(parts, request, {wanted.query, wanted.range, wanted.depth, {}, api::whole_trace_bytes},
+                      json.text(), [&](const traceql::Match& match, const traceql::Query&) {
                           found = true;
                           append_trace(json, match.trace.batch());
                       }));

@@ -2,6 +2,7 @@
 
 #include "api/jaeger/clock_skew.h"
 #include "api/jaeger/tags.h"
+#include "api/trace_memory.h"
 #include "api/unique_span_ids.h"
 #include "codec/otlp_value.h"
 #include "model/span_text.h"
@@ -82,6 +83,7 @@ void write_span(JsonWriter& json, const model::SpanBatch& trace, const model::Sp
 }  // namespace
 
 void write_trace(JsonWriter& json, const model::SpanBatch& stored, bool raw) {
+    api::reserve_for_json(json.buffer(), stored);
     model::SpanBatch copy;
     const model::SpanBatch& trace = raw ? stored : api::with_unique_span_ids(stored, copy);
     const std::vector<int64_t> moved_ns = raw ? std::vector<int64_t>() : clock_moves_ns(trace);

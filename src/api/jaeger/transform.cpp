@@ -22,7 +22,7 @@ Result<http::Response> transform(const api::TraceApiParts&, const http::Request&
         write_trace(json, all);
     }
     json.end_array();
-    return enveloped(json.text(), traces.size());
+    return enveloped(json.take(), traces.size());
 }
 
 }  // namespace belfry::jaeger

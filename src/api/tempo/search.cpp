@@ -107,6 +107,27 @@ void write_set(JsonWriter& json, const traceql::Match& match, const traceql::Set
     json.end_object();
 }
 
+/// About as much as `write_set` writes.
+uint64_t set_bytes(const traceql::Match& match, const traceql::SetOfSpans& set, const Shown& shown) {
+    constexpr uint64_t SPAN_SYNTAX_BYTES = 120;
+    constexpr uint64_t FIELD_SYNTAX_BYTES = 40;
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < std::min(set.spans.size(), shown.spans_max); ++i) {
+        bytes += SPAN_SYNTAX_BYTES + match.trace.batch().spans[set.spans[i]].name.size();
+        for (const traceql::Field* field : shown.fields)
+            bytes +=
+                FIELD_SYNTAX_BYTES + field->text.size() + match.trace.single_value(*field, set.spans[i]).text.size();
+    }
+    return bytes;
+}
+
+uint64_t trace_bytes(const traceql::Match& match, const Shown& shown) {
+    uint64_t bytes = set_bytes(match, match.sets[0], shown);  // it is written twice
+    for (const traceql::SetOfSpans& set : match.sets)
+        bytes += set_bytes(match, set, shown);
+    return bytes;
+}
+
 void write_trace(JsonWriter& json, const traceql::Match& match, const Shown& shown) {
     const model::SpanBatch& trace = match.trace.batch();
     const model::Span& root = trace.spans[match.trace.root()];
@@ -196,9 +217,17 @@ Result<http::Response> search(const TraceApiParts& parts, const http::Request& r
     size_t traces = 0;
     JsonWriter json;
     json.begin_object().key("traces").begin_array();
-    TRY(newest_traces(parts, request, {query, range, limit, traceql::only_services()}, json.text(),
-                      [&](const traceql::Match& match, const traceql::Query& parsed) {
-                          if (traces++ == 0) shown.fields = shown_fields(parsed);
+    uint64_t next_bytes = 0;
+    const auto bytes_of = [&](const traceql::Match& match, const traceql::Query& parsed) {
+        if (traces == 0) shown.fields = shown_fields(parsed);
+        next_bytes = trace_bytes(match, shown);
+        return next_bytes;
+    };
+    TRY(newest_traces(parts, request, {query, range, limit, traceql::only_services(), bytes_of}, json.text(),
+                      [&](const traceql::Match& match, const traceql::Query&) {
+                          ++traces;
+                          const uint64_t capacity = json.text().size() + 2 * next_bytes;
+                          if (capacity > json.text().capacity()) json.buffer().reserve(capacity);
                           write_trace(json, match, shown);
                       }));
     json.end_array()

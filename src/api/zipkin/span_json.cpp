@@ -1,5 +1,6 @@
 #include "api/zipkin/span_json.h"
 
+#include "api/trace_memory.h"
 #include "codec/otlp_value.h"
 #include "model/span_text.h"
 
@@ -97,6 +98,7 @@ void write_span(JsonWriter& json, const model::SpanBatch& trace, const model::Sp
 }  // namespace
 
 void write_trace(JsonWriter& json, const model::SpanBatch& trace) {
+    api::reserve_for_json(json.buffer(), trace);
     json.begin_array();
     for (const model::Span& span : trace.spans)
         write_span(json, trace, span);

@@ -140,7 +140,7 @@ Answer search(const TraceApiParts& parts, const http::Request& request) {
     JsonWriter json;
     json.begin_array();
     TRY(newest_traces(
-        parts, request, {query, range, limit}, json.text(),
+        parts, request, {query, range, limit, {}, api::whole_trace_bytes}, json.text(),
         [&](const traceql::Match& match, const traceql::Query&) { zipkin::write_trace(json, match.trace.batch()); }));
     json.end_array();
     return http::json_response(json.take());

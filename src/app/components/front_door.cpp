@@ -1,6 +1,7 @@
 #include "app/components/front_door.h"
 
 #include "app/exposure.h"
+#include "app/memory.h"
 #include "app/tls.h"
 #include "app/web_files.h"
 #include "base/log.h"
@@ -88,6 +89,8 @@ Status FrontDoorComponent::listen() {
                               .clock = shared_.clock,
                               .tls = tls_.get(),
                               .proxy_programs = config.auth.proxy_programs};
+    if (const auto pool = config.query.all_memory)
+        parts.reserve_memory = [pool](uint64_t bytes) { return reserve_from(pool, bytes); };
     take_links(parts);
     server_ = TRY(http::Server::start(parts));
     const auto main_entrance = TRY(server_->open(TRY(parse_entrance("main", config.server.listen))));

@@ -3,7 +3,10 @@
 namespace belfry::cluster {
 
 Result<http::Identity> FreshAuthenticator::authenticate(const http::Request& request) {
-    Result<http::Identity> known = inner_.authenticate(request);
+    return confirm(request, inner_.authenticate(request));
+}
+
+Result<http::Identity> FreshAuthenticator::confirm(const http::Request& request, Result<http::Identity> known) {
     const bool is_known = known.ok() && known->role != http::Role::none;
     // writes go to the node that leads anyway, and need not wait twice
     const bool reads = request.method == "GET" || request.method == "HEAD";

@@ -16,6 +16,7 @@ class FreshAuthenticator final : public http::Authenticator {
         : inner_(inner), catch_up_(std::move(catch_up)) {}
 
     [[nodiscard]] Result<http::Identity> authenticate(const http::Request& request) override;
+    [[nodiscard]] Result<http::Identity> confirm(const http::Request& request, Result<http::Identity> known) override;
     [[nodiscard]] bool csrf_fits(const http::Request& request, const http::Identity& identity) override {
         return inner_.csrf_fits(request, identity);
     }

@@ -32,6 +32,7 @@ void SpanBlockReader::begin(BlockHead head, std::string_view streams, uint64_t b
     streams_ = streams;
     bytes_left_ = bytes_max;
     memory_.clear();
+    charge_growth_ = nullptr;
     read_.clear();
     texts_.assign(1, std::string_view());
     columns_.clear();
@@ -46,8 +47,9 @@ Error SpanBlockReader::damaged(std::string_view what) const {
 
 Status SpanBlockReader::take(uint64_t count, uint64_t each) {
     if (count > bytes_left_ / each) return damaged("too large");
-    bytes_left_ -= count * each;
-    return {};
+    const uint64_t wanted_bytes = count * each;
+    bytes_left_ -= wanted_bytes;
+    return charge_growth_ && !memory_.has_room(wanted_bytes) ? charge_growth_(wanted_bytes) : Status();
 }
 
 // ---------------------------------------------------------------- parts and streams

@@ -29,6 +29,10 @@ class SpanBlockReader {
     /// Another block; what was read before is no longer valid. `streams` outlives the reading.
     void begin(BlockHead head, std::string_view streams, uint64_t bytes_max = DECODED_BYTES_MAX);
 
+    /// Until the next `begin`, `charge` is called before the columns grow by that many bytes. Its error ends the read.
+    using ChargeGrowth = std::function<Status(uint64_t bytes)>;
+    void charge_growth_to(ChargeGrowth charge) { charge_growth_ = std::move(charge); }
+
     /// Of the columns, which is most of it.
     [[nodiscard]] size_t memory_bytes() const { return memory_.bytes(); }
 
@@ -150,6 +154,7 @@ class SpanBlockReader {
     std::string_view streams_;
     uint64_t bytes_left_ = 0;
     ColumnMemory memory_;
+    ChargeGrowth charge_growth_;
     std::map<uint32_t, Words> read_;
     std::vector<std::string_view> texts_;
     std::vector<Column> columns_;

@@ -30,6 +30,11 @@ class ColumnMemory {
         free_bytes_ = 0;
     }
 
+    /// False: `take` would allocate.
+    [[nodiscard]] bool has_room(size_t bytes) const {
+        return bytes <= free_bytes_ || (next_ < chunks_.size() && bytes <= chunks_[next_].bytes);
+    }
+
     /// What it holds, in use or not.
     [[nodiscard]] size_t bytes() const {
         size_t out = 0;

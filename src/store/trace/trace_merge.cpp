@@ -10,7 +10,13 @@ using model::SpanOperator;
 namespace {
 
 constexpr uint64_t KNOWN_BLOCKS_MAX = 8;
-constexpr uint64_t KNOWN_BLOCK_BYTES = 10ULL << 20;  // typically
+constexpr uint64_t KNOWN_BLOCK_BYTES = 10ULL << 20;   // typically
+constexpr uint64_t LARGE_TRACE_BYTES = 256ULL << 10;  // a scan does not charge smaller traces one by one
+
+uint64_t batch_bytes(const model::SpanBatch& trace) {
+    return trace.spans.size() * sizeof(model::Span) + trace.attributes.size() * sizeof(model::Attribute) +
+           trace.events.size() * sizeof(model::SpanEvent) + trace.links.size() * sizeof(model::SpanLink);
+}
 
 int64_t earlier(int64_t time_ns, int64_t by_ns) {
     return time_ns < INT64_MIN + by_ns ? INT64_MIN : time_ns - by_ns;
@@ -112,17 +118,15 @@ Status TraceMerge::skip(uint32_t file, uint32_t number, const Error& error) cons
     return context_.skip(of.file->name(), fmt::format("tenant {} block {}", of.tenant, number), error);
 }
 
-Status TraceMerge::charge_memory(const model::SpanBatch* trace) {
+Status TraceMerge::charge_memory(uint64_t extra_bytes) {
     constexpr uint64_t JOINED_BYTES = 96;  // with its node in the map
-    uint64_t bytes = heap_.capacity() * sizeof(Entry) + joined_.size() * JOINED_BYTES;
+    uint64_t bytes = extra_bytes + heap_.capacity() * sizeof(Entry) + joined_.size() * JOINED_BYTES;
     for (const std::shared_ptr<Block>& block : blocks_) {
         const SpanTable& table = block->table;
         bytes += block->reader.memory_bytes() + table.spans.size() * sizeof(SpanTable::Span) +
                  table.traces.size() * sizeof(SpanTable::Trace) + table.values.size() * sizeof(uint64_t) +
                  table.events.size() * sizeof(SpanTable::Event) + table.links.size() * sizeof(SpanTable::Link);
     }
-    if (trace != nullptr)
-        bytes += trace->spans.size() * sizeof(model::Span) + trace->attributes.size() * sizeof(model::Attribute);
     return memory_.grow_to(bytes);
 }
 
@@ -134,6 +138,8 @@ Result<std::shared_ptr<TraceMerge::Block>> TraceMerge::open_block(uint32_t file,
     if (spare == blocks_.end())
         spare = blocks_.insert(spare, spare_ != nullptr ? spare_->take() : std::make_shared<Block>());
     (*spare)->reader.begin(std::move(head), streams);
+    if (context_.charge_memory)
+        (*spare)->reader.charge_growth_to([this](uint64_t bytes) { return charge_memory(bytes); });
     return *spare;
 }
 
@@ -196,7 +202,7 @@ Result<const model::SpanBatch*> TraceMerge::find(const model::TraceId& id, bool 
             builder_.add(table, table.traces[*place], needed_columns(i, table));
     }
     const model::SpanBatch* const trace = &builder_.finish();
-    TRY(charge_memory(trace));
+    TRY(charge_memory(batch_bytes(*trace)));
     return trace;
 }
 
@@ -387,6 +393,7 @@ Status TraceMerge::scan(const model::TraceScan& scan, Order order, const Visit& 
             trace = trace_of_head(entry.source, entry.place);
         }
         if (trace == nullptr || trace->spans.empty() || !meets(*trace, scan)) continue;
+        if (const uint64_t bytes = batch_bytes(*trace); bytes >= LARGE_TRACE_BYTES) TRY(charge_memory(bytes));
         if (!TRY(visit(*trace, entry.kind == Entry::Kind::joined))) return {};
     }
     return {};

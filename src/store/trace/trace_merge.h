@@ -105,8 +105,8 @@ class TraceMerge {
 
     /// Succeeds if the error is corruption of that block and the read may go on without it.
     [[nodiscard]] Status skip(uint32_t file, uint32_t number, const Error& error) const;
-    /// Charges the query for the blocks and lists that are held now, and for `trace` if it is not null.
-    [[nodiscard]] Status charge_memory(const model::SpanBatch* trace = nullptr);
+    /// Charges the query for the blocks and lists that are held now, and for `extra_bytes`.
+    [[nodiscard]] Status charge_memory(uint64_t extra_bytes = 0);
     [[nodiscard]] Result<std::shared_ptr<Block>> open_block(uint32_t file, uint32_t number, BlockHead head);
     [[nodiscard]] Result<std::shared_ptr<Block>> loaded_block(uint32_t file, uint32_t number);
     /// A block of which only that trace is loaded.

@@ -39,6 +39,10 @@ TEST_CASE("a key that another node has made or revoked counts here at once") {
     keys.known = "old";
     CHECK(fresh.authenticate(request("POST", "new")).ok());
     CHECK(asked == 2);
+    keys.known = "old";
+    const Result<http::Identity> scheduled = fresh.authenticate(request("", "old"));
+    CHECK(scheduled.ok());
+    CHECK_FALSE(fresh.confirm(request("GET", "old"), scheduled).ok());
 }
 
 }  // namespace
