@@ -25,7 +25,8 @@ struct PxlParts {
     catalog::Changes& changes;
     std::function<Tables()> captured_tables;
     std::function<std::shared_ptr<const table::Metadata>()> metadata;
-    Tables telemetry_tables;  // these read the tenant of the query's context
+    pxl::Tracer* tracer = nullptr;  // null while capture is off
+    Tables telemetry_tables;        // these read the tenant of the query's context
     /// For `px.export`: serves a request to this server's OTLP routes, and sends one to another server.
     http::Handler ingest;
     std::function<Result<http::FetchResponse>(const http::Url&, const http::FetchRequest&)> fetch;

@@ -32,6 +32,8 @@ struct RunSummary {
 class ResultEncoder {
   public:
     virtual ~ResultEncoder() = default;
+    /// Precedes `begin` if the client has asked for it. Only Pixie's API has such a message.
+    [[nodiscard]] virtual std::string mutations(const std::vector<pxl::TracepointStatus>& /*states*/) { return {}; }
     /// `outputs` stays valid for all later calls, where `output` is an index in it.
     [[nodiscard]] virtual std::string begin(const std::vector<pxl::PlanOutput>& outputs) = 0;
     /// An empty slice is a heartbeat, and its batch may have no columns.

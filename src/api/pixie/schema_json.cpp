@@ -17,7 +17,7 @@ using FunctionIndex = std::map<std::pair<std::string_view, std::string_view>, Ov
 
 void write_tables(JsonWriter& json, const pxl::Environment& environment) {
     json.key("tables").begin_array();
-    for (const auto& source : environment.tables) {
+    for (const auto& source : environment.all_tables()) {
         json.begin_object().field("name", source->name()).field("description", source->description());
         json.key("columns").begin_array();
         for (const table::Field& field : source->relation())

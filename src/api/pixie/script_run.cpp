@@ -71,6 +71,9 @@ Status ScriptRun::start(const RunRequest& run, std::optional<pxl::SourcePosition
     const int64_t began_ns = parts_.clock.monotonic_ns();
     pxl::Environment visible = environment();
     visible.exports_disabled = !run.allows_exports;
+    std::vector<pxl::TracepointStatus> mutations;
+    if (run.script.reports_mutations)
+        visible.on_mutation = [&](const pxl::TracepointStatus& state) { mutations.push_back(state); };
     round_ = std::make_unique<Round>(parts_, request_);
     pxl::SourcePosition position;
     Result<pxl::Plan> plan = pxl::compile(run.script, visible, round_->context, position);
@@ -87,7 +90,8 @@ Status ScriptRun::start(const RunRequest& run, std::optional<pxl::SourcePosition
     if (!open_streams_.empty()) stream_slot_ = TRY(take_stream_slot(parts_.open_streams));
     tables_ = client_tables(plan->outputs);
     execution_.emplace(*std::move(plan));
-    head_ = encoder_->begin(tables_);
+    if (!mutations.empty()) head_ = encoder_->mutations(mutations);
+    head_ += encoder_->begin(tables_);
     TRY(execute(visible));
     // Without a place for warnings, corrupt data fails a later round.
     if (const auto warnings = std::exchange(request_.warnings, nullptr)) summary_.warnings = warnings->finish();

@@ -13,7 +13,7 @@ struct RunRequest {
     pxl::Script script;
     /// False: `df.stream()` is ignored, and its table has the rows that exist.
     bool allows_streams = true;
-    /// False: a script that exports is rejected. For runs that the user did not start explicitly.
+    /// False: a script that exports or traces is rejected. For runs that the user did not start explicitly.
     bool allows_exports = true;
     // A saved script gets a permission only if its author had it, too.
     bool may_export = true;

@@ -134,6 +134,7 @@ pxl::Environment environment_for(const PxlParts& parts, const http::Identity& id
     out.arguments_restricted = !http::has_permission(identity, http::Permission::payloads);
     out.may_export = http::has_permission(identity, http::Permission::exporting);
     out.may_trace = http::has_permission(identity, http::Permission::tracing);
+    if (out.may_trace) out.tracer = parts.tracer;
     return out;
 }
 

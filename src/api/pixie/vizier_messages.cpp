@@ -6,7 +6,9 @@
 #include "http/grpc.h"
 
 //   ExecuteScriptRequest   1 query_str   4 exec_funcs* (1 func_name   2 arg_values* (1 name  2 value)   3 output_table_prefix)
+//                          5 mutation
 //   ExecuteScriptResponse  1 status   2 query_id   3 data (1 batch   2 execution_stats)   4 meta_data (1 relation  2 name  3 id)
+//                          5 mutation_info (1 status   2 states* (1 id   2 state   3 name))
 //   Status                 1 code   2 message   4 error_details* (1 compiler_error (1 line   2 column   3 message))
 //   Relation               1 columns* (1 name   2 type   3 description   4 semantic type)
 //   RowBatchData           1 cols*   2 num_rows   3 eow   4 eos   5 table_id
@@ -118,6 +120,16 @@ class VizierEncoder final : public ResultEncoder {
   public:
     explicit VizierEncoder(std::string query_id) : query_id_(std::move(query_id)) {}
 
+    std::string mutations(const std::vector<pxl::TracepointStatus>& states) override {
+        std::string message = nested(1, "");  // OK: no tracepoint is pending when a script runs
+        for (const pxl::TracepointStatus& tracepoint : states) {
+            std::string state = nested(1, table::to_text(tracepoint.id));
+            ProtoWriter(state).varint(2, static_cast<uint64_t>(tracepoint.state));
+            message += nested(2, state + nested(3, valid_text(tracepoint.name)));
+        }
+        return frame(nested(5, message));
+    }
+
     std::string begin(const std::vector<pxl::PlanOutput>& outputs) override {
         outputs_ = &outputs;
         std::string out;
@@ -190,6 +202,7 @@ Result<pxl::Script> decode_execute_request(std::string_view message) {
     bool is_valid = true;
     while (is_valid && fields.next()) {
         if (fields.field() == 1) out.text = fields.bytes();
+        if (fields.field() == 5) out.reports_mutations = fields.uint64() != 0;
         if (fields.field() == 4) is_valid = decode_entry_point(fields.bytes(), out.entry_points.emplace_back());
     }
     if (!is_valid || !fields.ok()) return make_error(Code::invalid, "malformed ExecuteScriptRequest message");

@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "capture/collector.h"
 #include "capture/process/node_identity.h"
+#include "capture/pxtrace/registry.h"
 #include "capture/stats.h"
 #include "query/pxl/captured_source.h"
 
@@ -33,6 +34,7 @@ CaptureComponent::~CaptureComponent() = default;
 Status CaptureComponent::open() {
     if (!config_.enabled) return {};
     capture::Scope scope = TRY(capture::Scope::resolve(config_.scope));
+    tracepoints_ = std::make_unique<pxtrace::Registry>(scope, shared_.clock, config_.redact);
     collector_ = std::make_unique<capture::Collector>(
         capture::Collector::Parts{.config = config_,
                                   .clock = shared_.clock,
@@ -68,6 +70,7 @@ void CaptureComponent::restore() {
 
 void CaptureComponent::maintain() {
     collector_->maintain();
+    tracepoints_->maintain();
     store_.maintain(shared_.clock.now_ns());
     if (persistence_) warn_if_failed(persistence_->maintain(shared_.clock.now_ns()));
     capture::capture_table_bytes.set(static_cast<double>(store_.memory_bytes()));
@@ -100,6 +103,10 @@ std::shared_ptr<const table::Metadata> CaptureComponent::metadata() const {
     if (collector_) return collector_->processes().snapshot();
     return std::make_shared<const table::Metadata>(
         table::Metadata{.asid = capture::node_asid({}, shared_.server.node), .host_name = shared_.server.node});
+}
+
+pxl::Tracer* CaptureComponent::tracer() const {
+    return tracepoints_.get();
 }
 
 void CaptureComponent::add_routes(http::Router& router) {

@@ -4,7 +4,7 @@
 #include "app/periodic.h"
 #include "datapath/metrics.h"
 #include "datapath/traces.h"
-#include "query/pxl/source.h"
+#include "query/pxl/tracer.h"
 #include "store/table/table_persistence.h"
 #include "store/table/table_store.h"
 #include "table/metadata.h"
@@ -15,6 +15,10 @@
 
 namespace belfry::capture {
 class Collector;
+}
+
+namespace belfry::pxtrace {
+class Registry;
 }
 
 namespace belfry::app {
@@ -28,6 +32,8 @@ class CaptureComponent final : public Component {
     /// Any thread.
     [[nodiscard]] std::vector<std::shared_ptr<const pxl::TableSource>> tables() const;
     [[nodiscard]] std::shared_ptr<const table::Metadata> metadata() const;
+    /// Null while capture is off.
+    [[nodiscard]] pxl::Tracer* tracer() const;
 
     [[nodiscard]] Status open() override;
     void add_routes(http::Router& router) override;
@@ -45,7 +51,8 @@ class CaptureComponent final : public Component {
     datapath::Traces& traces_;
     const capture::CaptureConfig& config_;
     store::TableStore store_;
-    std::unique_ptr<capture::Collector> collector_;  // null while capture is off
+    std::unique_ptr<capture::Collector> collector_;   // null while capture is off
+    std::unique_ptr<pxtrace::Registry> tracepoints_;  // null while capture is off
     std::optional<store::TablePersistence> persistence_;
     std::optional<Periodic> maintenance_;
 };

@@ -16,6 +16,7 @@ void PxlComponent::add_routes(http::Router& router) {
         .changes = uses_.catalog.changes(),
         .captured_tables = [this] { return uses_.capture.tables(); },
         .metadata = [this] { return uses_.capture.metadata(); },
+        .tracer = uses_.capture.tracer(),
         .telemetry_tables = {pixie::metrics_table(uses_.queries.source(), [this] { uses_.metrics.settle(); }),
                              pixie::logs_table(uses_.logs.source(), [this] { uses_.logs.settle(); }),
                              pixie::spans_table(uses_.traces.source(), [this] { uses_.traces.settle(); }),

@@ -135,6 +135,11 @@ bpf_program* BpfObject::find_program(const char* name) const {
     return program;
 }
 
+std::span<const bpf_insn> BpfObject::instructions(const char* program) const {
+    const bpf_program* found = find_program(program);
+    return {bpf_program__insns(found), bpf_program__insn_cnt(found)};
+}
+
 int BpfObject::map_fd(const char* name) const {
     const int fd = bpf_object__find_map_fd_by_name(object_, name);
     INVARIANT(fd >= 0, "callers name only maps of their own object");

@@ -6,10 +6,12 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
 
+struct bpf_insn;
 struct bpf_link;
 struct bpf_object;
 struct bpf_program;
@@ -82,6 +84,8 @@ class BpfObject {
     /// Runs a raw_tp program once, on the calling thread.
     [[nodiscard]] Status run(const char* program) const;
 
+    /// A program and the functions that it calls, relocated for this kernel; valid as long as this object.
+    [[nodiscard]] std::span<const bpf_insn> instructions(const char* program) const;
     /// For the functions of <bpf/bpf.h>; valid as long as this object.
     [[nodiscard]] int map_fd(const char* name) const;
     /// How often the kernel skipped a program because it was already running on that CPU.

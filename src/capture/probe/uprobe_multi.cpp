@@ -73,6 +73,8 @@ std::optional<uint64_t> function_offset_in_section(Elf* elf, Elf_Scn* section, s
     return std::nullopt;
 }
 
+}  // namespace
+
 Result<uint64_t> uprobe_file_offset(const UprobeTarget& target) {
     if (target.function.empty()) return target.offset;
     const UniqueFd file(::open(target.path.c_str(), O_RDONLY | O_CLOEXEC));
@@ -86,8 +88,6 @@ Result<uint64_t> uprobe_file_offset(const UprobeTarget& target) {
     if (!offset) return make_error(Code::not_found, "{} does not define {}", target.path, target.function);
     return *offset;
 }
-
-}  // namespace
 
 bool prepare_uprobe_multi(bpf_object* object) {
     std::vector<bpf_program*> uprobes;

@@ -12,6 +12,9 @@ namespace belfry::capture {
 /// program or the kernel is too old.
 [[nodiscard]] bool prepare_uprobe_multi(bpf_object* object);
 
+/// The offset of the target in its file. `not_found` if the file does not define the function.
+[[nodiscard]] Result<uint64_t> uprobe_file_offset(const UprobeTarget& target);
+
 /// Closing the descriptor detaches the program. `not_found` if the file does not define the function.
 [[nodiscard]] Result<UniqueFd> attach_uprobe_multi(const bpf_program* program, const UprobeTarget& target);
 

@@ -64,7 +64,11 @@ Result<uint64_t> canary_file_offset() {
 }  // namespace
 
 Status check_process_allows_uretprobes(uint32_t pid) {
-    const int fd = ::open(fmt::format("/proc/{}/exe", pid).c_str(), O_RDONLY | O_CLOEXEC);
+    return check_file_allows_uretprobes(fmt::format("/proc/{}/exe", pid));
+}
+
+Status check_file_allows_uretprobes(const std::string& path) {
+    const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
     if (fd < 0) return errno_error("open the executable", errno);
     elf_version(EV_CURRENT);
     Elf* elf = elf_begin(fd, ELF_C_READ, nullptr);

@@ -43,7 +43,7 @@ Result<Plan> compile_unoptimized(const Script& script,
     const Status status = interpret(compilation, syntax, script, error_position);
     context.release_memory(compilation.charged_bytes);
     TRY(status);
-    if (compilation.plan.outputs.empty())
+    if (compilation.plan.outputs.empty() && !compilation.has_mutations)
         return make_error(Code::invalid, "the script has no output; call px.display(df), or name a function to run");
     return std::move(compilation.plan);
 }

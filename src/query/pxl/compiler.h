@@ -25,6 +25,7 @@ struct Script {
     std::string text;
     ScriptArguments arguments;  // for the parameters that an entry point leaves open; unused ones are ignored
     std::vector<EntryPoint> entry_points;
+    bool reports_mutations = false;  // the client wants the states of the tracepoints that the script changes
 };
 
 /// Counted from 1, and always within the user's script.

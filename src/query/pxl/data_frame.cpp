@@ -294,7 +294,8 @@ Result<ScriptValue> read_table(Compilation& compilation, const CallArguments& ar
     const std::string_view name = TRY(as_string(values[0], "the table name"));
     ScanOp scan;
     std::vector<std::string_view> known;
-    for (const auto& source : compilation.environment.tables) {
+    const auto sources = compilation.environment.all_tables();
+    for (const auto& source : sources) {
         if (source->name() == name) scan.source = source;
         known.push_back(source->name());
     }

@@ -1,9 +1,11 @@
 #pragma once
 
 #include "query/pxl/source.h"
+#include "query/pxl/tracer.h"
 #include "table/metadata.h"
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -20,6 +22,17 @@ struct Environment {
     bool may_trace = false;
     bool exports_disabled = false;      // by the request, whatever the permissions
     bool arguments_restricted = false;  // command lines show only the process name
+    Tracer* tracer = nullptr;           // null without capture or the permission pxl-trace; outlives the run
+    std::function<void(const TracepointStatus&)> on_mutation;  // the script has deployed or deleted a tracepoint
+
+    /// `tables`, and the tables of the running tracepoints.
+    [[nodiscard]] std::vector<std::shared_ptr<const TableSource>> all_tables() const {
+        auto all = tables;
+        if (tracer != nullptr)
+            for (auto& source : tracer->tables())
+                all.push_back(std::move(source));
+        return all;
+    }
 };
 
 }  // namespace belfry::pxl

@@ -26,13 +26,13 @@ std::string type_list(std::span<const Type> types) {
 }
 
 Status list_tables(const Environment& environment, BatchBuilder& out) {
-    for (const auto& source : environment.tables)
+    for (const auto& source : environment.all_tables())
         out.append({source->name(), source->description()});
     return {};
 }
 
 Status list_schemas(const Environment& environment, BatchBuilder& out) {
-    for (const auto& source : environment.tables)
+    for (const auto& source : environment.all_tables())
         for (const table::Field& field : source->relation())
             out.append({source->name(), field.name, name_of(field.type), name_of(field.pattern), field.description});
     return {};
@@ -79,6 +79,17 @@ Status list_version(const Environment& environment, BatchBuilder& out) {
     return {};
 }
 
+Status list_tracepoints(const Environment& environment, BatchBuilder& out) {
+    if (environment.tracer == nullptr) return {};
+    for (const TracepointStatus& status : environment.tracer->statuses()) {
+        JsonWriter tables;
+        tables.begin_array().string(status.table);
+        out.append({status.id, status.name, status.state == TracepointState::running ? "running" : "failed",
+                    status.message, tables.end_array().text()});
+    }
+    return {};
+}
+
 Status list_nothing(const Environment& /*environment*/, BatchBuilder& /*out*/) {
     return {};
 }
@@ -111,13 +122,13 @@ std::span<const TableFunction> table_functions() {
          {{"asid", Type::int64, Semantic::asid}, {"version_string", Type::string}},
          list_version},
         {"GetTracepointStatus",
-         "The tracepoints that scripts have deployed. It is empty, because pxtrace is not supported.",
+         "The tracepoints that scripts have deployed.",
          {{"tracepoint_id", Type::uint128},
           {"name", Type::string},
           {"state", Type::string},
           {"status", Type::string},
           {"output_tables", Type::string}},
-         list_nothing},
+         list_tracepoints},
         {"_HeapGrowthStacks",
          "The heap growth profile of each node. It is empty, because Belfry does not record one.",
          {{"asid", Type::int64, Semantic::asid}, {"heap", Type::string}},

@@ -6,6 +6,7 @@
 #include "query/pxl/script_limits.h"
 #include "query/pxl/script_time.h"
 #include "query/pxl/term.h"
+#include "query/pxl/trace_module.h"
 
 namespace belfry::pxl {
 namespace {
@@ -168,12 +169,6 @@ ScriptScope* make_px(Compilation& compilation) {
     return &px;
 }
 
-Result<ScriptScope*> make_pxtrace(Compilation& compilation) {
-    if (!compilation.environment.may_trace) return make_error(Code::invalid, "pxtrace needs the permission pxl-trace");
-    return make_error(Code::invalid,
-                      "pxtrace is not supported: scripts cannot deploy tracepoints or bpftrace programs");
-}
-
 }  // namespace
 
 ScriptScope& make_root_scope(Compilation& compilation) {
@@ -185,8 +180,8 @@ ScriptScope& make_root_scope(Compilation& compilation) {
 
 Result<ScriptScope*> make_native_module(Compilation& compilation, std::string_view name) {
     if (name == "px") return make_px(compilation);
-    if (name == "pxtrace") return make_pxtrace(compilation);
-    constexpr std::string_view known[] = {"px", "pxviews"};
+    if (name == "pxtrace") return make_trace_module(compilation);
+    constexpr std::string_view known[] = {"px", "pxviews", "pxtrace"};
     return unknown_name("module", name, known);
 }
 

@@ -129,6 +129,7 @@ struct Compilation {
     const Environment& environment;
     query::Context& context;
     bool has_entry_points = false;
+    bool has_mutations = false;
     Plan plan;
     std::vector<ColumnReference> column_references;
     // Values are owned here and not by each other, so cycles do not leak and deep nesting does not recurse when it is

@@ -7,6 +7,7 @@
 #include "support/memory_logs.h"
 #include "support/memory_source.h"
 #include "support/memory_traces.h"
+#include "support/recording_tracer.h"
 #include "support/temp_dir.h"
 
 #include <doctest/doctest.h>
@@ -68,6 +69,7 @@ struct PxlFixture {
     std::shared_ptr<RequestTable> requests = std::make_shared<RequestTable>();
     std::shared_ptr<table::Metadata> metadata = std::make_shared<table::Metadata>();
     std::shared_ptr<query::MemoryPool> memory;
+    RecordingTracer tracer;
     test::MemorySource metrics;
     test::MemoryLogs logs;
     test::MemoryTraces traces;
@@ -87,6 +89,7 @@ struct PxlFixture {
             .changes = changes,
             .captured_tables = [this] { return pixie::Tables{requests}; },
             .metadata = [this] { return metadata; },
+            .tracer = &tracer,
             .telemetry_tables = {pixie::metrics_table(metrics, {}), pixie::logs_table(logs, {}),
                                  pixie::spans_table(traces, {})},
             .ingest =

@@ -66,6 +66,18 @@ TEST_CASE("pxl: the line of a gRPC compile error exists in the script") {
     CHECK(call_vizier(f, "ExecuteScript", "\x22\x01\x12").has_header("grpc-message"));
 }
 
+TEST_CASE("pxl: ExecuteScript begins with mutation_info if the request has the flag mutation") {
+    tests::PxlFixture f;
+    const std::string script = "import pxtrace\npxtrace.UpsertTracepoint('n', 't', 'p', pxtrace.kprobe(), '1m')\n";
+    const auto messages = execute(f, script, "\x28\x01");
+    REQUIRE(messages.size() == 2);
+    CHECK(field_at(messages[0], {5, 1}) == "");
+    CHECK(field_at(messages[0], {5, 2, 3}) == "n");
+    CHECK(number_at(messages[0], {5, 2}, 2) == 2);
+    CHECK(execute(f, script).size() == 1);
+    CHECK(f.tracer.specs.size() == 2);
+}
+
 TEST_CASE("pxl: HealthCheck repeats its status") {
     tests::PxlFixture f;
     const http::Response response = call_vizier(f, "HealthCheck", "");

@@ -230,9 +230,3 @@ TEST_CASE("PxL entry points take the arguments that they leave open from the scr
                              .entry_points = {{"shared", "f", {}}, {"own", "f", {{"path", "/pay"}}}}};
     CHECK(script_result(script) == "shared: status:INT64\n  200\n  404\nown: status:INT64\n  500\n");
 }
-
-TEST_CASE("PxL reports pxtrace as unsupported to users who have the permission") {
-    pxl::Environment environment = tests::pxl_environment();
-    environment.may_trace = true;
-    CHECK(script_result({.text = "import pxtrace"}, environment).starts_with("error at 1:8: pxtrace is not supported"));
-}
