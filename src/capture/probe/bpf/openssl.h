@@ -139,7 +139,8 @@ int ssl_return(struct pt_regs* registers) {
     }
     __u64 bytes = result;
     if (thread->count_address) bpf_probe_read_user(&bytes, sizeof(bytes), (void*)thread->count_address);
-    const struct ProcessKey process = announce_process();
+    const struct ProcessKey process = current_process(record_process_seen);
+    announce_process(&process);
     struct Transfer transfer = {.record = socket->record, .remaining_bytes = bytes, .part = {thread->buffer, bytes}};
     transfer.record.pid = process.pid;
     transfer.record.start_ns = process.start_ns;

@@ -38,11 +38,12 @@ static __always_inline bool mark_reported(const struct ProcessKey* process) {
     return bpf_map_update_elem(&reported, process, &present, BPF_NOEXIST) != -EEXIST;
 }
 
-/// Returns the current process, after emitting its `seen` event if that is still due.
-static __always_inline struct ProcessKey announce_process(void) {
-    const struct ProcessKey process = current_process(record_process_seen);
-    if (!bpf_map_lookup_elem(&reported, &process) && emit_process(&process)) mark_reported(&process);
-    return process;
+/// Emits the `seen` event of the current process if that is still due. False if it was dropped.
+static __always_inline bool announce_process(const struct ProcessKey* process) {
+    if (bpf_map_lookup_elem(&reported, process)) return true;
+    if (!emit_process(process)) return false;
+    mark_reported(process);
+    return true;
 }
 
 SEC("tp_btf/sched_process_exec")
@@ -61,7 +62,8 @@ int process_exit(void* context) {
     if (!in_scope()) return 0;
     struct task_struct* task = bpf_get_current_task_btf();
     if (task->signal->live.counter != 0 || (task->flags & PF_KTHREAD)) return 0;
-    struct ProcessKey process = announce_process();
+    struct ProcessKey process = current_process(record_process_seen);
+    announce_process(&process);
     process.kind = record_process_exit;
     // Threads that exit together can all see that none is left.
     if (mark_reported(&process)) emit_process(&process);

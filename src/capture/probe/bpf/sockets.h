@@ -28,6 +28,7 @@ struct Socket {
     __u64 inode;
     __u64 descriptor;  // its latest key in `descriptors`
     __u8 phase;
+    __u8 announced;  // the process in `record`
     __u8 ignored;
     __u8 carries_tls;
     __u8 has_tls_session;
@@ -113,7 +114,10 @@ static __always_inline struct Socket* use_socket(const struct SocketKey* key) {
     struct Socket* socket = bpf_map_lookup_elem(&sockets, key);
     if (!socket && add_socket(key->sock, key->inode_number)) socket = bpf_map_lookup_elem(&sockets, key);
     if (!socket) return 0;
-    const struct ProcessKey process = announce_process();
+    const struct ProcessKey process = current_process(record_process_seen);
+    if (socket->announced && socket->record.pid == process.pid && socket->record.start_ns == process.start_ns)
+        return socket;
+    socket->announced = announce_process(&process);
     socket->record.pid = process.pid;
     socket->record.start_ns = process.start_ns;
     return socket;
