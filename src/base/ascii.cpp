@@ -27,14 +27,19 @@ std::string upper(std::string_view text) {
 }
 
 bool equals_ignoring_case(std::string_view a, std::string_view b) {
-    return a.size() == b.size() &&
-           std::equal(a.begin(), a.end(), b.begin(), [](char x, char y) { return lower_letter(x) == lower_letter(y); });
+    if (a.size() != b.size()) return false;
+    for (size_t at = 0; at < a.size(); ++at)
+        if (a[at] != b[at] && lower_letter(a[at]) != lower_letter(b[at])) return false;
+    return true;
 }
 
 std::string_view trim_blanks(std::string_view text) {
-    constexpr std::string_view BLANKS = " \t";
-    text.remove_prefix(std::min(text.find_first_not_of(BLANKS), text.size()));
-    return text.substr(0, text.find_last_not_of(BLANKS) + 1);
+    const auto is_blank = [](char c) { return c == ' ' || c == '\t'; };
+    while (!text.empty() && is_blank(text.front()))
+        text.remove_prefix(1);
+    while (!text.empty() && is_blank(text.back()))
+        text.remove_suffix(1);
+    return text;
 }
 
 std::string plain_blanks(std::string_view text) {

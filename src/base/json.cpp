@@ -1,5 +1,6 @@
 #include "base/json.h"
 
+#include "base/json_plain.h"
 #include "base/number.h"
 #include "base/utf8.h"
 
@@ -41,12 +42,8 @@ void append_json_string(std::string& out, std::string_view text) {
     size_t plain = 0;  // start of the run not yet copied
     size_t i = 0;
     const auto flush = [&] { out.append(text.substr(plain, i - plain)); };
-    while (i < text.size()) {
+    while ((i += json_plain_prefix(text.substr(i))) < text.size()) {
         const auto c = static_cast<unsigned char>(text[i]);
-        if (c >= 0x20 && c < 0x80 && c != '"' && c != '\\') {
-            i++;
-            continue;
-        }
         if (c >= 0x80) {
             const size_t n = utf8_length(text.substr(i));
             if (n > 0) {

@@ -30,6 +30,8 @@ size_t utf8_prefix(std::string_view s) {
         // Eight ASCII bytes at a time: nearly all names and values are.
         while (rest.size() >= 8 && (get_le<uint64_t>(rest.data()) & 0x8080808080808080ULL) == 0)
             rest.remove_prefix(8);
+        while (!rest.empty() && static_cast<unsigned char>(rest.front()) < 0x80)
+            rest.remove_prefix(1);
         const size_t length = utf8_length(rest);
         if (length == 0) break;
         rest.remove_prefix(length);

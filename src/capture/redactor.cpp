@@ -73,6 +73,10 @@ std::string unescape(std::string_view content) {
     return out;
 }
 
+bool is_separator(char c) {
+    return std::ranges::count(JSON_SEPARATORS, c) != 0;
+}
+
 bool is_json_number(std::string_view word) {
     return word.find_first_not_of("0123456789+-.eE") == word.npos;
 }
@@ -83,13 +87,25 @@ bool is_json_literal(std::string_view word) {
     return std::any_of(std::begin(LITERALS), std::end(LITERALS), [&](auto one) { return one.starts_with(word); });
 }
 
-bool mentions_credentials(std::string_view text) {
-    return text.find("credential") != text.npos || text.find("Credential") != text.npos;
+/// The prefilter, except for the members of a JSON object that a parser has redacted, as in `{"Cookie":"[token]"}`.
+bool may_need_redaction(std::string_view text) {
+    constexpr std::string_view REDACTED_MEMBER_END = R"(":"[token]")";
+    constexpr size_t BRACKET_AT = REDACTED_MEMBER_END.find('[');
+    if (!text.starts_with(R"({")")) return ingest::may_contain_secret(text);
+    for (size_t at = text.find('[', BRACKET_AT + 1); at != text.npos; at = text.find('[', BRACKET_AT + 1)) {
+        const size_t name_end = at - BRACKET_AT;
+        if (!text.substr(name_end).starts_with(REDACTED_MEMBER_END)) break;
+        const size_t name_begin = text.rfind('"', name_end - 1);
+        if (name_begin == text.npos) break;
+        if (ingest::may_contain_secret(text.substr(0, name_begin))) return true;
+        text.remove_prefix(name_end + REDACTED_MEMBER_END.size());
+    }
+    return ingest::may_contain_secret(text);
 }
 
 /// A JSON member name that is a secret only in captured data. The CORS header Access-Control-Allow-Credentials is not.
 bool names_credentials(std::string_view name) {
-    if (!mentions_credentials(name)) return false;
+    if (name.find("redential") == name.npos) return false;
     const std::string plain = upper(name);
     return (plain.ends_with("CREDENTIAL") || plain.ends_with("CREDENTIALS")) && !plain.ends_with("ALLOW-CREDENTIALS");
 }
@@ -124,7 +140,7 @@ class Redactor::JsonPass {
             const char c = json_[at_];
             if (c == '"') {
                 read_string();
-            } else if (JSON_SEPARATORS.find(c) != JSON_SEPARATORS.npos) {
+            } else if (is_separator(c)) {
                 read_separator(c);
             } else if (!read_word()) {
                 return false;
@@ -237,7 +253,7 @@ Redactor::Redactor() {
 
 std::optional<std::string> Redactor::find_and_redact(std::string_view text, Extent extent) const {
     std::optional<std::string> out;
-    if (ingest::may_contain_secret(text) || mentions_credentials(text)) {
+    if (may_need_redaction(text)) {
         JsonPass json(*rules_, text);
         const bool is_json = (text.starts_with('{') || text.starts_with('[')) && json.run();
         out = json.take();  // also if only the beginning is JSON

@@ -5,6 +5,8 @@
 
 #include <sys/socket.h>
 
+#include <bit>
+
 namespace belfry::capture {
 namespace {
 
@@ -15,7 +17,10 @@ constexpr size_t ENDPOINTS_MAX = 10'000;
 constexpr uint64_t ROWS_MAX = 2000;  // of each family; a row has 25 to 43 series
 constexpr int64_t IDLE_MS = 600'000;
 
-std::string_view without_namespace(std::string_view name) {
+/// Without its namespace.
+std::string_view service_name_of(const table::Process* process) {
+    if (process == nullptr) return "unknown";
+    const std::string_view name = process->workload->service_name;
     return name.substr(name.find('/') + 1);
 }
 
@@ -41,15 +46,19 @@ std::string_view connection_type(Protocol protocol) {
     }
 }
 
+table::Uint128 address_key(const Endpoint& endpoint) {
+    return std::bit_cast<table::Uint128>(endpoint.address);
+}
+
 /// A Unix socket has no port. Its server is taken to be the last one that answered in the same protocol.
-std::pair<std::array<uint8_t, 16>, uint16_t> endpoint_key(const Endpoint& endpoint, Protocol protocol) {
-    if (endpoint.family == AF_UNIX) return {{0xff}, static_cast<uint16_t>(protocol)};
-    return {endpoint.address, endpoint.port};
+std::pair<table::Uint128, uint16_t> endpoint_key(const Endpoint& endpoint, Protocol protocol) {
+    if (endpoint.family == AF_UNIX) return {{.high = 0xff}, static_cast<uint16_t>(protocol)};
+    return {address_key(endpoint), endpoint.port};
 }
 
 /// The name of a server that is not captured.
 std::string external_name(const ObservedRequest& request, const ServiceMetrics::Names& names) {
-    if (!request.host.empty()) return request.host;
+    if (!request.host.empty()) return std::string(request.host);
     std::string address = address_text(request.remote);
     if (request.remote.port == 0) return address;
     if (const auto host = names.host(address)) return fmt::format("{}:{}", *host, request.remote.port);
@@ -71,17 +80,17 @@ ServiceMetrics::ServiceMetrics(std::string node, uint64_t routes_max, ingest::Me
 void ServiceMetrics::observe(const ExchangeSide& side, const Exchange& exchange) {
     if (exchange.operation.empty()) return;
     if (exchange.status_unknown) return capture_unknown_status_requests.add();
-    ObservedRequest request{side,
-                            std::string(exchange.operation),
-                            std::string(exchange.path.substr(0, TEXT_BYTES_MAX)),
-                            std::string(exchange.host.substr(0, TEXT_BYTES_MAX)),
-                            std::max<int64_t>(exchange.end_ns - exchange.start_ns, 0),
-                            exchange.failed};
     const std::lock_guard lock(mutex_);
-    if (queue_.size() < QUEUE_MAX)
-        queue_.push_back(std::move(request));
-    else
-        capture_uncounted_requests.add();
+    if (queue_->requests.size() >= QUEUE_MAX) return capture_uncounted_requests.add();
+    queue_->requests.push_back({side, queue_->keep(exchange.operation), queue_->keep(exchange.path),
+                                queue_->keep(exchange.host), std::max<int64_t>(exchange.end_ns - exchange.start_ns, 0),
+                                exchange.failed});
+}
+
+std::string_view ServiceMetrics::Queue::keep(std::string_view text) {
+    text = text.substr(0, TEXT_BYTES_MAX);
+    char* copy = static_cast<char*>(memory.allocate(text.size(), 1));
+    return {copy, text.copy(copy, text.size())};
 }
 
 ServiceMetrics::Service* ServiceMetrics::find_service(std::string_view name, int64_t now_ms) {
@@ -95,19 +104,20 @@ ServiceMetrics::Service* ServiceMetrics::find_service(std::string_view name, int
 }
 
 void ServiceMetrics::count(const Names& names, int64_t now_ms) {
-    std::vector<ObservedRequest> requests;
+    auto queued = std::make_unique<Queue>();
     {
         const std::lock_guard lock(mutex_);
-        requests.swap(queue_);
+        queued.swap(queue_);
     }
+    std::unordered_map<table::Uint128, std::string, table::Uint128Hash> service_names;
     // Servers come first, so that their clients find them.
     for (const Role role : {Role::server, Role::client}) {
-        for (const ObservedRequest& request : requests) {
+        for (const ObservedRequest& request : queued->requests) {
             if (local_addresses_.size() < ENDPOINTS_MAX && role == Role::server)
-                local_addresses_[request.local.address] = now_ms;
+                local_addresses_[address_key(request.local)] = now_ms;
             if (request.role != role) continue;
-            const auto process = names.process(request.upid);
-            const std::string_view name = process ? without_namespace(process->workload->service_name) : "unknown";
+            std::string& name = service_names[request.upid];
+            if (name.empty()) name = service_name_of(names.process(request.upid).get());
             Service* service = find_service(name, now_ms);
             if (service == nullptr) {
                 capture_uncounted_requests.add();
@@ -122,14 +132,12 @@ void ServiceMetrics::count(const Names& names, int64_t now_ms) {
     }
 }
 
-std::string ServiceMetrics::operation_of(Service& service, const ObservedRequest& request) const {
-    std::string operation = request.operation;
-    if (!request.path.empty()) {
-        service.routes.add(request.path);
-        operation += " " + service.routes.route_of(request.path);
-    }
-    if (service.operations.size() < routes_max_) service.operations.insert(operation);
-    return service.operations.contains(operation) ? operation : "";
+std::string_view ServiceMetrics::operation_of(Service& service, const ObservedRequest& request) {
+    operation_ = request.operation;
+    if (!request.path.empty()) service.routes.add_and_append_route(request.path, operation_ += ' ');
+    if (service.operations.contains(operation_)) return operation_;
+    return service.operations.size() < routes_max_ ? std::string_view(*service.operations.insert(operation_).first)
+                                                   : "";
 }
 
 trend::Row* ServiceMetrics::row_of(trend::RowTable& table, std::initializer_list<std::string_view> labels) {
@@ -149,15 +157,15 @@ void ServiceMetrics::count_served(std::string_view name,
     if (const auto key = endpoint_key(request.local, request.protocol);
         listeners_.size() < ENDPOINTS_MAX || listeners_.contains(key)) {
         Listener& listener = listeners_[key];
-        listener.service = name;
+        if (listener.service != name) listener.service = name;
         listener.active_ms = now_ms;
     }
-    const bool has_local_client = local_addresses_.contains(request.remote.address);
+    const bool has_local_client = local_addresses_.contains(address_key(request.remote));
     if (has_local_client) keep_server_duration(request, now_ms);
     if (service.instrumented_until_ms > now_ms) return;
     if (!has_local_client) count_edge({"user", name, "virtual_node", "client"}, request, request.duration_ns, now_ms);
 
-    const std::string operation = operation_of(service, request);
+    const std::string_view operation = operation_of(service, request);
     const std::string_view kind = trend::kind_label(model::SpanKind::server);
     const std::string_view status = request.failed ? "STATUS_CODE_ERROR" : "STATUS_CODE_UNSET";
     trend::Row* row = operation.empty() ? nullptr : row_of(spans_, {name, operation, kind, status, ""});
@@ -192,10 +200,11 @@ void ServiceMetrics::keep_server_duration(const ObservedRequest& request, int64_
 int64_t ServiceMetrics::take_server_duration(const ObservedRequest& call) {
     const auto served = served_.find(endpoint_key(call.local, call.protocol));
     if (served == served_.end()) return call.duration_ns;
-    const int64_t duration_ns = served->second.durations_ns.front();
-    served->second.durations_ns.pop_front();
-    --served_count_;
-    if (served->second.durations_ns.empty()) served_.erase(served);
+    const int64_t duration_ns = served->second.durations_ns[served->second.taken++];
+    if (served->second.taken == served->second.durations_ns.size()) {
+        served_count_ -= served->second.taken;
+        served_.erase(served);
+    }
     return duration_ns;
 }
 

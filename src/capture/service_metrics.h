@@ -6,20 +6,21 @@
 #include "trend/row_table.h"
 #include "trend/row_writer.h"
 
-#include <list>
+#include <deque>
 #include <map>
+#include <memory_resource>
 #include <mutex>
-#include <set>
 #include <string>
+#include <unordered_set>
 #include <vector>
 
 namespace belfry::capture {
 
 /// One side of a captured request.
 struct ObservedRequest : ExchangeSide {
-    std::string operation;
-    std::string path;
-    std::string host;
+    std::string_view operation;
+    std::string_view path;
+    std::string_view host;
     int64_t duration_ns = 0;
     bool failed = false;
 };
@@ -50,7 +51,7 @@ class ServiceMetrics {
   private:
     struct Service {
         model::RouteSet routes;
-        std::set<std::string, std::less<>> operations;  // those with series of their own
+        std::unordered_set<std::string> operations;  // those with series of their own
         int64_t active_ms = 0;
         int64_t instrumented_until_ms = 0;
     };
@@ -60,13 +61,21 @@ class ServiceMetrics {
     };
     /// The server's durations of the requests on one connection, until their client's side arrives.
     struct ServedRequests {
-        std::list<int64_t> durations_ns;
+        std::vector<int64_t> durations_ns;
+        size_t taken = 0;
         int64_t since_ms = 0;
     };
-    using Address = std::array<uint8_t, 16>;
+    struct Queue {
+        std::pmr::monotonic_buffer_resource memory;  // of the requests' text
+        std::deque<ObservedRequest> requests;
+
+        [[nodiscard]] std::string_view keep(std::string_view text);
+    };
+    using Address = table::Uint128;
 
     [[nodiscard]] Service* find_service(std::string_view name, int64_t now_ms);
-    [[nodiscard]] std::string operation_of(Service& service, const ObservedRequest& request) const;
+    /// Empty if the service has too many. Valid until the next call.
+    [[nodiscard]] std::string_view operation_of(Service& service, const ObservedRequest& request);
     void count_served(std::string_view name, Service& service, const ObservedRequest& request, int64_t now_ms);
     void count_call(std::string_view name, const ObservedRequest& request, const Names& names, int64_t now_ms);
     void count_edge(std::array<std::string_view, 4> labels,
@@ -82,7 +91,7 @@ class ServiceMetrics {
     const std::string node_;
     const uint64_t routes_max_;
     std::mutex mutex_;  // guards queue_
-    std::vector<ObservedRequest> queue_;
+    std::unique_ptr<Queue> queue_ = std::make_unique<Queue>();
 
     std::map<std::string, Service, std::less<>> services_;
     std::map<std::pair<Address, uint16_t>, Listener> listeners_;
@@ -95,6 +104,7 @@ class ServiceMetrics {
     trend::RowTable edges_;
     trend::RowWriter writer_;
     std::string key_;
+    std::string operation_;
 };
 
 }  // namespace belfry::capture

@@ -14,29 +14,36 @@ ExchangeWriter::ExchangeWriter(const CaptureConfig& config,
     if (config.redact) redactor_.emplace();
     for (const table::Schema& schema : table::schemas()) {
         const auto has = [&](std::string_view name) { return table::find_field(schema.relation, name).has_value(); };
-        layouts_.push_back({.local = has("local_addr"), .encrypted = has("encrypted"), .latency = has("latency")});
+        layouts_.push_back({.local = has("local_addr"),
+                            .encrypted = has("encrypted"),
+                            .latency = has("latency"),
+                            .last_clean = std::vector<std::string>(schema.relation.size())});
     }
 }
 
 void ExchangeWriter::emit(const Exchange& exchange) {
-    const Layout& layout = layouts_[static_cast<size_t>(exchange.table)];
+    Layout& layout = layouts_[static_cast<size_t>(exchange.table)];
     const table::Relation& relation = table::schema_of(exchange.table).relation;
     begin_row(layout, exchange.end_ns);
     const size_t first = row_.size();
     row_.insert(row_.end(), exchange.cells.begin(), exchange.cells.end());
     if (layout.latency) row_.emplace_back(std::max<int64_t>(0, exchange.end_ns - exchange.start_ns));
     INVARIANT(row_.size() == relation.size(), "a parser gives one cell per column of its protocol");
-    for (size_t column = first; column < row_.size(); ++column)
-        if (auto* text = std::get_if<std::string_view>(&row_[column]); text != nullptr && !text->empty())
-            *text = clean(*text, extent_of(relation, column));
+    Exchange redacted = exchange;
+    std::array unchecked = {&redacted.operation, &redacted.path, &redacted.host};
+    for (size_t column = first; column < row_.size(); ++column) {
+        const auto* text = std::get_if<std::string_view>(&row_[column]);
+        if (text == nullptr || text->empty() || !clean_cell(layout, relation, column)) continue;
+        for (std::string_view*& label : unchecked)  // the beginning of a cell without secrets has none
+            if (label != nullptr && label->data() == text->data() && label->size() <= text->size()) label = nullptr;
+    }
     sink_.append(exchange.table, row_);
     ++stats_.exchanges;
 
     if (!callbacks_.on_exchange) return;
-    Exchange redacted = exchange;
     redacted.cells = std::span(row_).subspan(first, exchange.cells.size());
-    for (std::string_view* text : {&redacted.operation, &redacted.path, &redacted.host})
-        *text = clean(*text);
+    for (std::string_view* label : unchecked)
+        if (label != nullptr) *label = clean(*label);
     const Conversation& conversation = layer_->conversation;
     callbacks_.on_exchange({connection_->upid, conversation.role(), conversation.protocol(),
                             connection_->local.endpoint, connection_->remote.endpoint},
@@ -53,7 +60,7 @@ void ExchangeWriter::begin_row(const Layout& layout, int64_t time_ns) {
         row_.emplace_back(std::string_view(named.address));
         row_.emplace_back(int64_t{named.endpoint.port});
     };
-    texts_.clear();
+    if (!texts_.empty()) texts_.clear();
     row_.clear();
     row_.emplace_back(time_ns);
     row_.emplace_back(connection_->upid);
@@ -70,6 +77,18 @@ Redactor::Extent ExchangeWriter::extent_of(const table::Relation& relation, size
     const bool is_partial = has_size && std::get<int64_t>(row_[column + 1]) > static_cast<int64_t>(text.size());
     const bool truncated = is_partial || text.size() >= body_bytes_max_ || has_truncation_marker(text);
     return truncated ? Redactor::Extent::truncated : Redactor::Extent::whole;
+}
+
+bool ExchangeWriter::clean_cell(Layout& layout, const table::Relation& relation, size_t column) {
+    constexpr size_t REMEMBERED_BYTES_MAX = 1024;
+    auto& text = std::get<std::string_view>(row_[column]);
+    const Redactor::Extent extent = extent_of(relation, column);
+    const bool is_whole = extent == Redactor::Extent::whole;
+    if (is_whole && text == layout.last_clean[column]) return true;
+    const std::string_view original = std::exchange(text, clean(text, extent));
+    if (text.data() != original.data()) return false;
+    if (is_whole && text.size() <= REMEMBERED_BYTES_MAX) layout.last_clean[column] = text;
+    return true;
 }
 
 std::string_view ExchangeWriter::clean(std::string_view text, Redactor::Extent extent) {

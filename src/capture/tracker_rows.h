@@ -33,15 +33,18 @@ class ExchangeWriter final : public ExchangeSink {
     }
 
   private:
-    /// Which of the common columns a table has.
+    /// Which of the common columns a table has, and what is remembered of its rows.
     struct Layout {
         bool local = false;
         bool encrypted = false;
         bool latency = false;
+        std::vector<std::string> last_clean;  // by column: the latest short text that needed no change
     };
 
     void begin_row(const Layout& layout, int64_t time_ns);
     [[nodiscard]] Redactor::Extent extent_of(const table::Relation& relation, size_t column) const;
+    /// Whether the cell of the current row was left as it is.
+    bool clean_cell(Layout& layout, const table::Relation& relation, size_t column);
     /// Valid until the next row begins.
     [[nodiscard]] std::string_view clean(std::string_view text, Redactor::Extent extent = Redactor::Extent::whole);
 

@@ -1,8 +1,8 @@
 #include "model/route.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
-#include <vector>
 
 namespace belfry::model {
 namespace {
@@ -18,41 +18,59 @@ constexpr std::string_view VARIABLE = "{}";
 
 /// Numbers, UUIDs, hashes, tokens, dates, email addresses and encoded text, but not `v2`, `s3` or `oauth2`.
 bool looks_like_id(std::string_view segment) {
-    const auto digits =
-        static_cast<size_t>(std::count_if(segment.begin(), segment.end(), [](char c) { return c >= '0' && c <= '9'; }));
-    const bool is_binary =
-        std::any_of(segment.begin(), segment.end(), [](char c) { return static_cast<unsigned char>(c) < ' '; });
-    const auto capitals = std::count_if(segment.begin(), segment.end(), [](char c) { return c >= 'A' && c <= 'Z'; });
-    const bool is_token = segment.size() >= 16 && static_cast<size_t>(capitals) * 3 >= segment.size();
-    return is_token || (digits > 0 && digits == segment.size()) || digits >= 4 ||
-           (digits >= 3 && segment.size() >= 12) || segment.size() > SEGMENT_BYTES_MAX ||
-           segment.find_first_of("@%=[{") != std::string_view::npos || is_binary;
-}
-
-std::vector<std::string_view> raw_segments(std::string_view path) {
-    path = path.substr(0, path.find_first_of("?#"));
-    if (const size_t scheme = path.find("://"); scheme != std::string_view::npos && !path.starts_with('/'))
-        path.remove_prefix(std::min(path.find('/', scheme + 3), path.size()));
-    std::vector<std::string_view> segments;
-    while (!path.empty() && segments.size() <= SEGMENTS_MAX) {
-        const size_t end = std::min(path.find('/'), path.size());
-        if (end > 0) segments.push_back(segments.size() == SEGMENTS_MAX ? "**" : path.substr(0, end));
-        path.remove_prefix(std::min(end + 1, path.size()));
+    if (segment.size() > SEGMENT_BYTES_MAX) return true;
+    size_t digits = 0;
+    size_t capitals = 0;
+    for (const char c : segment) {
+        if (c >= 'a' && c <= 'z') continue;
+        if (static_cast<unsigned char>(c) < ' ' || c == '@' || c == '%' || c == '=' || c == '[' || c == '{')
+            return true;
+        digits += c >= '0' && c <= '9';
+        capitals += c >= 'A' && c <= 'Z';
     }
-    return segments;
+    const bool is_token = segment.size() >= 16 && capitals * 3 >= segment.size();
+    return is_token || (digits > 0 && digits == segment.size()) || digits >= 4 || (digits >= 3 && segment.size() >= 12);
 }
 
-std::vector<std::string_view> template_segments(std::string_view path) {
-    std::vector<std::string_view> segments = raw_segments(path);
+/// The non-empty segments of a path or URL.
+class Segments {
+  public:
+    explicit Segments(std::string_view path) {
+        path = {path.begin(), std::ranges::find_if(path, [](char c) { return c == '?' || c == '#'; })};
+        if (const size_t scheme = path.starts_with('/') ? path.npos : path.find("://"); scheme != path.npos)
+            path.remove_prefix(std::min(path.find('/', scheme + 3), path.size()));
+        while (!path.empty() && count_ <= SEGMENTS_MAX) {
+            const auto length = static_cast<size_t>(std::ranges::find(path, '/') - path.begin());
+            if (length > 0) parts_[count_] = count_ == SEGMENTS_MAX ? "**" : path.substr(0, length);
+            count_ += length > 0;
+            path.remove_prefix(std::min(length + 1, path.size()));
+        }
+    }
+
+    [[nodiscard]] std::string_view* begin() { return parts_.data(); }
+    [[nodiscard]] std::string_view* end() { return parts_.data() + count_; }
+
+    void append_to(std::string& out) const {
+        if (count_ == 0) out += '/';
+        for (size_t index = 0; index < count_; ++index)
+            (out += '/') += parts_[index];
+    }
+
+  private:
+    std::array<std::string_view, SEGMENTS_MAX + 1> parts_;
+    size_t count_ = 0;
+};
+
+Segments template_segments(std::string_view path) {
+    Segments segments(path);
     std::replace_if(segments.begin(), segments.end(), looks_like_id, "*");
     return segments;
 }
 
-std::string join_segments(const std::vector<std::string_view>& segments) {
+std::string join_segments(const Segments& segments) {
     std::string out;
-    for (const std::string_view segment : segments)
-        out.append("/").append(segment);
-    return out.empty() ? "/" : out;
+    segments.append_to(out);
+    return out;
 }
 
 }  // namespace
@@ -62,8 +80,8 @@ std::string route_template(std::string_view path) {
 }
 
 bool matches_route(std::string_view path, std::string_view route) {
-    const auto actual = raw_segments(path);
-    const auto wanted = raw_segments(route);
+    Segments actual(path);
+    Segments wanted(route);
     return std::equal(
         actual.begin(), actual.end(), wanted.begin(), wanted.end(),
         [](std::string_view segment, std::string_view pattern) { return pattern == "*" || segment == pattern; });
@@ -98,8 +116,19 @@ void RouteSet::add(std::string_view path) {
     node->ends_route = true;
 }
 
+void RouteSet::add_and_append_route(std::string_view path, std::string& out) {
+    Segments segments = template_segments(path);
+    Node* node = &root_;
+    for (std::string_view& segment : segments) {
+        Node* const parent = std::exchange(node, &child_of(*node, segment, node == &root_));
+        if (parent->variable) segment = "*";
+    }
+    node->ends_route = true;
+    segments.append_to(out);
+}
+
 std::string RouteSet::route_of(std::string_view path) const {
-    std::vector<std::string_view> segments = template_segments(path);
+    Segments segments = template_segments(path);
     const Node* node = &root_;
     for (std::string_view& segment : segments) {
         if (node->variable) segment = "*";
@@ -125,7 +154,7 @@ std::string RouteSet::lines() const {
 void RouteSet::add_lines(std::string_view text) {
     for (size_t end = 0; (end = text.find('\n')) != std::string_view::npos; text.remove_prefix(end + 1)) {
         Node* node = &root_;
-        for (const std::string_view segment : raw_segments(text.substr(0, end)))
+        for (const std::string_view segment : Segments(text.substr(0, end)))
             node = &child_of(*node, segment.substr(0, SEGMENT_BYTES_MAX), node == &root_);
         node->ends_route = true;
     }

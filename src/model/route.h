@@ -21,6 +21,9 @@ class RouteSet {
     /// The template of the path, with `*` for the variable segments.
     [[nodiscard]] std::string route_of(std::string_view path) const;
 
+    /// `add` and `route_of` in one pass.
+    void add_and_append_route(std::string_view path, std::string& out);
+
     /// One route per line. `add_lines` restores or merges a set from it.
     [[nodiscard]] std::string lines() const;
     void add_lines(std::string_view text);

@@ -1,4 +1,5 @@
 #include "base/json.h"
+#include "base/json_plain.h"
 
 #include <doctest/doctest.h>
 
@@ -44,4 +45,18 @@ TEST_CASE("a message about JSON names place and cause, and no library") {
         CHECK(refusal(bad).find("exception") == std::string::npos);
         CHECK(refusal(bad).find("literal") == std::string::npos);
     }
+}
+
+TEST_CASE("a byte that needs an escape is found at every position of a string") {
+    for (int byte = 0; byte < 256; ++byte) {
+        const bool is_plain = byte >= 0x20 && byte < 0x80 && byte != '"' && byte != '\\';
+        for (size_t size = 1; size <= 19; ++size) {
+            for (size_t at = 0; at < size; ++at) {
+                std::string text(size, 'x');
+                text[at] = static_cast<char>(byte);
+                if (json_plain_prefix(text) != (is_plain ? size : at)) FAIL(byte, " at ", at, " of ", size);
+            }
+        }
+    }
+    CHECK(json_plain_prefix("") == 0);
 }

@@ -163,3 +163,19 @@ TEST_CASE("redactor: SQL placeholders are kept, and passwords that begin like on
     for (const char* value : {"$2b$10$abc", "$1x", "?x", "$12345", "$1)x", "$1)2", "$1:x", "$$"})
         CHECK(shared_redactor().redact(std::string("password = ") + value) == "password = [token]");
 }
+
+TEST_CASE("redactor: a member that a parser has redacted does not hide the secrets of its neighbors") {
+    const auto redact = [](std::string_view json) { return shared_redactor().redact(json); };
+    CHECK(redact(R"({"Cookie":"[token]","Accept":"*/*"})") == R"({"Cookie":"[token]","Accept":"*/*"})");
+    CHECK(redact(R"({"pwd":"a","Cookie":"[token]"})") == R"({"pwd":"[token]","Cookie":"[token]"})");
+    CHECK(redact(R"({"Cookie":"[token]","pwd":"a"})") == R"({"Cookie":"[token]","pwd":"[token]"})");
+    CHECK(redact(R"({"a":[1],"b":"[token]","credentials":"a"})") ==
+          R"({"a":[1],"b":"[token]","credentials":"[token]"})");
+}
+
+TEST_CASE("redactor: the prefilter finds a keyword at every position, also at the very end") {
+    for (const std::string_view keyword : {"key", "PWD", "Secret", "sig="})
+        for (size_t before = 0; before < 12; ++before)
+            for (size_t after = 0; after < 7; ++after)
+                CHECK(ingest::may_contain_secret(std::string(before, '.').append(keyword).append(after, '.')));
+}

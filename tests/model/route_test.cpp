@@ -53,3 +53,18 @@ TEST_CASE("random paths do not grow a route set without bound") {
     }
     CHECK(routes.lines().size() < 64'000);
 }
+
+TEST_CASE("adding a path and finding its route in one pass equals the two steps") {
+    std::mt19937 random(3);
+    RouteSet stepwise;
+    RouteSet combined;
+    for (int index = 0; index < 2000; ++index) {
+        std::string path;
+        for (uint64_t depth = random() % 4; depth > 0; --depth)
+            path += "/" + (random() % 5 == 0 ? "42" : word(random).substr(0, 1 + random() % 2));
+        stepwise.add(path);
+        std::string operation = "GET ";
+        combined.add_and_append_route(path, operation);
+        REQUIRE(operation == "GET " + stepwise.route_of(path));
+    }
+}

@@ -2,10 +2,14 @@
 
 #include "base/ascii.h"
 #include "base/json.h"
+#include "base/json_plain.h"
 #include "capture/protocol/http_grpc_body.h"
 #include "codec/decompress_stream.h"
 
 #include <algorithm>
+#include <array>
+#include <bit>
+#include <memory>
 
 namespace belfry::capture {
 namespace {
@@ -30,11 +34,23 @@ constexpr std::string_view SECRET_HEADER_SUFFIXES[] = {
     "subscription-key", "functions-key",  "-auth",           "signature",      "-jwt",
     "assertion",        "session-id",     "credentials-bin", "clickhouse-key", "honeycomb-team"};
 
+/// For the five low bits of a byte, the set of suffixes that have it `from_end` bytes before their end.
+constexpr std::array<uint32_t, 32> suffixes_by_byte(size_t from_end) {
+    static_assert(std::size(SECRET_HEADER_SUFFIXES) <= 32);
+    std::array<uint32_t, 32> sets{};
+    for (uint32_t bit = 1; const std::string_view suffix : SECRET_HEADER_SUFFIXES)
+        sets[suffix[suffix.size() - from_end] & 0x1f] |= std::exchange(bit, bit << 1);
+    return sets;
+}
+
 bool is_secret_header(std::string_view name) {
-    if (name.empty()) return false;
-    for (const std::string_view suffix : SECRET_HEADER_SUFFIXES) {
-        if ((name.back() | 0x20) != suffix.back() || name.size() < suffix.size()) continue;
-        if (equals_ignoring_case(name.substr(name.size() - suffix.size()), suffix)) return true;
+    static constexpr std::array<uint32_t, 32> BY_LAST = suffixes_by_byte(1);
+    static constexpr std::array<uint32_t, 32> BY_THIRD_LAST = suffixes_by_byte(3);
+    if (name.size() < 3) return false;
+    uint32_t candidates = BY_LAST[name.back() & 0x1f] & BY_THIRD_LAST[name[name.size() - 3] & 0x1f];
+    for (; candidates != 0; candidates &= candidates - 1) {
+        const std::string_view suffix = SECRET_HEADER_SUFFIXES[std::countr_zero(candidates)];
+        if (equals_ignoring_case(name.substr(name.size() - std::min(name.size(), suffix.size())), suffix)) return true;
     }
     return false;
 }
@@ -52,10 +68,24 @@ void append_member(std::string& object, std::string_view name, std::string_view 
     } else {
         object.back() = ',';
     }
-    append_json_string(object, name.substr(0, HEADER_NAME_BYTES_MAX));
+    name = name.substr(0, HEADER_NAME_BYTES_MAX);
+    const std::string_view kept = value.substr(0, HEADER_VALUE_BYTES_MAX);
+    if (json_plain_prefix(name) == name.size() && json_plain_prefix(kept) == value.size()) {
+        std::array<char, HEADER_NAME_BYTES_MAX + HEADER_VALUE_BYTES_MAX + sizeof R"("":""})"> member;
+        char* end = member.data();
+        const auto put = [&](std::string_view part) { end = std::copy(part.begin(), part.end(), end); };
+        put(R"(")");
+        put(name);
+        put(R"(":")");
+        put(value);
+        put(R"("})");
+        object.append(member.data(), static_cast<size_t>(end - member.data()));
+        return;
+    }
+    append_json_string(object, name);
     object += ':';
-    append_json_string(object, value.substr(0, HEADER_VALUE_BYTES_MAX));
-    if (value.size() > HEADER_VALUE_BYTES_MAX) object.insert(object.size() - 1, "...");
+    append_json_string(object, kept);
+    if (kept.size() < value.size()) object.insert(object.size() - 1, "...");
     object += '}';
 }
 
@@ -124,8 +154,8 @@ void HttpMessage::drop_payload() {
 }
 
 void HttpMessage::clear() {
-    const HttpMessage released = std::move(*this);  // assignment alone would keep the capacities
-    *this = {};
+    std::destroy_at(this);  // assignment would keep the capacities
+    std::construct_at(this);
 }
 
 void HttpMessage::decode_body(const ParserOptions& options) {

@@ -11,13 +11,13 @@
 namespace belfry::ingest {
 namespace {
 
-/// Every match of the patterns in span_rules.cpp and named_secrets.cpp contains one of these, or an `@`.
+/// Every match of the patterns of SpanRules and capture::Redactor contains one of these, or an `@`.
 constexpr std::string_view KEYWORDS[] = {
-    "authorization", "cookie",      "passw",      "passphrase",  "secret", "key",   "token",  "pwd",
-    "sig=",          "signature=",  "identified", "eyj",         "bearer", "basic", "ghp_",   "gho_",
-    "ghu_",          "ghs_",        "ghr_",       "github_pat_", "glpat-", "xox",   "akia",   "asia",
-    "aiza",          "sk-",         "k_live",     "k_test",      "bf_",    "auth ", "auth2 ", "requirepass",
-    "setuser",       "jsessionid=", "curl ",      "curl\"",      "mysql"};
+    "authorization", "cookie",      "passw",      "passphrase",  "secret", "key",       "token",  "pwd",
+    "sig=",          "signature=",  "identified", "eyj",         "bearer", "basic",     "ghp_",   "gho_",
+    "ghu_",          "ghs_",        "ghr_",       "github_pat_", "glpat-", "xox",       "akia",   "asia",
+    "aiza",          "sk-",         "k_live",     "k_test",      "bf_",    "auth ",     "auth2 ", "requirepass",
+    "setuser",       "jsessionid=", "curl ",      "curl\"",      "mysql",  "credential"};
 constexpr size_t TRIGRAM_BYTES = 3;
 constexpr size_t CARD_DIGITS_MIN = 13;
 
@@ -26,11 +26,19 @@ constexpr uint32_t trigram_of(uint32_t little_endian) {
     return (((little_endian & 0x1f1f1f) * 0x9e3779b1U) >> 19);
 }
 
-/// For each hash of three bytes, whether a keyword begins with them.
+/// For each hash of three bytes, the five bits of the byte that follows them in a keyword, or one of these.
+constexpr uint8_t NO_KEYWORD = 0;
+constexpr uint8_t ANY_BYTE = 0xff;
+constexpr uint8_t fourth_of(char c) {
+    return static_cast<uint8_t>((c & 0x1f) | 0x20);
+}
 constexpr auto TRIGRAMS = [] {
-    std::array<bool, size_t{1} << 13> table{};
-    for (const std::string_view word : KEYWORDS)
-        table[trigram_of(static_cast<uint32_t>(word[0] | word[1] << 8 | word[2] << 16))] = true;
+    std::array<uint8_t, size_t{1} << 13> table{};
+    for (const std::string_view word : KEYWORDS) {
+        uint8_t& entry = table[trigram_of(static_cast<uint32_t>(word[0] | word[1] << 8 | word[2] << 16))];
+        const uint8_t fourth = word.size() > TRIGRAM_BYTES ? fourth_of(word[TRIGRAM_BYTES]) : ANY_BYTE;
+        entry = entry == NO_KEYWORD || entry == fourth ? fourth : ANY_BYTE;
+    }
     return table;
 }();
 
@@ -42,11 +50,17 @@ bool starts_with_keyword(std::string_view text) {
 
 bool has_keyword(std::string_view text) {
     if (text.size() < TRIGRAM_BYTES) return false;
-    const size_t last = text.size() - TRIGRAM_BYTES;
-    for (size_t at = 0; at < last; ++at)
-        if (TRIGRAMS[trigram_of(get_le<uint32_t>(text.data() + at))] && starts_with_keyword(text.substr(at)))
-            return true;
-    return starts_with_keyword(text.substr(last));
+    const char* const last = text.data() + text.size() - TRIGRAM_BYTES;
+    const auto entry_at = [](const char* at) { return TRIGRAMS[trigram_of(get_le<uint32_t>(at))]; };
+    for (const char* at = text.data(); at < last; ++at) {
+        while (last - at > 4 && (entry_at(at) | entry_at(at + 1) | entry_at(at + 2) | entry_at(at + 3)) == NO_KEYWORD)
+            at += 4;
+        const uint8_t entry = entry_at(at);
+        if (entry != ANY_BYTE && entry != fourth_of(at[TRIGRAM_BYTES])) continue;
+        if (starts_with_keyword({at, last + TRIGRAM_BYTES})) return true;
+    }
+    const uint32_t end = get_le<uint16_t>(last) | uint32_t{get_le<uint8_t>(last + 2)} << 16;
+    return TRIGRAMS[trigram_of(end)] == ANY_BYTE && starts_with_keyword({last, TRIGRAM_BYTES});
 }
 
 /// A card number spans at least 13 bytes, so it is enough to examine the surroundings of every 13th.
