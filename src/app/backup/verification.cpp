@@ -44,7 +44,10 @@ Status verify_store(FileSystem& files, const std::string& directory, const Store
             continue;
         }
         if (!found) return found.error();
-        if (!found->clean()) report(file.name, found->describe());
+        if (!found->clean())
+            report(file.name, found->describe());
+        else if (found->file_bytes != file.bytes)
+            report(file.name, fmt::format("it has {} bytes, but the manifest lists {}", found->file_bytes, file.bytes));
         ++out.files;
         out.bytes += file.bytes;
     }

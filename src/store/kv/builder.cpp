@@ -221,7 +221,7 @@ Result<uint64_t> Builder::finish() {
     uint64_t size = pages * PAGE_BYTES;
     if (::ftruncate(file.get(), static_cast<off_t>(size)) != 0) return errno_error("size " + b.temporary, errno);
     const auto written = TRY(real_file_system().open(b.temporary, OpenMode::read));
-    const std::string trailer = TRY(make_trailer(*written, pages));
+    const std::string trailer = TRY(make_trailer(*written, pages, b.path));
     TRY(write_at(file.get(), trailer, size).context("write {}", b.temporary));
     size += trailer.size();
     if (::fdatasync(file.get()) != 0) return errno_error("sync " + b.temporary, errno);

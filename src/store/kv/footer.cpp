@@ -18,6 +18,10 @@ Error bad_footer() {
     return make_error(Code::damaged, "bad footer");
 }
 
+uint32_t name_crc_of(std::string_view path) {
+    return crc32c(path.substr(path.rfind('/') + 1));
+}
+
 }  // namespace
 
 Result<Footer> read_footer(std::string_view file) {
@@ -46,7 +50,13 @@ Result<Footer> read_footer(std::string_view file) {
     if (!in.varint(&out.pages) || out.pages > all_pages || out.pages + parity_pages(out.pages) != all_pages ||
         !in.bytes(all_pages * sizeof(uint32_t), &out.page_crcs))
         return bad_footer();
+    if (in.le(&crc)) out.name_crc = crc;
     return out;
+}
+
+Status check_name(std::string_view path, const Footer& footer) {
+    if (!footer.name_crc || *footer.name_crc == name_crc_of(path)) return {};
+    return make_error(Code::damaged, "it has the content of another file");
 }
 
 Status check_index_pages(std::string_view file, const Footer& footer) {
@@ -69,7 +79,7 @@ void add_to_parity(const char* page, char* parity) {
         *reinterpret_cast<Lane*>(parity + at) ^= *reinterpret_cast<const Lane*>(page + at);
 }
 
-Result<std::string> make_trailer(const File& file, uint64_t pages) {
+Result<std::string> make_trailer(const File& file, uint64_t pages, std::string_view path) {
     const uint64_t groups = parity_pages(pages);
     std::string parity(groups * PAGE_BYTES, '\0');
     std::string page_crcs;
@@ -103,6 +113,7 @@ Result<std::string> make_trailer(const File& file, uint64_t pages) {
     put_le(footer, index_crc);
     put_varint(footer, pages);
     footer += page_crcs;
+    put_le(footer, name_crc_of(path));
     std::string out = std::move(parity) + footer;
     put_le(out, narrow<uint32_t>(footer.size()));
     put_le(out, crc32c(footer));

@@ -10,7 +10,7 @@ namespace belfry::kv {
 //   page 0 .. n-1   LMDB's own pages of 4,096 bytes, whatever the machine's pages are
 //   parity          g = ceil(n / 1024) pages; parity page k is the XOR of the pages p with p % g = k
 //   footer          varint count | varint page number delta x count | u32 CRC of those pages
-//                   | varint n | u32 CRC of each page x (n + g)
+//                   | varint n | u32 CRC of each page x (n + g) | u32 CRC of the file's name
 //   tail (16 bytes) u32 footer size | u32 CRC of the footer | u64 magic "BFYKV001"
 //
 // The footer first lists all pages that are not part of a large value: LMDB's branches, leaves and meta pages, about 1 % of the

@@ -48,6 +48,7 @@ Result<std::shared_ptr<const ReadFile>> ReadFile::open(const std::string& path,
     {
         const Mapping mapping = TRY(Mapping::open(path));
         const Footer footer = TRY(read_footer(mapping.bytes()).context("{}", path));
+        TRY(check_name(path, footer).context("{}", path));
         TRY(check_index_pages(mapping.bytes(), footer).context("{}", path));
         file->file_bytes_ = mapping.bytes().size();
         if (footer.pages > 0)

@@ -36,20 +36,22 @@ Status check_pages(const std::string& path, const Footer& footer, const Pace& pa
 
 Status check_file(const std::string& path, CheckValues check_values, const Pace& pace, Findings& out) {
     const Mapping mapping = TRY(Mapping::open(path));
+    out.file_bytes = mapping.bytes().size();
     const Footer footer = TRY(read_footer(mapping.bytes()));
+    TRY(check_name(path, footer));
     if (footer.pages == 0) return check_values(path, pace, out);
     TRY(check_pages(path, footer, pace, out));
     return out.corrupt_pages.empty() ? Status() : check_index_pages(mapping.bytes(), footer);
 }
 
 // The footer follows from the pages. They are intact if they still give the stored parity.
-Result<uint64_t> repair_footer(File& file, std::string_view bytes) {
+Result<uint64_t> repair_footer(const std::string& path, File& file, std::string_view bytes) {
     if (bytes.size() < 2 * PAGE_BYTES) return uint64_t{0};
     const uint64_t last_page = std::max(get_le<uint64_t>(bytes.data() + LAST_PAGE_OFFSET),
                                         get_le<uint64_t>(bytes.data() + PAGE_BYTES + LAST_PAGE_OFFSET));
     if (last_page >= bytes.size() / PAGE_BYTES) return uint64_t{0};
     const uint64_t pages = last_page + 1;
-    const std::string trailer = TRY(make_trailer(file, pages));
+    const std::string trailer = TRY(make_trailer(file, pages, path));
     const std::string_view stored = bytes.substr(pages * PAGE_BYTES);
     const std::string_view parity = std::string_view(trailer).substr(0, parity_pages(pages) * PAGE_BYTES);
     if (!stored.starts_with(parity) || stored.size() > trailer.size()) return uint64_t{0};
@@ -91,7 +93,7 @@ Result<uint64_t> repair(const std::string& path, const Findings& found) {
     const auto file = TRY(real_file_system().open(path, OpenMode::write));
     const Result<Footer> footer = read_footer(mapping.bytes());
     const uint64_t repaired =
-        TRY(footer ? repair_pages(*file, *footer, found.corrupt_pages) : repair_footer(*file, mapping.bytes()));
+        TRY(footer ? repair_pages(*file, *footer, found.corrupt_pages) : repair_footer(path, *file, mapping.bytes()));
     if (repaired > 0) TRY(file->sync_data());
     return repaired;
 }

@@ -18,6 +18,7 @@ struct Findings {
     std::vector<uint64_t> corrupt_pages;  // without page checksums: the first page of each corrupt value
     std::string unreadable;               // why the file cannot be opened at all; empty if it can
     uint64_t repaired_pages = 0;          // by `verify_and_repair`; the footer counts as one
+    uint64_t file_bytes = 0;
 
     [[nodiscard]] bool clean() const { return corrupt_pages.empty() && unreadable.empty(); }
     [[nodiscard]] std::string describe() const;

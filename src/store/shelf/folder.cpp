@@ -1,5 +1,6 @@
 #include "store/shelf/folder.h"
 
+#include "base/file_copy.h"
 #include "base/log.h"
 
 namespace belfry::store {
@@ -22,6 +23,12 @@ Result<std::optional<std::string>> Folder::read_manifest() const {
 
 Status Folder::write_manifest(std::string_view bytes) const {
     return write_file_atomically(files_, path(Manifest::NAME), bytes);
+}
+
+Status Folder::check_size(const FileEntry& entry) const {
+    const uint64_t bytes = TRY(TRY(files_.open(path(entry.name), OpenMode::read))->size());
+    if (bytes == entry.bytes) return {};
+    return make_error(Code::damaged, "{} has {} bytes, but the manifest lists {}", path(entry.name), bytes, entry.bytes);
 }
 
 Status Folder::remove_unnamed(const std::vector<FileEntry>& named) const {
@@ -74,7 +81,7 @@ Status Folder::link_to(const std::string& directory,
                        std::string_view manifest) const {
     TRY(files_.make_dirs(directory));
     for (const FileEntry& file : files)
-        TRY(files_.link(path(file.name), directory + "/" + file.name));
+        TRY(link_or_copy(files_, path(file.name), directory + "/" + file.name));
     crash_point("snapshot.linked");
     return write_file_atomically(files_, fmt::format("{}/{}", directory, Manifest::NAME), manifest);
 }

@@ -46,6 +46,8 @@ class Folder {
     /// Durable when it returns; after a crash either the old one or this.
     [[nodiscard]] Status write_manifest(std::string_view bytes) const;
 
+    /// `damaged` if the file is not the one that the manifest describes, such as another node's file of the same name.
+    [[nodiscard]] Status check_size(const FileEntry& entry) const;
     /// Removes what was being written when the process ended, or was waiting to be removed.
     [[nodiscard]] Status remove_unnamed(const std::vector<FileEntry>& named) const;
     /// Removes files that the manifest no longer names. One that cannot be removed now is removed at the next start.

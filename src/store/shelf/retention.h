@@ -22,7 +22,11 @@ struct RetentionLimits {
     /// Newer files of a span of days overwrite items of older ones. `bytes_max` then deletes them in the order in which they
     /// were written, so that no overwritten item reappears.
     bool is_layered = false;
+    /// Files that begin later were written while the clock was ahead. `bytes_max` deletes them before current data.
+    int64_t future_from_ms = INT64_MAX;
 };
+/// Clients' clocks may be this far ahead without their data counting as future-dated.
+inline constexpr int64_t FUTURE_MARGIN_MS = 3'600'000;
 
 struct ExpiredFiles {
     std::set<std::string> names;

@@ -90,10 +90,14 @@ Status Shelf<View>::recover(View next, const OpenFile& open_file) {
     TRY(count_quarantined());
     std::set<std::string> damaged;
     for (const FileEntry& entry : next.manifest.files) {
-        Status opened = open_file(entry, next);
+        const auto open = [&]() -> Status {
+            TRY(check_size(entry));
+            return open_file(entry, next);
+        };
+        Status opened = open();
         if (!opened && opened.error().code == Code::damaged &&
             TRY(kv::verify_and_repair(path(entry.name), check_values_, nullptr)).repaired_pages > 0)
-            opened = open_file(entry, next);
+            opened = open();
         if (opened) continue;
         // what may pass, or what a newer program wrote, must not be put aside
         if (opened.error().code != Code::damaged && opened.error().code != Code::not_found) return opened;
@@ -156,6 +160,7 @@ Status Shelf<View>::quarantine_and_publish(const std::string& name, const Error&
 template <typename View>
 Status Shelf<View>::drop_expired(RetentionLimits limits, int64_t now_ms) {
     const std::shared_ptr<const View> seen = view();
+    limits.future_from_ms = clock_.now_ms() + FUTURE_MARGIN_MS;
     const ExpiredFiles expired = expired_files(seen->manifest.files, limits, now_ms);
     const auto is_expired = [&](const Loss& loss) { return loss.max_ms < now_ms - limits.keep_ms; };
     const std::vector<Loss>& losses = seen->manifest.losses;

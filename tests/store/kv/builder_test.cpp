@@ -65,8 +65,9 @@ TEST_CASE("a file is the same on machines with pages of 4, 16 and 64 KiB, and ea
     const uint64_t size = write_file(dir.file("4")).value();
     for (const long page_kib : {16L, 64L}) {
         CAPTURE(page_kib);
+        const TempDir other;
         machine_page_bytes = page_kib << 10;
-        const std::string path = dir.file(std::to_string(page_kib));
+        const std::string path = other.file("4");  // the footer covers the name
         const auto written = write_file(path);
         if (written.ok()) check_file(path);
         if (written.ok()) check_file(dir.file("4"));

@@ -1,6 +1,7 @@
 // Corrupt bytes in the files of every store: no crash, no silently wrong result, and a small loss.
 #include "base/bytes.h"
 #include "store/kv/format.h"
+#include "store/kv/verify.h"
 #include "store/shelf/subjects.h"
 #include "support/temp_dir.h"
 
@@ -253,4 +254,29 @@ TEST_CASE("an ordered scan of many streams stays within its memory limit and giv
         CHECK((scan(LIMIT_BYTES) == all));
         CHECK(peak < LIMIT_BYTES / 2);
     }
+}
+
+TEST_CASE("a file that was overwritten by another valid file is quarantined, and results warn") {
+    for (const SubjectRow& row : std::span(tests::SUBJECTS).first(REAL_STORES)) {
+        INFO(std::string(row.name));
+        Victim victim(row, 2);
+        const std::string path = victim.copy(victim.names.back());
+        std::filesystem::copy_file(victim.dir.file("good/" + victim.names[victim.names.size() - 2]), path,
+                                   std::filesystem::copy_options::overwrite_existing);
+        CHECK(kv::verify(path, nullptr, nullptr).value().unreadable == "it has the content of another file");
+        const auto opened = victim.open(victim.dir.file("bad")).value();
+        bool is_warned = false;
+        (void)victim.read(*opened, is_warned);
+        CHECK(is_warned);
+        CHECK(opened->store_status().quarantined_files == 1);
+    }
+}
+
+TEST_CASE("another node's file of the same name is quarantined") {
+    Victim victim(tests::SUBJECTS[REAL_STORES - 1], 2);
+    const Victim other(tests::SUBJECTS[REAL_STORES - 1], 20);
+    const std::string name = victim.names.front();
+    std::filesystem::copy_file(other.dir.file("good/" + name), victim.copy(name),
+                               std::filesystem::copy_options::overwrite_existing);
+    CHECK(victim.open(victim.dir.file("bad")).value()->store_status().quarantined_files == 1);
 }
