@@ -114,6 +114,21 @@ TEST_CASE("a link comes back when the other node does") {
     CHECK(eventually([&] { return one.is_linked_to(2); }));
 }
 
+TEST_CASE("a clone of a connected node is rejected with the reason until the original is gone") {
+    LinkedNode one(greeting_of(1));
+    auto two = std::make_unique<LinkedNode>(greeting_of(2));
+    one.links().set_peers({{2, two->address()}});
+    REQUIRE(eventually([&] { return one.is_linked_to(2); }));
+    Greeting cloned = greeting_of(2);
+    cloned.address = "127.0.0.1:1";
+    LinkedNode clone(cloned);
+    clone.links().set_peers({{1, one.address()}});
+    CHECK(eventually([&] { return clone.error_of(1).find("duplicate node") != std::string::npos; }));
+    CHECK(one.links().states().front().address == two->address());
+    two.reset();
+    CHECK(eventually([&] { return one.links().states().front().address.to_string() == cloned.address; }));
+}
+
 TEST_CASE("a node's DNS name is resolved again when it has moved") {
     auto two = std::make_unique<LinkedNode>(greeting_of(2));
     std::atomic<uint16_t> port = two->address().port;

@@ -7,6 +7,8 @@ namespace belfry::app {
 namespace {
 
 constexpr const char* DEFAULT_URL = "http://127.0.0.1:2353";
+// Health checks must report a frozen server soon. Queries and backups may take minutes.
+constexpr int64_t STATUS_TIMEOUT_MS = 15'000;
 
 }  // namespace
 
@@ -26,6 +28,8 @@ Result<Remote> Remote::find(const config::CommandLine& line) {
     if (url.empty()) url = DEFAULT_URL;
     if (auto parsed = http::parse_url(url); !parsed.ok()) return parsed.error();
     http::ClientOptions options{.base_url = url};
+    if (line.command == config::Command::status || line.command == config::Command::cluster_status)
+        options.read_timeout_ms = STATUS_TIMEOUT_MS;
     auto send = [options = std::move(options), key](const http::ClientRequest& request) {
         http::ClientRequest with_key = request;
         if (!key.empty()) with_key.headers.emplace_back("Authorization", "Bearer " + key);

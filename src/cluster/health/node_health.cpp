@@ -56,6 +56,8 @@ std::vector<NodeProblem> problems_of(const ClusterFacts& cluster, NodeId node) {
             out.push_back(
                 {Kind::lagging, fmt::format("has been behind the leader for {} s", health->behind_ms / 1000)});
     }
+    if (const auto facts = cluster.facts.find(node); facts != cluster.facts.end() && facts->second.disk_full)
+        out.push_back({Kind::disk_full, "has a full disk"});
     if (has_clock_skew(cluster, node))
         out.push_back({Kind::clock_skew, "has a clock that differs from the majority's"});
     const NodeHealth* own = health_in(cluster, cluster.self);

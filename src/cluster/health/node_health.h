@@ -10,7 +10,7 @@ namespace belfry::cluster {
 // Decisions that follow from the state of all nodes. None of these functions does I/O.
 
 struct NodeProblem {
-    enum class Kind { damaged, lagging, clock_skew, settings, copying };
+    enum class Kind { damaged, lagging, clock_skew, settings, copying, disk_full };
     Kind kind = Kind::damaged;
     std::string text;  // continues "node 3 ..."
 };

@@ -13,13 +13,16 @@ auto find_node(const Items& items, NodeId node) {
 }
 
 /// In words of the command and the page: what happens when this node is lost now.
-std::string_view loss_of(const RaftMember* member, size_t voters, size_t voters_there, bool is_there) {
+std::string_view loss_of(const ClusterFacts& cluster, const RaftMember* member, size_t voters) {
     if (member == nullptr) return "no impact: this node has not replicated the data yet";
     if (!member->votes) return "no impact: the other nodes have the same data";
     if (voters == 1) return "the cluster stops: no other node can take over yet";
-    const size_t majority = voters / 2 + 1;
-    if (!is_there) return "already down";
-    if (voters_there <= majority) return "writes stop until quorum is restored";
+    if (!cluster.facts.contains(member->node)) return "already down";
+    const auto can_store_writes = [&](const RaftMember& other) {
+        const auto facts = cluster.facts.find(other.node);
+        return other.votes && other.node != member->node && facts != cluster.facts.end() && !facts->second.disk_full;
+    };
+    if (2 * static_cast<size_t>(std::ranges::count_if(cluster.in_log, can_store_writes)) <= voters) return "writes stop until quorum is restored";
     return "no impact: the other nodes keep quorum";
 }
 
@@ -158,7 +161,7 @@ std::string report_nodes(const std::optional<ClusterFacts>& cluster) {
         for (const NodeProblem& problem : problems_of(all, member.node))
             out.string(problem.text);
         out.end_array();
-        out.field("if_lost", loss_of(in_log, voters, voters_there, is_there)).end_object();
+        out.field("if_lost", loss_of(all, in_log, voters)).end_object();
     }
     out.end_array().end_object();
     return out.take();

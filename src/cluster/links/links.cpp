@@ -66,6 +66,7 @@ struct Links::Impl final : LinkOwner {
     [[nodiscard]] std::string first_words(NodeId to) const;
     [[nodiscard]] Other* other_of(const Link& link);
     [[nodiscard]] Status look_at(const Greeting& greeting) const;
+    [[nodiscard]] Status check_not_duplicate(const Greeting& greeting);
     void change_state(NodeId node, const std::function<void(LinkState&)>& change);
 
     Status on_greeting(Link& link, const Greeting& greeting) override;
@@ -284,8 +285,26 @@ Status Links::Impl::look_at(const Greeting& greeting) const {
     return parts.admits ? parts.admits(greeting) : Status();
 }
 
+/// A node that has moved is admitted once the probe has closed the link to its old address.
+Status Links::Impl::check_not_duplicate(const Greeting& greeting) {
+    const auto found = others.find(greeting.node);
+    if (found == others.end() || found->second->link == nullptr || found->second->connecting) return {};
+    Link& known = *found->second->link;
+    if (known.peer().address == greeting.address) return {};
+    known.probe();
+    static LogLimiter limiter;
+    if (uint64_t suppressed = 0; limiter.allow(&suppressed))
+        log_warn("cluster", "rejected a duplicate of a connected node",
+                 {{"node", greeting.node}, {"address", greeting.address}, {"suppressed", suppressed}});
+    return make_error(Code::conflict,
+                      "duplicate node: node {} is already connected from {}. If this data directory is a clone, start "
+                      "with an empty one and --join",
+                      greeting.node, known.peer().address);
+}
+
 Status Links::Impl::on_greeting(Link& link, const Greeting& greeting) {
     TRY(look_at(greeting));
+    TRY(check_not_duplicate(greeting));
     const int64_t ahead_ms = greeting.clock_ms - parts.clock.now_ms();
     if (std::abs(ahead_ms) > CLOCK_DIFFERENCE_MS)
         log_warn("cluster", "clock skew between nodes", {{"node", greeting.node}, {"ahead_ms", ahead_ms}});

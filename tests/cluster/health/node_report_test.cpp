@@ -27,5 +27,18 @@ TEST_CASE("what a node tells of itself is read as it was written") {
     CHECK(!decode_facts(R"({"version":"1.1"})").value().disk_full);  // of a version that does not tell
 }
 
+TEST_CASE("a node with a full disk does not count toward the quorum that survives another failure") {
+    ClusterFacts all{.self = 1,
+                     .members = {{.node = 1}},
+                     .in_log = {{.node = 1}, {.node = 2}, {.node = 3}},
+                     .facts = {{1, {}}, {2, {}}, {3, {}}}};
+    CHECK(report_nodes(all).find("no impact") != std::string::npos);
+    all.facts[3].disk_full = true;
+    CHECK(report_nodes(all).find("writes stop") != std::string::npos);
+    all.members = {{.node = 3}};
+    CHECK(report_nodes(all).find("no impact") != std::string::npos);
+    CHECK(report_nodes(all).find("has a full disk") != std::string::npos);
+}
+
 }  // namespace
 }  // namespace belfry::cluster
