@@ -1,5 +1,7 @@
 #include "app/data_dir.h"
 
+#include "datapath/snapshot_files.h"
+
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -8,6 +10,9 @@
 namespace belfry::app {
 
 Result<DataDir> DataDir::hold(FileSystem& files, const std::string& path) {
+    if (files.exists(fmt::format("{}/{}", path, datapath::UNFINISHED_COPY)))
+        return make_error(Code::invalid,
+                          "a restore into {} has not finished: wait for it, or empty the directory and restore again", path);
     const bool fresh = !files.exists(path);
     TRY(files.make_dirs(path).context("create the data directory {}", path));
     if (fresh) ::chmod(path.c_str(), 0700);  // private: only the owner may read it

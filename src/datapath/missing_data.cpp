@@ -2,12 +2,33 @@
 
 #include "base/corruption.h"
 #include "base/log.h"
+#include "base/number.h"
+#include "datapath/snapshot_files.h"
+#include "store/shelf/manifest.h"
+
+#include <fmt/ranges.h>
 
 namespace belfry::datapath {
 namespace {
 
 uint64_t first_record(const Entry& row, const queue::Queue& wal) {
     return wal.begin_offset(static_cast<uint32_t>(row.topic));
+}
+
+/// The WAL may have been trimmed, and that of a restored backup skips the offsets that the stores had reached.
+bool can_replay_from(uint64_t offset, const Entry& row, const queue::Queue& wal) {
+    const auto topic = static_cast<uint32_t>(row.topic);
+    if (offset >= wal.end_offset(topic)) return true;
+    const auto records = wal.read(topic, 0, offset, 1);
+    return records.ok() && !records->empty() && records->front()->offset <= offset &&
+           !records->front()->payload.empty();
+}
+
+/// The sequence number of a finished store file; 0 for any other name.
+uint64_t seq_of(std::string_view name) {
+    if (!store::is_store_file(name)) return 0;
+    name = name.substr(name.rfind('-') + 1);
+    return parse_uint(name.substr(0, name.rfind('.'))).value_or(0);
 }
 
 bool is_journal(const Entry& row) {
@@ -20,7 +41,7 @@ bool has_essential_file(FileSystem& files, const Layout& data, const Entry& row)
     const std::string path = data.essential_file(row);
     if (!files.exists(path)) return false;
     if (is_journal(row)) {
-        const auto names = files.list(path);
+        const auto names = list_content(files, path);
         return !names.ok() || !names->empty();
     }
     if (row.kind != Entry::Kind::database) return true;
@@ -60,6 +81,29 @@ Status check_not_lost(FileSystem& files, const Layout& data, const Entry& row, c
                       "backup, or also move the WAL directory away to start without that data",
                       file, files.exists(file) ? "lost (the file is empty)" : "missing", row.holds, begin,
                       to_string(row.topic));
+}
+
+Status check_manifest_is_current(FileSystem& files, const Layout& data, const Entry& row, const queue::Queue& wal) {
+    const std::string path = data.essential_file(row);
+    const Result<std::string> bytes = read_file(files, path, store::Manifest::BYTES_MAX);
+    if (!bytes.ok()) return {};  // opening the store reports this error and the next
+    const Result<store::Manifest> manifest = store::Manifest::decode_shared(*bytes);
+    if (!manifest.ok()) return {};
+    const std::string directory = data.path_of(row);
+    std::vector<std::string> newer = TRY(files.list(directory));
+    std::erase_if(newer, [&](const std::string& name) { return seq_of(name) < manifest->next_seq; });
+    // After a crash, such a file is a flush that the WAL can repeat, or a compaction whose inputs still exist.
+    const auto is_gone = [&](const store::FileEntry& file) {
+        return !files.exists(fmt::format("{}/{}", directory, file.name)) &&
+               !files.exists(fmt::format("{}/quarantine/{}", directory, file.name));
+    };
+    if (newer.empty() ||
+        (can_replay_from(manifest->covered_offset, row, wal) && std::ranges::none_of(manifest->files, is_gone)))
+        return {};
+    return make_error(Code::damaged,
+                      "{} is outdated: it does not list {}, which may hold data that exists nowhere else. Put the "
+                      "current manifest back, restore a backup, or move those files away to start without them",
+                      path, fmt::join(newer, ", "));
 }
 
 Status check_not_behind(FileSystem& files,

@@ -1,5 +1,6 @@
 #include "datapath/snapshot_files.h"
 
+#include "base/file_copy.h"
 #include "base/hash.h"
 #include "base/number.h"
 
@@ -23,6 +24,16 @@ Status remove_content(FileSystem& files, const std::string& directory) {
         TRY(files.remove(path));
     }
     return {};
+}
+
+Status copy_content(FileSystem& files, const std::string& from, const std::string& to) {
+    TRY(files.make_dirs(to));
+    for (const std::string& name : TRY(files.list(from))) {
+        const std::string source = fmt::format("{}/{}", from, name);
+        const std::string target = fmt::format("{}/{}", to, name);
+        TRY(is_directory(source) ? copy_content(files, source, target) : copy_file(files, source, target));
+    }
+    return files.sync_dir(to);
 }
 
 }  // namespace
@@ -70,7 +81,7 @@ Status add_to_checksums(FileSystem& files, const std::string& directory, const s
 
 Result<std::vector<std::string>> files_below(FileSystem& files, const std::string& directory) {
     std::vector<std::string> out;
-    for (const std::string& name : TRY(files.list(directory))) {
+    for (const std::string& name : TRY(list_content(files, directory))) {
         const std::string path = fmt::format("{}/{}", directory, name);
         if (!is_directory(path)) {
             if (name != CHECKSUMS) out.push_back(name);
@@ -87,6 +98,28 @@ Status remove_tree(FileSystem& files, const std::string& path) {
     if (::lstat(path.c_str(), &found) != 0) return {};
     if (S_ISDIR(found.st_mode)) TRY(remove_content(files, path));
     return files.remove(path);
+}
+
+Result<std::vector<std::string>> list_content(FileSystem& files, const std::string& directory) {
+    std::vector<std::string> names = TRY(files.list(directory));
+    std::erase(names, LOST_AND_FOUND);
+    return names;
+}
+
+Status remove_entry(FileSystem& files, const std::string& path) {
+    if (!files.exists(path + "/.")) return remove_tree(files, path);
+    for (const std::string& name : TRY(list_content(files, path)))
+        TRY(remove_tree(files, fmt::format("{}/{}", path, name)));
+    if (is_directory(path) && files.remove(path).ok()) return {};
+    return files.sync_dir(path);
+}
+
+Status replace_entry(FileSystem& files, const std::string& from, const std::string& to) {
+    TRY(remove_entry(files, to).context("replace {}", to));
+    if (!files.exists(to)) return files.rename(from, to);
+    TRY(copy_content(files, from, to).context("replace {}", to));
+    TRY(files.rename(from, from + ".installed"));  // a partly removed directory must not be installed again
+    return files.sync_dir(parent_dir(from));
 }
 
 }  // namespace belfry::datapath

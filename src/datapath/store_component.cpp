@@ -33,6 +33,7 @@ std::string describe_corruption(const store::StoreStatus& status) {
 Status StoreComponent::open() {
     const Layout& data = environment_.data;
     TRY(check_not_lost(environment_.files, data, entry(), wal_));
+    TRY(check_manifest_is_current(environment_.files, data, entry(), wal_));
     base_ = TRY(open_store(data.path_of(entry())));
     TRY(mark_created(environment_.files, data, entry(), wal_, base_->covered_offset()));
     consumer_ =

@@ -1,6 +1,7 @@
 #include "journal/link_log.h"
 
 #include "base/corruption.h"
+#include "base/file_copy.h"
 #include "journal/inventory.h"
 
 namespace belfry::journal {
@@ -25,7 +26,7 @@ Status link_log(FileSystem& files, const std::string& from, const std::string& t
         std::find_if(names.rbegin(), names.rend(), [](const auto& name) { return name.ends_with(".seg"); });
     for (const std::string& name : names) {
         if (last != names.rend() && name == *last) continue;
-        TRY(files.link(from + "/" + name, to + "/" + name));
+        TRY(link_or_copy(files, from + "/" + name, to + "/" + name));
     }
     if (last != names.rend())
         TRY(write_file_atomically(files, to + "/" + *last, TRY(read_file(files, from + "/" + *last, LAST_BYTES_MAX))));

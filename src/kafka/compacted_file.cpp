@@ -1,6 +1,7 @@
 #include "kafka/compacted_file.h"
 
 #include "base/bytes.h"
+#include "base/file_copy.h"
 #include "base/hash.h"
 #include "kafka/record_batch.h"
 
@@ -22,7 +23,7 @@ Error damaged(std::string_view what) {
 Status link_compacted(FileSystem& files, const std::string& from, const std::string& to) {
     for (const std::string& name : TRY(files.list(from))) {
         if (!name.starts_with(COMPACTED_PREFIX) || name.ends_with(".tmp") || name.ends_with(".bad")) continue;
-        Status linked = files.link(from + "/" + name, to + "/" + name);
+        Status linked = link_or_copy(files, from + "/" + name, to + "/" + name);
         if (!linked.ok() && files.exists(from + "/" + name)) return linked;  // else its topic was removed meanwhile
     }
     return files.sync_dir(to);

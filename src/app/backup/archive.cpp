@@ -82,9 +82,7 @@ Result<bool> ArchiveSource::next(std::string& out) {
 // ---------------------------------------------------------------- restore one
 
 Status ArchiveTarget::begin(const TarEntry& entry) {
-    if (!checksums_.empty())
-        return make_error(Code::invalid, "{}: unexpected file after the checksum list", entry.name);
-    if (seen_.contains(entry.name)) return make_error(Code::invalid, "{}: duplicate file in the archive", entry.name);
+    if (seen_.contains(entry.name) || (entry.name == CHECKSUMS && !checksums_.empty())) return make_error(Code::invalid, "{}: duplicate file in the archive", entry.name);
     name_ = entry.name;
     current_ = {};
     if (name_ == CHECKSUMS) {
@@ -154,6 +152,8 @@ Status read_archive(std::FILE* input, ArchiveTarget& target) {
 }
 
 Status read_archive(FileSystem& files, const std::string& directory, ArchiveTarget& target) {
+    if (!files.exists(fmt::format("{}/{}", directory, CHECKSUMS)))
+        return make_error(Code::invalid, "{} is not a complete backup: the file {} is missing", directory, CHECKSUMS);
     std::vector<std::string> names = TRY(files_below(files, directory));
     names.emplace_back(CHECKSUMS);
     std::string buffer(PART_BYTES, '\0');

@@ -106,6 +106,8 @@ Status TarReader::header() {
     }
     if (zero_blocks_ > 0) return make_error(Code::invalid, "unexpected data after the end of the archive");
     const std::string_view block = block_;
+    if (block.starts_with("\x1f\x8b") || block.starts_with("\x28\xb5\x2f\xfd"))
+        return make_error(Code::invalid, "the archive is compressed with gzip or zstd: decompress it first");
     if (TRY(number(block.substr(CHECKSUM, CHECKSUM_BYTES))) != checksum(block))
         return make_error(Code::invalid, "not a tar header: checksum mismatch");
     TarEntry entry;
@@ -113,6 +115,9 @@ Status TarReader::header() {
     if (block[PREFIX] != '\0' && block.substr(MAGIC, 5) == "ustar")
         return make_error(Code::invalid, "{}: the file name is too long for a Belfry backup", entry.name);
     const char kind = block[KIND];
+    // tar adds directory entries and this prefix when it packs a backup directory.
+    if (kind == '5' && TRY(number(block.substr(SIZE, SIZE_BYTES))) == 0) return {};
+    if (entry.name.starts_with("./")) entry.name.erase(0, 2);
     if (kind != '0' && kind != '\0')
         return make_error(Code::invalid, "{}: a backup may contain only regular files", entry.name);
     if (!is_safe(entry.name))

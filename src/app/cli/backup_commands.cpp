@@ -46,33 +46,47 @@ Result<uint64_t> fetch_to_file(const Remote& remote, bool& is_stale, std::FILE* 
     return bytes;
 }
 
-/// Refuses a directory that holds something.
+/// Empty subdirectories do not count, because they may be mount points for stores.
 Status check_empty(FileSystem& files, const std::string& directory) {
-    if (!files.exists(directory) || TRY(files.list(directory)).empty()) return {};
-    return make_error(Code::invalid, "{} is not empty: choose an empty or new directory", directory);
+    for (const std::string& name : TRY(datapath::list_content(files, directory))) {
+        const auto inner = datapath::list_content(files, fmt::format("{}/{}", directory, name));
+        if (name != datapath::UNFINISHED_COPY && (!inner.ok() || !inner->empty()))
+            return make_error(Code::invalid, "{} is not empty: choose an empty or new directory", directory);
+    }
+    return {};
 }
 
-/// Fills a temporary directory and renames it to `directory` when all files are complete and correct.
+/// A server refuses to start in `directory` until `staging` is gone.
+Status move_content(FileSystem& files, const std::string& staging, const std::string& directory) {
+    ::chmod(directory.c_str(), 0700);
+    for (const std::string& name : TRY(files.list(staging)))
+        TRY(datapath::replace_entry(files, fmt::format("{}/{}", staging, name), fmt::format("{}/{}", directory, name)));
+    TRY(files.sync_dir(directory));
+    return remove_tree(files, staging);
+}
+
+/// Fills a temporary directory, and moves it into place when all files are complete and correct. An existing `directory` stays,
+/// because it may be a mount point or a symbolic link, or its parent may be read-only.
 Result<ArchiveTarget> fill(FileSystem& files,
-                           const std::string& directory,
+                           std::string directory,
                            const std::function<Status(ArchiveTarget&)>& read) {
-    TRY(check_empty(files, directory));
-    std::string clean = directory;
-    while (clean.size() > 1 && clean.ends_with('/'))
-        clean.pop_back();
-    const std::string making = clean + ".making";
+    while (directory.size() > 1 && directory.ends_with('/'))
+        directory.pop_back();
+    const bool exists = files.exists(directory);
+    if (exists) TRY(check_empty(files, directory));
+    const std::string making = exists ? fmt::format("{}/{}", directory, datapath::UNFINISHED_COPY) : directory + ".making";
     TRY(remove_tree(files, making));
     TRY(files.make_dirs(making));
     ::chmod(making.c_str(), 0700);
     ArchiveTarget target(files, making);
     Status done = read(target);
     if (done) done = target.finish();
-    if (done) done = files.rename(making, clean);  // over an empty directory, too
-    if (done) done = files.sync_dir(parent_dir(clean));
     if (!done) {
         (void)remove_tree(files, making);
         return std::move(done).error();
     }
+    TRY(exists ? move_content(files, making, directory) : files.rename(making, directory));
+    TRY(files.sync_dir(parent_dir(making)));
     return target;
 }
 
@@ -146,7 +160,7 @@ Outcome restore_command(const config::CommandLine& line, std::FILE* input) {
     FileSystem& files = real_file_system();
     auto filled = fill(files, line.data_dir, [&](ArchiveTarget& target) -> Status {
         if (line.file == "-") return read_archive(input, target);
-        if (files.exists(line.file + "/" + std::string(CHECKSUMS))) return read_archive(files, line.file, target);
+        if (files.exists(line.file + "/.")) return read_archive(files, line.file, target);
         OpenFile file(std::fopen(line.file.c_str(), "rbe"), &std::fclose);
         if (!file) return errno_error("open " + line.file, errno);
         return read_archive(file.get(), target).context("{}", line.file);

@@ -31,9 +31,10 @@ Result<Verification> verify_path(FileSystem& files, const std::string& path, std
     }
     Verification own = TRY(verify_directory(files, path));
     // A restored directory keeps its checksum list, which is outdated once a server has run on it.
-    if (!files.exists(fmt::format("{}/{}", path, CHECKSUMS)) ||
-        files.exists(datapath::Layout(path).path_of(datapath::entry::LOCK)))
-        return own;
+    const datapath::Layout data(path);
+    if (files.exists(data.path_of(datapath::entry::LOCK))) return own;
+    // Without a WAL, it can only be a backup.
+    if (!files.exists(data.path_of(datapath::entry::CHECKSUMS)) && files.exists(data.wal())) return own;
     Verification out = verify_archive(files, [&](ArchiveTarget& check) { return read_archive(files, path, check); });
     for (std::string& problem : own.problems)
         if (std::find(out.problems.begin(), out.problems.end(), problem) == out.problems.end())

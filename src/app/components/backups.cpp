@@ -1,5 +1,6 @@
 #include "app/components/backups.h"
 
+#include "base/file_copy.h"
 #include "datapath/missing_data.h"
 
 namespace belfry::app {
@@ -41,7 +42,7 @@ Status BackupComponent::copy_node_files(const std::string& directory) const {
     for (const std::string& path : paths) {
         const std::string copy = directory + path.substr(shared_.data.path().size());
         TRY(files.make_dirs(parent_dir(copy)));
-        TRY(files.link(path, copy));
+        TRY(link_or_copy(files, path, copy));
         TRY(files.sync_dir(parent_dir(copy)));
     }
     return {};

@@ -9,6 +9,7 @@ namespace belfry::cluster {
 namespace {
 
 constexpr uint64_t KEY_BYTES_MAX = 4096;
+constexpr uint64_t CLOCK_BYTES_MAX = 200;
 constexpr uint64_t CORRUPT_FILES_BYTES_MAX = 64ULL << 20;
 
 /// Rewrites the offsets that consumers keep in the WAL, so that a WAL that begins here has them too.
@@ -134,6 +135,15 @@ Result<CopyOffer> SnapshotServer::make_full_copy(std::shared_ptr<const void>& ho
     // The node's new WAL lacks the records that say how far it has read its files.
     if (Status added = add_file(snapshot, snapshot.read_marks(), server_.copy_read_marks); !added.ok())
         log_warn("cluster", "the store copy omits the file read positions; some log lines may be duplicated",
+                 {{"error", added.error().message}});
+    // A node without the clock state would trust a system clock that is ahead, and its retention would delete current data.
+    const auto copy_clock = [&](const std::string& path) -> Status {
+        const std::string state =
+            TRY(read_checksummed_file(context_.files, context_.data.clock(), CLOCK_BYTES_MAX, TextFormat::text));
+        return write_checksummed_file(context_.files, path, state, TextFormat::text);
+    };
+    if (Status added = add_file(snapshot, snapshot.clock(), copy_clock); !added.ok())
+        log_warn("cluster", "the store copy omits the clock state; the node will trust its system clock",
                  {{"error", added.error().message}});
     return CopyOffer{.name = name, .log_start = start.encode(), .token_key = key};
 }

@@ -1,5 +1,6 @@
 #include "cluster/copy/swap_stores.h"
 
+#include "base/file_copy.h"
 #include "base/log.h"
 #include "cluster/copy/damage.h"
 #include "datapath/snapshot_files.h"
@@ -22,7 +23,7 @@ bool is_replaced(const Entry& row) {
 
 /// All of a directory but the Raft files, which hold the vote.
 Status discard_content(FileSystem& files, const std::string& directory) {
-    for (const std::string& name : TRY(files.list(directory)))
+    for (const std::string& name : TRY(datapath::list_content(files, directory)))
         if (!name.starts_with("raft-")) TRY(remove_tree(files, fmt::format("{}/{}", directory, name)));
     return files.sync_dir(directory);
 }
@@ -32,7 +33,7 @@ Status discard_content(FileSystem& files, const std::string& directory) {
 bool holds_data(FileSystem& files, const datapath::Layout& data) {
     return std::ranges::any_of(datapath::ENTRIES, [&](const Entry& row) {
         if (row.kind == Entry::Kind::other || !files.exists(data.path_of(row))) return false;
-        const auto names = files.list(data.path_of(row));  // fails for a file
+        const auto names = datapath::list_content(files, data.path_of(row));  // fails for a file
         return !names.ok() || !names->empty();
     });
 }
@@ -65,9 +66,10 @@ Status swap_stores(FileSystem& files, const datapath::Layout& data) {
     for (const std::string& name : replaced) {
         const std::string from = fmt::format("{}/{}", data.incoming_copy().path(), name);
         const std::string to = fmt::format("{}/{}", data.path(), name);
-        const bool waits = files.exists(from);
-        if (waits || !copied.contains(name)) TRY(remove_tree(files, to).context("replace {}", to));
-        if (waits) TRY(files.rename(from, to));
+        if (files.exists(from))
+            TRY(datapath::replace_entry(files, from, to));
+        else if (!copied.contains(name))
+            TRY(datapath::remove_entry(files, to).context("remove {}", to));
     }
     TRY(files.sync_dir(data.path()));
     TRY(files.sync_dir(data.incoming_copy().path()));
@@ -87,7 +89,7 @@ Status make_space_for_copy(FileSystem& files, const datapath::Layout& data, cons
         const std::string path = data.path_of(row);
         const bool is_large = row.kind == Entry::Kind::wal || row.kind == Entry::Kind::store ||
                               (row.kind == Entry::Kind::topics && needed.with_topics);
-        if (!is_large || !files.exists(path)) continue;
+        if (!is_large || !files.exists(path) || !is_same_file_system(path, data.path())) continue;
         available_bytes += TRY(files.disk_usage(path));
         directories.push_back(path);
     }
@@ -115,9 +117,7 @@ Status install_repair(FileSystem& files, const datapath::Layout& data) {
         const std::string store = TRY(read_file(files, marker, LIST_BYTES_MAX));
         const std::string from = fmt::format("{}/{}", data.repair_copy().path(), store);
         if (is_replaceable_store(store) && files.exists(from)) {
-            const std::string to = fmt::format("{}/{}", data.path(), store);
-            TRY(remove_tree(files, to).context("replace {}", to));
-            TRY(files.rename(from, to));
+            TRY(datapath::replace_entry(files, from, data.file(store)));
             TRY(files.sync_dir(data.path()));
             log_info("cluster", "replaced a corrupt store with an intact copy", {{"store", store}});
         }

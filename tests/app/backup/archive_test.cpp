@@ -108,7 +108,7 @@ TEST_CASE("a damaged, cut or forged archive is refused") {
     SUBCASE("names that leave the directory, other kinds of files, a second end") {
         std::string block = tar_header({"aaaaaaaaaaaa", 0, 0}).value();
         for (const std::string_view name :
-             {"../x", "/etc/passwd", "a/../../b", "./a", "a//b", "a/", "a\\b", "a\nb", ".."}) {
+             {"../x", "/etc/passwd", "a/../../b", "./../a", "a//b", "a/", "a\\b", "a\nb", ".."}) {
             CAPTURE(name);
             std::string forgery = block;
             std::memset(forgery.data(), 0, 100);
@@ -118,7 +118,7 @@ TEST_CASE("a damaged, cut or forged archive is refused") {
             CHECK(sink.files == 0);
             CHECK_FALSE(tar_header({std::string(name), 0, 0}).ok());
         }
-        for (const char kind : {'1', '2', '3', '5', 'L', 'x'}) {
+        for (const char kind : {'1', '2', '3', '6', 'L', 'x'}) {
             std::string forgery = block;
             forgery[156] = kind;
             Nothing sink;

@@ -61,6 +61,25 @@ TEST_CASE("a whole copy takes the place of the stores, wherever the first attemp
     CHECK(steps > 15);
 }
 
+TEST_CASE("a store on a disk of its own is replaced in place, wherever the first attempt ended") {
+    bool finished = false;
+    for (uint64_t steps = 0; !finished; ++steps) {
+        CAPTURE(steps);
+        const tests::TempDir dir;
+        const tests::TempDir disk;
+        std::filesystem::create_directory_symlink(disk.path(), dir.file("metrics"));
+        write(disk.file("lost+found/1"), "kept");
+        CHECK_FALSE(holds_data(real_file_system(), Layout(dir.path())));
+        make_node(dir.path(), true);
+        tests::DyingFileSystem dying(steps);
+        finished = swap_stores(dying, Layout(dir.path())).ok();
+        REQUIRE(swap_stores(real_file_system(), Layout(dir.path())).ok());
+        CHECK(contents(dir.path()) == SWAPPED);
+        CHECK(read(disk.file("c")) == "new");
+        CHECK(read(disk.file("lost+found/1")) == "kept");
+    }
+}
+
 TEST_CASE("a copy that is not whole changes nothing") {
     const tests::TempDir dir;
     make_node(dir.path(), false);

@@ -1,0 +1,100 @@
+"""Data directories on real disks: mount points, links, outdated files, and backups that other tools have handled."""
+import os
+import shutil
+import signal
+import subprocess
+import tarfile
+import tempfile
+import time
+
+from cluster_restore_test import refused_start, restore, write
+from cluster_test import QUIET, Cluster
+from corruption_test import belfry, fill
+from harness import BINARY, Server, check
+
+
+def test_restore_keeps_an_existing_target_directory():
+    with Server(env=QUIET) as server, tempfile.TemporaryDirectory() as scratch:
+        write(server, "saved")
+        check(belfry("backup", f"{scratch}/a.tar", "--data", server.data).returncode == 0, "backup")
+        for path in ("disk/lost+found", "disk/metrics/lost+found", "disk/copy.making/logs"):
+            os.makedirs(f"{scratch}/{path}")
+        os.symlink(f"{scratch}/disk", f"{scratch}/link")
+        restored = Server("--listen", "127.0.0.1:0", env=QUIET, data=f"{scratch}/link")
+        check("has not finished" in refused_start(restored), "an interrupted restore")
+        restore(f"{scratch}/a.tar", restored)
+        check(os.path.islink(restored.data), "the link is gone")
+        os.rmdir(f"{scratch}/disk/lost+found")
+        with restored:
+            check(restored.query("saved"), "the sample is gone")
+        check(belfry("restore", f"{scratch}/a.tar", "--data", restored.data).returncode == 2, "it holds data")
+
+
+def test_verify_and_restore_agree_on_repacked_and_incomplete_backups():
+    with Server(env=QUIET) as server, tempfile.TemporaryDirectory() as scratch:
+        check(belfry("backup", f"{scratch}/saved", "--data", server.data).returncode == 0, "backup")
+        for name, mode in (("a.tar", "w"), ("a.tgz", "w:gz")):
+            with tarfile.open(f"{scratch}/{name}", mode, format=tarfile.GNU_FORMAT) as archive:
+                archive.add(f"{scratch}/saved", ".")
+        os.remove(f"{scratch}/saved/checksums")
+        for name, error in (("a.tar", ""), ("a.tgz", "decompress it"), ("saved", "not a complete backup")):
+            path = f"{scratch}/{name}"
+            for done in (belfry("verify", path), belfry("restore", path, "--data", path + ".data")):
+                check(bool(done.returncode) == bool(error) and error in done.stdout + done.stderr, done)
+
+
+def test_a_store_on_another_file_system_is_backed_up():
+    with Server(env=QUIET) as server, tempfile.TemporaryDirectory(dir="/dev/shm") as disk:
+        write(server, "saved")
+        server.stop()
+        os.symlink(shutil.move(f"{server.data}/metrics", disk), f"{server.data}/metrics")
+        server.start()
+        done = belfry("backup", f"{disk}/a.tar", "--data", server.data)
+        check(done.returncode == 0, done)
+        server.stop()
+        restored = Server(env=QUIET, data=f"{disk}/restored")
+        restore(f"{disk}/a.tar", restored)
+        with restored:
+            check(restored.query("saved"), "the sample is gone")
+
+
+def test_an_outdated_manifest_does_not_delete_newer_files():
+    with Server(env=QUIET) as server, tempfile.TemporaryDirectory() as scratch:
+        server.stop()
+        shutil.copytree(server.data, f"{scratch}/old")
+        server.start()
+        fill(server)
+        check(belfry("backup", f"{scratch}/a.tar", "--data", server.data).returncode == 0, "backup")
+        restored = Server("--listen", "127.0.0.1:0", env=QUIET, data=f"{scratch}/restored")
+        restore(f"{scratch}/a.tar", restored)
+        with restored:  # its WAL starts after the restored data
+            restored.stop()
+            for store in ("metrics", "logs", "traces"):
+                manifest = f"{restored.data}/{store}/manifest"
+                shutil.move(manifest, f"{scratch}/current")
+                shutil.copy(f"{scratch}/old/{store}/manifest", manifest)
+                check(f"{store}/manifest is outdated" in refused_start(restored), store)
+                shutil.move(f"{scratch}/current", manifest)
+            check(belfry("verify", restored.data).returncode == 0, "a file was deleted")
+
+
+def test_status_reports_a_frozen_server():
+    with Server(env=QUIET) as server:
+        server.process.send_signal(signal.SIGSTOP)
+        try:
+            done = subprocess.run([BINARY, "status", "--data", server.data], capture_output=True, timeout=60)
+        finally:
+            server.process.send_signal(signal.SIGCONT)
+        check(done.returncode == 1, done)
+
+
+def test_a_joining_node_receives_the_clock_state():
+    cluster = Cluster(3)
+    first, second, _ = cluster.nodes
+    os.makedirs(first.data, exist_ok=True)
+    with open(f"{first.data}/clock", "w") as file:
+        file.write(f"{int(time.time() - 30 * 86400) * 1000} 0 0 0\n")  # the system clock has jumped by 30 days
+    with cluster:
+        with open(f"{second.data}/clock") as file:
+            settled_ms = int(file.read().split()[0])
+        check(settled_ms < (time.time() - 29 * 86400) * 1000, "the new node trusts the system clock")
