@@ -41,20 +41,4 @@ class Patience {
     bool stopping_ = false;
 };
 
-/// Writes metrics with patience.
-class PatientSink {
-  public:
-    explicit PatientSink(MetricSink sink, int64_t patience_ms = Patience::PATIENCE_MS)
-        : sink_(std::move(sink)), patience_(patience_ms) {}
-
-    [[nodiscard]] Result<WriteOutcome> write(const WireBatch& batch) {
-        return patience_.insist([&] { return sink_(batch); });
-    }
-    void stop() { patience_.stop(); }
-
-  private:
-    const MetricSink sink_;
-    Patience patience_;
-};
-
 }  // namespace belfry::ingest

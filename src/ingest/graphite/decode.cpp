@@ -7,6 +7,7 @@ namespace {
 
 constexpr std::string_view BLANKS = " \t";
 constexpr double SECONDS_MAX = 1e12;  // as milliseconds they still are exact
+constexpr double MILLISECONDS_MAX = 1e13;  // a timestamp between the two is in milliseconds
 
 std::string_view take_word(std::string_view& rest) {
     rest.remove_prefix(std::min(rest.find_first_not_of(BLANKS), rest.size()));
@@ -32,8 +33,7 @@ std::string shown(std::string_view text) {
 
 std::optional<int64_t> decode_time_word(std::string_view word, int64_t now_ms) {
     if (word.empty() || word == "N" || word == "-1") return now_ms;
-    if (const std::optional<int64_t> whole = parse_int(word))
-        return *whole >= 0 && *whole < static_cast<int64_t>(SECONDS_MAX) ? std::optional(*whole * 1'000) : std::nullopt;
+    if (const std::optional<int64_t> whole = parse_int(word)) return decode_time(static_cast<double>(*whole), now_ms);
     const std::optional<double> seconds = decode_value(word);
     return seconds ? decode_time(*seconds, now_ms) : std::nullopt;
 }
@@ -48,6 +48,7 @@ std::optional<double> decode_value(std::string_view text) {
 
 std::optional<int64_t> decode_time(double seconds, int64_t now_ms) {
     if (seconds == -1) return now_ms;
+    if (seconds >= SECONDS_MAX && seconds < MILLISECONDS_MAX) return std::llround(seconds);
     if (!(seconds >= 0 && seconds < SECONDS_MAX)) return std::nullopt;
     return std::llround(seconds * 1'000);
 }

@@ -41,6 +41,7 @@ void GraphiteReceiver::run() {
     while (true) {
         const bool closed = intake_->closed();  // before the look: nothing comes behind it
         std::optional<SocketIntake::Chunk> chunk = intake_->next(WAIT_MS);
+        sink_.retry_deferred(!chunk && closed);
         if (!chunk && closed) return;
         // one record of the log holds what has come meanwhile
         for (; chunk; chunk = intake_->next(0)) {

@@ -1,9 +1,9 @@
 #pragma once
 
 #include "base/clock.h"
+#include "ingest/deferring_sink.h"
 #include "ingest/graphite/graphite_config.h"
 #include "ingest/graphite/map.h"
-#include "ingest/patient_sink.h"
 #include "ingest/socket_intake.h"
 
 #include <memory>
@@ -41,7 +41,7 @@ class GraphiteReceiver {
 
   private:
     GraphiteReceiver(Clock& clock, const GraphiteConfig& config, MetricSink sink, ReceiverStats& stats)
-        : clock_(clock), sink_(std::move(sink), WAITS), stats_(stats), mapper_(config.sockets.message_bytes_max) {}
+        : clock_(clock), sink_(clock, std::move(sink), stats, WAITS), stats_(stats), mapper_(config.sockets.message_bytes_max) {}
     void run();
     void add(SocketIntake::Chunk chunk);
     void write();
@@ -52,7 +52,7 @@ class GraphiteReceiver {
     };
 
     Clock& clock_;  // outlives this
-    PatientSink sink_;
+    DeferringSink sink_;
     ReceiverStats& stats_;  // outlives this
     std::unique_ptr<SocketIntake> intake_;
     std::optional<net::Address> lines_tcp_;

@@ -1,5 +1,8 @@
 #include "ingest/graphite/map.h"
 
+#include "base/text.h"
+#include "base/utf8.h"
+
 namespace belfry::ingest::graphite {
 
 void PointMapper::clear(WireBatch& batch) {
@@ -11,7 +14,11 @@ void PointMapper::clear(WireBatch& batch) {
 }
 
 void PointMapper::add(const Point& point, WireBatch& batch) {
-    batch.add_series(point.series);
+    std::string_view series = point.series;
+    if (!is_utf8(series))
+        if (Result<std::string> repaired = decode_text(std::string(series), "", OddBytes::keep); repaired.ok())
+            series = paths_.emplace_back(*std::move(repaired));
+    batch.add_series(series);
     batch.add_sample(point.time_ms, point.value);
 }
 

@@ -42,13 +42,13 @@ bool take_sized(std::string_view& rest, size_t size_bytes, std::string_view& byt
     return take_number(rest, size_bytes, size) && take(rest, size, bytes);
 }
 
-// Two's complement, little-endian, at most eight bytes.
+// Two's complement, little-endian, of any length. Python's integers are unbounded; large ones lose their last digits.
 double signed_number(std::string_view raw) {
-    if (raw.empty()) return 0;
-    uint64_t number = static_cast<uint8_t>(raw.back()) & 0x80 ? ~uint64_t{0} : 0;
+    const bool negative = !raw.empty() && (static_cast<uint8_t>(raw.back()) & 0x80) != 0;
+    double magnitude = 0;
     for (size_t i = raw.size(); i > 0; i--)
-        number = number << 8 | static_cast<uint8_t>(raw[i - 1]);
-    return static_cast<double>(static_cast<int64_t>(number));
+        magnitude = magnitude * 256 + (static_cast<uint8_t>(raw[i - 1]) ^ (negative ? 0xff : 0));
+    return negative ? -magnitude - 1 : magnitude;
 }
 
 std::optional<uint32_t> hex(std::string_view digits) {
@@ -126,9 +126,10 @@ Status Pickle::decimal(std::string_view word, bool booleans) {
     if (booleans && (word == "01" || word == "00"))
         return push({.kind = Kind::boolean, .number = word == "01" ? 1.0 : 0.0});
     if (word.ends_with('L')) word.remove_suffix(1);
-    const std::optional<int64_t> number = parse_int(word);
-    if (!number) return make_error(Code::invalid, "{:?} is not a 64-bit integer", word.substr(0, 40));
-    return push_number(static_cast<double>(*number));
+    const bool is_integer = word.find_first_not_of("+-0123456789") == std::string_view::npos;
+    const std::optional<double> number = is_integer ? parse_double(word) : std::nullopt;
+    if (!number) return make_error(Code::invalid, "{:?} is not an integer", word.substr(0, 40));
+    return push_number(*number);
 }
 
 // 'text' or "text" as Python prints it.
@@ -228,8 +229,6 @@ Status Pickle::run(std::string_view rest) {
             case 0x8a:  // LONG1
             case 0x8b:  // LONG4
                 if (!take_sized(rest, opcode == 0x8a ? 1 : 4, bytes)) return cut();
-                if (bytes.size() > INTEGER_BYTES_MAX)
-                    return make_error(Code::invalid, "integer has {} bytes, limit {}", bytes.size(), INTEGER_BYTES_MAX);
                 TRY(push_number(signed_number(bytes)));
                 break;
             case 'F': {  // FLOAT

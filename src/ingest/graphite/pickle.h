@@ -31,7 +31,6 @@ class Pickle {
     [[nodiscard]] const std::vector<Index>& items(Index value) const { return sequences_[values_[value].sequence]; }
 
     static constexpr size_t STACK_MAX = 100'000;  // values and marks that are not yet in a sequence
-    static constexpr size_t INTEGER_BYTES_MAX = 8;
 
   private:
     struct Value {

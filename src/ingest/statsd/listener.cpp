@@ -1,5 +1,7 @@
 #include "ingest/statsd/listener.h"
 
+#include "base/text.h"
+#include "base/utf8.h"
 #include "ingest/http_answer.h"
 
 #include <unistd.h>
@@ -19,7 +21,7 @@ StatsdConfig with_hostname(StatsdConfig config) {
 StatsdReceiver::StatsdReceiver(Clock& clock, const StatsdConfig& config, MetricSink sink, ReceiverStats& stats)
     : clock_(clock),
       config_(config),
-      sink_(std::move(sink)),
+      sink_(clock, std::move(sink), stats),
       stats_(stats),
       dialect_(config.dialect == "monasca" ? Dialect::monasca : Dialect::mixed),
       aggregator_(with_hostname(config), clock.now_ms()) {}
@@ -66,7 +68,10 @@ void StatsdReceiver::run() {
             next_flush_ms = interval_end();
             flush(next_flush_ms - config_.flush_ms);
         }
-        if (!chunk && closed) return flush(clock_.now_ms());
+        const bool is_closing = !chunk && closed;
+        if (is_closing) flush(clock_.now_ms());
+        sink_.retry_deferred(is_closing);
+        if (is_closing) return;
     }
 }
 
@@ -94,6 +99,8 @@ uint64_t StatsdReceiver::take_line(std::string_view line, int64_t now_ms) {
                        line);
         return 0;
     }
+    const Result<std::string> repaired = is_utf8(line) ? std::string() : decode_text(std::string(line), "", OddBytes::keep);
+    if (repaired.ok() && !repaired->empty()) line = *repaired;
     if (other_of(line) == Other::event) {
         stats_.refused("event_not_stored", 1, "events are accepted but not stored", line);
         return 0;

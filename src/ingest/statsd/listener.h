@@ -1,7 +1,7 @@
 #pragma once
 
 #include "base/clock.h"
-#include "ingest/patient_sink.h"
+#include "ingest/deferring_sink.h"
 #include "ingest/socket_intake.h"
 #include "ingest/statsd/map.h"
 #include "ingest/statsd/statsd_config.h"
@@ -48,7 +48,7 @@ class StatsdReceiver {
 
     Clock& clock_;  // outlives this
     const StatsdConfig config_;
-    PatientSink sink_;
+    DeferringSink sink_;
     ReceiverStats& stats_;  // outlives this
     std::unique_ptr<SocketIntake> intake_;
     std::optional<net::Address> udp_;

@@ -193,15 +193,15 @@ TEST_CASE("a busy port is told, the others are open") {
 
 TEST_CASE("a full queue is asked again, then what it refuses is counted") {
     int calls = 0;
-    ingest::PatientSink sink(
-        [&](const ingest::WireBatch&) -> Result<ingest::WriteOutcome> {
+    Fixture f;
+    ingest::DeferringSink sink(
+ f.clock,        [&](const ingest::WireBatch&) -> Result<ingest::WriteOutcome> {
             if (++calls < 3) return make_error(Code::try_again, "full");
             return ingest::WriteOutcome{};
         },
-        100);
+        f.stats, 100);
     CHECK(sink.write({}).ok());
     CHECK(calls == 3);
-    Fixture f;
     f.recorder.error = make_error(Code::invalid, "no");
     f.open();
     tests::RawClient tcp(f.receiver->lines_tcp()->port);
@@ -211,4 +211,46 @@ TEST_CASE("a full queue is asked again, then what it refuses is counted") {
     f.receiver->start();
     f.receiver->stop();
     CHECK(f.refused("invalid") == 1);
+}
+
+TEST_CASE("a batch from the future is retried in the background, and stored once the clock is set or rejected in the end") {
+    for (const bool is_clock_set : {true, false}) {
+        CAPTURE(is_clock_set);
+        Fixture f;
+        int64_t limit_ms = NOW_MS;
+        ingest::DeferringSink sink(
+            f.clock,
+            [&](const ingest::WireBatch& batch) -> Result<ingest::WriteOutcome> {
+                if (batch.samples.at(0).time_ms <= limit_ms) return f.recorder.sink()(batch);
+                return make_error(Code::try_again, "the server's clock appears to be 60 s behind");
+            },
+            f.stats, INT64_MAX);
+        for (std::string line : {"ahead 1 1795399999", "other 1"}) {
+            ingest::graphite::PointMapper mapper;
+            ingest::WireBatch batch;
+            mapper.clear(batch);
+            mapper.add_lines(line, NOW_MS, batch);
+            CHECK(sink.write(batch).ok());
+            line.assign(line.size(), '?');
+        }
+        sink.retry_deferred(false);
+        CHECK(f.recorder.rows.size() == 1);
+        CHECK(f.refused("too_far_ahead") == 0);
+        if (is_clock_set) limit_ms = INT64_MAX;
+        f.clock.advance_ms(ingest::DeferringSink::DEFER_MS);
+        sink.retry_deferred(false);
+        sink.retry_deferred(true);
+        CHECK(f.recorder.rows.back().series == (is_clock_set ? "ahead" : "other"));
+        CHECK(f.refused("too_far_ahead") == (is_clock_set ? 0 : 1));
+    }
+}
+
+TEST_CASE("a Latin-1 path and a timestamp in milliseconds are repaired") {
+    ingest::graphite::PointMapper mapper;
+    ingest::WireBatch batch;
+    mapper.clear(batch);
+    mapper.add_lines("caf\xe9 1 1795348800250", 5, batch);
+    REQUIRE(batch.samples.size() == 1);
+    CHECK(batch.series[0].wire == "café");
+    CHECK(batch.samples[0].time_ms == NOW_MS + 250);
 }

@@ -88,7 +88,6 @@ TEST_CASE("hostile pickles are refused and counted") {
                                      "g1\n."s,
                                      "h\1."s,
                                      "q\1."s,
-                                     "\x8a\tzzzzzzzzz."s,
                                      "\x80\t."s,
                                      "\x85."s,
                                      "0."s,
@@ -113,4 +112,15 @@ TEST_CASE("bad points of a good pickle are left out alone") {
     CHECK(read.batch.series[0].wire == "a");
     CHECK(read.batch.samples[0].time_ms == 1'000);
     CHECK(read.mapper.bad().count == 3);
+}
+
+TEST_CASE("an integer beyond 64 bits does not cost the pickle") {
+    const std::string zeros(8, '\0');
+    for (const auto& [integer, value] : {std::pair<std::string, double>("\x8a\t" + zeros + "\x01", 0x1p64),
+                                         {"\x8a\t" + zeros + "\xff", -0x1p64},
+                                         {"L18446744073709551616L\n", 0x1p64}}) {
+        const Read read("]Va\nK\x01" + integer + "\x86\x86" + "a.");
+        REQUIRE(read.batch.samples.size() == 1);
+        CHECK(read.batch.samples[0].value == value);
+    }
 }

@@ -68,3 +68,19 @@ TEST_CASE("an interval ends by the clock") {
     CHECK(f.recorder.rows[1].time_ms == 1'795'348'810'000);
     CHECK(f.recorder.rows.back().value == 2);
 }
+
+TEST_CASE("a gauge from the future does not block other metrics, and Latin-1 is repaired") {
+    Fixture f;
+    const auto sink = [&](const ingest::WireBatch& batch) -> Result<ingest::WriteOutcome> {
+        if (batch.samples.at(0).time_ms <= f.clock.now_ms()) return f.recorder.sink()(batch);
+        return make_error(Code::try_again, "the server's clock appears to be 60 s behind");
+    };
+    f.receiver = ingest::statsd::StatsdReceiver::open(f.clock, {.listen = "127.0.0.1:0"}, sink, f.stats).value();
+    f.receiver->start();
+    CHECK(tests::DatagramSender(*f.receiver->udp()).send("ahead:1|g|T1795399999\nfuel:2|g|#shop:caf\xe9"));
+    CHECK(tests::eventually([&] { return f.stats.snapshot().records_total == 2; }));
+    f.receiver->stop();
+    REQUIRE(f.recorder.rows.size() == 1);
+    CHECK(f.recorder.rows[0].series == R"(fuel{shop="café"})");
+    CHECK(f.refused("too_far_ahead") == 1);
+}
