@@ -40,6 +40,11 @@ bool same_name(std::string_view sent, std::string_view camel) {
     return at == camel.size();
 }
 
+/// Whether a null in a list of this field stands for nothing, rather than for a value.
+bool is_record(const JsonField& field) {
+    return field.message != nullptr && field.message->bad_value != JsonMessage::BadValue::as_text;
+}
+
 /// Reads JSON once, from left to right, and writes protobuf.
 class Transcoder {
   public:
@@ -69,6 +74,7 @@ class Transcoder {
         while (at_ != end_ && (*at_ == ' ' || *at_ == '\n' || *at_ == '\t' || *at_ == '\r'))
             ++at_;
     }
+    [[nodiscard]] bool next_is(char c) const { return at_ != end_ && *at_ == c; }
     bool take(char c) {
         skip_blanks();
         if (at_ == end_ || *at_ != c) return false;
@@ -117,7 +123,10 @@ class Transcoder {
             if (literal("null")) return true;
             path_.push_back(field->name);
             const auto one = [&] { return value_or_repair(*field, message.bad_value, depth + 1); };
-            const bool good = field->repeated ? items(depth + 1, one) : field->map ? entries(*field, depth + 1) : one();
+            const auto item = [&] { return (is_record(*field) && literal("null")) || one(); };
+            // Where bad values are repaired, a value in place of a list counts as its only item.
+            const bool is_list = field->repeated && (message.bad_value == JsonMessage::BadValue::fail || next_is('['));
+            const bool good = is_list ? items(depth + 1, item) : field->map ? entries(*field, depth + 1) : one();
             if (good) path_.pop_back();
             return good;
         });
@@ -134,10 +143,26 @@ class Transcoder {
         out_.resize(out_size);
         path_.resize(path_size);
         problem_.clear();
-        if (bad_value == JsonMessage::BadValue::as_text) {
-            put_tag(out_, 1, BYTES);
-            put_sized(out_, *begin == '"' ? std::string_view(scratch_) : std::string_view(begin, at_));
+        if (bad_value == JsonMessage::BadValue::as_text) put_skipped(begin);
+        if (bad_value == JsonMessage::BadValue::empty && field.message != nullptr) {
+            put_tag(out_, field.number, BYTES);
+            put_sized(out_, "");
         }
+        return true;
+    }
+
+    /// Writes the value that was skipped from `begin` as a string in field 1.
+    void put_skipped(const char* begin) {
+        put_tag(out_, 1, BYTES);
+        put_sized(out_, *begin == '"' ? std::string_view(scratch_) : std::string_view(begin, at_));
+    }
+
+    /// A message that takes bad values as text also takes a bare value in its own place: `"body": "text"`.
+    bool object_or_text(const JsonMessage& message, int depth) {
+        if (message.bad_value != JsonMessage::BadValue::as_text || next_is('{')) return object(message, depth);
+        const char* const begin = at_;
+        if (!skip_value(depth)) return false;
+        put_skipped(begin);
         return true;
     }
 
@@ -180,7 +205,7 @@ class Transcoder {
                 put_tag(out_, field.number, BYTES);
                 const size_t at = out_.size();
                 out_.append(LENGTH_BYTES, '\0');
-                if (!object(*field.message, depth)) return false;
+                if (!object_or_text(*field.message, depth)) return false;
                 set_length(out_, at);
                 return true;
             }

@@ -43,6 +43,7 @@ struct JsonMessage {
         fail,     // the whole document is invalid
         omit,     // it counts as missing
         as_text,  // field 1 gets it as a string
+        empty,  // a message becomes an empty one, which its reader rejects and counts; anything else counts as missing
     };
     std::span<const JsonField> fields;
     BadValue bad_value = BadValue::fail;

@@ -43,7 +43,7 @@ constexpr JsonField EXEMPLAR_FIELDS[] = {
     {"spanId", 4, Type::hex},           {"traceId", 5, Type::hex},
     {"asInt", 6, Type::fixed64},        {"filteredAttributes", 7, Type::message, &KEY_VALUE, {}, true},
 };
-constexpr JsonMessage EXEMPLAR{EXEMPLAR_FIELDS};
+constexpr JsonMessage EXEMPLAR{EXEMPLAR_FIELDS, BadValue::omit};
 
 constexpr JsonField exemplars(uint32_t number) {
     return {"exemplars", number, Type::message, &EXEMPLAR, {}, true};
@@ -119,15 +119,15 @@ constexpr JsonField points(const JsonMessage& of) {
 constexpr JsonField TEMPORALITY{"aggregationTemporality", 2, Type::enumeration, nullptr, TEMPORALITIES};
 
 constexpr JsonField GAUGE_FIELDS[] = {points(NUMBER_POINT)};
-constexpr JsonMessage GAUGE{GAUGE_FIELDS};
+constexpr JsonMessage GAUGE{GAUGE_FIELDS, BadValue::empty};
 constexpr JsonField SUM_FIELDS[] = {points(NUMBER_POINT), TEMPORALITY, {"isMonotonic", 3, Type::boolean}};
-constexpr JsonMessage SUM{SUM_FIELDS};
+constexpr JsonMessage SUM{SUM_FIELDS, BadValue::empty};
 constexpr JsonField HISTOGRAM_FIELDS[] = {points(HISTOGRAM_POINT), TEMPORALITY};
-constexpr JsonMessage HISTOGRAM{HISTOGRAM_FIELDS};
+constexpr JsonMessage HISTOGRAM{HISTOGRAM_FIELDS, BadValue::empty};
 constexpr JsonField EXPONENTIAL_FIELDS[] = {points(EXPONENTIAL_POINT), TEMPORALITY};
-constexpr JsonMessage EXPONENTIAL{EXPONENTIAL_FIELDS};
+constexpr JsonMessage EXPONENTIAL{EXPONENTIAL_FIELDS, BadValue::empty};
 constexpr JsonField SUMMARY_FIELDS[] = {points(SUMMARY_POINT)};
-constexpr JsonMessage SUMMARY{SUMMARY_FIELDS};
+constexpr JsonMessage SUMMARY{SUMMARY_FIELDS, BadValue::empty};
 
 constexpr JsonField METRIC_FIELDS[] = {
     {"name", 1, Type::text},

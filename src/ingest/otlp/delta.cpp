@@ -3,12 +3,14 @@
 #include "codec/protobuf.h"
 #include "ingest/otlp/stats.h"
 
+#include <bit>
 #include <random>
 
 namespace belfry::ingest::otlp {
 namespace {
 
 constexpr int64_t SWEEP_MS = 60'000;
+constexpr int64_t SHIFT_AHEAD_MS_MAX = 60'000;
 
 uint64_t random_seed() {
     std::random_device source;
@@ -52,10 +54,22 @@ void DeltaStreams::forget_idle(int64_t now_ms) {
     delta_streams_now.set(static_cast<double>(streams_.size()));
 }
 
-DeltaVerdict DeltaStreams::Transaction::begin(const Hash128& key, const Point& point, Stream** stream, Sum* sum) {
+void DeltaStreams::remember(const RecentPoint& point) {
+    if (!fingerprints_.insert(point.fingerprint).second) return;
+    recent_.push_back(point);
+    if (recent_.size() <= RECENT_POINTS_MAX) return;
+    forgotten_ms_ = std::max(forgotten_ms_, recent_.front().time_ms);
+    fingerprints_.erase(recent_.front().fingerprint);
+    recent_.pop_front();
+}
+
+DeltaVerdict DeltaStreams::Transaction::begin(const Hash128& key, const Point& point, double value, Stream** stream, Sum* sum) {
     const std::lock_guard lock(streams_.mutex_);
     const int64_t now_ms = streams_.clock_.now_ms();
     if (now_ms >= streams_.next_sweep_ms_) streams_.forget_idle(now_ms);
+    const uint64_t identity[] = {key.low, key.high, source_, point.start_ns, point.time_ns, std::bit_cast<uint64_t>(value)};
+    const uint64_t fingerprint = hash64({reinterpret_cast<const char*>(identity), sizeof identity});
+    if (streams_.fingerprints_.contains(fingerprint)) return DeltaVerdict::repeated;
     auto at = streams_.streams_.find(key);
     if (at == streams_.streams_.end()) {
         if (streams_.streams_.size() >= streams_.streams_max_) return DeltaVerdict::full;
@@ -71,18 +85,25 @@ DeltaVerdict DeltaStreams::Transaction::begin(const Hash128& key, const Point& p
     }
     s.seen_ms = now_ms;
     State& p = s.pending;
-    const bool first = p.last_ns == 0;
-    if (!first && (point.time_ns <= p.last_ns || (point.start_ns != 0 && point.start_ns < p.start_ns)))
+    const int64_t limit_ms = now_ms + AHEAD_MS_MAX;
+    if (p.last_ms > limit_ms && point.time_ms() <= limit_ms) p = {};
+    const bool first = p.last_ms == 0;
+    const bool is_late = !first && point.time_ms() <= p.last_ms;
+    if (is_late && point.time_ms() <= std::max(streams_.forgotten_ms_, p.last_ms - streams_.idle_ms_))
         return DeltaVerdict::out_of_order;
     *sum = {};
     if (first) {
-        p.start_ns = point.start_ns;
         // behind the last sample of an earlier life, which may stand exactly at this one's start
         const int64_t after_start_ms = point.start_ns == 0 ? point.time_ms() - 1 : point.start_ms() + 1;
         p.start_ms = std::max(std::min(after_start_ms, point.time_ms() - 1), point.time_ms() - streams_.idle_ms_);
         sum->zero_ms = p.start_ms;
     }
-    p.last_ns = point.time_ns;
+    // Late points take the following milliseconds, unless that would push the stream into the future.
+    const int64_t late_ms = p.last_ms + (p.last_ms < now_ms + SHIFT_AHEAD_MS_MAX ? 1 : 0);
+    p.previous_ms = std::exchange(p.last_ms, is_late ? late_ms : point.time_ms());
+    // A point from the future is rejected by the writer, and its retry must not be acknowledged.
+    if (point.time_ms() <= limit_ms) taken_.push_back({fingerprint, std::min(point.time_ms(), now_ms)});
+    sum->time_ms = p.last_ms;
     sum->start_ms = p.start_ms;
     *stream = &s;
     return DeltaVerdict::taken;
@@ -90,7 +111,7 @@ DeltaVerdict DeltaStreams::Transaction::begin(const Hash128& key, const Point& p
 
 DeltaVerdict DeltaStreams::Transaction::add_number(const Hash128& key, const Point& point, double value, Sum* sum) {
     Stream* stream = nullptr;
-    if (const DeltaVerdict verdict = begin(key, point, &stream, sum); verdict != DeltaVerdict::taken) return verdict;
+    if (const DeltaVerdict verdict = begin(key, point, value, &stream, sum); verdict != DeltaVerdict::taken) return verdict;
     stream->pending.number += value;
     sum->number = stream->pending.number;
     return DeltaVerdict::taken;
@@ -101,7 +122,8 @@ DeltaVerdict DeltaStreams::Transaction::add_distribution(const Hash128& key,
                                                          const Distribution& value,
                                                          Sum* sum) {
     Stream* stream = nullptr;
-    if (const DeltaVerdict verdict = begin(key, point, &stream, sum); verdict != DeltaVerdict::taken) return verdict;
+    const DeltaVerdict verdict = begin(key, point, static_cast<double>(value.count) + value.sum, &stream, sum);
+    if (verdict != DeltaVerdict::taken) return verdict;
     State& p = stream->pending;
     if (sum->zero_ms) {
         p.distribution = value;
@@ -110,8 +132,8 @@ DeltaVerdict DeltaStreams::Transaction::add_distribution(const Hash128& key,
     } else {
         // other buckets than before: counting begins anew
         p.distribution = value;
-        p.start_ms = std::max(point.start_ms() + 1, p.start_ms + 1);
-        p.start_ms = std::min(p.start_ms, point.time_ms() - 1);
+        p.last_ms = sum->time_ms = std::max(p.last_ms, p.previous_ms + 2);  // room for the zero
+        p.start_ms = std::clamp(point.start_ms() + 1, p.previous_ms + 1, p.last_ms - 1);
         sum->start_ms = p.start_ms;
         sum->zero_ms = p.start_ms;
     }
@@ -128,6 +150,8 @@ void DeltaStreams::Transaction::commit() {
         s.fresh = false;
     }
     touched_.clear();
+    for (const RecentPoint& point : std::exchange(taken_, {}))
+        streams_.remember(point);
 }
 
 DeltaStreams::Transaction::~Transaction() {

@@ -132,6 +132,7 @@ Status MetricsMapper::map_resource(Context& c, std::string_view message) {
         if (fields.field() == 1) resource = fields.bytes();
     if (!fields.ok()) return make_error(Code::invalid, "malformed ResourceMetrics message");
     TRY(read_resource(c, resource));
+    c.deltas.set_source(resource);
     newest_ms_ = 0;
     ProtoReader scopes(message);
     while (scopes.next())
@@ -376,10 +377,12 @@ Status MetricsMapper::map_number(Context& c, const Metric& metric, std::string_v
         const DeltaVerdict verdict =
             c.deltas.add_number(c.streams.key_of(c.tenant, head_of(c, metric), point), point, value, &sum);
         if (verdict == DeltaVerdict::busy) return busy_error();
+        if (verdict == DeltaVerdict::repeated) return {};
         if (const auto reason = judge(verdict, c)) {
             refuse(c, metric, *reason, why(*reason));
             return {};
         }
+        point.time_ns = static_cast<uint64_t>(sum.time_ms) * 1'000'000;
         value = sum.number;
         start_ms = sum.start_ms;
         zero_ms = sum.zero_ms;
@@ -445,11 +448,13 @@ Status MetricsMapper::map_distribution(Context& c, const Metric& metric, std::st
         const DeltaVerdict verdict = c.deltas.add_distribution(c.streams.key_of(c.tenant, head_of(c, metric), point),
                                                                point, distribution_, &sum);
         if (verdict == DeltaVerdict::busy) return busy_error();
+        if (verdict != DeltaVerdict::taken) exemplars_.clear();
+        if (verdict == DeltaVerdict::repeated) return {};
         if (const auto reason = judge(verdict, c)) {
-            exemplars_.clear();
             refuse(c, metric, *reason, why(*reason));
             return {};
         }
+        point.time_ns = static_cast<uint64_t>(sum.time_ms) * 1'000'000;
         d = sum.distribution;
         start_ms = sum.start_ms;
         zero_ms = sum.zero_ms;

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include <random>
+
 using namespace belfry;
 using namespace belfry::ingest::otlp;
 
@@ -36,10 +38,44 @@ TEST_CASE("a stream that two requests have at once is refused to the second, and
     third.commit();
     CHECK(streams.size() == 1);
     DeltaStreams::Transaction fourth(streams);
-    CHECK(fourth.add_number(key, point(1, 9), 5, &sum) == DeltaVerdict::out_of_order);  // began before the stream did
-    CHECK(fourth.add_number(key, point(2, 3), 5, &sum) == DeltaVerdict::out_of_order);
+    CHECK(fourth.add_number(key, point(2, 3), 5, &sum) == DeltaVerdict::repeated);
     CHECK(fourth.add_number(key, point(3, 4), 5, &sum) == DeltaVerdict::taken);
     CHECK(sum.number == 10);
+}
+
+TEST_CASE("delta points of several senders count once, in any order and with retries") {
+    ManualClock clock{1'000'000};
+    DeltaStreams streams(clock, 10, 600'000);
+    std::vector<std::pair<std::string, uint64_t>> sent;
+    for (uint64_t second = 900; second < 950; ++second)
+        for (const char* host : {"a", "b", "c", "a"})  // a sends everything twice
+            sent.emplace_back(host, second);
+    std::mt19937 random(7);
+    std::shuffle(sent.begin(), sent.end(), random);
+    DeltaStreams::Sum last;
+    for (const auto& [host, second] : sent) {
+        DeltaStreams::Transaction request(streams);
+        request.set_source(host);
+        DeltaStreams::Sum sum;
+        if (request.add_number({1, 2}, point(second, second + 1), 1, &sum) != DeltaVerdict::taken) continue;
+        request.commit();
+        CHECK(sum.time_ms > last.time_ms);
+        last = sum;
+    }
+    CHECK(last.number == 150);
+    CHECK(last.time_ms <= 950'150);
+}
+
+TEST_CASE("a delta point from the future does not hold up its stream, and one that may be a retry is rejected") {
+    ManualClock clock{1'000'000};
+    DeltaStreams streams(clock, 10, 60'000);
+    DeltaStreams::Transaction request(streams);
+    DeltaStreams::Sum sum;
+    CHECK(request.add_number({1, 2}, point(9'000, 9'010), 1, &sum) == DeltaVerdict::taken);
+    CHECK(request.add_number({1, 2}, point(990, 1'000), 5, &sum) == DeltaVerdict::taken);
+    CHECK(sum.time_ms == 1'000'000);
+    CHECK(sum.number == 5);
+    CHECK(request.add_number({1, 2}, point(800, 810), 5, &sum) == DeltaVerdict::out_of_order);
 }
 
 TEST_CASE("sums of exponential histograms stay within their buckets") {

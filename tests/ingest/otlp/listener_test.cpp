@@ -191,7 +191,7 @@ TEST_CASE("a summary has quantiles, and a point without recorded value ends its 
         CHECK(model::is_stale(r.histogram ? r.histogram->sum : r.value));
 }
 
-TEST_CASE("delta sums are added up from a zero, late ones refused, and a failed write counts nothing") {
+TEST_CASE("delta sums are added up from a zero, retries skipped, and a failed write counts nothing") {
     Fixture f;
     const auto at = [](uint64_t second, double v, uint64_t start) {
         return request({}, {sum("d", "", DELTA, true,
@@ -210,9 +210,7 @@ TEST_CASE("delta sums are added up from a zero, late ones refused, and a failed 
     f.recorder.error.reset();
     CHECK(f.post(at(20, 7, 10)).status == 200);  // the same again
     CHECK(f.recorder.rows.back().value == 12);
-    const auto repeated = f.post(at(20, 7, 10));
-    CHECK(repeated.status == 400);
-    CHECK(repeated.body.find("older than the current sum") != std::string::npos);
+    CHECK(f.post(at(20, 7, 10)).status == 200);  // a retry
     CHECK(f.recorder.rows.size() == 3);
     // the attributes in another order are the same stream
     CHECK(f.post(request({}, {sum("d", "", DELTA, true,
@@ -417,8 +415,8 @@ TEST_CASE("bad JSON names the place") {
     };
     CHECK(
         problem(
-            R"({"resourceMetrics":[{"scopeMetrics":[{"metrics":[{"gauge":{"dataPoints":[{"timeUnixNano":"x"}]}}]}]}]})") ==
-        "resourceMetrics.scopeMetrics.metrics.gauge.dataPoints.timeUnixNano: expected an integer");
+            R"({"resourceMetrics":[{"scopeMetrics":[{"metrics":[{"gauge":5}]}]}]})") ==
+        "resourceMetrics.scopeMetrics.metrics.gauge: expected an object");
     CHECK(problem("").find("expected an object") != std::string::npos);
     CHECK(problem("[]").find("expected an object") != std::string::npos);
     CHECK(problem("{} x").find("unexpected data after") != std::string::npos);
@@ -426,8 +424,34 @@ TEST_CASE("bad JSON names the place") {
     CHECK(
         problem(
             R"({"resourceMetrics":[{"scopeMetrics":[{"metrics":[{"sum":{"dataPoints":[{"exemplars":[{"traceId":"zz"}]}]}}]}]}]})")
-            .find("hex") != std::string::npos);
+            .empty());
     CHECK(problem("{\"a\":" + std::string(100, '[') + std::string(100, ']') + "}").find("nested") != std::string::npos);
     CHECK(problem(R"({"a":"\q"})").find("escape") != std::string::npos);
     CHECK(problem(R"({"resourceMetrics":null,"x":{"y":[true,false,null,-1.5e3,"z"]}})").empty());
+}
+
+TEST_CASE("a malformed JSON data point is rejected alone") {
+    for (const char* type : {"gauge", "sum", "histogram", "exponentialHistogram", "summary"}) {
+        CAPTURE(type);
+        Fixture f;
+        const std::string body = fmt::format(
+            R"({{"resourceMetrics":[{{"scopeMetrics":[{{"metrics":[null,)"
+            R"({{"name":"bad","{}":{{"aggregationTemporality":2,"dataPoints":[{{"timeUnixNano":"x"}}]}}}},)"
+            R"({{"name":"good","gauge":{{"dataPoints":[{{"timeUnixNano":"{}","asInt":1,)"
+            R"("attributes":[{{"key":"a","value":"bare"}}]}}]}}}}]}}]}}]}})",
+            type, T);
+        CHECK(f.post(body, "application/json").status == 200);
+        CHECK(f.row(R"(good{a="bare"})").value == 1);
+    }
+}
+
+TEST_CASE("in JSON, a log record with a bare body or malformed attributes equals a well-formed one") {
+    const auto protobuf = [](std::string_view record) {
+        std::string out;
+        const std::string json = fmt::format(R"({{"resourceLogs":[{{"scopeLogs":[{{"logRecords":[{}]}}]}}]}})", record);
+        CHECK(codec::json_to_protobuf(json, codec::export_logs_request(), out).ok());
+        return out;
+    };
+    for (const char* record : {R"({"body":"a"})", R"(null,{"body":"a"})", R"({"body":"a","attributes":5})"})
+        CHECK(protobuf(record) == protobuf(R"({"body":{"stringValue":"a"}})"));
 }
