@@ -50,6 +50,7 @@ struct Inflater final : Decoder {
     const Coding coding;
     z_stream zlib{};
     bool open = false;
+    bool has_member = false;
 
     explicit Inflater(Coding c) : coding(c) {}
     ~Inflater() override {
@@ -63,6 +64,11 @@ struct Inflater final : Decoder {
         return open ? Status() : no_memory(coding);
     }
     Result<size_t> step(std::string_view& bytes, char* room, size_t size) override {
+        if (whole && has_member && coding == Coding::gzip) {  // like gzip, ignore zero padding after a member
+            bytes.remove_prefix(std::min(bytes.find_first_not_of('\0'), bytes.size()));
+            if (bytes.empty()) return size_t{0};
+        }
+        has_member = true;
         zlib.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(bytes.data()));
         zlib.avail_in = static_cast<uInt>(std::min<size_t>(bytes.size(), 1U << 30));
         const uInt before = zlib.avail_in;

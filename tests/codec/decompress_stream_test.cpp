@@ -51,3 +51,11 @@ TEST_CASE("a body is decompressed piece by piece, however it is cut") {
     const std::string twice = codec::compress(Coding::gzip, "a") + codec::compress(Coding::gzip, "b");
     CHECK(read(Coding::gzip, twice, 5) == "ab");
 }
+
+TEST_CASE("zero padding after a gzip member is ignored") {
+    const std::string padded = codec::compress(Coding::gzip, "a\n") + std::string(512, '\0');
+    CHECK(codec::decompress(Coding::gzip, padded).value() == "a\n");
+    for (const size_t step : {size_t{1}, size_t{7}, padded.size()})
+        CHECK(read(Coding::gzip, padded, step) == "a\n");
+    CHECK(read(Coding::gzip, std::string(512, '\0'), 7).starts_with("error"));
+}

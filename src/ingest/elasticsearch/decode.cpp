@@ -1,5 +1,7 @@
 #include "ingest/elasticsearch/decode.h"
 
+#include "codec/lenient_json.h"
+
 namespace belfry::ingest::elasticsearch {
 namespace {
 
@@ -17,6 +19,31 @@ std::string_view next_line(std::string_view& rest) {
     return {};
 }
 
+struct Action {
+    std::string name;
+    JsonView options;
+};
+
+std::optional<Action> read_action(std::string_view line) {
+    const Result<JsonView> action = codec::parse_lenient_json(line);
+    if (!action.ok()) return std::nullopt;
+    // winston-elasticsearch has more members beside it
+    for (const char* name : {"create", "index", "update", "delete"})
+        if (action->has(name)) return Action{name, action->get(name)};
+    return std::nullopt;
+}
+
+/// The record of a `line` that should have been an action: the next line if the action is corrupt, or `line` itself if the
+/// action is missing.
+std::string_view record_without_action(std::string_view line, std::string_view& rest) {
+    std::string_view after = rest;
+    const std::string_view next = next_line(after);
+    if (next.empty() || read_action(next)) return line;
+    if (const Result<JsonView> record = parse_record(line); record.ok() && record->is_object()) return line;
+    rest = after;
+    return next;
+}
+
 }  // namespace
 
 Result<std::vector<Item>> decode_bulk(std::string_view body,
@@ -25,19 +52,15 @@ Result<std::vector<Item>> decode_bulk(std::string_view body,
                                       LineBuilder& to) {
     std::vector<Item> out;
     RecordReader reader(fields, to);
+    bool has_action = false;
     uint64_t ids_hash = 0;  // equal documents with different IDs are not a retry
     for (std::string_view line = next_line(body); !line.empty(); line = next_line(body)) {
-        const Result<JsonView> action = JsonView::parse(line);
-        const std::vector<std::string> names = action.ok() ? action->keys() : std::vector<std::string>();
-        // winston-elasticsearch has more members beside it
-        const auto known = std::find_if(names.begin(), names.end(), [](const std::string& one) {
-            return one == "create" || one == "index" || one == "update" || one == "delete";
-        });
-        if (known == names.end())
-            return make_error(Code::invalid, "item {}: expected an action such as {{\"create\":{{}}}}", out.size() + 1);
-        const std::string& name = *known;
-        Item item{.action = name, .index = action->get(name).string_or("_index", index)};
-        const std::string_view record_text = name == "delete" ? "" : next_line(body);
+        const std::optional<Action> action = read_action(line);
+        has_action = has_action || action.has_value();
+        const std::string name = action ? action->name : "create";
+        Item item{.action = name, .index = action ? action->options.string_or("_index", index) : std::string(index)};
+        std::string_view record_text;
+        if (name != "delete") record_text = action ? next_line(body) : record_without_action(line, body);
         const Result<JsonView> record = parse_record(record_text);
         const uint64_t refused_before = to.outcome().refused;
         if (name == "update" || name == "delete") {
@@ -45,7 +68,7 @@ Result<std::vector<Item>> decode_bulk(std::string_view body,
         } else if (!record.ok() || !record->is_object()) {
             item.reason = "the record is not a JSON object";
         } else {
-            ids_hash = hash64(action->get(name).string_or("_id", ""), ids_hash);
+            ids_hash = hash64(action ? action->options.string_or("_id", "") : "", ids_hash);
             reader.add(*record);
             to.add_label(INDEX_FIELD, to.keep(item.index));
             if (to.outcome().refused > refused_before) item.reason = to.outcome().first_message;
@@ -54,6 +77,7 @@ Result<std::vector<Item>> decode_bulk(std::string_view body,
         if (!item.reason.empty()) item.status = BAD_REQUEST;
         out.push_back(std::move(item));
     }
+    if (!has_action && !out.empty()) return make_error(Code::invalid, "expected an action such as {{\"create\":{{}}}}");
     to.detect_retries(LineBuilder::Retries::by_timestamps, ids_hash);
     return out;
 }

@@ -25,8 +25,8 @@ struct Item {
     std::string reason = {};  // of a refusal
 };
 
-/// Adds the records to `to` and gives an item for each action. `invalid` when a line is no action: what follows cannot be
-/// told apart then.
+/// Adds the records to `to` and gives an item for each action. A corrupt or missing action counts as "create".
+/// `invalid` when the body has no action at all.
 [[nodiscard]] Result<std::vector<Item>> decode_bulk(std::string_view body,
                                                     std::string_view index,
                                                     const RecordFields& fields,

@@ -89,7 +89,9 @@ Result<bool> LineReader::next(Line& line) {
             continue;
         }
         line_ = text_.substr(begin, end - begin);
-        if (Status status = read(line); !status) {
+        Status status = read(line);
+        if (line.bad_field && (!status || line.fields.empty())) status = *line.bad_field;
+        if (!status) {
             at_ = std::min(end + 1, text_.size());
             return std::move(status).error().context("line {}", line_number_);
         }
@@ -107,6 +109,7 @@ Result<bool> LineReader::next(Line& line) {
 Status LineReader::read(Line& line) {
     line.fields.clear();
     line.time.reset();
+    line.bad_field.reset();
     if (Status status = read_series(line); !status) return status;
     while (true) {
         if (Status status = read_field(line); !status) return status;
@@ -149,7 +152,6 @@ Status LineReader::read_series(Line& line) {
         if (in == In::measurement && at_ == part) return make_error(Code::invalid, "the measurement is missing");
         if (in == In::key)
             return make_error(Code::invalid, "tag {:?} has no value", shown(text_.substr(part, at_ - part)));
-        if (in == In::value && at_ == part) return make_error(Code::invalid, "a tag has an empty value");
         if (ends) break;
         in = In::key;
         part = at_ + 1;
@@ -182,9 +184,12 @@ Status LineReader::read_field(Line& line) {
             at_++;
         const std::string_view token = text_.substr(value, at_ - value);
         const std::optional<double> number = parse_value(token);
-        if (!number)
-            return make_error(Code::invalid, "{:?} in field {:?} is not a number, a boolean or a quoted string",
+        if (!number) {
+            if (!line.bad_field)
+                line.bad_field = make_error(Code::invalid, "{:?} in field {:?} is not a number, a boolean or a quoted string",
                               shown(token), shown(field.key));
+            return {};
+        }
         field.value = *number;
     }
     line.fields.push_back(field);

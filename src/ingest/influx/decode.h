@@ -34,6 +34,7 @@ struct Line {
     std::string_view series;  // measurement and tags as they were written; checked
     std::vector<Field> fields;
     std::optional<int64_t> time;  // in the precision of the request
+    std::optional<Error> bad_field;  // the first field with an invalid value; such fields are not in `fields`
 };
 
 /// Reads line by line. A bad line is an `invalid` error that names its number; the next call goes on behind its first

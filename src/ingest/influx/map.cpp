@@ -76,6 +76,8 @@ Status LineMapper::add_line(WireBatch& batch) {
         batch.add_series({});  // its bytes are set when wire_ no longer grows
         batch.add_sample(time_ms, field.value);
     }
+    if (line_.bad_field)
+        return make_error(Code::invalid, "{} (the valid fields of the line are stored)", line_.bad_field->message);
     return {};
 }
 

@@ -35,7 +35,7 @@ struct TextFields {
     std::string first;  // `status="ok"`
 };
 
-/// Lines -> batches: a sample a field. A bad line is counted and left out whole, a text field alone.
+/// Lines -> batches: a sample a field. A malformed line is counted and skipped; a text or invalid value costs only its field.
 class LineMapper {
   public:
     /// `text` outlives this.

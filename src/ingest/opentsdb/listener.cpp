@@ -1,5 +1,6 @@
 #include "ingest/opentsdb/listener.h"
 
+#include "codec/lenient_json.h"
 #include "http/route_table.h"
 #include "ingest/http_answer.h"
 #include "ingest/opentsdb/map.h"
@@ -55,7 +56,7 @@ struct Handler {
             stats.refused("too_large", 1, message, "");
             return error_answer({413, "too_large", message});
         }
-        const Result<JsonView> document = JsonView::parse(request.body);
+        const Result<JsonView> document = codec::parse_lenient_json(request.body);
         if (!document.ok()) return error_answer(judge_error(document.error(), "malformed", stats));
         PointMapper mapper;
         WireBatch batch;

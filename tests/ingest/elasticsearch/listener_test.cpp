@@ -83,3 +83,16 @@ TEST_CASE("shippers of logs find a version before they send") {
     CHECK(f.send("GET", "/insert/elasticsearch/_license").status == 200);
     CHECK(f.send("PUT", "/elasticsearch/_index_template/filebeat", "{}").status == 200);
 }
+
+TEST_CASE("a corrupt or missing action costs no record") {
+    for (const std::string action : {"{\"index\":\n", "", "{\"index\":{\"_id\":\"\\ud83d\"}}\n"}) {
+        CAPTURE(action);
+        Fixture f;
+        const http::Response answer =
+            f.send("POST", "/_bulk", "{\"index\":{}}\n{\"msg\":\"a\"}\n" + action + "{\"msg\":\"b\"}\n{\"index\":{}}\n{\"msg\":\"c\"}\n");
+        REQUIRE(answer.status == 200);
+        CHECK(JsonView::parse(answer.body)->get("items").size() == 3);
+        REQUIRE(f.recorded.lines.size() == 3);
+        CHECK(f.recorded.lines[1].text == "b");
+    }
+}

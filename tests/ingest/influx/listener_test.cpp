@@ -142,7 +142,6 @@ TEST_CASE("what is no line is refused with a reason, whole") {
         {",t=1 v=1", "the measurement is missing"},
         {"m,t v=1", "has no value"},
         {"m,=x v=1", "missing tag name"},
-        {"m,t= v=1", "empty value"},
         {"m,t=a=b v=1", "unescaped ="},
         {"m, v=1", "has no value"},
         {"m v", "has no value"},
@@ -249,4 +248,18 @@ TEST_CASE("ping and the two statements that telegraf asks for") {
         CHECK(answer.status == 400);
         CHECK(error_of(answer).find("PromQL") != std::string::npos);
     }
+}
+
+TEST_CASE("an invalid value costs only its field, and an empty tag nothing") {
+    for (const char* value : {"NaN", "+Inf", "1e999", "9223372036854775808i", "None", ""}) {
+        CAPTURE(value);
+        Fixture f;
+        const http::Response answer = f.post(fmt::format("m a=1,b={},c=3\n", value));
+        CHECK(answer.status == 400);
+        CHECK(error_of(answer).find("in field \"b\"") != std::string::npos);
+        CHECK(f.series() == std::vector<std::string>{"m_a", "m_c"});
+    }
+    Fixture f;
+    CHECK(f.post("m,t=,u=x a=1").status == 204);
+    CHECK(f.series() == std::vector<std::string>{R"(m_a{u="x"})"});
 }

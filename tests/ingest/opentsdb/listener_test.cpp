@@ -65,26 +65,16 @@ TEST_CASE("summary counts, details name what was refused") {
 }
 
 TEST_CASE("hostile points are refused and counted, never stored") {
-    for (const char* body : {"",
-                             "{",
-                             "[",
-                             "null",
-                             "7",
-                             "[[]]",
-                             R"({"metric":"m"})",
-                             R"({"metric":"","timestamp":1,"value":1})",
-                             R"({"metric":7,"timestamp":1,"value":1})",
-                             R"({"metric":"m","timestamp":-1,"value":1})",
-                             R"({"metric":"m","timestamp":1e300,"value":1})",
-                             R"({"metric":"m","timestamp":"nan","value":1})",
-                             R"({"metric":"m","timestamp":1,"value":"inf"})",
-                             R"({"metric":"m","timestamp":1,"value":true})",
-                             R"({"metric":"m","timestamp":1,"value":1,"tags":[]})",
-                             R"({"metric":"m","timestamp":1,"value":1,"tags":{"":"x"}})",
-                             R"({"metric":"m","timestamp":1,"value":1,"tags":{"__name__":"x"}})",
-                             R"({"metric":"m","timestamp":1,"value":1,"tags":{"a":{}}})",
-                             R"({"metric":"m","timestamp":1,"value":1,"tags":{"a":null}})",
-                             "{\"metric\":\"\xff\",\"timestamp\":1,\"value\":1}"}) {
+    for (const char* body :
+         {"", "{", "[", "null", "7", "[[]]", R"({"metric":"m"})", R"({"metric":"","timestamp":1,"value":1})",
+          R"({"metric":7,"timestamp":1,"value":1})", R"({"metric":"m","timestamp":-1,"value":1})",
+          R"({"metric":"m","timestamp":1e300,"value":1})", R"({"metric":"m","timestamp":"nan","value":1})",
+          R"({"metric":"m","timestamp":1,"value":"inf"})", R"({"metric":"m","timestamp":1,"value":true})",
+          R"({"metric":"m","timestamp":1,"value":1,"tags":[]})",
+          R"({"metric":"m","timestamp":1,"value":1,"tags":{"":"x"}})",
+          R"({"metric":"m","timestamp":1,"value":1,"tags":{"__name__":"x"}})",
+          R"({"metric":"m","timestamp":1,"value":1,"tags":{"a":{}}})",
+          R"({"metric":"m","timestamp":1,"value":1,"tags":{"a":null}})"}) {
         CAPTURE(body);
         Fixture f;
         CHECK(f.post(body).status == 400);
@@ -114,4 +104,11 @@ TEST_CASE("a full queue is 503 with Retry-After") {
     CHECK(answer.status == 503);
     CHECK(answer.has_header("Retry-After"));
     CHECK(answer.body.find(R"("code":503)") != std::string::npos);
+}
+
+TEST_CASE("a value that is not valid JSON costs at most its own point") {
+    Fixture f;
+    CHECK(f.post(fmt::format(R"([{{"metric":"m","timestamp":1,"value":NaN}},{}])", GOOD)).status == 400);
+    CHECK(f.recorder.rows.size() == 1);
+    CHECK(f.post(R"({"metric":"m","timestamp":1,"value":1,"tags":{"a":"\ud83d"}})").status == 204);
 }
