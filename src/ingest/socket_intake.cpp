@@ -7,12 +7,19 @@
 namespace belfry::ingest {
 namespace {
 
-/// A message without a length also ends at a NUL (RFC 6587, 3.4.2), as those of Python's SysLogHandler do.
+/// A message without a length also ends at a NUL (RFC 6587, 3.4.2), as those of Python's SysLogHandler do. Such a message can
+/// have several lines, of which only the first has a priority.
 net::CountedLine first_syslog_frame(std::string_view bytes) {
-    const net::CountedLine line = net::first_counted_line(bytes);
-    if (line.begin > 0) return line;
-    const size_t nul = bytes.substr(0, line.next == 0 ? bytes.size() : line.end).find('\0');
-    return nul == std::string_view::npos ? line : net::CountedLine{0, nul, nul + 1};
+    const net::CountedLine first = net::first_counted_line(bytes);
+    net::CountedLine line = first;
+    for (size_t at = 0; line.begin == 0;) {
+        const size_t nul = bytes.substr(at, line.next == 0 ? bytes.size() : line.end).find('\0');
+        if (nul != std::string_view::npos) return {0, at + nul, at + nul + 1};
+        at += line.next;
+        if (line.next == 0 || !bytes.starts_with('<') || bytes.substr(at).starts_with('<')) break;
+        line = net::first_counted_line(bytes.substr(at));
+    }
+    return first;
 }
 
 class SyslogCutter final : public net::MessageCutter {

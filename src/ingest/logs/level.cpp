@@ -169,6 +169,14 @@ bool is_part_of_name(std::string_view text, size_t begin, size_t end, bool is_ca
            before.find('?') != std::string_view::npos;
 }
 
+/// `no error`, `without warning`
+bool is_negated(std::string_view before) {
+    if (!before.ends_with(' ')) return false;
+    before.remove_suffix(1);
+    const std::string_view word = before.substr(before.rfind(' ') + 1);  // npos + 1 is 0
+    return word == "no" || word == "No" || word == "without";
+}
+
 struct FoundLevel {
     std::string_view level;
     bool is_stated = false;
@@ -212,6 +220,7 @@ FoundLevel find_level(std::string_view text) {
             if (!is_named && (!first.level.empty() || (known->is_everyday && !is_capitals))) continue;
             if (is_part_of_name(text, word_begin, word_begin + word.size(), is_capitals || is_named)) continue;
             if (is_named) return {known->level, true};
+            if (!is_capitals && is_negated(text.substr(0, word_begin))) continue;
             first = {known->level, is_capitals && begin < BITS};
         }
     }

@@ -85,6 +85,18 @@ void take_fields(std::string_view& text, Message& out) {
     }
 }
 
+/// Whether the text after `<165>1 ` is a header, rather than the rest of a message that begins with the number 1.
+bool has_new_header(std::string_view text) {
+    constexpr size_t TIME_BYTES_MIN = 9;
+    constexpr int HEADER_FIELDS = 4;  // host, app, process, message ID
+    const std::string_view time = take_word(text);
+    if (time.size() >= TIME_BYTES_MIN) return is_digit(time[0]);
+    if (time != "-") return false;
+    for (int field = 0; field < HEADER_FIELDS; ++field)
+        if (take_word(text) == "-") return true;
+    return text.starts_with('[') || take_word(text) == "-";
+}
+
 /// Behind `<165>1 `.
 void read_new_form(std::string_view text, LineClock& clock, int64_t now_ns, Message& out) {
     const std::string_view time = take_word(text);
@@ -299,7 +311,7 @@ Message decode(std::string_view bytes, LineClock& clock, int64_t now_ns) {
     if (bytes.starts_with(BYTE_ORDER_MARK)) bytes.remove_prefix(BYTE_ORDER_MARK.size());
     Message out;
     out.priority = take_priority(bytes);
-    if (out.priority && bytes.starts_with("1 ") && bytes.size() > 2 && (is_digit(bytes[2]) || bytes[2] == '-'))
+    if (out.priority && bytes.starts_with("1 ") && has_new_header(bytes.substr(2)))
         read_new_form(bytes.substr(2), clock, now_ns, out);
     else
         read_old_form(bytes, clock, now_ns, out);

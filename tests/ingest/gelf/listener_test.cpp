@@ -129,3 +129,11 @@ TEST_CASE("a GELF level that is not an integer from 0 to 7 is kept") {
         CHECK(sink.lines.at(0).labels == labels);
     }
 }
+
+TEST_CASE("GELF custom fields are stored with or without an underscore") {
+    tests::RecordedLines sink;
+    ingest::LineBuilder lines = sink.begin("default");
+    CHECK(ingest::gelf::decode(R"({"version":"1.1","short_message":"a","order":7,"_user":"ann"})", "h", 5, lines).ok());
+    REQUIRE(sink.write(std::move(lines)).ok());
+    CHECK(sink.lines.at(0).labels == std::map<std::string, std::string>{{"order", "7"}, {"user", "ann"}});
+}

@@ -6,6 +6,8 @@
 
 #include <doctest/doctest.h>
 
+#include <set>
+
 using namespace belfry;
 
 namespace {
@@ -141,4 +143,16 @@ TEST_CASE("a syslog tag that names a secret does not hide the value from redacti
     for (const char* message :
          {"<12>Cookie: sid=hunter2", "<12>X-Auth-Token: hunter2", "<12>Nov 22 11:59:00 web01 api_key: hunter2"})
         CHECK(stored(message).find("hunter2") == std::string::npos);
+}
+
+TEST_CASE("a NUL-terminated syslog message keeps its lines") {
+    const std::string nul(1, '\0');
+    Fixture f;
+    tests::RawClient tcp(f.address().port);
+    tcp.send("<11>shop: one\nplain\n<11>shop: boom\n  try: x\nKeyError: 'k'" + nul + "<11>shop: last" + nul);
+    f.receiver->start();
+    std::set<std::string> texts;
+    for (const auto& line : f.lines.wait(4))
+        texts.insert(line.text);
+    CHECK(texts == std::set<std::string>{"one", "plain", "boom\n  try: x\nKeyError: 'k'", "last"});
 }
