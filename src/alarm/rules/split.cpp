@@ -4,6 +4,7 @@
 #include "query/logql/parser.h"
 #include "query/logql/pipeline.h"
 #include "query/logql/print.h"
+#include "query/promql/functions.h"
 #include "query/promql/parser.h"
 #include "query/promql/print.h"
 #include "query/traceql/lexer.h"
@@ -144,6 +145,26 @@ Result<Condition> read_lines_condition(std::string_view text) {
     return out;
 }
 
+/// Whether the expression is empty while all is well, as `count(up == 0)` and `absent(up)` are.
+bool filters_series(const promql::Expr& expr) {
+    const promql::Expr& e = promql::unwrap(expr);
+    if (const auto* aggregate = promql::try_as<promql::Aggregate>(e)) return filters_series(*aggregate->expr);
+    if (const auto* subquery = promql::try_as<promql::Subquery>(e)) return filters_series(*subquery->expr);
+    if (const auto* call = promql::try_as<promql::Call>(e))
+        return std::string_view(call->function->name).starts_with("absent") ||
+               std::any_of(call->args.begin(), call->args.end(), [](const auto& arg) { return filters_series(*arg); });
+    const auto* binary = promql::try_as<promql::Binary>(e);
+    if (!binary) return false;
+    const bool filters = (promql::is_comparison(binary->op) && !binary->return_bool) || binary->op == BinaryOp::unless;
+    return filters || filters_series(*binary->lhs) || filters_series(*binary->rhs);
+}
+
+/// Whether a missing series means a value of 0: a count or rate of lines or bytes, but no ratio or unwrapped value.
+bool counts_lines(const logql::Series& series) {
+    if (series.range) return !series.range->unwrap;
+    return series.kind != logql::Series::Kind::binary && series.left && counts_lines(*series.left);
+}
+
 }  // namespace
 
 bool Condition::breaches(double v, double limit) const {
@@ -169,11 +190,16 @@ double Condition::worse(double a, double b) const {
 }
 
 catalog::NoData default_no_data(std::string_view text, catalog::AlarmLanguage language) {
-    if (language == catalog::AlarmLanguage::logql) return catalog::NoData::ok;
-    if (language != catalog::AlarmLanguage::promql || !is_traceql(text)) return catalog::NoData::undetermined;
-    const Result<Condition> condition = read_spans_condition(text);
-    const bool zero_fires = condition.ok() && condition->split && condition->breaches(0);
-    return zero_fires ? catalog::NoData::undetermined : catalog::NoData::ok;
+    using catalog::NoData;
+    const bool is_logql = language == catalog::AlarmLanguage::logql;
+    if (!is_logql && language != catalog::AlarmLanguage::promql) return NoData::undetermined;
+    const Result<Condition> condition = read_condition(text, language);
+    if (!condition.ok()) return NoData::undetermined;
+    const bool zero_fires = condition->split && condition->breaches(0);
+    if (is_logql)
+        return zero_fires && counts_lines(*std::get<logql::SeriesPtr>(condition->lines->root)) ? NoData::alarm : NoData::ok;
+    const bool is_sparse = condition->spans || (condition->split && filters_series(*condition->value));
+    return is_sparse && !zero_fires ? NoData::ok : NoData::undetermined;
 }
 
 Result<Condition> read_condition(std::string_view text, catalog::AlarmLanguage language) {

@@ -47,8 +47,8 @@ struct Condition {
 [[nodiscard]] Result<Condition> read_condition(std::string_view text,
                                                catalog::AlarmLanguage language = catalog::AlarmLanguage::promql);
 
-/// The `no_data` policy of a definition that sets none. A TraceQL series disappears when no span matches, which is OK unless a
-/// value of 0 would fire the alarm.
+/// The `no_data` policy of a definition that sets none. A series of TraceQL, LogQL or filtering PromQL disappears when nothing
+/// matches, which is OK unless a value of 0 would fire the alarm. A count of log lines then fires.
 [[nodiscard]] catalog::NoData default_no_data(std::string_view text, catalog::AlarmLanguage language);
 
 }  // namespace belfry::alarm

@@ -197,11 +197,19 @@ test('a new TraceQL alarm is OK without matching spans, unless it watches for to
     ['{ status = error } | rate() by(name) >= 0.5', 'ok'],
     ['{} | rate() by(name) < 1', 'undetermined'],
     ['{} | avg_over_time(duration) > 1s', 'ok'],
+    ['count(up == 0) > 2', 'ok'],
+    ['absent(up) == 1', 'ok'],
+    ['count(up == 1) < 2', 'undetermined'],
+    ['rate(x{a="b"}[5m]) >= 1', 'undetermined'],
     ['up > 1', 'undetermined'],
   ]) {
     d = edited(d, { expression: expression! });
     assert.equal(d.no_data, policy, expression);
   }
+  const logs = (expression: string) => edited(d, { language: 'logql', expression }).no_data;
+  assert.equal(logs('sum(count_over_time({}[5m])) < 1'), 'alarm');
+  assert.equal(logs('sum(count_over_time({}[5m])) > 1'), 'ok');
+  assert.equal(logs('min_over_time({} | unwrap x [5m]) < 1'), 'ok');
   const chosen = edited(d, { no_data: 'keep' });
   assert.equal(edited(chosen, { expression: '{} | rate() > 1' }).no_data, 'keep');
 });

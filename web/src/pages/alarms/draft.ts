@@ -34,12 +34,15 @@ export function draftOf(d: Definition): Draft {
   return draft;
 }
 
-/** Without matching logs or spans an alarm is OK, unless it watches for too few spans. */
-export const defaultNoData = (d: Draft): Draft['no_data'] =>
-  d.language === 'logql' ||
-  (asksNumbers(d.expression) && !/(<|[^>]=)\s*[\d.]+\w*\s*$/.test(d.expression))
+/** Without matching logs or spans an alarm is OK, unless it watches for too few. The same holds for PromQL that filters. */
+export function defaultNoData(d: Draft): Draft['no_data'] {
+  const text = d.expression.replace(/".*?"|\{.*?\}|= *bool/g, ''),
+    zeroFires = /(<=?\s*[\d.]+\w*|==\s*0)\s*$/.test(text);
+  if (d.language === 'logql') return zeroFires && !/unwrap|\)\s*\//.test(text) ? 'alarm' : 'ok';
+  return !zeroFires && (asksNumbers(d.expression) || /absent|unless|[<>=].*\).*[<>=]/.test(text))
     ? 'ok'
     : 'undetermined';
+}
 /** Changes a new definition. Its `no_data` follows the expression while it has the default value. */
 export const edited = (d: Draft, change: Partial<Draft>): Draft => ({
   ...d,

@@ -40,7 +40,7 @@ import { chartUnit, QueryChart } from './value_chart.tsx';
 
 const DAY_MS = 86_400_000;
 /** A count of lines covers its own time, and without any it is none. */
-const OF_LINES = { language: 'logql', for_ms: 0, no_data: 'ok' } as const;
+const OF_LINES = { language: 'logql', for_ms: 0 } as const;
 
 export function Editor({ id }: { id: string | null; from: string }) {
   const l = useAsk(id ? (s) => getDefinition(id, s) : null, [id]).value;
@@ -218,7 +218,6 @@ function Form({ before }: { before: Definition | null }) {
       setMode(m);
       return;
     }
-    if (d.language === 'logql') set({ no_data: 'undetermined' });
     if (m === 'promql') {
       set({
         language: 'promql',
