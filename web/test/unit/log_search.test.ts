@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completeLogql, completeTraceql, matching } from '../../src/lib/complete.ts';
-import { finder, lineObject, shownOf, type LogRow } from '../../src/lib/logs/line.ts';
+import { finder, inert, lineObject, shownOf, withControls, type LogRow } from '../../src/lib/logs/line.ts';
 import {
   describeWords,
   lineQueryOf,
@@ -153,4 +153,9 @@ test('completion knows where the cursor is', () => {
   assert.ok(completeTraceql('{} | ')!.words.includes('rate()'));
   assert.equal(completeTraceql('{} | rate() by(')!.names, 'fields');
   assert.equal(completeTraceql('{} | rate()'), null);
+});
+
+test('a word copied from a line with visible control characters searches for the original', () => {
+  for (const word of ['a\u200bb', 'bell\x07', 'x\x85y'])
+    assert.deepEqual(readWords(withControls(inert(word)))[0]?.any, [word]);
 });

@@ -66,6 +66,11 @@ export const inert = (text: string): string =>
       /[\u200b\u200e\u200f\u202a-\u202e\u2060-\u2069\ufeff]/g,
       (c) => `‹${hex(c.charCodeAt(0))}›`,
     );
+/** Undoes `inert` for text that was copied from a displayed line. */
+export const withControls = (text: string): string =>
+  text.replace(/‹([\dA-F]{4})›|[\u2400-\u241f]/g, (c, code?: string) =>
+    String.fromCharCode(code ? parseInt(code, 16) : c.charCodeAt(0) - PICTURES),
+  );
 /** Where Unicode has pictures of control characters. */
 const PICTURES = 0x2400,
   hex = (code: number): string => code.toString(16).toUpperCase().padStart(4, '0');

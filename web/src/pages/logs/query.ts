@@ -2,6 +2,7 @@
 import { computed, signal } from '@preact/signals';
 import { wordsOfChips } from '../../lib/bar_filters.ts';
 import { withoutComments } from '../../lib/highlight.ts';
+import { withControls } from '../../lib/logs/line.ts';
 import { logqlOf, matchesText, resolve, type Places } from '../../lib/logs/logql.ts';
 import { looksLikeLogql, readWords, writeWords, type Word } from '../../lib/filter_syntax.ts';
 import { chips, param, setParams } from '../../state/url.ts';
@@ -32,7 +33,7 @@ export const isLogql = computed(() => logqlText.value !== '');
 const barWords = computed(() => wordsOfChips(chips.value));
 /** The simple search together with the filters of the search bar. */
 export const searchedWords = computed((): Word[] =>
-  isLogql.value ? [] : [...readWords(param('w')), ...barWords.value],
+  isLogql.value ? [] : [...readWords(withControls(param('w'))), ...barWords.value],
 );
 
 /** Null while it is not known yet where a field is, or how much there is to scan. */
