@@ -37,6 +37,8 @@ constexpr FormText FORMS[] = {
     // A database statement as a field within the text.
     {R"re((STATEMENT\\?"?\s*[:=]\s*\\?"(?:[^"]*?(?:\\n|; ?))??REDIS)UNMASKED(?:[^"\\]|\\.)*)re", "$1[token]"},
     {R"re((STATEMENT'?\s*[:=]\s*'(?:[^']*?(?:\\n|; ?))??REDIS)UNMASKED(?:[^'\\]|\\.)*)re", "$1[token]"},
+    {R"re((\\x22NAME\\x22\s*:\s*\\x22)(?:\\x5C\\x..|\\x(?:[^2].|2[^2])|[^"\\])+)re", "$1[token]"},  // nginx's escapes
+    {R"re(((?:WORDS|\btoken)=\\")[^\s"\\>](?:[^"\\]|\\\\(?:\\["\\]|[^"\\]))*)re", "$1[token]"},  // logfmt within JSON
     {R"re((cookie ?: ?)(?:="\w[^"]*"|[^\s"'\\]|\\[^"']| )+)re", "$1[token]"},
     {R"re((authorization ?: ?)[a-z][\w-]* +(?:PARAMETER(?:, *PARAMETER)*|[^\s"',\\\]]+))re", "$1[token]"},
     {R"re(((?:[\w.-]*WORDSCOLOR(?:\]? *=> *| ?:[ \t]*| += +|\]?=)|\btokenCOLOR=)COLOR)VALUE)re", "$1[token]"},

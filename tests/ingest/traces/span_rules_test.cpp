@@ -169,6 +169,8 @@ TEST_CASE("secrets are found in the forms in which instrumentation sends them") 
         {"{'password': ['kiwi', 'fig']}", "{'password': '[token]'}"},
         {R"({'password': "it's"})", R"({'password': "[token]"})"},
         {"[(b'authorization', b'Token kiwi')]", "[(b'authorization', b'[token]')]"},
+        {R"({\x22password\x22:\x22k\x5C\x22i\x22,\x22a\x22:1})", R"({\x22password\x22:\x22[token]\x22,\x22a\x22:1})"},
+        {R"({"log":"password=\"ki wi\" a=\"b\""})", R"({"log":"password=\"[token]\" a=\"b\""})"},
         {"password:   kiwi", "password:   [token]"},
         {"password= kiwi a", "password= [token] a"},
         {"\x1b[36mpassword\x1b[0m=\x1b[35mkiwi a", "\x1b[36mpassword\x1b[0m=\x1b[35m[token] a"},
