@@ -171,6 +171,8 @@ TEST_CASE("secrets are found in the forms in which instrumentation sends them") 
         {"[(b'authorization', b'Token kiwi')]", "[(b'authorization', b'[token]')]"},
         {R"({\x22password\x22:\x22k\x5C\x22i\x22,\x22a\x22:1})", R"({\x22password\x22:\x22[token]\x22,\x22a\x22:1})"},
         {R"({"log":"password=\"ki wi\" a=\"b\""})", R"({"log":"password=\"[token]\" a=\"b\""})"},
+        {"https://hooks.slack.com/services/T1/B2/kiwi", "https://hooks.slack.com/services/T1/B2/[token]"},
+        {"https://discord.com/api/webhooks/12/ki-wi?wait=1", "https://discord.com/api/webhooks/12/[token]?wait=1"},
         {"password:   kiwi", "password:   [token]"},
         {"password= kiwi a", "password= [token] a"},
         {"\x1b[36mpassword\x1b[0m=\x1b[35mkiwi a", "\x1b[36mpassword\x1b[0m=\x1b[35m[token] a"},
