@@ -79,6 +79,11 @@ export const journeys = [
     await row.getByRole('button', { name: 'Revoke…' }).click();
     await w.page.getByRole('button', { name: 'Revoke', exact: true }).click();
     await until('the key is gone', async () => (await row.count()) === 0);
+    await w.page.getByLabel('Key name').fill('debugging');
+    await w.page.getByLabel('Key role').selectOption('read');
+    await w.page.locator('.key-form').getByLabel('pxl-payloads').check();
+    await w.page.getByRole('button', { name: 'Create key' }).click();
+    await w.page.locator('.keys-t tr', { hasText: 'read only, pxl-payloads' }).waitFor();
     await picture(w.page, 'settings-dark');
     // The link works once.
     const again = await watched(browser, server.base, { expect: [/401/] });

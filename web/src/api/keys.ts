@@ -5,6 +5,7 @@ export interface ApiKey {
   id: string;
   name: string;
   scope: Scope;
+  permissions?: string[];
   created_ms?: number;
   expires_ms?: number | null;
   last_used_ms?: number | null;
@@ -18,11 +19,12 @@ export const createKey = async (
   name: string,
   scope: Scope,
   expiresMs?: number,
+  permissions?: string[],
 ): Promise<{ id: string; key: string }> =>
   (
     await ask<{ id: string; key: string }>('/api/v1/belfry/keys', {
       method: 'POST',
-      body: { name, scope, ...(expiresMs ? { expires_ms: expiresMs } : {}) },
+      body: { name, scope, permissions, ...(expiresMs ? { expires_ms: expiresMs } : {}) },
     })
   ).body;
 export const revokeKey = async (id: string): Promise<void> => {

@@ -23,6 +23,7 @@ const ENDS: readonly (readonly [string, number | null])[] = [
   ['in 90 days', 90],
   ['in a year', 365],
 ];
+const PERMISSIONS = ['pxl-payloads', 'pxl-trace', 'pxl-export'];
 const DAY_MS = 86_400_000;
 
 export function KeysPanel({ may }: { may: boolean }) {
@@ -31,6 +32,7 @@ export function KeysPanel({ may }: { may: boolean }) {
     [revoking, setRevoking] = useState<ApiKey | null>(null);
   const [name, setName] = useState(''),
     [scope, setScope] = useState<Scope>('ingest'),
+    [granted, setGranted] = useState<string[]>([]),
     [end, setEnd] = useState('never'),
     [busy, setBusy] = useState(false);
   const l = useAsk(may ? listKeys : null, [turn, may]).value,
@@ -39,11 +41,13 @@ export function KeysPanel({ may }: { may: boolean }) {
     e.preventDefault();
     const days = ENDS.find(([t]) => t === end)?.[1];
     setBusy(true);
-    createKey(name.trim(), scope, days ? serverNow() + days * DAY_MS : undefined)
+    const permissions = scope === 'read' ? granted : [];
+    createKey(name.trim(), scope, days ? serverNow() + days * DAY_MS : undefined, permissions)
       .then(
         (k) => {
           setMade({ name: name.trim(), key: k.key });
           setName('');
+          setGranted([]);
           setTurn((n) => n + 1);
         },
         (x) => toast({ kind: 'error', text: 'The key could not be created', detail: messageOf(x) }),
@@ -94,6 +98,21 @@ export function KeysPanel({ may }: { may: boolean }) {
                 </option>
               ))}
             </select>
+            {scope === 'read' &&
+              PERMISSIONS.map((p) => (
+                <label class="chk" key={p}>
+                  <input
+                    type="checkbox"
+                    checked={granted.includes(p)}
+                    onChange={() =>
+                      setGranted(
+                        granted.includes(p) ? granted.filter((x) => x !== p) : [...granted, p],
+                      )
+                    }
+                  />
+                  {p}
+                </label>
+              ))}
             <label class="small faint">
               expires{' '}
               <select class="inp" value={end} onChange={(e) => setEnd(e.currentTarget.value)}>
@@ -151,7 +170,8 @@ export function KeysPanel({ may }: { may: boolean }) {
                         {k.name}
                       </td>
                       <td class="dim" data-head="Role">
-                        {SCOPES.find(([v]) => v === k.scope)?.[1].replace(/^may /, '') ?? k.scope}
+                        {SCOPES.find(([v]) => v === k.scope)?.[1] ?? k.scope}
+                        {k.permissions?.map((p) => ', ' + p)}
                       </td>
                       <td class="dim only-l">{k.created_ms ? ago(k.created_ms, now) : '–'}</td>
                       <td class="dim" data-head="Last used">
