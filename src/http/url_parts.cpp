@@ -14,7 +14,7 @@ std::string Url::authority() const {
 Result<Url> parse_url(std::string_view text) {
     const Error bad = make_error(Code::invalid, "not a URL like http://127.0.0.1:2353: {}", hide_url_passwords(text));
     const size_t scheme_end = text.find("://");
-    if (scheme_end == std::string_view::npos) return bad;
+    if (scheme_end == std::string_view::npos || text.find_first_of("\r\n") != std::string_view::npos) return bad;
     Url url{
         .scheme = std::string(text.substr(0, scheme_end)), .host = {}, .port = scheme_end == 5 ? 443 : 80, .path = {}};
     if (url.scheme != "http" && url.scheme != "https") return bad;

@@ -10,6 +10,8 @@ namespace {
 
 constexpr std::array<const char*, 6> NEVER = {"169.254.0.0/16",  "fe80::/10", "224.0.0.0/4",
                                               "255.255.255.255", "ff00::/8",  "fd00:ec2::254"};
+// A connection to the unspecified address reaches loopback too.
+constexpr std::array<const char*, 3> LOOPBACK_NETWORKS = {"127.0.0.0/8", "0.0.0.0/8", "::/127"};
 constexpr uint32_t MAPPED_BITS = 96;
 
 }  // namespace
@@ -68,6 +70,10 @@ Status Networks::check(const sockaddr_storage& address) const {
         if (network.holds(bytes))
             return make_error(Code::invalid, "the address is in {}, which is not allowed (notify.deny_networks)",
                               network.text);
+    if (denies_loopback_ && allow_.empty())
+        for (const char* text : LOOPBACK_NETWORKS)
+            if (TRY(parse(text)).holds(bytes))
+                return make_error(Code::invalid, "a loopback address requires an admin or notify.allow_networks");
     if (allow_.empty()) return {};
     for (const Network& network : allow_)
         if (network.holds(bytes)) return {};

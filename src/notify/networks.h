@@ -18,6 +18,8 @@ class Networks {
     /// "10.0.0.0/8", "fd00::/8", "192.0.2.7". With `allow` nowhere else.
     [[nodiscard]] static Result<Networks> make(const std::vector<std::string>& allow,
                                                const std::vector<std::string>& deny);
+    /// Loopback addresses are then allowed only if `allow` lists them. Local services often need no credentials.
+    void deny_unlisted_loopback() { denies_loopback_ = true; }
     [[nodiscard]] Status check(const sockaddr_storage& address) const;
 
   private:
@@ -31,6 +33,7 @@ class Networks {
     [[nodiscard]] static Result<Network> parse(const std::string& text);
     std::vector<Network> allow_;
     std::vector<Network> deny_;
+    bool denies_loopback_ = false;
 };
 
 }  // namespace belfry::notify

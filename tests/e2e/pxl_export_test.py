@@ -4,7 +4,6 @@ import gzip
 import http.server
 import json
 import threading
-import time
 
 from cluster_test import Cluster
 from harness import Server, check, field, varint
@@ -145,9 +144,9 @@ def test_pxl_exports_to_an_otlp_endpoint():
             receiver.reply = reply
             error = error_of(s, s.admin(), script=receiver.script)
             check(error.endswith(expected), error)
-        receiver.reply, began = None, time.monotonic()
+        receiver.reply = None
         error = error_of(s, s.admin(), script=receiver.script)
-        check("failed after 0 were exported" in error and time.monotonic() - began < 20, error)
+        check("failed after 0 were exported" in error and "timed out" in error, error)
 
 
 def test_pxl_export_obeys_the_address_rules():
@@ -155,3 +154,24 @@ def test_pxl_export_obeys_the_address_rules():
         push_logs(s, ["pay"])
         error = error_of(s, s.admin(), script=receiver.script)
         check("notify.deny_networks" in error and not receiver.received, error)
+
+
+def test_pxl_export_reaches_loopback_only_for_admins_or_if_allowed():
+    with Server() as s, otlp_receiver() as receiver:
+        push_logs(s, ["pay", "paid"])
+        exporter = read_key(s, {}, "pxl-export")
+        for host in ("127.0.0.1", "localhost"):
+            error = error_of(s, exporter, script=receiver.script.replace("127.0.0.1", host))
+            check("loopback" in error and not receiver.received, error)
+    with Server(env={"BELFRY_NOTIFY__ALLOW_NETWORKS": "127.0.0.1"}) as s, otlp_receiver() as receiver:
+        push_logs(s, ["pay", "paid"])
+        exporter = read_key(s, {}, "pxl-export")
+        check(counts(s, exporter, script=receiver.script) == COUNTS, "an allowed collector")
+
+        def to_itself(path):
+            endpoint = f"px.otel.Endpoint('127.0.0.1:{s.port}{path}', {{'X-Scope-OrgID': 'shop'}}, insecure=True)"
+            return error_of(s, exporter, script=SCRIPT.replace("ENDPOINT", endpoint))
+
+        check("HTTP 401" in to_itself(""), "an export is not a local program")
+        check("HTTP " not in to_itself("/a\\r\\nb").split("failed after")[-1], "a line break in the URL is rejected")
+        check(rows(s, "df = px.DataFrame('spans')", read_key(s, {"X-Scope-OrgID": "shop"})) == [], "nothing is stored")

@@ -139,11 +139,12 @@ Result<std::string> ExportSink::post(const pxl::ExportEndpoint& endpoint,
                                .body_bytes_max = EXPORT_RESPONSE_BYTES_MAX};
     request.headers.emplace_back("Content-Type", OTLP_CONTENT_TYPE);
     request.headers.emplace_back("Content-Encoding", "gzip");
+    request.headers.emplace_back("Via", "1.1 belfry");  // so that no Belfry server takes it for a local program
     const int64_t query_ms = budget_.limits().wall_ms_max;
     const int64_t left_ms = query_ms > 0 ? std::max<int64_t>(query_ms - budget_.elapsed_ms(), 1) : INT32_MAX;
     request.timeout_ms = endpoint.timeout_ms > 0 ? std::min(endpoint.timeout_ms, left_ms) : left_ms;
     request.connect_timeout_ms = request.timeout_ms;
-    http::FetchResponse response = TRY(parts_.fetch(url, request));
+    http::FetchResponse response = TRY(parts_.fetch(url, request, request_.identity));
     return otlp_success_body(response.status, response.header("content-type"), std::move(response.body));
 }
 

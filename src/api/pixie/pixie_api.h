@@ -29,7 +29,8 @@ struct PxlParts {
     Tables telemetry_tables;        // these read the tenant of the query's context
     /// For `px.export`: serves a request to this server's OTLP routes, and sends one to another server.
     http::Handler ingest;
-    std::function<Result<http::FetchResponse>(const http::Url&, const http::FetchRequest&)> fetch;
+    std::function<Result<http::FetchResponse>(const http::Url&, const http::FetchRequest&, const http::Identity&)>
+        fetch;
     int64_t started_ns = 0;
     std::string version;
     std::shared_ptr<std::atomic<uint32_t>> open_streams = std::make_shared<std::atomic<uint32_t>>(0);

@@ -27,9 +27,11 @@ void PxlComponent::add_routes(http::Router& router) {
                 INVARIANT(route != nullptr, "the OTLP routes are always registered");
                 return route->handler(request);
             },
-        .fetch = [this](const http::Url& url, const http::FetchRequest& request) -> Result<http::FetchResponse> {
+        .fetch = [this](const http::Url& url, const http::FetchRequest& request,
+                        const http::Identity& caller) -> Result<http::FetchResponse> {
             const auto& rules = shared_.config.notify;
-            const notify::Networks networks = TRY(notify::Networks::make(rules.allow_networks, rules.deny_networks));
+            notify::Networks networks = TRY(notify::Networks::make(rules.allow_networks, rules.deny_networks));
+            if (caller.role != http::Role::admin) networks.deny_unlisted_loopback();
             return notify::NetLine(shared_.clock, networks, -1).fetch(url, request);
         },
         .started_ns = ns_of_ms(shared_.server.start_ms),

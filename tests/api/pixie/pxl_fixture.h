@@ -82,22 +82,22 @@ struct PxlFixture {
     explicit PxlFixture(uint64_t memory_bytes_max = 1 << 30)
         : memory(std::make_shared<query::MemoryPool>(memory_bytes_max)) {
         metadata->host_name = "tower";
-        const pixie::PxlParts parts{
-            .clock = clock,
-            .limits = {.all_memory = memory},
-            .catalog = *definitions,
-            .changes = changes,
-            .captured_tables = [this] { return pixie::Tables{requests}; },
-            .metadata = [this] { return metadata; },
-            .tracer = &tracer,
-            .telemetry_tables = {pixie::metrics_table(metrics, {}), pixie::logs_table(logs, {}),
-                                 pixie::spans_table(traces, {})},
-            .ingest =
-                [this](const http::Request& request) {
-                    ingested.push_back(request);
-                    return ingest_response;
-                },
-            .fetch = [this](const http::Url& url, const http::FetchRequest& request) { return fetch(url, request); }};
+        const pixie::PxlParts parts{.clock = clock,
+                                    .limits = {.all_memory = memory},
+                                    .catalog = *definitions,
+                                    .changes = changes,
+                                    .captured_tables = [this] { return pixie::Tables{requests}; },
+                                    .metadata = [this] { return metadata; },
+                                    .tracer = &tracer,
+                                    .telemetry_tables = {pixie::metrics_table(metrics, {}), pixie::logs_table(logs, {}),
+                                                         pixie::spans_table(traces, {})},
+                                    .ingest =
+                                        [this](const http::Request& request) {
+                                            ingested.push_back(request);
+                                            return ingest_response;
+                                        },
+                                    .fetch = [this](const http::Url& url, const http::FetchRequest& request,
+                                                    const http::Identity&) { return fetch(url, request); }};
         pixie::add_pxl_routes(router, parts);
         pixie::add_vizier_methods(router, parts);
     }
