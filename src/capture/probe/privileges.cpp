@@ -1,6 +1,7 @@
 #include "capture/probe/privileges.h"
 
 #include "capture/probe/procfs.h"
+#include "ingest/host/proc_file.h"
 
 #include <fcntl.h>
 #include <linux/capability.h>
@@ -55,7 +56,7 @@ struct SignalPipe {
 }  // namespace
 
 Status check_privilege(Privilege privilege) {
-    const std::string status = read_procfs("/proc/thread-self/status");
+    const std::string status = ingest::host::read_small_file("/proc/thread-self/status");
     const uint64_t effective = procfs_hex(procfs_value(status, "CapEff:"));
     const auto has = [&](int capability) { return (effective >> capability & 1) != 0; };
     if (privilege == Privilege::tracing && !has(CAP_SYS_ADMIN) && !(has(CAP_BPF) && has(CAP_PERFMON)))

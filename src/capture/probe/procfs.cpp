@@ -1,25 +1,11 @@
 #include "capture/probe/procfs.h"
 
-#include <fcntl.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 
 namespace belfry::capture {
-
-std::string read_procfs(const std::string& path) {
-    std::string content;
-    const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-    if (fd < 0) return content;
-    std::array<char, 4096> block{};
-    for (ssize_t count = 0; (count = ::read(fd, block.data(), block.size())) > 0;)
-        content.append(block.data(), static_cast<size_t>(count));
-    ::close(fd);
-    return content;
-}
 
 std::vector<std::string_view> split_nonempty(std::string_view text, char separator) {
     std::vector<std::string_view> fields;

@@ -7,8 +7,6 @@
 
 namespace belfry::capture {
 
-/// The content of a file in /proc; empty if it cannot be read, as when the process has exited.
-[[nodiscard]] std::string read_procfs(const std::string& path);
 /// The non-empty parts of `text` between separators. Valid as long as `text`.
 [[nodiscard]] std::vector<std::string_view> split_nonempty(std::string_view text, char separator);
 /// The rest of the first line that starts with `prefix`, without leading white space; empty if there is none.

@@ -3,6 +3,7 @@
 #include "base/file.h"
 #include "base/number.h"
 #include "capture/probe/procfs.h"
+#include "ingest/host/proc_file.h"
 
 #include <unistd.h>
 
@@ -17,7 +18,7 @@ struct CgroupMount {
 };
 
 Result<CgroupMount> find_cgroup2_mount() {
-    const std::string mounts = read_procfs("/proc/self/mountinfo");
+    const std::string mounts = ingest::host::read_small_file("/proc/self/mountinfo");
     for (const std::string_view line : split_nonempty(mounts, '\n')) {
         if (line.find(" - cgroup2 ") == std::string_view::npos) continue;
         const auto fields = split_nonempty(line, ' ');
@@ -81,7 +82,7 @@ bool Scope::contains(uint32_t pid) const {
 }
 
 bool Scope::cgroups_contain(uint32_t pid) const {
-    const std::string memberships = read_procfs(fmt::format("/proc/{}/cgroup", pid));
+    const std::string memberships = ingest::host::read_small_file(fmt::format("/proc/{}/cgroup", pid));
     const std::string_view path = procfs_value(memberships, "0::");
     if (path.empty() || is_same_or_descendant(path, "/..")) return false;  // outside this cgroup namespace
     return std::any_of(cgroups_.begin(), cgroups_.end(),

@@ -1,17 +1,16 @@
 #include "capture/probe/tls_probes.h"
 
+#include "capture/probe/detach.h"
 #include "capture/probe/procfs.h"
 #include "capture/probe/uretprobe_safety.h"
+#include "ingest/host/proc_file.h"
 
 #include <algorithm>
 #include <array>
-#include <atomic>
-#include <thread>
 
 namespace belfry::capture {
 namespace {
 
-constexpr size_t DETACH_THREADS_MAX = 32;
 constexpr size_t PROCESS_NAME_BYTES_MAX = 15;  // the kernel truncates longer names
 
 struct OpenSslHook {
@@ -32,7 +31,7 @@ constexpr std::array<OpenSslHook, 5> OPENSSL_HOOKS = {{
 /// The process's libssl, or else its executable, which may link OpenSSL statically. These paths also reach files in
 /// containers and files that an upgrade has replaced.
 std::string openssl_path_of(uint32_t pid) {
-    const std::string maps = read_procfs(fmt::format("/proc/{}/maps", pid));
+    const std::string maps = ingest::host::read_small_file(fmt::format("/proc/{}/maps", pid));
     for (const std::string_view line : split_nonempty(maps, '\n')) {
         const std::string_view file = line.substr(line.rfind('/') + 1);
         if (!file.starts_with("libssl.so") && !file.starts_with("libssl-")) continue;
@@ -44,22 +43,10 @@ std::string openssl_path_of(uint32_t pid) {
 
 std::string tls_process_identity(uint32_t pid, const std::string& openssl_path) {
     constexpr size_t START_TIME_FIELD = 19;  // counted from the field after the name
-    const std::string stat = read_procfs(fmt::format("/proc/{}/stat", pid));
+    const std::string stat = ingest::host::read_small_file(fmt::format("/proc/{}/stat", pid));
     const auto fields = split_nonempty(std::string_view(stat).substr(stat.rfind(')') + 1), ' ');
     return fmt::format("{} {} {}", fields.size() > START_TIME_FIELD ? fields[START_TIME_FIELD] : "",
                        inode_of_path(fmt::format("/proc/{}/exe", pid)), inode_of_path(openssl_path));
-}
-
-/// Each detachment waits for RCU grace periods. Multi-uprobe links share that wait, and perf events a part of it.
-void detach_concurrently(std::vector<UprobeLink> links) {
-    std::atomic<size_t> next = 0;
-    std::vector<std::jthread> threads;
-    while (threads.size() < std::min(links.size(), DETACH_THREADS_MAX)) {
-        threads.emplace_back([&] {
-            for (size_t index = next++; index < links.size(); index = next++)
-                links[index] = {};
-        });
-    }
 }
 
 }  // namespace
@@ -90,9 +77,9 @@ std::vector<std::string> TlsProbes::programs() {
 }
 
 bool TlsProbes::is_selected(uint32_t pid) const {
-    const std::string comm = read_procfs(fmt::format("/proc/{}/comm", pid));
+    const std::string comm = ingest::host::read_small_file(fmt::format("/proc/{}/comm", pid));
     return std::any_of(names_.begin(), names_.end(),
-                       [&](const std::string& name) { return comm == name.substr(0, PROCESS_NAME_BYTES_MAX) + '\n'; });
+                       [&](const std::string& name) { return comm == name.substr(0, PROCESS_NAME_BYTES_MAX); });
 }
 
 Result<std::vector<UprobeLink>> TlsProbes::attach(uint32_t pid, const std::string& path) const {

@@ -2,6 +2,7 @@
 
 #include "capture/probe/privileges.h"
 #include "capture/probe/procfs.h"
+#include "ingest/host/proc_file.h"
 
 #include <fcntl.h>
 #include <gelf.h>
@@ -51,7 +52,7 @@ void call_canary_under_seccomp() {
 
 Result<uint64_t> canary_file_offset() {
     const auto address = reinterpret_cast<uint64_t>(&uretprobe_canary);
-    const std::string maps = read_procfs("/proc/self/maps");
+    const std::string maps = ingest::host::read_small_file("/proc/self/maps");
     for (const std::string_view line : split_nonempty(maps, '\n')) {
         const auto fields = split_nonempty(line, ' ');  // start-end, permissions, offset, ...
         const uint64_t start = procfs_hex(line);

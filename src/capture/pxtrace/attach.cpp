@@ -7,6 +7,7 @@
 #include "capture/probe/procfs.h"
 #include "capture/probe/uprobe_multi.h"
 #include "capture/pxtrace/trace_limits.h"
+#include "ingest/host/proc_file.h"
 
 #include <bpf/bpf.h>
 #include <fnmatch.h>
@@ -42,7 +43,8 @@ bool is_kprobe(const AttachPoint& point) {
 
 /// The perf event type of "kprobe" or "uprobe".
 Result<uint32_t> perf_type_of(std::string_view source) {
-    const std::string text = capture::read_procfs(fmt::format("/sys/bus/event_source/devices/{}/type", source));
+    const std::string text =
+        ingest::host::read_small_file(fmt::format("/sys/bus/event_source/devices/{}/type", source));
     if (const auto type = parse_uint(text.substr(0, text.find('\n')))) return static_cast<uint32_t>(*type);
     return make_error(Code::invalid, "this kernel has no {}s (CONFIG_{}_EVENTS); use a tracepoint or a rawtracepoint",
                       source, upper(source));
@@ -83,7 +85,7 @@ Result<std::map<std::string, std::string>> find_tracefs_events(const AttachPoint
         for (const std::string& name : *names) {
             // One event past the limit is enough for the compiler to report it.
             if (formats.size() > PROBES_MAX || !matches_glob(point.name.c_str(), name)) continue;
-            std::string format = capture::read_procfs(fmt::format("{}/{}/format", category, name));
+            std::string format = ingest::host::read_small_file(fmt::format("{}/{}/format", category, name));
             if (!format.empty()) formats[name] = std::move(format);
         }
     }

@@ -3,6 +3,7 @@
 #include "capture/probe/procfs.h"
 #include "capture/probe/uretprobe_safety.h"
 #include "capture/pxtrace/trace_limits.h"
+#include "ingest/host/proc_file.h"
 
 #include <algorithm>
 #include <array>
@@ -21,7 +22,7 @@ bool names_file(std::string_view wanted, std::string_view path) {
 
 std::string process_start_time(uint32_t pid) {
     constexpr size_t FIELD = 19;  // counted from the field after the name
-    const std::string stat = capture::read_procfs(fmt::format("/proc/{}/stat", pid));
+    const std::string stat = ingest::host::read_small_file(fmt::format("/proc/{}/stat", pid));
     const auto fields = capture::split_nonempty(std::string_view(stat).substr(stat.rfind(')') + 1), ' ');
     return std::string(fields.size() > FIELD ? fields[FIELD] : "");
 }
@@ -48,7 +49,7 @@ void UserProbes::add(const AttachPoint& point, int program_fd) {
 std::vector<UserProbes::Site> UserProbes::find_sites(const capture::Scope& scope) const {
     std::vector<Site> sites;
     for (const uint32_t pid : scope.pids()) {
-        const std::string maps = capture::read_procfs(fmt::format("/proc/{}/maps", pid));
+        const std::string maps = ingest::host::read_small_file(fmt::format("/proc/{}/maps", pid));
         for (size_t index = 0; index < probes_.size(); ++index) {
             const UserProbe& probe = probes_[index];
             std::string range = find_executable_mapping(maps, probe.resolved_path);

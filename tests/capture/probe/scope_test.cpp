@@ -1,4 +1,5 @@
 #include "capture/probe/scope.h"
+#include "ingest/host/proc_file.h"
 
 #include "base/number.h"
 #include "live_capture.h"
@@ -48,7 +49,7 @@ bool has_cgroup(const TestCgroup& cgroup) {
 }
 
 uint64_t start_ticks_in_procfs(uint32_t pid) {
-    const std::string stat = read_procfs(fmt::format("/proc/{}/stat", pid));
+    const std::string stat = ingest::host::read_small_file(fmt::format("/proc/{}/stat", pid));
     return parse_uint(split_nonempty(std::string_view(stat).substr(stat.rfind(')') + 1), ' ').at(19)).value();
 }
 
