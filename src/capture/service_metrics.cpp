@@ -24,14 +24,6 @@ std::string_view service_name_of(const table::Process* process) {
     return name.substr(name.find('/') + 1);
 }
 
-bool exports_spans(const ObservedRequest& request) {
-    constexpr std::string_view SUFFIXES[] = {"/v1/traces", "TraceService/Export", "/api/v2/spans", "/api/traces",
-                                             "/v0.4/traces"};
-    return request.role == Role::client && !request.failed &&
-           std::any_of(std::begin(SUFFIXES), std::end(SUFFIXES),
-                       [&](std::string_view suffix) { return request.path.ends_with(suffix); });
-}
-
 std::string_view connection_type(Protocol protocol) {
     switch (protocol) {
         case Protocol::mysql:
@@ -123,7 +115,7 @@ void ServiceMetrics::count(const Names& names, int64_t now_ms) {
                 capture_uncounted_requests.add();
                 continue;
             }
-            if (exports_spans(request)) service->instrumented_until_ms = now_ms + IDLE_MS;
+            if (request.exports_spans && !request.failed) service->instrumented_until_ms = now_ms + IDLE_MS;
             if (role == Role::server)
                 count_served(name, *service, request, now_ms);
             else if (service->instrumented_until_ms <= now_ms)

@@ -20,6 +20,7 @@ struct ExchangeSide {
     Protocol protocol = Protocol::unknown;
     Endpoint local;
     Endpoint remote;
+    bool exports_spans = false;  // it is the client of a span export
 };
 
 /// Each is optional and is called on the tracker's thread. Views are valid during the call.

@@ -45,9 +45,10 @@ void ExchangeWriter::emit(const Exchange& exchange) {
     for (std::string_view* label : unchecked)
         if (label != nullptr) *label = clean(*label);
     const Conversation& conversation = layer_->conversation;
-    callbacks_.on_exchange({connection_->upid, conversation.role(), conversation.protocol(),
-                            connection_->local.endpoint, connection_->remote.endpoint},
-                           redacted);
+    callbacks_.on_exchange(
+        {connection_->upid, conversation.role(), conversation.protocol(), connection_->local.endpoint,
+         connection_->remote.endpoint, exchange.is_span_export && conversation.role() == Role::client},
+        redacted);
 }
 
 void ExchangeWriter::resolved(const Endpoint& address, std::string_view name) {

@@ -94,7 +94,7 @@ TEST_CASE("a service that sends spans is not counted from captured requests") {
         rig.write({"shop"});
     }
     SUBCASE("known by its export request") {
-        rig.call(SHOP, OUTSIDE, Protocol::http, "/v1/traces");
+        rig.metrics.observe({SHOP, Role::client, Protocol::http, EPHEMERAL, OUTSIDE, true}, {.operation = "POST"});
         rig.write();
     }
     CHECK(rig.sink.rows.empty());

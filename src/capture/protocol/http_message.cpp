@@ -4,6 +4,7 @@
 #include "base/json.h"
 #include "base/json_plain.h"
 #include "capture/protocol/http_grpc_body.h"
+#include "capture/protocol/span_export.h"
 #include "codec/decompress_stream.h"
 
 #include <algorithm>
@@ -110,6 +111,8 @@ void append_bounded(std::string& out, std::string_view bytes, size_t bytes_max) 
 }
 
 void HttpMessage::set_path(std::string_view target) {
+    // The target of CONNECT is an authority, whose user info no redaction rule recognizes without a scheme.
+    if (!target.starts_with('/') && target.find('/') == target.npos) target.remove_prefix(target.rfind('@') + 1);
     path = target.substr(0, TARGET_BYTES_MAX);
     if (target.size() > TARGET_BYTES_MAX) path += "...";
 }
@@ -190,7 +193,8 @@ void emit_http_exchange(const HttpMessage& request, const HttpMessage& response,
                .path = std::string_view(request.path).substr(0, request.path.find('?')),
                .host = request.host,
                .failed = failed || response.status >= 500 || response.status == HTTP_NO_RESPONSE,
-               .status_unknown = request.major_version == 2 && response.reason == HTTP_UNKNOWN_FIELD});
+               .status_unknown = request.major_version == 2 && response.reason == HTTP_UNKNOWN_FIELD,
+               .is_span_export = is_span_export(request, response)});
 }
 
 bool fails_at_close(const HttpMessage& request,

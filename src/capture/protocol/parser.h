@@ -51,6 +51,7 @@ struct Exchange {
     std::string_view host;       // HTTP only
     bool failed = false;
     bool status_unknown = false;  // neither a success nor a failure
+    bool is_span_export = false;
 };
 
 class ExchangeSink {
