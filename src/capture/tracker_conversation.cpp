@@ -1,5 +1,6 @@
 #include "capture/tracker_conversation.h"
 
+#include "capture/protocol/proxy_header.h"
 #include "capture/protocol/tls.h"
 
 namespace belfry::capture {
@@ -25,7 +26,7 @@ void Conversation::feed(bool sent, const Chunk& chunk, const ConversationContext
         ++context.stats.parser_resets;
         parser_.reset();
     }
-    if (!parser_ || !parse(sent, chunk, context)) infer(sent, chunk, context);
+    if (!parser_ || !parse(sent, chunk, context)) infer(sent, without_proxy_header(chunk), context);
 }
 
 void Conversation::fail_unanswered(int64_t time_ns, const ConversationContext& context) {

@@ -37,3 +37,81 @@ TEST_CASE("tracker: database and messaging traffic is inferred and redacted, on 
         CHECK(rig.tracker.stats().parser_resets == 0);
     }
 }
+
+TEST_CASE("tracker: a database or messaging request fails if its connection closes before the response") {
+    for (const std::string name : {"pgsql_psql", "mysql_mariadb", "redis_resp3", "kafka_kcat_produce",
+                                   "mongodb_pymongo", "amqp_pika", "cql_v4", "mux_finagle"}) {
+        CAPTURE(name);
+        const auto chunks = tests::read_recorded_chunks(name);
+        // The number of failures that a close after `count` chunks adds.
+        const auto failures = [&](size_t count, bool has_drops) {
+            tests::TrackerRig rig;
+            for (const tests::RecordedChunk& chunk : std::span(chunks).first(count))
+                rig.play({chunk.sender, chunk.bytes});
+            if (has_drops) rig.last_drop_ns = rig.now_ns + 1;
+            rig.requests.clear();
+            rig.close();
+            return std::ranges::count_if(rig.requests, [](const std::string& one) { return one.ends_with("true"); });
+        };
+        int64_t total = 0;
+        for (size_t count = 1; count < chunks.size(); ++count) {
+            total += failures(count, false);
+            CHECK(failures(count, true) == 0);
+        }
+        CHECK(total > 0);
+        CHECK(failures(chunks.size(), false) == 0);
+    }
+}
+
+TEST_CASE("tracker: an unanswered request has a row until the close, unless it is a blocking one") {
+    tests::TrackerRig rig;
+    rig.play(tests::from_client(std::string("Q\0\0\0\x0dSELECT 1\0", 14)));
+    rig.close();
+    CHECK(rig.take_text({"req", "resp", "latency"}, TableId::pgsql_events) ==
+          "SELECT 1 Connection closed before response 1000");
+    rig.next_socket();
+    rig.play(tests::from_client("GET a\r\nBLPOP jobs 0\r\n"));
+    rig.close();
+    CHECK(rig.take_text({"req_cmd", "resp"}, TableId::redis_events) == "GET Connection closed before response");
+}
+
+TEST_CASE("tracker: a PROXY protocol header does not hide the request that follows it") {
+    const std::string version_2 = std::string("\r\n\r\n\0\r\nQUIT\n\x21\x11\0\x0c", 16) + std::string(12, '\1');
+    for (const std::string& header : {std::string("PROXY TCP4 10.0.0.1 10.0.0.2 1 2\r\n"), version_2}) {
+        tests::TrackerRig rig;
+        rig.play_all({tests::from_client(header + "GET /a HTTP/1.1\r\n\r\n"),
+                      tests::from_server("HTTP/1.1 204 No Content\r\n\r\n")});
+        CHECK(rig.take_text({"req_path", "resp_status"}) == "/a 204");
+        rig.next_socket();
+        rig.play_all({tests::from_client(header + "*2\r\n$3\r\nGET\r\n$1\r\na\r\n"), tests::from_server(":1\r\n")});
+        CHECK(rig.take_text({"req_cmd", "resp"}, TableId::redis_events) == "GET 1");
+    }
+}
+
+TEST_CASE("tracker: the elements and replies of a Redis key with a secret name are redacted") {
+    tests::TrackerRig rig;
+    rig.play_all({tests::from_client("SADD secrets zzz zzz\r\nSMEMBERS secrets\r\nSET token zzz GET\r\nTTL token\r\n"),
+                  tests::from_server(":2\r\n*1\r\n$3\r\nzzz\r\n$3\r\nzzz\r\n:60\r\n")});
+    const std::string text = rig.take_text({"req_args", "resp"}, TableId::redis_events);
+    CHECK(text.find("zzz") == std::string::npos);
+    CHECK(text.ends_with(" 60"));
+}
+
+TEST_CASE("tracker: the distinct values of a MongoDB field with a secret name are redacted") {
+    const auto text = [](const std::string& name, const std::string& value) {
+        return '\2' + name + '\0' + tests::little_endian(value.size() + 1, 4) + value + '\0';
+    };
+    const auto document = [](const std::string& elements) {
+        return tests::little_endian(elements.size() + 5, 4) + elements + '\0';
+    };
+    const auto message = [&](uint64_t response_to, const std::string& elements) {
+        const std::string rest = tests::little_endian(1, 4) + tests::little_endian(response_to, 4) +
+                                 tests::little_endian(2013, 4) + std::string(5, '\0') + document(elements);
+        return tests::little_endian(rest.size() + 4, 4) + rest;
+    };
+    tests::TrackerRig rig;
+    for (const std::string field : {"name", "user.password"})
+        rig.play_all({tests::from_client(message(0, text("distinct", "users") + text("key", field))),
+                      tests::from_server(message(1, std::string("\4values\0", 8) + document(text("0", "a"))))});
+    CHECK(rig.take_text({"resp_body"}, TableId::mongodb_events) == R"({"values":["a"]}; {"values":"[token]"})");
+}

@@ -19,14 +19,14 @@ struct SecretOptions {
 };
 
 constexpr SecretOptions ANY_PROGRAM = {
-    "", "", "--requirepass --masterauth --pass --tls-key-file-pass --credentials --creds -storepass -keypass"};
+    "", "", "--requirepass --masterauth --credentials --creds -storepass -keypass -passin -passout"};
 constexpr SecretOptions SECRET_OPTIONS[] = {
     {"mysql mysqladmin mysqlbinlog mysqlcheck mysqldump mysqlimport mysqlpump mysqlsh mysqlshow mysqlslap mariadb "
      "mariadb-admin mariadb-backup mariadb-binlog mariadb-check mariadb-dump mariadb-import mariabackup xtrabackup "
      "7z 7za",
      "p", "", true},
     {"redis-cli redis-benchmark valkey-cli valkey-benchmark keydb-cli", "a", "AUTH auth"},
-    {"curl", "uUbE", "--user --proxy-user --oauth2-bearer --proxy-pass --cert"},
+    {"curl", "uUbE", "--user --proxy-user --oauth2-bearer --cert"},
     {"mongo mongosh mongodump mongorestore mongoexport mongoimport mongostat mongotop cqlsh cqlsh.py sshpass "
      "rabbitmqadmin",
      "p", ""},
@@ -34,9 +34,9 @@ constexpr SecretOptions SECRET_OPTIONS[] = {
     {"ldapsearch ldapadd ldapmodify ldapdelete ldapwhoami", "w", ""},
     {"smbclient rpcclient", "U", "--user"},
     {"etcdctl", "", "--user"},
-    {"nats-server", "", "--auth -auth -pass"},
+    {"nats-server", "", "--auth -auth"},
     {"ab", "APC", ""},
-    {"openssl", "kK", "-pass -passin -passout"},
+    {"openssl", "kK", ""},
 };
 
 bool is_listed(std::string_view list, std::string_view word) {
@@ -46,6 +46,14 @@ bool is_listed(std::string_view list, std::string_view word) {
         list.remove_prefix(std::min(first.size() + 1, list.size()));
     }
     return false;
+}
+
+/// `--db-pass` and `-password`, but neither `--password-file` nor `--no-password`.
+bool is_secret_option(std::string_view name) {
+    constexpr std::string_view LAST_WORDS = "pass password passwd passphrase pwd secret token";
+    constexpr std::string_view SWITCH_PREFIXES[] = {"--no-", "--ask-", "--skip-"};
+    return name.starts_with('-') && is_listed(LAST_WORDS, name.substr(name.find_last_of("-_.") + 1)) &&
+           std::ranges::none_of(SWITCH_PREFIXES, [&](std::string_view prefix) { return name.starts_with(prefix); });
 }
 
 /// The size of the shell word at the start of `text`.
@@ -92,7 +100,8 @@ class SecretOptionScanner {
     /// The size of the word if the value is the next one, and `npos` if the word is not one of the options.
     static size_t value_begin(const SecretOptions& options, std::string_view word) {
         const std::string_view name = word.substr(0, word.find('='));
-        if (is_listed(options.long_options, name)) return std::min(name.size() + 1, word.size());
+        if (is_listed(options.long_options, name) || is_secret_option(name))
+            return std::min(name.size() + 1, word.size());
         if (word.size() < 2 || word[0] != '-' || word[1] == '-') return word.npos;
         const auto is_secret = [&](char letter) { return options.letters.find(letter) != word.npos; };
         if (options.attached_only) return is_secret(word[1]) && word.size() > 2 ? 2 : word.npos;

@@ -127,6 +127,15 @@ class AmqpParser final : public FramedParser {
 
     static uint64_t key_of(uint64_t channel, bool from_client) { return 2 * channel + (from_client ? 1 : 0); }
 
+    void on_socket_closed(int64_t end_ns, ExchangeSink& sink) override {
+        constexpr std::string_view exempt[] = {"connection.close", "channel.close"};
+        while (const auto request = pending_.pop_unanswered(exempt, sink)) {
+            const Event event{Sender::client, AmqpFrameType::method, request->id / 2, request->start_ns, end_ns};
+            report(event, *request, {request->code, request->detail, request->text}, {.json = UNANSWERED_JSON}, true,
+                   sink);
+        }
+    }
+
     void on_end(ExchangeSink& sink) override { pending_.discard_all(sink); }
     [[nodiscard]] size_t state_bytes() const override { return sizeof(*this) + pending_.memory_bytes(); }
 

@@ -174,7 +174,7 @@ void BsonJson::write_value(const BsonElement& element, int depth) {
 bool BsonJson::is_secret(std::string_view name) const {
     if (!options_.redact) return false;
     if (options_.authentication && (name == "payload" || name == "key" || name == "nonce")) return true;
-    if (options_.hide_errors && name == "errmsg") return true;
+    if (options_.hide_errors && (name == "errmsg" || name == "values")) return true;
     return name == "speculativeAuthenticate" || is_secret_name(name);
 }
 

@@ -32,7 +32,7 @@ class BsonJson {
         size_t limit = 0;
         bool redact = false;          // fields with the name of a secret
         bool authentication = false;  // also the fields of a SASL exchange
-        bool hide_errors = false;     // also error messages, which can repeat a value
+        bool hide_errors = false;     // also error messages, which can repeat a value, and the result of `distinct`
     };
 
     explicit BsonJson(Options options);

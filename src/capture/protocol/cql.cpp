@@ -130,6 +130,12 @@ class CqlEnvelopeParser final : public FramedParser {
     /// The key of a statement until the server assigns its ID.
     static std::string key_of(uint64_t stream) { return "stream " + std::to_string(stream); }
 
+    void on_socket_closed(int64_t end_ns, ExchangeSink& sink) override {
+        while (const auto request = pending_.pop_unanswered({}, sink))
+            emit_row(sink, table::TableId::cql_events, *request, {end_ns, true},
+                     {int64_t{request->code}, request->text, static_cast<int64_t>(CqlOpcode::error), UNANSWERED_TEXT});
+    }
+
     void on_end(ExchangeSink& sink) override { pending_.discard_all(sink); }
     [[nodiscard]] size_t state_bytes() const override { return pending_.memory_bytes() + statements_.memory_bytes(); }
 
@@ -164,6 +170,9 @@ class CqlParser final : public Parser {
         return state_;
     }
 
+    void fail_unanswered(const SocketClose& socket_close, ExchangeSink& sink) override {
+        envelopes_.fail_unanswered(socket_close, sink);
+    }
     void close(int64_t time_ns, ExchangeSink& sink) override { envelopes_.close(time_ns, sink); }
     [[nodiscard]] size_t memory_bytes() const override { return sizeof(*this) + envelopes_.memory_bytes(); }
 

@@ -105,6 +105,10 @@ Parser::State FramedParser::feed(Sender sender, const Chunk& chunk, ExchangeSink
     return state_;
 }
 
+void FramedParser::fail_unanswered(const SocketClose& socket_close, ExchangeSink& sink) {
+    if (state_ == State::parsing && !skipping_) on_socket_closed(socket_close.time_ns, sink);
+}
+
 void FramedParser::close(int64_t /*time_ns*/, ExchangeSink& sink) {
     if (state_ != State::parsing) return;
     end_skipping(sink);

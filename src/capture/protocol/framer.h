@@ -78,6 +78,7 @@ class Framer {
 class FramedParser : public Parser, protected FrameFormat {
   public:
     [[nodiscard]] State feed(Sender sender, const Chunk& chunk, ExchangeSink& sink) final;
+    void fail_unanswered(const SocketClose& socket_close, ExchangeSink& sink) final;
     void close(int64_t time_ns, ExchangeSink& sink) final;
     [[nodiscard]] size_t memory_bytes() const final;
 
@@ -88,6 +89,8 @@ class FramedParser : public Parser, protected FrameFormat {
     [[nodiscard]] virtual bool can_skip_responses() const { return false; }
     /// The responses to the pending requests were skipped, and ended at `end_ns`.
     virtual void on_responses_skipped(int64_t /*end_ns*/, ExchangeSink& /*sink*/) {}
+    /// The socket was closed at `end_ns`: reports the pending requests as failed. `on_end` follows.
+    virtual void on_socket_closed(int64_t /*end_ns*/, ExchangeSink& /*sink*/) {}
     /// No more frames follow: reports or discards what is pending.
     virtual void on_end(ExchangeSink& sink) = 0;
     /// The memory of the derived class.

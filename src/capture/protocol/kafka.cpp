@@ -67,6 +67,14 @@ class KafkaParser final : public FramedParser {
                  {int64_t{request.code}, client_id_, request.text, response});
     }
 
+    void on_socket_closed(int64_t end_ns, ExchangeSink& sink) override {
+        // Long polls and background requests are usually in flight when a client shuts down.
+        constexpr std::string_view exempt[] = {"Fetch",      "JoinGroup", "SyncGroup",   "Heartbeat",
+                                               "LeaveGroup", "Metadata",  "ApiVersions", "FindCoordinator"};
+        while (const auto request = pending_.pop_unanswered(exempt, sink))
+            report(*request, UNANSWERED_JSON, {end_ns, true}, sink);
+    }
+
     void on_end(ExchangeSink& sink) override { pending_.discard_all(sink); }
     [[nodiscard]] size_t state_bytes() const override {
         return sizeof(*this) + pending_.memory_bytes() + client_id_.capacity();

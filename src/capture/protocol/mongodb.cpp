@@ -95,6 +95,15 @@ struct MongoMessage {
         return first.name.substr(0, MONGO_COMMAND_BYTES_MAX);
     }
 
+    /// `distinct` returns the values of the field that its `key` names, without that name.
+    [[nodiscard]] bool lists_secret_field() const {
+        if (command_name() != "distinct") return false;
+        FieldReader elements(body);
+        while (const auto element = take_bson_element(elements))
+            if (element->name == "key") return is_secret_name(element->value);
+        return false;
+    }
+
     void write(BsonJson& json) const {
         if (command.empty() || !body.empty()) json.add_elements(body);
         for (FieldReader rest(sections); !rest.rest().empty();) {
@@ -142,8 +151,9 @@ class MongoParser final : public FramedParser {
         message.write(json);
         std::string_view operation = find_mongo_command(MONGO_OPERATIONS, command);
         if (operation.empty() && find_mongo_command(MONGO_MONITORING, command).empty()) operation = OTHER_OPERATION;
-        PendingRequest request{frame.first_ns,     header.id, static_cast<int32_t>(command.size()),
-                               json.has_secrets(), operation, std::string(command) + json.finish(frame.truncated())};
+        const bool has_secrets = json.has_secrets() || message.lists_secret_field();
+        PendingRequest request{frame.first_ns, header.id, static_cast<int32_t>(command.size()),
+                               has_secrets,    operation, std::string(command) + json.finish(frame.truncated())};
         if (message.more_to_come)
             report(request, "", "", {frame.last_ns}, sink);
         else
@@ -182,6 +192,12 @@ class MongoParser final : public FramedParser {
         const std::string_view command = command_of(request);
         emit_row(sink, table::TableId::mongodb_events, request, outcome,
                  {command, std::string_view(request.text).substr(command.size()), status, json});
+    }
+
+    void on_socket_closed(int64_t end_ns, ExchangeSink& sink) override {
+        constexpr std::string_view exempt[] = {"getMore"};  // waits on a change stream or a tailable cursor
+        while (const auto request = pending_.pop_unanswered(exempt, sink))
+            report(*request, "ok: 0", UNANSWERED_JSON, {end_ns, true}, sink);
     }
 
     void on_end(ExchangeSink& sink) override { pending_.discard_all(sink); }

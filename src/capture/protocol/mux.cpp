@@ -95,6 +95,11 @@ class MuxParser final : public FramedParser {
         emit_row(sink, table::TableId::mux_events, request, outcome, {int64_t{request.code}});
     }
 
+    void on_socket_closed(int64_t end_ns, ExchangeSink& sink) override {
+        while (const auto request = pending_.pop_unanswered({}, sink))
+            report(*request, {end_ns, true}, sink);
+    }
+
     void on_end(ExchangeSink& sink) override { pending_.discard_all(sink); }
     [[nodiscard]] size_t state_bytes() const override { return sizeof(*this) + pending_.memory_bytes(); }
 

@@ -213,6 +213,13 @@ class MysqlParser final : public FramedParser {
         response_continues_ = false;
     }
 
+    void on_socket_closed(int64_t end_ns, ExchangeSink& sink) override {
+        // A client may close when it is asked for a password.
+        constexpr std::string_view exempt[] = {"CONNECT"};
+        while (const auto request = pending_.pop_unanswered(exempt, sink))
+            report(*request, MysqlOutcome::error, UNANSWERED_TEXT, end_ns, sink);
+    }
+
     void on_end(ExchangeSink& sink) override { pending_.discard_all(sink); }
 
     [[nodiscard]] size_t state_bytes() const override {

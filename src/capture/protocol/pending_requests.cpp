@@ -57,6 +57,17 @@ size_t PendingRequests::text_limit(size_t limit) const {
     return bytes_ > PENDING_BACKLOG_BYTES ? std::min(limit, BACKLOG_TEXT_BYTES_MAX) : limit;
 }
 
+std::optional<PendingRequest> PendingRequests::pop_unanswered(std::span<const std::string_view> exempt,
+                                                              ExchangeSink& sink) {
+    while (!empty()) {
+        PendingRequest request = pop();
+        const bool counts = !request.operation.empty() && std::ranges::count(exempt, request.operation) == 0;
+        if (counts && !sink.dropped_events_since(request.start_ns)) return request;
+        sink.count_discarded();
+    }
+    return std::nullopt;
+}
+
 void PendingRequests::discard_all(ExchangeSink& sink) {
     for (; !empty(); pop())
         sink.count_discarded();

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -42,6 +43,10 @@ class PendingRequests {
     [[nodiscard]] const PendingRequest* find(uint64_t id) const;
     [[nodiscard]] std::optional<PendingRequest> take(uint64_t id);
 
+    /// Removes the oldest request that fails because its connection was closed. Those before it are discarded: they have
+    /// no operation or one of `exempt`, such as a long poll, or the kernel may have dropped their response.
+    [[nodiscard]] std::optional<PendingRequest> pop_unanswered(std::span<const std::string_view> exempt,
+                                                               ExchangeSink& sink);
     void discard_all(ExchangeSink& sink);
     [[nodiscard]] bool empty() const { return requests_.empty(); }
     /// How much text the next request may keep, at most `limit`.

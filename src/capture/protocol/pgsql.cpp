@@ -236,6 +236,16 @@ class PgsqlParser final : public FramedParser {
         discarded_batches_ = 0;
     }
 
+    void on_socket_closed(int64_t end_ns, ExchangeSink& sink) override {
+        if (response_.failed() || aborted_) return;
+        for (; !pending_.empty() && !sink.dropped_events_since(pending_.front().start_ns); response_.clear()) {
+            const PendingRequest request = pending_.pop();
+            if (request.code != 'Q' && request.code != 'E') continue;
+            response_.add_status(UNANSWERED_TEXT);
+            emit_row(sink, TABLE, request, {end_ns, true}, {name_of(request.code), request.text, response_.text()});
+        }
+    }
+
     /// A fatal error is not followed by ReadyForQuery.
     void on_end(ExchangeSink& sink) override {
         if (response_.failed() && !pending_.empty()) finish(error_ns_, sink);

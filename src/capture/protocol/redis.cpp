@@ -19,6 +19,11 @@ namespace {
 constexpr std::string_view REDIS_AMBIGUOUS_COMMANDS[] = {"PING", "INFO", "AUTH", "QUIT",  "HELLO",
                                                          "ECHO", "TYPE", "TIME", "SELECT"};
 
+/// Commands that block or end the connection, so that a close before their reply is normal.
+constexpr std::string_view REDIS_INTERRUPTIBLE_COMMANDS[] = {
+    "BLMOVE", "BLMPOP",     "BLPOP",       "BRPOP",        "BRPOPLPUSH",   "BZMPOP", "BZPOPMAX", "BZPOPMIN",
+    "XREAD",  "XREADGROUP", "UNSUBSCRIBE", "PUNSUBSCRIBE", "SUNSUBSCRIBE", "QUIT",   "SHUTDOWN"};
+
 bool is_redis_letter(char c) {
     return (c | 0x20) >= 'a' && (c | 0x20) <= 'z';
 }
@@ -52,7 +57,13 @@ class RedisParser final : public FramedParser {
 
   private:
     /// The values of `PendingRequest::detail`.
-    enum Secrecy : uint8_t { none, arguments, reply };
+    enum Secrecy : uint8_t { none, arguments, reply_strings, reply };
+
+    static Secrecy secrecy_of(const RedisCommand& command) {
+        if (command.reply_is_secret()) return reply;
+        if (command.has_secret_key()) return reply_strings;
+        return command.has_secrets() ? arguments : none;
+    }
 
     [[nodiscard]] FrameHeader measure(Sender sender, std::string_view bytes) const override {
         if (sender == Sender::server) return measure_resp_element(bytes);
@@ -86,7 +97,7 @@ class RedisParser final : public FramedParser {
     State on_command(int64_t end_ns, ExchangeSink& sink) {
         RedisCommand command = std::exchange(command_, RedisCommand(options_));
         const std::string json = command.finish();
-        const Secrecy secrecy = command.reply_is_secret() ? reply : command.has_secrets() ? arguments : none;
+        const Secrecy secrecy = secrecy_of(command);
         PendingRequest request{command_ns_, command.argument_count(), static_cast<int32_t>(command.name().size()),
                                secrecy,     command.operation(),      command.name() + json};
         // The replication stream that follows has another framing.
@@ -143,21 +154,22 @@ class RedisParser final : public FramedParser {
             return emit_row(sink, TABLE, {.start_ns = reply_ns_}, {end_ns},
                             {name, std::string_view(), complete.finish()});
         }
-        if (!pending_.empty()) return answer(complete.finish(), {end_ns, complete.failed()}, sink);
+        if (!pending_.empty()) return answer(complete.finish(), complete.type(), {end_ns, complete.failed()}, sink);
         if (discarded_ > 0)
             --discarded_;
         else
             sink.count_discarded();
     }
 
-    void answer(std::string text, RowOutcome outcome, ExchangeSink& sink) {
+    void answer(std::string text, char type, RowOutcome outcome, ExchangeSink& sink) {
         const PendingRequest request = pending_.pop();
         const bool ends_secret_transaction = request.operation == "EXEC" && transaction_has_secrets_;
+        const bool has_strings = type != '+' && type != ':' && type != '_';
         if (outcome.failed && request.detail != none)
             text = text.substr(0, text.find(' ')).append(" ").append(REDACTED_VALUE);
-        else if (request.detail == reply || ends_secret_transaction)
+        else if (request.detail == reply || (request.detail == reply_strings && has_strings) || ends_secret_transaction)
             text = REDACTED_VALUE;
-        if (request.detail == reply) transaction_has_secrets_ = in_transaction_;
+        if (request.detail >= reply_strings) transaction_has_secrets_ = in_transaction_;
         if (request.operation == "MULTI") in_transaction_ = true;
         if (request.operation == "EXEC" || request.operation == "DISCARD")
             in_transaction_ = transaction_has_secrets_ = false;
@@ -166,15 +178,21 @@ class RedisParser final : public FramedParser {
 
     void on_responses_skipped(int64_t end_ns, ExchangeSink& sink) override {
         RedisReply partial = std::exchange(reply_, RedisReply(options_));
-        if (partial.type() != 0 && !pending_.empty() && !subscribed_) answer(partial.finish(), {end_ns}, sink);
+        if (partial.type() != 0 && !pending_.empty() && !subscribed_)
+            answer(partial.finish(), partial.type(), {end_ns}, sink);
         while (!pending_.empty())
-            answer(std::string(TRUNCATED_SUFFIX), {end_ns}, sink);
+            answer(std::string(TRUNCATED_SUFFIX), '+', {end_ns}, sink);
         discarded_ = 0;
         confirmations_left_ = 0;
     }
 
     /// A subscriber may never send again, so it cannot wait for its next command to resume.
     [[nodiscard]] bool can_skip_responses() const override { return !pending_.empty(); }
+
+    void on_socket_closed(int64_t end_ns, ExchangeSink& sink) override {
+        while (const auto request = pending_.pop_unanswered(REDIS_INTERRUPTIBLE_COMMANDS, sink))
+            report(*request, UNANSWERED_TEXT, {end_ns, true}, sink);
+    }
 
     void on_end(ExchangeSink& sink) override { pending_.discard_all(sink); }
 

@@ -61,6 +61,11 @@ constexpr RedisCommandGroup REDIS_COMMAND_GROUPS[] = {
      "ZREVRANGEBYLEX ZREVRANGEBYSCORE ZUNION ZUNIONSTORE"},
 };
 
+/// Commands whose arguments after the key are elements of a collection.
+constexpr std::string_view REDIS_ELEMENT_COMMANDS[] = {
+    "HSET", "HMSET", "HSETNX",    "LPUSH",      "RPUSH", "LPUSHX",  "RPUSHX", "LINSERT", "LSET", "LREM",    "LPOS",
+    "SADD", "SREM",  "SISMEMBER", "SMISMEMBER", "ZADD",  "ZINCRBY", "ZREM",   "ZMSCORE", "XADD", "SETRANGE"};
+
 std::string_view take_redis_word(std::string_view& words) {
     const std::string_view word = words.substr(0, words.find(' '));
     words.remove_prefix(std::min(word.size() + 1, words.size()));
@@ -146,6 +151,9 @@ bool RedisCommand::is_secret(std::string_view argument) {
         return false;
     names_secret_ = true;
     secrets_ahead_ = operation_.ends_with("SETEX") ? 2 : 1;
+    if (argument_count_ > 0 || operation_ == "KEYS" || operation_ == "CONFIG") return false;
+    has_secret_key_ = true;
+    if (std::ranges::count(REDIS_ELEMENT_COMMANDS, operation_) > 0) secrets_ahead_ = UINT64_MAX;
     return false;
 }
 

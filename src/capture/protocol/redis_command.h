@@ -34,6 +34,8 @@ class RedisCommand {
     [[nodiscard]] bool has_secrets() const { return has_secrets_; }
     /// The reply is a credential, as that of `GET password`.
     [[nodiscard]] bool reply_is_secret() const;
+    /// The key has the name of a secret, so the strings of the reply are credentials, as in `SMEMBERS secrets`.
+    [[nodiscard]] bool has_secret_key() const { return has_secret_key_; }
     [[nodiscard]] size_t memory_bytes() const { return json_.text().capacity(); }
 
   private:
@@ -55,6 +57,7 @@ class RedisCommand {
     bool full_ = false;
     bool has_secrets_ = false;
     bool names_secret_ = false;
+    bool has_secret_key_ = false;
     bool damaged_ = false;  // a gap hides a word that can say which arguments are credentials
 };
 

@@ -13,6 +13,9 @@ namespace belfry::capture {
 
 inline constexpr std::string_view TRUNCATED_SUFFIX = "... [TRUNCATED]";
 inline constexpr std::string_view REDACTED_VALUE = "[token]";
+/// The response of a request whose connection was closed first, as text and for JSON columns.
+inline constexpr std::string_view UNANSWERED_TEXT = "Connection closed before response";
+inline constexpr std::string_view UNANSWERED_JSON = R"({"error":"Connection closed before response"})";
 /// The operation of a command that is in no parser's table.
 inline constexpr std::string_view OTHER_OPERATION = "OTHER";
 /// Caps `ParserOptions::body_bytes_max`, so that a parser stays within PARSER_BYTES_MAX.

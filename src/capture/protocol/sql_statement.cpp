@@ -24,6 +24,18 @@ constexpr std::string_view SQL_CLAUSES[] = {"AND",   "OR",    "WHERE",     "FROM
 /// Keywords between a list of columns and their values.
 constexpr std::string_view SQL_ROW_SOURCES[] = {"VALUES", "VALUE", "OVERRIDING", "IN"};
 
+/// Functions whose arguments include a password or a key.
+constexpr std::string_view SQL_CRYPTOGRAPHY[] = {"CRYPT",
+                                                 "HMAC",
+                                                 "ENCRYPT",
+                                                 "DECRYPT",
+                                                 "AES_ENCRYPT",
+                                                 "AES_DECRYPT",
+                                                 "PGP_SYM_ENCRYPT",
+                                                 "PGP_SYM_DECRYPT",
+                                                 "PGP_SYM_ENCRYPT_BYTEA",
+                                                 "PGP_SYM_DECRYPT_BYTEA"};
+
 std::string_view find_sql_keyword(std::span<const std::string_view> keywords, std::string_view word) {
     for (const std::string_view keyword : keywords)
         if (keyword.size() == word.size() && equals_ignoring_case(keyword, word)) return keyword;
@@ -51,6 +63,40 @@ bool embeds_credential(std::string_view text) {
     return false;
 }
 
+bool is_sql_identifier(const SqlToken& token) {
+    return token.kind == SqlToken::Kind::word || token.kind == SqlToken::Kind::quoted_name;
+}
+
+bool is_one_of(const SqlToken& token, std::string_view symbols) {
+    return token.kind == SqlToken::Kind::symbol && symbols.find(token.text[0]) != std::string_view::npos;
+}
+
+/// Whether the value before `rest` is compared with a secret or named as one: `md5($1) = u.password`, `'x' AS token`.
+bool precedes_secret_name(std::string_view rest, SqlDialect dialect) {
+    SqlToken token = next_sql_token(rest, dialect);
+    for (bool in_cast = false; is_one_of(token, "):") || (in_cast && is_sql_identifier(token));) {
+        in_cast = token.is(':');
+        token = next_sql_token(rest, dialect);
+    }
+    if (!is_one_of(token, "=<!") && !is_sql_keyword(token, "AS")) return false;
+    do {
+        token = next_sql_token(rest, dialect);
+    } while (is_one_of(token, "=>"));
+    for (; is_sql_identifier(token); token = next_sql_token(rest, dialect)) {
+        if (is_secret_name(token.text)) return true;
+        if (!is_one_of(next_sql_token(rest, dialect), ".(")) break;
+    }
+    return false;
+}
+
+/// Whether the secret column before `rest` has another name in the result: `password AS p`, `lower(token)`.
+bool renames_secret(std::string_view rest, SqlDialect dialect) {
+    SqlToken token = next_sql_token(rest, dialect);
+    if (token.kind == SqlToken::Kind::end || is_one_of(token, ",;.") || is_sql_keyword(token, "FROM")) return false;
+    if (is_sql_keyword(token, "AS")) token = next_sql_token(rest, dialect);
+    return !is_sql_identifier(token) || !is_secret_name(token.text);
+}
+
 /// Follows the tokens of a statement and says which values are credentials. It errs on the side of redaction.
 class SqlSecretFinder {
   public:
@@ -68,10 +114,15 @@ class SqlSecretFinder {
         const bool secret = is_value(token) && (rest_is_secret_ || value_depth_ >= 0 || in_secret_column());
         const bool secret_name = is_name(token) && is_secret_name(token.text);
         // `lower(password) = ...` compares the secret too.
-        after_secret_name_ = secret_name || (after_secret_name_ && token.is(')'));
+        after_secret_name_ =
+            secret_name || (after_secret_name_ && token.is(')')) || is_sql_keyword(token, SQL_CRYPTOGRAPHY);
+        follow_select_list(token, secret_name);
         follow_brackets(token, secret_name);
         return secret;
     }
+
+    /// Whether the last token was a secret name among the columns of a result.
+    [[nodiscard]] bool selects_secret() const { return selects_secret_; }
 
   private:
     using Kind = SqlToken::Kind;
@@ -83,12 +134,11 @@ class SqlSecretFinder {
     static bool is_name(const SqlToken& token) {
         return token.kind == Kind::word || token.kind == Kind::quoted_name || token.kind == Kind::string;
     }
-    static bool is_one_of(const SqlToken& token, std::string_view symbols) {
-        return token.kind == Kind::symbol && symbols.find(token.text[0]) != std::string_view::npos;
-    }
 
     /// `PASSWORD 'x'`, `token = lower($1)`
     void follow_named_value(const SqlToken& token) {
+        // The FROM of IS DISTINCT FROM begins no clause.
+        if (std::exchange(after_distinct_, is_sql_keyword(token, "DISTINCT")) && is_sql_keyword(token, "FROM")) return;
         if (value_depth_ == depth_ && (is_one_of(token, ",)]}") || is_sql_keyword(token, SQL_CLAUSES)))
             value_depth_ = -1;
         if (!after_secret_name_ || value_depth_ >= 0) return;
@@ -107,6 +157,15 @@ class SqlSecretFinder {
         }
         // The columns of a query cannot be told apart without parsing it.
         if (query && !secret_columns_.empty()) rest_is_secret_ = true;
+    }
+
+    void follow_select_list(const SqlToken& token, bool secret_name) {
+        if (is_sql_keyword(token, "SELECT") || is_sql_keyword(token, "RETURNING")) in_select_list_ = true;
+        if (is_sql_keyword(token, "FROM")) in_select_list_ = false;
+        selects_secret_ = in_select_list_ && secret_name;
+        // `set_config('app.secret', 'x', false)`
+        if (is_sql_keyword(token, "SET_CONFIG")) sets_config_ = true;
+        if (sets_config_ && secret_name) rest_is_secret_ = true;
     }
 
     void follow_brackets(const SqlToken& token, bool secret_name) {
@@ -130,6 +189,10 @@ class SqlSecretFinder {
     bool at_start_ = true;
     bool after_set_ = false;  // a statement that begins with SET, unlike the clause of UPDATE
     bool after_secret_name_ = false;
+    bool after_distinct_ = false;
+    bool in_select_list_ = false;
+    bool selects_secret_ = false;
+    bool sets_config_ = false;
     bool rest_is_secret_ = false;
     int value_depth_ = -1;  // of the expression that is a secret's value; -1 outside one
 
@@ -164,6 +227,11 @@ SqlStatement read_sql_statement(std::string_view sql,
     std::string_view rest = sql;
     for (SqlToken token; (token = next_sql_token(rest, dialect)).kind != Kind::end;) {
         bool secret = options.redact && token.kind != Kind::comment && finder.is_secret(token);
+        if (options.redact && !secret && (token.kind == Kind::string || token.kind == Kind::placeholder))
+            secret = precedes_secret_name(rest, dialect);
+        // Only PostgreSQL's result rows are stored.
+        if (dialect == SqlDialect::pgsql && finder.selects_secret() && renames_secret(rest, dialect))
+            statement.has_secrets = true;
         if (token.kind == Kind::placeholder) {
             const uint64_t position =
                 token.text[0] == '$' ? parse_uint(token.text.substr(1)).value_or(0) - 1 : statement.parameter_count;
@@ -183,7 +251,7 @@ SqlStatement read_sql_statement(std::string_view sql,
     }
     // The part that was not captured can use any other parameter as a credential.
     if (truncated && options.redact) statement.secret_parameters.bits |= ~seen_parameters.bits;
-    statement.has_secrets = copied > 0 || !statement.secret_parameters.empty();
+    statement.has_secrets = statement.has_secrets || copied > 0 || !statement.secret_parameters.empty();
     if (copied > 0) sql = redacted.append(sql.substr(copied));
     statement.text = limit_text(sql, row_text_limit(options), truncated);
     return statement;

@@ -28,7 +28,8 @@ struct SqlStatement {
     std::string_view operation;  // "SELECT"; static text
     uint32_t parameter_count = 0;
     PositionSet secret_parameters;
-    /// A literal or parameter is redacted. Error messages and result rows can repeat it, so they are omitted.
+    /// A literal or parameter is redacted, or a secret is selected under another name. Error messages and result rows
+    /// can contain it, so they are omitted.
     bool has_secrets = false;
 };
 

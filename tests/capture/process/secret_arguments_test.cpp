@@ -16,6 +16,10 @@ TEST_CASE("command lines: the credential options of known programs are redacted"
         {{"curl", "-su", "ann:x", "-bsid=y", "--user", "ann:z", "h"}, "curl -su [token] -b[token] --user [token] h"},
         {{"sh", "-c", "cd /;curl -u 'ann:a b'  h"}, "sh -c cd /;curl -u [token]  h"},
         {{"ssh", "-p22", "-a", "-u", "host"}, "ssh -p22 -a -u host"},
+        {{"app", "--db-pass", "x", "-password", "y", "-passin=z"},
+         "app --db-pass [token] -password [token] -passin=[token]"},
+        {{"app", "--no-password", "a", "--token-file", "b", "--bypass", "c"},
+         "app --no-password a --token-file b --bypass c"},
         {{"curl", "-u"}, "curl -u"},
     };
     for (const auto& [arguments, expected] : rows)

@@ -30,6 +30,10 @@ constexpr SqlExample SQL_WITH_PASSWORDS[] = {
     {SqlDialect::pgsql, "UPDATE t SET (a, secret) = (1, 'zzz')"},
     {SqlDialect::pgsql, "UPDATE t SET a = 1, u.password_hash = concat('a', 'zzz') WHERE id = 1"},
     {SqlDialect::pgsql, "SELECT 1 FROM t WHERE lower(token) IN ('a', 'zzz')"},
+    {SqlDialect::pgsql, "SELECT 1 FROM t WHERE password IS NOT DISTINCT FROM 'zzz'"},
+    {SqlDialect::pgsql, "SELECT crypt('zzz', gen_salt('bf')), pgp_sym_encrypt(a, 'zzz')"},
+    {SqlDialect::pgsql, "SELECT set_config('app.jwt_secret', 'zzz', false)"},
+    {SqlDialect::mysql, "SELECT AES_DECRYPT(a, 'zzz') FROM t"},
     {SqlDialect::pgsql, "-- ALTER ROLE ann PASSWORD 'zzz'\nSELECT 1"},
     {SqlDialect::mysql, R"(CREATE USER 'ann'@'%' IDENTIFIED BY 'a\'zzz', bob IDENTIFIED BY "zzz")"},
     {SqlDialect::mysql, "ALTER USER ann IDENTIFIED WITH sha256_password BY 'zzz' REPLACE 'zzz'"},
@@ -55,6 +59,25 @@ TEST_CASE("SQL: a password is redacted wherever the statement is truncated") {
             if (text.find('z') != std::string::npos) FAIL_CHECK(text);
         }
     }
+}
+
+TEST_CASE("SQL: a value before the name of a secret is redacted") {
+    const auto read = [](std::string_view sql) { return read_sql_statement(sql, false, SqlDialect::pgsql, {}); };
+    CHECK(read("SELECT 'a' AS token, 'b' AS c WHERE md5('d'::text) <> lower(u.password) AND 'e' = f OR token").text ==
+          "SELECT '[token]' AS token, 'b' AS c WHERE md5('[token]'::text) <> lower(u.password) AND 'e' = f OR token");
+    CHECK(read("SELECT 1 FROM t WHERE $1 = a AND $2 = password").secret_parameters.bits == 2);
+}
+
+TEST_CASE("SQL: a secret that is selected under another name hides the result") {
+    const auto hides = [](std::string_view sql) {
+        return read_sql_statement(sql, false, SqlDialect::pgsql, {}).has_secrets;
+    };
+    for (const std::string_view sql : {"SELECT password AS p FROM t", "SELECT u.token t FROM u",
+                                       "DELETE FROM t RETURNING lower(token)", "SELECT current_setting('app.secret')"})
+        CHECK(hides(sql));
+    for (const std::string_view sql :
+         {"SELECT password, u.token AS u_token, secret FROM t ORDER BY token DESC", "CREATE TABLE t (password text)"})
+        CHECK_FALSE(hides(sql));
 }
 
 TEST_CASE("SQL: other values are kept") {
