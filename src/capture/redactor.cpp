@@ -110,6 +110,16 @@ bool names_credentials(std::string_view name) {
     return (plain.ends_with("CREDENTIAL") || plain.ends_with("CREDENTIALS")) && !plain.ends_with("ALLOW-CREDENTIALS");
 }
 
+/// Secrets only as the whole name of a member. The prefilter has each of them with its closing quote.
+/// `after_colon` begins with the value. A numeric `session_id`, as in Kafka's Fetch, is not a credential.
+bool is_short_secret_name(std::string_view name, std::string_view after_colon) {
+    if (name == "session_id") return after_colon.substr(after_blanks(after_colon, 0)).starts_with('"');
+    constexpr std::string_view NAMES[] = {"pass", "auth", "jwt", "otp", "pin", "cvv", "cvc", "sessionid"};
+    return std::ranges::any_of(NAMES, [&](std::string_view known) {
+        return known.size() == name.size() && equals_ignoring_case(known, name);
+    });
+}
+
 }  // namespace
 
 struct Redactor::Rules {
@@ -178,7 +188,9 @@ class Redactor::JsonPass {
         } else if (ingest::may_contain_secret(content) || has_truncation_marker(content)) {
             inspect_string(token, content, is_key);
         }
-        if (is_key && !secret_depth_ && names_credentials(content)) secret_depth_ = depth_;
+        if (is_key && !secret_depth_ &&
+            (names_credentials(content) || is_short_secret_name(content, rest.substr(next + 1))))
+            secret_depth_ = depth_;
         if (is_key) key_ = content;
         at_ += token.size();
     }

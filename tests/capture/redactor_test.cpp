@@ -148,6 +148,17 @@ TEST_CASE("redactor: URL parameters and names that are secrets only in captured 
     CHECK_FALSE(span_rules.scrub("/a?key=user:1&code=404"));
 }
 
+TEST_CASE("redactor: short member names and headers that hold credentials") {
+    for (const std::string name : {"pass", "auth", "jwt", "OTP", "pin", "cvv", "cvc", "session_id", "sessionId"})
+        CHECK(shared_redactor().redact(R"({")" + name + R"(":"a","bypass":1})") ==
+              R"({")" + name + R"(":"[token]","bypass":1})");
+    CHECK(shared_redactor().redact("SAMLResponse=a&n=1") == "SAMLResponse=[token]&n=1");
+    tests::TrackerRig rig;
+    rig.play(tests::from_client("GET / HTTP/1.1\r\nSec-WebSocket-Protocol: a\r\nX-Hub-Signature-256: b\r\n\r\n"));
+    rig.play(tests::from_server("HTTP/1.1 204 No Content\r\n\r\n"));
+    CHECK(rig.take_text({"req_headers"}) == R"({"Sec-WebSocket-Protocol":"[token]","X-Hub-Signature-256":"[token]"})");
+}
+
 TEST_CASE("redactor: the credential headers of ClickHouse and Honeycomb") {
     tests::TrackerRig rig;
     rig.play(tests::from_client("GET / HTTP/1.1\r\nX-ClickHouse-Key: a\r\nX-Honeycomb-Team: b\r\n\r\n"));

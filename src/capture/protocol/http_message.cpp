@@ -30,10 +30,11 @@ constexpr int64_t ROUND_TRIP_NS_MAX = 250'000'000;
 
 /// Headers whose names end with one of these carry credentials.
 constexpr std::string_view SECRET_HEADER_SUFFIXES[] = {
-    "authorization",    "authentication", "cookie",          "token",          "secret",
-    "password",         "api-key",        "apikey",          "access-key",     "auth-key",
-    "subscription-key", "functions-key",  "-auth",           "signature",      "-jwt",
-    "assertion",        "session-id",     "credentials-bin", "clickhouse-key", "honeycomb-team"};
+    "authorization",    "authentication",    "cookie",          "token",          "secret",
+    "password",         "api-key",           "apikey",          "access-key",     "auth-key",
+    "subscription-key", "functions-key",     "-auth",           "signature",      "-jwt",
+    "assertion",        "session-id",        "credentials-bin", "clickhouse-key", "honeycomb-team",
+    "signature-256",    "websocket-protocol"};
 
 /// For the five low bits of a byte, the set of suffixes that have it `from_end` bytes before their end.
 constexpr std::array<uint32_t, 32> suffixes_by_byte(size_t from_end) {
