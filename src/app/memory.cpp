@@ -121,11 +121,10 @@ void release_start_code() {
 }
 
 void FreedMemory::release() {
-    constexpr uint64_t WORTH_IT = 32ULL << 20;
     const uint64_t bytes = allocated_bytes();
     last_bytes_ = std::min(last_bytes_, bytes);
     // last_bytes_ is 0 before the first call, which returns what startup has freed, however little that is
-    if (last_bytes_ != 0 && bytes < last_bytes_ + WORTH_IT) return;
+    if (last_bytes_ != 0 && bytes < last_bytes_ + growth_bytes_min_) return;
     ::malloc_trim(0);
     last_bytes_ = allocated_bytes();
 }

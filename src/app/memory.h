@@ -31,10 +31,13 @@ void release_start_code();
 /// thread.
 class FreedMemory {
   public:
-    /// Does nothing unless much was taken since the last time. May take some milliseconds.
+    explicit FreedMemory(uint64_t growth_bytes_min = 32ULL << 20) : growth_bytes_min_(growth_bytes_min) {}
+
+    /// Does nothing unless the process has grown by `growth_bytes_min` since the last time. May take some milliseconds.
     void release();
 
   private:
+    uint64_t growth_bytes_min_;
     uint64_t last_bytes_ = 0;  // the least since the last time
 };
 

@@ -1,6 +1,7 @@
 #include "app/components/capture.h"
 
 #include "api/pixie/capture_status.h"
+#include "app/memory.h"
 #include "base/log.h"
 #include "capture/collector.h"
 #include "capture/process/node_identity.h"
@@ -13,6 +14,8 @@ namespace {
 
 constexpr int64_t MAINTENANCE_MS = 500;
 constexpr int64_t RECENT_SPANS_NS = 300'000'000'000;
+// Evicted batches and closed connections leave free pages in the heap, which count against the memory budget.
+constexpr uint64_t HEAP_TRIM_GROWTH_BYTES = 8ULL << 20;
 
 void warn_if_failed(const Status& written) {
     if (!written.ok()) log_warn("capture", "could not write captured tables", {{"error", written.error().message}});
@@ -54,7 +57,11 @@ void CaptureComponent::start() {
         if (!facility.active && !facility.remedy.empty())
             log_info("capture", "probe is not active",
                      {{"probe", facility.name}, {"reason", facility.reason}, {"remedy", facility.remedy}});
-    maintenance_.emplace("capture-stats", std::min(MAINTENANCE_MS, config_.stats_interval_ms), [this] { maintain(); });
+    maintenance_.emplace("capture-stats", std::min(MAINTENANCE_MS, config_.stats_interval_ms),
+                         [this, freed = FreedMemory(HEAP_TRIM_GROWTH_BYTES)]() mutable {
+                             maintain();
+                             freed.release();
+                         });
 }
 
 void CaptureComponent::restore() {
