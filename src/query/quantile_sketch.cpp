@@ -58,8 +58,13 @@ std::vector<QuantileSketch::Bucket> QuantileSketch::buckets() const {
     std::vector<Bucket> out;
     out.reserve(sparse_.size() + dense_.size());
     out.insert(out.end(), sparse_.begin(), above);
-    for (size_t index = 0; index < dense_.size(); ++index)
-        if (dense_[index] != 0) out.push_back({dense_first_ + static_cast<int32_t>(index), dense_[index]});
+    size_t count = out.size();
+    out.resize(count + dense_.size());
+    for (size_t index = 0; index < dense_.size(); ++index) {
+        out[count] = {dense_first_ + static_cast<int32_t>(index), dense_[index]};
+        count += dense_[index] != 0 ? 1U : 0U;  // without a branch, which would be unpredictable
+    }
+    out.resize(count);
     out.insert(out.end(), above, sparse_.end());
     return out;
 }

@@ -101,22 +101,30 @@ class FixedSizeAccumulator final : public Accumulator {
     void update(const Column& values, std::span<const uint32_t> groups) override {
         State* states = states_.data();
         if constexpr (std::is_void_v<typename State::Input>) {
+#pragma GCC unroll 4
             for (const uint32_t group : groups)
                 states[group].add();
         } else {
             const auto* inputs = aggregate_inputs<typename State::Input>(values);
-            for (size_t row = 0; row < groups.size(); ++row)
-                states[groups[row]].add(inputs[row]);
+#pragma GCC unroll 4
+            for (const uint32_t group : groups)
+                states[group].add(*inputs++);
         }
     }
-    void serialize(uint32_t group, std::string& out) const override { put_le(out, states_[group]); }
+    void serialize(uint32_t group, std::string& out) const override {
+        put_le(out, states_[group]);
+    }
     Status merge(uint32_t group, std::string_view state) override {
         if (state.size() != sizeof(State)) return malformed_aggregate_state();
         states_[group].merge(get_le<State>(state.data()));
         return {};
     }
-    void finish(uint32_t group, Column& out) const override { out.append(states_[group].result()); }
-    [[nodiscard]] size_t memory_bytes() const override { return states_.capacity() * sizeof(State); }
+    void finish(uint32_t group, Column& out) const override {
+        out.append(states_[group].result());
+    }
+    [[nodiscard]] size_t memory_bytes() const override {
+        return states_.capacity() * sizeof(State);
+    }
 
   private:
     std::vector<State> states_;

@@ -12,17 +12,28 @@ class AggregateOperator final : public PhysicalOperator {
     AggregateOperator(const Node& node, RunContext& context)
         : PhysicalOperator(context),
           op_(std::get<AggregateOp>(node.op)),
+          used_columns_(node.inputs[0]->relation.size()),
           groups_(std::make_unique<KeyIndex>(node.inputs[0]->relation, op_.keys, context)),
           charge_(context.query) {
         for (const AggregateOp::Value& value : op_.values)
             accumulators_.push_back(value.function->make());
+        for (const size_t key : op_.keys)
+            used_columns_[key] = true;
+        for (const AggregateOp::Value& value : op_.values)
+            used_columns_[value.column] = true;
     }
 
   private:
     // Ends an output batch early, so that long strings stay far below the capacity of a column.
     static constexpr size_t BATCH_BYTES_MAX = size_t{16} << 20;
 
-    Status consume(size_t, const table::Batch& batch) override {
+    [[nodiscard]] bool accepts_deferred_columns() const override { return true; }
+    [[nodiscard]] bool uses_column(size_t column) const override { return used_columns_[column]; }
+
+    Status consume(size_t, const table::Batch& input) override {
+        table::Batch batch = input;
+        for (size_t column = 0; column < batch.columns.size(); ++column)
+            if (used_columns_[column]) batch.columns[column] = TRY(run().deferred.load(input.columns[column]));
         const size_t known_groups = groups_->size();
         const std::span<const uint32_t> groups = TRY(groups_->insert(batch, op_.keys));
         for (size_t index = 0; index < accumulators_.size(); ++index) {
@@ -83,6 +94,7 @@ class AggregateOperator final : public PhysicalOperator {
     }
 
     const AggregateOp& op_;
+    std::vector<bool> used_columns_;
     std::unique_ptr<KeyIndex> groups_;
     std::vector<std::unique_ptr<Accumulator>> accumulators_;
     MemoryCharge charge_;

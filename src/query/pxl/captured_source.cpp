@@ -14,20 +14,14 @@ class CapturedSource : public TableSource {
     [[nodiscard]] Result<uint64_t> scan(const ScanRequest& request,
                                         query::Context& context,
                                         const BatchConsumer& consume) const override {
-        store::TableScan rows = tables_.scan(schema_.id, {.columns = request.columns,
-                                                          .from_ns = request.from_ns,
-                                                          .to_ns = request.to_ns,
-                                                          .cursor = request.cursor,
-                                                          .time_floor_ns = request.time_floor_ns.get()});
-        warn_if_evicted(request, context);
-        while (true) {
-            TRY(context.check());
-            std::optional<table::Batch> batch = TRY(rows.next());
-            if (!batch) break;
-            const bool wants_more = TRY(consume(std::move(*batch)));
-            if (!wants_more) break;
-        }
-        return rows.cursor();
+        return read(request, false, context,
+                    [&](table::Batch batch, const ColumnLoader& /*load*/) { return consume(std::move(batch)); });
+    }
+
+    [[nodiscard]] Result<uint64_t> scan_lazily(const ScanRequest& request,
+                                               query::Context& context,
+                                               const LazyBatchConsumer& consume) const override {
+        return read(request, true, context, consume);
     }
 
     [[nodiscard]] std::optional<int64_t> complete_since_ns() const override {
@@ -35,6 +29,28 @@ class CapturedSource : public TableSource {
     }
 
   private:
+    [[nodiscard]] Result<uint64_t> read(const ScanRequest& request,
+                                        bool lazily,
+                                        query::Context& context,
+                                        const LazyBatchConsumer& consume) const {
+        store::TableScan rows = tables_.scan(schema_.id, {.columns = request.columns,
+                                                          .from_ns = request.from_ns,
+                                                          .to_ns = request.to_ns,
+                                                          .cursor = request.cursor,
+                                                          .time_floor_ns = request.time_floor_ns.get(),
+                                                          .defer_large_columns = lazily});
+        warn_if_evicted(request, context);
+        const ColumnLoader load = [&](size_t position) { return rows.load(position); };
+        while (true) {
+            TRY(context.check());
+            std::optional<table::Batch> batch = TRY(rows.next());
+            if (!batch) break;
+            const bool wants_more = TRY(consume(std::move(*batch), load));
+            if (!wants_more) break;
+        }
+        return rows.cursor();
+    }
+
     void warn_if_evicted(const ScanRequest& request, query::Context& context) const {
         const store::TableStatistics table = tables_.statistics(schema_.id);
         if (!context.warnings() || table.evicted_rows == 0 || table.complete_since_ns <= request.from_ns) return;

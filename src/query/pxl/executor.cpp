@@ -68,7 +68,7 @@ class PlanRunner {
         if (std::holds_alternative<AggregateOp>(node.op)) return make_aggregate_operator(node, context);
         if (std::holds_alternative<JoinOp>(node.op)) return make_join_operator(node, scheduled.build_input, context);
         std::optional<SortOp> sort = sort_of(node);
-        if (!sort || (!sort->limit && !scheduled.order_needed)) return std::make_unique<PhysicalOperator>(context);
+        if (!sort || (!sort->limit && !scheduled.order_needed)) return make_passthrough_operator(context);
         sort->limit = std::min(sort->limit.value_or(ALL_ROWS), scheduled.rows_needed);
         return make_sort_operator(node.relation, *std::move(sort), context);
     }
@@ -95,16 +95,31 @@ class PlanRunner {
     Status read_table(const ScanOp& scan, Progress& progress, PhysicalOperator& source, RunContext& context) {
         ScanRequest request = scan.request;
         request.cursor = progress.cursor;
-        const auto consume = [&](const table::Batch& batch) -> Result<bool> {
-            stats_.rows_scanned += batch.rows;
-            for (const table::ColumnPtr& column : batch.columns)
-                stats_.bytes_scanned += column->memory_bytes();
-            TRY(source.push(0, batch));
+        const auto consume = [&](table::Batch batch, const ColumnLoader& load) -> Result<bool> {
+            TRY(push_scanned(std::move(batch), load, source, context.deferred));
             return !source.closed();
         };
-        progress.cursor = TRY(scan.source->scan(request, context.query, consume));
+        progress.cursor = TRY(scan.source->scan_lazily(request, context.query, consume));
         stats_.complete_since_ns = std::max(stats_.complete_since_ns, scan.source->complete_since_ns());
         return {};
+    }
+
+    Status push_scanned(table::Batch batch,
+                        const ColumnLoader& load,
+                        PhysicalOperator& source,
+                        DeferredColumns& deferred) {
+        stats_.rows_scanned += batch.rows;
+        for (const table::ColumnPtr& column : batch.columns)
+            if (column) stats_.bytes_scanned += column->memory_bytes();
+        const ColumnLoader counted_load = [&](size_t position) -> Result<table::ColumnPtr> {
+            table::ColumnPtr column = TRY(load(position));
+            stats_.bytes_scanned += column->memory_bytes();
+            return column;
+        };
+        deferred.defer(batch, counted_load);
+        Status status = source.push(0, batch);
+        deferred.clear();
+        return status;
     }
 
     /// Removes the outputs that have ended: the streams whose limits are reached, and all others.

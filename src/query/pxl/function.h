@@ -30,8 +30,9 @@ struct Call {
     query::Context& context;
 };
 
-/// Appends one value per row to `out`, which is empty and has the result type. The result depends only on the arguments and
-/// the environment, so a call may be folded, or evaluated once per dictionary entry.
+/// Appends one value per row to `out`, which is empty and has the result type. It may be dictionary-encoded unless all
+/// arguments are constant. The result depends only on the arguments and the environment, so a call may be folded, or evaluated
+/// once per dictionary entry.
 using Kernel = Status (*)(const Call& call, table::Column& out);
 
 /// The semantic type of a result, given those of the arguments.

@@ -13,6 +13,7 @@ namespace {
 
 constexpr size_t INITIAL_KEY_SLOTS = 64;
 constexpr size_t SLOTS_PER_KEY_MIN = 4;  // collisions cost a branch misprediction, and a slot is only four bytes
+constexpr size_t PAIR_TABLE_ENTRIES_MAX = 1 << 17;  // fits in the L2 cache
 
 size_t hash_key_words(const uint64_t* words, size_t count) {
     uint64_t hash = 0;
@@ -57,6 +58,7 @@ class KeyIndex::Interner {
                 numbers[row] = TRY(number_of(column, row, add));
             return {};
         }
+        if (column.dictionary->size() <= numbers.size()) return encode_small_dictionary(column, add, numbers);
         used.find(column);
         entry_numbers_.clear();
         for (const uint32_t code : used.codes())
@@ -73,6 +75,20 @@ class KeyIndex::Interner {
     }
 
   private:
+    /// One pass over the rows, which interns each entry at its first use.
+    Status encode_small_dictionary(const table::Column& column, bool add, std::span<uint32_t> numbers) {
+        constexpr uint32_t unset = ABSENT - 1;
+        entry_numbers_.assign(column.dictionary->size(), unset);
+        uint32_t* by_code = entry_numbers_.data();
+        uint32_t* number = numbers.data();
+        for (const uint32_t code : column.codes) {
+            if (by_code[code] == unset) [[unlikely]]
+                by_code[code] = TRY(number_of(*column.dictionary, code, add));
+            *number++ = by_code[code];
+        }
+        return {};
+    }
+
     static std::string_view bytes_of(const table::Column& plain, size_t row) {
         if (plain.type == table::Type::string) return plain.strings[row];
         return {reinterpret_cast<const char*>(&plain.uint128s[row]), sizeof(table::Uint128)};
@@ -155,11 +171,16 @@ Status KeyIndex::hash_rows(const table::Batch& batch, std::span<const size_t> ke
             }
             TRY(interners_[key]->encode(column, add, run_.used_entries, batch_numbers_));
             TRY(charge_.set(memory_bytes()));
+            uint64_t* words = batch_words_.data() + key;
+            const uint32_t* numbers = batch_numbers_.data();
+#pragma GCC unroll 4
             for (size_t row = 0, rows = batch.rows; row < rows; ++row)
-                batch_words_[row * width + key] = batch_numbers_[row];
+                words[row * width] = numbers[row];
         }
         if (width == 1)
             probe<1>(add);
+        else if (add && fit_pair_table())
+            probe_pair_table();
         else if (width == 2)
             probe<2>(add);
         else
@@ -178,23 +199,52 @@ void KeyIndex::encode_numbers(const table::Column& column, size_t key) {
 }
 
 template <size_t Width>
-void KeyIndex::probe(bool add) {
+[[gnu::always_inline]] inline uint32_t KeyIndex::number_of(const uint64_t* key, bool add) {
     const size_t width = Width == 0 ? types_.size() : Width;
-    const auto matches = [&](const uint64_t* key, uint32_t number) {
+    const auto matches = [&](uint32_t number) {
         const uint64_t* known = keys_.data() + number * width;
         uint64_t difference = 0;
         for (size_t index = 0; index < width; ++index)
             difference |= known[index] ^ key[index];
         return difference == 0;
     };
+    const size_t mask = slots_.size() - 1;
+    size_t slot = hash_key_words(key, width) & mask;
+    while (slots_[slot] != ABSENT && !matches(slots_[slot]))
+        slot = (slot + 1) & mask;
+    return slots_[slot] == ABSENT && add ? add_key(key, slot) : slots_[slot];
+}
+
+template <size_t Width>
+void KeyIndex::probe(bool add) {
+    const size_t width = Width == 0 ? types_.size() : Width;
     const uint64_t* key = batch_words_.data();
     for (uint32_t& number : batch_numbers_) {
-        const size_t mask = slots_.size() - 1;
-        size_t slot = hash_key_words(key, width) & mask;
-        while (slots_[slot] != ABSENT && !matches(key, slots_[slot]))
-            slot = (slot + 1) & mask;
-        number = slots_[slot] == ABSENT && add ? add_key(key, slot) : slots_[slot];
+        number = number_of<Width>(key, add);
         key += width;
+    }
+}
+
+bool KeyIndex::fit_pair_table() {
+    if (interners_.size() != 2 || !interners_[0] || !interners_[1]) return false;
+    const size_t stride = std::bit_ceil(interners_[1]->size());
+    const size_t entries = std::bit_ceil(interners_[0]->size()) * stride;
+    if (entries > PAIR_TABLE_ENTRIES_MAX) return false;
+    // Both factors only grow, so the same size means the same layout.
+    if (entries != pair_table_.size()) pair_table_.assign(entries, ABSENT);
+    return true;
+}
+
+void KeyIndex::probe_pair_table() {
+    const size_t stride = std::bit_ceil(interners_[1]->size());
+    uint32_t* pairs = pair_table_.data();
+    const uint64_t* key = batch_words_.data();
+    for (uint32_t& number : batch_numbers_) {
+        uint32_t& cached = pairs[key[0] * stride + key[1]];
+        if (cached == ABSENT) [[unlikely]]
+            cached = number_of<2>(key, true);
+        number = cached;
+        key += 2;
     }
 }
 
@@ -228,7 +278,7 @@ std::vector<table::ColumnPtr> KeyIndex::key_columns(size_t first, size_t count) 
 
 size_t KeyIndex::memory_bytes() const {
     size_t bytes = (keys_.capacity() + batch_words_.capacity()) * sizeof(uint64_t) +
-                   (slots_.capacity() + batch_numbers_.capacity()) * sizeof(uint32_t);
+                   (slots_.capacity() + pair_table_.capacity() + batch_numbers_.capacity()) * sizeof(uint32_t);
     for (const auto& interner : interners_)
         if (interner) bytes += interner->memory_bytes();
     return bytes;

@@ -44,6 +44,11 @@ class KeyIndex {
     /// `Width` is the number of key columns, or 0 for any number.
     template <size_t Width>
     void probe(bool add);
+    template <size_t Width>
+    uint32_t number_of(const uint64_t* key, bool add);
+    /// False unless the key is two interned columns with few enough combinations for `pair_table_`.
+    [[nodiscard]] bool fit_pair_table();
+    void probe_pair_table();
     uint32_t add_key(const uint64_t* key, size_t slot);
     /// A single interned column needs no second table: its interned numbers are the key numbers.
     [[nodiscard]] bool is_direct() const { return interners_.size() == 1 && interners_[0]; }
@@ -55,6 +60,7 @@ class KeyIndex {
     std::vector<std::unique_ptr<Interner>> interners_;  // per key column; null for numbers
     std::vector<uint64_t> keys_;                        // the words of each key, back to back
     std::vector<uint32_t> slots_;                       // open addressing; the size is a power of two
+    std::vector<uint32_t> pair_table_;                  // a cache of key numbers, indexed by the two interned numbers
     size_t size_ = 0;
     NarrowKeys narrow_keys_;
     std::vector<uint64_t> batch_words_;

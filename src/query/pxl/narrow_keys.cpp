@@ -1,5 +1,7 @@
 #include "query/pxl/narrow_keys.h"
 
+#include "query/pxl/row_selection.h"
+
 #include <algorithm>
 #include <type_traits>
 
@@ -20,17 +22,19 @@ bool NarrowKeys::analyze(const table::Batch& batch, std::span<const size_t> keys
     }
 
     by_combination_.assign(combination_count_, unused);
-    uint32_t* first_row = by_combination_.data();
-    const uint32_t* combinations = combinations_.data();
-    for (auto row = static_cast<uint32_t>(batch.rows); row-- > 0;)
-        first_row[combinations[row]] = row;
-    first_rows_ = by_combination_;
-    std::erase(first_rows_, unused);
-    std::sort(first_rows_.begin(), first_rows_.end());
+    first_rows_.clear();
+    for (uint32_t row = 0; row < batch.rows && first_rows_.size() < combination_count_; ++row) {
+        uint32_t& first_row = by_combination_[combinations_[row]];
+        if (first_row != unused) [[likely]]
+            continue;
+        first_row = row;
+        first_rows_.push_back(row);
+    }
     return true;
 }
 
 bool NarrowKeys::add_column(const table::Column& column, size_t combinations_max) {
+    if (is_uniform(column)) return true;
     const size_t radix_max = combinations_max / combination_count_;
     if (column.dictionary) {
         if (column.dictionary->size() > radix_max) return false;
@@ -77,6 +81,7 @@ void NarrowKeys::expand(std::vector<uint32_t>& values) {
     values.resize(combinations_.size());
     const uint32_t* by_combination = by_combination_.data();
     uint32_t* value = values.data();
+#pragma GCC unroll 8
     for (const uint32_t combination : combinations_)
         *value++ = by_combination[combination];
 }

@@ -62,9 +62,16 @@ Status binary_kernel(const Call& call, Column& out) {
     const Argument right = call.arguments[1];
     const size_t rows = call.rows;
     if constexpr (std::is_arithmetic_v<T>) {
-        // A stride of 0 repeats a constant, so one branch-free loop serves all combinations.
         const T* a = storage_of<T>(*left.column).data();
         const T* b = storage_of<T>(*right.column).data();
+        if (right.constant && !left.constant) {
+            const T constant = *b;
+#pragma GCC unroll 4
+            for (size_t row = 0; row < rows; ++row)
+                results[row] = Operation(a[row], constant);
+            return {};
+        }
+        // A stride of 0 repeats a constant, so one branch-free loop serves the other combinations.
         const size_t a_stride = left.constant ? 0 : 1;
         const size_t b_stride = right.constant ? 0 : 1;
         for (size_t row = 0; row < rows; ++row, a += a_stride, b += b_stride)
@@ -174,9 +181,13 @@ Status bin_integers(const Call& call, Column& out) {
     const int64_t* inputs = values.column->integers.data();
     const int64_t width = widths.integer(0);
     int64_t start = 0;
+    uint64_t length = 0;  // of the known bin; 0 for a negative one, which can be saturated
+#pragma GCC unroll 4
     for (size_t row = 0, rows = call.rows; row < rows; ++row) {
-        const int64_t value = inputs[row];
-        if (value < start || start < 0 || value - start >= width) start = bin_start(value, width);
+        if (static_cast<uint64_t>(inputs[row]) - static_cast<uint64_t>(start) >= length) [[unlikely]] {
+            start = bin_start(inputs[row], width);
+            length = start < 0 ? 0 : static_cast<uint64_t>(std::min(width, INT64_MAX - start));
+        }
         results[row] = start;
     }
     return {};
@@ -209,12 +220,30 @@ Status concatenate_strings(const Call& call, Column& out) {
     return {};
 }
 
+/// The result is dictionary-encoded, so that later functions and group-bys see two values.
+Status select_constant_strings(const Call& call, Column& out) {
+    const std::string_view if_true = call.arguments[1].string(0);
+    const std::string_view if_false = call.arguments[2].string(0);
+    TRY(check_text_fits(call.context, if_true.size() + if_false.size()));
+    Column choices{.type = Type::string};
+    choices.strings.push_back(if_false);
+    choices.strings.push_back(if_true);
+    out.dictionary = std::make_shared<const Column>(std::move(choices));
+    out.codes.resize(call.rows);
+    const int64_t* conditions = call.arguments[0].column->integers.data();
+    for (uint32_t& code : out.codes)
+        code = *conditions++ != 0 ? 1 : 0;
+    return {};
+}
+
 template <typename T>
 Status select_kernel(const Call& call, Column& out) {
     const auto selected = [&](size_t row) {
         return operand<T>(call.arguments[call.arguments[0].integer(row) != 0 ? 1 : 2], row);
     };
     if constexpr (std::is_same_v<T, std::string_view>) {
+        if (!call.arguments[0].constant && call.arguments[1].constant && call.arguments[2].constant)
+            return select_constant_strings(call, out);
         uint64_t bytes = 0;
         for (size_t row = 0; row < call.rows; ++row)
             bytes += selected(row).size();

@@ -14,7 +14,8 @@ void PhysicalOperator::connect(PhysicalOperator& consumer) {
 
 Status PhysicalOperator::push(size_t input, const table::Batch& batch) {
     if (closed_ || batch.rows == 0) return {};
-    return consume(input, batch);
+    if (run_.deferred.empty() || accepts_deferred_columns()) return consume(input, batch);
+    return consume(input, TRY(run_.deferred.load(batch)));
 }
 
 Status PhysicalOperator::end_input(size_t input) {
@@ -31,8 +32,9 @@ void PhysicalOperator::update_closed() {
     if (!edges_.empty() && std::all_of(edges_.begin(), edges_.end(), is_closed)) closed_ = true;
 }
 
-Status PhysicalOperator::consume(size_t, const table::Batch& batch) {
-    return emit(batch);
+bool PhysicalOperator::is_used_by_consumers(size_t column) const {
+    return std::any_of(edges_.begin(), edges_.end(),
+                       [&](const Edge& edge) { return edge.consumer->uses_column(column); });
 }
 
 Status PhysicalOperator::on_input_end(size_t) {
@@ -53,11 +55,23 @@ Status PhysicalOperator::emit(const table::Batch& batch) {
 
 namespace {
 
+class PassthroughOperator final : public PhysicalOperator {
+  public:
+    using PhysicalOperator::PhysicalOperator;
+
+  private:
+    [[nodiscard]] bool accepts_deferred_columns() const override { return true; }
+    Status consume(size_t, const table::Batch& batch) override { return emit(batch); }
+};
+
 class MapOperator final : public PhysicalOperator {
   public:
     MapOperator(const MapOp& op, RunContext& context) : PhysicalOperator(context), program_(op.columns) {}
 
   private:
+    [[nodiscard]] bool accepts_deferred_columns() const override { return true; }
+    [[nodiscard]] bool uses_column(size_t column) const override { return program_.uses_column(column); }
+
     Status consume(size_t, const table::Batch& batch) override {
         MemoryCharge charge(run().query);
         return emit(TRY(program_.evaluate(batch, run(), charge)));
@@ -72,18 +86,25 @@ class FilterOperator final : public PhysicalOperator {
         : PhysicalOperator(context), program_(std::span(&op.predicate, 1)) {}
 
   private:
+    [[nodiscard]] bool accepts_deferred_columns() const override { return true; }
+
     Status consume(size_t, const table::Batch& batch) override {
         MemoryCharge charge(run().query);
-        const std::span<const uint32_t> rows = select(*TRY(program_.evaluate(batch, run(), charge)).columns[0]);
-        if (rows.size() == batch.rows) return emit(batch);
+        const table::ColumnPtr condition = TRY(program_.evaluate(batch, run(), charge)).columns[0];
+        if (is_uniform(*condition)) return condition->integers[0] != 0 ? emit(batch) : emit({});
+        const std::span<const uint32_t> rows = select(*condition);
         TRY(charge.set(rows.size() * batch.columns.size() * sizeof(int64_t)));
-        return emit(rows.empty() ? table::Batch{} : take_rows(batch, rows));
+        table::Batch out{.rows = rows.size(), .columns = std::vector<table::ColumnPtr>(batch.columns.size())};
+        for (size_t column = 0; column < out.columns.size(); ++column)
+            if (is_used_by_consumers(column)) out.columns[column] = take_rows(batch.columns[column], rows);
+        return emit(out);
     }
 
     std::span<const uint32_t> select(const table::Column& condition) {
         selection_.resize(condition.integers.size());
         uint32_t* selected = selection_.data();
         uint32_t row = 0;
+#pragma GCC unroll 4
         for (const int64_t passes : condition.integers) {
             *selected = row++;
             selected += passes != 0 ? 1 : 0;
@@ -102,6 +123,8 @@ class LimitOperator final : public PhysicalOperator {
     }
 
   private:
+    [[nodiscard]] bool accepts_deferred_columns() const override { return true; }
+
     Status consume(size_t, const table::Batch& batch) override {
         const size_t rows = std::min<uint64_t>(batch.rows, rows_left_);
         rows_left_ -= rows;
@@ -132,6 +155,10 @@ class OutputOperator final : public PhysicalOperator {
 };
 
 }  // namespace
+
+PhysicalOperatorPtr make_passthrough_operator(RunContext& run) {
+    return std::make_unique<PassthroughOperator>(run);
+}
 
 PhysicalOperatorPtr make_map_operator(const MapOp& op, RunContext& run) {
     return std::make_unique<MapOperator>(op, run);

@@ -15,8 +15,8 @@ namespace belfry::pxl {
 inline constexpr size_t OPERATOR_BATCH_ROWS = 4096;
 inline constexpr uint64_t ALL_ROWS = UINT64_MAX;
 
-/// A running node of a plan. Its inputs push batches into it, and it pushes its results into all of its consumers. This base
-/// class passes rows through unchanged, which is all that a source or an unordered union needs. One thread.
+/// A running node of a plan. Its inputs push batches into it, and it pushes its results into all of its consumers.
+/// One thread.
 class PhysicalOperator {
   public:
     explicit PhysicalOperator(RunContext& run) : run_(run) {}
@@ -34,12 +34,17 @@ class PhysicalOperator {
     void update_closed();
 
   protected:
-    [[nodiscard]] virtual Status consume(size_t input, const table::Batch& batch);
+    [[nodiscard]] virtual Status consume(size_t input, const table::Batch& batch) = 0;
+    /// If true, `consume` gets deferred columns as placeholders, and loads those whose values it reads or retains.
+    [[nodiscard]] virtual bool accepts_deferred_columns() const { return false; }
+    /// A column that is not used can be null in the input. An operator that leaves any unused accepts deferred columns.
+    [[nodiscard]] virtual bool uses_column(size_t /*column*/) const { return true; }
     [[nodiscard]] virtual Status on_input_end(size_t input);
     /// After the end of all inputs: emits the remaining rows and frees what was retained.
     [[nodiscard]] virtual Status finish();
 
     [[nodiscard]] Status emit(const table::Batch& batch);
+    [[nodiscard]] bool is_used_by_consumers(size_t column) const;
     void close() { closed_ = true; }
     [[nodiscard]] RunContext& run() const { return run_; }
 
@@ -60,6 +65,8 @@ using PhysicalOperatorPtr = std::unique_ptr<PhysicalOperator>;
 
 // Arguments that are passed by reference outlive the operator.
 
+/// Passes rows on unchanged, which is all that a source or an unordered union needs.
+[[nodiscard]] PhysicalOperatorPtr make_passthrough_operator(RunContext& run);
 [[nodiscard]] PhysicalOperatorPtr make_map_operator(const MapOp& op, RunContext& run);
 [[nodiscard]] PhysicalOperatorPtr make_filter_operator(const FilterOp& op, RunContext& run);
 /// Counts `rows_left` down, so that a stream can keep it between runs.

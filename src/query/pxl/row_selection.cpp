@@ -1,5 +1,6 @@
 #include "query/pxl/row_selection.h"
 
+#include <algorithm>
 #include <numeric>
 
 namespace belfry::pxl {
@@ -10,19 +11,36 @@ std::vector<T> gather_values(const std::vector<T>& values, std::span<const uint3
     std::vector<T> out(rows.size());
     const T* from = values.data();
     T* to = out.data();
+#pragma GCC unroll 8
     for (const uint32_t row : rows)
         *to++ = from[row];
     return out;
 }
 
+template <typename T>
+bool are_all_equal(const std::vector<T>& values) {
+    return !values.empty() && std::equal(values.begin() + 1, values.end(), values.begin());  // one memcmp
+}
+
 }  // namespace
+
+bool is_uniform(const table::Column& column) {
+    return column.dictionary ? are_all_equal(column.codes) : are_all_equal(column.integers);
+}
+
+table::ColumnPtr repeat_first_row(const table::ColumnPtr& column, size_t rows) {
+    if (!table::is_integer(column->type)) return take_rows(column, std::vector<uint32_t>(rows));
+    return std::make_shared<const table::Column>(
+        table::Column{.type = column->type, .integers = std::vector<int64_t>(rows, column->integers[0])});
+}
 
 table::ColumnPtr take_rows(const table::ColumnPtr& column, std::span<const uint32_t> rows) {
     auto out = std::make_shared<table::Column>();
     out->type = column->type;
     if (column->dictionary) {
         out->dictionary = column->dictionary;
-        out->codes = gather_values(column->codes, rows);
+        out->codes =
+            column->dictionary->size() == 1 ? std::vector<uint32_t>(rows.size()) : gather_values(column->codes, rows);
     } else if (has_dictionary_form(column->type)) {
         out->dictionary = column;
         out->codes.assign(rows.begin(), rows.end());

@@ -13,6 +13,10 @@ namespace belfry::pxl {
     return type == table::Type::string || type == table::Type::uint128;
 }
 
+/// True if all rows have the same integer or the same dictionary code. Always false for other columns.
+[[nodiscard]] bool is_uniform(const table::Column& column);
+/// The first row of a column, `rows` times.
+[[nodiscard]] table::ColumnPtr repeat_first_row(const table::ColumnPtr& column, size_t rows);
 /// The given rows, in that order. STRING and UINT128 values are not copied: the result is dictionary-encoded.
 [[nodiscard]] table::ColumnPtr take_rows(const table::ColumnPtr& column, std::span<const uint32_t> rows);
 [[nodiscard]] table::Batch take_rows(const table::Batch& batch, std::span<const uint32_t> rows);

@@ -49,9 +49,20 @@ class SortOperator final : public PhysicalOperator {
         return false;
     }
 
-    Status consume(size_t, const table::Batch& batch) override {
-        TRY(buffer_->append(has_cutoff_ ? rows_before_cutoff(batch) : batch));
-        if (buffer_->rows() < OPERATOR_BATCH_ROWS || buffer_->rows() / 2 < limit_) return {};
+    [[nodiscard]] bool accepts_deferred_columns() const override { return true; }
+
+    Status consume(size_t, const table::Batch& input) override {
+        table::Batch batch = input;
+        if (has_cutoff_) {
+            for (const SortOp::Key& key : keys_)
+                batch.columns[key.column] = TRY(run().deferred.load(batch.columns[key.column]));
+            const std::vector<uint32_t> rows = rows_before_cutoff(batch);
+            if (rows.empty()) return {};
+            batch = take_rows(batch, rows);
+        }
+        batch = TRY(run().deferred.load(std::move(batch)));
+        TRY(buffer_->append(batch));
+        if (buffer_->rows() / (has_cutoff_ ? 2 : 1) < limit_) return {};
         auto best = std::make_unique<RowBuffer>(relation_, run());
         TRY(best->append(take_rows(buffer_->batch(), TRY(sorted_rows()))));
         buffer_ = std::move(best);
@@ -60,11 +71,19 @@ class SortOperator final : public PhysicalOperator {
         return {};
     }
 
-    [[nodiscard]] table::Batch rows_before_cutoff(const table::Batch& batch) const {
+    [[nodiscard]] std::vector<uint32_t> rows_before_cutoff(const table::Batch& batch) const {
         std::vector<uint32_t> rows;
-        for (uint32_t row = 0; row < batch.rows; ++row)
+        if (keys_.empty()) return rows;
+        // An integer as the first key rejects most rows without the general comparison.
+        const std::span<const int64_t> leading = batch.columns[keys_[0].column]->integers;
+        const int64_t cutoff = leading.empty() ? 0 : buffer_->batch().columns[keys_[0].column]->integers[limit_ - 1];
+        const int64_t lowest = keys_[0].descending ? cutoff : INT64_MIN;
+        const int64_t highest = keys_[0].descending ? INT64_MAX : cutoff;
+        for (uint32_t row = 0; row < batch.rows; ++row) {
+            if (!leading.empty() && (leading[row] < lowest || leading[row] > highest)) continue;
             if (precedes(batch, row, buffer_->batch(), limit_ - 1)) rows.push_back(row);
-        return take_rows(batch, rows);
+        }
+        return rows;
     }
 
     /// The first `limit_` rows of the buffer in order. A bottom-up merge sort, because a query must be able to time out in it.

@@ -34,6 +34,11 @@ struct ScanRequest {
 /// Receives a batch, and returns false when it needs no more.
 using BatchConsumer = std::function<Result<bool>(table::Batch batch)>;
 
+/// Decodes a deferred column, given its index in the batch. Valid while the batch is being consumed.
+using ColumnLoader = std::function<Result<table::ColumnPtr>(size_t position)>;
+/// A `BatchConsumer` of batches whose deferred STRING columns are null.
+using LazyBatchConsumer = std::function<Result<bool>(table::Batch batch, const ColumnLoader& load)>;
+
 /// A table that scripts can read. Any thread.
 class TableSource {
   public:
@@ -46,6 +51,12 @@ class TableSource {
     [[nodiscard]] virtual Result<uint64_t> scan(const ScanRequest& request,
                                                 query::Context& context,
                                                 const BatchConsumer& consume) const = 0;
+    /// Like `scan`, but the source may defer columns that are expensive to decode.
+    [[nodiscard]] virtual Result<uint64_t> scan_lazily(const ScanRequest& request,
+                                                       query::Context& context,
+                                                       const LazyBatchConsumer& consume) const {
+        return scan(request, context, [&](table::Batch batch) { return consume(std::move(batch), {}); });
+    }
     /// The time before which rows have been evicted or were never captured, if there is one.
     [[nodiscard]] virtual std::optional<int64_t> complete_since_ns() const { return std::nullopt; }
 };

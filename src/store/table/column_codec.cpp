@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <type_traits>
 
 namespace belfry::store {
 namespace {
@@ -15,6 +16,8 @@ constexpr size_t COMPRESSED_BLOCK_BYTES_MIN = 128;
 // Compression slows scans, so it must reduce a block to this share of its size.
 constexpr double INTEGER_BLOCK_RATIO_MAX = 0.5;
 constexpr double TEXT_BLOCK_RATIO_MAX = 0.875;
+// At -O2, g++ vectorizes only loops with a constant number of iterations.
+constexpr size_t VECTOR_ROWS = 16;
 
 Error corrupt_column() {
     return make_error(Code::corrupt, "invalid column encoding");
@@ -80,28 +83,67 @@ IntegerPacking choose_packing(std::span<const int64_t> values) {
     return {.delta = true, .width = delta_width, .base = base, .start = static_cast<uint64_t>(values[0]) - base};
 }
 
+/// Widens the whole vectors at the start of `out`, and returns their number of rows.
+template <typename Stored, typename T>
+size_t unpack_vectors(std::string_view packed, T base, std::span<T> out) {
+    size_t row = 0;
+    for (; row + VECTOR_ROWS <= out.size(); row += VECTOR_ROWS) {
+        const auto stored = get_le<std::array<Stored, VECTOR_ROWS>>(packed.data() + row * sizeof(Stored));
+#pragma GCC unroll 4
+        for (size_t lane = 0; lane < VECTOR_ROWS; ++lane)
+            out[row + lane] = static_cast<T>(static_cast<std::make_unsigned_t<T>>(base) + stored[lane]);
+    }
+    return row;
+}
+
+/// `width` is at least 1.
 template <typename T>
-void unpack_integers(std::string_view packed, const IntegerPacking& packing, std::span<T> out) {
-    const size_t width = packing.width;
-    const uint64_t base = packing.base;
+void unpack_offsets(std::string_view packed, size_t width, uint64_t base, std::span<T> out) {
+    size_t row = 0;
+    if (width == 1) row = unpack_vectors<uint8_t>(packed, static_cast<T>(base), out);
+    if (width == 2) row = unpack_vectors<uint16_t>(packed, static_cast<T>(base), out);
+    if (width == 4) row = unpack_vectors<uint32_t>(packed, static_cast<T>(base), out);
     const uint64_t mask = width == 8 ? UINT64_MAX : (uint64_t{1} << (8 * width)) - 1;
     // An 8-byte load must not pass the end of the block, so the last rows are copied byte by byte.
     const size_t fast_rows = packed.size() < 8 ? 0 : (packed.size() - 8) / width + 1;
-    size_t row = 0;
+#pragma GCC unroll 4
     for (; row < fast_rows; ++row)
         out[row] = static_cast<T>(base + (get_le<uint64_t>(packed.data() + row * width) & mask));
-    for (; width != 0 && row < out.size(); ++row) {
+    for (; row < out.size(); ++row) {
         std::array<char, 8> padded{};
         packed.copy(padded.data(), width, row * width);
         out[row] = static_cast<T>(base + get_le<uint64_t>(padded.data()));
     }
-    if (width == 0) std::fill(out.begin(), out.end(), static_cast<T>(base));
-    if (!packing.delta) return;
-    uint64_t sum = packing.start;
-    for (T& value : out) {
-        sum += static_cast<uint64_t>(value);
-        value = static_cast<T>(sum);
+}
+
+/// `out` holds zeros.
+template <typename T>
+void unpack_integers(std::string_view packed, const IntegerPacking& packing, std::span<T> out) {
+    const uint64_t base = packing.base;
+    if (packing.width != 0) unpack_offsets(packed, packing.width, packing.delta ? 0 : base, out);
+    if (packing.delta) {
+        uint64_t sum = packing.start;
+#pragma GCC unroll 4
+        for (T& value : out) {
+            sum += static_cast<uint64_t>(value) + base;
+            value = static_cast<T>(sum);
+        }
+    } else if (packing.width == 0 && base != 0) {
+#pragma GCC unroll 8
+        for (T& value : out)
+            value = static_cast<T>(base);
     }
+}
+
+bool are_all_below(std::span<const uint32_t> codes, uint32_t limit) {
+    std::array<uint32_t, VECTOR_ROWS> out_of_range{};
+    for (; codes.size() >= VECTOR_ROWS; codes = codes.subspan(VECTOR_ROWS)) {
+#pragma GCC unroll 4
+        for (size_t lane = 0; lane < VECTOR_ROWS; ++lane)
+            out_of_range[lane] |= codes[lane] >= limit ? UINT32_MAX : 0;
+    }
+    return out_of_range == std::array<uint32_t, VECTOR_ROWS>{} &&
+           std::all_of(codes.begin(), codes.end(), [&](uint32_t code) { return code < limit; });
 }
 
 template <typename T>
@@ -140,11 +182,7 @@ Result<table::Column> read_column(ByteReader& reader, table::Type type, size_t r
     uint64_t count = 0;
     if (!reader.varint(&count) || count > rows) return corrupt_column();
     std::vector<uint32_t> codes = TRY(read_packed_integers<uint32_t>(reader, rows));
-    const auto limit = static_cast<uint32_t>(count);
-    uint32_t out_of_range = 0;
-    for (const uint32_t code : codes)
-        out_of_range |= static_cast<uint32_t>(code >= limit);
-    if (out_of_range != 0) return corrupt_column();
+    if (!are_all_below(codes, static_cast<uint32_t>(count))) return corrupt_column();
     DictionaryEntries entries = TRY(read_dictionary_entries(reader, type, count));
     return make_dictionary_column(type, std::move(entries), std::move(codes));
 }

@@ -5,6 +5,9 @@
 namespace belfry::store {
 namespace {
 
+// A column with fewer encoded bytes per row is about as fast to decode as to defer.
+constexpr size_t DEFERRED_BYTES_PER_ROW_MIN = 4;
+
 /// The given rows of a column, in ascending order.
 table::ColumnPtr keep_rows(table::Column column, std::span<const uint32_t> rows) {
     if (rows.size() == column.size()) return std::make_shared<const table::Column>(std::move(column));
@@ -51,20 +54,29 @@ std::vector<uint32_t> TableScan::select(const table::Column& times, uint64_t fir
     return rows;
 }
 
-Result<table::Batch> TableScan::read(const NumberedBatch& sealed) const {
-    const SealedBatch& batch = *sealed.batch;
-    const bool whole = covers(batch.extent, sealed.first_row);
-    std::vector<uint32_t> rows;
-    if (!whole) rows = select(TRY(batch.column(0, table::Type::time64ns)), sealed.first_row);
-    table::Batch out{.rows = whole ? batch.extent.rows : rows.size()};
+Result<table::Batch> TableScan::read(const NumberedBatch& sealed) {
+    current_ = sealed.batch;
+    current_rows_.clear();
+    const bool whole = covers(current_->extent, sealed.first_row);
+    if (!whole) current_rows_ = select(TRY(current_->column(0, table::Type::time64ns)), sealed.first_row);
+    table::Batch out{.rows = whole ? current_->extent.rows : current_rows_.size()};
     if (out.rows == 0) return out;
-    out.columns.reserve(query_.columns.size());
-    for (const size_t index : query_.columns) {
-        table::Column column = TRY(batch.column(index, (*relation_)[index].type));
-        out.columns.push_back(whole ? std::make_shared<const table::Column>(std::move(column))
-                                    : keep_rows(std::move(column), rows));
+    out.columns.resize(query_.columns.size());
+    for (size_t position = 0; position < out.columns.size(); ++position) {
+        const size_t index = query_.columns[position];
+        const bool deferred =
+            query_.defer_large_columns && (*relation_)[index].type == table::Type::string &&
+            current_->encoded_column(index).size() >= current_->extent.rows * DEFERRED_BYTES_PER_ROW_MIN;
+        if (!deferred) out.columns[position] = TRY(load(position));
     }
     return out;
+}
+
+Result<table::ColumnPtr> TableScan::load(size_t position) const {
+    const size_t index = query_.columns[position];
+    table::Column column = TRY(current_->column(index, (*relation_)[index].type));
+    if (current_rows_.empty()) return std::make_shared<const table::Column>(std::move(column));
+    return keep_rows(std::move(column), current_rows_);
 }
 
 table::Batch TableScan::read_hot() {

@@ -2,6 +2,7 @@
 
 #include "query/pxl/compiler.h"
 #include "query/pxl/executor.h"
+#include "query/pxl/executor_fixture.h"
 
 #include <doctest/doctest.h>
 
@@ -82,6 +83,103 @@ TEST_CASE("selecting the newest rows skips old batches, also beside an aggregate
     CHECK(sink.times == expected);
     CHECK(sink.count == matches);
     CHECK(execution.stats().rows_scanned < ROWS + ROWS / 2);
+}
+
+/// Forwards only `scan`, so no column is deferred.
+class EagerSource final : public TableSource {
+  public:
+    explicit EagerSource(std::shared_ptr<const TableSource> source) : source_(std::move(source)) {}
+    [[nodiscard]] std::string_view name() const override { return source_->name(); }
+    [[nodiscard]] std::string_view description() const override { return ""; }
+    [[nodiscard]] const table::Relation& relation() const override { return source_->relation(); }
+    [[nodiscard]] Result<uint64_t> scan(const ScanRequest& request,
+                                        query::Context& context,
+                                        const BatchConsumer& consume) const override {
+        return source_->scan(request, context, consume);
+    }
+
+  private:
+    std::shared_ptr<const TableSource> source_;
+};
+
+/// 20 sealed batches and a hot one, whose paths and bodies are large enough to be deferred. Only the first has errors.
+struct RequestsWithBodies {
+    struct Outcome {
+        std::vector<executor_test::TextRows> outputs;
+        uint64_t bytes_scanned = 0;
+    };
+    store::TableStore tables;
+
+    RequestsWithBodies() {
+        std::mt19937_64 random(2);
+        for (int64_t row = 0; row < 1020; ++row) {
+            const std::string path = fmt::format("/{:x}", (random() % 30 + 1) * 0x9e3779b97f4a7c15);
+            const std::string body = fmt::format("{:x}{:>200}", random(), row);
+            const int64_t status = row < 50 && row % 7 == 0 ? 500 : 200;
+            const auto latency = static_cast<int64_t>(random() % 20) + (row < 50 ? 20 : 0);
+            tables.append(table::TableId::http_events,
+                          std::array<table::Cell, 22>{
+                              row,  table::Uint128{}, "",   0,    "", 0,      2, 0, 1, 1, 1, "{}", "GET", path, body, 0,
+                              "{}", status,           "OK", body, 2,  latency});
+            if (row % 50 == 49) tables.seal_all();
+        }
+    }
+
+    [[nodiscard]] Outcome run(std::string_view statements, bool eager) const {
+        Environment environment{.tables = captured_sources(tables), .metadata = std::make_shared<table::Metadata>()};
+        if (eager)
+            for (std::shared_ptr<const TableSource>& source : environment.tables)
+                source = std::make_shared<EagerSource>(source);
+        const ManualClock clock(0);
+        query::Context context("", {}, clock);
+        SourcePosition position;
+        const Script script{.text =
+                                fmt::format("import px\ndf = px.DataFrame('http_events', start_time=10)\n"
+                                            "df = df[['time_', 'req_path', 'req_body', 'resp_status', 'latency']]\n{}",
+                                            statements)};
+        Execution execution(compile(script, environment, context, position).value());
+        executor_test::TextSink sink;
+        REQUIRE(execution.run(environment, context, sink).ok());
+        Outcome outcome{.bytes_scanned = execution.stats().bytes_scanned};
+        for (const auto& [index, output] : sink.outputs)
+            outcome.outputs.push_back(output.rows);
+        return outcome;
+    }
+};
+
+TEST_CASE_FIXTURE(RequestsWithBodies, "every operator returns the same rows whether or not columns are deferred") {
+    for (const std::string_view statements : {
+             "px.display(df.head(75))",
+             "px.display(df[df.latency > 5].sort('req_path').head(9))",
+             "px.display(df.sort(['latency', 'req_body']).head(30))",
+             "px.display(df.sort('time_', ascending=False).head(60))",
+             "df = df[df.latency > 9]\ndf.copy = df.req_body\ndf.n = px.length(df.req_path + "
+             "df.req_body)\npx.display(df)",
+             "df = df[df.latency > 9]\npx.display(df[px.contains(df.req_path, 'a')])",
+             "px.display(df.append(df[df.latency == 3]))",
+             "df = df.drop('time_')\npx.display(df.append(df[df.latency == 3]))",
+             "px.display(df.merge(df.head(3), how='inner', left_on='req_path', right_on='req_path'))",
+             "df = df[df.latency > 9]\npx.display(df.groupby('req_path').agg(body=('req_body', px.any)))\n"
+             "px.display(df.agg(n=('latency', px.sum)), 'sum')\npx.display(df[['req_body']].head(3), 'bodies')",
+         }) {
+        CAPTURE(statements);
+        const Outcome lazy = run(statements, false);
+        REQUIRE_FALSE(lazy.outputs[0].empty());
+        CHECK(lazy.outputs == run(statements, true).outputs);
+    }
+}
+
+TEST_CASE_FIXTURE(RequestsWithBodies, "bodies are not decoded in batches that a filter or a top-k rejects") {
+    for (const std::string_view statements :
+         {"px.display(df[df.resp_status == 500])",
+          "px.display(df.sort('latency', ascending=False).head(10))\npx.display(df.agg(n=('latency', px.sum)), "
+          "'sum')"}) {
+        CAPTURE(statements);
+        const Outcome lazy = run(statements, false);
+        const Outcome eager = run(statements, true);
+        CHECK(lazy.outputs == eager.outputs);
+        CHECK(lazy.bytes_scanned < eager.bytes_scanned / 4);
+    }
 }
 
 TEST_CASE("a scan warns when rows of its time range were evicted") {

@@ -98,6 +98,62 @@ TEST_CASE_FIXTURE(PlanRig, "a function of a dictionary column runs once per entr
     CHECK(counted_kernel_rows == 2);
 }
 
+TEST_CASE_FIXTURE(PlanRig, "expressions agree on dictionary, uniform and plain columns") {
+    const table::Relation relation = {{"a", Type::string}, {"b", Type::string}, {"n", Type::int64}};
+    const auto encoded = std::make_shared<BatchTable>("t", relation);
+    TextRows expected;
+    std::mt19937 random(5);
+    for (int batch = 0; batch < 60; ++batch) {
+        table::BatchBuilder builder(relation);
+        for (size_t count = 1 + random() % 4; count > 0; --count)
+            builder.append(
+                {std::string(random() % 3, 'x'), std::string(random() % 2, 'x'), int64_t{random() % 2 == 0}});
+        std::vector<uint32_t> picked(1 + random() % 8);
+        for (uint32_t& row : picked)
+            row = static_cast<uint32_t>(random() % builder.rows());
+        const table::Batch& added =
+            encoded->batches.emplace_back(batch % 5 == 0 ? builder.take() : pxl::take_rows(builder.take(), picked));
+        for (size_t row = 0; row < added.rows; ++row) {
+            const std::string a(added.columns[0]->string_at(row));
+            const std::string b(added.columns[1]->string_at(row));
+            const bool short_a = a.size() < 2;
+            const std::string side = added.columns[2]->integers[row] == 1 ? "x" : "xx";
+            expected.push_back(fmt::format("{:d},{:d},{},{:d},{}", short_a, short_a && a == b, side, side == a, a + a));
+        }
+    }
+    const NodePtr scan = scan_of(encoded);
+    const auto text = [](std::string_view value) { return constant_of(Type::string, value); };
+    const auto a = input_column(scan, 0);
+    const auto short_a = binary_of("logicalOr", binary_of("equal", a, text("")), binary_of("equal", text("x"), a));
+    const auto side =
+        call_of(find_operator("select", {Type::boolean, Type::string, Type::string}),
+                {binary_of("equal", input_column(scan, 2), constant_of(Type::int64, 1)), text("x"), text("xx")});
+    CHECK(rows(map_of(scan, {short_a, binary_of("logicalAnd", short_a, binary_of("equal", a, input_column(scan, 1))),
+                             side, binary_of("equal", side, a), binary_of("add", a, input_column(scan, 0))})) ==
+          expected);
+}
+
+TEST_CASE_FIXTURE(PlanRig, "a group-by of two strings keeps its groups while their number outgrows the pair table") {
+    const table::Relation relation = {{"a", Type::string}, {"b", Type::string}};
+    const auto source = std::make_shared<BatchTable>("t", relation);
+    std::map<std::string, int> counts;
+    std::mt19937 random(7);
+    for (size_t values = 1; values < 1500; values += 1 + values / 4) {
+        table::BatchBuilder builder(relation);
+        for (int row = 0; row < 150; ++row) {
+            const std::string a = std::to_string(row % 3 == 0 ? 0 : random() % values);
+            const std::string b = std::to_string(random() % (row % 3 == 0 ? 3 : values));
+            builder.append({a, b});
+            ++counts[fmt::format("{},{}", a, b)];
+        }
+        source->batches.push_back(builder.take());
+    }
+    TextRows expected;
+    for (const auto& [key, count] : counts)
+        expected.push_back(fmt::format("{},{}", key, count));
+    CHECK(sorted(rows(group_by(scan_of(source), {0, 1}, "count", 0))) == sorted(expected));
+}
+
 TEST_CASE_FIXTURE(PlanRig, "group-by handles every key type, many groups and empty input") {
     const NodePtr scan = scan_of(small_table());
     CHECK(rows(group_by(scan, {0}, "sum", 1)) == TextRows{"a,4", "b,2", "c,4"});

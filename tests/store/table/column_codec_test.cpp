@@ -43,5 +43,18 @@ TEST_CASE("a truncated table column or a code outside its dictionary is an error
     CHECK_FALSE(decode_column(table::Type::string, bytes, 3).ok());
 }
 
+TEST_CASE("a code outside its dictionary is found in every row of a long column") {
+    const DictionaryEntries entries{.bytes = "ab", .ends = {1, 2}};
+    for (size_t row = 0; row < 40; ++row) {
+        std::vector<int64_t> codes(40);
+        for (const int64_t code : {1, 2}) {
+            codes[row] = code;
+            std::string bytes;
+            encode_dictionary_column(codes, entries, bytes);
+            CHECK(decode_column(table::Type::string, bytes, codes.size()).ok() == (code == 1));
+        }
+    }
+}
+
 }  // namespace
 }  // namespace belfry::store
