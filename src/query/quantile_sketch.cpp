@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <numeric>
 
 namespace belfry::query {
 namespace {
@@ -11,6 +12,8 @@ namespace {
 // Sparse buckets become dense once there are this many, and at least one in eight of the added range is in use.
 constexpr size_t SPARSE_BUCKETS_MIN = 8;
 constexpr size_t DENSE_BUCKETS_PER_SPARSE = 8;
+// The search for a quantile passes dense buckets in blocks of this size.
+constexpr size_t SKIPPED_BUCKETS = 16;
 
 }  // namespace
 
@@ -58,13 +61,8 @@ std::vector<QuantileSketch::Bucket> QuantileSketch::buckets() const {
     std::vector<Bucket> out;
     out.reserve(sparse_.size() + dense_.size());
     out.insert(out.end(), sparse_.begin(), above);
-    size_t count = out.size();
-    out.resize(count + dense_.size());
-    for (size_t index = 0; index < dense_.size(); ++index) {
-        out[count] = {dense_first_ + static_cast<int32_t>(index), dense_[index]};
-        count += dense_[index] != 0 ? 1U : 0U;  // without a branch, which would be unpredictable
-    }
-    out.resize(count);
+    for (size_t index = 0; index < dense_.size(); ++index)
+        if (dense_[index] != 0) out.push_back({dense_first_ + static_cast<int32_t>(index), dense_[index]});
     out.insert(out.end(), above, sparse_.end());
     return out;
 }
@@ -74,21 +72,42 @@ double QuantileSketch::quantile(double q) const {
 }
 
 std::vector<double> QuantileSketch::quantiles(std::span<const double> shares) const {
-    const std::vector<Bucket> all = buckets();
-    double total = 0;
-    for (const Bucket& bucket : all)
+    // Buckets are indexed in ascending order: the lower sparse ones, the dense ones, and the upper sparse ones.
+    const auto dense_begin = static_cast<size_t>(
+        std::ranges::partition_point(sparse_, [&](const Bucket& bucket) { return bucket.number < dense_first_; }) -
+        sparse_.begin());
+    const size_t dense_end = dense_begin + dense_.size();
+    const size_t count = sparse_.size() + dense_.size();
+    const auto bucket_at = [&](size_t index) -> Bucket {
+        if (index < dense_begin) return sparse_[index];
+        if (index >= dense_end) return sparse_[index - dense_.size()];
+        return {dense_first_ + static_cast<int32_t>(index - dense_begin), dense_[index - dense_begin]};
+    };
+    double total = std::reduce(dense_.begin(), dense_.end());
+    for (const Bucket& bucket : sparse_)
         total += bucket.weight;
+
     std::vector<double> out;
-    size_t index = 0;
-    double seen = all.empty() ? 0 : all[0].weight;
+    out.reserve(shares.size());
+    size_t next = 0;
+    double seen = 0;
     for (const double q : shares) {
         const double wanted = q * total * (1 - 1e-12);  // 0.9 of ten are nine, whatever rounding says
-        while (seen < wanted && index + 1 < all.size())
-            seen += all[++index].weight;
-        if (q <= 0 || all.empty())
-            out.push_back(smallest_);
+        for (; next < dense_begin && seen < wanted; ++next)
+            seen += sparse_[next].weight;
+        for (; next >= dense_begin && next + SKIPPED_BUCKETS <= dense_end; next += SKIPPED_BUCKETS) {
+            const double* block = dense_.data() + (next - dense_begin);
+            const double after = seen + std::reduce(block, block + SKIPPED_BUCKETS);
+            if (after >= wanted) break;
+            seen = after;
+        }
+        for (; next < count && seen < wanted; ++next)
+            seen += bucket_at(next).weight;
+        if (q >= 1 && count != 0)
+            out.push_back(greatest_);
         else
-            out.push_back(q >= 1 ? greatest_ : std::clamp(value_of(all[index].number), smallest_, greatest_));
+            out.push_back(next == 0 ? smallest_
+                                    : std::clamp(value_of(bucket_at(next - 1).number), smallest_, greatest_));
     }
     return out;
 }
