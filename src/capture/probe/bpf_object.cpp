@@ -14,11 +14,14 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cstdarg>
+#include <thread>
 
 namespace belfry::capture {
 namespace {
 
+constexpr size_t DETACH_THREADS_MAX = 32;
 constexpr uint64_t INITIAL_PIDNS_INODE = 0xEFFFFFFC;  // PROC_PID_INIT_INO
 constexpr size_t LIBBPF_MESSAGE_TAIL_BYTES = 2000;    // the verifier states its reason at the end of a long log
 
@@ -61,6 +64,17 @@ void BpfLinkCloser::operator()(bpf_link* link) const {
 
 UniqueFd::~UniqueFd() {
     if (fd_ >= 0) ::close(fd_);
+}
+
+void detach_concurrently(std::vector<UprobeLink> links) {
+    std::atomic<size_t> next = 0;
+    std::vector<std::jthread> threads;
+    while (threads.size() < std::min(links.size(), DETACH_THREADS_MAX)) {
+        threads.emplace_back([&] {
+            for (size_t index = next++; index < links.size(); index = next++)
+                links[index] = {};
+        });
+    }
 }
 
 BpfObject::BpfObject(bpf_object* object, Scope scope) : object_(object), scope_(std::move(scope)) {}
@@ -157,7 +171,8 @@ Result<BpfLink> BpfObject::attach_perf_event(const char* program, int perf_fd) c
 Result<UprobeLink> BpfObject::attach_uprobe(const char* program, const UprobeTarget& target) const {
     const auto pid = static_cast<pid_t>(target.pid);
     INVARIANT(pid > 0, "a uprobe is attached to one process, never to all");
-    if (uprobe_multi_) return UprobeLink{.multi = TRY(attach_uprobe_multi(find_program(program), target))};
+    if (uprobe_multi_)
+        return UprobeLink{.multi = TRY(attach_uprobe_multi(bpf_program__fd(find_program(program)), target))};
     bpf_uprobe_opts options{};
     options.sz = sizeof(options);
     options.retprobe = target.on_return;

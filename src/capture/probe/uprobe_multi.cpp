@@ -12,8 +12,7 @@
 namespace belfry::capture {
 namespace {
 
-constexpr uint32_t UPROBE_MULTI_ATTACH_TYPE = 48;  // BPF_TRACE_UPROBE_MULTI
-constexpr uint32_t UPROBE_MULTI_RETURN = 1;        // BPF_F_UPROBE_MULTI_RETURN
+constexpr uint32_t UPROBE_MULTI_RETURN = 1;  // BPF_F_UPROBE_MULTI_RETURN
 
 /// `bpf_attr.link_create` with its member `uprobe_multi`.
 struct UprobeMultiAttributes {
@@ -39,22 +38,6 @@ int create_uprobe_multi_link(int program_fd, const UprobeTarget& target, const u
                                            .flags = target.on_return ? UPROBE_MULTI_RETURN : 0,
                                            .pid = target.pid};
     return static_cast<int>(::syscall(SYS_bpf, BPF_LINK_CREATE, &attributes, sizeof(attributes)));
-}
-
-/// Attaches nothing, because the path is a directory. Before Linux 6.10, a link observed only one thread of its
-/// process. The fix for that also made a negative PID an EINVAL.
-bool kernel_supports_uprobe_multi() {
-    constexpr std::array<bpf_insn, 2> RETURN_ZERO = {
-        {{BPF_ALU64 | BPF_MOV | BPF_K, 0, 0, 0, 0}, {BPF_JMP | BPF_EXIT, 0, 0, 0, 0}}};
-    bpf_prog_load_opts options{};
-    options.sz = sizeof(options);
-    options.expected_attach_type = static_cast<bpf_attach_type>(UPROBE_MULTI_ATTACH_TYPE);
-    const UniqueFd program(
-        bpf_prog_load(BPF_PROG_TYPE_KPROBE, nullptr, "GPL", RETURN_ZERO.data(), RETURN_ZERO.size(), &options));
-    const auto fails_with = [&](uint32_t pid, int error) {
-        return create_uprobe_multi_link(program.get(), {.pid = pid, .path = "/"}, 0) < 0 && errno == error;
-    };
-    return program.get() >= 0 && fails_with(static_cast<uint32_t>(::getpid()), EBADF) && fails_with(UINT32_MAX, EINVAL);
 }
 
 std::optional<uint64_t> function_offset_in_section(Elf* elf, Elf_Scn* section, std::string_view function) {
@@ -89,6 +72,22 @@ Result<uint64_t> uprobe_file_offset(const UprobeTarget& target) {
     return *offset;
 }
 
+/// Attaches nothing, because the path is a directory. Before Linux 6.10, a link observed only one thread of its
+/// process. The fix for that also made a negative PID an EINVAL.
+bool kernel_supports_uprobe_multi() {
+    constexpr std::array<bpf_insn, 2> RETURN_ZERO = {
+        {{BPF_ALU64 | BPF_MOV | BPF_K, 0, 0, 0, 0}, {BPF_JMP | BPF_EXIT, 0, 0, 0, 0}}};
+    bpf_prog_load_opts options{};
+    options.sz = sizeof(options);
+    options.expected_attach_type = static_cast<bpf_attach_type>(UPROBE_MULTI_ATTACH_TYPE);
+    const UniqueFd program(
+        bpf_prog_load(BPF_PROG_TYPE_KPROBE, nullptr, "GPL", RETURN_ZERO.data(), RETURN_ZERO.size(), &options));
+    const auto fails_with = [&](uint32_t pid, int error) {
+        return create_uprobe_multi_link(program.get(), {.pid = pid, .path = "/"}, 0) < 0 && errno == error;
+    };
+    return program.get() >= 0 && fails_with(static_cast<uint32_t>(::getpid()), EBADF) && fails_with(UINT32_MAX, EINVAL);
+}
+
 bool prepare_uprobe_multi(bpf_object* object) {
     std::vector<bpf_program*> uprobes;
     for (bpf_program* program = nullptr; (program = bpf_object__next_program(object, program)) != nullptr;) {
@@ -102,12 +101,11 @@ bool prepare_uprobe_multi(bpf_object* object) {
     return true;
 }
 
-Result<UniqueFd> attach_uprobe_multi(const bpf_program* program, const UprobeTarget& target) {
+Result<UniqueFd> attach_uprobe_multi(int program_fd, const UprobeTarget& target) {
     const uint64_t offset = TRY(uprobe_file_offset(target));
-    const int link = create_uprobe_multi_link(bpf_program__fd(program), target, offset);
+    const int link = create_uprobe_multi_link(program_fd, target, offset);
     if (link >= 0) return UniqueFd(link);
-    const int error = errno;
-    return errno_error(fmt::format("attach the BPF program {}", bpf_program__name(program)), error);
+    return errno_error("attach the uprobe", errno);
 }
 
 }  // namespace belfry::capture

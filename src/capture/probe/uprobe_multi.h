@@ -8,6 +8,11 @@
 
 namespace belfry::capture {
 
+/// The expected attach type of a program for such a link.
+constexpr uint32_t UPROBE_MULTI_ATTACH_TYPE = 48;  // BPF_TRACE_UPROBE_MULTI
+
+[[nodiscard]] bool kernel_supports_uprobe_multi();
+
 /// Selects multi-uprobe links for the uprobe programs of an object that is not loaded yet. False if it has no such
 /// program or the kernel is too old.
 [[nodiscard]] bool prepare_uprobe_multi(bpf_object* object);
@@ -16,6 +21,6 @@ namespace belfry::capture {
 [[nodiscard]] Result<uint64_t> uprobe_file_offset(const UprobeTarget& target);
 
 /// Closing the descriptor detaches the program. `not_found` if the file does not define the function.
-[[nodiscard]] Result<UniqueFd> attach_uprobe_multi(const bpf_program* program, const UprobeTarget& target);
+[[nodiscard]] Result<UniqueFd> attach_uprobe_multi(int program_fd, const UprobeTarget& target);
 
 }  // namespace belfry::capture

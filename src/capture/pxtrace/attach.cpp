@@ -41,6 +41,11 @@ bool is_kprobe(const AttachPoint& point) {
     return point.kind == ProbeKind::kprobe || point.kind == ProbeKind::kretprobe;
 }
 
+bool uses_uprobe_multi() {
+    static const bool supported = capture::kernel_supports_uprobe_multi();
+    return supported;
+}
+
 /// The perf event type of "kprobe" or "uprobe".
 Result<uint32_t> perf_type_of(std::string_view source) {
     const std::string text =
@@ -123,6 +128,8 @@ Result<UniqueFd> load_probe(const CompiledProbe& probe,
     std::string log(VERIFIER_LOG_BYTES, '\0');
     bpf_prog_load_opts options{};
     options.sz = sizeof(options);
+    if (probe.point.is_user() && uses_uprobe_multi())
+        options.expected_attach_type = static_cast<bpf_attach_type>(capture::UPROBE_MULTI_ATTACH_TYPE);
     options.log_buf = log.data();  // libbpf requests the log only after a failure
     options.log_size = VERIFIER_LOG_BYTES - 1;
     const int fd = bpf_prog_load(type, "belfry_pxtrace", "GPL", code.data(), code.size(), &options);
@@ -154,6 +161,7 @@ Result<UniqueFd> attach_kernel_probe(const CompiledProbe& probe, int program_fd)
 Result<UniqueFd> attach_user_probe(const capture::UprobeTarget& target, int program_fd) {
     const auto pid = static_cast<int>(target.pid);
     INVARIANT(pid > 0, "a uprobe is attached to one process, never to all");
+    if (uses_uprobe_multi()) return capture::attach_uprobe_multi(program_fd, target);
     perf_event_attr attributes{};
     attributes.type = TRY(perf_type_of("uprobe"));
     attributes.config = target.on_return ? 1 : 0;

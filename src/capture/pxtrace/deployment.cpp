@@ -45,6 +45,7 @@ Result<std::unique_ptr<Deployment>> Deployment::start(const Program& program, co
 }
 
 Deployment::~Deployment() {
+    detach();
     ring_buffer__free(ring_);
 }
 
@@ -79,11 +80,12 @@ int Deployment::on_event(void* self, void* record, size_t size) {
     return deployment.drained_bytes_ < RING_BYTES ? 0 : -EAGAIN;  // ends the pass after this record
 }
 
-void Deployment::drain(const EventHandler& handle) {
+bool Deployment::drain(const EventHandler& handle) {
     handler_ = &handle;
     drained_bytes_ = 0;
     ring_buffer__consume(ring_);
     handler_ = nullptr;
+    return drained_bytes_ >= RING_BYTES / 4;
 }
 
 Drops Deployment::drops() const {
@@ -105,7 +107,7 @@ std::string Deployment::warning() const {
 
 void Deployment::detach() {
     kernel_links_.clear();
-    user_probes_ = {};
+    user_probes_.detach_all();
 }
 
 }  // namespace belfry::pxtrace

@@ -22,8 +22,8 @@ class Deployment {
     Deployment& operator=(const Deployment&) = delete;
     ~Deployment();
 
-    /// Passes on the pending events, up to about one ring buffer of them.
-    void drain(const EventHandler& handle);
+    /// Passes on the pending events, up to about one ring buffer of them. True if the buffer is filling quickly.
+    [[nodiscard]] bool drain(const EventHandler& handle);
     [[nodiscard]] Drops drops() const;
 
     /// Follows the cgroups and processes of the scope. Call about once per second.

@@ -147,11 +147,12 @@ void Registry::read_events(const std::stop_token& stop) const {
     ::pthread_setname_np(::pthread_self(), "pxtrace");
     const capture::Redactor redactor;
     std::vector<std::string> texts;
-    for (; !stop.stop_requested(); std::this_thread::sleep_for(READ_INTERVAL)) {
+    while (!stop.stop_requested()) {
+        bool is_busy = false;
         const int64_t clock_offset_ns = clock_.now_ns() - clock_.monotonic_ns();
         for (const TracepointPtr& tracepoint : snapshot()) {
             if (!tracepoint->deployment) continue;
-            tracepoint->deployment->drain([&](std::string_view record) {
+            is_busy |= tracepoint->deployment->drain([&](std::string_view record) {
                 tracepoint->rows->append(
                     tracepoint->layout.decode(record, clock_offset_ns, redact_ ? &redactor : nullptr, texts));
                 tracepoint_events.add();
@@ -162,6 +163,7 @@ void Registry::read_events(const std::stop_token& stop) const {
             tracepoint_dropped_map_updates.add(drops.map_updates - tracepoint->drops.map_updates);
             tracepoint->drops = drops;
         }
+        if (!is_busy) std::this_thread::sleep_for(READ_INTERVAL);
     }
 }
 

@@ -9,7 +9,6 @@
 #include <array>
 #include <climits>
 #include <cstdlib>
-#include <set>
 
 namespace belfry::pxtrace {
 namespace {
@@ -81,13 +80,21 @@ Result<UniqueFd> UserProbes::attach(const Site& site) const {
     return make_error(Code::not_found, "the file has no function with this name");
 }
 
+/// Also forgets the sites that were over the limit, so that they are tried again.
+void UserProbes::detach_all_except(const std::set<Site>& kept) {
+    std::vector<capture::UprobeLink> released;
+    for (auto& [site, link] : links_)
+        if (link.ok() && !kept.contains(site)) released.push_back({.multi = link.take_value()});
+    std::erase_if(links_, [&](const auto& link) {
+        return !kept.contains(link.first) || (!link.second.ok() && link.second.error().code == Code::exhausted);
+    });
+    capture::detach_concurrently(std::move(released));
+}
+
 void UserProbes::update(const capture::Scope& scope) {
     if (probes_.empty()) return;
     const std::vector<Site> sites = find_sites(scope);
-    const std::set<Site> current(sites.begin(), sites.end());
-    std::erase_if(links_, [&](const auto& link) {
-        return !current.contains(link.first) || (!link.second.ok() && link.second.error().code == Code::exhausted);
-    });
+    detach_all_except({sites.begin(), sites.end()});
     for (const Site& site : sites)
         if (!links_.contains(site)) links_.emplace(site, attach(site));
 }

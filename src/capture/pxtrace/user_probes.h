@@ -3,6 +3,7 @@
 #include "capture/pxtrace/attach.h"
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -15,6 +16,7 @@ class UserProbes {
     void add(const AttachPoint& point, int program_fd);
     /// Follows the processes as they start, load libraries and exit.
     void update(const capture::Scope& scope);
+    void detach_all() { detach_all_except({}); }
 
     /// Of the first process that has a probe's file but is not traced; empty if there is none.
     [[nodiscard]] std::string problem() const;
@@ -38,6 +40,7 @@ class UserProbes {
 
     [[nodiscard]] std::vector<Site> find_sites(const capture::Scope& scope) const;
     [[nodiscard]] Result<UniqueFd> attach(const Site& site) const;
+    void detach_all_except(const std::set<Site>& kept);
 
     std::vector<UserProbe> probes_;
     std::map<Site, Result<UniqueFd>> links_;
