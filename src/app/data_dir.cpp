@@ -12,7 +12,8 @@ namespace belfry::app {
 Result<DataDir> DataDir::hold(FileSystem& files, const std::string& path) {
     if (files.exists(fmt::format("{}/{}", path, datapath::UNFINISHED_COPY)))
         return make_error(Code::invalid,
-                          "a restore into {} has not finished: wait for it, or empty the directory and restore again", path);
+                          "a restore into {} has not finished: wait for it, or empty the directory and restore again",
+                          path);
     const bool fresh = !files.exists(path);
     TRY(files.make_dirs(path).context("create the data directory {}", path));
     if (fresh) ::chmod(path.c_str(), 0700);  // private: only the owner may read it

@@ -73,7 +73,8 @@ Status inflate_all(
         if (used > allowed) return too_large(coding, bytes.size(), limits);
         if (rc == Z_STREAM_END) {
             if (read == bytes.size()) break;
-            if (window == GZIP_WINDOW && bytes.find_first_not_of('\0', read) == std::string_view::npos) break;  // padding
+            if (window == GZIP_WINDOW && bytes.find_first_not_of('\0', read) == std::string_view::npos)
+                break;  // padding
             // A gzip body may be several members after one another.
             if (window != GZIP_WINDOW || inflateReset(&z) != Z_OK)
                 return make_error(Code::invalid, "{} body has {} trailing bytes", to_string(coding),

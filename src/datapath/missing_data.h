@@ -22,7 +22,10 @@ namespace belfry::datapath {
 [[nodiscard]] Status check_not_lost(FileSystem& files, const Layout& data, const Entry& row, const queue::Queue& wal);
 
 /// Fails with `damaged` if opening a store would delete files that are newer than its manifest and cannot be rebuilt.
-[[nodiscard]] Status check_manifest_is_current(FileSystem& files, const Layout& data, const Entry& row, const queue::Queue& wal);
+[[nodiscard]] Status check_manifest_is_current(FileSystem& files,
+                                               const Layout& data,
+                                               const Entry& row,
+                                               const queue::Queue& wal);
 
 /// Notices a database that lacks records which were trimmed from the WAL, as after the loss of its `-wal` file. A single node fails.
 /// A replica reports corruption, which starts its repair.

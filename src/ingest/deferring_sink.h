@@ -16,7 +16,10 @@ namespace belfry::ingest {
 class DeferringSink {
   public:
     /// Clock and stats outlive this.
-    DeferringSink(const Clock& clock, MetricSink sink, ReceiverStats& stats, int64_t patience_ms = Patience::PATIENCE_MS)
+    DeferringSink(const Clock& clock,
+                  MetricSink sink,
+                  ReceiverStats& stats,
+                  int64_t patience_ms = Patience::PATIENCE_MS)
         : clock_(clock), sink_(std::move(sink)), stats_(stats), patience_(patience_ms) {}
 
     /// A deferred batch has an empty outcome; it is counted once it is stored or rejected.

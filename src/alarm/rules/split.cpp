@@ -197,7 +197,8 @@ catalog::NoData default_no_data(std::string_view text, catalog::AlarmLanguage la
     if (!condition.ok()) return NoData::undetermined;
     const bool zero_fires = condition->split && condition->breaches(0);
     if (is_logql)
-        return zero_fires && counts_lines(*std::get<logql::SeriesPtr>(condition->lines->root)) ? NoData::alarm : NoData::ok;
+        return zero_fires && counts_lines(*std::get<logql::SeriesPtr>(condition->lines->root)) ? NoData::alarm
+                                                                                               : NoData::ok;
     const bool is_sparse = condition->spans || (condition->split && filters_series(*condition->value));
     return is_sparse && !zero_fires ? NoData::ok : NoData::undetermined;
 }

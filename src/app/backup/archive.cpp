@@ -82,7 +82,8 @@ Result<bool> ArchiveSource::next(std::string& out) {
 // ---------------------------------------------------------------- restore one
 
 Status ArchiveTarget::begin(const TarEntry& entry) {
-    if (seen_.contains(entry.name) || (entry.name == CHECKSUMS && !checksums_.empty())) return make_error(Code::invalid, "{}: duplicate file in the archive", entry.name);
+    if (seen_.contains(entry.name) || (entry.name == CHECKSUMS && !checksums_.empty()))
+        return make_error(Code::invalid, "{}: duplicate file in the archive", entry.name);
     name_ = entry.name;
     current_ = {};
     if (name_ == CHECKSUMS) {

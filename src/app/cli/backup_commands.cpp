@@ -74,7 +74,8 @@ Result<ArchiveTarget> fill(FileSystem& files,
         directory.pop_back();
     const bool exists = files.exists(directory);
     if (exists) TRY(check_empty(files, directory));
-    const std::string making = exists ? fmt::format("{}/{}", directory, datapath::UNFINISHED_COPY) : directory + ".making";
+    const std::string making =
+        exists ? fmt::format("{}/{}", directory, datapath::UNFINISHED_COPY) : directory + ".making";
     TRY(remove_tree(files, making));
     TRY(files.make_dirs(making));
     ::chmod(making.c_str(), 0700);

@@ -22,7 +22,8 @@ std::string_view loss_of(const ClusterFacts& cluster, const RaftMember* member, 
         const auto facts = cluster.facts.find(other.node);
         return other.votes && other.node != member->node && facts != cluster.facts.end() && !facts->second.disk_full;
     };
-    if (2 * static_cast<size_t>(std::ranges::count_if(cluster.in_log, can_store_writes)) <= voters) return "writes stop until quorum is restored";
+    if (2 * static_cast<size_t>(std::ranges::count_if(cluster.in_log, can_store_writes)) <= voters)
+        return "writes stop until quorum is restored";
     return "no impact: the other nodes keep quorum";
 }
 

@@ -14,7 +14,8 @@ constexpr std::string_view SOURCES[] = {"service",          "service_name", "app
                                         "application_name", "facility",     "container_name"};
 
 /// Every other field is a custom one, with or without the underscore that GELF requires.
-constexpr std::string_view STANDARD_FIELDS[] = {"version", "host", "short_message", "full_message", "timestamp", "level"};
+constexpr std::string_view STANDARD_FIELDS[] = {"version",      "host",      "short_message",
+                                                "full_message", "timestamp", "level"};
 
 std::string text_of(const JsonView& value) {
     return value.as_string().value_or(value.is_string() || value.is_null() ? "" : value.dump());
@@ -44,7 +45,8 @@ Status decode(std::string_view json, std::string_view host, int64_t arrived_ns, 
     std::vector<model::Label> own;
     for (const std::string& key : message.keys()) {
         const std::string_view name = std::string_view(key).substr(key.starts_with('_') ? 1 : 0);
-        if (std::find(std::begin(STANDARD_FIELDS), std::end(STANDARD_FIELDS), key) != std::end(STANDARD_FIELDS)) continue;
+        if (std::find(std::begin(STANDARD_FIELDS), std::end(STANDARD_FIELDS), key) != std::end(STANDARD_FIELDS))
+            continue;
         const bool is_source = std::find(std::begin(SOURCES), std::end(SOURCES), name) != std::end(SOURCES);
         (is_source ? source : own).push_back({to.keep(std::string(name)), to.keep(text_of(message.get(key)))});
     }

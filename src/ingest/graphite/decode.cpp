@@ -6,7 +6,7 @@ namespace belfry::ingest::graphite {
 namespace {
 
 constexpr std::string_view BLANKS = " \t";
-constexpr double SECONDS_MAX = 1e12;  // as milliseconds they still are exact
+constexpr double SECONDS_MAX = 1e12;       // as milliseconds they still are exact
 constexpr double MILLISECONDS_MAX = 1e13;  // a timestamp between the two is in milliseconds
 
 std::string_view take_word(std::string_view& rest) {

@@ -41,7 +41,10 @@ class GraphiteReceiver {
 
   private:
     GraphiteReceiver(Clock& clock, const GraphiteConfig& config, MetricSink sink, ReceiverStats& stats)
-        : clock_(clock), sink_(clock, std::move(sink), stats, WAITS), stats_(stats), mapper_(config.sockets.message_bytes_max) {}
+        : clock_(clock),
+          sink_(clock, std::move(sink), stats, WAITS),
+          stats_(stats),
+          mapper_(config.sockets.message_bytes_max) {}
     void run();
     void add(SocketIntake::Chunk chunk);
     void write();

@@ -186,8 +186,9 @@ Status LineReader::read_field(Line& line) {
         const std::optional<double> number = parse_value(token);
         if (!number) {
             if (!line.bad_field)
-                line.bad_field = make_error(Code::invalid, "{:?} in field {:?} is not a number, a boolean or a quoted string",
-                              shown(token), shown(field.key));
+                line.bad_field =
+                    make_error(Code::invalid, "{:?} in field {:?} is not a number, a boolean or a quoted string",
+                               shown(token), shown(field.key));
             return {};
         }
         field.value = *number;

@@ -33,7 +33,7 @@ struct Field {
 struct Line {
     std::string_view series;  // measurement and tags as they were written; checked
     std::vector<Field> fields;
-    std::optional<int64_t> time;  // in the precision of the request
+    std::optional<int64_t> time;     // in the precision of the request
     std::optional<Error> bad_field;  // the first field with an invalid value; such fields are not in `fields`
 };
 

@@ -63,11 +63,13 @@ void DeltaStreams::remember(const RecentPoint& point) {
     recent_.pop_front();
 }
 
-DeltaVerdict DeltaStreams::Transaction::begin(const Hash128& key, const Point& point, double value, Stream** stream, Sum* sum) {
+DeltaVerdict DeltaStreams::Transaction::begin(
+    const Hash128& key, const Point& point, double value, Stream** stream, Sum* sum) {
     const std::lock_guard lock(streams_.mutex_);
     const int64_t now_ms = streams_.clock_.now_ms();
     if (now_ms >= streams_.next_sweep_ms_) streams_.forget_idle(now_ms);
-    const uint64_t identity[] = {key.low, key.high, source_, point.start_ns, point.time_ns, std::bit_cast<uint64_t>(value)};
+    const uint64_t identity[] = {key.low,        key.high,      source_,
+                                 point.start_ns, point.time_ns, std::bit_cast<uint64_t>(value)};
     const uint64_t fingerprint = hash64({reinterpret_cast<const char*>(identity), sizeof identity});
     if (streams_.fingerprints_.contains(fingerprint)) return DeltaVerdict::repeated;
     auto at = streams_.streams_.find(key);
@@ -111,7 +113,8 @@ DeltaVerdict DeltaStreams::Transaction::begin(const Hash128& key, const Point& p
 
 DeltaVerdict DeltaStreams::Transaction::add_number(const Hash128& key, const Point& point, double value, Sum* sum) {
     Stream* stream = nullptr;
-    if (const DeltaVerdict verdict = begin(key, point, value, &stream, sum); verdict != DeltaVerdict::taken) return verdict;
+    if (const DeltaVerdict verdict = begin(key, point, value, &stream, sum); verdict != DeltaVerdict::taken)
+        return verdict;
     stream->pending.number += value;
     sum->number = stream->pending.number;
     return DeltaVerdict::taken;

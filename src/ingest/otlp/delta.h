@@ -111,9 +111,9 @@ class DeltaStreams {
     mutable std::mutex mutex_;  // guards the members below; what a transaction owns is its own
     Map streams_;
     int64_t next_sweep_ms_ = 0;
-    std::deque<RecentPoint> recent_;  // oldest first
+    std::deque<RecentPoint> recent_;             // oldest first
     std::unordered_set<uint64_t> fingerprints_;  // of recent_
-    int64_t forgotten_ms_ = 0;  // the time of the newest point that was evicted from recent_
+    int64_t forgotten_ms_ = 0;                   // the time of the newest point that was evicted from recent_
 };
 
 }  // namespace belfry::ingest::otlp

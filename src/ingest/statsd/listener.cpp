@@ -99,7 +99,8 @@ uint64_t StatsdReceiver::take_line(std::string_view line, int64_t now_ms) {
                        line);
         return 0;
     }
-    const Result<std::string> repaired = is_utf8(line) ? std::string() : decode_text(std::string(line), "", OddBytes::keep);
+    const Result<std::string> repaired =
+        is_utf8(line) ? std::string() : decode_text(std::string(line), "", OddBytes::keep);
     if (repaired.ok() && !repaired->empty()) line = *repaired;
     if (other_of(line) == Other::event) {
         stats_.refused("event_not_stored", 1, "events are accepted but not stored", line);

@@ -14,9 +14,9 @@ namespace belfry::kv {
 
 /// A footer whose own checksum is correct. The views refer to the bytes that it was read from.
 struct Footer {
-    std::string_view index_pages;  // count, page number deltas and CRC of LMDB's own pages
-    uint64_t pages = 0;            // of LMDB; 0 in a file without page checksums
-    std::string_view page_crcs;    // a u32 for each of those pages and each parity page
+    std::string_view index_pages;      // count, page number deltas and CRC of LMDB's own pages
+    uint64_t pages = 0;                // of LMDB; 0 in a file without page checksums
+    std::string_view page_crcs;        // a u32 for each of those pages and each parity page
     std::optional<uint32_t> name_crc;  // older files have none
 };
 

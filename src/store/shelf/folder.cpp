@@ -28,7 +28,8 @@ Status Folder::write_manifest(std::string_view bytes) const {
 Status Folder::check_size(const FileEntry& entry) const {
     const uint64_t bytes = TRY(TRY(files_.open(path(entry.name), OpenMode::read))->size());
     if (bytes == entry.bytes) return {};
-    return make_error(Code::damaged, "{} has {} bytes, but the manifest lists {}", path(entry.name), bytes, entry.bytes);
+    return make_error(Code::damaged, "{} has {} bytes, but the manifest lists {}", path(entry.name), bytes,
+                      entry.bytes);
 }
 
 Status Folder::remove_unnamed(const std::vector<FileEntry>& named) const {

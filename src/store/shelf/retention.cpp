@@ -26,7 +26,8 @@ ExpiredFiles expired_files(const std::vector<FileEntry>& files, RetentionLimits 
     // Ordered by the time of the data: a rewrite gives old data a new sequence number.
     const auto age = [&](const FileEntry* file) {
         const int64_t begin_ms = limits.is_layered ? file->first_day * DAY_MS : file->min_ms;
-        return std::tuple(begin_ms < limits.future_from_ms, file->first_day, limits.is_layered ? 0 : file->max_ms, file->seq);
+        return std::tuple(begin_ms < limits.future_from_ms, file->first_day, limits.is_layered ? 0 : file->max_ms,
+                          file->seq);
     };
     std::sort(left.begin(), left.end(), [&](const FileEntry* a, const FileEntry* b) { return age(a) < age(b); });
     for (size_t i = 0; i + 1 < left.size() && bytes - out.bytes_by_size > limits.bytes_max; ++i) {

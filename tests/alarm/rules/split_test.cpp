@@ -61,13 +61,15 @@ TEST_CASE("the worse of two values is on the bad side") {
 TEST_CASE("by default an alarm resolves when a filter matches nothing, and fires when expected log lines stop") {
     using catalog::AlarmLanguage;
     using catalog::NoData;
-    for (const char* text : {"count(up == 0) > 2", "absent(up) == 1", "count_over_time((x > 1)[5m:]) > 3", "count(a unless b) > 0"})
+    for (const char* text :
+         {"count(up == 0) > 2", "absent(up) == 1", "count_over_time((x > 1)[5m:]) > 3", "count(a unless b) > 0"})
         CHECK_MESSAGE(default_no_data(text, AlarmLanguage::promql) == NoData::ok, text);
     for (const char* text : {"count(up == 1) < 2", "sum(up == bool 0) > 2", "rate(x[5m]) > 1"})
         CHECK_MESSAGE(default_no_data(text, AlarmLanguage::promql) == NoData::undetermined, text);
     for (const char* text : {"sum(count_over_time({}[5m])) < 1", "rate({}[5m]) == 0"})
         CHECK_MESSAGE(default_no_data(text, AlarmLanguage::logql) == NoData::alarm, text);
-    for (const char* text : {"rate({}[5m]) > 1", "min_over_time({} | unwrap x [5m]) < 1", "rate({}[5m]) / rate({}[1h]) < 1"})
+    for (const char* text :
+         {"rate({}[5m]) > 1", "min_over_time({} | unwrap x [5m]) < 1", "rate({}[5m]) / rate({}[1h]) < 1"})
         CHECK_MESSAGE(default_no_data(text, AlarmLanguage::logql) == NoData::ok, text);
 }
 

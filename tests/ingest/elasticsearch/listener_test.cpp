@@ -89,7 +89,8 @@ TEST_CASE("a corrupt or missing action costs no record") {
         CAPTURE(action);
         Fixture f;
         const http::Response answer =
-            f.send("POST", "/_bulk", "{\"index\":{}}\n{\"msg\":\"a\"}\n" + action + "{\"msg\":\"b\"}\n{\"index\":{}}\n{\"msg\":\"c\"}\n");
+            f.send("POST", "/_bulk",
+                   "{\"index\":{}}\n{\"msg\":\"a\"}\n" + action + "{\"msg\":\"b\"}\n{\"index\":{}}\n{\"msg\":\"c\"}\n");
         REQUIRE(answer.status == 200);
         CHECK(JsonView::parse(answer.body)->get("items").size() == 3);
         REQUIRE(f.recorded.lines.size() == 3);

@@ -195,7 +195,8 @@ TEST_CASE("a full queue is asked again, then what it refuses is counted") {
     int calls = 0;
     Fixture f;
     ingest::DeferringSink sink(
- f.clock,        [&](const ingest::WireBatch&) -> Result<ingest::WriteOutcome> {
+        f.clock,
+        [&](const ingest::WireBatch&) -> Result<ingest::WriteOutcome> {
             if (++calls < 3) return make_error(Code::try_again, "full");
             return ingest::WriteOutcome{};
         },
@@ -213,7 +214,8 @@ TEST_CASE("a full queue is asked again, then what it refuses is counted") {
     CHECK(f.refused("invalid") == 1);
 }
 
-TEST_CASE("a batch from the future is retried in the background, and stored once the clock is set or rejected in the end") {
+TEST_CASE(
+    "a batch from the future is retried in the background, and stored once the clock is set or rejected in the end") {
     for (const bool is_clock_set : {true, false}) {
         CAPTURE(is_clock_set);
         Fixture f;

@@ -413,10 +413,8 @@ TEST_CASE("bad JSON names the place") {
         const Status s = codec::json_to_protobuf(json, codec::export_metrics_request(), out);
         return s.ok() ? std::string() : s.error().message;
     };
-    CHECK(
-        problem(
-            R"({"resourceMetrics":[{"scopeMetrics":[{"metrics":[{"gauge":5}]}]}]})") ==
-        "resourceMetrics.scopeMetrics.metrics.gauge: expected an object");
+    CHECK(problem(R"({"resourceMetrics":[{"scopeMetrics":[{"metrics":[{"gauge":5}]}]}]})") ==
+          "resourceMetrics.scopeMetrics.metrics.gauge: expected an object");
     CHECK(problem("").find("expected an object") != std::string::npos);
     CHECK(problem("[]").find("expected an object") != std::string::npos);
     CHECK(problem("{} x").find("unexpected data after") != std::string::npos);
@@ -434,12 +432,12 @@ TEST_CASE("a malformed JSON data point is rejected alone") {
     for (const char* type : {"gauge", "sum", "histogram", "exponentialHistogram", "summary"}) {
         CAPTURE(type);
         Fixture f;
-        const std::string body = fmt::format(
-            R"({{"resourceMetrics":[{{"scopeMetrics":[{{"metrics":[null,)"
-            R"({{"name":"bad","{}":{{"aggregationTemporality":2,"dataPoints":[{{"timeUnixNano":"x"}}]}}}},)"
-            R"({{"name":"good","gauge":{{"dataPoints":[{{"timeUnixNano":"{}","asInt":1,)"
-            R"("attributes":[{{"key":"a","value":"bare"}}]}}]}}}}]}}]}}]}})",
-            type, T);
+        const std::string body =
+            fmt::format(R"({{"resourceMetrics":[{{"scopeMetrics":[{{"metrics":[null,)"
+                        R"({{"name":"bad","{}":{{"aggregationTemporality":2,"dataPoints":[{{"timeUnixNano":"x"}}]}}}},)"
+                        R"({{"name":"good","gauge":{{"dataPoints":[{{"timeUnixNano":"{}","asInt":1,)"
+                        R"("attributes":[{{"key":"a","value":"bare"}}]}}]}}}}]}}]}}]}})",
+                        type, T);
         CHECK(f.post(body, "application/json").status == 200);
         CHECK(f.row(R"(good{a="bare"})").value == 1);
     }

@@ -101,7 +101,8 @@ TEST_CASE("odd priorities are taken as far as they mean something") {
 }
 
 TEST_CASE("a message that begins with the number 1 is not an RFC 5424 header") {
-    for (const std::string text : {"1 - job failed on host web-3 today", "1 2 3 testing", "1 404 error in the last minute"})
+    for (const std::string text :
+         {"1 - job failed on host web-3 today", "1 2 3 testing", "1 404 error in the last minute"})
         CHECK(read("<14>" + text) == "14||||||" + text);
     CHECK(read("<14>1 - h a 1 ID - text") == "14||h|a|1|ID|text");
     CHECK(read("<14>1 - h a - - text") == "14||h|a|||text");

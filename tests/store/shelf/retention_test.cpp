@@ -71,7 +71,10 @@ TEST_CASE("under size-based retention, compaction does not merge a rewritten par
 TEST_CASE("size-based retention deletes future-dated files before current data") {
     for (const bool is_layered : {false, true}) {
         const auto deleted = [&](uint64_t bytes_max, int64_t future_from_ms) {
-            const RetentionLimits limits{.keep_ms = 30 * DAY_MS, .bytes_max = bytes_max, .is_layered = is_layered, .future_from_ms = future_from_ms};
+            const RetentionLimits limits{.keep_ms = 30 * DAY_MS,
+                                         .bytes_max = bytes_max,
+                                         .is_layered = is_layered,
+                                         .future_from_ms = future_from_ms};
             return expired_files(hourly_parts({720, 721, 1, 2}), limits, DAY_MS).names;
         };
         CHECK(deleted(300, DAY_MS) == Names{"720"});

@@ -2,7 +2,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completeLogql, completeTraceql, matching } from '../../src/lib/complete.ts';
-import { finder, inert, lineObject, shownOf, withControls, type LogRow } from '../../src/lib/logs/line.ts';
+import {
+  finder,
+  inert,
+  lineObject,
+  shownOf,
+  withControls,
+  type LogRow,
+} from '../../src/lib/logs/line.ts';
 import {
   describeWords,
   lineQueryOf,
