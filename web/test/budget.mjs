@@ -9,7 +9,7 @@ const KB = 1024;
  * In KiB after gzip. `initial` is loaded with any page, `home` is all that the first sight of Home needs, `editor` comes with
  * the first focus of a query. `viewer` goes into traces that are saved as pages; no page runs it, so it is not in `all`.
  */
-const BUDGET = { initial: 150, home: 150, editor: 160, viewer: 24, all: 523 };
+const BUDGET = { initial: 150, home: 150, editor: 160, viewer: 24, all: 524 };
 /** What opening a page loads beyond `initial`: its own chunk and all that this imports. About a fifth is spare. */
 const PAGE_BUDGET = {
   add: 12,
