@@ -1,12 +1,13 @@
 #include "ingest/deferring_sink.h"
 
+#include "ingest/clock_behind.h"
 #include "ingest/http_answer.h"
 
 namespace belfry::ingest {
 namespace {
 
 bool is_ahead_of_server_clock(const Error& error) {
-    return error.code == Code::try_again && error.message.find("clock appears to be") != std::string::npos;
+    return error.code == Code::try_again && reports_clock_behind(error.message);
 }
 
 }  // namespace

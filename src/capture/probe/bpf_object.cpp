@@ -14,14 +14,11 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <atomic>
 #include <cstdarg>
-#include <thread>
 
 namespace belfry::capture {
 namespace {
 
-constexpr size_t DETACH_THREADS_MAX = 32;
 constexpr uint64_t INITIAL_PIDNS_INODE = 0xEFFFFFFC;  // PROC_PID_INIT_INO
 constexpr size_t LIBBPF_MESSAGE_TAIL_BYTES = 2000;    // the verifier states its reason at the end of a long log
 
@@ -64,17 +61,6 @@ void BpfLinkCloser::operator()(bpf_link* link) const {
 
 UniqueFd::~UniqueFd() {
     if (fd_ >= 0) ::close(fd_);
-}
-
-void detach_concurrently(std::vector<UprobeLink> links) {
-    std::atomic<size_t> next = 0;
-    std::vector<std::jthread> threads;
-    while (threads.size() < std::min(links.size(), DETACH_THREADS_MAX)) {
-        threads.emplace_back([&] {
-            for (size_t index = next++; index < links.size(); index = next++)
-                links[index] = {};
-        });
-    }
 }
 
 BpfObject::BpfObject(bpf_object* object, Scope scope) : object_(object), scope_(std::move(scope)) {}

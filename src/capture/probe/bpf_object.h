@@ -48,9 +48,6 @@ struct UprobeLink {
     UniqueFd multi;
 };
 
-/// Each detachment waits for RCU grace periods. Multi-uprobe links share that wait, and perf events a part of it.
-void detach_concurrently(std::vector<UprobeLink> links);
-
 struct BpfOptions {
     std::map<std::string, uint32_t> map_sizes;  // entries, or bytes for a ring buffer
     std::vector<std::string> skipped_programs;

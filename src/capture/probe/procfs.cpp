@@ -1,5 +1,9 @@
 #include "capture/probe/procfs.h"
 
+#include "ingest/host/decode.h"
+#include "ingest/host/proc_file.h"
+
+#include <fmt/format.h>
 #include <sys/stat.h>
 
 #include <algorithm>
@@ -34,6 +38,12 @@ uint64_t procfs_hex(std::string_view text) {
 uint64_t inode_of_path(const std::string& path) {
     struct stat status {};
     return ::stat(path.c_str(), &status) == 0 ? status.st_ino : 0;
+}
+
+uint64_t start_ticks_of(uint32_t pid) {
+    const std::string text = ingest::host::read_small_file(fmt::format("/proc/{}/stat", pid));
+    const auto stat = ingest::host::parse_process_stat(text);
+    return stat ? stat->start_ticks : 0;
 }
 
 }  // namespace belfry::capture

@@ -15,5 +15,7 @@ namespace belfry::capture {
 [[nodiscard]] uint64_t procfs_hex(std::string_view text);
 /// Follows symbolic links; 0 if the file is missing or inaccessible.
 [[nodiscard]] uint64_t inode_of_path(const std::string& path);
+/// In clock ticks since boot; 0 if the process has exited.
+[[nodiscard]] uint64_t start_ticks_of(uint32_t pid);
 
 }  // namespace belfry::capture

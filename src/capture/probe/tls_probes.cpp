@@ -42,11 +42,8 @@ std::string openssl_path_of(uint32_t pid) {
 }
 
 std::string tls_process_identity(uint32_t pid, const std::string& openssl_path) {
-    constexpr size_t START_TIME_FIELD = 19;  // counted from the field after the name
-    const std::string stat = ingest::host::read_small_file(fmt::format("/proc/{}/stat", pid));
-    const auto fields = split_nonempty(std::string_view(stat).substr(stat.rfind(')') + 1), ' ');
-    return fmt::format("{} {} {}", fields.size() > START_TIME_FIELD ? fields[START_TIME_FIELD] : "",
-                       inode_of_path(fmt::format("/proc/{}/exe", pid)), inode_of_path(openssl_path));
+    return fmt::format("{} {} {}", start_ticks_of(pid), inode_of_path(fmt::format("/proc/{}/exe", pid)),
+                       inode_of_path(openssl_path));
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "capture/pxtrace/event_layout.h"
 
+#include "base/bytes.h"
 #include "capture/pxtrace/trace_limits.h"
 #include "capture/redactor.h"
 
@@ -7,7 +8,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cstring>
 
 namespace belfry::pxtrace {
 namespace {
@@ -19,9 +19,7 @@ bool has_column(const EventLayout& layout, std::string_view name) {
 }
 
 uint64_t word_at(std::string_view record, int offset) {
-    uint64_t value = 0;
-    std::memcpy(&value, record.data() + offset, sizeof(value));
-    return value;
+    return get_le<uint64_t>(record.data() + offset);
 }
 
 std::string ip_address_text(std::string_view value) {

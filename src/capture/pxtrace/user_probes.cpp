@@ -1,5 +1,6 @@
 #include "capture/pxtrace/user_probes.h"
 
+#include "capture/probe/detach.h"
 #include "capture/probe/procfs.h"
 #include "capture/probe/uretprobe_safety.h"
 #include "capture/pxtrace/trace_limits.h"
@@ -17,13 +18,6 @@ bool names_file(std::string_view wanted, std::string_view path) {
     if (wanted.starts_with('/')) return path == wanted;
     const std::string_view name = path.substr(path.rfind('/') + 1);
     return name == wanted || (name.starts_with(wanted) && name.substr(wanted.size()).starts_with(".so"));
-}
-
-std::string process_start_time(uint32_t pid) {
-    constexpr size_t FIELD = 19;  // counted from the field after the name
-    const std::string stat = ingest::host::read_small_file(fmt::format("/proc/{}/stat", pid));
-    const auto fields = capture::split_nonempty(std::string_view(stat).substr(stat.rfind(')') + 1), ' ');
-    return std::string(fields.size() > FIELD ? fields[FIELD] : "");
 }
 
 }  // namespace
@@ -53,7 +47,7 @@ std::vector<UserProbes::Site> UserProbes::find_sites(const capture::Scope& scope
             const UserProbe& probe = probes_[index];
             std::string range = find_executable_mapping(maps, probe.resolved_path);
             if (range.empty()) range = find_executable_mapping(maps, probe.point.target);  // as in a container
-            if (!range.empty()) sites.push_back({index, pid, range, process_start_time(pid)});
+            if (!range.empty()) sites.push_back({index, pid, range, capture::start_ticks_of(pid)});
         }
     }
     // Return probes come first, so that no call is entered without being left.

@@ -33,8 +33,8 @@ class UserProbes {
     struct Site {
         size_t probe = 0;
         uint32_t pid = 0;
-        std::string range;       // of the mapping
-        std::string start_time;  // of the process, because PIDs are reused
+        std::string range;         // of the mapping
+        uint64_t start_ticks = 0;  // of the process, because PIDs are reused
         auto operator<=>(const Site&) const = default;
     };
 

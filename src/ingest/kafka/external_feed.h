@@ -18,8 +18,8 @@ class ExternalFeed {
   public:
     /// Called on the feed's thread, every few seconds. "": the topic is available.
     using Failing = std::function<void(const std::string& error)>;
-    /// The broker, `send` and the intake outlive it. `installation` tells this Belfry from others, so that it has its partitions back at once
-    /// after a restart.
+    /// The broker, `send` and the intake outlive it. `installation` tells this Belfry from others, so that it has its
+    /// partitions back at once after a restart.
     [[nodiscard]] static Result<std::unique_ptr<ExternalFeed>> open(belfry::kafka::Broker& broker,
                                                                     const belfry::kafka::TopicIntake& intake,
                                                                     const RecordIntake::Send& send,

@@ -4,6 +4,7 @@
 #include "base/json.h"
 #include "base/log.h"
 #include "base/number.h"
+#include "ingest/clock_behind.h"
 
 namespace belfry::ingest::kafka {
 namespace {
@@ -13,8 +14,6 @@ using belfry::kafka::FeedFormat;
 
 constexpr size_t BYTES = 1UL << 20;  // that are sent together
 constexpr size_t BODIES = 100;
-// In the 503 responses of the metric, span and log writers.
-constexpr std::string_view CLOCK_BEHIND = "the server's clock appears to be";
 
 CounterFamily feed_records{"belfry_kafka_feed_records_total",
                            "Records ingested from user topics, by topic and outcome.",
@@ -150,9 +149,7 @@ RecordIntake::Sent RecordIntake::send(const Body& records) const {
                  is_retried ? "cannot ingest records from a topic; retrying" : "records from a topic were rejected",
                  {{"path", format_.path}, {"answer", std::string_view(answer.body).substr(0, 300)}, {"more", more}});
     if (is_retried)
-        return {.rejected_records = count,
-                .needs_retry = true,
-                .is_ahead_of_clock = answer.body.find(CLOCK_BEHIND) != std::string::npos};
+        return {.rejected_records = count, .needs_retry = true, .is_ahead_of_clock = reports_clock_behind(answer.body)};
     return {.rejected_records = std::min(rejected_count(answer.body).value_or(count), count)};
 }
 

@@ -1,5 +1,4 @@
 #include "ingest/otlp/logs.h"
-#include "ingest/record_times.h"
 
 #include "codec/otlp_schema.h"
 #include "codec/otlp_value.h"
@@ -8,6 +7,7 @@
 #include "ingest/logs/line_answer.h"
 #include "ingest/logs/record.h"
 #include "ingest/otlp/export_call.h"
+#include "ingest/record_times.h"
 
 #include <set>
 
