@@ -118,6 +118,7 @@ def test_a_busy_program_appears_in_the_table_the_flame_graph_and_pprof():
         if shutil.which("go"):
             with open(path + ".pb.gz", "wb") as file:
                 file.write(profile)
+            subprocess.check_output(["go", "tool", "-n", "pprof"])  # the first use compiles it, which can take minutes
             traces = output_of("go", "tool", "pprof", "-top", "-cum", "-sample_index=samples", path + ".pb.gz")
             cumulative = {line.split()[-1]: line.split()[3] for line in traces.splitlines() if line.count("%") == 3}
             check(cumulative.get("hot_loop") == str(samples(rows, "hot_loop")), traces)

@@ -62,7 +62,8 @@ int main(int argc, char **argv) {
     rd_kafka_t *producer = open_producer(argv[1], argv[3]);
     const time_t end = time(NULL) + atoi(argv[4]);
     long value = 0;
-    for (long round = 0; time(NULL) < end; ++round) {
+    const long rounds_min = 40;  // on a slow machine, the restarts take most of the time
+    for (long round = 0; round < rounds_min || time(NULL) < end; ++round) {
         const long first = value;
         rd_kafka_error_t *error = transactional ? rd_kafka_begin_transaction(producer) : NULL;
         for (int i = 0; i < 5 && !error; ++i)
