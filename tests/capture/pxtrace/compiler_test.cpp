@@ -101,8 +101,10 @@ TEST_CASE("a bpftrace program past a limit gets an error that names it") {
         {repeated("k:f{} {{}} ", PROBES_MAX + 1), "limit of 32 probes"},
         {"k:f { printf(\"" + repeated("c{}:%d ", COLUMNS_MAX + 1) + "\"); }", "limit of 32 columns"},
     };
-    for (const auto& [text, error] : cases)
-        CHECK_MESSAGE(error_of(text).find(error) != std::string::npos, error_of(text));
+    for (const auto& [text, error] : cases) {
+        const std::string message = error_of(text);
+        CHECK_MESSAGE(message.find(error) != std::string::npos, message);
+    }
 }
 
 TEST_CASE("every generated probe first calls the scope filter, and exits if it returns 0") {

@@ -153,14 +153,14 @@ TEST_CASE_FIXTURE(RequestsWithBodies, "every operator returns the same rows whet
              "px.display(df[df.latency > 5].sort('req_path').head(9))",
              "px.display(df.sort(['latency', 'req_body']).head(30))",
              "px.display(df.sort('time_', ascending=False).head(60))",
-             "df = df[df.latency > 9]\ndf.copy = df.req_body\ndf.n = px.length(df.req_path + "
-             "df.req_body)\npx.display(df)",
+             ("df = df[df.latency > 9]\ndf.copy = df.req_body\n"
+              "df.n = px.length(df.req_path + df.req_body)\npx.display(df)"),
              "df = df[df.latency > 9]\npx.display(df[px.contains(df.req_path, 'a')])",
              "px.display(df.append(df[df.latency == 3]))",
              "df = df.drop('time_')\npx.display(df.append(df[df.latency == 3]))",
              "px.display(df.merge(df.head(3), how='inner', left_on='req_path', right_on='req_path'))",
-             "df = df[df.latency > 9]\npx.display(df.groupby('req_path').agg(body=('req_body', px.any)))\n"
-             "px.display(df.agg(n=('latency', px.sum)), 'sum')\npx.display(df[['req_body']].head(3), 'bodies')",
+             ("df = df[df.latency > 9]\npx.display(df.groupby('req_path').agg(body=('req_body', px.any)))\n"
+              "px.display(df.agg(n=('latency', px.sum)), 'sum')\npx.display(df[['req_body']].head(3), 'bodies')"),
          }) {
         CAPTURE(statements);
         const Outcome lazy = run(statements, false);
