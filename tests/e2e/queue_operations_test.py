@@ -202,6 +202,40 @@ def test_requests_that_wait_for_a_transaction_hold_no_worker_and_keep_their_orde
         check(values(server, "out") == list("123456"), f"in the order of arrival: {values(server, 'out')}")
 
 
+def grow_to_partitions(server, port, topic, count):
+    with socket.create_connection(("127.0.0.1", port), 15) as kafka:
+        secret = b"\0any\0" + server.admin()["Authorization"].split()[1].encode()
+        kafka_request(kafka, 17, 1, b"\0\5PLAIN")
+        kafka_request(kafka, 36, 0, struct.pack(">i", len(secret)) + secret)
+        request = struct.pack(f">ih{len(topic)}siii?", 1, len(topic), topic.encode(), count, -1, 10_000, False)
+        check(kafka_request(kafka, 37, 0, request)[10 + len(topic) :][:2] == b"\0\0", "a partition is added")
+
+
+def test_subscribers_that_split_a_topic_read_an_added_partition_from_its_start():
+    port = free_port()
+    with Server(env={**QUIET, "BELFRY_KAFKA__LISTEN": f"127.0.0.1:{port}"}) as server:
+        ask(server, "POST", "topics", {"name": "t", "partitions": 2})
+        produce = lambda value, p: ask(server, "POST", "topics/t/records", {"value": value, "partition": p})
+        committed = lambda: [p["offset"] for g in ask(server, "GET", "groups")["groups"] for p in g["positions"]]
+        path = ROOT + "topics/t/subscribe?group=g&from=newest&partitions="
+        with WebSocket(server.port, path + "0"):
+            eventually("the start offset is committed", lambda: committed() == [0])
+        grow_to_partitions(server, port, "t", 3)
+        for partition in range(3):
+            produce("early", partition)
+        with WebSocket(server.port, path + "0") as subscriber:
+            subscriber.read()
+            subscriber.write('{"partition": 0, "offset": 0}')
+            eventually("the group commits after the topic has grown", lambda: committed() == [1])
+        server.kill()
+        server.start()
+        for partition, expected in (1, "late"), (2, "early"):
+            with WebSocket(server.port, path + str(partition)) as subscriber:
+                produce("late", partition)
+                first = json.loads(subscriber.read())["records"][0]["value"]
+                check(first == expected, f"partition {partition} starts at {first}")
+
+
 def test_a_subscriber_group_misses_nothing_that_was_produced_after_it_started():
     port = free_port()
     with Server(env={**QUIET, "BELFRY_KAFKA__LISTEN": f"127.0.0.1:{port}"}) as server:
@@ -211,12 +245,7 @@ def test_a_subscriber_group_misses_nothing_that_was_produced_after_it_started():
         with WebSocket(server.port, path):
             eventually("the start offset is committed", lambda: any(g["positions"] for g in groups()))
         eventually("the subscriber is gone", lambda: not groups()[0]["members"])
-        with socket.create_connection(("127.0.0.1", port), 15) as kafka:
-            secret = b"\0any\0" + server.admin()["Authorization"].split()[1].encode()
-            kafka_request(kafka, 17, 1, b"\0\5PLAIN")
-            kafka_request(kafka, 36, 0, struct.pack(">i", len(secret)) + secret)
-            create_partitions = struct.pack(">ih1siii?", 1, 1, b"t", 2, -1, 10_000, False)
-            check(kafka_request(kafka, 37, 0, create_partitions)[11:13] == b"\0\0", "a partition is added")
+        grow_to_partitions(server, port, "t", 2)
         ask(server, "POST", "topics/t/records", [{"value": f"p{p}", "partition": p} for p in (0, 1)])
         with WebSocket(server.port, path) as subscriber:
             found = []

@@ -2,6 +2,7 @@
 
 #include "base/counter.h"
 #include "base/json.h"
+#include "base/number.h"
 #include "kafka/group_admin.h"
 #include "queue/tenant_share.h"
 
@@ -14,6 +15,8 @@ constexpr int64_t SWEEP_MS = 200;
 constexpr size_t TURN_BYTES = 256UL << 10;  // of one partition, before the others have their turn
 // Divided by the number of subscribers for each new one's send buffer, so that many stalled clients hold little.
 constexpr size_t WINDOW_BYTES = 16UL << 20;
+// Starts the metadata of a subscriber's offsets, and is followed by Subscriber::initial_partitions.
+constexpr std::string_view INITIAL_PARTITIONS = "initial_partitions=";
 
 Counter oversized_records{"belfry_kafka_subscriber_oversized_records_total",
                           "Records sent to WebSocket subscribers without their content because of their size."};
@@ -28,6 +31,17 @@ std::optional<std::pair<uint32_t, uint64_t>> read_acknowledgement(std::string_vi
     const auto offset = json->get(is_next ? "next" : "offset").as_int();
     if (!partition || !offset || *partition < 0 || *partition > UINT32_MAX || *offset < 0) return std::nullopt;
     return std::pair(static_cast<uint32_t>(*partition), static_cast<uint64_t>(*offset) + (is_next ? 0 : 1));
+}
+
+/// The topic's partition count when the group first subscribed to it.
+uint64_t initial_partitions_of(const kafka::Topic& topic, const kafka::Broker::Offsets& saved) {
+    uint64_t count = topic.partitions.size();
+    for (const auto& [key, committed] : saved) {
+        const std::string_view metadata = committed.metadata;
+        if (key.topic == topic.info.id && metadata.starts_with(INITIAL_PARTITIONS))
+            count = std::min(count, parse_uint(metadata.substr(INITIAL_PARTITIONS.size())).value_or(count));
+    }
+    return count;
 }
 
 }  // namespace
@@ -48,15 +62,18 @@ Result<http::Response> Subscribers::add(const http::Request& request, Wanted wan
     const kafka::Topic& topic = *one->wanted.topic;
     const auto saved =
         one->wanted.group.group.empty() ? kafka::Broker::Offsets() : broker_.offsets_of(one->wanted.group);
-    // If the group has read this topic before, a partition without an offset was added since.
+    one->initial_partitions = initial_partitions_of(topic, saved);
+    // If the group has read this topic before, a partition without an offset was added since. That does not follow
+    // for a client that lists its partitions: it may be the first to read one that has always existed.
     const bool resumes = one->wanted.partitions.empty() && std::ranges::any_of(saved, [&](const auto& offset) {
                              return offset.first.topic == topic.info.id;
                          });
     for (uint32_t i = 0; i < topic.partitions.size(); ++i) {
         if (!one->wanted.partitions.empty() && !one->wanted.partitions.contains(i)) continue;
         const auto at = saved.find({topic.info.id, i});
+        const bool was_added = resumes || i >= one->initial_partitions;
         const uint64_t from = at != saved.end() ? static_cast<uint64_t>(at->second.offset)
-                              : resumes         ? 0
+                              : was_added       ? 0
                                                 : TRY(start(*topic.partitions[i]));
         // It would skip the records that arrive until the partition reaches that offset. A follower may just be behind.
         if (const uint64_t end = topic.partitions[i]->end(); from > end)
@@ -195,7 +212,7 @@ void Subscribers::save_acknowledged(Subscriber& of) {
         if (partition < topic->partitions.size())
             offsets[{topic->info.id, partition}] = {
                 .offset = static_cast<int64_t>(std::min(offset, topic->partitions[partition]->end())),
-                .metadata = "",
+                .metadata = fmt::format("{}{}", INITIAL_PARTITIONS, of.initial_partitions),
                 .time_ms = broker_.clock().now_ms()};
     const Status saved = transactions_.commit_offsets(of.wanted.group, std::move(offsets));
     if (saved.ok()) return;

@@ -50,6 +50,7 @@ class Subscribers {
         uint64_t id = 0;
         Wanted wanted;
         std::string host;
+        uint64_t initial_partitions = 0;  // of the topic when the group first subscribed; later ones start at offset 0
         std::shared_ptr<http::WebSocket> socket;
         std::map<uint32_t, SubscriberFeed> feeds;  // by partition
         uint32_t turn = UINT32_MAX;                // the partition that was served last
