@@ -187,6 +187,20 @@ def test_an_offset_beyond_the_end_skips_no_later_record():
         eventually("the next record is ingested", lambda: server.query("air_t"))
 
 
+def test_an_acknowledgement_beyond_the_end_commits_nothing():
+    with Server(env=QUIET) as server:
+        ask(server, "POST", "topics", {"name": "t", "partitions": 2})
+        ask(server, "POST", "topics/t/records", [{"value": "v", "partition": p} for p in (0, 0, 0, 1)])
+        for mode, field, first in ("records", "offset", 0), ("transactions", "next", 1):
+            groups = lambda: [g for g in ask(server, "GET", "groups")["groups"] if g["name"] == mode]
+            committed = lambda: [p["offset"] for g in groups() for p in g["positions"]]
+            with WebSocket(server.port, f"{ROOT}topics/t/subscribe?from=oldest&group={mode}&mode={mode}") as subscriber:
+                for partition, offset in (0, first), (0, first + 3), (7, first), (1, first):
+                    subscriber.write(json.dumps({"partition": partition, field: offset}))
+                eventually("the last acknowledgement is committed", lambda: committed()[1:] == [1])
+                check(committed() == [1, 1], f"{mode}: {committed()}")
+
+
 def test_a_subscriber_is_told_how_many_offsets_expired():
     with Server(env=QUIET) as server:
         ask(server, "POST", "topics", {"name": "t", "settings": {"retention.bytes": "1"}})

@@ -33,6 +33,17 @@ std::optional<std::pair<uint32_t, uint64_t>> read_acknowledgement(std::string_vi
     return std::pair(static_cast<uint32_t>(*partition), static_cast<uint64_t>(*offset) + (is_next ? 0 : 1));
 }
 
+/// False for an offset that no subscriber can have received, such as one from before a restore.
+bool is_committable(const kafka::Broker& broker, const kafka::TopicInfo& info, uint32_t partition, uint64_t next) {
+    const kafka::TopicPtr topic = broker.find(info.tenant, info.name);
+    if (topic && partition < topic->partitions.size() && next <= topic->partitions[partition]->end()) return true;
+    uint64_t suppressed = 0;
+    if (topic && subscriber_log.allow(&suppressed))
+        log_warn("queue", "ignored a subscriber's acknowledgement beyond the end of the partition",
+                 {{"topic", info.name}, {"partition", partition}, {"next", next}, {"suppressed", suppressed}});
+    return false;
+}
+
 /// The topic's partition count when the group first subscribed to it.
 uint64_t initial_partitions_of(const kafka::Topic& topic, const kafka::Broker::Offsets& saved) {
     uint64_t count = topic.partitions.size();
@@ -90,10 +101,12 @@ Result<http::Response> Subscribers::add(const http::Request& request, Wanted wan
     }();
     one->socket = std::make_shared<http::WebSocket>(
         http::WebSocket::Options{.on_message =
-                                     [weak](const http::SocketMessage& message) {
+                                     [weak, this](const http::SocketMessage& message) {
                                          const auto done = read_acknowledgement(message.bytes);
                                          const std::shared_ptr<Subscriber> subscriber = weak.lock();
                                          if (!done || !subscriber) return;
+                                         const kafka::TopicInfo& info = subscriber->wanted.topic->info;
+                                         if (!is_committable(broker_, info, done->first, done->second)) return;
                                          const std::lock_guard lock(subscriber->mutex);
                                          uint64_t& known = subscriber->acknowledged[done->first];
                                          known = std::max(known, done->second);
