@@ -613,3 +613,15 @@ def test_ingestion_accepts_monasca_envelopes_and_indented_json_and_counts_each_r
             json.loads(line)["_msg"] for v in values(server, "belfry.logs") for line in v.split("\n")
         )
         check(stored() == ["indented", "lines", "listed", "plain"], f"log lines: {stored()}")
+
+
+def test_an_invalid_monasca_metric_does_not_cost_the_others_in_its_record():
+    with Server("--set", 'kafka.ingest=[{topic = "metrics", as = "monasca_metrics"}]', env=QUIET) as server:
+        now_ms = int(time.time() * 1000)
+        metrics = [{"name": "flow", "dimensions": {"n": str(n)}, "timestamp": now_ms, "value": n} for n in range(7)]
+        metrics[0]["value"] = None
+        del metrics[4]["name"]
+        ask(server, "POST", "topics/metrics/records", [{"value": [{"metric": m} for m in metrics]}, {"value": "text"}])
+        rejected = lambda: server.counter("belfry_kafka_feed_records_total", topic="metrics", outcome="refused")
+        eventually("each record is counted once", lambda: rejected() == 2)
+        eventually("the valid metrics are stored", lambda: len(server.query("flow")) == 5)

@@ -125,6 +125,27 @@ void RecordIntake::clear() {
     empty_records_ = bytes_ = 0;
 }
 
+// Monasca's API rejects a whole list for one invalid metric. A topic's producer cannot be told, so bisect the list.
+RecordIntake::Sent RecordIntake::send_valid_metrics(const Body& record) const {
+    Sent out{.rejected_records = 1};
+    const Result<JsonView> list = JsonView::parse(record.text);
+    if (!list.ok() || !list->is_array() || list->size() < 2) return out;
+    const size_t middle = list->size() / 2;
+    for (const auto& [from, to] :
+         {std::pair<size_t, size_t>(0, middle), std::pair<size_t, size_t>(middle, list->size())}) {
+        JsonWriter json;
+        json.begin_array();
+        for (size_t i = from; i < to; ++i)
+            json.raw(list->at(i).dump());
+        Body half{.text = json.end_array().take(), .records = record.records};
+        half.records.front().end = half.text.size();
+        const Sent sent = send(half);
+        if (sent.needs_retry && !sent.is_ahead_of_clock) return sent;
+        if (sent.needs_retry) out = sent;
+    }
+    return out;
+}
+
 RecordIntake::Sent RecordIntake::send(const Body& records) const {
     const std::string& body = records.text;
     http::Request request;
@@ -134,7 +155,8 @@ RecordIntake::Sent RecordIntake::send(const Body& records) const {
     const size_t first = body.find_first_not_of(" \t\r\n");
     bool is_json = first != std::string::npos && (body[first] == '{' || body[first] == '[');
     if (is_json && body.starts_with('\n')) is_json = JsonView::parse(body).ok();  // protobuf may begin like this too
-    request.headers["content-type"] = is_json ? "application/json" : "application/x-protobuf";
+    const bool is_monasca = format_.name == "monasca_metrics";
+    request.headers["content-type"] = is_json || is_monasca ? "application/json" : "application/x-protobuf";
     request.identity.role = http::Role::ingest;
     request.identity.tenant = intake_.tenant;
     request.body = body;
@@ -147,9 +169,13 @@ RecordIntake::Sent RecordIntake::send(const Body& records) const {
     if (refusal_log.allow(&more))
         log_warn("kafka",
                  is_retried ? "cannot ingest records from a topic; retrying" : "records from a topic were rejected",
-                 {{"path", format_.path}, {"answer", std::string_view(answer.body).substr(0, 300)}, {"more", more}});
+                 {{"topic", intake_.topic},
+                  {"path", format_.path},
+                  {"answer", std::string_view(answer.body).substr(0, 300)},
+                  {"more", more}});
     if (is_retried)
         return {.rejected_records = count, .needs_retry = true, .is_ahead_of_clock = reports_clock_behind(answer.body)};
+    if (is_monasca && answer.status == 422) return send_valid_metrics(records);
     return {.rejected_records = std::min(rejected_count(answer.body).value_or(count), count)};
 }
 

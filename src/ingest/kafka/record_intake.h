@@ -44,6 +44,8 @@ class RecordIntake {
         bool is_ahead_of_clock = false;  // the reason for the retry
     };
     [[nodiscard]] Sent send(const Body& records) const;
+    /// Of a Monasca record that was rejected as invalid. The record still counts as rejected.
+    [[nodiscard]] Sent send_valid_metrics(const Body& record) const;
     [[nodiscard]] bool has_room() const;
 
     const belfry::kafka::TopicIntake& intake_;
