@@ -18,7 +18,7 @@ const places = new Map<string, Place>([
     ['env', 'stream'],
     ['took', 'sent'],
   ]),
-  onTraces = (text: string): string => traceqlOfGroups(readFilters(text, ['env', 'took'])),
+  onTraces = (text: string): string => traceqlOfGroups(readFilters(text, ['env', 'took', 'code'])),
   /** As the next page reads them from the URL. */
   inBar = (text: string): Chip[] => parseChips(formatChips(readChips(text)!));
 
@@ -97,7 +97,7 @@ test('a filter that is copied from a span finds the attribute that it displays',
     ['code=a', '{ (.code = "a" || event.code = "a") }'],
     ['m.k=v', String.raw`{ json(.m) =~ ".*\"k\":\"?(v)\"?[,}].*" }`],
     ['m=[1]', '{ (.m = "[1]" || json(.m) = "[1]") }'],
-    ['other=a', '{ .other = "a" }'],
+    ['other=a', '{ (.other = "a" || name =~ ".*other=a.*") }'],
   ])
     assert.equal(traceqlOfGroups(readFilters(text!, own, scoped)), traceql, text);
 });

@@ -7,6 +7,7 @@ import {
   turned,
   type Condition,
 } from '../../src/lib/trace/chips.ts';
+import { traceqlOfGroups } from '../../src/lib/trace/filters.ts';
 import { readFilters } from '../../src/lib/trace/typed.ts';
 import { arrange } from '../../src/lib/trace/arrange.ts';
 import { criticalPath } from '../../src/lib/trace/critical.ts';
@@ -32,11 +33,17 @@ test('what people type becomes TraceQL', () => {
   assert.equal(typedCondition('  '), null);
 });
 test('having an attribute, or none, is a filter', () => {
-  assert.equal(typed('user.id=nil'), '{ .user.id = nil }');
+  assert.equal(typed('user.id=nil'), '{ (.user.id = nil || .user.id = "nil") }');
+  assert.deepEqual(conditionsOf(typed('user.id=nil')), [{ key: 'user.id', op: '=', value: 'nil' }]);
   assert.deepEqual(conditionsOf('{ .user.id != nil }'), [
     { key: 'user.id', op: '!=', value: 'nil' },
   ]);
   assert.equal(conditionsOf('{ .user.id = "nil" }'), null, 'the text is another thing');
+});
+test('key=value also searches span names if no span has such an attribute', () => {
+  assert.equal(traceqlOfGroups(readFilters('a=x', ['b'])), '{ (.a = "x" || name =~ ".*a=x.*") }');
+  assert.equal(traceqlOfGroups(readFilters('a=x', ['a'])), '{ .a = "x" }');
+  assert.equal(traceqlOfGroups(readFilters('a!=x', ['b'])), '{ .a != "x" }');
 });
 test('chips and TraceQL say the same, both ways', () => {
   const all: Condition[] = [

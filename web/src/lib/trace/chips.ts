@@ -64,9 +64,10 @@ export function conditionText({ key, op, value }: Condition): string {
   if (kind === 'text') return one(quote(value));
   if (kind === 'duration') return one(DURATION.test(value) ? value : quote(value));
   if (kind) return one(/^[\w-]+$/.test(value) ? value : quote(value));
-  // `user.id=nil` finds what has none.
-  if (value === 'nil' && (op === '=' || op === '!=')) return one(value);
-  const bare = NUMBER.test(value) || value === 'true' || value === 'false';
+  // `user.id=nil` finds spans without the attribute, and those that display it as nil.
+  if (value === 'nil' && op === '!=') return one(value);
+  const bare =
+    NUMBER.test(value) || value === 'true' || value === 'false' || (value === 'nil' && op === '=');
   if (!bare)
     return one(op.length < 3 && DURATION.test(value) && /[<>]/.test(op) ? value : quote(value));
   if (field === ALIASES['service']) return one(quote(value));

@@ -39,6 +39,9 @@ function meaningsOf(w: Word, attributes: readonly string[], scoped: readonly str
         more.push({ ...json, op: '=~', any: [`.*"${path}":"?(${valuesRegex(w.any)})"?[,}].*`] });
       }
     }
+  // Span names contain such text, too, as in `SELECT * FROM t WHERE a=1`.
+  if (w.bare && !w.op && !w.not && !builtIn && !meant && !more.length && attributes.length)
+    return [w, { ...w, field: '', any: w.any.map((v) => `${field}=${v}`), or: true }];
   // A negation keeps one meaning, because every span fails to match some of them.
   const all = meant || !more.length ? [w, ...more] : more;
   return w.not ? all.slice(0, 1) : all.map((x, i) => (i ? { ...x, or: true } : x));
