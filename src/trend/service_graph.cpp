@@ -244,7 +244,9 @@ WaitingSpan ServiceGraph::read(const model::SpanBatch& batch, const model::Span&
                     .late_slot = late_slot_of(span, time_ms_),
                     .kind = span.kind,
                     .failed = span.status == model::SpanStatus::error};
-    out.caller = shares_id(batch, span) ? out.id : id_of(span.trace_id, span.parent_id);
+    // Some tracers mark a root span by making it its own parent. A server span may also share its client's ID that way.
+    const bool is_marked_root = span.parent_id == span.span_id && !answers(span.kind);
+    out.caller = shares_id(batch, span) ? out.id : is_marked_root ? 0 : id_of(span.trace_id, span.parent_id);
     if (calls(span.kind)) {
         const Peer peer = peer_of_call(batch, span);
         out.database = out.answered = peer.kind == Peer::Kind::database;

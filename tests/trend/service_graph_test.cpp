@@ -342,6 +342,18 @@ TEST_CASE("client spans that are each other's parent do not loop") {
     CHECK(f.edges() == "shop>redis database 1/0");
 }
 
+TEST_CASE("a root span that is its own parent is not called by the server span that shares its ID") {
+    for (const bool client_first : {true, false}) {
+        Fixture f;
+        const Wanted client{.service = "web", .kind = SpanKind::client, .id = 2, .parent = 2};
+        const Wanted server{.service = "cart", .kind = SpanKind::server, .id = 2, .parent = 2};
+        f.put(client_first ? client : server);
+        f.put(client_first ? server : client);
+        f.graph.settle(INT64_MAX, 0, true);
+        CHECK(f.edges() == "web>cart 1/0");
+    }
+}
+
 TEST_CASE("a call that reports only its URL goes to the URL's host") {
     for (const char* key : {"url.full", "http.url"})
         for (const auto& [url, edges] : {std::pair{"https://pay.example/v1?a=@b", "web>pay.example"},
