@@ -1,5 +1,6 @@
 // Keys and values of records as people read them: the text, its JSON in lines, or the bytes in hexadecimal.
 import type { QueueRecord } from '../../api/queue.ts';
+import { indentJson } from '../../lib/indent_json.ts';
 
 export type Form = 'text' | 'json' | 'hex';
 
@@ -26,13 +27,9 @@ export const hex = (bytes: Uint8Array): string => {
 };
 
 export const shownValue = (r: QueueRecord, form: Form): string => {
+  if (r.value == null && r.value_base64 === undefined) return '(tombstone)';
   if (form === 'hex' || r.value_base64 !== undefined) return hex(bytesOf(r.value, r.value_base64));
-  if (form === 'text' || r.value == null) return r.value ?? '';
-  try {
-    return JSON.stringify(JSON.parse(r.value), null, 2);
-  } catch {
-    return r.value;
-  }
+  return form === 'text' ? r.value! : indentJson(r.value!);
 };
 
 export const shownKey = (r: QueueRecord): string =>

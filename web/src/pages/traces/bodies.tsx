@@ -1,5 +1,6 @@
 // Bodies of requests and responses that services keep beside a span. Anybody may have sent them: they are text, never markup.
 import { get, qs } from '../../api/http.ts';
+import { indentJson } from '../../lib/indent_json.ts';
 import { fmt } from '../../lib/units.ts';
 import { Copyable } from '../../parts/copyable.tsx';
 import { useAsk } from '../../state/live.ts';
@@ -15,15 +16,6 @@ interface Body {
   preview?: string;
 }
 const PATH = '/api/v1/belfry/blobs';
-
-/** JSON that is here to its end is indented. */
-function shown(text: string): string {
-  try {
-    return JSON.stringify(JSON.parse(text), null, 2);
-  } catch {
-    return text;
-  }
-}
 
 export function Bodies({ trace, span }: { trace: string; span: string }) {
   const l = useAsk((s) => get<{ blobs: Body[] }>(PATH + qs({ trace, span }), s), [trace, span]),
@@ -51,7 +43,7 @@ export function Bodies({ trace, span }: { trace: string; span: string }) {
               {b.content_type || 'no content type'}, {fmt(b.bytes, 'bytes')}
             </span>
           </p>
-          {b.preview && <Copyable text={shown(b.preview)} what="Body" />}
+          {b.preview && <Copyable text={indentJson(b.preview)} what="Body" />}
         </div>
       ))}
     </>
