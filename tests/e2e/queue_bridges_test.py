@@ -9,6 +9,7 @@ import time
 
 from cluster_test import Cluster
 from harness import BINARY, Server, check
+from ports import free_port
 from queue_operations_test import cli, kafka_request
 from queue_test import QUIET, ROOT, ask, eventually, external_broker, forwarding, values
 from web_socket import WebSocket
@@ -246,3 +247,37 @@ def test_a_deleted_group_does_not_return_when_a_transaction_commits():
         server.start()
         ask(server, "POST", f"transactions/x/commit?epoch={epoch}", status=204)
         check([group["name"] for group in ask(server, "GET", "groups")["groups"]] == ["kept"], "it stays deleted")
+
+
+def test_oversized_records_do_not_multiply_what_is_sent_to_the_external_broker():
+    broker, address = external_broker()
+    with broker, forwarding(address, ("orders", "tight")) as server:
+        ask(broker, "POST", "topics", {"name": "tight", "settings": {"max.message.bytes": "70000"}})
+        sent = [f"{i}" if i % 10 else "x" * 100_000 for i in range(1, 120)]
+        produce(server, "orders", sent)
+        fitting = [value for value in sent if len(value) < 10]
+        eventually("every record that fits arrives once", lambda: values(broker, "tight", limit=1000) == fitting)
+        written = len(values(broker, "tight", limit=1000, committed="false"))
+        check(written <= 3 * len(fitting), f"{written} records were written to forward {len(fitting)}")
+
+
+def test_the_status_names_a_wrong_password_of_either_bridge_until_it_is_accepted():
+    address = f"127.0.0.1:{free_port()}"
+    broker = Server("--set", "identity.login_failures_max=1000", env={**QUIET, "BELFRY_KAFKA__LISTEN": address})
+    with broker, tempfile.NamedTemporaryFile("w") as properties:
+        lines = "security.protocol=SASL_PLAINTEXT", "sasl.mechanism=SCRAM-SHA-256", "sasl.username=ann"
+        print(*lines, "sasl.password=not-yet-valid", sep="\n", file=properties, flush=True)
+        produce(broker, "air", ["air t=1"])
+        external = f'topic = "air", brokers = "{address}", properties = "{properties.name}"'
+        sending = Server("--set", 'kafka.send=[{from = "out", %s}]' % external, env=QUIET)
+        with sending, Server("--set", 'kafka.ingest=[{as = "influx", %s}]' % external, env=QUIET) as ingesting:
+            produce(sending, "out", ["air t=2"])
+            status = lambda server: json.loads(server.request("GET", "/api/v1/belfry/status")[1])["judgement"][
+                "sentence"
+            ]
+            for server in ingesting, sending:
+                eventually("the status names the cause", lambda: "SASL authentication error" in status(server))
+                check("not-yet-valid" not in status(server), "the status shows the password")
+            add = [BINARY, "user", "add", "ann", "--role", "monasca-user", "--password-stdin", "--data", broker.data]
+            subprocess.run(add, input=b"not-yet-valid\n", check=True, stdout=subprocess.DEVNULL)
+            eventually("both recover", lambda: "SASL" not in status(sending) + status(ingesting))

@@ -172,7 +172,11 @@ Result<kafka::ExternalClient> ExternalSender::open_producer() {
         {"message.max.bytes", "1000000000"},  // librdkafka's maximum: the broker decides
         {"partitioner", "murmur2_random"}};   // as Java's clients choose
     kafka::ExternalClient out =
-        TRY(kafka::open_client(RD_KAFKA_PRODUCER, outlet_.external, settings, defaults, [](rd_kafka_conf_t& conf) {
+        TRY(kafka::open_client(RD_KAFKA_PRODUCER, outlet_.external, settings, defaults, [&](rd_kafka_conf_t& conf) {
+            rd_kafka_conf_set_opaque(&conf, &handshake_error_);
+            rd_kafka_conf_set_error_cb(&conf, [](rd_kafka_t*, int code, const char* reason, void* error) {
+                static_cast<kafka::HandshakeError*>(error)->note(code, reason);
+            });
             rd_kafka_conf_set_dr_msg_cb(&conf, [](rd_kafka_t*, const rd_kafka_message_t* message, void*) {
                 static_cast<Outgoing*>(message->_private)->error = message->err;
             });
@@ -508,7 +512,7 @@ void ExternalSender::keep_log(const kafka::Topic& topic, const Positions& positi
 
 Result<bool> ExternalSender::send_some(rd_kafka_t* producer, const kafka::Topic& topic, Positions& positions) {
     Positions next = positions;
-    const size_t records_max = singles_left_ > 0 ? SINGLES : RECORDS;
+    size_t records_max = singles_left_ > 0 ? SINGLES : RECORDS;
     size_t records = 0;
     size_t bytes = 0;
     Status sent;
@@ -522,6 +526,9 @@ Result<bool> ExternalSender::send_some(rd_kafka_t* producer, const kafka::Topic&
             expired.push_back({.bridge = "send", .topic = outlet_.from, .partition = i, .from = next[i], .to = begin});
         next[i] = TRY(kafka::read_records(*topic.partitions[i], {.from = next[i]}, [&](const BatchRecord& record) {
             if (records == 0) sent = status_of(rd_kafka_begin_transaction(producer), "begin a transaction");
+            // Committing here saves the earlier records from being aborted and resent for each oversized one that follows.
+            const auto known = rejected_.find({.partition = i, .offset = record.offset});
+            if (known != rejected_.end() && is_too_large(known->second)) records_max = records + 1;
             if (sent.ok()) sent = produce_pieces(producer, topic, i, record);
             bytes += record.value ? record.value->size() : 0;
             return sent.ok() && ++records < records_max && bytes < BYTES;
@@ -546,8 +553,13 @@ Result<bool> ExternalSender::send_some(rd_kafka_t* producer, const kafka::Topic&
 // What a transaction had done before an error is cancelled when the next producer of its name begins.
 Status ExternalSender::send_all() {
     const kafka::ExternalClient producer = TRY(open_producer());
-    TRY(await(stopping_, WAIT_MS, "begin",
-              [&](int timeout_ms) { return rd_kafka_init_transactions(producer.get(), timeout_ms); }));
+    handshake_error_.clear();
+    const Status begun = await(stopping_, WAIT_MS, "begin",
+                               [&](int timeout_ms) { return rd_kafka_init_transactions(producer.get(), timeout_ms); });
+    if (!begun.ok()) {
+        (void)rd_kafka_poll(producer.get(), 0);  // runs the error callback
+        return make_error(Code::unavailable, "{}", handshake_error_.explain(begun.error()));
+    }
     destination_id_.reset();
     TRY(check_destination(producer.get()));
     checkpoint_.emplace(broker_, fmt::format("send {} {}", id_, cluster_id_of(producer.get())));

@@ -109,6 +109,7 @@ class ExternalSender {
     std::map<MessageId, rd_kafka_resp_err_t> rejected_;  // when sent alone
     size_t singles_left_ = 0;                    // messages that get a batch each, to find an invalid one among them
     std::optional<std::string> destination_id_;  // nothing: this producer has not seen the topic yet
+    kafka::HandshakeError handshake_error_;      // of the current producer
     bool is_failing_ = false;
     std::atomic<bool> stopping_{false};
     std::thread thread_;

@@ -38,8 +38,11 @@ Result<std::unique_ptr<ExternalFeed>> ExternalFeed::open(belfry::kafka::Broker& 
         fmt::format("{} {} {} {}", intake.tenant, intake.as, intake.topic, intake.external.brokers);
     std::unique_ptr<ExternalFeed> out(new ExternalFeed(
         intake, send, {broker, fmt::format("belfry-{}-{:x}", installation, hash64(entry, 0))}, std::move(failing)));
-    const auto on_rebalance = [&](rd_kafka_conf_t& conf) {
+    const auto set_callbacks = [&](rd_kafka_conf_t& conf) {
         rd_kafka_conf_set_opaque(&conf, out.get());
+        rd_kafka_conf_set_error_cb(&conf, [](rd_kafka_t*, int code, const char* reason, void* feed) {
+            static_cast<ExternalFeed*>(feed)->handshake_error_.note(code, reason);
+        });
         rd_kafka_conf_set_rebalance_cb(
             &conf, [](rd_kafka_t*, rd_kafka_resp_err_t event, rd_kafka_topic_partition_list_t* partitions, void* feed) {
                 static_cast<ExternalFeed*>(feed)->rebalance(event, *partitions);
@@ -53,7 +56,7 @@ Result<std::unique_ptr<ExternalFeed>> ExternalFeed::open(belfry::kafka::Broker& 
                                     {"auto.offset.reset", "earliest"},
                                     {"isolation.level", "read_committed"},
                                     {"topic.metadata.refresh.interval.ms", "10000"}},  // finds added partitions
-                                   on_rebalance));
+                                   set_callbacks));
     (void)rd_kafka_poll_set_consumer(out->client_.get());
     const PartitionList topics(rd_kafka_topic_partition_list_new(1));
     rd_kafka_topic_partition_list_add(topics.get(), intake.topic.c_str(), RD_KAFKA_PARTITION_UA);
@@ -211,7 +214,8 @@ void ExternalFeed::run() {
     for (int64_t check_ms = 0; !stopping_;) {
         if (system_clock().monotonic_ms() >= check_ms) {
             Result<std::string> id = belfry::kafka::topic_id_of(client_.get(), intake_.topic.c_str());
-            if (failing_) failing_(id.ok() ? "" : id.error().message);
+            if (id.ok() || id.error().code == Code::not_found) handshake_error_.clear();
+            if (failing_) failing_(id.ok() ? "" : handshake_error_.explain(id.error()));
             if (id.ok()) rewind_if_recreated(*std::move(id));
             check_ms = system_clock().monotonic_ms() + TOPIC_CHECK_MS;
         }

@@ -57,6 +57,7 @@ class ExternalFeed {
     std::map<int32_t, int64_t> next_offsets_;  // by partition
     std::set<int32_t> rewound_;                // partitions whose committed offset is ahead of what was ingested
     std::atomic<bool> stopping_{false};
+    belfry::kafka::HandshakeError handshake_error_;
     belfry::kafka::ExternalClient client_;
     std::thread thread_;
 };

@@ -43,6 +43,21 @@ using ClientSettings = std::vector<std::pair<std::string, std::string>>;  // lib
                                                  const ClientSettings& defaults = {},
                                                  const std::function<void(rd_kafka_conf_t&)>& prepare = nullptr);
 
+/// Keeps a client's last SASL or TLS error. librdkafka retries such a connection, so its calls only time out.
+class HandshakeError {
+  public:
+    /// For librdkafka's error callback, which runs on the thread that polls the client.
+    void note(int code, const char* reason) {
+        if (code == RD_KAFKA_RESP_ERR__AUTHENTICATION || code == RD_KAFKA_RESP_ERR__SSL) reason_ = reason;
+    }
+    void clear() { reason_.clear(); }
+    /// The handshake error if there is one, and otherwise `error`.
+    [[nodiscard]] std::string explain(const Error& error) const { return reason_.empty() ? error.message : reason_; }
+
+  private:
+    std::string reason_;
+};
+
 /// Sets the metadata that is committed with an offset.
 void set_metadata(rd_kafka_topic_partition_t& offset, std::string_view text);
 
