@@ -7,6 +7,7 @@ namespace belfry::kafka {
 namespace {
 
 constexpr size_t REQUEST_BYTES_MIN = 8;
+constexpr size_t CLIENT_ID_LOGGED_BYTES = 100;
 constexpr size_t PENDING_MAX = 32;
 constexpr size_t KEPT_BYTES = 1UL << 20;  // of the memory for requests and answers, between them
 constexpr int64_t SILENT_MS = 30'000;     // in the middle of a request, for which there is memory
@@ -17,6 +18,21 @@ void begin_response(std::string& out, int32_t correlation, bool flexible) {
     out.assign(4, '\0');
     ResponseWriter(out, false).i32(correlation);
     if (flexible) out.push_back('\0');
+}
+
+/// The client sees only a closed connection.
+void report_unsupported_version(const Api& api, int16_t version, std::string_view client_id) {
+    static LogLimiter limiter;
+    uint64_t suppressed = 0;
+    if (!limiter.allow(&suppressed)) return;
+    log_warn("kafka",
+             "closed a connection that sent an unsupported request version; enable version negotiation in the client",
+             {{"client_id", client_id.substr(0, CLIENT_ID_LOGGED_BYTES)},
+              {"api_key", int{api.key}},
+              {"version", int{version}},
+              {"version_min", int{api.version_min}},
+              {"version_max", int{api.version_max}},
+              {"suppressed", suppressed}});
 }
 
 bool is_for_authentication(int16_t key) {
@@ -154,6 +170,7 @@ bool Session::take_request() {
     if (version > api->version_max || version < api->version_min) {
         if (key != API_VERSIONS) {
             refused.at({"unknown_version"}).add();
+            report_unsupported_version(*api, version, client_id);
             return false;
         }
         Call call{client_, client_id, 0, RequestReader({}, false), ResponseWriter(response_, false)};

@@ -319,3 +319,11 @@ def test_lag_is_a_metric_and_the_command_line_resets_offsets_and_searches_record
         eventually("the lag is a metric", lambda: lag() == ["100"])
         check(server.request("DELETE", ROOT + "groups/g", headers=admin(server))[0] == 204, "the group is deleted")
         eventually("its series ends", lambda: lag() == [])
+
+
+def test_an_unsupported_request_version_is_logged():
+    port = free_port()
+    with Server(env={**QUIET, "BELFRY_KAFKA__LISTEN": f"127.0.0.1:{port}"}) as server:
+        with socket.create_connection(("127.0.0.1", port), 15) as kafka:
+            check(kafka_request(kafka, 11, 99, b"") == b"", "the connection stays open")
+        eventually("it is logged", lambda: any("api_key=11 version=99" in line for line in server.output))

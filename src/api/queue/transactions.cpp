@@ -82,6 +82,11 @@ Result<http::Response> open(const QueueApiParts& parts, const http::Request& req
                            {.retry_ms = retry_ms, .timeout_ms = QUEUE_MS, .ticket = place.ticket});
     }
     parts.waiters.leave(key, place.ticket);
+    if (begun.fault == Fault::coordinator_not_available)
+        return make_error(
+            Code::try_again,
+            "cannot store the transaction: the disk is full, the leader has changed, or committed offsets and "
+            "transactional IDs have reached their size limit or this tenant's share of it");
     TRY(status_of(begun.fault));
     JsonWriter out;
     out.begin_object().field("id", key.id).field("epoch", begun.epoch).field("timeout_ms", timeout_ms).end_object();
