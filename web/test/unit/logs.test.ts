@@ -174,6 +174,10 @@ test('a text has the fields that LogQL reads from it', () => {
     { name: 'msg', value: 'a "b" c' },
     { name: 'empty', value: '' },
   ]);
+  assert.deepEqual(
+    fieldsIn('{"id":12345678901234567890,"a":{"price":1.50},"note":"2.0"}').map((f) => f.value),
+    ['12345678901234567890', '1.50', '2.0'],
+  );
   assert.deepEqual(fieldsIn('{broken'), []);
 });
 

@@ -94,7 +94,11 @@ export interface TextField {
   /** LogQL cannot ask for it. */
   list?: boolean;
 }
-const PAIR = /(?:^|\s)([\p{L}_][\w.-]*)=("(?:[^"\\]|\\.)*"|[^\s"]*)/gu;
+const PAIR = /(?:^|\s)([\p{L}_][\w.-]*)=("(?:[^"\\]|\\.)*"|[^\s"]*)/gu,
+  STRING_OR_NUMBER = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g;
+/** A filter needs a number as it is written, and parsing rounds 64-bit IDs. */
+const quoteInexact = (token: string): string =>
+  token[0] === '"' || String(+token) === token ? token : `"${token}"`;
 
 /** What a text says by itself, with the names that LogQL has for it: an object of JSON, or pairs like `took=3ms`. */
 export function fieldsIn(text: string): TextField[] {
@@ -108,7 +112,7 @@ export function fieldsIn(text: string): TextField[] {
     };
   if (text.startsWith('{'))
     try {
-      add(JSON.parse(text) as object, '');
+      add(JSON.parse(text.replace(STRING_OR_NUMBER, quoteInexact)) as object, '');
       return out;
     } catch {
       /* it only begins like JSON */
