@@ -12,12 +12,27 @@ namespace {
 
 constexpr int64_t STOP_WAIT_MS = 10'000;  // for the consumer to apply what is in the WAL
 constexpr int64_t DELETION_WAIT_MS = 60'000;
+constexpr uint64_t REPORTED_ATTEMPTS = 3;  // fewer failures may be transient
+
+std::string_view name_of_work(std::string_view work) {
+    return work == "seal" ? "flush" : work == "fold" ? "compaction" : work;
+}
+
+/// Every tenant can read the sentence, so it names no file.
+api::ProblemFacts problem_of(const store::StoreTrouble& trouble, std::string_view store_name) {
+    std::string_view cause = trouble.error;
+    if (const size_t colon = cause.rfind(": "); colon != std::string_view::npos) cause.remove_prefix(colon + 2);
+    if (cause.find('/') != std::string_view::npos) cause = "see the server log";
+    const bool is_flush = trouble.work == "seal";
+    return {is_flush, fmt::format("The {}'s {} keeps failing ({}){}.", store_name, name_of_work(trouble.work), cause,
+                                  is_flush ? "; its new data remains in the WAL" : "")};
+}
 
 std::string describe_troubles(const store::StoreStatus& status) {
     std::string out;
     for (const store::StoreTrouble& t : status.troubles)
-        out += fmt::format("{}{} failed {}, retrying: {}", out.empty() ? "" : "; ", t.work, plural(t.attempts, "time"),
-                           t.error);
+        out += fmt::format("{}{} failed {}, retrying: {}", out.empty() ? "" : "; ", name_of_work(t.work),
+                           plural(t.attempts, "time"), t.error);
     return out;
 }
 
@@ -111,6 +126,13 @@ void StoreComponent::add_store_status(const store::StoreStatus& status,
          .damaged = status.quarantined_files + status.corrupt_blocks});
     for (api::ConsumerFacts& reader : out.consumers)
         if (reader.id == name()) reader.error = describe_troubles(status);
+    for (const store::StoreTrouble& trouble : status.troubles) {
+        api::ProblemFacts problem = problem_of(trouble, description_.store);
+        // The status reports a shortage of disk space itself.
+        const bool is_explained =
+            problem.is_error ? out.disk.guard == api::DiskGuard::full : out.disk.guard != api::DiskGuard::ok;
+        if (trouble.attempts >= REPORTED_ATTEMPTS && !is_explained) out.problems.push_back(std::move(problem));
+    }
     if (!status.work.empty())
         out.work.push_back({.title = status.work, .done_ratio = status.work_done_ratio, .left_ms = std::nullopt});
     out.memory.parts.push_back({.title = lower(description_.title) + ": not yet flushed", .bytes = usage.head_bytes});

@@ -73,6 +73,19 @@ def test_a_catalog_that_another_program_holds_delays_a_change_and_loses_none():
         check(connection.getresponse().status == 201, "saved")
 
 
+def test_the_status_reports_a_store_that_cannot_flush():
+    with Server(*QUIET, "--set", "logs.seal_interval=100ms") as s:
+        status = lambda: subprocess.run([BINARY, "status", "--data", s.data], capture_output=True, text=True)
+        obstacle = os.path.join(s.data, "logs", "manifest.tmp")
+        os.mkdir(obstacle)
+        check(push(s, {"job": "j"}, [[f"{NOW}000000000", "kept"]])[0] == 204, "the line is accepted")
+        until("the status fails", lambda: status().returncode == 1, 60)
+        sentence = status().stdout.splitlines()[0]
+        check("log store's flush keeps failing" in sentence and s.data not in sentence, sentence)
+        os.rmdir(obstacle)
+        until("the status recovers", lambda: status().returncode == 0, 90)
+
+
 def test_stores_that_are_gone_are_not_made_anew_in_silence():
     with Server(*QUIET, "--set", "metric.seal_interval=100ms", "--set", "queue.trim_bytes=64KiB") as s:
         directory = os.path.join(s.data, "metrics")

@@ -8,6 +8,7 @@ namespace belfry::api {
 namespace {
 
 constexpr size_t LOG_LINES_SHOWN = 100;
+constexpr size_t ERRORS_SHOWN = 4;
 constexpr int64_t LAG_WARN_MS = 10'000;  // longer than any store needs for a batch
 
 void number_or_null(JsonWriter& json, std::string_view name, std::optional<double> value) {
@@ -289,6 +290,21 @@ std::string describe_full_disk(const StatusFacts& facts) {
     return out;
 }
 
+/// Every corrupt store and the first few other errors, or nothing.
+std::string describe_errors(const StatusFacts& facts) {
+    std::string out;
+    const auto add = [&](const std::string& sentence) { out += (out.empty() ? "" : " ") + sentence; };
+    for (const StoreFacts& s : facts.stores) {
+        if (s.damaged > 0)
+            add(fmt::format("{}: {} {} corrupt and cannot be read.", s.title, s.damaged,
+                            s.damaged == 1 ? "file or block is" : "files or blocks are"));
+    }
+    size_t shown = 0;
+    for (const ProblemFacts& problem : facts.problems)
+        if (problem.is_error && shown++ < ERRORS_SHOWN) add(problem.sentence);
+    return out;
+}
+
 Judgement judge_this_node(const StatusFacts& facts) {
     for (const ConsumerFacts& c : facts.consumers) {
         if (c.state == ConsumerState::stopped)
@@ -296,13 +312,7 @@ Judgement judge_this_node(const StatusFacts& facts) {
                     fmt::format("The {} has stopped: {}.", c.title, c.error.empty() ? "see the server log" : c.error)};
     }
     if (facts.disk.guard == DiskGuard::full) return {"error", describe_full_disk(facts)};
-    for (const StoreFacts& s : facts.stores) {
-        if (s.damaged > 0)
-            return {"error", fmt::format("{}: {} {} corrupt and cannot be read; everything else is available.", s.title,
-                                         s.damaged, s.damaged == 1 ? "file or block is" : "files or blocks are")};
-    }
-    for (const ProblemFacts& problem : facts.problems)
-        if (problem.is_error) return {"error", problem.sentence};
+    if (std::string errors = describe_errors(facts); !errors.empty()) return {"error", std::move(errors)};
     if (!facts.problems.empty()) return {"warn", facts.problems.front().sentence};
     if (facts.disk.guard == DiskGuard::low)
         return {
