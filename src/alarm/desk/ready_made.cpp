@@ -18,6 +18,10 @@ using model::Severity;
 
 // File systems that live in memory, are full by nature or are never written.
 #define ON_DISK "fstype!~\"tmpfs|ramfs|squashfs|iso9660|erofs|overlay|fuse.*|nsfs|autofs\""
+// A node that is lost or removed leaves its last sample for five minutes. Only the views of nodes that still report count.
+#define STILL_REPORTING                                                                                               \
+    " and timestamp(belfry_cluster_unreachable_nodes) >= scalar(max(timestamp(belfry_cluster_unreachable_nodes))) - " \
+    "30"
 
 constexpr ReadyMade TABLE[] = {
     {.key = "host_cpu",
@@ -128,7 +132,7 @@ constexpr ReadyMade TABLE[] = {
     {.key = "cluster_node_down",
      .watches = Watches::belfry,
      .name = "Cluster node is down",
-     .expression = "max(belfry_cluster_unreachable_nodes) > 0",
+     .expression = "max(belfry_cluster_unreachable_nodes" STILL_REPORTING ") > 0",
      .severity = Severity::critical,
      .for_ms = MINUTE,
      .summary = "Unreachable Belfry cluster nodes: {{ $value }}",
@@ -137,7 +141,7 @@ constexpr ReadyMade TABLE[] = {
     {.key = "cluster_node_degraded",
      .watches = Watches::belfry,
      .name = "Cluster node is degraded",
-     .expression = "max(belfry_cluster_damaged_nodes + belfry_cluster_lagging_nodes) > 0",
+     .expression = "max(belfry_cluster_damaged_nodes + belfry_cluster_lagging_nodes" STILL_REPORTING ") > 0",
      .severity = Severity::high,
      .for_ms = 5 * MINUTE,
      .summary = "A Belfry cluster node has corrupt data or lags behind the leader",
@@ -194,6 +198,15 @@ constexpr ReadyMade TABLE[] = {
      .for_ms = 5 * MINUTE,
      .summary = "Belfry cannot write or delete metric data files and is retrying",
      .what_to_do = "The Status page shows the cause, usually a full or read-only disk or low memory."},
+    {.key = "belfry_log_trace_files",
+     .watches = Watches::belfry,
+     .name = "Belfry: log or trace files cannot be written",
+     .expression =
+         "belfry_log_store_work_failing + belfry_trace_store_work_failing + belfry_blob_store_work_failing > 0",
+     .severity = Severity::high,
+     .for_ms = 5 * MINUTE,
+     .summary = "Belfry cannot write or delete log, trace or blob data files and is retrying",
+     .what_to_do = "The Status page shows the cause, usually a full or read-only disk or low memory."},
     {.key = "belfry_disk",
      .watches = Watches::belfry,
      .name = "Belfry: its disk is nearly full",
@@ -247,6 +260,7 @@ constexpr ReadyMade TABLE[] = {
      .what_to_do = "The Status page shows when the last samples arrived and which client sent them."},
 };
 #undef ON_DISK
+#undef STILL_REPORTING
 
 std::set<std::string> made_before(const catalog::Catalog& catalog) {
     const auto snapshot = catalog.snapshot();
