@@ -12,6 +12,7 @@
 #include "base/number.h"
 #include "base/version.h"
 #include "cluster/copy/damage.h"
+#include "cluster/membership/node_file.h"
 #include "cluster/replicated_log.h"
 #include "cluster/shared_settings.h"
 #include "cluster/startup.h"
@@ -111,6 +112,7 @@ Result<std::unique_ptr<App>> App::start(const config::Loaded& loaded, Clock& clo
     const auto hold = [&] { return DataDir::hold(real_file_system(), loaded.config.server.data_dir); };
     std::optional<DataDir> data = TRY(hold());
     const cluster::ClusterConfig& wanted = loaded.config.cluster;
+    TRY(cluster::restore_lost_node_file(real_file_system(), *data));
     const bool is_member = real_file_system().exists(data->node_file());
     const bool founds = !wanted.secret_file.empty() && (wanted.join.empty() || !is_member);
     if (founds && real_file_system().exists(data->catalog()) && !real_file_system().exists(data->wal())) {

@@ -147,6 +147,7 @@ def test_a_node_that_cannot_open_its_files_resyncs():
             ("catalog.sqlite", lambda path: flip(path, 0), "replaced the stores"),
             ("cluster.json", forget_the_leader, "replaced the stores"),
             ("cluster.json", lambda path: flip(path, 15), "from its spare copy"),
+            ("cluster.json", os.remove, "restoring a missing file"),
             ("log/raft-vote", lambda path: flip(path, 10, 4106), "rejoining the cluster"),
         ):
             check(third.stop() == 0, "\n".join(third.output[-20:]))

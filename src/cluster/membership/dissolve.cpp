@@ -7,7 +7,7 @@
 namespace belfry::cluster {
 
 Status check_is_node(FileSystem& files, const datapath::Layout& data) {
-    if (files.exists(data.node_file())) return {};
+    if (files.exists(data.node_file()) || is_node_file_lost(files, data)) return {};
     return make_error(Code::invalid, "{} is not the data directory of a cluster node", data.path());
 }
 
@@ -17,6 +17,7 @@ Result<bool> dissolve(FileSystem& files, const datapath::Layout& data) {
         return make_error(
             Code::conflict,
             "this node has not replicated all data yet: run it until it is ready, or dissolve another node");
+    TRY(restore_lost_node_file(files, data));
     TRY(install_repair(files, data));
     const auto node = read_node_file(files, data.node_file());
     const auto vote = RaftFiles::read_vote(files, data.wal());

@@ -3,6 +3,7 @@
 #include "base/checksummed_file.h"
 #include "base/json.h"
 #include "base/log.h"
+#include "raft/files.h"
 
 namespace belfry::cluster {
 namespace {
@@ -73,6 +74,19 @@ Status write_node_file(FileSystem& files, const std::string& path, const NodeFil
     const std::string text = encode_node_file(file) + "\n";
     TRY(write_file_atomically(files, spare_of(path), text));
     return write_file_atomically(files, path, text);
+}
+
+bool is_node_file_lost(FileSystem& files, const datapath::Layout& data) {
+    // An earlier release does not know the spare copy, so it leaves it behind when it dissolves a cluster.
+    return !files.exists(data.node_file()) && files.exists(spare_of(data.node_file())) &&
+           (RaftFiles::exist(files, data.wal()) || RaftFiles::exist(files, data.topics()));
+}
+
+Status restore_lost_node_file(FileSystem& files, const datapath::Layout& data) {
+    if (!is_node_file_lost(files, data)) return {};
+    log_warn("cluster", "restoring a missing file from its spare copy", {{"file", data.node_file()}});
+    const std::string text = TRY(read_file(files, spare_of(data.node_file()), FILE_BYTES_MAX));
+    return write_file_atomically(files, data.node_file(), text);
 }
 
 }  // namespace belfry::cluster

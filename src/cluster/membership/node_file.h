@@ -2,6 +2,7 @@
 
 #include "base/file.h"
 #include "base/result.h"
+#include "datapath/layout.h"
 #include "raft/transport.h"
 
 #include <map>
@@ -40,5 +41,9 @@ struct NodeFile {
 /// Nothing when there is none: no node of a cluster.
 [[nodiscard]] Result<std::optional<NodeFile>> read_node_file(FileSystem& files, const std::string& path);
 [[nodiscard]] Status write_node_file(FileSystem& files, const std::string& path, const NodeFile& file);
+/// True if the directory belongs to a cluster node, but only the spare copy of its node file exists.
+[[nodiscard]] bool is_node_file_lost(FileSystem& files, const datapath::Layout& data);
+/// Otherwise the node would start as a single node or create a second cluster. The caller holds the directory's lock.
+[[nodiscard]] Status restore_lost_node_file(FileSystem& files, const datapath::Layout& data);
 
 }  // namespace belfry::cluster

@@ -6,6 +6,8 @@
 
 #include <doctest/doctest.h>
 
+#include <filesystem>
+
 using namespace belfry;
 using namespace belfry::cluster;
 
@@ -25,4 +27,19 @@ TEST_CASE("the node file and its spare copy restore each other") {
         CHECK(read_node_file(files, path).value() == file);
         CHECK(read_file(files, corrupt, 4096).value() == golden);
     }
+}
+
+TEST_CASE("a lost node file is restored, unless the spare copy is left over from a dissolved cluster") {
+    const NodeFile file{.cluster = "abc", .node = 2, .name = "b"};
+    const tests::TempDir dir;
+    FileSystem& files = real_file_system();
+    const datapath::Layout data(dir.path());
+    REQUIRE(write_node_file(files, data.node_file(), file).ok());
+    REQUIRE(files.remove(data.node_file()).ok());
+    REQUIRE(restore_lost_node_file(files, data).ok());
+    CHECK(!files.exists(data.node_file()));
+    std::filesystem::create_directory(data.wal());
+    REQUIRE(write_file_atomically(files, data.wal() + "/raft-start", "").ok());
+    REQUIRE(restore_lost_node_file(files, data).ok());
+    CHECK(read_node_file(files, data.node_file()).value() == file);
 }
