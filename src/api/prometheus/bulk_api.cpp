@@ -27,12 +27,19 @@ void BulkApi::add_routes(http::Router& router) {
     http::add_routes(router, this, rows, PROMETHEUS_STYLE);
 }
 
-std::shared_ptr<query::Context> BulkApi::shared_context(const http::Request& request) const {
+std::shared_ptr<query::Context> BulkApi::shared_context(const http::Request& request,
+                                                        std::shared_ptr<Warnings> trailing) const {
     query::BudgetLimits limits = options_.limits;
     limits.samples_max = 0;
     limits.wall_ms_max = options_.config.wall_ms_max;
+    http::Request own = subrequest_of(request);
+    if (trailing) own.warnings = std::move(trailing);
     // make_shared would have to move the context.
-    return std::shared_ptr<query::Context>(new query::Context(query_context(request, limits, clock_)));
+    return std::shared_ptr<query::Context>(new query::Context(query_context(own, limits, clock_)));
+}
+
+std::shared_ptr<Warnings> BulkApi::trailing_warnings(const http::Request& request) {
+    return request.param("allow_partial") == "true" ? std::make_shared<Warnings>() : nullptr;
 }
 
 Result<model::Labels> parse_external_labels(const std::vector<std::string>& lines) {

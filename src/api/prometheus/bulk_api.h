@@ -45,8 +45,12 @@ class BulkApi {
     // export_json_lines.cpp
     [[nodiscard]] Answer export_json_lines(const http::Request& request) const;
 
-    /// A context that lives as long as the response.
-    [[nodiscard]] std::shared_ptr<query::Context> shared_context(const http::Request& request) const;
+    /// A context that lives as long as the response. Its warnings go to `trailing`, if that is not null.
+    [[nodiscard]] std::shared_ptr<query::Context> shared_context(const http::Request& request,
+                                                                 std::shared_ptr<Warnings> trailing = nullptr) const;
+    /// With `allow_partial=true`, an export skips corrupt blocks even after its response has begun, and ends with the
+    /// warnings. Otherwise null.
+    [[nodiscard]] static std::shared_ptr<Warnings> trailing_warnings(const http::Request& request);
 
     const query::MetricSource& source_;
     MetricAdmin& admin_;

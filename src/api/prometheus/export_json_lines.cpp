@@ -5,6 +5,7 @@
 #include "api/prometheus/json_line.h"
 #include "api/prometheus/params.h"
 #include "api/prometheus/selected_rows.h"
+#include "base/json.h"
 #include "base/number.h"
 #include "model/external_labels.h"
 
@@ -20,28 +21,41 @@ class JsonLines {
               model::Labels external,
               model::TimeRange range,
               size_t line_samples,
-              std::shared_ptr<query::Budget> budget)
+              std::shared_ptr<query::Budget> budget,
+              std::shared_ptr<Warnings> trailing)
         : rows_(std::move(rows)),
           external_(std::move(external)),
           range_(range),
           line_samples_(line_samples),
-          budget_(std::move(budget)) {}
+          budget_(std::move(budget)),
+          trailing_(std::move(trailing)) {}
 
     /// http::BodyParts
     Result<bool> operator()(std::string& out) {
         const size_t enough = out.size() + http::BODY_PART_BYTES;
         while (out.size() < enough) {
-            if (sample_ < samples_.size())
+            if (sample_ < samples_.size()) {
                 append_line(out);
-            else if (next_ == rows_.rows().size())
+            } else if (next_ == rows_.rows().size()) {
+                append_warnings(out);
                 return false;
-            else
+            } else {
                 TRY(open_row(rows_.rows()[next_++]));
+            }
         }
         return true;
     }
 
   private:
+    void append_warnings(std::string& out) const {
+        if (!trailing_) return;
+        for (const std::string& warning : trailing_->finish()) {
+            out += R"({"warning":)";
+            append_json_string(out, warning);
+            out += "}\n";
+        }
+    }
+
     Status open_row(const SelectedRows::Row& row) {
         sample_ = 0;
         samples_.clear();
@@ -85,6 +99,7 @@ class JsonLines {
     const model::TimeRange range_;
     const size_t line_samples_;
     const std::shared_ptr<query::Budget> budget_;
+    const std::shared_ptr<Warnings> trailing_;  // may be null
     size_t next_ = 0;
     std::string metric_;  // {"metric":{...} of the row
     model::SampleColumns samples_;
@@ -107,9 +122,11 @@ BulkApi::Answer BulkApi::export_json_lines(const http::Request& request) const {
     if (selectors.empty()) return make_error(Code::invalid, "no match[] parameter provided");
     const model::TimeRange range = TRY(range_params(request));
     const size_t line_samples = TRY(line_samples_param(request));
-    const auto context = shared_context(request);
+    const auto trailing = trailing_warnings(request);
+    const auto context = shared_context(request, trailing);
     auto rows = TRY(SelectedRows::select(source_, selectors, range, *context));
-    auto answer = std::make_shared<JsonLines>(std::move(rows), options_.external_labels, range, line_samples, context);
+    auto answer =
+        std::make_shared<JsonLines>(std::move(rows), options_.external_labels, range, line_samples, context, trailing);
     return http::long_response("application/stream+json; charset=utf-8",
                                [answer](std::string& out) { return (*answer)(out); });
 }

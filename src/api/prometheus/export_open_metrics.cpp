@@ -20,12 +20,14 @@ class Export {
            Metadata metadata,
            model::Labels external,
            model::TimeRange range,
-           std::shared_ptr<query::Budget> budget)
+           std::shared_ptr<query::Budget> budget,
+           std::shared_ptr<Warnings> trailing)
         : rows_(std::move(rows)),
           metadata_(std::move(metadata)),
           external_(std::move(external)),
           range_(range),
-          budget_(std::move(budget)) {}
+          budget_(std::move(budget)),
+          trailing_(std::move(trailing)) {}
 
     /// http::BodyParts
     Result<bool> operator()(std::string& out) {
@@ -34,6 +36,9 @@ class Export {
             if (sample_ < samples_.size()) {
                 append_sample(out);
             } else if (next_ == rows_.rows().size()) {
+                if (trailing_)
+                    for (const std::string& warning : trailing_->finish())
+                        out += fmt::format("# WARNING {}\n", warning);
                 out += "# EOF\n";
                 return false;
             } else {
@@ -96,6 +101,7 @@ class Export {
     const model::Labels external_;
     const model::TimeRange range_;
     const std::shared_ptr<query::Budget> budget_;
+    const std::shared_ptr<Warnings> trailing_;  // may be null
     size_t next_ = 0;
     std::string_view name_;  // of the row before
     std::string series_;
@@ -111,13 +117,14 @@ BulkApi::Answer BulkApi::export_open_metrics(const http::Request& request) const
     const auto selectors = TRY(match_params(request));
     if (selectors.empty()) return make_error(Code::invalid, "no match[] parameter provided");
     const model::TimeRange range = TRY(range_params(request));
-    const auto context = shared_context(request);
+    const auto trailing = trailing_warnings(request);
+    const auto context = shared_context(request, trailing);
     auto rows = TRY(SelectedRows::select(source_, selectors, range, *context));
     Metadata metadata;
     for (auto& row : admin_.metadata(request.identity.tenant, "", 0))
         metadata.try_emplace(row.name, row);
-    auto answer =
-        std::make_shared<Export>(std::move(rows), std::move(metadata), options_.external_labels, range, context);
+    auto answer = std::make_shared<Export>(std::move(rows), std::move(metadata), options_.external_labels, range,
+                                           context, trailing);
     return http::long_response("application/openmetrics-text; version=1.0.0; charset=utf-8",
                                [answer](std::string& out) { return (*answer)(out); });
 }
