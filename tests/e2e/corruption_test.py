@@ -112,12 +112,35 @@ def test_queries_warn_about_corrupt_blocks_and_verify_and_backup_report_them():
         body = server.request("GET", "/api/v2/traces/" + "1" * 32, headers={"Accept": "application/protobuf"})[1]
         check(b"\x18\x01\x22" in body and body.endswith(b".mdb"), body)  # fields 3 and 4
         check(server.counter("belfry_log_store_corrupt_blocks") > 0, "the metric")
-        check(belfry("status", "--data", server.data).returncode == 1, "the status")
+        status = belfry("status", "--data", server.data)
+        names_all = all(f"{store}: " in status.stdout.splitlines()[0] for store in ("Metrics", "Traces", "Logs"))
+        check(status.returncode == 1 and names_all, status)
         for name in ("copy", "copy.tar"):
             made = belfry("backup", f"{scratch}/{name}", "--data", server.data)
             check(made.returncode == 1 and "logs/seal-" in made.stderr, made)
             verified = belfry("verify", f"{scratch}/{name}")
             check(verified.returncode == 1 and verified.stdout.count(".mdb: ") == 3, verified)
+
+
+def test_an_export_keeps_the_intact_samples_and_reports_the_corrupt_block():
+    with Server(env=QUIET) as server, tempfile.TemporaryDirectory() as scratch:
+        fill(server)
+        server.stop()
+        corrupt(max(glob.glob(f"{server.data}/metrics/*.mdb"), key=os.path.getsize), with_parity=True)
+        server.start()
+        # These sort first, so the response has begun when the export reads the corrupt block.
+        server.write([({"__name__": "a", "i": f"{i:01000}"}, [(NOW_S * 1000, 1)]) for i in range(600)])
+        intact = int(server.query("sum(count_over_time(m[1h]))")[0]["value"][1])
+        for selectors, count in ((["m"], intact), (["a", "m"], intact + 600)):
+            done = belfry("export", *selectors, "--output", f"{scratch}/out", "--data", server.data)
+            check(done.returncode == 1 and "corrupt block" in done.stderr, done)
+            with open(f"{scratch}/out") as file:
+                lines = [line for line in file if not line.startswith("# TYPE")]
+            check(len(lines) == count + 1 and lines[-1] == "# EOF\n", (len(lines), count, lines[-2:]))
+        check(belfry("export", "a", "--data", server.data).returncode == 0, "intact series")
+        body = get(server, "/api/v1/export", allow_partial="true", **{"match[]": '{__name__=~"a|m"}'})[1]
+        *series, last = map(json.loads, body.splitlines())
+        check(sum(len(one["values"]) for one in series) == intact + 600 and "corrupt block" in last["warning"], last)
 
 
 def test_a_backup_and_the_scrubber_report_corrupt_topics():
@@ -217,7 +240,7 @@ def test_verify_reports_missing_and_truncated_files_of_a_cluster_node():
         check(node.stop() == 0, "a clean stop")
         check(belfry("verify", node.data).returncode == 0, "an intact node")
         raft_files = [f"{journal}/raft-{name}" for journal in ("log", "topics") for name in ("start", "vote")]
-        cases = [(["rm", "-r", name], "missing") for name in ("log", "cluster.json", *raft_files)]
+        cases = [(["rm", "-r", name], "missing") for name in ("log", "topics", "cluster.json", *raft_files)]
         for size in "0", "20":
             cases += [
                 (["truncate", "-s", size, n], "the file is truncated") for n in ("cluster.json", "cluster.json.spare")

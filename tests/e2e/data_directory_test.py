@@ -41,6 +41,9 @@ def test_verify_and_restore_agree_on_repacked_and_incomplete_backups():
             path = f"{scratch}/{name}"
             for done in (belfry("verify", path), belfry("restore", path, "--data", path + ".data")):
                 check(bool(done.returncode) == bool(error) and error in done.stdout + done.stderr, done)
+        check("corruption" not in belfry("verify", f"{scratch}/a.tgz").stdout, "a compressed archive is not corrupt")
+        made = belfry("backup", f"{scratch}/b.tar.gz", "--data", server.data)
+        check(made.returncode == 0 and "is a directory" in made.stderr, made)
 
 
 def test_a_store_on_another_file_system_is_backed_up():

@@ -100,6 +100,10 @@ std::vector<std::string> missing_cluster_files(FileSystem& files, const datapath
             for (const char* name : {"raft-start", "raft-vote"})
                 out.push_back(fmt::format("{}/{}", row.name, name));
     std::erase_if(out, [&](const std::string& name) { return files.exists(data.file(name)); });
+    // Without a marker, `missing_entries` does not report the topics.
+    const datapath::Entry& topics = datapath::entry::TOPICS;
+    if (!datapath::is_present(files, data, topics) && !files.exists(data.created_marker(topics)))
+        out.emplace_back(topics.name);
     return out;
 }
 

@@ -151,6 +151,11 @@ Outcome write_backup(const config::CommandLine& line, const Remote& remote, std:
 Outcome backup_command(const config::CommandLine& line, const Remote& remote, std::FILE* output) {
     bool is_stale = false;
     Outcome outcome = write_backup(line, remote, output, is_stale);
+    const bool looks_compressed =
+        line.file.ends_with(".tgz") || line.file.ends_with(".gz") || line.file.ends_with(".zst");
+    if (looks_compressed && real_file_system().exists(line.file + "/.") && !outcome.out.empty())
+        outcome.err += fmt::format(
+            "belfry: {} is a directory; to compress a backup, pipe `belfry backup -` to gzip or zstd\n", line.file);
     if (!is_stale) return outcome;
     outcome.status = 1;
     outcome.err += "belfry: the backup may be stale: this node cannot confirm that it has all acknowledged writes\n";

@@ -61,6 +61,7 @@ Outcome verify_command(const config::CommandLine& line, std::FILE* input) {
     }
     for (const std::string& problem : problems)
         out.out += problem + "\n";
+    if (found->files == 0 && !problems.empty()) return out;  // nothing was read, for example of a compressed archive
     out.out += fmt::format("Verified {} in {}: {}.\n", format_size(static_cast<double>(found->bytes)),
                            plural(found->files, "file"), problems.empty() ? "no corruption found" : "corruption found");
     return out;
