@@ -2,6 +2,7 @@
 #include "app/cli/commands.h"
 #include "app/cli/table.h"
 #include "app/data_dir.h"
+#include "base/plural.h"
 #include "cluster/membership/dissolve.h"
 
 namespace belfry::app {
@@ -22,7 +23,7 @@ std::string render_nodes(const JsonView& answer) {
         const std::string error = link.is_null() ? "" : link.string_or("error", "");
         rows.push_back(
             {std::to_string(node.int_or("node", 0)), node.string_or("name", ""), node.string_or("address", ""),
-             node.string_or("role", ""), answers ? fmt::format("{} records", node.int_or("behind", 0)) : "unreachable",
+             node.string_or("role", ""), answers ? plural(node.int_or("behind", 0), "record") : "unreachable",
              answers ? format_size(node.double_or("disk_free_bytes", 0)) : "-",
              answers ? node.string_or("version", "") : "-", error.empty() ? node.string_or("if_lost", "") : error});
     }

@@ -330,6 +330,8 @@ Status Links::Impl::on_greeting(Link& link, const Greeting& greeting) {
     const bool is_expected = is_placeholder(other->peer.node) || other->peer.node == greeting.node;
     other->connecting = !is_expected;
     learn_address(greeting);
+    if (!is_expected && greeting.node == 0)
+        return make_error(Code::conflict, "a new node is waiting to join at the address of node {}", other->peer.node);
     if (!is_expected)
         return make_error(Code::conflict, "reached node {} at the address of node {}", greeting.node, other->peer.node);
     other->opened_ms = loop->now_ms();
