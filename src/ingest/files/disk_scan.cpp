@@ -37,10 +37,35 @@ size_t start_of_marks(std::string_view stem) {
     return start;
 }
 
-bool has_unsupported_compression(std::string_view name) {
-    constexpr std::string_view EXTENSIONS[] = {".zip", ".lz4", ".7z", ".br", ".lz", ".lzma", ".lzo", ".Z"};
-    return std::any_of(std::begin(EXTENSIONS), std::end(EXTENSIONS),
-                       [&](std::string_view extension) { return name.ends_with(extension); });
+/// The length of the extension of a compression or archive format that cannot be read, or 0.
+size_t unsupported_extension_bytes(std::string_view name) {
+    constexpr std::string_view EXTENSIONS[] = {".zip", ".lz4", ".7z",  ".br",     ".lz",     ".lzma",    ".lzo",
+                                               ".Z",   ".tar", ".tgz", ".tar.gz", ".tar.xz", ".tar.bz2", ".tar.zst"};
+    for (const std::string_view extension : EXTENSIONS)
+        if (name.ends_with(extension)) return extension.size();
+    return 0;
+}
+
+std::string_view without_compression(std::string_view name) {
+    if (const size_t bytes = unsupported_extension_bytes(name)) return name.substr(0, name.size() - bytes);
+    return CompressedText::has_name(name) ? name.substr(0, name.rfind('.')) : name;
+}
+
+/// svlogd, multilog and s6-log rotate `current` to `@<TAI64N timestamp>.s`, or `.u` if it was not closed or processed.
+bool is_tai64n_name(std::string_view name) {
+    constexpr size_t STEM_BYTES = 25;
+    return name.size() == STEM_BYTES + 2 && name.starts_with('@') && (name.ends_with(".s") || name.ends_with(".u")) &&
+           name.find_first_not_of("0123456789abcdef", 1) == STEM_BYTES;
+}
+
+/// Adds the name that remains when a date is removed from its start, as in `20261224-0600-01-app.log`.
+void add_date_prefix_origin(std::string_view name, std::vector<RotationOrigin>& out) {
+    const size_t end = name.find_first_not_of(MARK_CHARACTERS);
+    if (end == std::string_view::npos || name.find_first_of(DIGITS) != 0) return;
+    // an ID such as a PID or an order number is a more likely prefix than a Unix timestamp
+    const bool has_year = name.starts_with("20") && is_date_mark(name.substr(0, end));
+    const bool has_separator = DIGITS.find(name[end - 1]) == std::string_view::npos;
+    if (has_year && has_separator) out.push_back({std::string(name.substr(end))});
 }
 
 /// Adds the names that remain when a counter or date is removed from the end of `stem`.
@@ -77,6 +102,17 @@ std::string name_of(const std::string& path) {
     return path.substr(path.rfind('/') + 1);
 }
 
+/// The paths that a log may have had if only its rotated file is left. None if the name fits a known log, even in another
+/// directory: the file may have been moved from there after it was read.
+std::vector<std::string> vanished_logs_of(const std::string& rotated, const std::set<std::string>& log_names) {
+    std::vector<std::string> out;
+    for (const RotationOrigin& origin : rotation_origins(name_of(rotated))) {
+        if (log_names.contains(origin.log)) return {};
+        if (origin.ambiguous_scheme == 0) out.push_back(rotated.substr(0, rotated.rfind('/') + 1) + origin.log);
+    }
+    return out;
+}
+
 std::vector<std::string> sorted_names(const std::string& directory) {
     Result<std::vector<std::string>> listed = real_file_system().list(directory);
     if (!listed.ok()) return {};
@@ -88,10 +124,17 @@ std::vector<std::string> sorted_names(const std::string& directory) {
 
 std::vector<RotationOrigin> rotation_origins(std::string_view name) {
     std::vector<RotationOrigin> out;
-    if (CompressedText::has_name(name) || has_unsupported_compression(name)) {
-        name = name.substr(0, name.rfind('.'));
+    if (const std::string_view plain = without_compression(name); plain != name) {
+        name = plain;
         out.push_back({std::string(name)});
     }
+    if (is_tai64n_name(name)) out.push_back({"current"});
+    if (name.ends_with(".old") || name.ends_with(".bak")) {
+        const std::string_view stem = name.substr(0, name.rfind('.'));
+        out.push_back({std::string(stem), 'b'});  // without a counter or date, it may be a manual backup
+        add_origins(stem, "", out);
+    }
+    add_date_prefix_origin(name, out);
     add_origins(name, "", out);
     const size_t dot = name.rfind('.');
     if (dot != std::string_view::npos && name.find_first_not_of(MARK_CHARACTERS, dot) != std::string_view::npos)
@@ -129,6 +172,19 @@ DiskScan::DiskScan(const std::vector<Pattern>& patterns,
     for (const std::string& path : former_logs)
         if (!logs.contains(path))
             if (const Pattern* const pattern = pattern_of(patterns, left_out_, path)) add_log(path, {pattern, {}});
+    std::set<std::string> log_names;
+    for (const auto& [directory, logs_by_name] : directories)
+        for (const auto& [name, path] : logs_by_name)
+            log_names.insert(name);
+    for (const std::string& rotated : find_suffixed_files(patterns)) {
+        if (logs.contains(rotated)) continue;
+        for (const std::string& path : vanished_logs_of(rotated, log_names)) {
+            const Pattern* const pattern = pattern_of(patterns, left_out_, path);
+            if (pattern == nullptr) continue;
+            if (!logs.contains(path)) add_log(path, {pattern, {}});
+            break;
+        }
+    }
     for (const auto& [directory, logs_by_name] : directories)
         add_rotated(directory, logs_by_name);
 }
@@ -137,10 +193,8 @@ void DiskScan::add_rotated(const std::string& directory, const LogsByName& logs_
     const std::vector<std::string> names = sorted_names(directory);
     for (const std::string& name : names) {
         // both exist while the file is being compressed
-        const bool is_unsupported = has_unsupported_compression(name);
-        if ((is_unsupported || CompressedText::has_name(name)) &&
-            std::binary_search(names.begin(), names.end(), std::string_view(name).substr(0, name.rfind('.'))))
-            continue;
+        const std::string_view plain = without_compression(name);
+        if (plain != name && std::binary_search(names.begin(), names.end(), plain)) continue;
         const std::vector<RotationOrigin> candidates = rotation_origins(name);
         std::vector<RotationOrigin> origins;
         for (const RotationOrigin& candidate : candidates)
@@ -157,7 +211,7 @@ void DiskScan::add_rotated(const std::string& directory, const LogsByName& logs_
         std::string location = directory + "/" + name;
         const Result<FileLook> look = look_at(location);
         if (!look.ok() || !look->is_regular) continue;
-        if (is_unsupported) {
+        if (unsupported_extension_bytes(name) > 0) {
             if (std::any_of(origins.begin(), origins.end(),
                             [](const RotationOrigin& one) { return one.ambiguous_scheme == 0; }))
                 archives.insert(std::move(location));

@@ -123,6 +123,14 @@ const Pattern* pattern_of(const std::vector<Pattern>& patterns, const LeftOut& l
     return found == patterns.end() || is_left_out(left_out, *found, path) ? nullptr : &*found;
 }
 
+std::vector<std::string> find_suffixed_files(const std::vector<Pattern>& patterns) {
+    std::vector<std::string> out;
+    for (const Pattern& pattern : patterns)
+        for (std::string& path : paths_of(pattern.path + (pattern.path.ends_with("/**") ? "/*.*" : ".*")))
+            out.push_back(std::move(path));
+    return out;
+}
+
 std::vector<FoundFile> find_files(const std::vector<Pattern>& patterns, const LeftOut& left_out) {
     std::vector<FoundFile> out;
     std::unordered_set<std::string> seen;

@@ -30,6 +30,8 @@ struct LeftOut {
 };
 /// What is there now, by pattern. Compressed files are left out but for patterns that name them, like `*.gz`.
 [[nodiscard]] std::vector<FoundFile> find_files(const std::vector<Pattern>& patterns, const LeftOut& left_out);
+/// The paths that match a pattern but for a further extension: `a.log.1` and `b.log.gz` for `*.log`.
+[[nodiscard]] std::vector<std::string> find_suffixed_files(const std::vector<Pattern>& patterns);
 /// The first pattern that matches the path; null if none does or the path is excluded.
 [[nodiscard]] const Pattern* pattern_of(const std::vector<Pattern>& patterns,
                                         const LeftOut& left_out,

@@ -315,7 +315,9 @@ void FileTracker::Reconciler::add_new(const File& seen) {
     const uint64_t history_bytes = tracker_.config_.history_bytes;
     const bool is_first_run = tracker_.watermark_ms_ == 0;
     const bool exceeds_history = is_first_run && (logs_[log].history_bytes += file->size()) > history_bytes;
-    if (!seen.is_listed() && (is_old(seen) || exceeds_history))
+    // Every day of a log with the date in its name would otherwise get its own files.history_bytes.
+    const bool is_archived = is_first_run && file->is_compressed() && !disk_.logs.at(log).current;
+    if (!seen.is_listed() && (is_old(seen) || exceeds_history || is_archived))
         file->skip_all();
     else if (seen.is_listed() && tracker_.is_first_scan_ && !former_logs_.contains(log))
         file->begin_near_end(history_bytes);

@@ -619,7 +619,8 @@ TEST_CASE("rotated files with an ISO 8601 timestamp in their name are read, as p
 }
 
 TEST_CASE("a rotated file in an unsupported compression format is reported") {
-    for (const std::string name : {"app.log.1.zip", "app.2026-11-22.log.zip", "app.log.1.lz4", "app.log.1.Z"}) {
+    for (const std::string name : {"app.log.1.zip", "app.2026-11-22.log.zip", "app.log.1.lz4", "app.log.1.Z",
+                                   "app.2026-11-22.log.tar.gz", "app.log.1.tgz"}) {
         Fixture f;
         f.append("app.log", "one\n");
         f.append(name, "not text\n");

@@ -1,0 +1,88 @@
+#include "ingest/files/disk_scan.h"
+
+#include "support/tailed_files.h"
+
+#include <doctest/doctest.h>
+
+using namespace belfry;
+
+TEST_CASE("rotated files with a backup extension, a date prefix or a TAI64N name are read once") {
+    const std::array<std::string, 3> schemes[] = {
+        {"app.log", "app.log.2.old", "app.log.1.old"},
+        {"app.log", "app.log.1795348798.bak.gz", "app.log.1795348799.bak"},
+        {"app.log", "20261122-1200-01-app.log.gz", "20261122-1200-02-app.log"},
+        {"app.log", "2026-11-21_app.log", "2026-11-22_app.log"},
+        {"current", "@400000006b30ab3230c684d4.s", "@400000006b30ab373a025d5c.u"}};
+    for (const auto& scheme : schemes) {
+        const std::string& log = scheme[0];
+        CAPTURE(scheme[1]);
+        tests::TailedFiles f;
+        f.config.paths = {f.directory.file(log)};
+        f.append(log, "one\n");
+        f.kill();
+        f.read_all();
+        f.kill();
+        f.append(log, "two\n");
+        f.rotate(log, scheme[1], 2);
+        f.append(log, "three\n");
+        f.rotate(log, scheme[2], 1);
+        f.append(log, "four\n");
+        f.read_all();
+        f.kill();
+        f.read_all();
+        CHECK(f.joined() == "one two three four ");
+    }
+    for (const std::string_view name :
+         {"4711-app.log", "1234567-app.log", "20261122app.log", "@4000.s", "app.log.conf"})
+        for (const ingest::files::RotationOrigin& origin : ingest::files::rotation_origins(name))
+            CHECK((origin.log != "app.log" && origin.log != "current"));
+}
+
+TEST_CASE("copytruncate to a backup extension loses no line, and a manual backup is not read") {
+    tests::TailedFiles f;
+    f.append("app.log", "one\n");
+    f.append("app.log.bak", "backup\n");
+    f.read_all();
+    f.append("app.log", "two\n");
+    f.append("app.log.old", "one\ntwo\n");
+    f.write("app.log", "", std::ios::trunc);
+    f.append("app.log", "three\n");
+    std::filesystem::remove(f.directory.file("app.log.bak"));
+    f.read_all();
+    CHECK(f.sorted() == tests::TailedFiles::Texts{"one", "three", "two"});
+}
+
+TEST_CASE("rotated files are read although their log was never seen") {
+    tests::TailedFiles f;
+    f.append("x", "history\n");
+    f.rotate("x", "app-2026-11-21.log.gz", 60);
+    f.read_all();
+    f.kill();
+    f.append("x", "one\n");
+    f.rotate("x", "app-2026-11-22.log.gz", 2);
+    f.append("x", "two\n");
+    f.rotate("x", "app-2026-11-22.log.1.gz", 1);
+    f.append("app-2026-11-22.log.2", "three\n");  // winston-daily-rotate-file writes to the highest number
+    f.append("other.txt.1", "not a log\n");
+    f.read_all();
+    f.append("app-2026-11-22.log.2", "four\n");
+    f.rotate("app-2026-11-22.log.2", "app-2026-11-22.log.2.gz", 0);
+    f.kill();
+    f.read_all();
+    CHECK(f.joined() == "one two three four ");
+}
+
+TEST_CASE("a log that is archived in another tailed directory is not read again") {
+    tests::TailedFiles f;
+    std::filesystem::create_directory(f.directory.file("archive"));
+    f.config.paths = {f.directory.file("**/*.log")};
+    f.kill();
+    f.append("app.log", "one\n");
+    f.append("job-20261122.log", "two\n");
+    f.read_all();
+    f.rotate("app.log", "archive/app.log.1.gz", 0);
+    f.rotate("job-20261122.log", "archive/job-20261122.log.gz", 0);
+    for (int i = 0; i < 60; ++i)  // until the positions have expired
+        f.read_all();
+    CHECK(f.sorted() == tests::TailedFiles::Texts{"one", "two"});
+}
