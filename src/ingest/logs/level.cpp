@@ -153,11 +153,22 @@ bool is_facility(std::string_view text) {
            std::find(std::begin(NAMES), std::end(NAMES), text) != std::end(NAMES);
 }
 
+/// Whether a word after this text is the value of a URL's query parameter, as in `/logs?level=error`.
+bool is_query_value(std::string_view before) {
+    return before.ends_with('=') && before.find('?', before.find_last_of(" \t\"") + 1) != std::string_view::npos;
+}
+
+/// PostgreSQL's `LOG:  ` and MySQL's `[Note]`. Without their punctuation, these words are not levels.
+bool is_database_info(std::string_view text, size_t at) {
+    const std::string_view rest = text.substr(at);
+    return rest.starts_with("LOG:  ") || (rest.starts_with("Note] ") && at > 0 && text[at - 1] == '[');
+}
+
 /// Whether the word in [begin, end) is a key, or belongs to a path, a URL or the name of a package.
 bool is_part_of_name(std::string_view text, size_t begin, size_t end, bool is_capitals) {
     const std::string_view after = text.substr(end);
     if (after.starts_with("\":") || after.starts_with("\\\":") || after.starts_with("':")) return true;
-    if (is_capitals) return false;
+    if (is_capitals) return is_query_value(text.substr(0, begin));
     const char next = after.empty() ? ' ' : after[0];
     const bool continues = after.size() > 1 && (is_letter(after[1]) || is_digit(after[1]));
     if (is_digit(next) || next == '=' || next == '/' || ((next == '.' || next == '-') && continues)) return true;
@@ -204,6 +215,7 @@ FoundLevel find_level(std::string_view text) {
             const size_t begin = block + static_cast<size_t>(std::countr_zero(begins));
             const std::string_view rest = text.substr(begin + (ends_color(text, begin) ? 1 : 0));
             if (rest.size() < BEGIN || !may_be_known(rest.data())) continue;
+            if (first.level.empty() && is_database_info(text, begin)) return {"info", true};
             const auto* const word_end = std::find_if_not(rest.begin(), rest.end(), is_letter);
             const std::string_view word(rest.begin(), word_end);
             const KnownWord* const known = find_word(word);

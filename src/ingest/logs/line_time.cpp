@@ -202,7 +202,8 @@ bool read_year_first(Reader& in, Written& out) {
         !in.number(2, 2, out.at.month) || !in.take(separator) || !in.number(2, 2, out.at.day))
         return false;
     if (!in.take('T') && !in.take(' ') && !in.take('t') && !in.take('_')) return false;
-    in.take(' ');  // apt writes two
+    in.take(' ');                                     // apt writes two
+    if (in.take('-') && !in.take(' ')) return false;  // Gin writes `2026/12/23 - 22:13:01`
     return in.any_clock(out);
 }
 
