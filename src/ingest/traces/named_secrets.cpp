@@ -56,6 +56,8 @@ constexpr FormText FORMS[] = {
     {R"re((; ?name="(?:[^"]*WORDS\]?|token)"\r?\n(?:[^\r\n]+\r?\n)*\r?\n)[^\r\n]+)re", "$1[token]"},  // multipart
     {R"re(([?&;](?:(?:x-amz-|x-goog-)?signature|sig)=)[^\s"'&<\\]+)re", "$1[token]"},
     {R"re((hooks\.slack\.com/services/\w+/\w+/|discord(?:app)?\.com/api/webhooks/[0-9]+/)[\w-]+)re", "$1[token]"},
+    {R"re((api\.telegram\.org/(?:file/)?bot[0-9]+:)[\w-]+)re", "$1[token]"},
+    {R"re((NAME\\?";s:[0-9]+:\\?").+?(\\?";(?:[sibdaO]:|\}|$)))re", "$1[token]$2"},  // PHP's serialize()
     {R"re((;jsessionid=)[^\s"'&<\\?;#]+)re", "$1[token]"},
     {R"re((\bcurl[ "](?:[^\n|;&]*?[ "])??(?-i:-u|--user)[ =",']+[^\s:"']*:)[^\s"'\\]+)re", "$1[token]"},
     {R"re((\bmysql(?:dump|admin)?(?: [^\n|;&"]*?)?? (?-i:-p))(?:'[^']*'|[^\s"'\\]+))re", "$1[token]"},
@@ -88,7 +90,7 @@ constexpr std::string_view UNMASKED = R"re((?:;|[? ]*(?:[^?;\s\["'\\]|\\[^n"]|\[
 constexpr std::string_view REDIS_CREDENTIALS = R"re(((?:^ *|\n|; ?)REDIS)(?:\\?["']|UNMASKED)[^\r\n]*)re";
 constexpr std::string_view HINT =
     R"(WORDS|\btoken["'\\=>:\x1b]|[<:]token\s|\bpwd|[?&;-]sig(?:nature)?=|://[^/\s@]*@|@(?:tcp|unix)\(|identified )"
-    R"(|hooks[./]|;jsessionid=|\bcurl[ "]|\bmysql\w* |STATEMENT.*(?:auth2?|requirepass|setuser) )";
+    R"(|hooks[./]|telegram\.org/|;jsessionid=|\bcurl[ "]|\bmysql\w* |STATEMENT.*(?:auth2?|requirepass|setuser) )";
 
 /// Anchored at the end, so RE2 reads the text backwards. The groups hold what precedes the secret.
 constexpr std::string_view TRUNCATED =
