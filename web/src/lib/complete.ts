@@ -6,8 +6,8 @@ export interface Completion {
   from: number;
   /** Keywords and functions. */
   words: readonly string[];
-  /** Names from the data are offered as well: stream labels only, or all fields. */
-  names?: 'labels' | 'fields';
+  /** Names from the data are offered as well: stream labels only, all fields, or the attributes of a TraceQL scope. */
+  names?: 'labels' | 'fields' | 'span' | 'resource' | 'event' | 'link';
   /** The cursor is inside the quoted value of this name. */
   valuesOf?: string;
 }
@@ -30,6 +30,7 @@ const list = (text: string): string[] => text.split(',').map((w) => w.trimStart(
   TRACEQL_INTRINSICS = list(
     'name,status,statusMessage,kind,duration,traceDuration,rootName,rootServiceName,resource.service.name',
   ),
+  TRACEQL_SCOPES = ['span', 'resource', 'event', 'link'] as const,
   TRACEQL_STAGES = list(
     'rate(),count_over_time(),quantile_over_time(,histogram_over_time(,avg_over_time(,min_over_time(,max_over_time(,sum_over_time(,count(),avg(,min(,max(,sum(,by(,select(',
   ),
@@ -72,7 +73,11 @@ export function completeTraceql(before: string): Completion | null {
   if (name)
     return Object.hasOwn(TRACEQL_ENUMS, name) ? { from, words: TRACEQL_ENUMS[name]! } : null;
   if (inBraces(head) ? /(\{|&&|\|\||\()\s*$/.test(head) : /\w\s*\(([^()]*,)?\s*$/.test(head))
-    return { from, words: TRACEQL_INTRINSICS, names: 'fields' };
+    return {
+      from,
+      words: TRACEQL_INTRINSICS,
+      names: TRACEQL_SCOPES.find((s) => before.startsWith(s + '.', from)) ?? 'fields',
+    };
   return !inBraces(head) &&
     /(\||\))\s*$/.test(head) &&
     (from < before.length || /\|\s*$/.test(head))

@@ -7,9 +7,13 @@ import { range } from './time.ts';
 export const TRACEQL: Completer = {
   language: 'traceql',
   at: completeTraceql,
-  load: async ({ valuesOf: name }, signal) => {
-    const r = range.peek();
-    if (!name) return (await attributesSeen(r, signal)).map((a) => fieldOf('.' + a.name));
+  load: async ({ valuesOf: name, names }, signal) => {
+    const r = range.peek(),
+      scope = names === 'fields' ? undefined : names;
+    if (!name)
+      return (await attributesSeen(r, signal, scope)).map((a) =>
+        fieldOf(`${scope ?? ''}.${a.name}`),
+      );
     if (/service\.name$|^rootServiceName$/.test(name))
       return (await servicesSeen(r, signal)).map((s) => s.name);
     const attribute = /^(?:span|resource)?\.(.+)/.exec(name)?.[1];
