@@ -6,8 +6,8 @@ export interface Completion {
   from: number;
   /** Keywords and functions. */
   words: readonly string[];
-  /** Names from the data are offered as well: stream labels only, all fields, or the attributes of a TraceQL scope. */
-  names?: 'labels' | 'fields' | 'span' | 'resource' | 'event' | 'link';
+  /** Names from the data are offered as well: `labels` or `fields` in LogQL, an attribute scope or `any` in TraceQL. */
+  names?: string;
   /** The cursor is inside the quoted value of this name. */
   valuesOf?: string;
 }
@@ -30,7 +30,6 @@ const list = (text: string): string[] => text.split(',').map((w) => w.trimStart(
   TRACEQL_INTRINSICS = list(
     'name,status,statusMessage,kind,duration,traceDuration,rootName,rootServiceName,resource.service.name',
   ),
-  TRACEQL_SCOPES = ['span', 'resource', 'event', 'link'] as const,
   TRACEQL_STAGES = list(
     'rate(),count_over_time(),quantile_over_time(,histogram_over_time(,avg_over_time(,min_over_time(,max_over_time(,sum_over_time(,count(),avg(,min(,max(,sum(,by(,select(',
   ),
@@ -76,7 +75,7 @@ export function completeTraceql(before: string): Completion | null {
     return {
       from,
       words: TRACEQL_INTRINSICS,
-      names: TRACEQL_SCOPES.find((s) => before.startsWith(s + '.', from)) ?? 'fields',
+      names: /^(span|resource|event|link)\./.exec(before.slice(from))?.[1] ?? 'any',
     };
   return !inBraces(head) &&
     /(\||\))\s*$/.test(head) &&

@@ -8,11 +8,10 @@ export const TRACEQL: Completer = {
   language: 'traceql',
   at: completeTraceql,
   load: async ({ valuesOf: name, names }, signal) => {
-    const r = range.peek(),
-      scope = names === 'fields' ? undefined : names;
+    const r = range.peek();
     if (!name)
-      return (await attributesSeen(r, signal, scope)).map((a) =>
-        fieldOf(`${scope ?? ''}.${a.name}`),
+      return (await attributesSeen(r, signal, names)).map((a) =>
+        fieldOf(`${names === 'any' ? '' : names}.${a.name}`),
       );
     if (/service\.name$|^rootServiceName$/.test(name))
       return (await servicesSeen(r, signal)).map((s) => s.name);

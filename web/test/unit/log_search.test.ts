@@ -156,12 +156,12 @@ test('completion knows where the cursor is', () => {
     assert.equal(completeLogql(q), null, q);
   assert.deepEqual(completeTraceql('{ status = e')!.words, ['error', 'ok', 'unset']);
   assert.equal(completeTraceql('{ .http.route = "/')!.valuesOf, '.http.route');
-  assert.equal(completeTraceql('{ name = "a" && dur')!.names, 'fields');
+  assert.equal(completeTraceql('{ name = "a" && dur')!.names, 'any');
   assert.equal(completeTraceql('{ span.http.ro')!.names, 'span');
   assert.equal(completeTraceql('{} | rate() by(resource.')!.names, 'resource');
-  assert.equal(completeTraceql('{ .span.ty')!.names, 'fields');
+  assert.equal(completeTraceql('{ .span.ty')!.names, 'any');
   assert.ok(completeTraceql('{} | ')!.words.includes('rate()'));
-  assert.equal(completeTraceql('{} | rate() by(')!.names, 'fields');
+  assert.equal(completeTraceql('{} | rate() by(')!.names, 'any');
   assert.equal(completeTraceql('{} | rate()'), null);
 });
 
