@@ -72,16 +72,24 @@ ProxyWatch::ProxyWatch(std::vector<std::string> programs, Clock& clock, std::str
       proc_(std::move(proc)) {}
 
 std::vector<ProxyWatch::Proxy> ProxyWatch::running() const {
+    return scan({}).proxies;
+}
+
+ProxyWatch::Known ProxyWatch::scan(const std::vector<int64_t>& skipped) const {
+    Known list;
     std::vector<Proxy> out;
     const Directory processes(::opendir(proc_.c_str()));
-    if (!processes || programs_.empty()) return out;
+    if (!processes || programs_.empty()) return list;
     while (const dirent* entry = ::readdir(processes.get())) {
         const auto pid = parse_int(entry->d_name);
-        if (!pid) continue;
+        if (!pid || std::ranges::binary_search(skipped, *pid)) continue;
         const std::string directory = proc_ + "/" + entry->d_name;
         std::string name = read_start(directory + "/comm", COMM_BYTES_MAX + 1);
         if (name.ends_with('\n')) name.pop_back();
-        if (std::find(programs_.begin(), programs_.end(), name) == programs_.end()) continue;
+        if (std::find(programs_.begin(), programs_.end(), name) == programs_.end()) {
+            list.others.push_back(*pid);
+            continue;
+        }
         const std::string status = read_start(directory + "/status", 4096);
         const auto user =
             last_number(status, "Uid");  // real, effective, saved, of the file system: sockets belong to it
@@ -91,12 +99,12 @@ std::vector<ProxyWatch::Proxy> ProxyWatch::running() const {
                        .cgroup = cgroup_of(read_start(directory + "/cgroup", 16 * 1024)),
                        .parent = static_cast<int64_t>(last_number(status, "PPid").value_or(0))});
     }
-    std::vector<Proxy> working;
-    std::copy_if(out.begin(), out.end(), std::back_inserter(working), [&](const Proxy& one) {
+    std::ranges::sort(list.others);
+    std::copy_if(out.begin(), out.end(), std::back_inserter(list.proxies), [&](const Proxy& one) {
         return std::none_of(out.begin(), out.end(),
                             [&](const Proxy& other) { return other.parent == one.pid && other.user != one.user; });
     });
-    return working;
+    return list;
 }
 
 bool ProxyWatch::owns(const Proxy& proxy, const net::SocketOwner& socket) const {
@@ -124,7 +132,9 @@ std::shared_ptr<const ProxyWatch::Known> ProxyWatch::known(int64_t since_ns) {
     credited_ns_ = now_ns;
     if (known_ && credit_ns_ <= 0) return known_;
     const int64_t start_ns = thread_cpu_ns();
-    known_ = std::make_shared<const Known>(Known{.made_ns = now_ns, .proxies = running()});
+    Known list = scan({});
+    list.made_ns = now_ns;
+    known_ = std::make_shared<const Known>(std::move(list));
     credit_ns_ -= thread_cpu_ns() - start_ns;
     return known_;
 }
@@ -136,12 +146,14 @@ bool ProxyWatch::is_proxy(LocalPeer& peer) {
     int64_t seen_ns = peer.seen_ns.load(std::memory_order_relaxed);
     if (seen_ns == 0) peer.seen_ns.store(seen_ns = clock_.monotonic_ns(), std::memory_order_relaxed);
     const std::shared_ptr<const Known> list = known(seen_ns);
-    const auto socket = list->proxies.empty() ? Result<net::SocketOwner>(net::SocketOwner())
-                                              : net::find_socket_owner(peer.theirs, peer.ours);
+    const bool is_current = list->made_ns >= seen_ns;
+    // An older list lacks the process that a proxy has forked for this connection.
+    const std::vector<Proxy> proxies = is_current ? list->proxies : scan(list->others).proxies;
+    const auto socket =
+        proxies.empty() ? Result<net::SocketOwner>(net::SocketOwner()) : net::find_socket_owner(peer.theirs, peer.ours);
     bool found = true;  // a proxy whose client left closes at once: what is gone cannot prove that it was none
     if (socket.ok()) {
-        found = std::any_of(list->proxies.begin(), list->proxies.end(),
-                            [&](const Proxy& proxy) { return owns(proxy, *socket); });
+        found = std::ranges::any_of(proxies, [&](const Proxy& proxy) { return owns(proxy, *socket); });
     } else if (socket.error().code != Code::not_found) {
         uint64_t more = 0;
         if (silent_kernel_log.allow(&more))
@@ -151,7 +163,7 @@ bool ProxyWatch::is_proxy(LocalPeer& peer) {
     // Whoever began after the list was made may hold the other end of this connection, whoever begins later does not.
     if (found)
         peer.is_proxy.store(true, std::memory_order_relaxed);
-    else if (list->made_ns >= seen_ns)
+    else if (is_current)
         peer.cleared.store(true, std::memory_order_relaxed);
     return found;
 }

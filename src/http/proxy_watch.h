@@ -45,7 +45,10 @@ class ProxyWatch {
     struct Known {
         int64_t made_ns = 0;
         std::vector<Proxy> proxies;
+        std::vector<int64_t> others;  // sorted PIDs of all other processes
     };
+    /// Inspects all processes except those in `skipped`, which is sorted.
+    [[nodiscard]] Known scan(const std::vector<int64_t>& skipped) const;
     /// A list made at `since_ns` or later; an older one when lists have taken too much time.
     [[nodiscard]] std::shared_ptr<const Known> known(int64_t since_ns);
 

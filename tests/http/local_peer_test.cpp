@@ -130,3 +130,23 @@ TEST_CASE("root's programs are not taken for a proxy whose master runs as root")
     proc.add(9, "nginx", 0, 1);  // another one, which has no workers
     CHECK(watch.running().size() == 2);
 }
+
+TEST_CASE("a proxy that starts while full scans are rate limited is detected") {
+    ManualClock clock(1);
+    const FakeProc proc("bash", 0);
+    for (int pid = 100; pid < 200; ++pid)
+        proc.add(pid, "bash", 0, 1);
+    http::ProxyWatch watch({"socat"}, clock, proc.dir.path());
+    const auto is_proxy = [&] {
+        clock.advance_ms(1);
+        http::LocalPeer closed({"127.0.0.1", 1}, {"127.0.0.1", 2});  // counts as a proxy's if any is running
+        return watch.is_proxy(closed);
+    };
+    REQUIRE_FALSE(is_proxy());
+    for (int pid = 200; pid < 210; ++pid) {  // a scan costs more than the 50 microseconds that each call earns
+        proc.add(pid, "socat", 0, 1);
+        CHECK(is_proxy());
+        REQUIRE(::unlink(proc.dir.file(fmt::format("{}/comm", pid)).c_str()) == 0);
+        CHECK_FALSE(is_proxy());
+    }
+}
