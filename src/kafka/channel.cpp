@@ -12,14 +12,14 @@ namespace {
 
 constexpr char TLS_HANDSHAKE = 0x16;  // a request begins with its length, and none is so large
 constexpr size_t RECEIVE_BYTES = 64UL << 10;
-constexpr size_t KEPT_BYTES = 1UL << 20;
+constexpr size_t ENCRYPT_BYTES = 256UL << 10;
 
 }  // namespace
 
-bool Channel::has_input() const {
+bool Channel::has_input(int wait_ms) const {
     if (taken_ < plain_.size()) return true;
     pollfd one{socket_, POLLIN, 0};
-    return ::poll(&one, 1, 0) > 0;
+    return ::poll(&one, 1, wait_ms) > 0;
 }
 
 bool Channel::wait(int64_t idle_ms) const {
@@ -54,7 +54,6 @@ bool Channel::decode_more(int64_t idle_ms) {
     received_.resize(RECEIVE_BYTES);
     const size_t got = receive(received_.data(), received_.size(), idle_ms);
     if (got == 0) return false;
-    if (plain_.capacity() > KEPT_BYTES) plain_ = {};
     plain_.clear();
     taken_ = 0;
     to_send_.clear();
@@ -97,11 +96,11 @@ bool Channel::write_plain(std::string_view bytes) const {
 
 bool Channel::write(std::string_view bytes) {
     if (codec_ == nullptr) return write_plain(bytes);
-    to_send_.clear();
-    if (!codec_->encode(bytes, to_send_)) return false;
-    const bool sent = write_plain(to_send_);
-    if (to_send_.capacity() > KEPT_BYTES) to_send_ = {};
-    return sent;
+    for (size_t at = 0; at < bytes.size(); at += ENCRYPT_BYTES) {
+        to_send_.clear();
+        if (!codec_->encode(bytes.substr(at, ENCRYPT_BYTES), to_send_) || !write_plain(to_send_)) return false;
+    }
+    return true;
 }
 
 }  // namespace belfry::kafka

@@ -19,8 +19,8 @@ class Channel {
     Channel(int socket, const Encrypt& encrypt, std::stop_token stop)
         : socket_(socket), encrypt_(encrypt), stop_(std::move(stop)) {}
 
-    /// Would `read` give something at once?
-    [[nodiscard]] bool has_input() const;
+    /// Would `read` give something within `wait_ms`?
+    [[nodiscard]] bool has_input(int wait_ms = 0) const;
     /// Exactly so many bytes. False: the client is gone, says nothing for `idle_ms`, or the server stops.
     [[nodiscard]] bool read(char* to, size_t size, int64_t idle_ms);
     [[nodiscard]] bool write(std::string_view bytes);

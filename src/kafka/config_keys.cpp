@@ -118,7 +118,8 @@ Keys<KafkaConfig> kafka_keys() {
         bytes_key("kafka.request_bytes_max", {MIB, GIB}, &KafkaConfig::request_bytes_max,
                   "Maximum request size; a connection that sends a larger request is closed."),
         bytes_key("kafka.waiting_bytes_max", {MIB, 64 * GIB}, &KafkaConfig::waiting_bytes_max,
-                  "Memory limit for in-flight requests across all connections; at the limit, connections wait."),
+                  "Memory limit for in-flight requests across all connections; at the limit, connections wait. "
+                  "Fetch responses have a separate budget of this size, and get smaller as it runs out."),
         count_key("kafka.connections_max", "connections", {1, 100'000}, &KafkaConfig::connections_max,
                   "Maximum open connections; further connections are closed."),
         duration_key("kafka.idle", {SECOND, 365 * DAY}, &KafkaConfig::idle_ms,

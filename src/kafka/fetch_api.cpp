@@ -12,7 +12,7 @@ constexpr int64_t MAX_TIMESTAMP = -3;
 constexpr int16_t MAX_TIMESTAMP_VERSION = 7;
 constexpr int64_t NO_TIMESTAMP = -1;
 constexpr int64_t WAIT_MS_MAX = 60'000;
-constexpr uint64_t ANSWER_BYTES_MAX = 16ULL << 20;  // whatever a client asks for: each connection may have one
+constexpr uint64_t ANSWER_BYTES_MAX = 16ULL << 20;  // whatever a client asks for
 
 /// Kafka Streams deletes the records that it has processed from its repartition topics, which have no retention limit.
 /// A client that may produce and consume may do that; deleting other records needs edit permission.
@@ -95,6 +95,14 @@ bool read_all(std::vector<Wanted>& wanted, uint64_t bytes_min, uint64_t bytes_ma
     return fails || bytes >= bytes_min;
 }
 
+uint64_t record_bytes(const std::vector<Wanted>& wanted) {
+    uint64_t bytes = 0;
+    for (const Wanted& w : wanted)
+        for (const queue::RecordPtr& record : w.records)
+            bytes += record->payload.size();
+    return bytes;
+}
+
 void put_records(const Wanted& w, ResponseWriter& out) {
     size_t size = 0;
     for (const queue::RecordPtr& record : w.records)
@@ -163,7 +171,12 @@ void answer_fetch(Service& service, Call& call) {
     const uint64_t most = std::min<uint64_t>(static_cast<uint64_t>(std::max(bytes_max, 1)), ANSWER_BYTES_MAX);
     const int64_t until_ms = service.broker.clock().monotonic_ms() + wait_ms;
     const auto read = [&] {
-        return read_all(wanted, static_cast<uint64_t>(std::max(bytes_min, 0)), most, only_committed);
+        const uint64_t allowed = call.records_memory.reserve(service.fetch_memory, most);
+        const auto least = static_cast<uint64_t>(std::max(bytes_min, 0));
+        const bool is_done =
+            read_all(wanted, allowed < most ? std::min(least, allowed / 2) : least, allowed, only_committed);
+        call.records_memory.resize(record_bytes(wanted));
+        return is_done;
     };
     if (!read() && wait_ms > 0) {
         queue::Watch watch;
@@ -178,10 +191,7 @@ void answer_fetch(Service& service, Call& call) {
     }
 
     ResponseWriter& out = call.out;
-    uint64_t bytes = 0;
-    for (const Wanted& w : wanted)
-        for (const queue::RecordPtr& record : w.records)
-            bytes += record->payload.size();
+    const uint64_t bytes = record_bytes(wanted);
     constexpr size_t PARTITION_BYTES = 64;  // its fields around the records
     size_t field_bytes = 0;
     for (const Wanted& w : wanted)

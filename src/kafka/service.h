@@ -5,6 +5,7 @@
 #include "http/local_peer.h"
 #include "kafka/broker.h"
 #include "kafka/channel.h"
+#include "kafka/fetch_memory.h"
 #include "kafka/groups.h"
 #include "kafka/partition_quota.h"
 #include "kafka/quotas.h"
@@ -86,6 +87,7 @@ struct Service {
     Quotas* quotas = nullptr;            // null: nobody is held back
     PartitionQuota partition_quota{broker};
     std::function<Result<DiskSpace>()> disk_space = nullptr;  // of the topics' directory; null: unknown
+    FetchMemory fetch_memory{broker.config().waiting_bytes_max};
 };
 
 struct Call {
@@ -95,6 +97,7 @@ struct Call {
     RequestReader in;
     ResponseWriter out;
     int64_t throttle_ms = 0;  // how long the client has to wait, for it has had more than its share
+    FetchMemory::Hold records_memory = {};
 
     /// So many bytes of records go this way.
     [[nodiscard]] int64_t throttle(const Service& service, Quotas::Way way, uint64_t bytes);

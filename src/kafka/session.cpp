@@ -11,7 +11,13 @@ constexpr size_t CLIENT_ID_LOGGED_BYTES = 100;
 constexpr size_t PENDING_MAX = 32;
 constexpr size_t KEPT_BYTES = 1UL << 20;  // of the memory for requests and answers, between them
 constexpr int64_t SILENT_MS = 30'000;     // in the middle of a request, for which there is memory
+constexpr int KEPT_MS = 100;              // how long an idle connection keeps larger buffers
 constexpr auto AFTER_WRONG_PASSWORD = std::chrono::seconds(1);
+
+/// Frees a large buffer that is mostly unused. Assigning an empty string would keep the capacity.
+void trim(std::string& buffer) {
+    if (buffer.capacity() > std::max(KEPT_BYTES, 4 * buffer.size())) buffer.shrink_to_fit();
+}
 
 /// The length comes first, and is known last.
 void begin_response(std::string& out, int32_t correlation, bool flexible) {
@@ -70,6 +76,7 @@ bool Session::is_revoked() {
 bool Session::send(std::string& response) {
     set_le(response.data(), __builtin_bswap32(static_cast<uint32_t>(response.size() - 4)));
     requests.add();
+    trim(response);
     return channel_.write(response);
 }
 
@@ -92,8 +99,8 @@ std::optional<uint32_t> Session::read_size() {
 }
 
 bool Session::read_request(uint32_t size) {
-    if (request_.capacity() > KEPT_BYTES && size < KEPT_BYTES) request_ = {};
     request_.resize(size);
+    trim(request_);
     return channel_.read(request_.data(), size, std::min(SILENT_MS, service_.broker.config().idle_ms));
 }
 
@@ -123,7 +130,6 @@ bool Session::answer_now(const Api& api, Call& call, int32_t correlation) {
     if (api.key == SASL_AUTHENTICATE) publish_rights();
     if (is_revoked()) return false;  // a fetch may have waited since before the revocation
     const bool sent = send(response_);
-    if (response_.capacity() > KEPT_BYTES) response_ = {};
     pause(call.throttle_ms);
     if (client_.reason.empty()) return sent;
     std::this_thread::sleep_for(AFTER_WRONG_PASSWORD);
@@ -201,6 +207,10 @@ void Session::run() {
         if (!pending_.empty() && (pending_.size() >= PENDING_MAX || !channel_.has_input())) {
             if (!answer_first()) return;
             continue;
+        }
+        if (std::max(request_.capacity(), response_.capacity()) > KEPT_BYTES && !channel_.has_input(KEPT_MS)) {
+            std::string().swap(request_);
+            std::string().swap(response_);
         }
         const std::optional<uint32_t> size = read_size();
         if (!size) return;

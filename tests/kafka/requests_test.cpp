@@ -687,3 +687,25 @@ TEST_CASE("the record of a group's activity is not returned as its offset in an 
     CHECK(r.b.broker->save_offsets({"default", "g"}, {{{0, 0}, {.offset = 0, .metadata = "consumer"}}}).ok());
     CHECK(r.position(7) == Requests::Position{.offset = -1});
 }
+
+TEST_CASE("fetch responses shrink while other responses hold the memory, and do not wait for their minimum size") {
+    Requests r;
+    r.b.fill("a", 1 << 20);
+    const auto fetched_bytes = [&] {
+        const std::string response = r.ask(FETCH, 4, [](ResponseWriter& to) {
+            to.i32(-1).i32(5'000).i32(1 << 20).i32(INT32_MAX).i8(0).begin_list(1).text("a");
+            to.begin_list(1).i32(0).i64(0).i32(INT32_MAX);
+        });
+        return response.size();
+    };
+    {
+        std::vector<FetchMemory::Hold> stalled(1'000);
+        uint64_t reserved = 0;
+        for (FetchMemory::Hold& hold : stalled)
+            reserved += hold.reserve(r.service.fetch_memory, 16 << 20);
+        CHECK(reserved <= r.b.config.waiting_bytes_max / 2 + stalled.size() * FetchMemory::RESPONSE_BYTES_MIN);
+        CHECK(fetched_bytes() > 32 << 10);
+        CHECK(fetched_bytes() <= FetchMemory::RESPONSE_BYTES_MIN);
+    }
+    CHECK(fetched_bytes() > 1 << 20);
+}

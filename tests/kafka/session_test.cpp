@@ -1,6 +1,7 @@
 // One connection, with a client that sends what real ones do not.
 #include "kafka/session.h"
 
+#include "support/heap_bytes.h"
 #include "support/http_fixture.h"
 #include "support/kafka_broker.h"
 
@@ -104,4 +105,26 @@ TEST_CASE("who has not signed in sends small requests only") {
     put_be32(length, MEMORY_BYTES);
     (void)c.send(length);
     CHECK(c.ends());
+}
+
+TEST_CASE("an idle connection frees the buffer of a large response") {
+    constexpr int16_t FETCH_KEY = 1;
+    constexpr size_t BYTES = 8 << 20;
+    Connection c;
+    c.b.fill("a", BYTES);
+    std::string body;
+    ResponseWriter to(body, false);
+    to.i16(FETCH_KEY).i16(4).i32(1).text("test").i32(-1).i32(0).i32(1).i32(INT32_MAX).i8(0);
+    to.begin_list(1).text("a").begin_list(1).i32(0).i64(0).i32(INT32_MAX);
+    std::string request;
+    put_be32(request, static_cast<uint32_t>(body.size()));
+    std::string response(BYTES, '\0');
+    const uint64_t before = tests::heap_bytes();
+    (void)c.send(request + body);
+    REQUIRE(::recv(c.client, response.data(), 4, MSG_WAITALL) == 4);
+    const size_t size = get_be32(response.data());
+    REQUIRE(size > BYTES);
+    REQUIRE(::recv(c.client, response.data(), size - BYTES, MSG_WAITALL) > 0);
+    REQUIRE(::recv(c.client, response.data(), BYTES, MSG_WAITALL) > 0);
+    CHECK(tests::eventually([&] { return tests::heap_bytes() < before + BYTES / 2; }));
 }
