@@ -48,7 +48,9 @@ class HandshakeError {
   public:
     /// For librdkafka's error callback, which runs on the thread that polls the client.
     void note(int code, const char* reason) {
-        if (code == RD_KAFKA_RESP_ERR__AUTHENTICATION || code == RD_KAFKA_RESP_ERR__SSL) reason_ = reason;
+        // With TLS 1.3, a broker rejects a client certificate after the handshake, so that arrives as a transport error.
+        const bool is_alert = std::string_view(reason).find("SSL alert number") != std::string_view::npos;
+        if (code == RD_KAFKA_RESP_ERR__AUTHENTICATION || code == RD_KAFKA_RESP_ERR__SSL || is_alert) reason_ = reason;
     }
     void clear() { reason_.clear(); }
     /// The handshake error if there is one, and otherwise `error`.

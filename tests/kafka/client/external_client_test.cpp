@@ -21,3 +21,13 @@ TEST_CASE("settings of an external broker come from a file, and a wrong one is n
     CHECK(open("no.such.thing=1\n").error().message.find("client.properties:1: no.such.thing") != std::string::npos);
     CHECK(open("\nword\n").error().message.find(":2: expected name=value") != std::string::npos);
 }
+
+TEST_CASE("a rejected client certificate explains a timeout, and a refused connection does not") {
+    const Error timeout = make_error(Code::try_again, "timed out");
+    kafka::HandshakeError error;
+    error.note(RD_KAFKA_RESP_ERR__TRANSPORT, "Connect to ipv4#127.0.0.1:1 failed: Connection refused");
+    CHECK(error.explain(timeout) == "timed out");
+    const char* const alert = "Receive failed: SSL routines::sslv3 alert bad certificate: SSL alert number 42";
+    error.note(RD_KAFKA_RESP_ERR__TRANSPORT, alert);
+    CHECK(error.explain(timeout) == alert);
+}
