@@ -14,6 +14,7 @@ namespace {
 
 constexpr size_t WRITE_BYTES = 1 << 20;
 constexpr size_t INDEX_DIGITS = 20;
+constexpr uint64_t OVERHEAD_BYTES = 8 << 10;  // the headers of an archive and of the manifest
 
 struct ArchiveName {
     uint64_t from_index = 0;
@@ -39,6 +40,22 @@ FileUse use_of(const Segment& segment, std::span<const uint64_t> live_from) {
         out.live_bytes += run.stored_bytes_from(offset_of(live_from, id));
     }
     return out;
+}
+
+/// Drops segments from the end of `inputs` until their live blocks fit on the disk. A copy that cannot be completed would
+/// only take the last free bytes from the other writers.
+Status fit_to_disk(SegmentList& inputs, std::span<const FileUse> uses, bool of_segments, uint64_t free_bytes) {
+    uint64_t live_bytes = 0;
+    for (size_t i = 0; i < inputs.size(); ++i) {
+        live_bytes += uses[i].live_bytes;
+        if (live_bytes == 0 || live_bytes + OVERHEAD_BYTES <= free_bytes) continue;
+        if (i == 0 || !of_segments)
+            return make_error(Code::unavailable,
+                              "moving the live records needs {} bytes of free disk space, but {} are free",
+                              live_bytes + OVERHEAD_BYTES, free_bytes);
+        inputs.resize(i);
+    }
+    return {};
 }
 
 Status remove_archive(FileSystem& files, const Segment& archive) {
@@ -192,6 +209,9 @@ Result<Reclaimed> SegmentLog::reclaim(const Reclaim& plan) {
     SegmentList inputs(chosen.begin(), chosen.end());
     if (inputs.back() == open) inputs.pop_back();
     if (inputs.empty()) return Reclaimed::needs_part;
+    if (const Result<DiskSpace> disk = space(); disk.ok())
+        TRY(fit_to_disk(inputs, uses_of(inputs), step.of_segments, disk->free_bytes)
+                .context("reclaim space in {}", m.config.directory));
     TRY(m.archive(inputs, plan).context("reclaim space in {}", m.config.directory));
     return Reclaimed::some;
 }
