@@ -57,6 +57,8 @@ struct Row : Counts {
     bool written = false;       // since it was made
     Example slowest;            // since the last one that was written
     int64_t example_at_ms = 0;  // when that was
+    /// On a follower, the time of the leading zeros. The leader may fail before it has written them.
+    int64_t unconfirmed_zero_ms = 0;
 };
 
 /// The rows of one family. A service never takes more rows than its tenant has left, and a tenant never more than all tenants

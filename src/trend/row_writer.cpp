@@ -12,6 +12,7 @@ constexpr size_t WIRES_BYTES = 512 << 10;    // of one record: some 5,000 series
 constexpr int64_t EXAMPLE_STEP_MS = 60'000;  // the store keeps a hundred of a series, a hundred thousand in all
 constexpr size_t SAMPLES_MAX = 30'000;       // a record is sent once it has so many
 constexpr size_t LATE_SLOTS_AT_ONCE = 200;   // of one row: up to 130 samples each
+constexpr int64_t ZERO_REPEAT_MS = 600'000;  // a new leader repeats the leading zeros of rows up to this age
 
 LogLimiter write_log;
 
@@ -34,10 +35,17 @@ bool RowWriter::is_full(const Family& family, const std::string& key) const {
     return wires_.size() + bytes > WIRES_BYTES || batch_.samples.size() >= SAMPLES_MAX;
 }
 
+int64_t RowWriter::zero_time_ms(const Row& row, int64_t time_ms) const {
+    if (!row.written) return time_ms - interval_ms_;
+    const int64_t age_ms = time_ms - row.unconfirmed_zero_ms;
+    return age_ms > 0 && age_ms <= ZERO_REPEAT_MS ? row.unconfirmed_zero_ms : 0;
+}
+
 void RowWriter::add(const Family& family, const std::string& key, Row& row, int64_t time_ms) {
     const std::span<const Column> columns = columns_of(family);
     const bool with_example = row.slowest.duration_ns >= 0 && std::abs(time_ms - row.example_at_ms) >= EXAMPLE_STEP_MS;
     const size_t example_bucket = with_example ? bucket_of(row.slowest.duration_ns) : BUCKET_COUNT;
+    const int64_t zero_ms = zero_time_ms(row, time_ms);
     for (size_t i = 0; i < columns.size(); ++i) {
         if (columns[i].reads == Column::Reads::sketch && !row.sketch.empty()) {
             add_series(family.number, i, key);
@@ -45,7 +53,7 @@ void RowWriter::add(const Family& family, const std::string& key, Row& row, int6
         }
         if (!has_value(columns[i], row.cells)) continue;
         add_series(family.number, i, key);
-        if (!row.written && columns[i].reads != Column::Reads::extreme) batch_.add_sample(time_ms - interval_ms_, 0);
+        if ((!row.written || zero_ms != 0) && columns[i].reads != Column::Reads::extreme) batch_.add_sample(zero_ms, 0);
         batch_.add_sample(time_ms, value_of(columns[i], row.cells));
         if (columns[i].cell == family.example_cell && columns[i].reads == Column::Reads::bucket &&
             columns[i].bucket == example_bucket)
@@ -57,7 +65,7 @@ void RowWriter::add(const Family& family, const std::string& key, Row& row, int6
     batch_rows_.emplace_back(&row, with_example);
 }
 
-bool RowWriter::send(std::string_view tenant) {
+RowWriter::Sent RowWriter::send(std::string_view tenant) {
     batch_.decoder = &trend_label_decoder();
     batch_.tenant = tenant;
     const Result<ingest::WriteOutcome> outcome = sink_(batch_);
@@ -65,21 +73,23 @@ bool RowWriter::send(std::string_view tenant) {
     wires_.clear();
     if (outcome.ok()) {
         trend_samples_refused.add(outcome->rejected_samples);
-        return true;
+        return outcome->accepted_samples + outcome->rejected_samples > 0 ? Sent::stored : Sent::discarded;
     }
     trend_writes_failed.add();
     uint64_t more = 0;
     if (write_log.allow(&more))
         log_warn("trend", "could not write span metrics; the next samples will include their counts",
                  {{"error", outcome.error().message}, {"more", more}});
-    return false;
+    return Sent::failed;
 }
 
 bool RowWriter::flush(std::string_view tenant, const Family& family, int64_t time_ms) {
     if (batch_rows_.empty() && batch_.metadata.empty()) return true;
-    const bool done = send(tenant);
+    const Sent sent = send(tenant);
+    const bool done = sent != Sent::failed;
     if (!done) batch_rows_.clear();
     for (const auto& [row, with_example] : batch_rows_) {
+        row->unconfirmed_zero_ms = sent == Sent::discarded ? zero_time_ms(*row, time_ms) : 0;
         row->written = true;
         row->sketch = {};
         if (family.spread_cell > 0) std::fill_n(row->cells.begin() + static_cast<ptrdiff_t>(family.spread_cell), 2, 0);
@@ -136,7 +146,7 @@ bool RowWriter::write_late(std::string_view tenant, RowTable& table, uint64_t se
     wires_.reserve(WIRES_BYTES);
     std::vector<LateRange> ranges;
     const auto send_ranges = [&] {
-        if (!ranges.empty() && !send(tenant)) return false;
+        if (!ranges.empty() && send(tenant) == Sent::failed) return false;
         for (const LateRange& range : ranges)
             table.remove_late(*range.row, range.first, range.last);
         ranges.clear();

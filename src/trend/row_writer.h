@@ -30,8 +30,12 @@ class RowWriter {
     void add_series(uint8_t family, size_t column, const std::string& key);
     void add_late(const Family& family, const std::string& key, const LateRange& range, uint64_t sequence);
     [[nodiscard]] bool is_full(const Family& family, const std::string& key) const;
+    /// A follower's sink discards the batch: it neither accepts nor rejects a sample.
+    enum class Sent : uint8_t { failed, discarded, stored };
     /// Empties the batch.
-    bool send(std::string_view tenant);
+    Sent send(std::string_view tenant);
+    /// The time of the zeros that precede the row's samples at `time_ms`; 0 if it needs none.
+    [[nodiscard]] int64_t zero_time_ms(const Row& row, int64_t time_ms) const;
     void add(const Family& family, const std::string& key, Row& row, int64_t time_ms);
     bool flush(std::string_view tenant, const Family& family, int64_t time_ms);
 

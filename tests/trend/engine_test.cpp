@@ -78,6 +78,30 @@ TEST_CASE("a new series begins with a zero, so that an increase sees its first s
     CHECK(f.book.series().at(CALLS) == wanted);
 }
 
+TEST_CASE("a new leader writes the leading zeros that the failed leader may not have written") {
+    for (const int64_t steps : {2, 5, 100}) {
+        CAPTURE(steps);
+        SampleBook book;
+        bool leads = false;
+        TrendEngine engine({}, [&](const ingest::WireBatch& batch) {
+            return leads ? book.taken.sink()(batch) : Result<ingest::WriteOutcome>(ingest::WriteOutcome());
+        });
+        for (int64_t step = 0; step <= steps + 1; ++step) {
+            leads = step >= steps;
+            SpanMaker spans;
+            spans.add({.id = static_cast<uint64_t>(step + 1), .start_ms = BASE_MS + step * STEP_MS + 1});
+            engine.apply("default", spans.take(), BASE_MS + step * STEP_MS + 1);
+        }
+        std::vector<std::pair<int64_t, double>> written, wanted;
+        for (const auto& row : book.taken.rows)
+            if (row.tenant + " " + row.series == CALLS) written.emplace_back(row.time_ms, row.value);
+        if (steps < 100) wanted.emplace_back(BASE_MS, 0);
+        for (const int64_t step : {steps, steps + 1})
+            wanted.emplace_back(BASE_MS + step * STEP_MS, static_cast<double>(step));
+        CHECK(written == wanted);
+    }
+}
+
 TEST_CASE("the slowest span of a minute is the exemplar of its bucket") {
     Fixture f;
     f.put(1'000, {.duration_ns = 3'000'000, .trace = 7});
