@@ -85,6 +85,17 @@ void add_origins(std::string_view stem, std::string_view extension, std::vector<
     }
 }
 
+/// java.util.logging also numbers the current file, with 0: it rotates `app.log.0` to `app.log.1`, and `app0.log` to `app1.log`.
+/// Returns the name with 0 for its last number, or "" if that number is no counter.
+std::string with_counter_zero(std::string_view name) {
+    constexpr size_t COUNTER_DIGITS_MAX = 3;
+    const size_t end = name.find_last_of(DIGITS) + 1;  // npos + 1 is 0
+    if (end == 0) return {};
+    const size_t start = name.find_last_not_of(DIGITS, end - 1) + 1;
+    if (name[start] == '0' || end - start > COUNTER_DIGITS_MAX) return {};
+    return std::string(name).replace(start, end - start, "0");
+}
+
 /// Rotation takes place where a symbolic link points, even while the link dangles. Kubernetes names its logs by links.
 std::string target_of(const std::string& path) {
     constexpr int LINKS_MAX = 8;
@@ -195,7 +206,11 @@ void DiskScan::add_rotated(const std::string& directory, const LogsByName& logs_
         // both exist while the file is being compressed
         const std::string_view plain = without_compression(name);
         if (plain != name && std::binary_search(names.begin(), names.end(), plain)) continue;
-        const std::vector<RotationOrigin> candidates = rotation_origins(name);
+        std::string location = directory + "/" + name;
+        std::vector<RotationOrigin> candidates = rotation_origins(name);
+        // a file that is tailed under its own name may be another worker's log, and is read in any case
+        if (std::string first = with_counter_zero(plain); !first.empty() && !logs_by_name.contains(name))
+            candidates.push_back({std::move(first), 'z'});
         std::vector<RotationOrigin> origins;
         for (const RotationOrigin& candidate : candidates)
             for (auto [log, end] = logs_by_name.equal_range(candidate.log); log != end; ++log)
@@ -208,7 +223,6 @@ void DiskScan::add_rotated(const std::string& directory, const LogsByName& logs_
                 return one.ambiguous_scheme == 0 && is_excluded(one.log);
             }))
             continue;
-        std::string location = directory + "/" + name;
         const Result<FileLook> look = look_at(location);
         if (!look.ok() || !look->is_regular) continue;
         if (unsupported_extension_bytes(name) > 0) {

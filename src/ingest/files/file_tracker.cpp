@@ -6,12 +6,15 @@
 #include "ingest/files/map.h"
 #include "ingest/files/stats.h"
 
+#include <filesystem>
+
 namespace belfry::ingest::files {
 namespace {
 
 constexpr std::string_view PREFIX = "file ";
 constexpr std::string_view WATERMARK = "files were followed until";
 constexpr std::string_view HISTORY = "unread history in ";  // followed by a file's ID
+constexpr std::string_view TARGET = "real path of ";        // likewise
 
 /// "file 2049:77"
 std::optional<FileId> parse_id(std::string_view source) {
@@ -34,6 +37,10 @@ void FileTracker::load() {
     for (const auto& [source, text] : parts_.positions.find(std::string(HISTORY).append(PREFIX))) {
         const std::optional<FileId> id = parse_id(std::string_view(source).substr(HISTORY.size()));
         if (id && tracked_.contains(*id)) tracked_.at(*id).has_history = true;
+    }
+    for (const auto& [source, text] : parts_.positions.find(std::string(TARGET).append(PREFIX))) {
+        const std::optional<FileId> id = parse_id(std::string_view(source).substr(TARGET.size()));
+        if (id && tracked_.contains(*id)) tracked_.at(*id).target = text;
     }
     for (const auto& [source, text] : parts_.positions.find(WATERMARK))
         watermark_ms_ = static_cast<int64_t>(parse_uint(text).value_or(0));
@@ -67,7 +74,15 @@ void FileTracker::set_history(const FileId& id, bool has_history) {
     record(std::string(HISTORY) + id.to_string(), has_history ? "1" : "");
 }
 
+void FileTracker::set_target(const FileId& id, const std::string& target) {
+    const auto tracked = tracked_.find(id);
+    if (tracked == tracked_.end() || tracked->second.target == target) return;
+    tracked->second.target = target;
+    record(std::string(TARGET) + id.to_string(), target);
+}
+
 void FileTracker::forget(const FileId& id) {
+    set_target(id, "");
     set_history(id, false);
     record(id.to_string(), "");
     open_.erase(id);
@@ -124,6 +139,11 @@ void FileTracker::note_closed(FollowedFile& file) {
     if (file.is_at_end() && file.is_compressed() && !tracked.is_damaged) file.skip_all();
     record(file.id(), file.position());
     if (tracked.read_look) set_history(file.id(), false);
+    if (!tracked.is_listed) return;
+    std::error_code error;
+    const std::string real = std::filesystem::canonical(tracked.location, error);
+    if (const Result<FileLook> look = look_at(real); look.ok() && look->id == file.id())
+        set_target(file.id(), real == file.path() ? "" : real);
 }
 
 void FileTracker::close(const FileId& id) {

@@ -65,6 +65,7 @@ class FileTracker {
     struct Tracked {
         FilePosition position;                    // as recorded
         std::string location;                     // where the file was last seen
+        std::string target;                       // its real path, if a symbolic link led to it; as recorded
         const Pattern* pattern = nullptr;         // null until it was seen
         std::optional<FileLook> read_look;        // its state when it was closed with nothing left to read
         int64_t changed_ms = 0;                   // 0 until it was seen
@@ -84,6 +85,8 @@ class FileTracker {
     void record(const std::string& source, const std::string& position);
     /// Recorded, so that history that is unread at a restart is not mistaken for new lines.
     void set_history(const FileId& id, bool has_history);
+    /// Recorded, so that the rest of a file is read if a link to it is repointed while Belfry is stopped.
+    void set_target(const FileId& id, const std::string& target);
     void forget(const FileId& id);
     /// Keeps the position of a file whose inode now has other content.
     void add_orphan(const FilePosition& position, int64_t changed_ms);

@@ -118,6 +118,7 @@ void FileTracker::Reconciler::find_moved() {
         // without a fingerprint, only the name tells the file from another one that reuses its inode
         if (tracked.position.begin_bytes > 0) prefix = prefix.substr(0, prefix.find('.', 1));
         disk_.add_moved(id, log, tracked.location, tracked.missing_since_ms ? "" : prefix);
+        if (!disk_.files.contains(id)) disk_.add_moved(id, log, tracked.target, "");
     }
 }
 

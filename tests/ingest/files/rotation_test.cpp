@@ -86,3 +86,74 @@ TEST_CASE("a log that is archived in another tailed directory is not read again"
         f.read_all();
     CHECK(f.sorted() == tests::TailedFiles::Texts{"one", "two"});
 }
+
+TEST_CASE("rotated files of a log whose current file has the number 0 are read once") {
+    const std::array<std::string, 3> schemes[] = {{"app.log.0", "app.log.2", "app.log.1"},
+                                                  {"app.0.log", "app.2.log", "app.1.log"},
+                                                  {"app0.log", "app10.log.gz", "app9.log"}};
+    for (const auto& scheme : schemes) {
+        const std::string& log = scheme[0];
+        CAPTURE(log);
+        tests::TailedFiles f;
+        f.config.paths = {f.directory.file(log)};
+        f.append(log, "one\n");
+        f.kill();
+        f.read_all();
+        f.kill();
+        f.append(log, "two\n");
+        f.rotate(log, scheme[1], 2);
+        f.append(log, "three\n");
+        f.rotate(log, scheme[2], 1);
+        f.append(log, "four\n");
+        f.read_all();
+        f.kill();
+        f.read_all();
+        CHECK(f.joined() == "one two three four ");
+    }
+}
+
+TEST_CASE("another worker's log is not taken for a rotated file of worker 0") {
+    tests::TailedFiles f;
+    f.config.paths = {f.directory.file("worker0.log")};
+    f.append("worker0.log", "mine\n");
+    f.kill();
+    f.read_all();
+    f.append("worker1.log", "other\n");
+    f.read_all();
+    CHECK(f.joined() == "mine ");
+}
+
+TEST_CASE("the rest of a file is read if a link to it or to its directory is repointed during a restart") {
+    for (const bool is_directory : {false, true}) {
+        CAPTURE(is_directory);
+        tests::TailedFiles f;
+        const auto point_to = [&](const std::string& release) {
+            std::filesystem::create_directory(f.directory.file(release));
+            std::filesystem::remove(f.directory.file("current"));
+            std::filesystem::create_symlink(is_directory ? release : release + "/app.txt", f.directory.file("current"));
+        };
+        f.config.paths = {f.directory.file(is_directory ? "current/*.txt" : "current")};
+        point_to("a");
+        f.append("a/app.txt", "one\n");
+        f.kill();
+        f.read_all();
+        f.kill();
+        f.append("a/app.txt", "two\n");
+        point_to("b");
+        f.append("b/app.txt", "three\n");
+        f.read_all();
+        CHECK(f.joined() == "one two three ");
+        f.kill();
+        point_to("a");
+        f.append("a/app.txt", "four\n");
+        f.read_all();
+        CHECK(f.joined() == "one two three four ");
+        for (const char* name : {"a/app.txt", "b/app.txt"})
+            std::filesystem::remove(f.directory.file(name));
+        for (int i = 0; i < 4; ++i) {
+            f.clock.advance_ms(ingest::files::FileTracker::ORPHAN_MS);
+            f.read_all();
+        }
+        CHECK(f.positions->find("real path of ").empty());
+    }
+}
