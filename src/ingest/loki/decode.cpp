@@ -76,11 +76,18 @@ std::string text_of(const JsonView& value) {
     return text ? *std::move(text) : value.dump();
 }
 
-/// Nanoseconds, as a number or a string, or a date; 0 is now.
+/// Nanoseconds, as a number or a string, or a date; 0 is now. A number that is a current time only in seconds, milliseconds or
+/// microseconds is read in that unit.
 std::optional<int64_t> time_of(const JsonView& value) {
-    if (const auto number = value.as_int()) return number;
+    constexpr int64_t RECENT_NS_MIN = 1'000'000'000'000'000'000;  // September 2001
+    std::optional<int64_t> number = value.as_int();
+    if (number && *number >= RECENT_NS_MIN) return number;
     const std::string text = text_of(value);
-    if (const auto number = parse_int(text)) return number;
+    if (!number) number = parse_int(text);
+    if (number && *number >= RECENT_NS_MIN) return number;
+    if (const auto scaled = number ? record_time_ns(text) : std::nullopt; scaled && *scaled >= RECENT_NS_MIN)
+        return scaled;
+    if (number) return number;
     constexpr double NS_MIN = 1e17;  // smaller numbers with a fraction are seconds
     constexpr double NS_MAX = 9e18;
     if (const auto real = parse_double(text); real && *real >= NS_MIN && *real < NS_MAX)

@@ -74,10 +74,20 @@ TEST_CASE("lines are taken as clients wrote them before Loki 1.0") {
     CHECK(f.post(R"({"streams":[{"labels":"{app=\"shop\"}","entries":[{"ts":"soon"}]}]})").status == 400);
 }
 
-TEST_CASE("a time in seconds is refused with the date that it means") {
+TEST_CASE("timestamps in seconds, milliseconds and microseconds are recognized") {
+    for (const std::string number : {"1795348799", "1795348799000", "1795348799000000"})
+        for (const std::string& time : {number, '"' + number + '"'}) {
+            Fixture f;
+            CHECK(f.post(R"({"streams":[{"stream":{"app":"shop"},"values":[[)" + time + R"(,"a"]]}]})").status == 204);
+            REQUIRE(f.recorded.lines.size() == 1);
+            CHECK(f.recorded.lines[0].time_ns == 1'795'348'799'000'000'000);
+        }
+}
+
+TEST_CASE("a timestamp that is too old in any unit is rejected with its date") {
     Fixture f;
     f.recorded.oldest_ns = f.recorded.now_ns - 1'000'000'000;
-    const http::Response answer = f.post(R"({"streams":[{"stream":{"app":"shop"},"values":[["1795348800","a"]]}]})");
+    const http::Response answer = f.post(R"({"streams":[{"stream":{"app":"shop"},"values":[["1795348","a"]]}]})");
     CHECK(answer.status == 400);
     CHECK(answer.body.find("timestamp 1970-01-01 is older than server.retention") != std::string::npos);
 }
