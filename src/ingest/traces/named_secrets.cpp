@@ -61,6 +61,7 @@ constexpr FormText FORMS[] = {
     {R"re((;jsessionid=)[^\s"'&<\\?;#]+)re", "$1[token]"},
     {R"re((\bcurl[ "](?:[^\n|;&]*?[ "])??(?-i:-u|--user)[ =",']+[^\s:"']*:)[^\s"'\\]+)re", "$1[token]"},
     {R"re((\bmysql(?:dump|admin)?(?: [^\n|;&"]*?)?? (?-i:-p))(?:'[^']*'|[^\s"'\\]+))re", "$1[token]"},
+    {R"re((\bsshpass +(?-i:-p) *)(?:'[^']*'|"[^"]*"|[^\s"'\\]+))re", "$1[token]"},
     {R"re((://[^/\s:@"']*:)[^/\s"']+@)re", "$1[token]@"},
     {R"re((\w:)[^\s:"']+(@(?:tcp|unix)\())re", "$1[token]$2"},  // Go's MySQL driver
 };
@@ -90,7 +91,8 @@ constexpr std::string_view UNMASKED = R"re((?:;|[? ]*(?:[^?;\s\["'\\]|\\[^n"]|\[
 constexpr std::string_view REDIS_CREDENTIALS = R"re(((?:^ *|\n|; ?)REDIS)(?:\\?["']|UNMASKED)[^\r\n]*)re";
 constexpr std::string_view HINT =
     R"(WORDS|\btoken["'\\=>:\x1b]|[<:]token\s|\bpwd|[?&;-]sig(?:nature)?=|://[^/\s@]*@|@(?:tcp|unix)\(|identified )"
-    R"(|hooks[./]|telegram\.org/|;jsessionid=|\bcurl[ "]|\bmysql\w* |STATEMENT.*(?:auth2?|requirepass|setuser) )";
+    R"(|hooks[./]|telegram\.org/|;jsessionid=|\bcurl[ "]|\bmysql\w* |\bsshpass )"
+    R"(|STATEMENT.*(?:auth2?|requirepass|setuser) )";
 
 /// Anchored at the end, so RE2 reads the text backwards. The groups hold what precedes the secret.
 constexpr std::string_view TRUNCATED =

@@ -310,6 +310,8 @@ TEST_CASE("secrets in flat header lists, nested objects and client commands are 
         {"/cart;jsessionid=A1?b=c", "/cart;jsessionid=[token]?b=c"},
         {"curl -s -u ann:kiwi localhost", "curl -s -u ann:[token] localhost"},
         {R"(["curl","--user","ann:kiwi"])", R"(["curl","--user","ann:[token]"])"},
+        {"sshpass -p kiwi ssh -p 22 db", "sshpass -p [token] ssh -p 22 db"},
+        {"sshpass -p'ripe kiwi' scp a db:", "sshpass -p[token] scp a db:"},
         {"mysqldump -P3306 -pkiwi shop", "mysqldump -P3306 -p[token] shop"},
     };
     for (const auto& [text, clean] : cases) {
