@@ -1,6 +1,7 @@
 import { test } from 'node:test';
 import assert from 'node:assert/strict';
 import { arrange } from '../../src/lib/trace/arrange.ts';
+import { gridRange } from '../../src/lib/trace/grid.ts';
 import { criticalPath } from '../../src/lib/trace/critical.ts';
 import {
   callTree,
@@ -298,4 +299,17 @@ test('finding within a trace: all words, in names, attributes and events; what i
   const folded = new Set([0, 1]);
   assert.deepEqual([...revealed(t, folded, 2)], []);
   assert.equal(revealed(t, folded, 0), folded);
+});
+
+test('the columns of a fixed range cover that range, and those of a live range stay in place', () => {
+  const fromMs = 1_700_000_001_698;
+  for (const ms of [120_000, 123_457, 86_400_000]) {
+    const { range, columns } = gridRange({ fromMs, toMs: fromMs + ms }, 940, false),
+      covered = range.toMs + 1 - range.fromMs;
+    assert.equal(range.fromMs, fromMs);
+    assert.equal(covered % columns, 0);
+    assert.ok(covered >= ms && covered < ms + (ms % 1000 ? columns : 1));
+  }
+  const liveAt = (t: number) => gridRange({ fromMs: t, toMs: t + 3_600_000 }, 940, true);
+  assert.deepEqual(liveAt(fromMs), liveAt(fromMs + 100));
 });

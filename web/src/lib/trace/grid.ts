@@ -4,10 +4,18 @@ import type { Range } from '../timespec.ts';
 
 const COLUMN_PX = 9;
 
-/** Columns that stay where they are while time goes on. */
-export function gridRange(r: Range, widthPx: number): { range: Range; columns: number } {
+/**
+ * A live range is widened to whole columns, so that they stay in place while time advances. A fixed range keeps its bounds,
+ * apart from rounding the columns up to whole milliseconds, so that counts match the listed rows.
+ */
+export function gridRange(
+  r: Range,
+  widthPx: number,
+  live: boolean,
+): { range: Range; columns: number } {
   const step = queryStep(r.toMs - r.fromMs, widthPx / COLUMN_PX, 1000),
-    fromMs = Math.floor(r.fromMs / step) * step,
-    columns = Math.max(1, Math.ceil((r.toMs - fromMs) / step));
-  return { range: { fromMs, toMs: fromMs + columns * step - 1 }, columns };
+    fromMs = live ? Math.floor(r.fromMs / step) * step : Math.floor(r.fromMs),
+    columns = Math.max(1, Math.ceil((r.toMs - fromMs) / step)),
+    columnMs = live ? step : Math.max(1, Math.ceil((r.toMs - fromMs) / columns));
+  return { range: { fromMs, toMs: fromMs + columns * columnMs - 1 }, columns };
 }

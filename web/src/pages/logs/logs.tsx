@@ -12,7 +12,7 @@ import { Seg } from '../../parts/seg.tsx';
 import { asTables } from '../../state/keyboard.ts';
 import { useAsk } from '../../state/live.ts';
 import { narrow } from '../../state/theme.ts';
-import { range, setAbsolute } from '../../state/time.ts';
+import { live, range, setAbsolute } from '../../state/time.ts';
 import { param, setParams } from '../../state/url.ts';
 import { Fields } from './fields.tsx';
 import { LinesView } from './lines_view.tsx';
@@ -35,7 +35,7 @@ function LogSearch() {
     numbers = q !== null && asksNumbers(q),
     lineQuery = numbers ? null : q,
     view = param('view') === 'patterns' ? 'patterns' : 'lines',
-    grid = gridRange(r, innerWidth - (narrow.value ? 60 : 500)),
+    grid = gridRange(r, innerWidth - (narrow.value ? 60 : 500), live.value),
     stepMs = (grid.range.toMs + 1 - grid.range.fromMs) / grid.columns;
   const volume = useAsk(
     lineQuery === null

@@ -9,7 +9,7 @@ import { plural } from '../../lib/units.ts';
 import { Empty, Panel } from '../../parts/empty.tsx';
 import { useWidth } from '../../parts/strip.tsx';
 import { useAsk } from '../../state/live.ts';
-import { range } from '../../state/time.ts';
+import { live, range } from '../../state/time.ts';
 import { go } from '../../state/url.ts';
 
 const HEIGHT = 150,
@@ -17,7 +17,7 @@ const HEIGHT = 150,
 
 export default function Heat({ service, operation }: { service: string; operation: string }) {
   const [box, width] = useWidth<HTMLDivElement>(),
-    grid = gridRange(range.value, (width || 800) - 80),
+    grid = gridRange(range.value, (width || 800) - 80, live.value),
     // As the charts above: one operation, or all that answer somebody.
     conditions: Condition[] = [
       { key: 'service', op: '=', value: service },

@@ -23,7 +23,7 @@ import { ServiceAlarms } from '../../parts/service_alarms.tsx';
 import { useAsk, type Loaded } from '../../state/live.ts';
 import { dropFilters } from '../../state/filter.ts';
 import { narrow } from '../../state/theme.ts';
-import { range, serverNow, setAbsolute } from '../../state/time.ts';
+import { live, range, serverNow, setAbsolute } from '../../state/time.ts';
 import { chips, href, param, setParams } from '../../state/url.ts';
 import { coloursOf } from './colours.ts';
 import { Fields } from './fields.tsx';
@@ -54,7 +54,7 @@ export function TraceList() {
     of: Counted = (view === 'compare' ? param('of') : view) === 'spans' ? 'spans' : 'traces',
     sort = (param('sort') || 'newest') as Sort,
     limit = Math.min(ROWS_MOST, Number(param('limit')) || ROWS),
-    grid = gridRange(r, innerWidth - (narrow.value ? 60 : 500)),
+    grid = gridRange(r, innerWidth - (narrow.value ? 60 : 500), live.value),
     // The longest of all are looked for as seldom as the picture is drawn: both read every trace.
     listed = sort === 'newest' ? r : grid.range,
     key = [q, sort, limit, listed.fromMs, listed.toMs, view];
