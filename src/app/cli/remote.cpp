@@ -2,6 +2,8 @@
 
 #include "api/auth/local_access.h"
 #include "app/cli/print.h"
+#include "base/file.h"
+#include "datapath/layout.h"
 
 namespace belfry::app {
 namespace {
@@ -25,6 +27,12 @@ Result<Remote> Remote::find(const config::CommandLine& line) {
             return std::move(local).error();
         }
     }
+    // A node opens its port only after a resync. The default address may belong to another server.
+    if (url.empty() && real_file_system().exists(datapath::Layout(line.data_dir).node_file()))
+        return make_error(
+            Code::unavailable,
+            "the cluster node in {} is stopped or still starting; see its log, or query another node with --url",
+            line.data_dir);
     if (url.empty()) url = DEFAULT_URL;
     if (auto parsed = http::parse_url(url); !parsed.ok()) return parsed.error();
     http::ClientOptions options{.base_url = url};

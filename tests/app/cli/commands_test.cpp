@@ -228,6 +228,15 @@ TEST_CASE("a command finds the server of its data directory, and never sends tha
     CHECK_FALSE(Remote::find({.url = "nonsense"}).ok());
 }
 
+TEST_CASE("a command for a cluster node that is not serving does not query the default address") {
+    const tests::TempDir dir;
+    std::ofstream(dir.file("cluster.json")) << "{}";
+    const auto remote = Remote::find({.data_dir = dir.path()});
+    REQUIRE_FALSE(remote.ok());
+    CHECK(remote.error().message.find("stopped or still starting") != std::string::npos);
+    CHECK(Remote::find({.url = "http://elsewhere:1", .data_dir = dir.path()}).ok());
+}
+
 TEST_CASE("check-config shows what differs, and fails on a bad file") {
     CHECK(check_config_command({.overrides = {{"server.listen", "127.0.0.1:0"}}}).out.find("server.listen") !=
           std::string::npos);
