@@ -323,7 +323,7 @@ void Http1Connection::submit(bool last_part) {
 
 void Http1Connection::refuse(int status, const char* reason, std::string_view message) {
     refused_total.at({reason}).add();
-    body_ = {};
+    std::string().swap(body_);
     lease_.release();
     send({.bytes = refusal_bytes(status, message, false), .close = true});
 }
@@ -421,7 +421,7 @@ void Http1Connection::finish() {
         if (ended_) return connection_.close();
         state_ = State::lingering;
         stand(Front::Standing::receiving);  // nobody waits for it
-        in_ = {};
+        std::string().swap(in_);
         connection_.end_writing();
         connection_.start_reading();
         connection_.set_deadline_ms(LINGER_MS);

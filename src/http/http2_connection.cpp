@@ -222,7 +222,7 @@ void Http2Connection::refuse(int32_t stream, int status, const char* reason, std
     refused_total.at({reason}).add();
     Exchange* exchange = find(stream);
     if (exchange == nullptr) return;
-    exchange->body = {};
+    std::string().swap(exchange->body);
     release(*exchange);
     Response response = refusal_response(status, message);
     if (exchange->grpc) response = grpc_refusal(response);

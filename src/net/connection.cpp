@@ -62,7 +62,7 @@ struct Connection::Encryption {
     }
     void end_part() {
         drop_taken();
-        if (waiting.empty()) joined = {};  // connections at rest take little memory
+        if (waiting.empty()) std::string().swap(joined);  // connections at rest take little memory
     }
 
   private:

@@ -2,6 +2,7 @@
 #include "http/message.h"
 #include "http/stats.h"
 #include "net/stats.h"
+#include "support/heap_bytes.h"
 #include "support/http_fixture.h"
 
 #include <doctest/doctest.h>
@@ -102,6 +103,22 @@ TEST_CASE("a body that is too large is refused by its length, or when its chunks
     CHECK(
         f.client().ask("POST /echo HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\nfff\r\n").status ==
         413);
+}
+
+TEST_CASE("a rejected body is freed while its connection is still open") {
+    constexpr size_t BODY_BYTES = 1 << 20;
+    HttpFixture f;
+    f.config.body_bytes_max = BODY_BYTES;
+    add_hello(f);
+    f.start();
+    const std::string request = fmt::format(
+        "POST /echo HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n{:x}\r\n{}\r\n1\r\nx\r\n",
+        BODY_BYTES, std::string(BODY_BYTES, 'x'));
+    const uint64_t before = tests::heap_bytes();
+    std::deque<RawClient> clients;
+    for (int i = 0; i < 8; ++i)
+        CHECK(clients.emplace_back(f.client()).ask(request).status == 413);
+    CHECK(tests::heap_bytes() < before + 2 * BODY_BYTES);
 }
 
 TEST_CASE("an answer to a refused body is read before the connection is reset") {

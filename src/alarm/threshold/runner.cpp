@@ -143,7 +143,7 @@ void ThresholdRunner::load_engine() {
             log_error("alarm", "cannot read the alarm window checkpoint",
                       {{"file", parts_.path}, {"error", loaded.error().message}});
         }
-        saved_ = {};
+        std::string().swap(saved_);
     }
     if (engine_->now_ms() > now_ms + JUMP_MS) engine_->set_back(now_ms);  // since it was saved
 }

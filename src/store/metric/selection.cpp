@@ -115,8 +115,8 @@ void StoreSelection::finish(const std::vector<size_t>& runs) {
     }
     labels_ = std::move(labels);
     slots_ = std::move(slots);
-    hashes_ = {};
-    table_ = {};
+    hashes_ = std::vector<Hash128>();  // assigning {} would keep the capacity
+    table_ = std::vector<uint32_t>();
     refs_begin_.assign(order.size() + 1, 0);
     for (const PartRef& ref : refs_)
         refs_begin_[place[ref.series] + 1]++;
