@@ -51,12 +51,7 @@ class LogStoreImpl::PartWriter {
   public:
     /// All outlive this. `before`: the manifest that names the inputs.
     PartWriter(LogStoreImpl& store, const LogManifest& before, Compaction& job)
-        : store_(store),
-          erased_(before),
-          job_(job),
-          others_(before.files),
-          today_(day_of(store.clock_.now_ms())),
-          blocks_(PART_LEVEL, true) {
+        : store_(store), erased_(before), job_(job), others_(before.files), blocks_(PART_LEVEL, true) {
         std::erase_if(others_, [&](const FileEntry& file) { return job.inputs().contains(file.name); });
     }
 
@@ -120,7 +115,7 @@ class LogStoreImpl::PartWriter {
             store_.shelf_.crash_point("part.before_sync");
             (void)TRY(part.writer->finish(part.entry));
             store_.shelf_.crash_point("part.written");
-            part.entry.max_ms = std::min(part.newest_ns / MS_NS, store_.clock_.now_ms());
+            part.entry.max_ms = part.newest_ns / MS_NS;
             part.entry.min_ms = std::min(part.oldest_ns / MS_NS, part.entry.max_ms);
             job_.add(part.entry);
         }
@@ -137,8 +132,7 @@ class LogStoreImpl::PartWriter {
         bool has_stream = false;
     };
 
-    /// What claims to be of the future is kept with today's.
-    [[nodiscard]] int32_t day_of_line(int64_t time_ns) const { return std::min(day_of(time_ns / MS_NS), today_); }
+    [[nodiscard]] static int32_t day_of_line(int64_t time_ns) { return day_of(time_ns / MS_NS); }
     [[nodiscard]] DaySpan days_of(int64_t time_ns) const {
         return store::days_of(day_of_line(time_ns), others_, store_.options_.config.retention_ms);
     }
@@ -217,7 +211,6 @@ class LogStoreImpl::PartWriter {
     const LogManifest& erased_;
     Compaction& job_;
     std::vector<FileEntry> others_;  // the files that stay
-    const int32_t today_;
     LineBlockWriter blocks_;
     LineBlockWriter::Output block_;
     std::string tenant_;

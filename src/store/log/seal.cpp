@@ -44,8 +44,7 @@ Result<FileEntry> LogStoreImpl::write_head(const LogEpoch& head, uint64_t seq, L
     }
     shelf_.crash_point("seal.before_sync");
     (void)TRY(writer->finish(entry));
-    const int64_t now_ms = clock_.now_ms();
-    entry.max_ms = std::min(head.newest_ns / MS_NS, now_ms);
+    entry.max_ms = head.newest_ns / MS_NS;
     entry.min_ms = std::min(head.oldest_ns / MS_NS, entry.max_ms);
     return entry;
 }

@@ -80,13 +80,12 @@ class CompactionSampler {
 class TraceStoreImpl::PartWriter {
   public:
     PartWriter(TraceStoreImpl& store, const Manifest& others, Compaction& job, FileKind kind)
-        : store_(store), manifest_(others), job_(job), kind_(kind), today_(day_of(store.clock_.now_ms())) {}
+        : store_(store), manifest_(others), job_(job), kind_(kind) {}
 
     void begin_tenant(std::string_view tenant) { tenant_ = tenant; }
     [[nodiscard]] Status add(const model::SpanBatch& trace, bool is_elsewhere) {
         const int64_t newest_ns = trace.spans.back().start_ns;
-        // what claims to be of the future is kept with today's
-        const int32_t day = std::min(day_of(newest_ns / MS_NS), today_);
+        const int32_t day = day_of(newest_ns / MS_NS);
         if (part_ == nullptr || day < part_->entry.first_day || day > part_->entry.last_day) {
             TRY(flush());
             part_ = TRY(open_part(day));
@@ -103,7 +102,7 @@ class TraceStoreImpl::PartWriter {
         const int64_t oldest_ns = block.traces.front().newest_ns;
         const int64_t newest_ns = block.traces.back().newest_ns;
         const int32_t day = day_of(newest_ns / MS_NS);
-        if (day != day_of(oldest_ns / MS_NS) || day > today_) return false;
+        if (day != day_of(oldest_ns / MS_NS)) return false;
         TRY(flush());
         part_ = TRY(open_part(day));
         part_->oldest_ns = std::min(part_->oldest_ns, oldest_ns);
@@ -130,7 +129,7 @@ class TraceStoreImpl::PartWriter {
             store_.shelf_.crash_point("part.before_sync");
             (void)TRY(part.writer->finish(part.entry));
             store_.shelf_.crash_point("part.written");
-            part.entry.max_ms = std::min(part.newest_ns / MS_NS, store_.clock_.now_ms());
+            part.entry.max_ms = part.newest_ns / MS_NS;
             part.entry.min_ms = std::min(part.oldest_ns / MS_NS, part.entry.max_ms);
             job_.add(part.entry);
         }
@@ -168,7 +167,6 @@ class TraceStoreImpl::PartWriter {
     const Manifest& manifest_;  // of the files that stay
     Compaction& job_;
     const FileKind kind_;
-    const int32_t today_;
     std::string tenant_;
     std::map<int32_t, OpenPart> parts_;  // by first day
     OpenPart* part_ = nullptr;           // of the rows

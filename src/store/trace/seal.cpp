@@ -39,7 +39,7 @@ Result<FileEntry> TraceStoreImpl::write_head(const SpanEpoch& head, uint64_t seq
     }
     shelf_.crash_point("seal.before_sync");
     (void)TRY(writer->finish(entry));
-    entry.max_ms = std::min(head.newest_ns / MS_NS, now_ms);
+    entry.max_ms = head.newest_ns / MS_NS;
     entry.min_ms = std::min(head.oldest_ns / MS_NS, entry.max_ms);
     return entry;
 }

@@ -186,3 +186,25 @@ TEST_CASE("for 400 days, every store matches the model, and its memory, files, d
         run_for_400_days(kind);
     }
 }
+
+TEST_CASE("files that are written while the clock is behind do not expire early") {
+    for (const ItemStore& kind : tests::item_stores::ALL) {
+        CAPTURE(std::string(kind.name));
+        const tests::TempDir dir;
+        ManualClock clock(START_MS);
+        const auto opened =
+            kind.opener(1)->open(real_file_system(), clock, {.directory = dir.file("store"), .keep_ms = RETENTION_MS});
+        store::Store& subject = *opened.value();
+        const std::multiset<Item> written{{START_MS - 3 * store::DAY_MS, 1, "a"}, {START_MS, 2, "b"}};
+        REQUIRE(kind.write(subject, {*written.begin()}, 0).ok());
+        clock.jump_ms(-START_MS);
+        REQUIRE(subject.compact().ok());
+        clock.jump_ms(START_MS);
+        REQUIRE(kind.write(subject, {*written.rbegin()}, 1).ok());
+        REQUIRE(subject.compact().ok());
+        REQUIRE(subject.maintain().ok());
+        std::multiset<Item> held;
+        REQUIRE(kind.read(subject, held).ok());
+        CHECK(held == written);
+    }
+}

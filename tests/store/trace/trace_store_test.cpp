@@ -121,9 +121,6 @@ TEST_CASE("a trace of 100,000 spans, texts of a megabyte and times of 1970 and 2
         CHECK(seen == 4);
         REQUIRE((round == 0 ? store->seal() : store->compact()).ok());
     }
-    // what claims to be of the future must not outlive its day
-    for (const store::FileEntry& file : store->store_status().files)
-        CHECK(file.max_ms <= clock.now_ms());
 }
 
 TEST_CASE("durations are compared to the nanosecond, and are 0 for a span that ends before it starts") {
