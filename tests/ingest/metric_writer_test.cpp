@@ -169,6 +169,31 @@ TEST_CASE("the store's series are known after a start") {
     CHECK(log[0].ids == std::vector<model::HeadId>{41, 42});
 }
 
+TEST_CASE("after a clock was ahead, series are logged again and expire as usual") {
+    constexpr int64_t DAY = 86'400'000;
+    Bench b;
+    const Labels labels{{"__name__", "m"}};
+    b.add(labels, 1);
+    b.write();
+    SUBCASE("on this node") {
+        b.clock.jump_ms(30 * DAY);
+        b.add(labels, 2);
+        b.write();
+        b.clock.jump_ms(-30 * DAY);
+    }
+    SUBCASE("on another leader") {
+        b.dictionary->seed(41, Labels{{"__name__", "other"}}, static_cast<int32_t>(NOON_MS / DAY + 30));
+    }
+    b.add(labels, 3);
+    CHECK(b.write().new_series == 1);
+    b.add(labels, 4);
+    CHECK(b.write().new_series == 0);
+    b.clock.advance_ms(3 * DAY);
+    b.add(Labels{{"__name__", "later"}}, 5);
+    b.write();
+    CHECK(b.dictionary->series_count() == 1);
+}
+
 TEST_CASE("good rows are kept when others are refused, and the first reason is told") {
     MetricConfig config;
     config.labels_per_series_max = 4;

@@ -59,6 +59,8 @@ class Cardinality {
 
     /// What was logged before the day before `day` does not count any more.
     void turn_day(int32_t day);
+    /// Resumes counting on an earlier day, after `turn_day` has expired all series.
+    void rewind(int32_t day) { day_ = day; }
 
     void created(
         std::string_view tenant, model::LabelsView labels, std::string_view receiver, int64_t now_ms, bool sample_it);

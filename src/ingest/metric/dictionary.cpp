@@ -107,6 +107,17 @@ void Dictionary::Tables::sweep(int32_t day) {
     std::erase_if(metric_places, [](const auto& e) { return e.second == NONE; });
 }
 
+void Dictionary::Tables::move_to(int32_t day) {
+    if (is_on(day)) return;  // another thread was faster
+    const int32_t newest = std::max({day, swept_day, std::exchange(seeded_day, NEVER)});
+    if (newest <= day + 1) return sweep(newest);
+    // The clock was ahead, here or on another leader, so the store may have expired any series.
+    sweep(newest + 2);
+    cardinality.rewind(day);
+    swept_day = day;
+    ++generation;
+}
+
 void Dictionary::Tables::reconcile(uint64_t queue_epoch) {
     if (queue_epoch <= epoch) return;  // another thread was faster
     for (const auto& record : unconfirmed)
@@ -146,13 +157,11 @@ void Dictionary::seed(model::HeadId id, model::LabelsView labels, int32_t logged
                                                ? std::nullopt
                                                : std::optional(t.series[place].logged_day);
     t.cardinality.count(labels.tenant(), labels, logged_day, counted, 0);
-    if (place == Tables::NONE) {
-        place = t.add_series(hash, t.metric_place(labels), id);
-    } else if (logged_day >= t.series[place].logged_day) {
-        t.series[place].id = id;  // the same labels under two ids: the later one goes on
-        t.next_id = std::max(t.next_id, id + 1);
-    }
-    t.series[place].logged_day = std::max(t.series[place].logged_day, logged_day);
+    if (place == Tables::NONE) place = t.add_series(hash, t.metric_place(labels), id);
+    t.series[place].id = id;  // the last record wins, as in the store
+    t.series[place].logged_day = logged_day;
+    t.next_id = std::max(t.next_id, id + 1);
+    t.seeded_day = std::max(t.seeded_day, logged_day);
     series_now.set(static_cast<double>(t.series.size()));
 }
 

@@ -107,6 +107,7 @@ struct Dictionary::Tables {
     model::HeadId next_id = 1;
     uint64_t generation = 0;  // places change when it does
     int32_t swept_day = NEVER;
+    int32_t seeded_day = NEVER;  // the newest day of the series seeded since the last `move_to`
     uint64_t seeds[2] = {0, 0};
 
     /// Series logged by records that are not known to be durable yet, a list a record.
@@ -127,6 +128,12 @@ struct Dictionary::Tables {
     uint32_t add_series(const Hash128& hash, uint32_t metric, model::HeadId id);
     /// Forgets series not logged on `day` or the day before, and metadata of that age.
     void sweep(int32_t day);
+    /// Whether a writer on `day` may skip `move_to`. A writer that read the clock just before midnight is one day behind.
+    [[nodiscard]] bool is_on(int32_t day) const {
+        return seeded_day == NEVER && (swept_day == day || swept_day == day + 1);
+    }
+    /// Forgets every series that the store may have expired.
+    void move_to(int32_t day);
     [[nodiscard]] uint64_t memory_bytes() const;
 
     /// What was logged by records that the queue has lost was not logged.

@@ -546,13 +546,13 @@ Result<queue::Ticket> MetricWriter::append_rows(const WireBatch& batch,
         bool tidy = false;
         {
             const std::shared_lock lock(dictionary_.mutex_);
-            tidy = t.epoch != s.epoch || t.swept_day < s.day;
+            tidy = t.epoch != s.epoch || !t.is_on(s.day);
             complete = !tidy && find_rows(t, s);
         }
         if (tidy) {
             const std::unique_lock lock(dictionary_.mutex_);
             t.reconcile(s.epoch);
-            if (t.swept_day < s.day) t.sweep(s.day);
+            t.move_to(s.day);
             complete = find_rows(t, s);
         }
         if (complete && !with_metadata) {

@@ -57,10 +57,8 @@ Slot HeadIndex::add(model::HeadId id, model::LabelsView labels, int32_t logged_d
         insert(slot, hash, id, labels, logged_day);
     }
     Entry& e = entries_.at(slot);
-    if (logged_day >= e.logged_day) {
-        e.logged_day = logged_day;
-        e.id = id;
-    }
+    e.logged_day = logged_day;  // the last record wins, even if the clock was set back
+    e.id = id;
     bind(id, slot);
     return slot;
 }

@@ -24,10 +24,7 @@ Status MetricStoreImpl::recover_with_series() {
         for (const size_t table : {SLAB, SEAL_EXM})
             index_.reserve_slots(static_cast<Slot>(std::min<uint64_t>(TRY(id_bound(*seal->file, table)), NO_SLOT)));
     const std::pair<int64_t, int64_t> sealed = v->sealed_times();
-    index_.for_each([&](Slot slot) {
-        index_.reset_range(slot, sealed.first, sealed.second);
-        record_day_.store(std::max(record_day_.load(), index_.logged_day(slot)));
-    });
+    index_.for_each([&](Slot slot) { index_.reset_range(slot, sealed.first, sealed.second); });
     return {};
 }
 

@@ -35,7 +35,7 @@ Status MetricStoreImpl::apply(const model::MetricBatch& batch, uint64_t offset) 
     const auto lock = TRY(begin_write());
     if (!batch.series.empty()) {
         const std::lock_guard index_lock(index_.mutex());
-        record_day_.store(std::max(record_day_.load(), batch.series_day));
+        record_day_.store(batch.series_day);
         for (const auto& series : batch.series) {
             const model::LabelsView labels = batch.labels(series);
             if (!model::Labels::is_canonical(labels.bytes())) {

@@ -192,7 +192,7 @@ class MetricStoreImpl final : public Lifecycle<MetricStore, MetricView, MetricHe
     int64_t usual_gap_ms_ = 0;   // the longest lately
 
     HeadIndex index_;
-    std::atomic<int32_t> record_day_{0};  // the newest day of series records
+    std::atomic<int32_t> record_day_{0};  // of the last series record since startup; it follows the clock backward too
     std::atomic<uint64_t> applied_samples_{0};
     std::atomic<uint64_t> out_of_order_samples_{0};
     std::atomic<uint64_t> dropped_samples_{0};

@@ -324,6 +324,29 @@ TEST_CASE("series that were not logged for two days leave the head, their sample
     }
 }
 
+TEST_CASE("a series record from a clock that was ahead does not expire the series logged after it") {
+    for (const bool restarts : {false, true}) {
+        CAPTURE(restarts);
+        const TempDir dir;
+        ManualClock clock(NOW_MS);
+        auto store = open_store(dir.path(), clock);
+        BatchMaker ahead(NOW_MS + 30 * DAY);
+        ahead.series(1, {{"__name__", "m"}}).series(2, {{"__name__", "other"}}).sample(1, NOW_MS, 1);
+        REQUIRE(store->apply(ahead.batch, 0).ok());
+        BatchMaker corrected;
+        corrected.series(3, {{"__name__", "m"}}).series(4, {{"__name__", "new"}}).sample(4, NOW_MS, 1);
+        REQUIRE(store->apply(corrected.batch, 1).ok());
+        REQUIRE(store->seal().ok());
+        if (restarts) {
+            store.reset();
+            store = open_store(dir.path(), clock);
+        }
+        REQUIRE(store->compact().ok());
+        REQUIRE(store->apply(BatchMaker().sample(3, NOW_MS + 5, 2).sample(4, NOW_MS + 5, 2).batch, 2).ok());
+        CHECK(store->status().dropped_samples == 0);
+    }
+}
+
 TEST_CASE("files past the retention are removed whole") {
     const TempDir dir;
     ManualClock clock(NOW_MS);
