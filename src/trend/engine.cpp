@@ -93,7 +93,9 @@ void TrendEngine::advance(int64_t time_ms) {
     if (written_ms_ == 0) written_ms_ = due_ms;
     if (due_ms <= written_ms_) return;
     // Of a gap only the beginning, as long as calls wait, and the end are written: between them nothing changes.
-    for (int64_t next_ms = written_ms_ + config_.interval_ms; next_ms < due_ms; next_ms += config_.interval_ms) {
+    // Spans from before the clock was set back could wait throughout the gap, so the beginning is bounded.
+    const int64_t end_ms = std::min(due_ms, written_ms_ + reach_ms());
+    for (int64_t next_ms = written_ms_ + config_.interval_ms; next_ms < end_ms; next_ms += config_.interval_ms) {
         write(next_ms);
         if (!waits()) break;
     }

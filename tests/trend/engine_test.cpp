@@ -292,6 +292,16 @@ TEST_CASE("trends go on when the clock is set back") {
     CHECK(f.book.at(CALLS, BASE_MS + STEP_MS) == 3);
 }
 
+TEST_CASE("a clock that returns from the past does not write every interval in between") {
+    Fixture f;
+    f.put(1'000);
+    f.engine.advance(BASE_MS - 86'400'000);
+    f.put(2'000);
+    f.engine.advance(BASE_MS + STEP_MS);
+    CHECK(f.book.at(CALLS, BASE_MS + STEP_MS) == 2);
+    CHECK(f.book.taken.rows.size() < 5'000);
+}
+
 /// One record of the log.
 struct Logged {
     int64_t time_ms = 0;
