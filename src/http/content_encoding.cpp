@@ -2,6 +2,7 @@
 
 #include "base/ascii.h"
 #include "base/number.h"
+#include "base/text.h"
 
 namespace belfry::http {
 namespace {
@@ -38,6 +39,16 @@ Result<std::string> decode_content(std::string_view encoding, std::string body, 
     if (!coding) return make_error(Code::not_found, "unknown Content-Encoding {}", encoding.substr(0, 40));
     if (encoding.empty() && *coding == codec::Coding::identity) return body;
     return codec::decompress(*coding, body, {.bytes_max = limits.bytes_max, .ratio_max = limits.ratio_max});
+}
+
+bool is_binary(std::string_view content_type, std::string_view body) {
+    const std::string type = lower(content_type.substr(0, content_type.find(';')));
+    if (type.ends_with("json") || type.ends_with("xml")) return false;
+    for (const char* part : {"protobuf", "thrift", "msgpack", "image/", "audio/", "video/", "application/pdf"})
+        if (type.find(part) != std::string::npos) return true;
+    // clients also upload text files with this type
+    return type.starts_with("application/octet-stream") && utf16_name(body).empty() &&
+           std::any_of(body.begin(), body.end(), [](char c) { return static_cast<unsigned char>(c) < '\t'; });
 }
 
 bool accepts_gzip(std::string_view accept_encoding) {

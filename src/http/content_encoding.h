@@ -29,6 +29,9 @@ struct DecodeLimits {
                                                  std::string body,
                                                  const DecodeLimits& limits);
 
+/// Character set and line ending conversion would corrupt such a body.
+[[nodiscard]] bool is_binary(std::string_view content_type, std::string_view body);
+
 /// gzip (level 1) for text and JSON answers over COMPRESS_BYTES_MIN, when the client takes it.
 void compress_response(const Request& request, Response& response);
 /// Whether an Accept-Encoding header allows gzip (a q of 0 forbids it).

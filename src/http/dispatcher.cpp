@@ -21,17 +21,6 @@
 namespace belfry::http {
 namespace {
 
-/// Character set and line ending conversion would corrupt such a body.
-bool is_binary(std::string_view content_type, std::string_view body) {
-    const std::string type = lower(content_type.substr(0, content_type.find(';')));
-    if (type.ends_with("json") || type.ends_with("xml")) return false;
-    for (const char* part : {"protobuf", "thrift", "msgpack", "image/", "audio/", "video/", "application/pdf"})
-        if (type.find(part) != std::string::npos) return true;
-    // clients also upload text files with this type
-    return type.starts_with("application/octet-stream") && utf16_name(body).empty() &&
-           std::any_of(body.begin(), body.end(), [](char c) { return static_cast<unsigned char>(c) < '\t'; });
-}
-
 bool is_safe(std::string_view method) {
     return method == "GET" || method == "HEAD" || method == "OPTIONS";
 }

@@ -1,4 +1,5 @@
 """Bodies of requests and responses: none that was acknowledged is lost by kill -9, a backup holds them, limits hold."""
+import gzip
 import json
 import os
 import random
@@ -92,3 +93,19 @@ def test_binary_bodies_are_not_converted_like_text():
         text = 'room{name="caf\u00e9"} 1\n'.encode("utf-16")
         server.request("POST", "/api/v1/import/prometheus", text, {"Content-Type": "application/octet-stream"})
         check(server.query("room")[0]["metric"]["name"] == "caf\u00e9", "a text file is still converted")
+
+
+def test_bodies_are_stored_byte_for_byte():
+    packed = gzip.compress(b"text")
+    contents = (b"MSH|a\rPID|b\r", b"\xef\xbb\xbf{}", "text".encode("utf-16"), b"caf\xe9", packed, packed[:-3])
+    with Server(env=ENV) as server:
+        for kind in ("text/plain; charset=shift_jis", "application/json", "application/gzip", ""):
+            for content in contents:
+                status, body, _ = server.request("PUT", PATH + "k", content, {"Content-Type": kind})
+                check(status == 204, f"{kind} {content}: HTTP {status} {body}")
+                stored = server.request("GET", PATH + "k")[1]
+                check(stored == content, f"{kind}: {content} became {stored}")
+        for encoding, content, expected in (("gzip", packed, 204), ("gzip", b"broken", 400), ("br", packed, 415)):
+            status = server.request("PUT", PATH + "k", content, {"Content-Encoding": encoding})[0]
+            check(status == expected, f"{encoding}: HTTP {status}")
+        check(server.request("GET", PATH + "k")[1] == b"text", "a declared Content-Encoding is decoded")

@@ -1,7 +1,9 @@
 #include "ingest/haystack/blob_writer.h"
 
+#include "base/text.h"
 #include "base/utf8.h"
 #include "codec/blob_record.h"
+#include "http/content_encoding.h"
 
 namespace belfry::ingest::haystack {
 
@@ -20,10 +22,27 @@ Status BlobWriter::check(const model::Blob& blob) const {
     return {};
 }
 
+Status BlobWriter::redact(model::Blob& blob) const {
+    Result<std::string> plain = http::decode_content("", blob.content, {content_bytes_max_, content_bytes_max_});
+    if (!plain.ok() && plain.error().code == Code::too_large) return std::move(plain).error();
+    std::string text = plain.ok() ? *std::move(plain) : blob.content;
+    std::string_view type;
+    for (const auto& [name, value] : blob.metadata)
+        if (name == "content-type") type = value;
+    if (!http::is_binary(type, text)) {
+        Result<std::string> converted = decode_text(text, content_type_parameter(type, "charset"), OddBytes::keep);
+        if (!converted.ok()) converted = decode_text(text, "", OddBytes::keep);  // an unsupported charset
+        if (converted.ok()) text = *std::move(converted);
+    }
+    if (!is_utf8(text)) return {};
+    if (std::string redacted = secrets_.scrub(text); redacted != text) blob.content = std::move(redacted);
+    return {};
+}
+
 Status BlobWriter::write(std::string_view tenant, model::Blob blob) const {
     TRY(check(blob));
     TRY(queue_.accepting());
-    if (is_utf8(blob.content)) blob.content = secrets_.scrub(std::move(blob.content));
+    if (secrets_.is_enabled()) TRY(redact(blob));
     blob.time_ms = clock_.now_ms();
     const queue::Ticket ticket = TRY(queue_.append(queue::Topic::spans, codec::encode_blob_record(tenant, blob)));
     TRY(ticket.wait());

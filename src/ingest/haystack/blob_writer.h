@@ -27,6 +27,8 @@ class BlobWriter {
 
   private:
     [[nodiscard]] Status check(const model::Blob& blob) const;
+    /// Searches the decompressed body as UTF-8. A body without secrets keeps its bytes.
+    [[nodiscard]] Status redact(model::Blob& blob) const;
 
     Clock& clock_;         // outlives this
     queue::Queue& queue_;  // outlives this

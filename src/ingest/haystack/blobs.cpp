@@ -1,6 +1,7 @@
 #include "ingest/haystack/blobs.h"
 
 #include "codec/protobuf.h"
+#include "http/content_encoding.h"
 #include "http/grpc.h"
 #include "http/route_table.h"
 #include "ingest/haystack/blob_decode.h"
@@ -14,6 +15,7 @@ namespace {
 struct Parts {
     BlobSink sink;
     ReceiverStats& stats;
+    http::DecodeLimits limits;
 };
 
 Status take(const Parts& parts, const http::Request& request, Result<model::Blob> blob) {
@@ -36,10 +38,13 @@ http::GrpcReply dispatch_result(const Status& stored) {
 }
 
 /// `type`: request or response; `trace` and `span`: whose it is, as its spans are sent.
-Result<model::Blob> blob_of(const http::Request& request) {
+Result<model::Blob> blob_of(const http::Request& request, const http::DecodeLimits& limits) {
     model::Blob out;
     out.key = request.path_params.at("key");
     out.content = request.body;
+    // Without the header, a body that looks compressed is stored as it is.
+    if (!request.content_encoding.empty())
+        out.content = TRY(http::decode_content(request.content_encoding, std::move(out.content), limits));
     if (const std::string type(request.header("content-type")); !type.empty())
         out.metadata.emplace_back("content-type", type);
     if (const auto type = request.query.get("type")) out.metadata.emplace_back("blob-type", *type);
@@ -56,7 +61,9 @@ http::Response blob_response(const Status& stored) {
 }
 
 http::Response post(const Parts& parts, const http::Request& request) {
-    return blob_response(take(parts, request, blob_of(request)));
+    if (!http::coding_of_body(request.content_encoding, request.body))
+        return text_answer(415, "unknown Content-Encoding");
+    return blob_response(take(parts, request, blob_of(request, parts.limits)));
 }
 
 /// A Blob message, as a forwarding Belfry sends it.
@@ -74,14 +81,14 @@ void register_blob_routes(http::Router& router,
                           ReceiverStats& stats,
                           const codec::DecompressLimits& limits,
                           uint64_t content_bytes_max) {
-    const Parts parts{sink, stats};
+    const Parts parts{sink, stats, {limits.bytes_max, limits.ratio_max}};
     const uint64_t body_bytes_max = content_bytes_max + 2 * BlobWriter::METADATA_BYTES_MAX;
     const http::RouteTable<Parts> rows = {
         {"POST PUT",
          "/api/v1/belfry/blobs/*key",
          http::Access::ingest,
          post,
-         {.plain_body = true, .body_bytes_max = body_bytes_max}},
+         {.raw_body = true, .plain_body = true, .body_bytes_max = body_bytes_max}},
         {"POST",
          "/api/v1/belfry/blobs",
          http::Access::ingest,

@@ -11,6 +11,7 @@ constexpr size_t SCRUBBED_BYTES_MAX = 256ULL << 20;
 
 Result<BodySecrets> BodySecrets::make(SpanRulesConfig config) {
     BodySecrets out;
+    out.is_enabled_ = !config.secrets.empty() || !config.secret_patterns.empty();
     if (std::find(config.secrets.begin(), config.secrets.end(), "token") != config.secrets.end()) {
         // what ends a value elsewhere may stand in one of a form
         const std::string form = fmt::format(R"((?i)((?:^|&)[^=&\s]*{}=)[^&\s]+)", SECRET_WORDS);

@@ -14,8 +14,10 @@ class BodySecrets {
   public:
     [[nodiscard]] static Result<BodySecrets> make(SpanRulesConfig config);
     [[nodiscard]] std::string scrub(std::string text) const;
+    [[nodiscard]] bool is_enabled() const { return is_enabled_; }
 
   private:
+    bool is_enabled_ = false;
     SpanRules rules_;
     std::optional<model::Pattern> form_;
 };

@@ -169,6 +169,12 @@ TEST_CASE("the writer checks blobs, and replaces secrets in texts as it does in 
     CHECK(stored(R"({"card":"4111 1111 1111 1111","user":{"password" : "a\"b"},"pin":1})") ==
           R"({"card":"[card]","user":{"password" : "[token]"},"pin":1})");
     CHECK(stored("user=ann&api_key=abc&x=1") == "user=ann&api_key=[token]&x=1");
-    CHECK(stored("a picture \xff 4111 1111 1111 1111") == "a picture \xff 4111 1111 1111 1111");
+    CHECK(stored("a picture \xc3\xa9\xff 4111 1111 1111 1111") == "a picture \xc3\xa9\xff 4111 1111 1111 1111");
+    CHECK(stored("caf\xe9 4111 1111 1111 1111") == "caf\xc3\xa9 [card]");
+    CHECK(stored("caf\xe9\r") == "caf\xe9\r");
+    CHECK(stored(codec::compress(codec::Coding::gzip, "4111 1111 1111 1111", 1)) == "[card]");
+    const std::string harmless = codec::compress(codec::Coding::gzip, "no secret", 1);
+    CHECK(stored(harmless) == harmless);
+    CHECK(write("k", codec::compress(codec::Coding::gzip, std::string(1'001, 'x'), 1)).error().code == Code::too_large);
     CHECK(stored("") == "");
 }
