@@ -1,5 +1,6 @@
 #include "store/blob/stats.h"
 #include "store/blob/store_impl.h"
+#include "store/shelf/folding.h"
 
 namespace belfry::store {
 namespace {
@@ -22,7 +23,9 @@ BlobStoreImpl::BlobStoreImpl(FileSystem& files, Clock& clock, Options options)
                 {.folder = {std::move(options.directory), "blobs", std::move(options.crash_point)},
                  .retention = {.keep_ms = options.config.retention_ms, .bytes_max = options.config.retention_bytes},
                  .flush_interval_ms = options.config.seal_interval_ms,
-                 .head_bytes_max = options.config.head_bytes_max,
+                 // Flushed files are never split, and size-based retention deletes whole files.
+                 .head_bytes_max =
+                     std::min(options.config.head_bytes_max, store::part_bytes_max(options.config.retention_bytes)),
                  .head_bytes_key = "blob.head_bytes_max",
                  .check_values = check_blob_values}) {}
 

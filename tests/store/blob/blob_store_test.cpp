@@ -126,6 +126,24 @@ TEST_CASE("the oldest files go when all take too much, also within a day") {
     CHECK(f.store->status().bytes_past_size > 0);
 }
 
+TEST_CASE("a burst larger than the size limit keeps its newest blobs") {
+    Fixture f;
+    f.config.retention_bytes = 8 << 20;
+    f.reopen();
+    uint32_t random = 1;
+    std::string noise(1 << 20, ' ');
+    for (char& c : noise)
+        c = static_cast<char>((random = random * 1'664'525 + 1'013'904'223) >> 24);
+    for (int i = 0; i < 12; ++i)
+        f.put(std::to_string(i), noise);
+    REQUIRE(f.store->seal().ok());
+    f.put("last", "x");
+    REQUIRE(f.store->seal().ok());
+    REQUIRE(f.store->maintain().ok());
+    CHECK(f.get("0").empty());
+    CHECK_FALSE(f.get("8").empty());
+}
+
 TEST_CASE("a deletion removes the blobs with that pair that came before, of its tenant") {
     Fixture f;
     f.put("demo 1", "x", 7);
