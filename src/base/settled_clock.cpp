@@ -53,12 +53,14 @@ int64_t SettledClock::settled_ms() const {
 }
 
 bool SettledClock::behind() const {
-    {
-        const std::lock_guard lock(mutex_);
-        look();
-        if (highest_ms_ > settled_ms_) return true;
-    }
+    if (set_back_ms() > 0) return true;
     return synchronised_ && clock_.monotonic_ms() - start_ms_ < SERVERS_WAIT_MS && !synchronised_();
+}
+
+int64_t SettledClock::set_back_ms() const {
+    const std::lock_guard lock(mutex_);
+    look();
+    return highest_ms_ - settled_ms_;
 }
 
 int64_t SettledClock::ahead_ms() const {

@@ -30,6 +30,8 @@ class SettledClock final : public Clock {
 
     /// How far the wall clock is ahead of what is believed; 0 mostly.
     [[nodiscard]] int64_t ahead_ms() const;
+    /// How far the wall clock was set back, until that is believed; otherwise 0.
+    [[nodiscard]] int64_t set_back_ms() const;
     /// To be given to the next run: a restart proves nothing.
     [[nodiscard]] std::string save() const;
 

@@ -101,3 +101,15 @@ def test_a_joining_node_receives_the_clock_state():
         with open(f"{second.data}/clock") as file:
             settled_ms = int(file.read().split()[0])
         check(settled_ms < (time.time() - 29 * 86400) * 1000, "the new node trusts the system clock")
+
+
+def test_the_status_reports_a_clock_that_was_set_back_but_not_downtime():
+    with Server() as server:
+        for days in (-30, 30):
+            server.stop()
+            known_ms = int(time.time() + days * 86400) * 1000
+            with open(f"{server.data}/clock", "w") as file:
+                file.write(f"{known_ms} 0 {known_ms} 0\n")
+            server.start()
+            done = subprocess.run([BINARY, "status", "--data", server.data], capture_output=True, timeout=60)
+            check(done.returncode == 0 and (b"system clock" in done.stdout) == (days > 0), done)

@@ -320,8 +320,8 @@ Judgement judge_this_node(const StatusFacts& facts) {
             "The disk is nearly full: the write-ahead log retains only records that are not yet stored or forwarded."};
     for (const ConsumerFacts& c : facts.consumers) {
         if (c.lag_ms > LAG_WARN_MS)
-            return {"warn",
-                    fmt::format("All accepted data is safe; the {} is lagging by {} s.", c.title, c.lag_ms / 1000)};
+            return {"warn", fmt::format("All accepted data is safe; the {} consumer is lagging by {} s.", c.title,
+                                        c.lag_ms / 1000)};
     }
     if (const uint64_t refused = refused_last_hour(facts); refused > 0)
         return {"warn", fmt::format("All accepted data is stored; {} {} rejected in the last hour.",

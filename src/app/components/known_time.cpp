@@ -23,6 +23,15 @@ void KnownTimeComponent::every_minute() {
     if (++minutes_ % SAVE_MINUTES == 0) save();
 }
 
+// A forward jump is not reported, because downtime and a suspended machine look the same.
+void KnownTimeComponent::add_status(api::StatusFacts& out) const {
+    if (const int64_t ms = clock_.set_back_ms(); ms > 0)
+        out.problems.push_back(
+            {false,
+             fmt::format("The system clock was set back by {} s: data with later timestamps is rejected. Check NTP.",
+                         ms / 1000)});
+}
+
 void KnownTimeComponent::save() {
     if (Status done = write_checksummed_file(shared_.files, shared_.data.clock(), clock_.save(), TextFormat::text);
         !done.ok())

@@ -18,6 +18,7 @@ class KnownTimeComponent final : public Component {
     void start() override { save(); }
     void every_minute() override;
     void stop() override { save(); }
+    void add_status(api::StatusFacts& out) const override;
 
   private:
     void save();

@@ -113,7 +113,7 @@ TEST_CASE("the judgement is the worst that is true") {
     facts.receivers = {{.refused_last_hour = 3}};
     CHECK(judge(facts).sentence.find("3 records were rejected") != std::string::npos);
     facts.consumers = {{.title = "metric store", .lag_ms = 60'000}};
-    CHECK(judge(facts).sentence == "All accepted data is safe; the metric store is lagging by 60 s.");
+    CHECK(judge(facts).sentence == "All accepted data is safe; the metric store consumer is lagging by 60 s.");
     facts.disk.guard = api::DiskGuard::low;
     CHECK(judge(facts).state == "warn");
     facts.disk.guard = api::DiskGuard::full;
