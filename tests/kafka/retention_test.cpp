@@ -147,3 +147,37 @@ TEST_CASE("a follower that has read changes but no checkpoint reports no topic a
     CHECK(b.broker->was_removed(gone) == has_checkpoint);
     CHECK(b.broker->was_removed(0) == has_checkpoint);  // retention waits for this
 }
+
+TEST_CASE("retention: a deleted topic is reclaimed in steps that fit on a nearly full disk") {
+    set_log_level(LogLevel::error);
+    DiskBroker b(1);
+    b.make("kept", "retention.ms", "-1");
+    b.make("gone");
+    std::vector<std::string> kept;
+    for (int step = 0; step < 40; ++step) {
+        b.put("kept", kept.emplace_back(fmt::format("{}{}", step, std::string(2'000, 'k'))));
+        b.put("gone", std::string(20'000, 'g'));
+    }
+    REQUIRE(b.broker->remove_topic("default", "gone").ok());
+    // The checkpoint closes a segment and frees its preallocated space, so it is written before the disk fills up.
+    b.queue->housekeep_now();
+    REQUIRE_FALSE(b.queue->reclaim().value());  // only requests the checkpoint
+    b.broker->tick();
+    b.queue->housekeep_now();
+    const auto used = [&] { return b.files.disk_usage("/log").value(); };
+    const uint64_t before = used();
+
+    b.files.set_capacity_bytes(before + (4 << 10));
+    const uint64_t archived = journal::bytes_archived.value();
+    b.maintain();
+    const Result<bool> stuck = b.queue->reclaim();
+    REQUIRE_FALSE(stuck.ok());
+    CHECK(stuck.error().message.find("of free disk space") != std::string::npos);
+    CHECK(journal::bytes_archived.value() == archived);
+
+    b.files.set_capacity_bytes(before + (24 << 10));  // less than a regular step copies
+    b.maintain();
+    CHECK(used() < before / 2);
+    b.cut_power();
+    CHECK(b.read("kept") == kept);
+}
