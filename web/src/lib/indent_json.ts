@@ -5,7 +5,10 @@ export function indentJson(text: string): string {
   try {
     JSON.parse(text);
     let depth = 0;
-    const line = (step: number) => '\n' + '  '.repeat((depth += step));
+    const line = (step: number) => {
+      depth += step;
+      return '\n' + '  '.repeat(depth);
+    };
     return text.replace(TOKEN, (t) => {
       if (t === '{' || t === '[') return t + line(1);
       if (t === '}' || t === ']') return line(-1) + t;
