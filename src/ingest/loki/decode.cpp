@@ -76,18 +76,19 @@ std::string text_of(const JsonView& value) {
     return text ? *std::move(text) : value.dump();
 }
 
-/// Nanoseconds, as a number or a string, or a date; 0 is now. A number that is a current time only in seconds, milliseconds or
-/// microseconds is read in that unit.
-std::optional<int64_t> time_of(const JsonView& value) {
+/// A number that is a current time only in seconds, milliseconds or microseconds is read in that unit.
+int64_t to_ns(int64_t number) {
     constexpr int64_t RECENT_NS_MIN = 1'000'000'000'000'000'000;  // September 2001
-    std::optional<int64_t> number = value.as_int();
-    if (number && *number >= RECENT_NS_MIN) return number;
+    if (number >= RECENT_NS_MIN) return number;
+    const int64_t scaled = record_time_ns(std::to_string(number)).value_or(0);
+    return scaled >= RECENT_NS_MIN ? scaled : number;
+}
+
+/// Nanoseconds, as a number or a string, or a date; 0 is now.
+std::optional<int64_t> time_of(const JsonView& value) {
+    if (const auto number = value.as_int()) return to_ns(*number);
     const std::string text = text_of(value);
-    if (!number) number = parse_int(text);
-    if (number && *number >= RECENT_NS_MIN) return number;
-    if (const auto scaled = number ? record_time_ns(text) : std::nullopt; scaled && *scaled >= RECENT_NS_MIN)
-        return scaled;
-    if (number) return number;
+    if (const auto number = parse_int(text)) return to_ns(*number);
     constexpr double NS_MIN = 1e17;  // smaller numbers with a fraction are seconds
     constexpr double NS_MAX = 9e18;
     if (const auto real = parse_double(text); real && *real >= NS_MIN && *real < NS_MAX)
