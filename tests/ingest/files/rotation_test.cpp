@@ -6,13 +6,16 @@
 
 using namespace belfry;
 
-TEST_CASE("rotated files with a backup extension, a date prefix or a TAI64N name are read once") {
+TEST_CASE("rotated files with a backup extension, a date prefix, a TAI64N name or a counter from 0 are read once") {
     const std::array<std::string, 3> schemes[] = {
         {"app.log", "app.log.2.old", "app.log.1.old"},
         {"app.log", "app.log.1795348798.bak.gz", "app.log.1795348799.bak"},
         {"app.log", "20261122-1200-01-app.log.gz", "20261122-1200-02-app.log"},
         {"app.log", "2026-11-21_app.log", "2026-11-22_app.log"},
-        {"current", "@400000006b30ab3230c684d4.s", "@400000006b30ab373a025d5c.u"}};
+        {"current", "@400000006b30ab3230c684d4.s", "@400000006b30ab373a025d5c.u"},
+        {"app.log.0", "app.log.2", "app.log.1"},
+        {"app.0.log", "app.2.log", "app.1.log"},
+        {"app0.log", "app10.log.gz", "app9.log"}};
     for (const auto& scheme : schemes) {
         const std::string& log = scheme[0];
         CAPTURE(scheme[1]);
@@ -85,31 +88,6 @@ TEST_CASE("a log that is archived in another tailed directory is not read again"
     for (int i = 0; i < 60; ++i)  // until the positions have expired
         f.read_all();
     CHECK(f.sorted() == tests::TailedFiles::Texts{"one", "two"});
-}
-
-TEST_CASE("rotated files of a log whose current file has the number 0 are read once") {
-    const std::array<std::string, 3> schemes[] = {{"app.log.0", "app.log.2", "app.log.1"},
-                                                  {"app.0.log", "app.2.log", "app.1.log"},
-                                                  {"app0.log", "app10.log.gz", "app9.log"}};
-    for (const auto& scheme : schemes) {
-        const std::string& log = scheme[0];
-        CAPTURE(log);
-        tests::TailedFiles f;
-        f.config.paths = {f.directory.file(log)};
-        f.append(log, "one\n");
-        f.kill();
-        f.read_all();
-        f.kill();
-        f.append(log, "two\n");
-        f.rotate(log, scheme[1], 2);
-        f.append(log, "three\n");
-        f.rotate(log, scheme[2], 1);
-        f.append(log, "four\n");
-        f.read_all();
-        f.kill();
-        f.read_all();
-        CHECK(f.joined() == "one two three four ");
-    }
 }
 
 TEST_CASE("another worker's log is not taken for a rotated file of worker 0") {
