@@ -206,7 +206,10 @@ def test_a_flood_is_bounded_and_every_event_is_accounted_for():
 @in_namespace
 def test_tracepoints_are_limited_and_leave_nothing_when_deleted_or_expired():
     def resources():
-        threads = [open(f"{proc}/task/{task}/comm").read() for task in os.listdir(f"{proc}/task")]
+        threads = []
+        for task in os.listdir(f"{proc}/task"):
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the thread has just exited
+                threads.append(open(f"{proc}/task/{task}/comm").read())
         descriptors = subprocess.run(["ls", "-l", f"{proc}/fd"], capture_output=True, text=True).stdout
         return threads.count("pxtrace\n"), descriptors.count("bpf")
 
