@@ -12,6 +12,8 @@ namespace belfry::api {
 namespace {
 
 constexpr int64_t SWEEP_MS = 200;
+// An idle subscriber's partitions are scanned only this rarely, for changes that wake no watch, such as a new start offset.
+constexpr uint64_t SWEEPS_PER_SCAN = 25;
 constexpr size_t TURN_BYTES = 256UL << 10;  // of one partition, before the others have their turn
 // Divided by the number of subscribers for each new one's send buffer, so that many stalled clients hold little.
 constexpr size_t WINDOW_BYTES = 16UL << 20;
@@ -181,6 +183,7 @@ bool Subscribers::push_partition(Subscriber& to, const kafka::Topic& topic, uint
         if (!message.ok() && subscriber_log.allow(&suppressed))
             log_warn("queue", "cannot read a topic for a subscriber; retrying",
                      {{"topic", topic.info.name}, {"error", message.error().message}, {"suppressed", suppressed}});
+        to.needs_scan |= !message.ok();
         if (!message.ok()) break;
         has_more |= message->has_more;
         if (message->text.empty()) break;
@@ -201,6 +204,7 @@ bool Subscribers::push(Subscriber& to) {
         return false;
     }
     if (topic != to.watched) watch(to, topic);
+    if (!std::exchange(to.needs_scan, false) && to.unsent.text.empty()) return false;
     bool progressed = false;
     for (size_t i = 0; i < topic->partitions.size() && flush(to); ++i) {
         // in rotation, so that a slow client does not get only the first partitions
@@ -247,6 +251,7 @@ void Subscribers::mark_ready(uint64_t id) {
 
 void Subscribers::watch(Subscriber& one, const kafka::TopicPtr& topic) {
     one.watched = topic;
+    one.needs_scan = true;
     one.watch = std::make_unique<queue::Watch>([this, id = one.id] { mark_ready(id); });
     for (uint32_t i = 0; i < topic->partitions.size(); ++i)
         if (one.wanted.partitions.empty() || one.wanted.partitions.contains(i))
@@ -258,13 +263,18 @@ std::vector<std::shared_ptr<Subscribers::Subscriber>> Subscribers::wait_for_read
     const auto left = std::chrono::milliseconds(next_sweep_ms_ - broker_.clock().monotonic_ms());
     has_ready_.wait_for(lock, left, [&] { return !ready_.empty(); });
     std::vector<std::shared_ptr<Subscriber>> out;
+    for (const uint64_t id : ready_)
+        if (const auto at = all_.find(id); at != all_.end()) {
+            at->second->needs_scan = true;
+            out.push_back(at->second);
+        }
     if (const int64_t now_ms = broker_.clock().monotonic_ms(); now_ms >= next_sweep_ms_) {
         next_sweep_ms_ = now_ms + SWEEP_MS;
-        for (const auto& [id, one] : all_)
-            out.push_back(one);
-    } else {
-        for (const uint64_t id : ready_)
-            if (const auto at = all_.find(id); at != all_.end()) out.push_back(at->second);
+        ++sweeps_;
+        for (const auto& [id, one] : all_) {
+            one->needs_scan |= (sweeps_ + id) % SWEEPS_PER_SCAN == 0;
+            if (!ready_.contains(id)) out.push_back(one);
+        }
     }
     ready_.clear();
     return out;

@@ -57,11 +57,13 @@ class Subscribers {
         SubscriberFeed::Message unsent;            // the socket had no room for it
         kafka::TopicPtr watched;                   // replaced when the topic grows, and after a failover
         std::unique_ptr<queue::Watch> watch;
-        std::mutex mutex;  // guards acknowledged
+        bool needs_scan = true;  // its partitions may have something to send
+        std::mutex mutex;        // guards acknowledged
         std::map<uint32_t, uint64_t> acknowledged;
     };
     void run();
-    /// Waits for subscribers that have new records. Periodically it returns all, for acknowledgements and full sockets.
+    /// Waits for subscribers that have new records. Periodically it returns all, for acknowledgements, full sockets
+    /// and deleted topics.
     [[nodiscard]] std::vector<std::shared_ptr<Subscriber>> wait_for_ready();
     void mark_ready(uint64_t id);
     void watch(Subscriber& one, const kafka::TopicPtr& topic);
@@ -83,6 +85,7 @@ class Subscribers {
     std::thread thread_;  // from the first one on
     LogLimiter unsaved_;  // its own, like the next
     int64_t next_sweep_ms_ = 0;
+    uint64_t sweeps_ = 0;
     std::atomic<bool> stopping_{false};
 };
 
