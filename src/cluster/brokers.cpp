@@ -22,7 +22,7 @@ kafka::Brokers kafka_brokers(const NodeContext& context) {
         const size_t colon = address.rfind(':');
         const bool there = open && colon != std::string::npos;
         kafka::Brokers::Node one{.id = static_cast<int32_t>(id), .host = address.substr(0, colon), .there = there};
-        if (there) one.port = std::atoi(address.c_str() + colon + 1);
+        if (colon != std::string::npos) one.port = std::atoi(address.c_str() + colon + 1);
         if (there && id == now.leader) out.leader = one.id;
         out.nodes.push_back(std::move(one));
     };

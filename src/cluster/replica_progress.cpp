@@ -10,6 +10,17 @@ constexpr auto POLL_INTERVAL = std::chrono::milliseconds(20);
 
 }  // namespace
 
+bool wait_for_lease(const RaftLog& log, const Clock& clock) {
+    const int64_t until_ms = clock.monotonic_ms() + APPLY_WAIT_MS;
+    while (log.leads()) {
+        const int64_t now_ms = clock.monotonic_ms();
+        if (now_ms < log.lease_until_ms()) return true;
+        if (now_ms >= until_ms) return false;
+        std::this_thread::sleep_for(POLL_INTERVAL);
+    }
+    return false;
+}
+
 ReplicaProgress::ReplicaProgress(const NodeContext& context, const LocalServer& server)
     : context_(context),
       server_(server),
@@ -42,16 +53,9 @@ bool ReplicaProgress::wait_for(const std::vector<uint64_t>& offsets) const {
 
 bool ReplicaProgress::catch_up() {
     const RaftLog& wal = context_.wal();
-    // On a busy leader, the lease can lapse between two heartbeats.
-    const int64_t until_ms = context_.clock.monotonic_ms() + APPLY_WAIT_MS;
-    while (wal.leads()) {
-        const int64_t now_ms = context_.clock.monotonic_ms();
-        // The stores of a newly elected leader may not have applied its predecessor's writes yet.
-        if (now_ms < wal.lease_until_ms()) return context_.leadership.leads_now() || wait_for(ends());
-        if (now_ms >= until_ms) return false;
-        std::this_thread::sleep_for(POLL_INTERVAL);
-    }
-    return fresh_.before_read();
+    // The stores of a newly elected leader may not have applied its predecessor's writes yet.
+    if (wait_for_lease(wal, context_.clock)) return context_.leadership.leads_now() || wait_for(ends());
+    return !wal.leads() && fresh_.before_read();
 }
 
 void ReplicaProgress::catch_up_if_following() {

@@ -9,6 +9,10 @@
 
 namespace belfry::cluster {
 
+/// True if this node leads `log` and no other node can have been elected. On a busy leader, the lease can lapse between
+/// two heartbeats, so this waits up to a second for it.
+[[nodiscard]] bool wait_for_lease(const RaftLog& log, const Clock& clock);
+
 /// How far this node's stores are, compared with the leader's WAL. Any thread.
 class ReplicaProgress {
   public:

@@ -22,6 +22,11 @@ bool Channel::has_input(int wait_ms) const {
     return ::poll(&one, 1, wait_ms) > 0;
 }
 
+bool Channel::is_closed() const {
+    pollfd one{socket_, POLLRDHUP, 0};
+    return ::poll(&one, 1, 0) > 0;
+}
+
 bool Channel::wait(int64_t idle_ms) const {
     while (true) {
         pollfd one{socket_, POLLIN, 0};

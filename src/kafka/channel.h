@@ -21,6 +21,8 @@ class Channel {
 
     /// Would `read` give something within `wait_ms`?
     [[nodiscard]] bool has_input(int wait_ms = 0) const;
+    /// The client has closed its side, or the server has shut the socket down.
+    [[nodiscard]] bool is_closed() const;
     /// Exactly so many bytes. False: the client is gone, says nothing for `idle_ms`, or the server stops.
     [[nodiscard]] bool read(char* to, size_t size, int64_t idle_ms);
     [[nodiscard]] bool write(std::string_view bytes);

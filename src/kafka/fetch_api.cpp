@@ -12,6 +12,7 @@ constexpr int64_t MAX_TIMESTAMP = -3;
 constexpr int16_t MAX_TIMESTAMP_VERSION = 7;
 constexpr int64_t NO_TIMESTAMP = -1;
 constexpr int64_t WAIT_MS_MAX = 60'000;
+constexpr int64_t DISCONNECT_CHECK_MS = 2'000;      // a waiting fetch holds one of `kafka.connections_max`
 constexpr uint64_t ANSWER_BYTES_MAX = 16ULL << 20;  // whatever a client asks for
 
 /// Kafka Streams deletes the records that it has processed from its repartition topics, which have no retention limit.
@@ -186,9 +187,15 @@ void answer_fetch(Service& service, Call& call) {
         for (bool changed = true; !(changed && read()) && !service.stop.stop_requested();) {
             const int64_t left_ms = until_ms - service.broker.clock().monotonic_ms();
             if (left_ms <= 0) break;
-            changed = watch.wait(left_ms);
+            if (!changed && call.channel != nullptr && call.channel->is_closed()) break;
+            changed = watch.wait(std::min(left_ms, DISCONNECT_CHECK_MS));
         }
     }
+    // A deposed leader lacks the newest records, and this error would make their consumers reset their offsets.
+    const auto is_out_of_range = [](const Wanted& w) { return w.fault == Fault::offset_out_of_range; };
+    if (std::ranges::any_of(wanted, is_out_of_range) && !service.confirm_leadership())
+        for (Wanted& w : wanted)
+            if (is_out_of_range(w)) w.fault = Fault::not_leader;
 
     ResponseWriter& out = call.out;
     const uint64_t bytes = record_bytes(wanted);
@@ -233,6 +240,7 @@ void answer_list_offsets(Service& service, Call& call) {
     RequestReader& in = call.in;
     (void)in.i32();
     const bool only_committed = call.version >= 2 && in.i8() == 1;
+    const bool is_leader = service.confirm_leadership();
     struct Found {
         int32_t number = 0;
         Fault fault = Fault::none;
@@ -253,6 +261,8 @@ void answer_list_offsets(Service& service, Call& call) {
             const auto [of, partition] = find(service, call, topic, found.number);
             if (!call.client.rights.reads) {
                 found.fault = Fault::topic_authorization_failed;
+            } else if (!is_leader) {
+                found.fault = Fault::not_leader;
             } else if (partition == nullptr) {
                 found.fault = fault_of_absent(service);
             } else if (const Fault other = check_epoch(service, epoch); other != Fault::none) {
@@ -315,6 +325,7 @@ void answer_offset_for_leader_epoch(Service& service, Call& call) {
         in.end_struct();
     });
     in.end_struct();
+    const bool is_leader = service.confirm_leadership();
     if (call.version >= 2) out.i32(0);
     out.begin_list(wanted.size());
     for (const auto& [topic, partitions] : wanted) {
@@ -322,7 +333,8 @@ void answer_offset_for_leader_epoch(Service& service, Call& call) {
         for (const auto& [number, epoch] : partitions) {
             const auto [of, partition] = find(service, call, topic, number);
             const bool there = partition != nullptr && call.client.rights.reads;
-            const Fault fault = there ? check_epoch(service, epoch) : fault_of_absent(service);
+            Fault fault = there ? check_epoch(service, epoch) : fault_of_absent(service);
+            if (!is_leader) fault = Fault::not_leader;
             const bool ok = fault == Fault::none;
             out << fault;
             out.i32(number);

@@ -253,6 +253,7 @@ std::vector<AskedTopic> topics_of(const Service& service,
 
 /// Why there is no position is told once behind the list, and to older clients with each partition.
 void put_offsets(const Service& service, Call& call, const OffsetQuestion& question, bool needs_stable) {
+    const bool is_leader = service.confirm_leadership();
     const GroupKey group{call.client.rights.tenant, std::string(question.group)};
     // asked first: what is decided meanwhile is among the positions
     const std::set<PartitionKey> undecided =
@@ -260,7 +261,7 @@ void put_offsets(const Service& service, Call& call, const OffsetQuestion& quest
     const Broker::Offsets saved = service.broker.offsets_of(group);
     Fault fault = call.client.rights.reads ? Fault::none : Fault::group_authorization_failed;
     // asked last: a node that does not lead any more says so before it forgets positions
-    if (!service.groups.leads()) fault = Fault::not_coordinator;
+    if (!is_leader || !service.groups.leads()) fault = Fault::not_coordinator;
     const bool tells_once = call.version >= 2;
     std::vector<AskedTopic> topics;
     if (fault == Fault::none || !tells_once) topics = topics_of(service, call, question, saved);

@@ -1,5 +1,6 @@
 #include "kafka/server.h"
 
+#include "base/log.h"
 #include "kafka/stats.h"
 #include "net/connection.h"
 #include "queue/tenant_share.h"
@@ -14,7 +15,17 @@
 namespace belfry::kafka {
 namespace {
 
-constexpr timeval SEND_TIMEOUT{60, 0};  // for a client that does not read
+constexpr timeval SEND_TIMEOUT{60, 0};        // for a client that does not read
+constexpr int64_t LEADERLESS_MS_MAX = 2'000;  // longer than an election
+
+void report_connection_limit(uint64_t limit) {
+    static LogLimiter limiter;
+    refused.at({"too_many"}).add();
+    uint64_t suppressed = 0;
+    if (limiter.allow(&suppressed))
+        log_warn("kafka", "rejected a connection because kafka.connections_max is reached",
+                 {{"limit", limit}, {"suppressed", suppressed}});
+}
 
 bool prepare(int socket) {
     const int flags = ::fcntl(socket, F_GETFL);
@@ -45,7 +56,7 @@ void Server::accept(net::Connection& connection) {
     const std::lock_guard lock(mutex_);
     const auto open = std::ranges::count(connections_, false, &Connection::ended);  // the others go with the next tick
     if (static_cast<uint64_t>(open) >= service_.broker.config().connections_max) {
-        refused.at({"too_many"}).add();
+        report_connection_limit(service_.broker.config().connections_max);
         connection.close();
         return;
     }
@@ -94,7 +105,10 @@ void Server::serve(Connection& connection, Client client) {
         const std::lock_guard lock(mutex_);
         connection.session = session;
     }
-    session->run();
+    if (isolated_ && !has_leader())
+        refused.at({"no_leader"}).add();
+    else
+        session->run();
     connections_now.add(-1);
     const std::lock_guard lock(mutex_);
     ::close(connection.socket);
@@ -116,8 +130,31 @@ void Server::close_revoked() {
         if (sessions.contains(one.session)) ::shutdown(one.socket, SHUT_RDWR);
 }
 
+void Server::close_all() {
+    const std::lock_guard lock(mutex_);
+    for (const Connection& one : connections_)
+        if (!one.ended) ::shutdown(one.socket, SHUT_RDWR);
+}
+
+void Server::check_leader() {
+    if (has_leader()) {
+        leaderless_since_ms_.reset();
+        isolated_ = false;
+        return;
+    }
+    const int64_t now_ms = service_.broker.clock().monotonic_ms();
+    const int64_t since_ms = leaderless_since_ms_.value_or(now_ms);
+    leaderless_since_ms_ = since_ms;
+    if (now_ms - since_ms < LEADERLESS_MS_MAX) return;
+    if (!isolated_.exchange(true))
+        log_warn("kafka",
+                 "no leader for topics is reachable; closing client connections so that clients try other nodes");
+    close_all();
+}
+
 void Server::tick() {
     close_revoked();
+    check_leader();
     std::list<Connection> ended;
     {
         const std::lock_guard lock(mutex_);
@@ -136,11 +173,7 @@ void Server::stop() {
     loop_.reset();
     service_.stop.request_stop();
     service_.groups.stop();
-    {
-        const std::lock_guard lock(mutex_);
-        for (const Connection& one : connections_)
-            if (!one.ended) ::shutdown(one.socket, SHUT_RDWR);
-    }
+    close_all();
     for (Connection& one : connections_)
         one.thread.join();
     connections_.clear();

@@ -4,9 +4,11 @@
 #include "net/listener.h"
 #include "net/loop.h"
 
+#include <atomic>
 #include <list>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <thread>
 
 namespace belfry::kafka {
@@ -21,7 +23,8 @@ class Server {
     Server& operator=(const Server&) = delete;
 
     [[nodiscard]] const net::Address& address() const { return listener_->address(); }
-    /// About once a second: frees what ended connections have left, and closes those with a revoked credential.
+    /// About once a second: frees what ended connections have left, and closes those with a revoked credential. On a node
+    /// that has known no leader for some seconds it closes all, because clients keep asking the broker they are connected to.
     void tick();
     void stop();
 
@@ -29,6 +32,9 @@ class Server {
     explicit Server(Service& service) : service_(service), memory_(service.broker.config().waiting_bytes_max) {}
     void accept(net::Connection& connection);
     void close_revoked();
+    void close_all();
+    void check_leader();
+    [[nodiscard]] bool has_leader() const { return !service_.cluster || service_.cluster().leader >= 0; }
 
     struct Connection {
         std::thread thread;
@@ -43,6 +49,8 @@ class Server {
 
     Service& service_;
     RequestMemory memory_;
+    std::optional<int64_t> leaderless_since_ms_;  // of the thread that ticks
+    std::atomic<bool> isolated_{false};
     std::mutex mutex_;  // guards connections_
     std::list<Connection> connections_;
     std::unique_ptr<net::Loop> loop_;

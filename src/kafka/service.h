@@ -64,8 +64,8 @@ struct Brokers {
     struct Node {
         int32_t id = 1;
         std::string host;
-        int32_t port = 0;
-        bool there = true;  // clients can reach it
+        int32_t port = 0;   // 0: its address is unknown
+        bool there = true;  // this node can reach it
     };
     std::vector<Node> nodes;
     int32_t leader = 1;  // of all partitions and groups; -1: none is known at the moment
@@ -88,6 +88,8 @@ struct Service {
     PartitionQuota partition_quota{broker};
     std::function<Result<DiskSpace>()> disk_space = nullptr;  // of the topics' directory; null: unknown
     FetchMemory fetch_memory{broker.config().waiting_bytes_max};
+    /// False if another node may have become the leader without this one knowing yet. It can wait a second.
+    std::function<bool()> confirm_leadership = [] { return true; };
 };
 
 struct Call {
@@ -98,6 +100,7 @@ struct Call {
     ResponseWriter out;
     int64_t throttle_ms = 0;  // how long the client has to wait, for it has had more than its share
     FetchMemory::Hold records_memory = {};
+    const Channel* channel = nullptr;  // for requests that wait
 
     /// So many bytes of records go this way.
     [[nodiscard]] int64_t throttle(const Service& service, Quotas::Way way, uint64_t bytes);

@@ -190,6 +190,7 @@ bool Session::take_request() {
     }
     const bool flexible = version >= api->flexible_from;
     Call call{client_, client_id, version, RequestReader(head.rest(), flexible), ResponseWriter(response_, flexible)};
+    call.channel = &channel_;
     call.in.end_struct();  // of the head
     if (key != PRODUCE) return answer_now(*api, call, correlation);
     Produced produced = begin_produce(service_, call);

@@ -38,9 +38,13 @@ std::map<std::string, TopicPtr, std::less<>> topics_by_uuid(const Service& servi
 }
 
 void put_brokers(const Brokers& brokers, Call& call, bool with_rack) {
-    call.out.begin_list(static_cast<size_t>(std::ranges::count(brokers.nodes, true, &Brokers::Node::there)));
+    // Clients forget the brokers that are not listed. Without a leader, this node may be the one that is cut off.
+    const auto is_listed = [&](const Brokers::Node& node) {
+        return node.there || (brokers.leader < 0 && node.port != 0);
+    };
+    call.out.begin_list(static_cast<size_t>(std::ranges::count_if(brokers.nodes, is_listed)));
     for (const Brokers::Node& node : brokers.nodes) {
-        if (!node.there) continue;
+        if (!is_listed(node)) continue;
         call.out.i32(node.id).text(node.host).i32(node.port);
         if (with_rack) call.out.text_or_null(std::nullopt);
         call.out.end_struct();

@@ -2,6 +2,7 @@
 import glob
 import json
 import os
+import signal
 import socket
 import struct
 import subprocess
@@ -80,6 +81,34 @@ def test_forwarding_resumes_after_the_external_cluster_fails_over():
         eventually("there is a new leader", lambda: other.request("POST", ROOT + "topics/b/records", "{}")[0] == 200)
         ask(server, "POST", "topics/orders/records", {"value": "b"})
         eventually("it is forwarded after the failover", lambda: values(other, "copy") == ["a", "b"])
+
+
+def test_a_paused_leader_does_not_answer_from_its_old_state_after_a_failover():
+    not_leader, not_coordinator = 6, 16
+    partition = struct.pack(">ih1sii", 1, 1, b"a", 1, 0)
+    # API key, version, body, where the error code is in the response, and its expected value
+    requests = [
+        (2, 1, struct.pack(">i", -1) + partition + struct.pack(">q", -1), -18, not_leader),  # ListOffsets: latest
+        (23, 0, partition + struct.pack(">i", 0), -14, not_leader),  # OffsetForLeaderEpoch
+        (9, 1, b"\0\1g" + partition, -2, not_coordinator),  # OffsetFetch
+        (1, 4, struct.pack(">iiiib", -1, 0, 1, 999, 0) + partition + struct.pack(">qi", 2, 999), 27, not_leader),
+    ]
+    with KafkaCluster(3) as cluster:
+        old = cluster.leader()
+        ask(old, "POST", "topics/a/records", {"value": "a"})
+        host, port = cluster.ports[cluster.nodes.index(old)].split(":")
+        clients = [socket.create_connection((host, int(port))) for _ in requests]
+        old.process.send_signal(signal.SIGSTOP)
+        others = [node for node in cluster.nodes if node is not old]
+        wait("a failover", lambda: cluster.report(others[0])["leader"] not in (None, 0, cluster.nodes.index(old) + 1))
+        eventually("it takes writes", lambda: others[0].request("POST", ROOT + "topics/a/records", "{}")[0] == 200)
+        for client, (key, version, body, _, _) in zip(clients, requests):
+            client.sendall(struct.pack(">ihhih", 10 + len(body), key, version, 1, -1) + body)
+        old.process.send_signal(signal.SIGCONT)
+        for client, (key, _, _, at, expected) in zip(clients, requests):
+            with client:
+                (error,) = struct.unpack_from(">h", read_frame(client), at)
+            check(error == expected, f"request {key}: error {error}")
 
 
 def test_every_node_knows_the_topics_and_who_leads_them():

@@ -9,6 +9,7 @@
 #include "app/tls.h"
 #include "base/log.h"
 #include "cluster/brokers.h"
+#include "cluster/replica_progress.h"
 #include "cluster/replicated_log.h"
 #include "consumer/alarm_topic.h"
 #include "http/route_table.h"
@@ -64,6 +65,9 @@ Status KafkaComponent::open() {
     }
     hold_wal();
     service_->cluster = [this] { return cluster::kafka_brokers(node_context(shared_)); };
+    service_->confirm_leadership = [this, node] {
+        return cluster::wait_for_lease(*node->parts->topics, shared_.clock);
+    };
     groups_->follow();
     leadership_ =
         std::make_unique<cluster::BrokerLeadership>(cluster::BrokerLeadership::Parts{.log = *node->parts->topics,
@@ -107,7 +111,10 @@ void KafkaComponent::add_routes(http::Router& router) {
         const auto answer = [this, inner = route.handler](const http::Request& request) {
             const std::shared_lock running(routes_mutex_);
             if (stopping_) return http::error_response(503, "unavailable", "the server is shutting down");
-            return broker_->leads() || http::asks_for_web_socket(request) ? inner(request) : answer_not_here();
+            if (http::asks_for_web_socket(request)) return inner(request);
+            // A write needs a quorum, but a deposed leader could answer a read from its old state.
+            const bool is_leader = broker_->leads() && (request.method != "GET" || service_->confirm_leadership());
+            return is_leader ? inner(request) : answer_not_here();
         };
         http::add_row(router, route.method,
                       {.pattern = route.pattern, .access = route.access, .handler = answer, .options = route.options},
