@@ -150,6 +150,7 @@ class FileTracker::Reconciler {
     /// Null if it is binary or cannot be opened.
     [[nodiscard]] std::unique_ptr<FollowedFile> open(const File& seen, const std::string& log);
     [[nodiscard]] bool is_old(const File& seen) const;
+    [[nodiscard]] bool predates_tailing(const File& seen, const std::string& log) const;
     [[nodiscard]] bool has_history(const File& seen, const std::string& log) const;
     [[nodiscard]] bool is_forgettable(const File& seen) const;
     /// The file's fate is undecided, so it must not fall below the watermark.

@@ -45,6 +45,13 @@ Result<FileLook> look_at(const std::string& path) {
     return look_of(found);
 }
 
+std::optional<int64_t> creation_time_ms(const std::string& path) {
+    struct statx found {};
+    if (::statx(AT_FDCWD, path.c_str(), 0, STATX_BTIME, &found) != 0 || (found.stx_mask & STATX_BTIME) == 0)
+        return std::nullopt;
+    return found.stx_btime.tv_sec * 1'000 + found.stx_btime.tv_nsec / 1'000'000;
+}
+
 std::string FilePosition::to_string() const {
     return fmt::format("{} {} {} {}\n{} {}", offset, begin_bytes, begin_hash, path, end_bytes, end_hash);
 }

@@ -32,6 +32,8 @@ struct FileLook {
 };
 /// `not_found` when there is none.
 [[nodiscard]] Result<FileLook> look_at(const std::string& path);
+/// When the file was created. Empty if the file system does not record it.
+[[nodiscard]] std::optional<int64_t> creation_time_ms(const std::string& path);
 
 /// How far a file was read, with hashes of its first bytes and of the last bytes read. They identify the content, whatever
 /// inode it has. As text:

@@ -67,10 +67,18 @@ bool FileTracker::Reconciler::is_old(const File& seen) const {
     return seen.look.changed_ms <= tracker_.watermark_ms_ || seen.look.changed_ms < retained_from_ms_;
 }
 
+/// A log that is unknown at startup was either created during the downtime, or was not tailed before: it was not configured,
+/// excluded or unreadable.
+bool FileTracker::Reconciler::predates_tailing(const File& seen, const std::string& log) const {
+    if (!tracker_.is_first_scan_ || former_logs_.contains(log)) return false;
+    return tracker_.watermark_ms_ == 0 || is_old(seen) ||
+           creation_time_ms(seen.location).value_or(0) <= tracker_.watermark_ms_;
+}
+
 /// Whether unread lines may be from before the previous scan, or that scan is itself past the retention period.
 bool FileTracker::Reconciler::has_history(const File& seen, const std::string& log) const {
-    return is_old(seen) || tracker_.watermark_ms_ < retained_from_ms_ ||
-           (tracker_.is_first_scan_ && !former_logs_.contains(log)) || was_unreadable_.contains(log);
+    return is_old(seen) || tracker_.watermark_ms_ < retained_from_ms_ || predates_tailing(seen, log) ||
+           was_unreadable_.contains(log);
 }
 
 void FileTracker::Reconciler::report_archives() {
@@ -320,7 +328,7 @@ void FileTracker::Reconciler::add_new(const File& seen) {
     const bool is_archived = is_first_run && file->is_compressed() && !disk_.logs.at(log).current;
     if (!seen.is_listed() && (is_old(seen) || exceeds_history || is_archived))
         file->skip_all();
-    else if (seen.is_listed() && tracker_.is_first_scan_ && !former_logs_.contains(log))
+    else if (seen.is_listed() && predates_tailing(seen, log))
         file->begin_near_end(history_bytes);
     track(seen, *file, log);
 }

@@ -135,3 +135,28 @@ TEST_CASE("the rest of a file is read if a link to it or to its directory is rep
         CHECK(f.positions->find("real path of ").empty());
     }
 }
+
+TEST_CASE("a log that was created during a restart is read completely, and a newly configured one only near its end") {
+    tests::TailedFiles f;
+    f.config.history_bytes = 8;
+    f.write("app.txt", "first\nsecond\n");
+    const std::optional<int64_t> created_ms = ingest::files::creation_time_ms(f.directory.file("app.txt"));
+    if (!created_ms) return;  // the file system does not record it
+    // Creation times cannot be set, so the clock is placed before or after them.
+    f.clock.set_ms(*created_ms - 3'600'000);
+    f.kill();
+    f.read_all();
+    f.kill();
+    f.append("new.log", "one\n2020-01-01 00:00:05 wrong\ntwo\n");
+    f.read_all();
+    CHECK(f.joined() == "one 2020-01-01 00:00:05 wrong two ");
+    f.clock.set_ms(*created_ms + 3'600'000);
+    f.read_all();
+    f.append("new.log", "three\n");
+    f.read_all();
+    f.config.paths.push_back(f.directory.file("*.txt"));
+    f.kill();
+    f.append("app.txt", "last\n");
+    f.read_all();
+    CHECK(f.joined() == "one 2020-01-01 00:00:05 wrong two three last ");
+}
