@@ -2,10 +2,12 @@
 
 #include "base/ascii.h"
 #include "base/bytes.h"
+#include "ingest/terminal_color.h"
 
 #include <array>
 #include <bit>
 #include <cstdint>
+#include <utility>
 
 namespace belfry::ingest {
 namespace {
@@ -102,16 +104,6 @@ uint64_t letters_of(uint64_t bytes) {
     return (found >> 7) * 0x0102040810204080 >> 56;
 }
 
-/// Is this the end of a color of terminals, as `\x1b[1;31m`?
-bool ends_color(std::string_view text, size_t at) {
-    constexpr size_t LONGEST = 12;
-    if (text[at] != 'm') return false;
-    const std::string_view before = text.substr(at - std::min(at, LONGEST), std::min(at, LONGEST));
-    const size_t begin = before.rfind("\x1b[");
-    return begin != std::string_view::npos &&
-           before.find_first_not_of("0123456789;", begin + 2) == std::string_view::npos;
-}
-
 bool is_digit(char c) {
     return c >= '0' && c <= '9';
 }
@@ -188,6 +180,17 @@ bool is_negated(std::string_view before) {
     return word == "no" || word == "No" || word == "without";
 }
 
+/// Whether the name in [begin, end) is within a quoted value, as in `msg="set level=debug"`, and is not a JSON key.
+bool is_within_string(std::string_view text, size_t begin, size_t end) {
+    if (text.substr(end).starts_with('"') || text.substr(0, begin).find('"') == std::string_view::npos) return false;
+    bool is_open = false;
+    for (size_t at = 0; at < begin; ++at) {
+        if (text[at] == '"') is_open = !is_open;
+        if (text[at] == '\\') ++at;
+    }
+    return is_open;
+}
+
 struct FoundLevel {
     std::string_view level;
     bool is_stated = false;
@@ -200,6 +203,8 @@ FoundLevel find_level(std::string_view text) {
     if (const std::string_view level = level_of_prefix(text); !level.empty()) return {level, true};
     FoundLevel first;
     const char* behind_name = nullptr;  // where a level would begin that has a name
+    bool is_quoted_name = false;        // its level counts only if the line has no level field of its own
+    bool has_quoted_level = false;
     uint64_t last = 0;
     for (size_t block = 0; block < text.size(); block += BITS) {
         const size_t end = std::min(block + BITS, text.size());
@@ -225,13 +230,18 @@ FoundLevel find_level(std::string_view text) {
                 if (const std::string_view level = level_of_json_number(rest.substr(word.size())); !level.empty())
                     return {level, true};
                 behind_name = std::find_if(word_end, rest.end(), is_letter);
+                is_quoted_name = is_within_string(text, word_begin, word_begin + word.size());
                 continue;
             }
             const bool is_capitals = is_in_capitals(word);
             const bool is_named = rest.data() == behind_name;
             if (!is_named && (!first.level.empty() || (known->is_everyday && !is_capitals))) continue;
             if (is_part_of_name(text, word_begin, word_begin + word.size(), is_capitals || is_named)) continue;
-            if (is_named) return {known->level, true};
+            if (is_named) {
+                if (!is_quoted_name) return {known->level, true};
+                if (!std::exchange(has_quoted_level, true)) first = {known->level, true};
+                continue;
+            }
             if (!is_capitals && is_negated(text.substr(0, word_begin))) continue;
             first = {known->level, is_capitals && begin < BITS};
         }
