@@ -1,4 +1,5 @@
 #include "base/ascii.h"
+#include "ingest/terminal_color.h"
 #include "ingest/traces/span_rules.h"
 
 namespace belfry::ingest {
@@ -80,7 +81,8 @@ bool mentions_card(std::string_view text) {
 std::optional<CardNumber> find_card(std::string_view text, size_t from, std::string_view name) {
     constexpr size_t USUAL_DIGITS_MAX = 16;
     for (size_t begin = from; begin + DIGITS_MIN <= text.size(); ++begin) {
-        if (!is_digit(text[begin]) || (begin > 0 && is_letter_or_digit(text[begin - 1]))) continue;
+        if (!is_digit(text[begin])) continue;
+        if (begin > 0 && is_letter_or_digit(text[begin - 1]) && !ends_color(text, begin - 1)) continue;
         if (begin > 1 && text[begin - 1] == '.' && is_digit(text[begin - 2])) continue;
         // groups of digits with one blank or hyphen between them; other numbers may follow the card's
         std::string digits;

@@ -11,8 +11,8 @@ constexpr size_t SCRUBBED_BYTES_MAX = 256ULL << 20;
 constexpr size_t STATEMENT_NAME_BYTES_MIN = std::string_view("db.statement").size();
 
 struct FormText {
-    /// WORDS stands for SECRET_WORDS, NAME for names that end with one of them, and for "token". Of the groups only the value is
-    /// left out. COLOR stands for terminal escape sequences.
+    /// WORDS stands for SECRET_WORDS, NAME for names that end with one of them, "token" and "pass". Of the groups only the value is
+    /// left out. COLOR stands for terminal escape sequences, BARE for the names that count only as whole words.
     std::string_view regex;
     std::string_view replacement;
 };
@@ -38,14 +38,16 @@ constexpr FormText FORMS[] = {
     {R"re((STATEMENT\\?"?\s*[:=]\s*\\?"(?:[^"]*?(?:\\n|; ?))??REDIS)UNMASKED(?:[^"\\]|\\.)*)re", "$1[token]"},
     {R"re((STATEMENT'?\s*[:=]\s*'(?:[^']*?(?:\\n|; ?))??REDIS)UNMASKED(?:[^'\\]|\\.)*)re", "$1[token]"},
     {R"re((\\x22NAME\\x22\s*:\s*\\x22)(?:\\x5C\\x..|\\x(?:[^2].|2[^2])|[^"\\])+)re", "$1[token]"},  // nginx's escapes
-    {R"re(((?:WORDS|\btoken)=\\")[^\s"\\>](?:[^"\\]|\\\\(?:\\["\\]|[^"\\]))*)re", "$1[token]"},  // logfmt within JSON
+    {R"re(((?:WORDS|BARE)=\\")[^\s"\\>](?:[^"\\]|\\\\(?:\\["\\]|[^"\\]))*)re", "$1[token]"},  // logfmt within JSON
     {R"re((cookie ?: ?)(?:="\w[^"]*"|[^\s"'\\]|\\[^"']| )+)re", "$1[token]"},
     {R"re((authorization ?: ?)[a-z][\w-]* +(?:PARAMETER(?:, *PARAMETER)*|[^\s"',\\\]]+))re", "$1[token]"},
-    {R"re(((?:[\w.-]*WORDSCOLOR(?:\]? *=> *| ?:[ \t]*| += +|\]?=)|\btokenCOLOR=)COLOR)VALUE)re", "$1[token]"},
+    {R"re(((?:[\w.-]*WORDSCOLOR(?:\]? *=> *| ?:[ \t]*| += +|\]?=)|BARECOLOR=)COLOR)VALUE)re", "$1[token]"},
     {R"re((WORDS= +)[^\s="']+(\s|$))re", "$1[token]$2"},  // not logfmt's empty value before the next field
     {R"re(((?m:^) *token: +)VALUE)re", "$1[token]"},      // YAML, but not "Unexpected token: }"
+    // YAML, objects and Go's structs, but not "first pass: done" or a test's "PASS: name"
+    {R"re(((?:(?:(?m:^)[ -]*|[{,] *)(?-i:pass): +|\b(?-i:[Pp]ass):|[:\[]pass\]? *=> *)COLOR)VALUE)re", "$1[token]"},
     {R"re((\btoken: +)[\w.~+/=-]{20,})re", "$1[token]"},
-    {R"re((--(?:[\w-]*WORDS|token) +)(?:"[^"]*"|'[^']*'|[^\s"'-][^\s"']*))re", "$1[token]"},
+    {R"re((--(?:[\w-]*WORDS|token|pass) +)(?:"[^"]*"|'[^']*'|[^\s"'-][^\s"']*))re", "$1[token]"},
     {R"re((\b(?:password|identified(?: with \w+)? by) +')(?:[^']|'')+)re", "$1[token]"},  // SQL
     {R"re(("--?NAME"\s*,\s*")(?:[^"\\-]|\\.)(?:[^"\\]|\\.)*)re", "$1[token]"},
     {R"re(('--?NAME'\s*,\s*')(?:[^'\\-]|\\.)(?:[^'\\]|\\.)*)re", "$1[token]"},
@@ -53,7 +55,7 @@ constexpr FormText FORMS[] = {
      "$1[token]"},  // not the shell's PWD=/home
     {R"re((<(?:[\w.-]+:)?(?:NAME|pwd)(?:\s[^<>]*[^<>/])?\s*>)(?:\s*<!\[CDATA\[.*?\]\]>\s*|[^<]+)</)re", "$1[token]</"},
     {R"re((\b(?:key|name)=\\?["']NAME\\?["']\s+value=\\?["'])(?:[^"'\\]|\\[^"'])+)re", "$1[token]"},
-    {R"re((; ?name="(?:[^"]*WORDS\]?|token)"\r?\n(?:[^\r\n]+\r?\n)*\r?\n)[^\r\n]+)re", "$1[token]"},  // multipart
+    {R"re((; ?name="(?:[^"]*WORDS\]?|token|pass)"\r?\n(?:[^\r\n]+\r?\n)*\r?\n)[^\r\n]+)re", "$1[token]"},  // multipart
     {R"re(([?&;](?:(?:x-amz-|x-goog-)?signature|sig)=)[^\s"'&<\\]+)re", "$1[token]"},
     {R"re((hooks\.slack\.com/services/\w+/\w+/|discord(?:app)?\.com/api/webhooks/[0-9]+/)[\w-]+)re", "$1[token]"},
     {R"re((api\.telegram\.org/(?:file/)?bot[0-9]+:)[\w-]+)re", "$1[token]"},
@@ -65,7 +67,9 @@ constexpr FormText FORMS[] = {
     {R"re((://[^/\s:@"']*:)[^/\s"']+@)re", "$1[token]@"},
     {R"re((\w:)[^\s:"']+(@(?:tcp|unix)\())re", "$1[token]$2"},  // Go's MySQL driver
 };
-constexpr std::string_view NAME = R"((?:[\w.-]*WORDS|token|(?-i:[Pp]wd)))";
+constexpr std::string_view NAME = R"((?:[\w.-]*WORDS|token|\bpass|(?-i:[Pp]wd)))";
+/// The `m` that ends a color sequence is no word boundary for `\b`.
+constexpr std::string_view BARE = R"((?:\b|\[[0-9;]*m)(?:token|pass))";
 constexpr std::string_view VALUE =
     R"re((?:(?:basic|bearer|digest|token|apikey) +)?)re"
     R"re((?:QUOTED|\w+\(QUOTED\)|b?'(?:[^'\\]|\\.)*'|UNQUOTED(?:\[[^\]"\n]*\]|[^\s"'&,;\\]|\\[^\s"'])*))re";
@@ -90,7 +94,7 @@ constexpr std::string_view UNMASKED = R"re((?:;|[? ]*(?:[^?;\s\["'\\]|\\[^n"]|\[
 /// In a statement or a pipeline of them. A password can contain spaces and quotes, so the rest of the line is redacted.
 constexpr std::string_view REDIS_CREDENTIALS = R"re(((?:^ *|\n|; ?)REDIS)(?:\\?["']|UNMASKED)[^\r\n]*)re";
 constexpr std::string_view HINT =
-    R"(WORDS|\btoken["'\\=>:\x1b]|[<:]token\s|\bpwd|[?&;-]sig(?:nature)?=|://[^/\s@]*@|@(?:tcp|unix)\(|identified )"
+    R"(WORDS|BARE["'\\=>:\x1b]|[<:]token\s|\bpass\b|\bpwd|[?&;-]sig(?:nature)?=|://[^/\s@]*@|@(?:tcp|unix)\(|identified )"
     R"(|hooks[./]|telegram\.org/|;jsessionid=|\bcurl[ "]|\bmysql\w* |\bsshpass )"
     R"(|STATEMENT.*(?:auth2?|requirepass|setuser) )";
 
@@ -112,7 +116,7 @@ Result<model::Pattern> make_pattern(std::string_view regex) {
     constexpr std::pair<std::string_view, std::string_view> MEANINGS[] = {
         {"NAME", NAME},          {"VALUE", VALUE},         {"PARAMETER", PARAMETER}, {"COLOR", COLOR},
         {"PAIR", PAIR},          {"STATEMENT", STATEMENT}, {"REDIS", REDIS},         {"UNMASKED", UNMASKED},
-        {"WORDS", SECRET_WORDS}, {"UNQUOTED", UNQUOTED},   {"QUOTED", QUOTED}};
+        {"WORDS", SECRET_WORDS}, {"UNQUOTED", UNQUOTED},   {"QUOTED", QUOTED},       {"BARE", BARE}};
     for (const auto& [word, meaning] : MEANINGS)
         for (size_t at = out.find(word); at != std::string::npos; at = out.find(word, at + meaning.size()))
             out.replace(at, word.size(), meaning);

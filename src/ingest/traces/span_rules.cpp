@@ -21,6 +21,7 @@ constexpr std::string_view KINDS[] = {"card", "mail", "token"};
 
 /// Letters include the accented Latin ones, Greek and Cyrillic.
 constexpr const char* MAIL =
+    R"(((?:\x1b|\\u001b)\[[0-9;]*m)?)"
     R"([A-Za-z0-9\x{C0}-\x{52F}._%+-]+@(?:[A-Za-z0-9\x{C0}-\x{52F}-]+\.)+[A-Za-z\x{C0}-\x{52F}]{2,})";
 /// No top-level domains: logo@2x.png and getty@tty1.service are not email addresses.
 constexpr std::string_view FILE_TYPES[] = {"png", "jpg", "jpeg", "gif",     "webp",   "avif",
@@ -28,10 +29,11 @@ constexpr std::string_view FILE_TYPES[] = {"png", "jpg", "jpeg", "gif",     "web
 /// JSON web tokens; what follows "Bearer" and "Basic"; keys of GitHub, GitLab, Slack, AWS, Google, Stripe and OpenAI;
 /// private keys as files have them. Each alternative needs a keyword in secret_prefilter.cpp.
 constexpr const char* TOKEN =
-    R"(\beyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*|\b[Bb]earer +[\w.~+/-]{16,}=*|\b[Bb]asic +[A-Za-z0-9+/]{12,}={1,2})"
-    R"(|\bgh[pousr]_[A-Za-z0-9]{36,}|\bgithub_pat_\w{22,}|\bglpat-[\w-]{20,}|\bxox[abposr]-[A-Za-z0-9-]{10,})"
-    R"(|\b(?:AKIA|ASIA)[0-9A-Z]{16}\b|\bAIza[\w-]{35}|\b[sr]k_(?:live|test)_[A-Za-z0-9]{16,}|\bsk-[\w-]{20,})"
-    R"(|\bbf_[ailr]_\w{20,})"  // Belfry's own keys
+    R"((?:((?:\x1b|\\u001b)\[[0-9;]*m)|\b))"  // the group of MAIL and TOKEN is a preceding color sequence, which is kept
+    R"((?:eyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*|[Bb]earer +[\w.~+/-]{16,}=*|[Bb]asic +[A-Za-z0-9+/]{12,}={1,2})"
+    R"(|gh[pousr]_[A-Za-z0-9]{36,}|github_pat_\w{22,}|glpat-[\w-]{20,}|xox[abposr]-[A-Za-z0-9-]{10,})"
+    R"(|(?:AKIA|ASIA)[0-9A-Z]{16}\b|AIza[\w-]{35}|[sr]k_(?:live|test)_[A-Za-z0-9]{16,}|sk-[\w-]{20,})"
+    R"(|bf_[ailr]_\w{20,}))"  // Belfry's own keys
     R"(|-----BEGIN [A-Z ]*PRIVATE KEY-----(?:[^-]|-[^-])*(?:-----END [A-Z ]*PRIVATE KEY-----)?)";
 
 /// A replaced secret is shorter than 16 bytes and may take the place of a single one.
@@ -65,11 +67,12 @@ std::optional<std::string> replace_matches(const model::Pattern& pattern,
                                            std::string_view text) {
     if (!pattern.found_in(text)) return std::nullopt;
     const std::string mark = fmt::format("[{}]", kind);
+    const std::string replacement = kind == "secret" ? mark : "$1" + mark;
     std::string out;
     for (size_t begin = 0; begin < text.size();) {
         const size_t end = kind == "mail" ? next_file_name(text, begin + 1) : text.size();
         const Result<std::string> changed =
-            pattern.replace_all(text.substr(begin, end - begin), mark, SCRUBBED_BYTES_MAX);
+            pattern.replace_all(text.substr(begin, end - begin), replacement, SCRUBBED_BYTES_MAX);
         out += changed.ok() ? *changed : mark;
         begin = end;
     }
@@ -98,8 +101,9 @@ Result<SpanRules> SpanRules::make(SpanRulesConfig config, CounterFamily* redacti
         if (kind == "mail") TRY(add(MAIL, "mail"));
         if (kind == "token") {
             TRY(add(TOKEN, "token"));
-            out.secret_names_ = TRY(model::Pattern::make(fmt::format(
-                R"((?i)(?:^token|(?:^|[_.])(?-i:[Pp]wd)|\bcookies\.[^.]+|{}\]?)(?:[_.][0-9]+)?$)", SECRET_WORDS)));
+            out.secret_names_ = TRY(model::Pattern::make(
+                fmt::format(R"((?i)(?:^token|^pass|(?:^|[_.])(?-i:[Pp]wd)|\bcookies\.[^.]+|{}\]?)(?:[_.][0-9]+)?$)",
+                            SECRET_WORDS)));
             out.named_ = TRY(NamedSecrets::make());
         }
     }

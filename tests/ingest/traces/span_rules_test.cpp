@@ -325,3 +325,45 @@ TEST_CASE("secrets in flat header lists, nested objects and client commands are 
     for (const char* name : {"headers.cookie.0", "request.cookies.sid", "Ocp-Apim-Subscription-Key"})
         CHECK(rules.names_secret(name));
 }
+
+TEST_CASE("pass, password_digest and secret_key_base name secrets, but prose and test results do not") {
+    const SpanRules rules = SpanRules::make({.secrets = {"token"}}).value();
+    for (const char* name :
+         {"pass", "DB_PASS", "smtp.pass", "dbPass", "password_digest", "passwordDigest", "secret_key_base"}) {
+        CAPTURE(name);
+        CHECK(rules.names_secret(name));
+        for (const char* form :
+             {"user=ann {}={} n=1", "/login?{}={}&n=1", R"({{"{}":"{}"}})", R"({{"{}"=>"{}"}})",
+              R"("{{\"{}\":\"{}\"}}")", "{{'{}': '{}'}}", "auth:\n  {}: {}\n", "{{ user: a, {}: {} }}",
+              "{{User:a {}:{} N:1}}", "[{}] => {}", "app --{} {}", "<{0}>{1}</{0}>"}) {
+            const std::string text = fmt::format(fmt::runtime(form), name, "kiwi");
+            CHECK(may_contain_secret(text));
+            CHECK(rules.scrub(text).value_or(text) == fmt::format(fmt::runtime(form), name, "[token]"));
+        }
+    }
+    for (const char* name : {"bypass", "compass", "passed", "pass_rate"})
+        CHECK_FALSE(rules.names_secret(name));
+    for (const char* text :
+         {"--- PASS: TestCart (0.1s)", "PASS: cart.sh", "first pass: done", "spf=pass dkim=pass",
+          "proxy_pass http://up;", "bypass=1 passed=2", R"({"result":"pass","n":1})", R"({"pass":true})"})
+        CHECK(rules.scrub(text).value_or(text) == text);
+}
+
+TEST_CASE("a secret that follows a color sequence is redacted, and the color is kept") {
+    const SpanRules rules = SpanRules::make({.secrets = {"card", "mail", "token"}}).value();
+    const std::pair<std::string_view, std::string_view> cases[] = {
+        {"4111111111111111", "[card]"},
+        {"ann@shop.example", "[mail]"},
+        {"eyJhbGciOiJub25lIn0.eyJzdWIiOiJhbm4ifQ.", "[token]"},
+        {"Bearer 0123456789abcdefgh", "[token]"},
+        {"token=kiwi", "token=[token]"},
+        {"pass\x1b[0m=kiwi", "pass\x1b[0m=[token]"},
+    };
+    for (const auto& [secret, clean] : cases)
+        for (const char* color : {"\x1b[32m", "\x1b[1;38;2;255;128;0m", "\\u001b[33m"}) {
+            const std::string text = fmt::format("got {}{} here", color, secret);
+            CHECK(may_contain_secret(text));
+            CHECK(rules.scrub(text).value_or(text) == fmt::format("got {}{} here", color, clean));
+        }
+    CHECK_FALSE(rules.scrub("id 32m4111111111111111"));
+}
