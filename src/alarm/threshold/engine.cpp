@@ -17,6 +17,23 @@ int64_t seconds(int64_t ms) {
     return ms / 1'000 - (ms % 1'000 < 0 ? 1 : 0);
 }
 
+/// A new alarm's window starts at the current minute, but the sample that created the alarm may be from just before it.
+/// Moves the window back one period if an older alarm would still accept that sample, and returns true then.
+bool reopen_previous_period(Windows& windows, uint32_t place, int64_t time_ms, int64_t now_ms, int64_t delay_ms) {
+    Window& w = windows.at(place);
+    const SubPlan& plan = *w.plan;
+    const int64_t begin_ms = (w.view_end_s - plan.sub.period_s) * 1'000;
+    if (time_ms >= begin_ms || time_ms < begin_ms - plan.sub.period_s * 1'000) return false;
+    if (plan.times != 1 || seconds(now_ms) > seconds(begin_ms + delay_ms)) return false;
+    // The period is incomplete, which must not cause a false alarm, as it would with `count(a) < 5`.
+    const bool is_upper_limit = plan.sub.op == Comparison::gt || plan.sub.op == Comparison::gte;
+    if (!plan.alarms_at_once && !(plan.sub.function == Function::sum && is_upper_limit)) return false;
+    if (windows.slot(w, plan.slots - 1).count != 0) return false;  // it becomes the first slot
+    w.first = (w.first + plan.slots - 1) % plan.slots;
+    w.view_end_s -= plan.sub.period_s;
+    return true;
+}
+
 }  // namespace
 
 ThresholdEngine::ThresholdEngine(Parts parts) : parts_(std::move(parts)) {}
@@ -104,6 +121,8 @@ void ThresholdEngine::feed(uint32_t window, int64_t time_ms, double value) {
     if (w.alarm == NONE) return;
     // A value from the future would hold `last` for ever; windows have their own end.
     if (w.plan->last && time_ms > now_ms_ + (w.plan->slots - 1) * w.plan->sub.period_s * 1'000) return;
+    if (!w.decided && reopen_previous_period(windows_, window, time_ms, now_ms_, parts_.config.delay_ms))
+        schedule(window);
     if (windows_.add(window, time_ms, value)) mark(w.alarm);
 }
 

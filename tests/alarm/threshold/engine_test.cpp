@@ -27,6 +27,25 @@ const model::Alarm& last_alarm(const EngineDriver& driver) {
 
 }  // namespace
 
+TEST_CASE("the first sample of an alarm counts if it arrives just after its minute has ended") {
+    const auto states = [](const std::string& expression, int64_t arrival_s) {
+        EngineDriver driver;
+        driver.define(EngineDriver::definition(expression));
+        driver.sample(arrival_s, "errors", 3, {}, 58);
+        driver.sample(arrival_s, "errors", 3, {}, 59);
+        driver.until(160);
+        return driver.states();
+    };
+    CHECK(states("count(errors, deterministic) > 1", 59) == "O A@59 O@151");
+    CHECK(states("count(errors, deterministic) > 1", 61) == "O A@61 O@151");
+    CHECK(states("count(errors, deterministic) > 1", 90) == "O A@90 O@151");
+    CHECK(states("count(errors, deterministic) > 1", 91) == "O");
+    CHECK(states("count(errors, deterministic, 300) > 1", 61) == "O A@61");
+    CHECK(states("sum(errors, deterministic) > 5", 61) == "O A@91 O@151");
+    CHECK(states("max(errors) > 1", 61) == "U A@61");
+    CHECK(states("count(errors) < 5", 61) == "U");
+}
+
 TEST_CASE("an alarm is made once, says what it is for and names its metrics") {
     EngineDriver driver;
     auto definition = EngineDriver::definition("max(cpu) > 5 or max(mem) > 5", {"host"});
