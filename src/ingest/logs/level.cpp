@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "ingest/terminal_color.h"
 
+#include <algorithm>
 #include <array>
 #include <bit>
 #include <cstdint>
