@@ -4,7 +4,9 @@
 
 #include <future>
 
+#include <fcntl.h>
 #include <pthread.h>
+#include <unistd.h>
 #include <uv.h>
 
 namespace belfry::net {
@@ -14,7 +16,25 @@ struct Loop::Handles {
     uv_async_t wake{};
 };
 
+namespace {
+
+/// libuv aborts if its first loop cannot open the process-wide signal pipe, so test that a loop's descriptors are available.
+Status check_descriptors() {
+    std::array<int, 4> fds{};
+    size_t opened = 0;
+    while (opened < fds.size() && ::pipe2(&fds[opened], O_CLOEXEC) == 0)
+        opened += 2;
+    const int error = errno;
+    for (size_t i = 0; i < opened; ++i)
+        ::close(fds[i]);
+    if (opened < fds.size()) return errno_error("start an event loop", error);
+    return {};
+}
+
+}  // namespace
+
 Result<std::unique_ptr<Loop>> Loop::start(std::string thread_name) {
+    TRY(check_descriptors());
     std::unique_ptr<Loop> out(new Loop(std::move(thread_name)));
     int rc = ::uv_loop_init(&out->handles_->loop);
     if (rc != 0) return make_error(Code::unavailable, "start an event loop: {}", ::uv_strerror(rc));

@@ -10,7 +10,7 @@ import time
 from cluster_restore_test import refused_start, restore, write
 from cluster_test import QUIET, Cluster
 from corruption_test import belfry, fill
-from harness import BINARY, Server, check
+from harness import BINARY, Failure, Server, check
 
 
 def test_restore_keeps_an_existing_target_directory():
@@ -44,6 +44,26 @@ def test_verify_and_restore_agree_on_repacked_and_incomplete_backups():
         check("corruption" not in belfry("verify", f"{scratch}/a.tgz").stdout, "a compressed archive is not corrupt")
         made = belfry("backup", f"{scratch}/b.tar.gz", "--data", server.data)
         check(made.returncode == 0 and "is a directory" in made.stderr, made)
+
+
+def test_startup_at_the_open_file_limit_reports_the_error():
+    server = Server(env=QUIET)
+    with server:
+        write(server, "saved")
+        server.stop()
+        for limit in range(16, 200, 2):
+            server.launcher = ["prlimit", f"--nofile={limit}", BINARY]
+            try:
+                server.start(wait_s=10)
+            except Failure:
+                if not server.port:
+                    code = server.process.wait(30)
+                    check(code == 2, f"exit code {code} with {limit} open files: {server.output[-3:]}")
+                    continue
+            server.kill()
+            break
+        server.launcher = None
+        check(server.start().query("saved"), "the sample is gone")
 
 
 def test_a_store_on_another_file_system_is_backed_up():

@@ -32,7 +32,7 @@ void GraphiteReceiver::start() {
 }
 
 void GraphiteReceiver::stop() {
-    intake_->close_doors();
+    if (intake_) intake_->close_doors();  // null if `open` failed
     sink_.stop();
     if (thread_.joinable()) thread_.join();
 }

@@ -25,7 +25,7 @@ void LineReceiver::start() {
 }
 
 void LineReceiver::stop() {
-    intake_->close_doors();
+    if (intake_) intake_->close_doors();  // null if `open` failed
     patience_.stop();
     if (thread_.joinable()) thread_.join();
 }

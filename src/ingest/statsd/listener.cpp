@@ -51,7 +51,7 @@ void StatsdReceiver::start() {
 }
 
 void StatsdReceiver::stop() {
-    intake_->close_doors();
+    if (intake_) intake_->close_doors();  // null if `open` failed
     sink_.stop();
     if (thread_.joinable()) thread_.join();
 }

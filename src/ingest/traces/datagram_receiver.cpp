@@ -31,7 +31,7 @@ void DatagramReceiver::start() {
 }
 
 void DatagramReceiver::stop() {
-    intake_->close_doors();
+    if (intake_) intake_->close_doors();  // null if `open` failed
     patience_.stop();
     if (thread_.joinable()) thread_.join();
 }
