@@ -26,6 +26,7 @@ Result<std::unique_ptr<DataPath>> DataPath::open(const Environment& with,
 }
 
 Status DataPath::open_span_metrics(const Environment& with) {
+    constexpr uint64_t SPAN_METRIC_WRITERS = 32;
     // Every node counts, and the leader writes.
     const auto sink = [&leadership = with.leadership, write = metrics_.sink("trend")](const ingest::WireBatch& batch) {
         return leadership.leads_now() ? write(batch) : Result<ingest::WriteOutcome>(ingest::WriteOutcome());
@@ -34,7 +35,7 @@ Status DataPath::open_span_metrics(const Environment& with) {
                                                   .files = with.files,
                                                   .clock = with.clock,
                                                   .path = with.data.span_metrics(),
-                                                  .config = {},
+                                                  .config = {.writers_max = SPAN_METRIC_WRITERS},
                                                   .sink = sink,
                                                   .replicated = !with.leadership.alone()})
                             .context("open the span metrics"));

@@ -3,12 +3,17 @@
 #include "trend/late_spans.h"
 #include "trend/stats.h"
 
+#include <atomic>
+#include <mutex>
+#include <thread>
+
 namespace belfry::trend {
 namespace {
 
 constexpr int64_t JUMP_MS = 60'000;          // a clock that was set back by less stands still meanwhile
 constexpr int64_t FORGET_MS = 600'000;       // without a span; counters that come back begin at 0
 constexpr uint64_t LATE_SLOTS_DUE = 10'000;  // so many are written without waiting for the next sample
+constexpr uint64_t TENANTS_PER_WRITER = 32;
 
 /// Keeps sequence numbers from repeating when the checkpoint is lost. It takes the time of a sample, not that of the clock: a
 /// replay must write its pulses at the same milliseconds, or late spans would be counted twice.
@@ -23,7 +28,8 @@ TrendEngine::TrendEngine(TrendConfig config, ingest::MetricSink sink)
       span_rows_{.max = config.rows_max, .service_max = config.service_rows_max},
       edge_rows_(span_rows_),
       waiting_{.max = config.waiting_spans_max},
-      writer_(std::move(sink), config.interval_ms) {}
+      sink_(std::move(sink)),
+      writer_(sink_, config.interval_ms) {}
 
 TrendEngine::Tenant& TrendEngine::tenant(std::string_view name) {
     const auto at = tenants_.find(name);
@@ -67,10 +73,39 @@ void TrendEngine::clear() {
 void TrendEngine::write_late() {
     if (span_rows_.late + edge_rows_.late == 0) return;
     ++late_sequence_;
-    late_write_failed_ = false;
-    for (auto& [name, tenant] : tenants_)
-        for (RowTable* table : {&tenant.spans.table(), &tenant.graph.table(), &tenant.graph.corrections()})
-            if (!writer_.write_late(name, *table, late_sequence_)) late_write_failed_ = true;
+    late_write_failed_ = !write_tables([&](RowWriter& writer, std::string_view name, RowTable& table) {
+        return writer.write_late(name, table, late_sequence_);
+    });
+}
+
+// A batch has one tenant, and the sink waits until it is durable. Concurrent batches share an fsync and a Raft round trip.
+bool TrendEngine::write_tables(const std::function<bool(RowWriter&, std::string_view, RowTable&)>& write_table) {
+    std::mutex mutex;  // guards next
+    auto next = tenants_.begin();
+    const auto take = [&] {
+        const std::lock_guard lock(mutex);
+        return next == tenants_.end() ? nullptr : &*next++;
+    };
+    std::atomic<bool> all_written{true};
+    const auto work = [&](RowWriter& writer) {
+        while (auto* entry = take())
+            for (RowTable* table : entry->second.tables())
+                if (!write_table(writer, entry->first, *table)) all_written = false;
+    };
+    const uint64_t writers = std::min<uint64_t>(config_.writers_max, tenants_.size() / TENANTS_PER_WRITER);
+    std::vector<std::jthread> threads;
+    try {
+        for (uint64_t i = 1; i < writers; ++i)
+            threads.emplace_back([&] {
+                RowWriter writer(sink_, config_.interval_ms);
+                work(writer);
+            });
+    } catch (const std::system_error&) {
+        // At the thread or address space limit, the threads that did start write all tenants.
+    }
+    work(writer_);
+    threads.clear();
+    return all_written;
 }
 
 bool TrendEngine::waits() const {
@@ -107,13 +142,18 @@ void TrendEngine::write(int64_t time_ms) {
     settle(time_ms, true);
     late_sequence_ = std::max(late_sequence_, sequence_floor(time_ms));
     write_late();
+    std::mutex budget_mutex;  // all tenants share the row budgets
+    (void)write_tables([&](RowWriter& writer, std::string_view name, RowTable& table) {
+        if (!writer.write(name, table, time_ms)) return false;
+        const std::lock_guard lock(budget_mutex);
+        table.forget_before(time_ms - FORGET_MS);
+        return true;
+    });
     for (auto at = tenants_.begin(); at != tenants_.end();) {
         Tenant& tenant = at->second;
         bool empty = !tenant.graph.waits();
-        for (RowTable* table : {&tenant.spans.table(), &tenant.graph.table(), &tenant.graph.corrections()}) {
-            if (writer_.write(at->first, *table, time_ms)) table->forget_before(time_ms - FORGET_MS);
+        for (const RowTable* table : tenant.tables())
             empty = empty && table->rows().empty();
-        }
         at = empty ? tenants_.erase(at) : std::next(at);
     }
     trend_rows.set(static_cast<double>(row_count()));

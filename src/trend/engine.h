@@ -9,7 +9,9 @@
 #include "trend/span_metrics.h"
 #include "trend/trend_config.h"
 
+#include <array>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <span>
 #include <string>
@@ -55,6 +57,7 @@ class TrendEngine {
     struct Tenant {
         Tenant(RowBudget& span_rows, RowBudget& edge_rows, WindowBudget& waiting)
             : spans(span_rows), graph(edge_rows, waiting) {}
+        std::array<RowTable*, 3> tables() { return {&spans.table(), &graph.table(), &graph.corrections()}; }
         SpanMetrics spans;
         ServiceGraph graph;
     };
@@ -64,12 +67,15 @@ class TrendEngine {
     void settle(int64_t time_ms, bool counting);
     void write(int64_t time_ms);
     void write_late();
+    /// Calls `write_table` for every table, on several threads if there are many tenants. Returns whether all calls succeeded.
+    bool write_tables(const std::function<bool(RowWriter&, std::string_view tenant, RowTable&)>& write_table);
     [[nodiscard]] bool read(std::string_view body, uint32_t version, Position& position);
 
     const TrendConfig config_;
     RowBudget span_rows_;
     RowBudget edge_rows_;
     WindowBudget waiting_;
+    const ingest::MetricSink sink_;
     RowWriter writer_;
     std::map<std::string, Tenant, std::less<>> tenants_;
     int64_t time_ms_ = 0;     // of the newest record

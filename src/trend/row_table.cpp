@@ -3,16 +3,20 @@
 #include "base/bytes.h"
 #include "trend/stats.h"
 
+#include <atomic>
+#include <bit>
+
 namespace belfry::trend {
 namespace {
 
-constexpr size_t KNOWN_ROWS = 4'096;  // a power of two
+constexpr size_t KNOWN_ROWS_MAX = 4'096;  // a power of two
+constexpr size_t PLACES_PER_ROW = 64;     // so that few rows share a place
 
-size_t place_of(std::span<const std::string_view> labels) {
+size_t place_of(std::span<const std::string_view> labels, size_t places) {
     uint64_t hash = 0;
     for (const std::string_view label : labels)
         hash = hash64(label, hash);
-    return hash & (KNOWN_ROWS - 1);
+    return hash & (places - 1);
 }
 
 /// Labels that were cut or changed for their key have another one.
@@ -67,18 +71,19 @@ Counts& RowTable::counts_of(Row& row, uint32_t late_slot) {
 void RowTable::remove_late(Row& row, uint32_t first, uint32_t last) {
     const size_t before = row.late.size();
     row.late.erase(row.late.lower_bound(first), row.late.upper_bound(last));
-    budget_.late -= before - row.late.size();
+    std::atomic_ref(budget_.late) -= before - row.late.size();  // tables are written concurrently
 }
 
 Row* RowTable::find_known(std::span<const std::string_view> labels) {
     if (known_.empty()) return nullptr;
-    Rows::value_type* const row = known_[place_of(labels)];
+    Rows::value_type* const row = known_[place_of(labels, known_.size())];
     return row != nullptr && is_key_of(row->first, labels) ? &row->second : nullptr;
 }
 
 void RowTable::keep_known(std::span<const std::string_view> labels, std::string_view key) {
-    known_.resize(KNOWN_ROWS);
-    known_[place_of(labels)] = &*rows_.find(key);
+    const size_t places = std::min(KNOWN_ROWS_MAX, std::bit_ceil(rows_.size() * PLACES_PER_ROW));
+    if (known_.size() < places) known_.assign(places, nullptr);
+    known_[place_of(labels, known_.size())] = &*rows_.find(key);
 }
 
 Row& RowTable::at(std::string_view key) {

@@ -17,6 +17,7 @@ constexpr int64_t POLL_MS = 1'000;       // longer than a record is on its way i
 constexpr int64_t BROKEN_MS = 1'000;     // between two tries to read a log that cannot be read
 constexpr int64_t SAVE_MS_MIN = 10'000;  // between two copies, however much the log would like to be rid of its records
 constexpr int64_t COPY_WAIT_MS = 30'000;  // for the engine to catch up with the log
+constexpr int64_t STOP_WAIT_MS = 500;     // for the samples that are being written at shutdown
 
 /// The demo makes trends of its spans itself (app/demo/shop_trends.h).
 bool is_demo(const model::SpanBatch& batch) {
@@ -32,7 +33,9 @@ LogLimiter save_log;
 
 }  // namespace
 
-TrendRunner::TrendRunner(Parts parts) : parts_(std::move(parts)), engine_(parts_.config, parts_.sink) {}
+TrendRunner::TrendRunner(Parts parts)
+    : parts_(std::move(parts)),
+      engine_(parts_.config, [this](const ingest::WireBatch& batch) { return write(batch); }) {}
 
 TrendRunner::~TrendRunner() {
     stop();
@@ -105,7 +108,20 @@ void TrendRunner::start() {
     });
 }
 
+Result<ingest::WriteOutcome> TrendRunner::write(const ingest::WireBatch& batch) {
+    std::unique_lock lock(mutex_);
+    const bool in_time = parts_.clock.monotonic_ms() < stop_deadline_ms_;
+    lock.unlock();
+    if (in_time) return parts_.sink(batch);
+    abandoned_ = true;
+    return ingest::WriteOutcome();
+}
+
 void TrendRunner::stop() {
+    {
+        const std::lock_guard lock(mutex_);
+        stop_deadline_ms_ = parts_.clock.monotonic_ms() + STOP_WAIT_MS;
+    }
     stopping_ = true;
     if (consumer_) consumer_->wake();
     if (thread_.joinable()) thread_.join();
@@ -127,7 +143,7 @@ void TrendRunner::run() {
             continue;
         }
         for (const queue::RecordPtr& record : *records)
-            if (record->offset >= position_) take(*record);
+            if (record->offset >= position_ && !abandoned_) take(*record);
         if (records->empty()) {
             position_ = std::max(position_, consumer_->position());
             check_caught_up();
@@ -166,7 +182,7 @@ void TrendRunner::take(const queue::Record& record) {
 
 void TrendRunner::save_when_due(int64_t pause_ms) {
     const int64_t now_ms = parts_.clock.monotonic_ms();
-    if (!caught_up_ || now_ms - saved_at_ms_ < pause_ms) return;
+    if (abandoned_ || !caught_up_ || now_ms - saved_at_ms_ < pause_ms) return;
     const TrendEngine::Position position{
         .counted = position_, .read_from = std::max(marks_.after(time_ms_ - engine_.reach_ms()), saved_.read_from)};
     if (position == saved_) return;

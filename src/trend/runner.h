@@ -37,13 +37,14 @@ class TrendRunner {
 
     /// Once the sink takes samples.
     void start();
-    /// Saves the counts.
+    /// Saves the counts. If writing the due samples takes too long, the next start replays them from the last checkpoint instead.
     void stop();
     /// Writes a checkpoint that includes all spans accepted so far to `path`, for a backup or a new node. Any thread.
     [[nodiscard]] Status copy_to(const std::string& path);
 
   private:
     explicit TrendRunner(Parts parts);
+    [[nodiscard]] Result<ingest::WriteOutcome> write(const ingest::WireBatch& batch);
     void run();
     void take(const queue::Record& record);
     void check_caught_up();
@@ -61,9 +62,11 @@ class TrendRunner {
     std::unique_ptr<queue::Consumer> consumer_;
     std::atomic<bool> running_{false};
     std::atomic<bool> stopping_{false};
+    std::atomic<bool> abandoned_{false};    // samples were discarded, so the counts must not be saved
     std::atomic<uint64_t> copy_wanted_{0};  // a checkpoint is due as soon as the records below are counted
-    std::mutex mutex_;                      // guards checkpointed_
-    uint64_t checkpointed_ = 0;             // `saved_.counted`, for other threads
+    std::mutex mutex_;                      // guards checkpointed_ and stop_deadline_ms_
+    int64_t stop_deadline_ms_ = INT64_MAX;
+    uint64_t checkpointed_ = 0;  // `saved_.counted`, for other threads
     std::condition_variable checkpoint_written_;
     std::thread thread_;
 };

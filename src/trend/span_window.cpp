@@ -22,9 +22,9 @@ WaitingSpan& SpanWindow::push(const WaitingSpan& span) {
         link_all(lists_.size());
     }
     if (size() == lists_.size()) link_all(std::max(LISTS_MIN, lists_.size() * 2));
-    if (end_ % CHUNK_SPANS == 0) chunks_.push_back(std::make_unique<Chunk>());
+    if (end_ % CHUNK_SPANS == 0) chunks_.emplace_back().reserve(size() >= CHUNK_SPANS ? CHUNK_SPANS : 0);
     const uint32_t number = end_++;
-    place(number).span = span;
+    chunks_.back().push_back({.span = span});
     link(number);
     return place(number).span;
 }

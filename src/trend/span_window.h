@@ -2,9 +2,7 @@
 
 #include "model/span.h"
 
-#include <array>
 #include <cstdint>
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -98,7 +96,7 @@ class SpanWindow {
         uint32_t next_of_id = NONE;
         uint32_t next_of_caller = NONE;
     };
-    using Chunk = std::array<Place, CHUNK_SPANS>;
+    using Chunk = std::vector<Place>;  // up to CHUNK_SPANS; the first grows gradually, as most tenants send few spans
     /// The newest of the spans whose id has this slot, and of those whose caller has it.
     struct Lists {
         uint32_t of_id = NONE;
@@ -107,7 +105,7 @@ class SpanWindow {
 
     /// Spans have numbers from `begin_` to `end_`.
     [[nodiscard]] Place& place(uint32_t number) {
-        return (*chunks_[number / CHUNK_SPANS - begin_ / CHUNK_SPANS])[number % CHUNK_SPANS];
+        return chunks_[number / CHUNK_SPANS - begin_ / CHUNK_SPANS][number % CHUNK_SPANS];
     }
     /// The lowest bit of an id is always set.
     [[nodiscard]] size_t slot(uint64_t id) const { return id >> 1 & (lists_.size() - 1); }
@@ -119,7 +117,7 @@ class SpanWindow {
     void link(uint32_t number);
     void link_all(size_t lists);
 
-    std::vector<std::unique_ptr<Chunk>> chunks_;
+    std::vector<Chunk> chunks_;
     std::vector<Lists> lists_;  // a power of two
     uint32_t begin_;
     uint32_t end_;

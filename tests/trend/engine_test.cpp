@@ -10,7 +10,10 @@
 
 #include <doctest/doctest.h>
 
+#include <condition_variable>
 #include <random>
+#include <set>
+#include <thread>
 
 namespace belfry::trend {
 namespace {
@@ -233,6 +236,36 @@ TEST_CASE("late spans survive a failed write, and a large backlog is written in 
     engine.advance(BASE_MS + 3 * STEP_MS);
     CHECK(calls == 1'500);
     CHECK(largest < 60'000);
+}
+
+TEST_CASE("the samples of many tenants are written concurrently, and equal those of a single writer") {
+    const auto samples = [](uint64_t writers) {
+        SampleBook book;
+        std::mutex mutex;  // guards book and threads
+        std::condition_variable entered;
+        std::set<std::thread::id> threads;
+        bool waited = false;
+        TrendEngine engine({.writers_max = writers}, [&](const ingest::WireBatch& batch) {
+            std::unique_lock lock(mutex);
+            threads.insert(std::this_thread::get_id());
+            entered.notify_all();
+            if (!std::exchange(waited, true))
+                CHECK(entered.wait_for(lock, std::chrono::seconds(30), [&] { return threads.size() >= writers; }));
+            return book.taken.sink()(batch);
+        });
+        SpanMaker maker;
+        for (int64_t i = 0; i < 70; ++i) {
+            maker.add({.kind = SpanKind::internal, .duration_ns = i, .id = 1, .start_ms = BASE_MS});
+            maker.add({.kind = SpanKind::internal, .id = 2, .start_ms = BASE_MS - 3'600'000});
+            engine.apply(std::to_string(i), maker.take(), BASE_MS);
+        }
+        engine.advance(BASE_MS + STEP_MS);
+        auto out = book.series();
+        engine.advance(BASE_MS + 3'600'000);
+        CHECK(engine.row_count() == 0);
+        return out;
+    };
+    CHECK(samples(2) == samples(1));
 }
 
 TEST_CASE("a replay after any downtime writes late spans at the same times") {

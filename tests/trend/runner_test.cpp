@@ -9,6 +9,8 @@
 #include <doctest/doctest.h>
 
 #include <condition_variable>
+#include <latch>
+#include <set>
 
 namespace belfry::trend {
 namespace {
@@ -25,15 +27,15 @@ struct Fixture {
     std::condition_variable written;
     std::unique_ptr<TrendRunner> runner;
 
-    Fixture() {
+    explicit Fixture(Clock& queue_clock = system_clock()) {
         journal::JournalConfig journal;
         journal.directory = "/log";
         journal.segment_bytes = 64 << 10;
         queue::QueueConfig config;
         config.disk_reserve_bytes = 0;
-        queue = queue::Queue::open(journal::SegmentLog::open(files, system_clock(), journal).value(), system_clock(),
-                                   config)
-                    .value();
+        queue =
+            queue::Queue::open(journal::SegmentLog::open(files, system_clock(), journal).value(), queue_clock, config)
+                .value();
     }
     uint64_t sent = 0;
     void open(bool replicated = false) {
@@ -107,6 +109,64 @@ TEST_CASE("a node that starts from a copy continues the counters, even if its lo
     node.sent = 10;
     node.put(2);
     CHECK(node.wait_for(5));
+}
+
+TEST_CASE("shutdown does not wait for slow writes, and the next start replays them") {
+    /// Signals when `stop` reads it, which is the only read by the test's thread while `armed`.
+    struct WatchedClock final : ManualClock {
+        using ManualClock::ManualClock;
+        int64_t monotonic_ns() const override {
+            const int64_t now = ManualClock::monotonic_ns();
+            if (std::this_thread::get_id() == owner && std::exchange(armed, false)) stopping.count_down();
+            return now;
+        }
+        const std::thread::id owner = std::this_thread::get_id();
+        mutable bool armed = false;
+        mutable std::latch stopping{1};
+    } watched(1'700'000'000'000);
+    constexpr size_t TENANTS = 5;
+    Fixture f(watched);
+    std::set<std::string> tenants;
+    const auto sink = [&](const ingest::WireBatch& batch) {
+        {
+            const std::lock_guard lock(f.mutex);
+            tenants.emplace(batch.tenant);
+            f.written.notify_all();
+        }
+        watched.stopping.wait();
+        watched.advance_ms(1'000);
+        return ingest::WriteOutcome{.accepted_samples = 1};
+    };
+    const TrendRunner::Parts parts{.queue = *f.queue,
+                                   .files = f.files,
+                                   .clock = watched,
+                                   .path = "/data/trends/counts",
+                                   .config = {},
+                                   .sink = sink};
+    const auto run_until = [&](size_t wanted) {
+        auto runner = TrendRunner::open(parts).value();
+        runner->start();
+        std::unique_lock lock(f.mutex);
+        CHECK(f.written.wait_for(lock, std::chrono::seconds(60), [&] { return tenants.size() >= wanted; }));
+        lock.unlock();
+        watched.armed = wanted == 1;
+        runner->stop();
+    };
+    REQUIRE(TrendRunner::open(parts).ok());
+    const std::string checkpoint = read_file(f.files, parts.path, 1 << 20).value();
+    SpanMaker maker;
+    maker.add({.start_ms = watched.now_ms()});
+    std::string message;
+    codec::encode_otlp_spans(maker.take(), message);
+    for (size_t i = 0; i < TENANTS; ++i)
+        REQUIRE(
+            f.queue->append(queue::Topic::spans, codec::encode_span_record(std::to_string(i), message))->wait().ok());
+    watched.advance_ms(parts.config.interval_ms);
+    f.put(0);  // makes the samples due
+    run_until(1);
+    CHECK(tenants.size() == 1);
+    CHECK(read_file(f.files, parts.path, 1 << 20).value() == checkpoint);
+    run_until(TENANTS);
 }
 
 TEST_CASE("counts that cannot be read begin again, and no span counts twice") {
