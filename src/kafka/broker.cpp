@@ -95,12 +95,12 @@ Result<TopicPtr> Broker::open_topic(const TopicInfo& info, const Topic* before) 
 
 // ---------------------------------------------------------------- what lasts
 
-Result<queue::Ticket> Broker::append(std::string record) {
+Result<queue::Ticket> Broker::append(std::string record, queue::Admission admission) {
     queue::Append append;
     append.topic = *changes_topic_;
     append.expected_epoch = epoch_;
     const bool defines_topics = changes_topics(record);
-    append.admission = defines_topics ? queue::Admission::cleanup : queue::Admission::metadata;
+    append.admission = defines_topics ? queue::Admission::cleanup : admission;
     append.payload = std::move(record);
     if (!defines_topics || ask_leader_) return queue_.append(std::move(append));
     // Whole topics depend on this record, and there is no replica to repair it from. Applying it twice is harmless.
@@ -151,7 +151,7 @@ Status Broker::save_partitions() {
         queue::Ticket ticket;
         {
             const std::lock_guard lock(mutex_);
-            ticket = TRY(append(std::exchange(record, {})));
+            ticket = TRY(append(std::exchange(record, {}), queue::Admission::cleanup));
         }
         place_->applied_up_to(TRY(ticket.wait()) + 1);
         return {};
@@ -184,7 +184,7 @@ Status Broker::save_all() {
         const std::lock_guard lock(mutex_);
         std::string record = encode(state_, from);
         whole_bytes_ = record.size();
-        ticket = TRY(append(std::move(record)));
+        ticket = TRY(append(std::move(record), queue::Admission::cleanup));
         unsaved_bytes_ = 0;
         save_now_ = false;
     }

@@ -139,8 +139,9 @@ class Broker {
     [[nodiscard]] Result<bool> await_replication(const std::function<bool()>& is_here);
     /// Returns when it is durable. `exhausted`: groups and transactions take too much room for one more.
     [[nodiscard]] Status write(const Change& change);
-    /// Into the topic of changes. Under the lock.
-    [[nodiscard]] Result<queue::Ticket> append(std::string record);
+    /// Into the topic of changes. Under the lock. A record that changes topics is always admitted as `cleanup`.
+    [[nodiscard]] Result<queue::Ticket> append(std::string record,
+                                               queue::Admission admission = queue::Admission::metadata);
     /// `written`: a recent value of `written_bytes_`. Under the lock.
     [[nodiscard]] bool needs_checkpoint(uint64_t written) const;
     /// Writes a checkpoint, if one is needed.

@@ -8,6 +8,8 @@
 
 #include <doctest/doctest.h>
 
+#include <functional>
+#include <map>
 #include <random>
 
 using namespace belfry;
@@ -180,4 +182,40 @@ TEST_CASE("retention: a deleted topic is reclaimed in steps that fit on a nearly
     CHECK(used() < before / 2);
     b.cut_power();
     CHECK(b.read("kept") == kept);
+    set_log_level(LogLevel::info);
+}
+
+TEST_CASE("retention: deleting records frees their space after other data has used up the disk reserve") {
+    set_log_level(LogLevel::error);
+    const std::map<std::string, std::function<Status(Broker&)>> deletions{
+        {"topic", [](Broker& broker) { return broker.remove_topic("default", "gone"); }},
+        {"records", [](Broker& broker) { return broker.delete_records(*broker.find("default", "gone"), 0, 40); }},
+        {"retention", [](Broker& broker) {
+             TopicInfo shorter = broker.find("default", "gone")->info;
+             shorter.settings["retention.ms"] = "1000";
+             return broker.change_topic(shorter);
+         }}};
+    for (const auto& deletion : deletions) {
+        CAPTURE(deletion.first);
+        DiskBroker b(1);
+        b.disk_reserve_bytes = 1 << 20;
+        b.cut_power();
+        b.make("kept", "retention.ms", "-1");
+        b.make("gone");
+        b.put("kept", "first");
+        for (int i = 0; i < 40; ++i)
+            b.put("gone", std::string(20'000, 'g'));
+        const uint64_t before = b.files.disk_usage("/log").value();
+        b.files.set_capacity_bytes(before + b.disk_reserve_bytes / 8);
+        b.clock.advance_ms(60'000);
+        b.queue->housekeep_now();
+        REQUIRE(b.try_put("kept", "rejected") != Fault::none);
+
+        REQUIRE(deletion.second(*b.broker).ok());
+        b.maintain();
+        CHECK(b.files.disk_usage("/log").value() < before / 2);
+        b.cut_power();
+        CHECK(b.read("kept") == std::vector<std::string>{"first"});
+    }
+    set_log_level(LogLevel::info);
 }

@@ -17,6 +17,7 @@ struct DiskBroker {
     ManualClock clock{1'700'000'000'000};
     const kafka::KafkaConfig config;
     const uint64_t topic_bytes_max;
+    uint64_t disk_reserve_bytes = 0;  // takes effect at the next start
     std::unique_ptr<queue::Queue> queue;
     std::unique_ptr<kafka::Broker> broker;
 
@@ -29,7 +30,7 @@ struct DiskBroker {
         queue = queue::Queue::open(journal::SegmentLog::open(files, clock, log, [](const Error&) {}).value(), clock,
                                    {.own_topics = false,
                                     .topic_bytes_max = topic_bytes_max,
-                                    .disk_reserve_bytes = 0,
+                                    .disk_reserve_bytes = disk_reserve_bytes,
                                     .trim_bytes = 1 << 10})
                     .value();
         broker = kafka::Broker::open(*queue, clock, config).value();
