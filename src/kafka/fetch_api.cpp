@@ -181,8 +181,9 @@ void answer_fetch(Service& service, Call& call) {
     };
     if (!read() && wait_ms > 0) {
         queue::Watch watch;
+        const auto add = only_committed ? &Partition::add_committed_to : &Partition::add_to;
         for (const Wanted& w : wanted)
-            if (w.partition != nullptr) w.partition->add_to(watch);
+            if (w.partition != nullptr) (w.partition->*add)(watch);
         const std::stop_callback at_shutdown(service.stop.get_token(), [&] { watch.wake(); });
         for (bool changed = true; !(changed && read()) && !service.stop.stop_requested();) {
             const int64_t left_ms = until_ms - service.broker.clock().monotonic_ms();

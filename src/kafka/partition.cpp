@@ -224,7 +224,7 @@ Status Partition::catch_up(uint64_t end, const MarkerCopies& copies) {
             if (header.is_control())
                 close({header.producer_id, header.producer_epoch}, is_commit(record->payload), record->offset);
             else if (header.is_transactional())
-                open_.try_emplace(header.producer_id, record->offset);
+                begin_transaction(header.producer_id, record->offset);
             if (header.producer_id >= 0 && header.base_sequence >= 0)
                 remember(producers_[header.producer_id], header,
                          {header.base_sequence,
@@ -362,7 +362,7 @@ Sent Partition::append(std::string_view batch, const BatchHeader& header, int64_
     const int64_t append_ms = timestamp_rules_.uses_append_time ? now_ms : -1;
     record.record_count = header.record_count;
     const uint64_t before = end();
-    if (header.is_transactional()) open_.try_emplace(header.producer_id, before);  // before anybody can read it
+    if (header.is_transactional()) begin_transaction(header.producer_id, before);  // before anybody can read it
     Result<queue::Ticket> ticket = queue_.append(std::move(record));
     if (!ticket.ok()) {
         if (is_numbered) expect(header, now_ms);
@@ -377,11 +377,17 @@ Sent Partition::append(std::string_view batch, const BatchHeader& header, int64_
     return {.fault = Fault::none, .reason = "", .ticket = *std::move(ticket), .base = base_, .append_ms = append_ms};
 }
 
+void Partition::begin_transaction(int64_t producer_id, uint64_t offset) {
+    open_.try_emplace(producer_id, offset);
+    has_open_ = true;
+}
+
 void Partition::close(const BatchProducer& producer, bool committed, uint64_t offset) {
     const auto at = open_.find(producer.id);
     if (at == open_.end()) return;
     if (!committed) aborted_.push_back({producer.id, at->second, offset});
     open_.erase(at);
+    has_open_ = !open_.empty();
     if (const auto known = producers_.find(producer.id);
         known != producers_.end() && producer.epoch > known->second.epoch)
         known->second = {.epoch = producer.epoch, .time_ms = known->second.time_ms, .batches = {}, .expected = 0};

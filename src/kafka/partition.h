@@ -85,6 +85,8 @@ class Partition {
     [[nodiscard]] const queue::Queue& queue() const { return queue_; }
     /// `watch` is woken when the end or the stable end moves.
     void add_to(queue::Watch& watch) const { watch.add(queue_, queue_topic_, number_); }
+    /// The same for a reader of committed records: writes behind an open transaction do not wake it. This outlives `watch`.
+    void add_committed_to(queue::Watch& watch) const { watch.add(queue_, queue_topic_, number_, &has_open_); }
     /// The start offset if batches appended before `oldest_ms` are removed, and those that `keep_bytes` does not need.
     [[nodiscard]] Result<uint64_t> retained_from(int64_t oldest_ms, uint64_t keep_bytes);
     struct Evicted {
@@ -164,6 +166,7 @@ class Partition {
                                                                  uint64_t bytes,
                                                                  uint32_t head_bytes = UINT32_MAX) const;
     [[nodiscard]] Result<journal::TrimPoint> trim_point(journal::Trim trim) const;
+    void begin_transaction(int64_t producer_id, uint64_t offset);
     void close(const BatchProducer& producer, bool committed, uint64_t offset);
     void note_timestamp(const BatchHeader& header, int64_t append_ms);
     void settle(Producer& producer) const;
@@ -190,7 +193,8 @@ class Partition {
     int64_t noted_from_ms_ = INT64_MAX;  // `ahead_ms_` covers the batches appended from then on
     int64_t ahead_ms_ = 0;               // the most that a timestamp was ahead of its append time
     std::map<int64_t, Producer> producers_;
-    std::map<int64_t, uint64_t> open_;  // transactions: none of their records stands before that offset
+    std::map<int64_t, uint64_t> open_;             // transactions: none of their records stands before that offset
+    std::atomic<bool> has_open_ = !open_.empty();  // for the queue, which cannot take the lock
     std::vector<AbortedRange> aborted_;
     std::vector<MarkerCopy> lost_markers_;  // see `take_lost_markers`
 };

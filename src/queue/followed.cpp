@@ -65,7 +65,7 @@ void Queue::Impl::take_block(const journal::LogBlock& block, const std::shared_p
         if (block.offset < consumer->position) consumer->applied_live_bytes += block.body.size();
         consumer->arrived.notify_one();
     }
-    partition.wake_watches();
+    partition.announce_commit();
     ring.push(at->second, std::move(record));
 }
 

@@ -74,12 +74,16 @@ struct PartitionState {
     std::optional<int64_t> keep_ms;  // other than the topic's
     Expiry expiry = Expiry::by_time;
     std::vector<std::shared_ptr<ConsumerState>> consumers;
-    std::vector<Watch*> watches;
+    struct Watcher {
+        Watch* watch = nullptr;
+        const std::atomic<bool>* ignores_commits = nullptr;
+    };
+    std::vector<Watcher> watches;
     std::map<std::string, FailoverHold> holds;  // by name
 
-    void wake_watches() const {
-        for (Watch* const watch : watches)
-            watch->wake();
+    void announce_commit() const {
+        for (const Watcher& one : watches)
+            if (one.ignores_commits == nullptr || !*one.ignores_commits) one.watch->wake();
     }
 };
 

@@ -622,7 +622,7 @@ void Queue::Impl::commit_group(Ticket::Group& group) {
             partition.live_bytes += record->payload.size();
             for (const auto& consumer : partition.consumers)
                 consumer->arrived.notify_one();
-            partition.wake_watches();
+            partition.announce_commit();
             ring.push(place, std::move(record));
         }
         appended_records += records.size();

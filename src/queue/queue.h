@@ -174,7 +174,8 @@ class Watch {
     Watch(const Watch&) = delete;
     Watch& operator=(const Watch&) = delete;
 
-    void add(Queue& queue, uint32_t topic, uint32_t partition);
+    /// While `ignores_commits` is set, only `Queue::wake_watches` wakes this watch for the partition. The flag outlives it.
+    void add(Queue& queue, uint32_t topic, uint32_t partition, const std::atomic<bool>* ignores_commits = nullptr);
     /// True if a partition has changed since it was added, or since the last call.
     [[nodiscard]] bool wait(int64_t timeout_ms);
     /// Any thread.

@@ -74,21 +74,23 @@ void Queue::keep_partition(uint32_t topic, uint32_t partition, int64_t keep_ms, 
 
 void Queue::wake_watches(uint32_t topic, uint32_t partition) const {
     const std::lock_guard lock(impl_->mutex);
-    if (const PartitionState* const found = impl_->find(topic, partition)) found->wake_watches();
+    if (const PartitionState* const found = impl_->find(topic, partition))
+        for (const PartitionState::Watcher& one : found->watches)
+            one.watch->wake();
 }
 
-void Watch::add(Queue& queue, uint32_t topic, uint32_t partition) {
+void Watch::add(Queue& queue, uint32_t topic, uint32_t partition, const std::atomic<bool>* ignores_commits) {
     Queue::Impl& m = *queue.impl_;
     const std::lock_guard lock(m.mutex);
     if (m.find(topic, partition) == nullptr) return;
     places_.emplace_back(&queue, m.topics[topic].places[partition]);
-    m.partitions[places_.back().second].watches.push_back(this);
+    m.partitions[places_.back().second].watches.push_back({this, ignores_commits});
 }
 
 Watch::~Watch() {
     for (const auto& [queue, place] : places_) {
         const std::lock_guard lock(queue->impl_->mutex);
-        std::erase(queue->impl_->partitions[place].watches, this);
+        std::erase_if(queue->impl_->partitions[place].watches, [this](const auto& one) { return one.watch == this; });
     }
 }
 

@@ -104,6 +104,30 @@ TEST_CASE("a commit wakes only the watches of its partition") {
     CHECK_FALSE(quiet.wait(0));
 }
 
+TEST_CASE("writes behind an open transaction do not wake readers of committed records, but its end does") {
+    tests::KafkaBroker b;
+    const TopicPtr topic = b.topic("a");
+    Partition& partition = *topic->partitions[0];
+    queue::Watch committed;
+    queue::Watch uncommitted;
+    partition.add_committed_to(committed);
+    partition.add_to(uncommitted);
+    for (const int64_t producer : {7, 8}) {
+        tests::NumberedBatch batch = tests::batch_of(producer, 0, 0, 1);
+        batch.header.attributes |= 16;  // transactional
+        REQUIRE(tests::send(partition, batch).first == Fault::none);
+    }
+    for (const int64_t producer : {7, 8}) {
+        b.fill("a", 1);
+        CHECK(uncommitted.wait(0));
+        CHECK_FALSE(committed.wait(0));
+        REQUIRE(partition.end_transaction(producer, 0, true, 0).ok());
+        CHECK(committed.wait(0));
+    }
+    b.fill("a", 1);
+    CHECK(committed.wait(0));
+}
+
 TEST_CASE("topic settings: values are checked, and timestamp rules apply") {
     const auto check_setting = [](const std::string& name, const std::string& value) {
         TopicInfo topic;

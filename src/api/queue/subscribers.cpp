@@ -250,12 +250,12 @@ void Subscribers::mark_ready(uint64_t id) {
 }
 
 void Subscribers::watch(Subscriber& one, const kafka::TopicPtr& topic) {
-    one.watched = topic;
-    one.needs_scan = true;
     one.watch = std::make_unique<queue::Watch>([this, id = one.id] { mark_ready(id); });
+    one.watched = topic;  // after the old watch is gone, because its partitions must outlive it
+    one.needs_scan = true;
     for (uint32_t i = 0; i < topic->partitions.size(); ++i)
         if (one.wanted.partitions.empty() || one.wanted.partitions.contains(i))
-            topic->partitions[i]->add_to(*one.watch);
+            topic->partitions[i]->add_committed_to(*one.watch);
 }
 
 std::vector<std::shared_ptr<Subscribers::Subscriber>> Subscribers::wait_for_ready() {
