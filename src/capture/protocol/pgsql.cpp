@@ -1,5 +1,6 @@
 #include "capture/protocol/pgsql.h"
 
+#include "base/hash.h"
 #include "capture/protocol/framer.h"
 #include "capture/protocol/pgsql_values.h"
 #include "capture/protocol/row_text.h"
@@ -86,6 +87,7 @@ class PgsqlParser final : public FramedParser {
             case 'Q': return enqueue(request_of(type, read_statement(in), time_ns), sink);
             case 'P': return on_parse(in, time_ns, sink);
             case 'B': return on_bind(in, time_ns);
+            case 'D': return on_describe(in, time_ns, sink);
             case 'E': return on_execute(in.c_string(), time_ns, sink);
             case 'S':
             case 'F': return enqueue({.start_ns = time_ns, .code = type, .detail = sync_has_secrets()}, sink);
@@ -100,11 +102,28 @@ class PgsqlParser final : public FramedParser {
     void on_parse(FieldReader in, int64_t time_ns, ExchangeSink& sink) {
         const std::string_view name = in.c_string();
         PreparedStatement statement{read_statement(in)};
-        statement.parameter_types = in.bytes(4 * std::min<uint64_t>(in.be(2), PGSQL_TYPED_PARAMETERS_MAX));
+        statement.parameter_types = read_parameter_types(in);
         PendingRequest request = request_of('P', statement.sql, time_ns);
         request.id = name.empty() ? 0 : 1;
         enqueue(std::move(request), sink);
         statements_.put(key_of('S', name), std::move(statement));
+    }
+
+    /// The request has the statement's key as `text` and a hash of its SQL as `id`, because the name can be reused.
+    void on_describe(FieldReader in, int64_t time_ns, ExchangeSink& sink) {
+        if (in.u8() != 'S') return;
+        std::string key = key_of('S', in.c_string());
+        const PreparedStatement* statement = statements_.find(key);
+        const uint64_t id = statement != nullptr ? hash64(statement->sql.text, 0) : 0;
+        enqueue({.start_ns = time_ns, .id = id, .code = 'D', .text = std::move(key)}, sink);
+    }
+
+    /// Clients such as asyncpg and pgx leave the parameter types to the server, which reports them here.
+    void on_parameter_description(FieldReader in) {
+        const PendingRequest request = pending_.pop();
+        const PreparedStatement* statement = statements_.find(request.text);
+        if (statement != nullptr && hash64(statement->sql.text, 0) == request.id)
+            statements_.put(request.text, {statement->sql, read_parameter_types(in)});
     }
 
     void on_bind(FieldReader in, int64_t time_ns) {
@@ -145,6 +164,9 @@ class PgsqlParser final : public FramedParser {
 
     void on_response(char type, FieldReader in, int64_t time_ns, ExchangeSink& sink) {
         if (type == 'Z') return on_ready(time_ns, sink);
+        // An error ends a Describe too, and belongs to the next Execute or Sync.
+        while (type == 'E' && !pending_.empty() && pending_.front().code == 'D')
+            pending_.pop();
         if (pending_.empty() || aborted_) return;
         const int32_t waiting = pending_.front().code;
         const bool has_secrets = pending_.front().detail != 0;
@@ -153,6 +175,9 @@ class PgsqlParser final : public FramedParser {
                 if (!has_secrets && (waiting == 'Q' || waiting == 'E')) response_.add_columns(in);
                 return;
             case 'D': return response_.add_row(in);
+            case 't':
+                if (waiting == 'D') on_parameter_description(in);
+                return;
             case '1':
                 if (waiting == 'P') on_parsed(time_ns, sink);
                 return;
@@ -270,11 +295,14 @@ class PgsqlParser final : public FramedParser {
     static PendingRequest request_of(char type, SqlStatement sql, int64_t start_ns) {
         return {start_ns, 0, type, sql.has_secrets, sql.operation, std::move(sql.text)};
     }
+    static std::string read_parameter_types(FieldReader& in) {
+        return std::string(in.bytes(4 * std::min<uint64_t>(in.be(2), PGSQL_TYPED_PARAMETERS_MAX)));
+    }
     /// `kind` is 'S' for a statement and 'P' for a portal.
     static std::string key_of(char kind, std::string_view name) {
         return std::string(1, kind).append(name.substr(0, PGSQL_NAME_BYTES_MAX));
     }
-    static bool ends_batch(int32_t type) { return type != 'P' && type != 'E'; }
+    static bool ends_batch(int32_t type) { return type != 'P' && type != 'D' && type != 'E'; }
     static std::string_view name_of(int32_t type) {
         constexpr std::pair<char, std::string_view> names[] = {
             {'Q', "Query"}, {'E', "Execute"}, {'P', "Parse"}, {'S', "Sync"}, {'F', "Function Call"}};

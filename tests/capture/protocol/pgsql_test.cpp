@@ -48,6 +48,32 @@ TEST_CASE("pgsql: a statement that was prepared before capture says so and hides
     }
 }
 
+TEST_CASE("pgsql: binary parameters are decoded with the types that the server describes") {
+    ParserReplay replay(make_pgsql_parser);
+    const std::string describe = pg_text('D', "S");
+    const std::string int4 = pg('t', big_endian(1, 2) + big_endian(23, 4)) + pg('n');
+    const auto execute = [&] {
+        const std::string one_binary_value = big_endian(1, 2) + big_endian(1, 2) + big_endian(1, 2) + big_endian(4, 4);
+        replay.client(pg('B', std::string(2, '\0') + one_binary_value + big_endian(7, 4) + big_endian(0, 2)) +
+                      pg('E', std::string(5, '\0')) + pg('S'));
+        replay.server(pg('2') + pg_done("SELECT 0"));
+    };
+    SUBCASE("also after a Describe that failed") {
+        replay.client(pg_text('D', "Smissing") + pg('S') + pg_parse("", "SELECT $1") + describe + pg('H'));
+        replay.server(pg('E', std::string("C26000") + '\0' + "Mno" + '\0' + '\0') + pg('Z', "I") + pg('1') + int4);
+        execute();
+        CHECK(replay.rows == ReplayRows{"Sync |  | ERROR 26000: no (OTHER failed)",
+                                        "Execute | query=[SELECT $1] params=[7] | SELECT 0 (SELECT)"});
+    }
+    SUBCASE("but not with those of a statement that was replaced") {
+        replay.client(pg_parse("", "SELECT 1 + $1") + describe + pg_parse("", "SELECT $1") + pg('S'));
+        replay.server(pg('1') + int4 + pg('1') + pg('Z', "I"));
+        execute();
+        CHECK(replay.rows == ReplayRows{R"(Execute | query=[SELECT $1] params=[\x00000007] | SELECT 0 (SELECT))"});
+    }
+    CHECK(replay.discarded == 0);
+}
+
 TEST_CASE("pgsql: a gap over rows keeps the request, its end time and the prepared statements") {
     ParserReplay replay(make_pgsql_parser);
     replay.client(pg_parse("s", "SELECT $1") + pg_execute("s", "1") + pg('S'));
