@@ -33,6 +33,7 @@ class Http2Parser final : public Parser {
 
     Http2Stream& open_stream(uint32_t id, HttpMessage&& request) {
         last_stream_id_ = id;
+        first_stream_id_ = std::min(first_stream_id_, id);
         Http2Stream& stream = streams_.try_emplace(id, std::move(request)).first->second;
         streams_bytes_ += sizeof stream + MAP_NODE_BYTES + stream.heap_bytes();
         return stream;
@@ -122,6 +123,7 @@ class Http2Parser final : public Parser {
         direction.clear_block();
         direction.last_gap_ns = time_ns;
         if (sender == Sender::server) gap_ns_ = time_ns;
+        if (sender == Sender::client) first_stream_id_ = UINT32_MAX;
         const auto found = streams_.find(direction.sending_stream_id);
         if (found == streams_.end()) return;
         const uint64_t content_bytes = data_content_bytes(direction.frames.skipped_bytes(), direction.data_frame_bytes);
@@ -206,7 +208,9 @@ class Http2Parser final : public Parser {
         const bool ends_response = sender == Sender::server && frame.has(Http2Frame::end_stream);
         const auto found = streams_.find(frame.stream_id);
         if (found == streams_.end()) {
-            if (ends_response && frame.stream_id > last_evicted_id_) sink.count_discarded();
+            // A response can cross the client's RST_STREAM, which has already ended the stream with a row.
+            const bool was_seen = frame.stream_id >= first_stream_id_ && frame.stream_id <= last_stream_id_;
+            if (ends_response && !was_seen && frame.stream_id > last_evicted_id_) sink.count_discarded();
             return;
         }
         found->second.message(sender).end_ns = time_ns;
@@ -255,6 +259,7 @@ class Http2Parser final : public Parser {
     std::array<Direction, 2> directions_;  // by Sender
     Streams streams_;
     size_t streams_bytes_ = 0;
+    uint32_t first_stream_id_ = UINT32_MAX;  // since the last gap in the client's direction
     uint32_t last_stream_id_ = 0;
     uint32_t last_evicted_id_ = 0;
     uint32_t last_accepted_id_ = UINT32_MAX;  // from the server's GOAWAY

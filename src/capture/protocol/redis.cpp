@@ -119,7 +119,7 @@ class RedisParser final : public FramedParser {
             if (!skip_next_reply_) replies_off_ = equals_ignoring_case(json, R"(["OFF"])");
             return !skip_next_reply_ && !replies_off_;
         }
-        if (name == "RESET") replies_off_ = subscribed_ = false;
+        if (name == "RESET") replies_off_ = subscribed_ = monitoring_ = false;
         return !skipped && !replies_off_ && !(name == "REPLCONF" && upper(json).starts_with(R"(["ACK")"));
     }
 
@@ -148,6 +148,8 @@ class RedisParser final : public FramedParser {
             }
             if (!confirms) return;
             confirmations_left_ = std::max<uint64_t>(pending_.front().id, 1) - 1;
+        } else if (monitoring_ && idle && complete.type() == '+') {
+            return;  // another client's command, which has its own row
         } else if (push || (may_push && is_redis_message(kind))) {
             subscribed_ = !push;
             const std::string_view name = is_redis_message(kind) ? "PUSH PUB" : "PUSH";
@@ -170,6 +172,7 @@ class RedisParser final : public FramedParser {
         else if (request.detail == reply || (request.detail == reply_strings && has_strings) || ends_secret_transaction)
             text = REDACTED_VALUE;
         if (request.detail >= reply_strings) transaction_has_secrets_ = in_transaction_;
+        if (request.operation == "MONITOR" && !outcome.failed) monitoring_ = true;
         if (request.operation == "MULTI") in_transaction_ = true;
         if (request.operation == "EXEC" || request.operation == "DISCARD")
             in_transaction_ = transaction_has_secrets_ = false;
@@ -218,6 +221,7 @@ class RedisParser final : public FramedParser {
     uint64_t discarded_ = 0;
     uint64_t confirmations_left_ = 0;
     bool subscribed_ = false;  // in RESP2
+    bool monitoring_ = false;
     bool replies_off_ = false;
     bool skip_next_reply_ = false;
     bool in_transaction_ = false;

@@ -110,6 +110,8 @@ TEST_CASE("captured HTTP/2: RST_STREAM ends a request, which fails if it has no 
     CHECK(rig.take_text({"resp_status", "resp_message", "latency"}) ==
           "0 RST_STREAM INTERNAL_ERROR 1000; 0 RST_STREAM CANCEL 3000");
     CHECK(rig.requests == std::vector<std::string>{"GET  / true", "GET  / true"});
+    rig.play(h2_ok(1));  // sent before the server read the reset
+    CHECK(rig.tracker.stats().discarded_exchanges == 0);
 }
 
 TEST_CASE("captured HTTP/2: at the memory limit, headers and bodies are dropped before streams") {

@@ -29,6 +29,14 @@ TEST_CASE("redis: pushes and attributes do not shift the replies") {
                                     R"(HGETALL | {"key":"b"} | ["f","t","g",[]] (HGETALL))"});
 }
 
+TEST_CASE("redis: the output of MONITOR is neither stored nor counted as discarded") {
+    ParserReplay replay(make_redis_parser);
+    replay.client("MONITOR\r\n");
+    replay.server("+OK\r\n+1700000000.000001 [0 127.0.0.1:5000] \"PING\"\r\n");
+    CHECK(replay.rows == ReplayRows{"MONITOR | [] | OK (MONITOR)"});
+    CHECK(replay.discarded == 0);
+}
+
 TEST_CASE("redis: commands without a reply do not shift the replies") {
     ParserReplay replay(make_redis_parser);
     replay.client("CLIENT REPLY SKIP\r\nINCR a\r\nCLIENT REPLY OFF\r\nINCR b\r\nCLIENT REPLY ON\r\nINCR c\r\n");
