@@ -75,7 +75,7 @@ class Tracker::State {
                 break;
             case SocketEvent::Kind::data: is_stream ? on_stream_data(event) : on_datagram(event); break;
             case SocketEvent::Kind::close: on_close(event); break;
-            case SocketEvent::Kind::connect_failed: on_connect_failed(event); break;
+            case SocketEvent::Kind::connect_failed: is_stream ? on_connect_failed(event) : on_unreachable(event); break;
             case SocketEvent::Kind::retransmit: on_retransmit(event); break;
         }
         evict(event.time_ns);
@@ -175,6 +175,14 @@ class Tracker::State {
                                    int64_t{event.error},
                                    std::string_view(message)};
         sink_.append(table::TableId::connect_failures, row);
+    }
+
+    /// This is no row of `connect_failures`: a sender such as a StatsD client gets the error for every other datagram.
+    void on_unreachable(const SocketEvent& event) {
+        const auto found = index_.find({.socket_id = event.socket_id, .peer = normalized(event.remote)});
+        if (found == index_.end()) return;
+        for_each_layer(found->second->connection, &Conversation::fail_unreachable, event.time_ns);
+        account(*found->second);
     }
 
     void on_retransmit(const SocketEvent& event) {

@@ -1,5 +1,6 @@
 #include "capture/tracker_conversation.h"
 
+#include "capture/protocol/dns.h"
 #include "capture/protocol/proxy_header.h"
 #include "capture/protocol/tls.h"
 
@@ -32,6 +33,10 @@ void Conversation::feed(bool sent, const Chunk& chunk, const ConversationContext
 void Conversation::fail_unanswered(int64_t time_ns, const ConversationContext& context) {
     const Sender side = role_ == Role::client ? Sender::client : Sender::server;
     if (parser_) parser_->fail_unanswered({.side = side, .time_ns = time_ns}, context.sink);
+}
+
+void Conversation::fail_unreachable(int64_t time_ns, const ConversationContext& context) {
+    if (parser_ && role_ == Role::client) fail_dns_queries(*parser_, time_ns, context.sink);
 }
 
 void Conversation::expire(int64_t now_ns, const ConversationContext& context) {

@@ -28,6 +28,8 @@ class Conversation {
     void feed(bool sent, const Chunk& chunk, const ConversationContext& context);
     /// The observed process has closed the socket. `close` follows.
     void fail_unanswered(int64_t time_ns, const ConversationContext& context);
+    /// The peer of a datagram socket has caused an ICMP error.
+    void fail_unreachable(int64_t time_ns, const ConversationContext& context);
     void expire(int64_t now_ns, const ConversationContext& context);
     void close(int64_t time_ns, const ConversationContext& context);
 

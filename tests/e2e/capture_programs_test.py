@@ -4,6 +4,8 @@ import contextlib
 import http.client
 import json
 import os
+import select
+import socket
 import ssl
 import sys
 import tempfile
@@ -206,6 +208,24 @@ def test_dig_over_udp_and_tcp():
         summary = [(row["name"], row["requests"], row["error_rate"]) for row in shown["dns_names"]]
         check_same(summary, [("shop.test", 2, 0), ("slow.test", 1, 0), ("missing.test", 1, 1)])
         check([row["type"] for row in shown["dns_data"]] == ["A"] * 4, shown)
+
+
+@in_namespace
+def test_dns_queries_to_a_stopped_resolver_fail():
+    with CaptureServer() as server:
+        for name, reads_error in ((b"read", True), (b"poll", False)):  # Go and c-ares read the error; glibc only polls
+            with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as client:
+                client.connect(("127.0.0.1", 53))
+                client.send(b"\0\7\1\0\0\1" + bytes(6) + b"\4" + name + b"\4test\0\0\1\0\1")
+                check(select.select([client], [], [], 10)[0], "no ICMP error")
+                if reads_error:
+                    with contextlib.suppress(ConnectionRefusedError):
+                        client.recv(512)
+        rows = server.exactly(2, "dns_events", on_port(53))
+        check_same([json.loads(row["resp_header"])["error"] for row in rows], ["unreachable"] * 2)
+        summary = sorted((row["name"], row["error_rate"]) for row in server.pxl(name="dns_data")["dns_names"])
+        check_same(summary, [("poll.test", 1), ("read.test", 1)])
+        check_same(server.rows("connect_failures", "df.remote_port == 53"), [])
 
 
 @in_namespace

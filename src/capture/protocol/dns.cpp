@@ -19,6 +19,8 @@ constexpr int RCODE_NAME_ERROR = 3;
 constexpr int64_t TIMEOUT_NS = 10'000'000'000;
 /// A resolver that closes its socket sooner has not timed out: it was canceled, or another server has answered.
 constexpr int64_t TIMEOUT_AT_CLOSE_NS = 500'000'000;
+constexpr std::string_view DNS_TIMEOUT_JSON = R"({"rcode":-1,"error":"timeout"})";
+constexpr std::string_view DNS_UNREACHABLE_JSON = R"({"rcode":-1,"error":"unreachable"})";
 
 /// Multicast DNS and LLMNR queries are answered by another peer than they were sent to, or by none.
 bool is_link_local(const DnsHeader& header, const DnsQuestion& question) {
@@ -78,10 +80,14 @@ class DnsParser final : public Parser, private FrameFormat {
     }
 
     void fail_unanswered(const SocketClose& socket_close, ExchangeSink& sink) override {
-        time_out(TIMEOUT_AT_CLOSE_NS, socket_close.time_ns, sink);
+        fail_pending(DNS_TIMEOUT_JSON, TIMEOUT_AT_CLOSE_NS, socket_close.time_ns, sink);
     }
 
-    void expire(int64_t now_ns, ExchangeSink& sink) override { time_out(TIMEOUT_NS, now_ns, sink); }
+    void expire(int64_t now_ns, ExchangeSink& sink) override {
+        fail_pending(DNS_TIMEOUT_JSON, TIMEOUT_NS, now_ns, sink);
+    }
+
+    void fail_unreachable(int64_t time_ns, ExchangeSink& sink) { fail_pending(DNS_UNREACHABLE_JSON, 0, time_ns, sink); }
 
     void close(int64_t /*time_ns*/, ExchangeSink& sink) override { pending_.discard_all(sink); }
 
@@ -144,8 +150,8 @@ class DnsParser final : public Parser, private FrameFormat {
         std::ignore = pending_.take(header.id);
     }
 
-    void time_out(int64_t timeout_ns, int64_t now_ns, ExchangeSink& sink) {
-        while (!pending_.empty() && now_ns - pending_.front().start_ns >= timeout_ns) {
+    void fail_pending(std::string_view error_json, int64_t age_ns_min, int64_t now_ns, ExchangeSink& sink) {
+        while (!pending_.empty() && now_ns - pending_.front().start_ns >= age_ns_min) {
             const PendingRequest query = pending_.pop();
             const DnsHeader header = DnsHeader::parse(query.text);
             const std::optional<DnsQuestion> asked = DnsQuestion::parse(query.text);
@@ -154,8 +160,7 @@ class DnsParser final : public Parser, private FrameFormat {
                 continue;
             }
             const std::string texts[] = {header.json(), asked->json()};
-            const table::Cell cells[] = {std::string_view(texts[0]), std::string_view(texts[1]),
-                                         std::string_view(R"({"rcode":-1,"error":"timeout"})"),
+            const table::Cell cells[] = {std::string_view(texts[0]), std::string_view(texts[1]), error_json,
                                          std::string_view(R"({"answers":[]})")};
             sink.emit({.table = table::TableId::dns_events,
                        .start_ns = query.start_ns,
@@ -183,6 +188,10 @@ Match match_dns(std::string_view bytes, Transport transport) {
 
 std::unique_ptr<Parser> make_dns_parser(const ParserOptions& options) {
     return std::make_unique<DnsParser>(options.transport);
+}
+
+void fail_dns_queries(Parser& parser, int64_t time_ns, ExchangeSink& sink) {
+    if (auto* dns = dynamic_cast<DnsParser*>(&parser)) dns->fail_unreachable(time_ns, sink);
 }
 
 }  // namespace belfry::capture

@@ -172,6 +172,11 @@ TEST_CASE("recorded traffic: a DNS query that times out is a failure") {
         rig.now_ns += 1'000'000'000;
         expected = R"({"rcode":-1,"error":"timeout"} 1000001000)";
     }
+    SUBCASE("or fails at once if its server is unreachable") {
+        rig.signal(capture::SocketEvent::Kind::connect_failed);
+        expected = R"({"rcode":-1,"error":"unreachable"} 1000)";
+        CHECK(rig.take(TableId::connect_failures).empty());
+    }
     SUBCASE("but not if it is canceled at once") {}
     SUBCASE("or if events were dropped") {
         rig.last_drop_ns = rig.now_ns += 1'000'000'000;

@@ -60,13 +60,26 @@ GLOBAL_FUNCTION int trace_transfer(const struct DataCall* call,
     return emit_transfer(socket, &transfer);
 }
 
+static __always_inline bool is_unreachable(long error) {
+    return error == ECONNREFUSED || error == EHOSTUNREACH || error == ENETUNREACH;
+}
+
+/// Reports the ICMP error that a connected datagram socket has received.
+GLOBAL_FUNCTION int report_unreachable(struct Socket* socket, __u64 sock, int error) {
+    if (!socket || !socket->record.datagram || socket->ignored || socket->phase != phase_open) return 0;
+    read_addresses(&socket->record, sock);
+    return socket->record.remote.port ? emit_event(socket, record_connect_failed, error) : 0;
+}
+
 GLOBAL_FUNCTION int trace_data(const struct DataCall* call) {
     if (!call || (!call->sent && (call->flags & (MSG_PEEK | MSG_ERRQUEUE)))) return 0;
+    const bool unreachable = is_unreachable(-call->result);
     // A call that would block transfers nothing, but it identifies the socket of an SSL call.
-    if (call->result <= 0 && !(call->result == -EAGAIN && in_tls_call())) return 0;
+    if (call->result <= 0 && !unreachable && !(call->result == -EAGAIN && in_tls_call())) return 0;
     struct SocketKey key = {};
     struct Socket* socket = use_descriptor(call->fd, &key);
     if (!socket) return 0;
+    if (unreachable) return report_unreachable(socket, key.sock, -call->result);
     // A datagram socket can be bound or connected again at any time.
     if (socket->record.datagram) read_addresses(&socket->record, key.sock);
     if (socket->phase != phase_open && call->result > 0) {
@@ -122,6 +135,12 @@ GLOBAL_FUNCTION int trace_close(__u32 fd) {
     bpf_map_delete_elem(&descriptors, &descriptor);
     struct Socket* socket = bpf_map_lookup_elem(&sockets, &key);
     if (socket) socket->descriptor = 0;
+    if (socket && socket->record.datagram) {
+        // glibc's resolver closes on POLLERR without reading the error. A UDP socket is freed an RCU grace period later.
+        struct sock* sock = (struct sock*)key.sock;
+        const int error = BPF_CORE_READ(sock, sk_err);
+        if (is_unreachable(error)) report_unreachable(socket, key.sock, error);
+    }
     return check_socket(key.sock, key.inode_number);
 }
 
