@@ -50,8 +50,7 @@ Result<store::Store*> Metrics::open_store(const std::string& directory) {
                                                                   .pairs_max = limits.cardinality_pairs_max});
     writer_ = std::make_unique<ingest::MetricWriter>(with.clock, wal(), *dictionary_, limits);
     store_ =
-        TRY(store::MetricStore::open(with.files, with.clock, {.dir = directory, .config = config_, .crash_point = {}})
-                .context("open the metric store"));
+        TRY(store::MetricStore::open(with.files, with.clock, {.dir = directory, .config = config_, .crash_point = {}}));
     return store_.get();
 }
 

@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "base/number.h"
 #include "datapath/snapshot_files.h"
+#include "store/shelf/folder.h"
 #include "store/shelf/manifest.h"
 
 #include <fmt/ranges.h>
@@ -35,6 +36,36 @@ bool is_journal(const Entry& row) {
     return row.kind == Entry::Kind::wal || row.kind == Entry::Kind::topics;
 }
 
+/// A file in an unreadable directory looks missing, but the operator must not be advised to give it up.
+Status check_is_accessible(FileSystem& files, const std::string& path) {
+    if (files.exists(path)) return {};
+    const auto opened = files.open(path, OpenMode::read);
+    return opened.ok() || opened.error().code == Code::not_found ? Status() : opened.error();
+}
+
+/// Offsets jump after a lost segment, which has been reported already.
+Result<bool> has_lost_segment(FileSystem& files, const Layout& data) {
+    const std::vector<std::string> names = TRY(files.list(data.wal()));
+    return std::ranges::any_of(names, [](const std::string& name) { return name.ends_with(".bad"); });
+}
+
+std::string describe_gap(uint64_t stored_offset, uint64_t begin, const Entry& row) {
+    return fmt::format("it lacks records {} to {} of {}", stored_offset, begin - 1, to_string(row.topic));
+}
+
+/// The next flush hides the gap, so it is recorded on disk. A store at offset 0 may have been emptied on purpose.
+Status note_gap(
+    FileSystem& files, const Layout& data, const Entry& row, const queue::Queue& wal, uint64_t stored_offset) {
+    const uint64_t begin = first_record(row, wal);
+    if (stored_offset == 0 || stored_offset >= begin || TRY(has_lost_segment(files, data))) return {};
+    const std::string gap = describe_gap(stored_offset, begin, row);
+    log_error("app", "the store is outdated, and the WAL no longer has the missing records",
+              {{"store", data.path_of(row)}, {"error", gap}});
+    const std::string quarantine = fmt::format("{}/{}", data.path_of(row), store::Folder::QUARANTINE);
+    TRY(files.make_dirs(quarantine));
+    return write_file_atomically(files, quarantine + "/outdated.txt", fmt::format("The store is outdated: {}.\n", gap));
+}
+
 }  // namespace
 
 bool has_essential_file(FileSystem& files, const Layout& data, const Entry& row) {
@@ -56,6 +87,7 @@ bool is_present(FileSystem& files, const Layout& data, const Entry& row) {
 }
 
 Status check_marker(FileSystem& files, const Layout& data, const Entry& row) {
+    TRY(check_is_accessible(files, data.essential_file(row)));
     if (has_essential_file(files, data, row) || !files.exists(data.created_marker(row))) return {};
     return make_error(Code::invalid,
                       "{} is missing, and with it {}. Mount its disk, put the file back, restore a backup, or "
@@ -72,6 +104,7 @@ Status check_not_lost(FileSystem& files, const Layout& data, const Entry& row, c
     if (row.has_marker) return check_marker(files, data, row);
     if (has_essential_file(files, data, row)) return {};
     const std::string file = data.essential_file(row);
+    TRY(check_is_accessible(files, file));
     const uint64_t begin = first_record(row, wal);
     // The WAL of a restored backup starts at 0. The token key shows that an earlier startup has created the catalog.
     const bool was_emptied = row.name == entry::CATALOG.name && files.exists(file) && files.exists(data.token_key());
@@ -99,7 +132,7 @@ Status check_manifest_is_current(FileSystem& files, const Layout& data, const En
     };
     if (newer.empty() ||
         (can_replay_from(manifest->covered_offset, row, wal) && std::ranges::none_of(manifest->files, is_gone)))
-        return {};
+        return note_gap(files, data, row, wal, manifest->covered_offset);
     return make_error(Code::damaged,
                       "{} is outdated: it does not list {}, which may hold data that exists nowhere else. Put the "
                       "current manifest back, restore a backup, or move those files away to start without them",
@@ -114,16 +147,12 @@ Status check_not_behind(FileSystem& files,
                         bool is_replica) {
     const uint64_t begin = first_record(row, wal);
     if (stored_offset >= begin) return {};
-    const std::string problem =
-        fmt::format("it lacks records {} to {} of {}", stored_offset, begin - 1, to_string(row.topic));
+    const std::string problem = describe_gap(stored_offset, begin, row);
     if (is_replica) {
         report_corruption(data.path_of(row), problem);
         return {};
     }
-    // Offsets jump after a lost segment, which has been reported already.
-    if (std::ranges::any_of(TRY(files.list(data.wal())),
-                            [](const std::string& name) { return name.ends_with(".bad"); }))
-        return {};
+    if (TRY(has_lost_segment(files, data))) return {};
     return make_error(Code::invalid,
                       "{} is outdated: {}. Put its -wal file back, restore a backup, or move the WAL directory away "
                       "to start without those changes",

@@ -21,7 +21,8 @@ namespace belfry::datapath {
 /// silently. Call it before opening that entry.
 [[nodiscard]] Status check_not_lost(FileSystem& files, const Layout& data, const Entry& row, const queue::Queue& wal);
 
-/// Fails with `damaged` if opening a store would delete files that are newer than its manifest and cannot be rebuilt.
+/// Fails with `damaged` if opening a store would delete files that are newer than its manifest and cannot be rebuilt. If the whole store
+/// is older than the WAL's first record, it leaves a note in `quarantine/`, which the status reports and a replica repairs.
 [[nodiscard]] Status check_manifest_is_current(FileSystem& files,
                                                const Layout& data,
                                                const Entry& row,

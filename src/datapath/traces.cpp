@@ -35,8 +35,7 @@ Result<store::Store*> Traces::open_store(const std::string& directory) {
                                                    TRY(ingest::SpanRules::make(with.config.span_rules)),
                                                    with.config.span_limits, sampling);
     store_ = TRY(
-        store::TraceStore::open(with.files, with.clock, {.directory = directory, .config = config, .crash_point = {}})
-            .context("open the trace store"));
+        store::TraceStore::open(with.files, with.clock, {.directory = directory, .config = config, .crash_point = {}}));
     source_ = std::make_unique<query::TraceStoreSource>(*store_, [this] { settle(); });
     return store_.get();
 }

@@ -125,6 +125,24 @@ def test_a_leader_with_unnoticed_corruption_does_not_pass_it_to_a_new_node():
         check(not any("corrupt block" in line for line in fourth.output), "the new node got the corrupt file")
 
 
+def test_an_outdated_store_is_repaired():
+    with Cluster(3) as cluster:
+        first, _, third = cluster.nodes
+        write(first, "early")
+        wait("it is replicated", lambda: has(third, "early"))
+        third.stop()
+        # The node starts once without the store's disk. It resyncs, so its WAL starts after the store on that disk.
+        shutil.move(f"{third.data}/metrics", f"{cluster.dir}/disk")
+        write(first, "missed")
+        third.start(START_S)
+        third.stop()
+        shutil.rmtree(f"{third.data}/metrics")
+        shutil.move(f"{cluster.dir}/disk", f"{third.data}/metrics")
+        third.start(START_S)
+        wait("it has both samples", lambda: has(third, "early") and has(third, "missed"))
+        wait("it is healthy", lambda: status_of(third)[0] == 0)
+
+
 def test_a_node_that_cannot_open_its_files_resyncs():
     def forget_the_leader(path):
         """As if the leader had joined while this node was down."""

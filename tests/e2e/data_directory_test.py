@@ -101,6 +101,16 @@ def test_an_outdated_manifest_does_not_delete_newer_files():
             check(belfry("verify", restored.data).returncode == 0, "a file was deleted")
 
 
+def test_an_unreadable_store_is_not_reported_as_missing_or_corrupt():
+    with Server(env=QUIET) as server:
+        server.stop()
+        os.rename(f"{server.data}/blobs/manifest", f"{server.data}/blobs/saved")
+        os.symlink("manifest", f"{server.data}/blobs/manifest")  # permissions would not stop root
+        for output in (refused_start(server), belfry("verify", server.data).stderr):
+            check("symbolic links" in output and "missing" not in output, output)
+        os.replace(f"{server.data}/blobs/saved", f"{server.data}/blobs/manifest")
+
+
 def test_status_reports_a_frozen_server():
     with Server(env=QUIET) as server:
         server.process.send_signal(signal.SIGSTOP)

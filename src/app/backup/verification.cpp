@@ -32,6 +32,7 @@ Status verify_store(FileSystem& files, const std::string& directory, const Store
         out.problems.push_back(fmt::format("{}/{}: {}", format.entry.name, name, problem));
     };
     const Result<store::Manifest> manifest = read_store_manifest(files, directory);
+    if (!manifest && manifest.error().code == Code::internal) return manifest.error();  // unreadable, not corrupt
     if (!manifest) {
         report(store::Manifest::NAME, manifest.error().message);
         return {};
