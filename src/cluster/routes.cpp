@@ -2,6 +2,7 @@
 
 #include "base/number.h"
 #include "cluster/node.h"
+#include "datapath/wal_status.h"
 #include "http/route_table.h"
 
 namespace belfry::cluster {
@@ -9,8 +10,10 @@ namespace {
 
 std::string why_not_writable(const NodeApi& with) {
     if (const std::vector<std::string> reasons = with.readiness.reasons(); !reasons.empty()) return reasons.front();
+    const queue::QueueStatus wal = with.wal.snapshot();
+    if (datapath::is_stalled(wal)) return "the disk has stalled";
     if (with.node != nullptr) return with.node->status().why_not_writable();
-    return with.wal.snapshot().disk_guard == queue::DiskGuard::full ? "the disk is full" : "";
+    return wal.disk_guard == queue::DiskGuard::full ? "the disk is full" : "";
 }
 
 http::Response probe(const NodeApi& with, const http::Request& /*request*/) {

@@ -4,6 +4,7 @@ namespace belfry::datapath {
 namespace {
 
 constexpr int64_t BEHIND_MS = 2'000;  // the lag from which a consumer is shown as behind
+constexpr int64_t STALL_MS = 20'000;
 
 std::string title_of(std::string_view consumer) {
     std::string out(consumer);
@@ -13,8 +14,19 @@ std::string title_of(std::string_view consumer) {
 
 }  // namespace
 
+bool is_stalled(const queue::QueueStatus& journal) {
+    return journal.oldest_waiting_ms >= STALL_MS;
+}
+
+void add_stall(const queue::QueueStatus& journal, std::string_view title, api::StatusFacts& out) {
+    if (!is_stalled(journal)) return;
+    out.problems.push_back({true, fmt::format("The disk has stalled: a write to the {} has been waiting for {} s.",
+                                              title, journal.oldest_waiting_ms / 1000)});
+}
+
 void add_wal_status(const queue::Queue& wal, api::StatusFacts& out) {
     const queue::QueueStatus q = wal.snapshot();
+    add_stall(q, "write-ahead log", out);
     out.log = {.oldest_waiting_ms = q.oldest_waiting_ms,
                .bytes = q.log_bytes,
                .appended_bytes_total = q.appended_bytes_total,

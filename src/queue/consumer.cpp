@@ -183,7 +183,9 @@ QueueStatus Queue::snapshot() const {
     const int64_t now_ms = m.clock.monotonic_ms();
     const std::lock_guard lock(m.mutex);
     out.quarantined = m.damaged;
-    if (!m.pending.empty() && !m.pending.front()->records.empty())
+    if (m.committing_since_ms)
+        out.oldest_waiting_ms = std::max<int64_t>(0, now_ms - *m.committing_since_ms);
+    else if (!m.pending.empty() && !m.pending.front()->records.empty())
         out.oldest_waiting_ms = std::max<int64_t>(0, now_ms - m.pending.front()->records.front().arrived_ms);
     out.pending_records = m.pending_records;
     out.pending_bytes = m.pending_bytes;

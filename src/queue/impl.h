@@ -126,6 +126,7 @@ struct Queue::Impl {
     uint64_t groups_begin = 0;  // the record from which on `groups` can be made again
     Ring ring;
     std::deque<std::shared_ptr<Ticket::Group>> pending;
+    std::optional<int64_t> committing_since_ms;  // when the first record of the group that is being committed arrived
     uint64_t pending_bytes = 0;
     uint64_t pending_records = 0;
     std::vector<std::function<void()>> commands;

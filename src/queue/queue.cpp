@@ -521,6 +521,7 @@ void Queue::Impl::run() {
                 gather_records(lock);
                 group = std::move(pending.front());
                 pending.pop_front();
+                if (!group->records.empty()) committing_since_ms = group->records.front().arrived_ms;
             }
             now.swap(commands);
             tidy = std::exchange(tidy_wanted, false);
@@ -627,6 +628,7 @@ void Queue::Impl::commit_group(Ticket::Group& group) {
         }
         appended_records += records.size();
         appended_bytes += group.bytes;
+        committing_since_ms.reset();
         pending_bytes -= group.bytes;
         pending_records -= records.size();
         gather.committed(records.size(), pending_records, took_ns);
@@ -646,6 +648,7 @@ void Queue::Impl::fail_pending(Ticket::Group& group, const Error& error) {
     {
         const std::lock_guard lock(mutex);
         lost.swap(pending);
+        committing_since_ms.reset();
         pending_bytes = 0;
         pending_records = 0;
         epoch = log->term();

@@ -27,6 +27,7 @@ ONE_SERVER = {
     "cluster_repair_test": "starts clusters itself",
     "cluster_restore_test": "starts clusters itself",
     "data_directory_test": "replaces files of one server, and starts a cluster itself",
+    "disk_stall_test": "stalls the disk of one process, and starts a cluster itself",
     "kafka_cluster_test": "starts clusters itself",
     "random_corruption_test": "starts clusters itself",
     "topic_archives_test": "starts clusters itself",

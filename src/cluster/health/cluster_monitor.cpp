@@ -21,7 +21,13 @@ void ClusterMonitor::tick() {
 
 NodeHealth ClusterMonitor::own_health() const {
     const std::lock_guard lock(mutex_);
-    return health_;
+    NodeHealth out = health_;
+    // A stalled disk can block Raft's thread, and with it the monitor.
+    if (const int64_t behind_ms = parts_.clock.monotonic_ms() - caught_up_ms_; behind_ms >= LAGGING_MS) {
+        out.caught_up = false;
+        out.behind_ms = behind_ms;
+    }
+    return out;
 }
 
 ClusterFacts ClusterMonitor::cluster() const {
@@ -33,9 +39,13 @@ void ClusterMonitor::check_self() {
     std::vector<std::string> damaged = parts_.find_damage();
     const bool caught_up = parts_.check_caught_up();
     const int64_t now_ms = parts_.clock.monotonic_ms();
-    const bool has_leader = parts_.raft.leadership().leader != 0;
+    const bool knows_leader = parts_.raft.leadership().leader != 0;
     const std::lock_guard lock(mutex_);
-    if (caught_up || !has_leader) caught_up_ms_ = now_ms;
+    // A node with a stalled disk or a broken link may not know the leader that the others follow.
+    const bool others_have_leader = std::ranges::any_of(cluster_.facts, [&](const auto& other) {
+        return other.first != cluster_.self && other.second.health && other.second.health->caught_up;
+    });
+    if (caught_up || !(knows_leader || others_have_leader)) caught_up_ms_ = now_ms;
     health_.damaged = std::move(damaged);
     health_.caught_up = caught_up;
     health_.behind_ms = now_ms - caught_up_ms_;

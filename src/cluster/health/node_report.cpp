@@ -20,7 +20,9 @@ std::string_view loss_of(const ClusterFacts& cluster, const RaftMember* member, 
     if (!cluster.facts.contains(member->node)) return "already down";
     const auto can_store_writes = [&](const RaftMember& other) {
         const auto facts = cluster.facts.find(other.node);
-        return other.votes && other.node != member->node && facts != cluster.facts.end() && !facts->second.disk_full;
+        if (!other.votes || other.node == member->node || facts == cluster.facts.end()) return false;
+        const std::optional<NodeHealth>& health = facts->second.health;
+        return !facts->second.disk_full && (!health || health->behind_ms < LAGGING_MS);
     };
     if (2 * static_cast<size_t>(std::ranges::count_if(cluster.in_log, can_store_writes)) <= voters)
         return "writes stop until quorum is restored";

@@ -14,7 +14,29 @@ const RaftMember* find(const RaftMembers& members, NodeId node) {
 
 }  // namespace
 
+// A node whose disk has stalled resigns as the WAL's leader and never learns of its successor. It would keep the topics, because
+// heartbeats need no disk and writes go to the successor. Only once, so that leadership does not rotate while no node leads the WAL.
+bool TopicMembers::step_down_if_cut_off() {
+    constexpr int ELECTION_TICKS = 4;
+    if (own_.leadership().leader != 0) {
+        leaderless_ticks_ = 0;
+        stepped_down_ = false;
+        return false;
+    }
+    leaderless_ticks_ = std::min(leaderless_ticks_ + 1, ELECTION_TICKS);
+    if (stepped_down_ || leaderless_ticks_ < ELECTION_TICKS || !topics_.leadership().open) return false;
+    for (const RaftMember& member : topics_.members()) {
+        if (member.node == self_ || !member.votes || !topics_.is_in_sync(member.node)) continue;
+        log_warn("cluster", "this node knows no leader of the WAL; transferring the leadership of the topics",
+                 {{"node", member.node}});
+        stepped_down_ = topics_.move_leadership(member.node).ok();
+        return true;
+    }
+    return false;
+}
+
 void TopicMembers::tick() {
+    if (step_down_if_cut_off()) return;
     if (!topics_.leadership().open) return;  // the node that leads does it
     // Before the transfer, because a new leader waits 10 s for a dead voter before it can change the membership.
     const Status done = change_all();

@@ -15,6 +15,8 @@ class TopicMembers {
     void tick();
 
   private:
+    /// True if it has transferred the leadership of the topics, because this node has lost contact with the WAL's leader.
+    [[nodiscard]] bool step_down_if_cut_off();
     [[nodiscard]] Status change_all();
     /// False if there is nothing to change.
     [[nodiscard]] Result<bool> change_one(const RaftMembers& now);
@@ -22,7 +24,9 @@ class TopicMembers {
     const RaftLog& own_;
     RaftLog& topics_;
     const NodeId self_;
-    std::string told_;  // the last trouble in the log
+    std::string told_;           // the last trouble in the log
+    int leaderless_ticks_ = 0;   // in a row, in which this node knew no leader of the WAL
+    bool stepped_down_ = false;  // during those ticks
 };
 
 /// Who takes part in both logs: a node follows, and votes, when it does so in each.
