@@ -184,3 +184,39 @@ TEST_CASE("members that are announced and never come take little room") {
     request.member = last;
     CHECK(m.groups.join(request).fault == Fault::none);
 }
+
+TEST_CASE("a member that sends heartbeats but no SyncGroup is removed") {
+    ManualClock clock(1'000'000);
+    Members m{clock};
+    auto a = m.join("");
+    auto b = m.join("");
+    m.wait_for(2);
+    clock.advance_ms(1'000);
+    Groups::Joined leader = a.get();
+    Groups::Joined follower = b.get();
+    if (leader.leader != leader.member) std::swap(leader, follower);
+    const auto heartbeat_and_tick = [&] {
+        CHECK(m.groups.heartbeat(Members::member(leader)) == Fault::none);
+        CHECK(m.groups.heartbeat(Members::member(follower)) == Fault::none);
+        clock.advance_ms(6'000);
+        m.groups.tick();
+    };
+    heartbeat_and_tick();
+
+    SUBCASE("the leader") {
+        heartbeat_and_tick();
+        CHECK(m.groups.heartbeat(Members::member(leader)) == Fault::unknown_member);
+    }
+    SUBCASE("a follower of a stable group") {
+        CHECK(m.groups.sync(Members::member(leader), {}).fault == Fault::none);
+        heartbeat_and_tick();
+        CHECK(m.groups.heartbeat(Members::member(follower)) == Fault::unknown_member);
+        CHECK(m.groups.heartbeat(Members::member(leader)) == Fault::rebalance_in_progress);
+    }
+    SUBCASE("members that have their assignments stay") {
+        CHECK(m.groups.sync(Members::member(leader), {}).fault == Fault::none);
+        CHECK(m.groups.sync(Members::member(follower), {}).fault == Fault::none);
+        for (int i = 0; i < 5; ++i)
+            heartbeat_and_tick();
+    }
+}
