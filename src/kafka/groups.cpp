@@ -1,5 +1,11 @@
 #include "kafka/groups.h"
 
+#include "base/counter.h"
+#include "base/log.h"
+#include "queue/tenant_share.h"
+
+#include <algorithm>
+
 namespace belfry::kafka {
 namespace {
 
@@ -8,6 +14,59 @@ constexpr int64_t SESSION_MS_MAX = 30 * 60'000;
 constexpr int64_t GATHER_MS = 200;      // programs that start together share the first division
 constexpr size_t EXPECTED_MAX = 1'000;  // members of a group that were told their ids and have not come yet
 constexpr size_t CLIENT_BYTES = 100;    // of its name, in the id of a member
+constexpr uint64_t MEMBERSHIP_BYTES_MAX = 256 << 20;
+constexpr uint64_t MEMBER_BYTES = 4'096;  // also of a group; limits how many entries `has_room` visits
+constexpr uint64_t EXPECTED_BYTES = 256;
+
+Counter rejected_members{"belfry_kafka_group_requests_rejected_total",
+                         "JoinGroup and SyncGroup requests rejected by the memory limit for consumer group members."};
+
+/// The memory of a member without its assignment. `who` is a `JoinRequest` or a `MemberInfo`.
+uint64_t member_bytes(const auto& who, const std::vector<Groups::Protocol>& protocols) {
+    uint64_t out = MEMBER_BYTES + who.client_id.size() + (who.instance ? who.instance->size() : 0);
+    uint64_t largest = 0;  // the metadata of the chosen protocol is stored twice
+    for (const auto& [name, metadata] : protocols) {
+        out += sizeof(Groups::Protocol) + name.size() + metadata.size();
+        largest = std::max<uint64_t>(largest, metadata.size());
+    }
+    return out + largest;
+}
+
+/// Whether the group `key` may replace `old_bytes` with `new_bytes`. Reports a rejection.
+bool has_room(const auto& groups, const GroupKey& key, uint64_t old_bytes, uint64_t new_bytes) {
+    if (new_bytes <= old_bytes) return true;
+    queue::SharedUse use{.own = new_bytes - old_bytes, .total = new_bytes - old_bytes, .limit = MEMBERSHIP_BYTES_MAX};
+    for (const auto& [other, group] : groups) {
+        if (group.members.empty() && group.expected.empty()) continue;  // offset expiry removes it
+        uint64_t bytes = MEMBER_BYTES + other.group.size() + group.protocol_type.size();
+        bytes += group.expected.size() * EXPECTED_BYTES;
+        for (const auto& [id, member] : group.members)
+            bytes += member_bytes(member.info, member.protocols) + member.info.assignment.size();
+        use.total += bytes;
+        if (other.tenant == key.tenant) use.own += bytes;
+    }
+    if (use.total <= use.limit && !use.rejects(key.tenant)) return true;
+    rejected_members.add();
+    static LogLimiter limiter;
+    if (uint64_t suppressed = 0; limiter.allow(&suppressed))
+        log_warn("kafka",
+                 "rejected a consumer: group members have reached the memory limit or the tenant's share of it",
+                 {{"tenant", key.tenant},
+                  {"group", key.group.substr(0, CLIENT_BYTES)},
+                  {"tenant_bytes", use.own},
+                  {"limit_bytes", use.limit},
+                  {"suppressed", suppressed}});
+    return false;
+}
+
+/// A group's description without its members.
+Groups::GroupInfo summary_of(const GroupKey& key, const auto& group, std::string_view state) {
+    return {.name = key.group,
+            .state = std::string(state),
+            .protocol_type = group.protocol_type,
+            .protocol = group.stage == decltype(group.stage)::stable ? group.protocol : "",
+            .members = {}};
+}
 
 }  // namespace
 
@@ -135,6 +194,11 @@ Groups::Joined Groups::join(const JoinRequest& request) {
     if (!fits || request.protocol_type.empty() ||
         (!group.members.empty() && group.protocol_type != request.protocol_type))
         return refuse(Fault::inconsistent_group_protocol);
+    const auto known = group.members.find(is_restart ? same_instance->info.id : request.member);
+    const uint64_t old_bytes =
+        known == group.members.end() ? 0 : member_bytes(known->second.info, known->second.protocols);
+    if (!has_room(groups_, request.group, old_bytes, member_bytes(request, request.protocols)))
+        return refuse(Fault::coordinator_not_available);
 
     std::string id = request.member;
     if (is_restart) {
@@ -165,13 +229,14 @@ Groups::Joined Groups::join(const JoinRequest& request) {
     member.info.instance = request.instance;
     member.info.client_id = request.client_id;
     member.info.client_host = request.client_host;
-    member.protocols = request.protocols;
+    member.protocols = std::vector(request.protocols);  // a copy assignment would keep the old buffers
     member.session_ms = request.session_ms;
     member.rebalance_ms = request.rebalance_ms;
     member.seen_ms = clock_.monotonic_ms();
     group.protocol_type = request.protocol_type;
     const auto current = std::ranges::find(member.protocols, group.protocol, &Protocol::first);
     member.info.metadata = (current == member.protocols.end() ? member.protocols.front() : *current).second;
+    member.info.metadata.shrink_to_fit();
     // A restarted static member keeps its assignment, unless the leader is computing one for its previous ID. The leader
     // of a stable group rejoins to have partitions reassigned. Other members that repeat their request lost a response.
     const bool keeps_generation =
@@ -228,9 +293,17 @@ Groups::Synced Groups::sync(const Member& member, const std::map<std::string, st
     Fault fault = find_member(member, group, me);
     if (fault != Fault::none) return {fault, ""};
     if (group->stage == Stage::syncing && group->leader == member.id) {
+        uint64_t old_bytes = 0;
+        uint64_t new_bytes = 0;
+        for (const auto& [id, one] : group->members)
+            old_bytes += one.info.assignment.size();
+        for (const auto& [id, assignment] : assignments)
+            new_bytes += assignment.size();
+        if (!has_room(groups_, member.group, old_bytes, new_bytes)) return {Fault::coordinator_not_available, ""};
         for (auto& [id, one] : group->members) {
             const auto own = assignments.find(id);
             one.info.assignment = own == assignments.end() ? "" : own->second;
+            one.info.assignment.shrink_to_fit();
         }
         group->stage = Stage::stable;
         changed_.notify_all();
@@ -301,22 +374,23 @@ Fault Groups::may_commit(const Member& member, Commit kind) {
 // ---------------------------------------------------------------- looking at them
 
 Groups::GroupInfo Groups::info_of(const GroupKey& key, const Group& group) {
-    GroupInfo out{.name = key.group,
-                  .state = std::string(word_of(group.stage)),
-                  .protocol_type = group.protocol_type,
-                  .protocol = group.stage == Stage::stable ? group.protocol : "",
-                  .members = {}};
+    GroupInfo out = summary_of(key, group, word_of(group.stage));
     for (const auto& [id, member] : group.members)
         out.members.push_back(member.info);
     return out;
 }
 
+// Omits subscriptions and assignments: the metrics list all groups every few seconds, and would copy them each time.
 std::vector<Groups::GroupInfo> Groups::list(std::string_view tenant) const {
     std::vector<GroupInfo> out;
     const std::lock_guard lock(mutex_);
     for (auto at = groups_.lower_bound({std::string(tenant), ""}); at != groups_.end() && at->first.tenant == tenant;
-         ++at)
-        out.push_back(info_of(at->first, at->second));
+         ++at) {
+        const Group& group = at->second;
+        GroupInfo& info = out.emplace_back(summary_of(at->first, group, word_of(group.stage)));
+        for (const auto& [id, member] : group.members)
+            info.members.push_back({id, member.info.instance, member.info.client_id, member.info.client_host, "", ""});
+    }
     return out;
 }
 

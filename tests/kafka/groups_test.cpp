@@ -220,3 +220,30 @@ TEST_CASE("a member that sends heartbeats but no SyncGroup is removed") {
             heartbeat_and_tick();
     }
 }
+
+TEST_CASE("tenants share a memory limit for group members") {
+    Members m;
+    const std::string large(40 << 20, 'x');  // counts twice as metadata
+    const auto join = [&](const GroupKey& key, const std::string& metadata, const std::string& id = "") {
+        Groups::JoinRequest request = m.request(id);
+        request.group = key;
+        request.protocols = {{"range", metadata}};
+        return m.groups.join(request);
+    };
+    const Groups::Joined first = join({"a", "1"}, large);
+    REQUIRE(first.fault == Fault::none);
+    CHECK(m.groups.list("a").at(0).members.at(0).metadata.empty());
+    CHECK(m.groups.find({"a", "1"})->members.at(0).metadata.size() == large.size());
+    CHECK(join({"a", "2"}, large).fault == Fault::none);
+    CHECK(join({"a", "3"}, large).fault == Fault::coordinator_not_available);
+    const Groups::Joined own = join(KEY, large);
+    CHECK(own.fault == Fault::none);
+    CHECK(join({"default", "2"}, large).fault == Fault::coordinator_not_available);
+    CHECK(m.groups.sync(Members::member(own), {{own.member, large}}).fault == Fault::coordinator_not_available);
+    CHECK(join({"a", "3"}, "small").fault == Fault::coordinator_not_available);
+    CHECK(join({"b", "1"}, "small").fault == Fault::none);
+    CHECK(join({"a", "1"}, large, first.member).fault == Fault::none);
+
+    CHECK(m.groups.leave({.group = {"a", "1"}, .id = first.member, .instance = std::nullopt}) == Fault::none);
+    CHECK(m.groups.sync(Members::member(own), {{own.member, large}}).fault == Fault::none);
+}
