@@ -18,6 +18,34 @@ constexpr uint64_t STATE_BYTES_MAX = 32ULL << 20;  // of groups and transactions
 constexpr size_t RECORD_BYTES = 1UL << 20;         // of what partitions know
 constexpr uint32_t OWN_TOPIC_ID = 0xffff'0000;     // the first of Belfry's own topics; users' count from 1
 
+struct StateTickets {
+    queue::Ticket original;  // decides whether the record takes effect
+    queue::Ticket last;      // of its copy, if it has one
+};
+
+/// Whole topics depend on some records, and a single node has no replica to repair them from, so it writes those twice.
+/// Applying them twice is harmless.
+Result<StateTickets> append_state(queue::Queue& queue,
+                                  uint32_t topic,
+                                  uint64_t epoch,
+                                  std::string record,
+                                  queue::Admission admission,
+                                  bool is_single_node) {
+    queue::Append append;
+    append.topic = topic;
+    append.expected_epoch = epoch;
+    const bool defines_topics = changes_topics(record);
+    append.admission = defines_topics ? queue::Admission::cleanup : admission;
+    append.payload = std::move(record);
+    if (!defines_topics || !is_single_node) {
+        const queue::Ticket only = TRY(queue.append(std::move(append)));
+        return StateTickets{only, only};
+    }
+    const queue::Ticket original = TRY(queue.append(append));
+    const Result<queue::Ticket> copy = queue.append(std::move(append));
+    return StateTickets{original, copy.ok() ? *copy : original};
+}
+
 Status check_editable(const Topic& topic) {
     if (!topic.is_own) return {};
     return make_error(Code::conflict, "{} is an internal topic and is read-only", topic.info.name);
@@ -96,24 +124,17 @@ Result<TopicPtr> Broker::open_topic(const TopicInfo& info, const Topic* before) 
 // ---------------------------------------------------------------- what lasts
 
 Result<queue::Ticket> Broker::append(std::string record, queue::Admission admission) {
-    queue::Append append;
-    append.topic = *changes_topic_;
-    append.expected_epoch = epoch_;
-    const bool defines_topics = changes_topics(record);
-    append.admission = defines_topics ? queue::Admission::cleanup : admission;
-    append.payload = std::move(record);
-    if (!defines_topics || ask_leader_) return queue_.append(std::move(append));
-    // Whole topics depend on this record, and there is no replica to repair it from. Applying it twice is harmless.
-    const queue::Ticket original = TRY(queue_.append(append));
-    Result<queue::Ticket> copy = queue_.append(std::move(append));
-    return copy.ok() ? *std::move(copy) : original;  // the original takes effect either way
+    return TRY(append_state(queue_, *changes_topic_, epoch_, std::move(record), admission, !ask_leader_)).last;
 }
 
 Status Broker::write(const Change& change) {
     if (!leads_) return make_error(Code::unavailable, "this node is not the leader: send writes to the leader");
     std::string record = encode(change);
     const uint64_t bytes = record.size();
-    queue::Ticket ticket;
+    // A checkpoint would make a rejected change of topics durable, so these are applied only once they are written. Their
+    // callers hold `topics_mutex_`, which keeps a checkpoint from omitting them meanwhile.
+    const bool is_deferred = change.topic || change.topic_gone || change.begin;
+    StateTickets tickets;
     {
         const std::lock_guard lock(mutex_);
         if (whole_bytes_ + unsaved_bytes_ > STATE_BYTES_MAX && state_.grows_by(change)) {
@@ -129,15 +150,20 @@ Status Broker::write(const Change& change) {
                 "this tenant's consumer groups and transactions exceed its share of {} bytes: delete old groups",
                 STATE_BYTES_MAX);
         }
-        ticket = TRY(append(std::move(record)));
-        state_.apply(change);
+        tickets = TRY(
+            append_state(queue_, *changes_topic_, epoch_, std::move(record), queue::Admission::metadata, !ask_leader_));
+        if (!is_deferred) state_.apply(change);
         unsaved_bytes_ += bytes;
         // there is room again when that is saved
         save_now_ = save_now_ || (change.group_gone && whole_bytes_ + unsaved_bytes_ > STATE_BYTES_MAX);
     }
-    const Result<uint64_t> at = ticket.wait();
+    const Result<uint64_t> at = tickets.original.wait();
     if (at.ok()) {
-        place_->applied_up_to(*at + 1);
+        const Result<uint64_t> last = tickets.last.wait();
+        place_->applied_up_to((last.ok() ? *last : *at) + 1);
+        if (!is_deferred) return {};
+        const std::lock_guard lock(mutex_);
+        state_.apply(change);
         return {};
     }
     const std::lock_guard lock(mutex_);
@@ -181,6 +207,7 @@ Status Broker::save_all() {
     TRY(save_partitions());
     queue::Ticket ticket;
     {
+        const std::lock_guard one_at_a_time(topics_mutex_);
         const std::lock_guard lock(mutex_);
         std::string record = encode(state_, from);
         whole_bytes_ = record.size();
@@ -365,6 +392,7 @@ Status Broker::remove_topic(std::string_view tenant, std::string_view name) {
 
 Status Broker::delete_records(const Topic& topic, uint32_t partition, uint64_t offset) {
     TRY(check_editable(topic));
+    const std::lock_guard one_at_a_time(topics_mutex_);
     Change change;
     change.begin = {{topic.info.id, partition}, offset};
     TRY(write(change));

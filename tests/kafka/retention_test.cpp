@@ -243,3 +243,41 @@ TEST_CASE("retention: deleting records frees their space after other data has us
     }
     set_log_level(LogLevel::info);
 }
+
+TEST_CASE("a change of topics that a full disk rejects has no effect, also after a checkpoint and a restart") {
+    set_log_level(LogLevel::error);
+    DiskBroker b(1);
+    b.make("a");
+    b.put("a", "before");
+    TopicPtr topic = b.broker->find("default", "a");
+    const auto commit = [&](const std::string& group) {
+        return b.broker->save_offsets({"default", group}, {{{topic->info.id, 0}, {.offset = 1, .metadata = ""}}});
+    };
+    REQUIRE(commit("reader").ok());
+    b.files.set_capacity_bytes(b.files.disk_usage("/log").value());
+    for (int i = 0; commit("filler").ok(); ++i)  // uses up the preallocated space
+        REQUIRE(i < 10'000);
+    // Smaller records than a commit may still fit.
+    for (int i = 0; b.broker->delete_records(*topic, 0, 0).ok(); ++i)
+        REQUIRE(i < 10);
+
+    TopicInfo shorter = topic->info;
+    shorter.settings["retention.ms"] = "1000";
+    CHECK_FALSE(b.broker->change_topic(shorter).ok());
+    CHECK_FALSE(b.broker->delete_records(*topic, 0, 1).ok());
+    CHECK_FALSE(b.broker->remove_topic("default", "a").ok());
+    CHECK(b.broker->offsets_of({"default", "reader"}).size() == 1);
+
+    topic.reset();
+    b.files.set_capacity_bytes(1 << 30);
+    b.queue->housekeep_now();
+    b.put("a", "after");
+    b.maintain();
+    b.cut_power();
+    b.clock.advance_ms(60'000);
+    b.maintain();
+    REQUIRE(b.broker->find("default", "a") != nullptr);
+    CHECK(b.read("a") == std::vector<std::string>{"before", "after"});
+    CHECK(b.broker->offsets_of({"default", "reader"}).size() == 1);
+    set_log_level(LogLevel::info);
+}
