@@ -171,7 +171,7 @@ export const journeys = [
   journey(
     'a query runs: by name, by editor, as lines, stack, heatmap and table',
     async ({ browser, server }) => {
-      const w = await watched(browser, server.base);
+      const w = await watched(browser, server.base, { expect: [/status of 400/] }); // the syntax error
       await w.page.goto(server.base + '/metrics');
       const name = await storedMetric(w.page, server.base);
       await w.page.reload();
@@ -216,14 +216,8 @@ export const journeys = [
       await w.page.keyboard.press('Delete');
       await w.page.keyboard.press('Delete');
       await w.page.keyboard.press('Escape');
-      w.seen.console.length = 0;
       await w.page.getByRole('button', { name: /^Run/ }).click();
       await until('the fault', async () => /parse|expect/i.test(await text(w.page, '.fault')));
-      w.seen.console.splice(
-        0,
-        w.seen.console.length,
-        ...w.seen.console.filter((c) => !/400/.test(c)),
-      );
       await w.done();
     },
   ),
