@@ -144,9 +144,7 @@ def test_a_login_by_name_has_the_roles_of_the_name():
             s.request("POST", "/api/v1/belfry/login", json.dumps({"user": "eve", "password": "wrong"}))[0] == 401,
             "wrong",
         )
-        for _ in range(30):  # on a slow machine, the limit recovers a little between attempts
+        for _ in range(12):
             status = s.request("POST", "/api/v1/belfry/login", json.dumps({"user": "eve", "password": "wrong"}))[0]
-            if status == 429:
-                break
         check(status == 429, f"tried out: {status}")
         check(s.counter("belfry_identity_logins_total", outcome="limited") > 0, "counted")
