@@ -13,8 +13,10 @@
 #include <string.h>
 #include <sys/random.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <threads.h>
 #include <time.h>
+#include <unistd.h>
 
 extern int main(int, char**, char**);
 extern void _init(void);
@@ -115,6 +117,9 @@ int fcntl64(int file, int command, ...) {
     void* argument = va_arg(arguments, void*);
     va_end(arguments);
     return fcntl(file, command, argument);
+}
+int statx(int directory, const char* restrict path, int flags, unsigned int mask, struct statx* restrict out) {
+    return (int)syscall(SYS_statx, directory, path, flags, mask, out);
 }
 
 /* 2.30: waits on the monotonic clock. An older glibc gets slices of a second on the wall clock, so that a clock that is
