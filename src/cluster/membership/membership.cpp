@@ -172,6 +172,20 @@ Result<Member> Membership::admit(NodeId from, const Greeting& greeting) {
     return added;
 }
 
+Status Membership::check_quorum_without(const RaftMembers& members, NodeId node, size_t promoted, Code code) const {
+    if (!is_voter(members, node) || !is_linked(node)) return {};
+    const size_t voters = count_voters(members) - 1 + promoted;
+    size_t reachable = promoted;
+    for (const RaftMember& member : members)
+        if (member.votes && member.node != node && (member.node == parts_.self.node || is_linked(member.node)))
+            ++reachable;
+    if (2 * reachable > voters) return {};
+    return make_error(code,
+                      "removing node {} would lose quorum, because only {} of the remaining {} voters are reachable: "
+                      "recover or remove the unreachable nodes first",
+                      node, reachable, voters);
+}
+
 Status Membership::remove(NodeId node, std::string_view by) {
     const std::lock_guard lock(mutex_);
     if (node == parts_.self.node)
@@ -185,6 +199,8 @@ Status Membership::remove(NodeId node, std::string_view by) {
         return make_error(
             Code::conflict,
             "a cluster of two voters cannot tolerate a failure: add another node before removing this one");
+    const bool promotes = count_voters(in_log) % 2 == 1 && !candidates(in_log).empty();  // as `complete_removal` does
+    TRY(check_quorum_without(in_log, node, promotes ? 1 : 0, Code::conflict));
     TRY(parts_.changes.mark_leaving(*member, by));
     return complete_removal(node, by, CHANGE_MS).context("the removal of node {} continues in the background", node);
 }
@@ -213,7 +229,12 @@ Status Membership::complete_removal(NodeId node, std::string_view by, int64_t pa
             return make_error(Code::try_again, "waiting for a node that can replace it as a voter");
         }
     }
-    if (is_in(in_log, node)) TRY(insist(parts_.clock, patience_ms, [&] { return parts_.raft.remove_member(node); }));
+    const auto remove_from_log = [&]() -> Status {
+        // Other nodes may have failed since the removal began, or may fail while it is retried.
+        TRY(check_quorum_without(parts_.raft.members(), node, 0, Code::try_again));
+        return parts_.raft.remove_member(node);
+    };
+    if (is_in(in_log, node)) TRY(insist(parts_.clock, patience_ms, remove_from_log));
     parts_.on_leaving(node);
     TRY(parts_.changes.remove(node, by));
     log_info("cluster", "a node was removed", {{"node", node}, {"by", std::string(by)}});

@@ -51,6 +51,11 @@ class Membership {
     [[nodiscard]] Status continue_removals();
     /// Each membership change is retried for `patience_ms`.
     [[nodiscard]] Status complete_removal(NodeId node, std::string_view by, int64_t patience_ms);
+    /// Fails with `code` if the reachable voters, with `promoted` new ones, would be no majority once `node` is removed.
+    [[nodiscard]] Status check_quorum_without(const RaftMembers& members,
+                                              NodeId node,
+                                              size_t promoted,
+                                              Code code) const;
     /// The connected non-voting members that are not leaving.
     [[nodiscard]] std::vector<NodeId> candidates(const RaftMembers& members) const;
     void let_vote(const RaftMembers& members);

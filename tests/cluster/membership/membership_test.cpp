@@ -79,6 +79,35 @@ TEST_CASE("a leader completes a removal that an earlier leader began") {
     }));
 }
 
+TEST_CASE("a reachable voter is not removed while the quorum depends on it") {
+    FirstNode first;
+    tests::LinkedNode second({.cluster = "c", .node = 2});
+    tests::LinkedNode third({.cluster = "c", .node = 3});
+    const Member member = first.membership->admit(0, greeting_of(second.address().to_string())).value();
+    REQUIRE(first.membership->admit(0, greeting_of(third.address().to_string())).ok());
+    for (NodeId node = 2; node <= 5; ++node)
+        first.nodes.join(node);  // there is no link to nodes 4 and 5
+    REQUIRE(tests::eventually([&] {
+        first.membership->tick();
+        return first.links.is_linked_to(2) && first.links.is_linked_to(3);
+    }));
+    const Status removed = first.membership->remove(2, "");
+    REQUIRE(!removed.ok());
+    CHECK(removed.error().code == Code::conflict);
+    CHECK(removed.error().message.find("only 2 of the remaining 4 voters") != std::string::npos);
+    CHECK(leaving_in(*first.catalog, "c").empty());
+
+    // A removal that began before the other nodes failed waits until one of them is gone.
+    REQUIRE(first.members.mark_leaving(member, "").ok());
+    first.membership->tick();
+    CHECK(first.has_in_log(2));
+    REQUIRE(tests::eventually([&] { return first.nodes.leader().remove_member(5).ok(); }));
+    CHECK(tests::eventually([&] {
+        first.membership->tick();
+        return !first.has_in_log(2);
+    }));
+}
+
 TEST_CASE("a node that is removed while somebody looks at the members does not come back") {
     FirstNode first;
     tests::LinkedNode second({.cluster = "c", .node = 2});
