@@ -19,14 +19,14 @@ bool is_caught_up(const ClusterFacts& cluster, NodeId node) {
     return health == nullptr ? cluster.facts.contains(node) : health->caught_up;
 }
 
-/// Its clock disagrees with those of a majority of the members.
+/// Its clock disagrees with those of most other reachable nodes. Of two nodes that disagree, both count as skewed.
 bool has_clock_skew(const ClusterFacts& cluster, NodeId node) {
     const auto own = cluster.clock_ahead_ms.find(node);
     if (own == cluster.clock_ahead_ms.end()) return false;
     const auto disagreeing = std::ranges::count_if(cluster.clock_ahead_ms, [&](const auto& other) {
         return std::abs(other.second - own->second) > Links::CLOCK_DIFFERENCE_MS;
     });
-    return 2 * static_cast<size_t>(disagreeing) > cluster.members.size();
+    return 2 * static_cast<size_t>(disagreeing) > cluster.clock_ahead_ms.size() - 1;
 }
 
 /// The hash of the shared settings that the node is configured with; empty if it is unreachable.
@@ -59,7 +59,9 @@ std::vector<NodeProblem> problems_of(const ClusterFacts& cluster, NodeId node) {
     if (const auto facts = cluster.facts.find(node); facts != cluster.facts.end() && facts->second.disk_full)
         out.push_back({Kind::disk_full, "has a full disk"});
     if (has_clock_skew(cluster, node))
-        out.push_back({Kind::clock_skew, "has a clock that differs from the majority's"});
+        out.push_back({Kind::clock_skew, cluster.clock_ahead_ms.size() == 2
+                                             ? "has a clock that differs from the only other reachable node's"
+                                             : "has a clock that differs from the majority's"});
     const NodeHealth* own = health_in(cluster, cluster.self);
     const std::string configured = configured_settings(cluster, node);
     if (own != nullptr && !configured.empty() && configured != own->settings)
@@ -105,7 +107,9 @@ bool is_next_to_apply_settings(const ClusterFacts& cluster) {
     for (const Member& member : cluster.members) {
         if (!is_caught_up(cluster, member.node)) return false;
         const NodeHealth* health = health_in(cluster, member.node);
-        if (next == 0 && health != nullptr && health->settings != cluster.configured_settings) next = member.node;
+        if (health == nullptr || health->settings == cluster.configured_settings) continue;
+        // A leader with a longer retention would accept old data that the remaining nodes still delete.
+        if (next == 0 || next == cluster.leadership.leader) next = member.node;
     }
     return next == cluster.self;
 }

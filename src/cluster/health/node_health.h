@@ -27,7 +27,8 @@ inline constexpr int64_t LAGGING_MS = 10'000;
 
 /// Whether all members are connected and configured with the same shared settings.
 [[nodiscard]] bool settings_are_unanimous(const ClusterFacts& cluster);
-/// Whether this node should restart now to apply such settings. Nodes take turns, in the order of their IDs.
+/// Whether this node should restart now to apply such settings. Nodes take turns, in the order of their IDs,
+/// and the leader goes last.
 [[nodiscard]] bool is_next_to_apply_settings(const ClusterFacts& cluster);
 
 /// The reachable nodes that report no damage in this store.

@@ -103,8 +103,28 @@ TEST_CASE("a node is lagging after ten seconds behind a leader") {
     CHECK(problems(all, 2) == "has been behind the leader for 10 s.");
 }
 
+TEST_CASE("clock skew is detected while other nodes are unreachable") {
+    ClusterFacts all = three_nodes(1);
+    all.clock_ahead_ms[2] = all.clock_ahead_ms[3] = 7'200'000;
+    SUBCASE("three of five") {
+        all.members.push_back({.node = 4});
+        all.members.push_back({.node = 5});
+        CHECK(problems(all, 1) == "has a clock that differs from the majority's.");
+        CHECK(problems(all, 2).empty());
+        CHECK(better_leader(all) == 2);
+    }
+    SUBCASE("two of three") {
+        all.facts.erase(3);
+        all.clock_ahead_ms.erase(3);
+        CHECK(problems(all, 1) == "has a clock that differs from the only other reachable node's.");
+        CHECK(problems(all, 2) == problems(all, 1));
+        CHECK(better_leader(all) == 0);
+    }
+}
+
 TEST_CASE("new shared settings need every member, and nodes apply them one at a time") {
     ClusterFacts all = three_nodes(2);
+    all.leadership.leader = 3;
     all.configured_settings = all.links[0].greeting.shared_keys = "new";
     CHECK_FALSE(settings_are_unanimous(all));
     CHECK(problems(all, 1) == "is configured with shared settings that are not in effect.");
@@ -118,6 +138,26 @@ TEST_CASE("new shared settings need every member, and nodes apply them one at a 
     CHECK_FALSE(is_next_to_apply_settings(all));
     health(all, 1).caught_up = true;
     CHECK(is_next_to_apply_settings(all));
+}
+
+TEST_CASE("the leader applies new shared settings last") {
+    for (NodeId leader = 1; leader <= 3; ++leader) {
+        Nodes order;
+        for (int turn = 0; turn < 3; ++turn) {
+            Nodes next;
+            for (NodeId self = 1; self <= 3; ++self) {
+                ClusterFacts all = three_nodes(self);
+                all.leadership.leader = leader;
+                all.configured_settings = all.links[0].greeting.shared_keys = all.links[1].greeting.shared_keys = "new";
+                for (const NodeId done : order)
+                    health(all, done).settings = "new";
+                if (is_next_to_apply_settings(all)) next.push_back(self);
+            }
+            REQUIRE(next.size() == 1);
+            order.push_back(next.front());
+        }
+        CHECK(order.back() == leader);
+    }
 }
 
 TEST_CASE("a node's health survives encoding, and an earlier release reports none") {
