@@ -14,11 +14,31 @@ constexpr int64_t JUMP_MS = 60'000;          // a clock that was set back by les
 constexpr int64_t FORGET_MS = 600'000;       // without a span; counters that come back begin at 0
 constexpr uint64_t LATE_SLOTS_DUE = 10'000;  // so many are written without waiting for the next sample
 constexpr uint64_t TENANTS_PER_WRITER = 32;
+constexpr uint64_t RESERVED_MS_MAX = 172'800'000;  // two days: as long as the metric store counts a series as active
 
 /// Keeps sequence numbers from repeating when the checkpoint is lost. It takes the time of a sample, not that of the clock: a
 /// replay must write its pulses at the same milliseconds, or late spans would be counted twice.
 uint64_t sequence_floor(int64_t sample_ms) {
     return static_cast<uint64_t>(sample_ms / LATE_SLOT_MS);
+}
+
+/// An idle row is reset, which stops its samples, but stays in the budget. Otherwise, a service with IDs in its span names would
+/// get a full set of new series every ten minutes and exhaust `metric.max_series` for all tenants. The key's hash spreads the
+/// releases over time, so that a service at its limit gradually gets rows for new names.
+void expire_rows(RowTable& table, int64_t idle_before_ms) {
+    constexpr int64_t RELEASED = INT64_MIN;
+    for (auto& [key, row] : table.rows()) {
+        if (row.changed_ms >= idle_before_ms || !row.late.empty()) continue;
+        if (row.changed_ms < idle_before_ms - static_cast<int64_t>(hash64(key) % RESERVED_MS_MAX)) {
+            row.changed_ms = RELEASED;
+        } else if (row.cells[0] != 0) {
+            Row idle;
+            idle.cells.resize(row.cells.size());
+            idle.changed_ms = row.changed_ms;
+            row = std::move(idle);
+        }
+    }
+    table.forget_before(RELEASED + 1);
 }
 
 }  // namespace
@@ -146,7 +166,7 @@ void TrendEngine::write(int64_t time_ms) {
     (void)write_tables([&](RowWriter& writer, std::string_view name, RowTable& table) {
         if (!writer.write(name, table, time_ms)) return false;
         const std::lock_guard lock(budget_mutex);
-        table.forget_before(time_ms - FORGET_MS);
+        expire_rows(table, time_ms - FORGET_MS);
         return true;
     });
     for (auto at = tenants_.begin(); at != tenants_.end();) {

@@ -25,6 +25,7 @@ using model::SpanStatus;
 
 constexpr int64_t BASE_MS = 1'700'000'000'000;
 constexpr int64_t STEP_MS = 10'000;
+constexpr int64_t DAY_MS = 86'400'000;
 const std::string LABELS = R"(service="shop",span_kind="SPAN_KIND_SERVER",span_name="GET /",)"
                            R"(status_code="STATUS_CODE_UNSET"})";
 const std::string CALLS = "default traces_spanmetrics_calls_total{" + LABELS;
@@ -261,7 +262,7 @@ TEST_CASE("the samples of many tenants are written concurrently, and equal those
         }
         engine.advance(BASE_MS + STEP_MS);
         auto out = book.series();
-        engine.advance(BASE_MS + 3'600'000);
+        engine.advance(BASE_MS + 3 * DAY_MS);
         CHECK(engine.row_count() == 0);
         return out;
     };
@@ -292,16 +293,52 @@ TEST_CASE("a sketch with too many buckets is written with a lower resolution") {
     CHECK(histogram.count == count);
 }
 
-TEST_CASE("what gets no spans for ten minutes is forgotten, and begins at zero when it comes back") {
+TEST_CASE("what gets no spans for ten minutes is no longer written, and begins at zero when it comes back") {
     Fixture f({.rows_max = 1});
     f.put(1'000);
     for (int64_t t = STEP_MS; t <= 62 * STEP_MS; t += STEP_MS)
         f.engine.advance(BASE_MS + t);
-    CHECK(f.engine.row_count() == 0);
+    CHECK(f.book.at(CALLS, BASE_MS + 60 * STEP_MS) == 1);
+    CHECK(f.book.at(CALLS, BASE_MS + 62 * STEP_MS) == -1);
     f.put(63 * STEP_MS + 1);
     f.engine.advance(BASE_MS + 64 * STEP_MS);
     CHECK(f.book.at(CALLS, BASE_MS + 63 * STEP_MS) == 0);
     CHECK(f.book.at(CALLS, BASE_MS + 64 * STEP_MS) == 1);
+}
+
+TEST_CASE("IDs in span names and peer names do not create a new set of series every ten minutes") {
+    constexpr uint64_t LIMIT = 10;
+    constexpr int64_t HOUR_MS = 3'600'000;
+    Fixture f({.service_rows_max = LIMIT});
+    uint64_t id = 0;
+    for (int64_t t = 1'000; t < DAY_MS; t += HOUR_MS) {
+        for (uint64_t i = 0; i < 2 * LIMIT; ++i) {
+            const std::string name = std::to_string(++id);
+            f.put(t, {.name = name, .kind = SpanKind::client, .trace = id, .attributes = {{"db.name", name}}});
+        }
+        f.engine.advance(BASE_MS + t + HOUR_MS / 2);
+        TrendEngine restarted({}, f.book.taken.sink());
+        REQUIRE(restarted.load(f.engine.save({})).ok());
+        CHECK(restarted.row_count() == f.engine.row_count());
+    }
+    const auto series = f.book.series();
+    for (const std::string metric : {"traces_spanmetrics_calls_total", "traces_service_graph_request_total"}) {
+        uint64_t count = 0;
+        double calls = 0;
+        for (const auto& [name, samples] : series) {
+            if (!name.starts_with("default " + metric + "{")) continue;
+            ++count;
+            double before = 0;
+            for (const auto& [time_ms, value] : samples)
+                calls += std::max(0.0, value - std::exchange(before, value));
+        }
+        CAPTURE(metric);
+        CHECK(count > LIMIT + 1);  // some rows are released for new names
+        CHECK(count <= 3 * LIMIT);
+        CHECK(calls == static_cast<double>(id));
+    }
+    f.engine.advance(BASE_MS + 4 * DAY_MS);
+    CHECK(f.engine.row_count() == 0);
 }
 
 TEST_CASE("a refused write loses no span") {
