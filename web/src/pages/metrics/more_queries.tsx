@@ -1,7 +1,7 @@
 // Further queries on the chart, kept in the URL as q2 to q5.
-import { useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { Ico } from '../../parts/icon.tsx';
-import { PromqlField } from '../../parts/promql_field.tsx';
+import { PromqlField, type FieldHandle } from '../../parts/promql_field.tsx';
 import { param, setParams } from '../../state/url.ts';
 
 const PARAMS = ['q2', 'q3', 'q4', 'q5'],
@@ -24,8 +24,12 @@ export function withMoreQueries(first: string): string {
 function MoreQuery({ name, onRemove }: { name: string; onRemove: () => void }) {
   const text = param(name),
     draft = useRef(text),
+    field = useRef<FieldHandle | null>(null),
     letter = letterOf(name),
     run = (): void => setParams({ [name]: draft.current.trim(), sel: undefined });
+  useLayoutEffect(() => {
+    if (!text) field.current?.focus();
+  }, []);
   return (
     <section class="panel qb" aria-label={`Query ${letter}`}>
       <PromqlField
@@ -35,6 +39,7 @@ function MoreQuery({ name, onRemove }: { name: string; onRemove: () => void }) {
           draft.current = t;
         }}
         onRun={run}
+        handle={field}
       />
       <div class="tools foot-tools">
         <span class="chip line">
