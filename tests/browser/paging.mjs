@@ -127,6 +127,31 @@ async function pendingAndLinks({ browser, server }) {
     /w=host:shop-9(&|$)/,
   );
 
+  // An exporter that is scraped by address, and logs that carry the host name.
+  await call(
+    'POST',
+    '/api/v1/import/prometheus',
+    ['node_uname_info{nodename="db-7",', 'node_load1{', 'attic_load{']
+      .map((start) => `${start}instance="192.0.2.7:9100",job="node"} 1 ${Date.now() - 1000}\n`)
+      .join(''),
+  );
+  await call('POST', '/loki/api/v1/push', {
+    streams: [
+      { stream: { host: 'db-7' }, values: [[`${Date.now() - 1000}000000`, 'fan stalled']] },
+    ],
+  });
+  await open('Attic', 'attic_load > 0', 0);
+  const logs = p.getByRole('link', { name: /^Logs for 192.0.2.7/ });
+  await until('the node name', async () => /db-7/.test(await logs.getAttribute('href')));
+  await logs.click();
+  await p.getByText('fan stalled').waitFor();
+  for (const name of ['192.0.2.7', 'db-7']) {
+    await p.goto(`${server.base}/hosts/${name}`);
+    await until(`metrics and logs of ${name}`, async () =>
+      /UP.*fan stalled/s.test(await text(p, '.host-one')),
+    );
+  }
+
   await p.goto(
     `${server.base}/metrics?q=carts_open&q2=2*carts_open&f=service:front&t=now-5m..now%2B1m`,
   );
@@ -140,6 +165,8 @@ async function pendingAndLinks({ browser, server }) {
     /2 series/.test(await text(p, '.qb .cost')),
   );
   await picture(p, 'metrics-two-queries');
+  await p.getByRole('button', { name: 'Add query' }).click();
+  await p.locator('[aria-label="Query C"]:focus-within').waitFor();
   for (const id of made) await call('DELETE', `${API}/alarm-definitions/${id}`);
   await w.done();
 }

@@ -12,6 +12,31 @@ export const hostOf = (instance: string): string =>
 export const ofHost = (host: string): string =>
   `instance=~"${host.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&').replace(/[\\"]/g, '\\$&')}(:[0-9]+)?"`;
 
+export interface HostIdentity {
+  /** The host as the `instance` label of its metrics names it. */
+  measured: string;
+  /** The names that its logs and spans may carry. */
+  names: string[];
+}
+
+/**
+ * `unames` are label sets of node_uname_info. An instance without a port was named on purpose, often because its node name is
+ * not unique, so only a scraped address is also known by its node name.
+ */
+export function identityOf(host: string, unames: readonly Record<string, string>[]): HostIdentity {
+  const names = new Set([host]),
+    addresses = new Set<string>();
+  let own = false;
+  for (const { instance = '', nodename = '' } of unames) {
+    const address = hostOf(instance);
+    own ||= address === host;
+    if (address === instance || /^(localhost\b|$)/.test(nodename)) continue;
+    if (address === host) names.add(nodename);
+    if (nodename === host) addresses.add(address);
+  }
+  return { measured: !own && addresses.size === 1 ? [...addresses][0]! : host, names: [...names] };
+}
+
 export interface HostRow {
   host: string;
   instances: string[];

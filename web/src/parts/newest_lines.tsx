@@ -12,23 +12,24 @@ const LINES = 50;
 
 export default function NewestLines({
   field,
-  value,
+  values,
 }: {
   field: 'host' | 'service';
-  value: string;
+  values: string[];
 }) {
   const r = range.value,
-    words: Word[] = [{ not: false, field, op: '', any: [value] }],
+    words: Word[] = [{ not: false, field, op: '', any: values }],
+    about = values.join(),
     l = useAsk(
       async (s): Promise<FoundLine[]> => {
         // A selector for each label: a filter behind `{}` would read the lines of all others, too.
-        const queries = labelsOf(field, await streamLabels(r, s)).map(
-          (name) => `{${name}=${JSON.stringify(value)}}`,
+        const queries = labelsOf(field, await streamLabels(r, s)).flatMap((name) =>
+          values.map((value) => `{${name}=${JSON.stringify(value)}}`),
         );
         return newestOf(queries, r, LINES, s);
       },
-      [field, value, r.fromMs, r.toMs],
-      value,
+      [field, about, r.fromMs, r.toMs],
+      about,
     ).value;
   return (
     <section class="panel lg-last" aria-labelledby="nl">

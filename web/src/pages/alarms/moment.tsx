@@ -11,6 +11,7 @@ import { clock, lasted } from '../../lib/timespec.ts';
 import { Empty } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
 import { Glyph } from '../../parts/state.tsx';
+import { useHostIdentity } from '../../state/host_identity.ts';
 import { useAsk } from '../../state/live.ts';
 import { now } from '../../state/time.ts';
 import { href, toHost } from '../../state/url.ts';
@@ -70,7 +71,9 @@ export function Moment({ d, entries }: { d: AlarmDetail; entries: readonly Histo
               return [...traced.map((x) => x.name), ...logged];
             },
         [a.id, rang],
-      ).value.data ?? [];
+      ).value.data ?? [],
+    { service, host } = subjectOf(a.labels, q ?? '', services),
+    identity = useHostIdentity(rang == null ? '' : host, rang ?? 0);
   if (rang == null)
     return (
       <section class="panel oh" aria-labelledby="mo">
@@ -85,8 +88,7 @@ export function Moment({ d, entries }: { d: AlarmDetail; entries: readonly Histo
   const t = around(rang),
     minute = `${Math.round(rang - MINUTE_MS)}..${Math.round(rang + MINUTE_MS)}`,
     metric = nameOfValue(d.chart),
-    lines = d.chart?.language === 'logql' ? lineQueryOf(d.chart.query) : '',
-    { service, host } = subjectOf(a.labels, q ?? '', services);
+    lines = d.chart?.language === 'logql' ? lineQueryOf(d.chart.query) : '';
   const names = [...new Set(d.metrics.map((m) => m.name))].filter((n) => n !== metric);
   return (
     <section class="panel oh" aria-labelledby="mo">
@@ -138,7 +140,9 @@ export function Moment({ d, entries }: { d: AlarmDetail; entries: readonly Histo
                 key={field}
                 icon="logs"
                 to={href('/logs', {
-                  w: writeWords([{ not: false, field, op: '', any: [value] }]),
+                  w: writeWords([
+                    { not: false, field, op: '', any: field === 'host' ? identity.names : [value] },
+                  ]),
                   t: minute,
                   f: undefined,
                 })}

@@ -21,6 +21,7 @@ import { Mid } from '../../parts/mid.tsx';
 import { Spark } from '../../parts/spark.tsx';
 import { Glyph, StateBadge } from '../../parts/state.tsx';
 import { filtered, filtersSaid, keeps } from '../../state/filter.ts';
+import { useHostIdentity } from '../../state/host_identity.ts';
 import { useAsk, usePoll } from '../../state/live.ts';
 import { alarmValue, wantAlarmUnits } from '../../state/alarm_units.ts';
 import { momentMs, range, serverNow } from '../../state/time.ts';
@@ -40,6 +41,11 @@ const STEP_MS = 10_000,
 const NewestLines = later(() => import('../../parts/newest_lines.tsx'));
 
 export function OneHost({ host }: { host: string }) {
+  const { measured, names } = useHostIdentity(host, Math.min(range.value.toMs, serverNow()));
+  return <HostPage key={measured} host={measured} names={names} />;
+}
+
+function HostPage({ host, names }: { host: string; names: string[] }) {
   useEffect(() => {
     wantAlarmUnits();
     pageTitle.value = host;
@@ -73,7 +79,7 @@ export function OneHost({ host }: { host: string }) {
         <a
           class="ctl sm"
           href={href('/logs', {
-            w: writeWords([{ not: false, field: 'host', op: '', any: [host] }]),
+            w: writeWords([{ not: false, field: 'host', op: '', any: names }]),
             t: param('t') || undefined,
           })}
         >
@@ -81,31 +87,32 @@ export function OneHost({ host }: { host: string }) {
         </a>
         <Facts host={host} />
       </div>
-      <HostServices host={host} />
+      <HostServices names={names} />
       <Charts host={host} />
       <div class="cols2">
         <Alarms host={host} />
         <Processes host={host} />
       </div>
-      <NewestLines field="host" value={host} />
+      <NewestLines field="host" values={names} />
     </div>
   );
 }
 
 /** The services whose spans name this host. */
-function HostServices({ host }: { host: string }) {
+function HostServices({ names }: { names: string[] }) {
   const { toMs } = range.value,
+    filter = names.map((n) => `resource.host.name = ${quote(n)}`).join(' || '),
     services =
       useAsk(
         (s) =>
           spanCountsBy(
-            `{ resource.host.name = ${quote(host)} }`,
+            `{ ${filter} }`,
             'resource.service.name',
             { fromMs: toMs - SERVICES_MS, toMs },
             s,
           ),
-        [host, Math.floor(toMs / SERVICES_MS)],
-        host,
+        [filter, Math.floor(toMs / SERVICES_MS)],
+        filter,
       ).value.data ?? [];
   return services.length ? (
     <nav class="tags" aria-label="Services on this host">
@@ -142,6 +149,7 @@ function Facts({ host }: { host: string }) {
         memory && fmt(parseValue(memory.value[1]), 'bytes'),
         boot && `up ${lasted(serverNow() - parseValue(boot.value[1]) * 1000)}`,
         uname?.metric['release'],
+        uname?.metric['nodename'] !== host && uname?.metric['nodename'],
       ].filter(Boolean);
     },
     [host],

@@ -136,7 +136,7 @@ export function OneService({ name }: { name: string }) {
         <Examples selector={selector} due={due} />
       </div>
       <OperationCalls service={name} operation={operation} />
-      <NewestLines field="service" value={name} />
+      <NewestLines field="service" values={[name]} />
     </div>
   );
 }

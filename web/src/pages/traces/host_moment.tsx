@@ -5,6 +5,7 @@ import { ofHost } from '../../lib/hosts.ts';
 import { toGrid } from '../../lib/series.ts';
 import { fmt } from '../../lib/units.ts';
 import { Spark } from '../../parts/spark.tsx';
+import { useHostIdentity } from '../../state/host_identity.ts';
 import { useAsk } from '../../state/live.ts';
 import { toHost } from '../../state/url.ts';
 
@@ -23,11 +24,12 @@ interface Curve {
 export function HostMoment({ host, atMs }: { host: string; atMs: number }) {
   const fromMs = Math.floor((atMs - AROUND_MS) / STEP_MS) * STEP_MS,
     toMs = fromMs + 2 * AROUND_MS,
+    { measured } = useHostIdentity(host, atMs),
     curves = useAsk(
       (s) =>
         Promise.all(
           CHARTS.map(async ({ id }): Promise<Curve> => {
-            const q = SHAPE[id]!.stored!.replaceAll('%h', ofHost(host)).replaceAll('%w', '2m'),
+            const q = SHAPE[id]!.stored!.replaceAll('%h', ofHost(measured)).replaceAll('%w', '2m'),
               { data } = await queryRange(q, fromMs, toMs, STEP_MS, s),
               grid = toGrid(
                 data.result.map((x) => ({ metric: x.metric, values: x.values ?? [] })),
@@ -38,7 +40,7 @@ export function HostMoment({ host, atMs }: { host: string; atMs: number }) {
             return { id, values: grid.series[0]?.values ?? [] };
           }),
         ),
-      [host, fromMs],
+      [measured, fromMs],
     ).value.data,
     known = (curves ?? []).filter((c) => c.values.some((v) => v != null));
   if (!known.length) return null;
