@@ -200,10 +200,16 @@ std::vector<journal::PartitionState> RaftLog::partitions() const {
     return out;
 }
 
-Status RaftLog::end_part() {
+Status RaftLog::Impl::maintain(const std::function<Status()>& job) {
     Status done = make_error(Code::unavailable, "the log is closing");
-    impl_->disk.run([&] { done = impl_->log->end_part(); });
+    maintenance_deadline_ms = clock.monotonic_ms() + config.commit_wait_ms;
+    disk.run([&] { done = job(); });
+    maintenance_deadline_ms = INT64_MAX;
     return done;
+}
+
+Status RaftLog::end_part() {
+    return impl_->maintain([&] { return impl_->log->end_part(); });
 }
 
 Status RaftLog::forget_below(uint64_t index) {
@@ -219,18 +225,14 @@ Status RaftLog::forget_below(uint64_t index) {
         m.ask_raft([&] { place = m.core->place_at(std::min(index - 1, m.core->committed_index())); });
         if (place.term == 0) return make_error(Code::unavailable, "the log is closing");
     }
-    Status done = make_error(Code::unavailable, "the log is closing");
-    m.disk.run([&] {
-        done = m.save_place(place);
-        if (done.ok()) done = m.log->forget_below(std::min(index, m.start_index + 1));
+    return m.maintain([&]() -> Status {
+        TRY(m.save_place(place));
+        return m.log->forget_below(std::min(index, m.start_index + 1));
     });
-    return done;
 }
 
 Status RaftLog::tick() {
-    Status done;
-    impl_->disk.run([&] { done = impl_->log->tick(); });
-    return done;
+    return impl_->maintain([&] { return impl_->log->tick(); });
 }
 
 Result<LogSlice> RaftLog::read(const journal::ReadFrom& from) const {

@@ -82,6 +82,7 @@ void RaftLog::Impl::tick() {
             (void)core->move_leadership(0);
         }
     }
+    if (clock.monotonic_ms() >= maintenance_deadline_ms) core->resign();
     core->tick();
     update_replicated();
     tell_changes();

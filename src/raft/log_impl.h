@@ -53,6 +53,7 @@ struct RaftLog::Impl final : RaftCore::Host {
     std::atomic<bool> failed{false};
     std::atomic<bool> opens_soon{false};  // it leads, and earlier terms' blocks are still to be seen or followed
     std::atomic<bool> stalled{false};     // `to_store` waits for room on the disk
+    std::atomic<int64_t> maintenance_deadline_ms{INT64_MAX};  // while `maintain` waits
 
     mutable std::mutex mutex;         // guards what follows
     std::condition_variable changed;  // any of it
@@ -96,6 +97,8 @@ struct RaftLog::Impl final : RaftCore::Host {
     bool on_raft(std::function<void()> job);
     /// The same, and waits. False when the log is closing.
     bool ask_raft(const std::function<void()>& job);
+    /// Runs `job` on the disk thread, and waits. The queue appends nothing meanwhile, so a leader resigns if it takes too long.
+    Status maintain(const std::function<Status()>& job);
     Status hand_on(NodeId to, int64_t wait_ms);
     Status change_member(NodeId node, RaftCore::Change kind);
     void fail(const Error& error);

@@ -7,6 +7,8 @@
 
 #include <doctest/doctest.h>
 
+#include <future>
+
 using namespace belfry;
 using namespace belfry::cluster;
 using journal::LogEntry;
@@ -71,6 +73,24 @@ TEST_CASE("when the leader dies another node goes on, and nothing is lost") {
     put(next, id, "b");
     RaftLog& back = nodes.open(dead);
     CHECK(eventually([&] { return all(back, id) == std::vector<std::string>{"a", "b"}; }));
+}
+
+TEST_CASE("a leader resigns when its disk stalls while the log is trimmed") {
+    RaftNodes nodes(300);
+    nodes.begin();
+    RaftLog& stalled = nodes.leader();
+    const NodeId number = stalled.leadership().leader;
+    const auto id = stalled.open_partition("t").value();
+    put(stalled, id, "a");
+    REQUIRE(eventually([&] { return stalled.replicated_below() == stalled.tail(); }));
+    nodes.files(number).stall_syncs(true);
+    auto trimmed = std::async(std::launch::async, [&] { return stalled.end_part(); });
+    const bool resigned = eventually([&] { return !stalled.leads(); });
+    if (resigned) put(nodes.leader(), id, "b");
+    nodes.files(number).stall_syncs(false);
+    CHECK(trimmed.get().ok());
+    REQUIRE(resigned);
+    CHECK(eventually([&] { return all(stalled, id) == std::vector<std::string>{"a", "b"}; }));
 }
 
 TEST_CASE("leadership moves by hand, and with a clean end") {

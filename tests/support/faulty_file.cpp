@@ -49,6 +49,7 @@ class FaultyFile final : public File {
     }
 
     Status sync_data() override {
+        disk_.stalled_.wait(true);
         const std::lock_guard lock(disk_.mutex_);
         if (!alive() || !disk_.step()) return errno_error("fdatasync", EIO);
         if (disk_.fail_next_sync_ || disk_.chance(disk_.faults_.sync_error)) {
@@ -257,7 +258,13 @@ Status FaultyFileSystem::make_dirs(const std::string&) {
     return {};
 }
 
+void FaultyFileSystem::stall_syncs(bool stalled) {
+    stalled_ = stalled;
+    stalled_.notify_all();
+}
+
 Status FaultyFileSystem::sync_dir(const std::string& directory) {
+    stalled_.wait(true);
     const std::lock_guard lock(mutex_);
     if (!step()) return errno_error("fsync " + directory, EIO);
     std::erase_if(synced_names_, [&](const auto& e) { return parent_dir(e.first) == directory; });

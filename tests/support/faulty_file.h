@@ -2,6 +2,7 @@
 
 #include "base/file.h"
 
+#include <atomic>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -27,6 +28,8 @@ class FaultyFileSystem final : public FileSystem {
     };
     void set_faults(Faults faults);
     void fail_next_sync();
+    /// Syncs block until this is called with false.
+    void stall_syncs(bool stalled);
     void set_capacity_bytes(uint64_t bytes);
     /// After so many further writes/syncs everything fails until `power_cut` (the process "dies" in the middle).
     void die_after_operations(uint64_t count);
@@ -70,6 +73,7 @@ class FaultyFileSystem final : public FileSystem {
     void remember(Inode& inode, uint64_t offset, uint64_t count);
 
     const uint64_t seed_;
+    std::atomic<bool> stalled_{false};
     mutable std::mutex mutex_;  // guards all below
     std::mt19937_64 random_;
     Faults faults_;
