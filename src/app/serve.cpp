@@ -31,6 +31,15 @@ sigset_t stop_signals(bool in_cluster) {
     return set;
 }
 
+/// SQLite reports some failures on a full disk only as "disk I/O error".
+std::string full_disk_hint(const std::string& data_dir) {
+    constexpr uint64_t STARTUP_BYTES = 4 << 20;
+    const Result<DiskSpace> space = real_file_system().space(data_dir);
+    if (!space.ok() || space->free_bytes >= STARTUP_BYTES) return "";
+    return fmt::format("\nThe disk of {} is full. Free at least {} MiB and start again.", data_dir,
+                       STARTUP_BYTES >> 20);
+}
+
 Result<std::unique_ptr<App>> start(const config::Loaded& loaded) {
     auto app = App::start(loaded, system_clock());
     // A cluster node resyncs at its next start. Damage in the topics can show only after the WAL has been replaced.
@@ -39,7 +48,9 @@ Result<std::unique_ptr<App>> start(const config::Loaded& loaded) {
         log_warn("cluster", "found corrupt data at startup", {{"error", app.error().message}});
         app = App::start(loaded, system_clock());
     }
-    if (!app.ok()) fmt::print(stderr, "belfry: {}\n", hide_url_passwords(app.error().message));
+    if (!app.ok())
+        fmt::print(stderr, "belfry: {}{}\n", hide_url_passwords(app.error().message),
+                   full_disk_hint(loaded.config.server.data_dir));
     return app;
 }
 

@@ -7,6 +7,7 @@
 #include "catalog/database_file.h"
 #include "catalog/secret.h"
 #include "catalog/sqlite_wal.h"
+#include "datapath/missing_data.h"
 #include "journal/format.h"
 #include "journal/inventory.h"
 #include "journal/verify.h"
@@ -129,6 +130,14 @@ const FileKind* kind_of(std::string_view name) {
     return nullptr;
 }
 
+/// Whether the entry is a directory with files that have a check.
+bool has_checked_files(const Entry& row) {
+    if (row.kind != Entry::Kind::other) return row.kind != Entry::Kind::database;
+    const std::string prefix = fmt::format("{}/", row.name);
+    return std::ranges::any_of(
+        FILE_KINDS, [&](const FileKind& kind) { return std::string_view(kind.pattern).starts_with(prefix); });
+}
+
 }  // namespace
 
 std::optional<Impact> impact_of(std::string_view name) {
@@ -142,7 +151,9 @@ Result<std::vector<std::string>> checked_files(FileSystem& files, const Layout& 
     for (const std::string& name : TRY(files.list(data.path()))) {
         const std::string path = data.file(name);
         const Entry* const row = find_entry(name);
-        if (row == nullptr || row->scope == Entry::Scope::rebuilt || !files.exists(path + "/.")) {
+        if (row == nullptr || row->scope == Entry::Scope::rebuilt) continue;
+        if (!files.exists(path + "/.")) {
+            if (name == row->name && has_checked_files(*row)) TRY(check_is_accessible(files, path + "/."));
             out.push_back(name);
             continue;
         }
@@ -165,7 +176,7 @@ Result<std::string> find_corruption(FileSystem& files,
     if (journal::is_missing_file(files, path)) return std::string(journal::MISSING_FILE);
     for (int attempt = 0;; ++attempt) {
         const Status checked = kind->check(files, path, pace);
-        if (checked.ok() || !files.exists(path)) return std::string();
+        if (checked.ok() || (!files.exists(path) && check_is_accessible(files, path).ok())) return std::string();
         if (checked.error().code != Code::damaged) return Error(checked.error()).context("verify {}", path);
         if (attempt == CONFIRMATIONS) return checked.error().message;
         std::this_thread::sleep_for(CONFIRMATION_PAUSE);

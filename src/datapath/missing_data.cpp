@@ -36,13 +36,6 @@ bool is_journal(const Entry& row) {
     return row.kind == Entry::Kind::wal || row.kind == Entry::Kind::topics;
 }
 
-/// A file in an unreadable directory looks missing, but the operator must not be advised to give it up.
-Status check_is_accessible(FileSystem& files, const std::string& path) {
-    if (files.exists(path)) return {};
-    const auto opened = files.open(path, OpenMode::read);
-    return opened.ok() || opened.error().code == Code::not_found ? Status() : opened.error();
-}
-
 /// Offsets jump after a lost segment, which has been reported already.
 Result<bool> has_lost_segment(FileSystem& files, const Layout& data) {
     const std::vector<std::string> names = TRY(files.list(data.wal()));
@@ -54,19 +47,26 @@ std::string describe_gap(uint64_t stored_offset, uint64_t begin, const Entry& ro
 }
 
 /// The next flush hides the gap, so it is recorded on disk. A store at offset 0 may have been emptied on purpose.
-Status note_gap(
+Result<Freshness> note_gap(
     FileSystem& files, const Layout& data, const Entry& row, const queue::Queue& wal, uint64_t stored_offset) {
     const uint64_t begin = first_record(row, wal);
-    if (stored_offset == 0 || stored_offset >= begin || TRY(has_lost_segment(files, data))) return {};
+    if (stored_offset == 0 || stored_offset >= begin || TRY(has_lost_segment(files, data))) return Freshness::current;
     const std::string gap = describe_gap(stored_offset, begin, row);
     log_error("app", "the store is outdated, and the WAL no longer has the missing records",
               {{"store", data.path_of(row)}, {"error", gap}});
     const std::string quarantine = fmt::format("{}/{}", data.path_of(row), store::Folder::QUARANTINE);
     TRY(files.make_dirs(quarantine));
-    return write_file_atomically(files, quarantine + "/outdated.txt", fmt::format("The store is outdated: {}.\n", gap));
+    TRY(write_file_atomically(files, quarantine + "/outdated.txt", fmt::format("The store is outdated: {}.\n", gap)));
+    return Freshness::has_gap;
 }
 
 }  // namespace
+
+Status check_is_accessible(FileSystem& files, const std::string& path) {
+    if (files.exists(path)) return {};
+    const auto opened = files.open(path, OpenMode::read);
+    return opened.ok() || opened.error().code == Code::not_found ? Status() : opened.error();
+}
 
 bool has_essential_file(FileSystem& files, const Layout& data, const Entry& row) {
     const std::string path = data.essential_file(row);
@@ -116,12 +116,15 @@ Status check_not_lost(FileSystem& files, const Layout& data, const Entry& row, c
                       to_string(row.topic));
 }
 
-Status check_manifest_is_current(FileSystem& files, const Layout& data, const Entry& row, const queue::Queue& wal) {
+Result<Freshness> check_manifest_is_current(FileSystem& files,
+                                            const Layout& data,
+                                            const Entry& row,
+                                            const queue::Queue& wal) {
     const std::string path = data.essential_file(row);
     const Result<std::string> bytes = read_file(files, path, store::Manifest::BYTES_MAX);
-    if (!bytes.ok()) return {};  // opening the store reports this error and the next
+    if (!bytes.ok()) return Freshness::current;  // opening the store reports this error and the next
     const Result<store::Manifest> manifest = store::Manifest::decode_shared(*bytes);
-    if (!manifest.ok()) return {};
+    if (!manifest.ok()) return Freshness::current;
     const std::string directory = data.path_of(row);
     std::vector<std::string> newer = TRY(files.list(directory));
     std::erase_if(newer, [&](const std::string& name) { return seq_of(name) < manifest->next_seq; });

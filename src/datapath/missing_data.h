@@ -7,6 +7,9 @@
 
 namespace belfry::datapath {
 
+/// Fails for a file that only looks missing, because it or its directory is unreadable.
+[[nodiscard]] Status check_is_accessible(FileSystem& files, const std::string& path);
+
 /// An empty database file or journal directory does not count, because it would be treated as new. A database must not be open.
 [[nodiscard]] bool has_essential_file(FileSystem& files, const Layout& data, const Entry& row);
 
@@ -21,12 +24,14 @@ namespace belfry::datapath {
 /// silently. Call it before opening that entry.
 [[nodiscard]] Status check_not_lost(FileSystem& files, const Layout& data, const Entry& row, const queue::Queue& wal);
 
+enum class Freshness { current, has_gap };
+
 /// Fails with `damaged` if opening a store would delete files that are newer than its manifest and cannot be rebuilt. If the whole store
 /// is older than the WAL's first record, it leaves a note in `quarantine/`, which the status reports and a replica repairs.
-[[nodiscard]] Status check_manifest_is_current(FileSystem& files,
-                                               const Layout& data,
-                                               const Entry& row,
-                                               const queue::Queue& wal);
+[[nodiscard]] Result<Freshness> check_manifest_is_current(FileSystem& files,
+                                                          const Layout& data,
+                                                          const Entry& row,
+                                                          const queue::Queue& wal);
 
 /// Notices a database that lacks records which were trimmed from the WAL, as after the loss of its `-wal` file. A single node fails.
 /// A replica reports corruption, which starts its repair.

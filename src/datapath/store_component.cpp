@@ -48,8 +48,9 @@ std::string describe_corruption(const store::StoreStatus& status) {
 Status StoreComponent::open() {
     const Layout& data = environment_.data;
     TRY(check_not_lost(environment_.files, data, entry(), wal_));
-    TRY(check_manifest_is_current(environment_.files, data, entry(), wal_));
+    const Freshness freshness = TRY(check_manifest_is_current(environment_.files, data, entry(), wal_));
     base_ = TRY(open_store(data.path_of(entry())));
+    if (freshness == Freshness::has_gap) TRY(base_->record_gap());
     TRY(mark_created(environment_.files, data, entry(), wal_, base_->covered_offset()));
     consumer_ =
         std::make_unique<consumer::TopicConsumer>(wal_, static_cast<uint32_t>(entry().topic), description_.decoder);
@@ -133,6 +134,11 @@ void StoreComponent::add_store_status(const store::StoreStatus& status,
             problem.is_error ? out.disk.guard == api::DiskGuard::full : out.disk.guard != api::DiskGuard::ok;
         if (trouble.attempts >= REPORTED_ATTEMPTS && !is_explained) out.problems.push_back(std::move(problem));
     }
+    if (status.stall)
+        out.problems.push_back(
+            {true,
+             fmt::format("The {}'s {} has made no progress for {} s; its disk may have stalled.", description_.store,
+                         status.stall->is_flush ? "flush" : "compaction", status.stall->duration_ms / 1000)});
     if (!status.work.empty())
         out.work.push_back({.title = status.work, .done_ratio = status.work_done_ratio, .left_ms = std::nullopt});
     out.memory.parts.push_back({.title = lower(description_.title) + ": not yet flushed", .bytes = usage.head_bytes});

@@ -1,6 +1,17 @@
 #include "query/store_reads.h"
 
+#include "store/shelf/manifest.h"
+
 namespace belfry::query {
+namespace {
+
+std::string describe(const store::Damage& damage) {
+    if (damage.effect != store::Damage::Effect::lost) return fmt::format("skipped a corrupt block in {}", damage.file);
+    if (damage.file == store::Loss::OUTDATED) return "the server was started with an outdated store directory";
+    return fmt::format("data in this time range was lost to corruption of {}", damage.file);
+}
+
+}  // namespace
 
 store::ReadContext read_context(Context& context) {
     store::ReadContext out;
@@ -12,9 +23,7 @@ store::ReadContext read_context(Context& context) {
     if (!context.warnings()) return out;
     out.on_damage = [warnings = context.warnings()](const store::Damage& damage) -> Status {
         const bool is_lost = damage.effect == store::Damage::Effect::lost;
-        const bool is_told = warnings->add(fmt::format(
-            "the result may be incomplete: {} {}",
-            is_lost ? "data in this time range was lost to corruption of" : "skipped a corrupt block in", damage.file));
+        const bool is_told = warnings->add("the result may be incomplete: " + describe(damage));
         if (is_told || is_lost) return {};
         return make_error(Code::damaged, "{} has a corrupt block: {}", damage.file, damage.block);
     };

@@ -5,10 +5,13 @@ import contextlib
 import ctypes
 import glob
 import os
+import subprocess
 import sys
+import tempfile
 import time
 
 from cluster_operations_test import START_S, has, start_together, wait_logged, wait_members, wait_writable, write
+from cluster_restore_test import refused_start
 from cluster_test import QUIET, Cluster, status_of, wait
 from harness import BINARY, Server, check
 from logs_test import lines_of, push
@@ -147,3 +150,15 @@ def test_a_node_catches_up_on_a_disk_that_is_over_half_full():
         wait("it has the sample", lambda: has(third, "meanwhile"))
         check(sorted(text for _, text in lines_of(third, '{app="noise"}')) == sorted(sent), "the log lines differ")
         wait("it is healthy", lambda: status_of(third)[1].startswith("All accepted data is stored"))
+
+
+def test_startup_on_a_full_disk_names_the_cause():
+    with tempfile.TemporaryDirectory() as disk, mounted("-t", "tmpfs", "-o", "size=512m", "tmpfs", disk):
+        with Server(env=QUIET, data=f"{disk}/data") as server:
+            write(server, "before")
+            server.stop()
+            subprocess.run(["dd", "if=/dev/zero", f"of={disk}/filler", "bs=1M"], capture_output=True)
+            check("is full. Free at least 4 MiB" in refused_start(server), "the cause is named")
+            os.truncate(f"{disk}/filler", os.path.getsize(f"{disk}/filler") - (4 << 20))
+            server.start()
+            check(has(server, "before"), "the sample is gone")

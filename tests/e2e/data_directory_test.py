@@ -111,6 +111,38 @@ def test_an_unreadable_store_is_not_reported_as_missing_or_corrupt():
         os.replace(f"{server.data}/blobs/saved", f"{server.data}/blobs/manifest")
 
 
+def test_verify_fails_if_it_cannot_read_a_directory():
+    with Server(env=QUIET) as server, tempfile.TemporaryDirectory() as scratch:
+        server.stop()
+        for name in ("trends", "alarms", "forward", "tls", "capture", "topics"):
+            shutil.copytree(server.data, f"{scratch}/{name}", ignore=shutil.ignore_patterns(name))
+            os.symlink(name, f"{scratch}/{name}/{name}")  # permissions would not stop root
+            done = belfry("verify", f"{scratch}/{name}")
+            check(done.returncode != 0 and "symbolic links" in done.stderr, (name, done))
+
+
+def test_queries_of_an_outdated_store_return_a_warning():
+    with Server(env={**QUIET, "BELFRY_JOURNAL__SEGMENT_BYTES": "1MiB", "BELFRY_QUEUE__TRIM_BYTES": "64KiB"}) as server:
+        write(server, "early")
+        server.stop()
+        shutil.copytree(f"{server.data}/metrics", f"{server.data}.old")
+        server.start()
+        now_ms = int(time.time() * 1000)
+        for i in range(8):
+            server.write(
+                [({"__name__": "m", "i": f"{i}-{k}", "pad": os.urandom(500).hex()}, [(now_ms, 1)]) for k in range(400)]
+            )
+        server.stop()
+        shutil.rmtree(f"{server.data}/metrics")
+        shutil.move(f"{server.data}.old", f"{server.data}/metrics")
+        for _ in range(2):
+            server.start()
+            body = server.request("GET", f"/api/v1/query?query=m&time={now_ms / 1000}")[1]
+            check(b"outdated store directory" in body, body[-300:])
+            write(server, "later")
+            server.stop()
+
+
 def test_status_reports_a_frozen_server():
     with Server(env=QUIET) as server:
         server.process.send_signal(signal.SIGSTOP)

@@ -5,6 +5,7 @@ namespace {
 
 constexpr int64_t FIRST_PAUSE_MS = 1'000;
 constexpr int64_t PAUSE_MS_MAX = 60'000;
+constexpr int64_t STALL_MS = 60'000;
 
 }  // namespace
 
@@ -32,11 +33,18 @@ void Housekeeping::show(std::string work, double done_ratio) {
     const std::lock_guard lock(mutex_);
     work_ = std::move(work);
     done_ratio_ = done_ratio;
+    progress_ms_ = clock_.monotonic_ms();
 }
 
 void Housekeeping::show_flush(std::string work) {
     const std::lock_guard lock(mutex_);
     flush_ = std::move(work);
+    flush_since_ms_ = progress_ms_ = clock_.monotonic_ms();  // a compaction waits for a flush
+}
+
+void Housekeeping::note_progress() {
+    const std::lock_guard lock(mutex_);
+    progress_ms_ = clock_.monotonic_ms();
 }
 
 void Housekeeping::add_to(StoreStatus& out) const {
@@ -45,6 +53,9 @@ void Housekeeping::add_to(StoreStatus& out) const {
     out.work_done_ratio = done_ratio_;
     for (const auto& [work, pauses] : pauses_)
         out.troubles.push_back({work, pauses.error(), pauses.attempts(), pauses.since_ms()});
+    const int64_t waited_ms = clock_.monotonic_ms() - (flush_.empty() ? progress_ms_ : flush_since_ms_);
+    if (!out.work.empty() && waited_ms >= STALL_MS) out.stall = {.is_flush = !flush_.empty(), .duration_ms = waited_ms};
+    failing_.set(static_cast<double>(pauses_.size() + (out.stall ? 1 : 0)));  // a stalled thread cannot report itself
 }
 
 }  // namespace belfry::store

@@ -32,6 +32,8 @@ class Housekeeping {
     void show(std::string work, double done_ratio);
     /// The same for a flush, which may run at the same time.
     void show_flush(std::string work);
+    /// A compaction is still advancing.
+    void note_progress();
     void add_to(StoreStatus& out) const;
 
   private:
@@ -42,6 +44,8 @@ class Housekeeping {
     std::string work_;
     std::string flush_;
     double done_ratio_ = 0;
+    int64_t progress_ms_ = 0;                             // of `work_`
+    int64_t flush_since_ms_ = 0;                          // of `flush_`
     std::map<std::string, Backoff, std::less<>> pauses_;  // by kind of work, of those that fail
 };
 

@@ -60,6 +60,10 @@ class Lifecycle : public Api {
         return shelf_.snapshot(directory);
     }
     Status scrub(const std::function<void(uint64_t bytes)>& throttle) final;
+    Status record_gap() final {
+        const std::lock_guard lock(flush_mutex_);
+        return shelf_.record_gap();
+    }
     void stop() final { housekeeping_.stop(); }
 
     /// Once, before anything else.
@@ -158,7 +162,11 @@ class Lifecycle : public Api {
         return housekeeping_.stopped() ? Status(make_error(Code::unavailable, "the store is shutting down")) : Status();
     }
     [[nodiscard]] Status checkpoint();
-    [[nodiscard]] Status publish(const Compaction& job, std::string_view work, View next);
+    /// Publishes the outputs of a compaction that is `done`, or else removes them.
+    [[nodiscard]] Status finish(const Compaction& job,
+                                std::string_view work,
+                                Status done,
+                                const std::function<void(View& next, const Compaction& job)>& adjust);
     /// False: the file was quarantined.
     [[nodiscard]] Result<bool> verify_and_repair(const std::string& name);
 
@@ -336,6 +344,7 @@ Status Lifecycle<Api, View, Head>::checkpoint() {
     const int64_t now_ms = clock_.monotonic_ms();
     if (now_ms - last_checkpoint_ms_ >= CHECKPOINT_MS) {
         last_checkpoint_ms_ = now_ms;
+        housekeeping_.note_progress();
         Status shown_in_status;
         flush_if_due(shown_in_status);
     }
@@ -355,9 +364,18 @@ Status Lifecycle<Api, View, Head>::replace_files(std::string_view work,
     shelf_.crash_point(fmt::format("{}.begin", work));
     housekeeping_.show("compact " + cycle_.folder.holds, 0);
     Status done = write(job);
+    const bool has_changes = !done || !job.inputs().empty() || !job.outputs().empty();
+    if (has_changes) done = finish(job, work, std::move(done), adjust);
     housekeeping_.show("", 0);
-    if (done && job.inputs().empty() && job.outputs().empty()) return {};
+    if (has_changes && done) stats_.fold_seconds.observe_ns(clock_.monotonic_ns() - start_ns);
+    return done;
+}
 
+template <typename Api, typename View, typename Head>
+Status Lifecycle<Api, View, Head>::finish(const Compaction& job,
+                                          std::string_view work,
+                                          Status done,
+                                          const std::function<void(View& next, const Compaction& job)>& adjust) {
     const std::lock_guard lock(flush_mutex_);
     View next = *shelf_.view();  // with what was flushed and deleted meanwhile
     for (const FileEntry& output : job.outputs())
@@ -367,13 +385,6 @@ Status Lifecycle<Api, View, Head>::replace_files(std::string_view work,
         return std::move(done).context("compact {}", cycle_.folder.holds);
     }
     if (adjust) adjust(next, job);
-    TRY(publish(job, work, std::move(next)));
-    stats_.fold_seconds.observe_ns(clock_.monotonic_ns() - start_ns);
-    return {};
-}
-
-template <typename Api, typename View, typename Head>
-Status Lifecycle<Api, View, Head>::publish(const Compaction& job, std::string_view work, View next) {
     for (const auto& [name, error] : job.skipped())
         next.manifest.add_loss(name, clock_.now_ms());
     for (const FileEntry& output : job.outputs()) {

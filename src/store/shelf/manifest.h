@@ -57,6 +57,8 @@ struct FileEntry {
 
 /// Data that corruption has destroyed. Queries of these times carry a warning until retention has passed them.
 struct Loss {
+    static constexpr std::string_view OUTDATED = "outdated";  // as `file`: the whole store was older than the WAL
+
     std::string file;    // where the data was
     int64_t min_ms = 0;  // inclusive
     int64_t max_ms = 0;

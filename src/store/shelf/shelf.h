@@ -56,6 +56,8 @@ class Shelf : public Folder {
     void remove_after_next_publish(const std::set<std::string>& names) { orphans_.insert(names.begin(), names.end()); }
     /// Gives up a file of the view and records its data as lost.
     [[nodiscard]] Status quarantine_and_publish(const std::string& name, const Error& why);
+    /// See `Store::record_gap`.
+    [[nodiscard]] Status record_gap();
     /// Removes whole files. `now_ms`: see `kept_now_ms`.
     [[nodiscard]] Status drop_expired(RetentionLimits limits, int64_t now_ms);
     /// A store in `directory` that holds what is in files now.
@@ -154,6 +156,15 @@ Status Shelf<View>::quarantine_and_publish(const std::string& name, const Error&
     quarantine(name, why);
     next.manifest.add_loss(name, clock_.now_ms());
     next.leave_out({name});
+    return publish(std::move(next));
+}
+
+// The missing records may be late data of any age.
+template <typename View>
+Status Shelf<View>::record_gap() {
+    View next = *view();
+    std::erase_if(next.manifest.losses, [](const Loss& loss) { return loss.file == Loss::OUTDATED; });
+    next.manifest.losses.push_back({std::string(Loss::OUTDATED), INT64_MIN, clock_.now_ms()});
     return publish(std::move(next));
 }
 

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -17,6 +18,12 @@ struct StoreTrouble {
     std::string error;
     uint64_t attempts = 0;
     int64_t since_ms = 0;  // monotonic
+};
+
+/// A flush or a compaction that has made no progress for a minute or more.
+struct StoreStall {
+    bool is_flush = false;
+    int64_t duration_ms = 0;
 };
 
 /// What can be said of every store.
@@ -36,6 +43,7 @@ struct StoreStatus {
     std::string work;                        // "" or what housekeeping is doing: "fold 2026-11-22"
     double work_done_ratio = 0;
     std::vector<StoreTrouble> troubles;
+    std::optional<StoreStall> stall;
     std::vector<FileEntry> files;
 };
 
@@ -68,6 +76,8 @@ class Store {
     [[nodiscard]] virtual Status snapshot(const std::string& directory, bool with_head) = 0;
     /// Verifies every file and leaves the corrupt ones to `maintain`. `throttle` is called before each read and may sleep.
     [[nodiscard]] virtual Status scrub(const std::function<void(uint64_t bytes)>& throttle) = 0;
+    /// Records that the store lacks WAL records that cannot be replayed, so that queries of earlier times return a warning.
+    [[nodiscard]] virtual Status record_gap() = 0;
     /// Permanently cancels compaction, scrubbing and further `maintain` work. `seal` and `snapshot` still work.
     virtual void stop() = 0;
 

@@ -533,6 +533,32 @@ TEST_CASE("a compaction lets a flush go first, and what was flushed meanwhile st
     });
 }
 
+TEST_CASE("a flush or a compaction that makes no progress is reported as stalled") {
+    for_every_store([](const SubjectRow& row) {
+        const TempDir dir;
+        ManualClock clock(NOW_MS);
+        const auto subject = row.make(15);
+        prepare(*subject, clock, dir.path());
+        std::unique_ptr<store::Store> store;
+        std::set<bool> stalls;
+        const auto at = [&](std::string_view moment) {
+            if (!store || !moment.ends_with(".published")) return;
+            CHECK_FALSE(store->store_status().stall);
+            clock.advance_ms(MINUTE_MS);
+            const auto stall = store->store_status().stall;
+            REQUIRE(stall);
+            CHECK(stall->is_flush == (moment == "seal.published"));
+            stalls.insert(stall->is_flush);
+        };
+        store = open_store(*subject, clock, {.directory = dir.path(), .crash_point = at});
+        subject->replay(*store);
+        REQUIRE(store->compact().ok());
+        CHECK(stalls.size() == 2);
+        clock.advance_ms(MINUTE_MS);
+        CHECK_FALSE(store->store_status().stall);
+    });
+}
+
 TEST_CASE("a compaction ends at shutdown or without disk space, and leaves nothing behind") {
     for (const bool is_full : {false, true}) {
         for_every_store([&](const SubjectRow& row) {
