@@ -18,34 +18,6 @@ constexpr uint64_t STATE_BYTES_MAX = 32ULL << 20;  // of groups and transactions
 constexpr size_t RECORD_BYTES = 1UL << 20;         // of what partitions know
 constexpr uint32_t OWN_TOPIC_ID = 0xffff'0000;     // the first of Belfry's own topics; users' count from 1
 
-struct StateTickets {
-    queue::Ticket original;  // decides whether the record takes effect
-    queue::Ticket last;      // of its copy, if it has one
-};
-
-/// Whole topics depend on some records, and a single node has no replica to repair them from, so it writes those twice.
-/// Applying them twice is harmless.
-Result<StateTickets> append_state(queue::Queue& queue,
-                                  uint32_t topic,
-                                  uint64_t epoch,
-                                  std::string record,
-                                  queue::Admission admission,
-                                  bool is_single_node) {
-    queue::Append append;
-    append.topic = topic;
-    append.expected_epoch = epoch;
-    const bool defines_topics = changes_topics(record);
-    append.admission = defines_topics ? queue::Admission::cleanup : admission;
-    append.payload = std::move(record);
-    if (!defines_topics || !is_single_node) {
-        const queue::Ticket only = TRY(queue.append(std::move(append)));
-        return StateTickets{only, only};
-    }
-    const queue::Ticket original = TRY(queue.append(append));
-    const Result<queue::Ticket> copy = queue.append(std::move(append));
-    return StateTickets{original, copy.ok() ? *copy : original};
-}
-
 Status check_editable(const Topic& topic) {
     if (!topic.is_own) return {};
     return make_error(Code::conflict, "{} is an internal topic and is read-only", topic.info.name);
@@ -123,8 +95,22 @@ Result<TopicPtr> Broker::open_topic(const TopicInfo& info, const Topic* before) 
 
 // ---------------------------------------------------------------- what lasts
 
-Result<queue::Ticket> Broker::append(std::string record, queue::Admission admission) {
-    return TRY(append_state(queue_, *changes_topic_, epoch_, std::move(record), admission, !ask_leader_)).last;
+// Whole topics depend on some records, and a single node has no replica to repair them from, so it writes those twice.
+// Applying them twice is harmless.
+Result<Broker::Tickets> Broker::append(std::string record, queue::Admission admission) {
+    queue::Append entry;
+    entry.topic = *changes_topic_;
+    entry.expected_epoch = epoch_;
+    const bool defines_topics = changes_topics(record);
+    entry.admission = defines_topics ? queue::Admission::cleanup : admission;
+    entry.payload = std::move(record);
+    if (!defines_topics || ask_leader_) {
+        const queue::Ticket only = TRY(queue_.append(std::move(entry)));
+        return Tickets{only, only};
+    }
+    const queue::Ticket original = TRY(queue_.append(entry));
+    const Result<queue::Ticket> copy = queue_.append(std::move(entry));
+    return Tickets{original, copy.ok() ? *copy : original};
 }
 
 Status Broker::write(const Change& change) {
@@ -134,7 +120,7 @@ Status Broker::write(const Change& change) {
     // A checkpoint would make a rejected change of topics durable, so these are applied only once they are written. Their
     // callers hold `topics_mutex_`, which keeps a checkpoint from omitting them meanwhile.
     const bool is_deferred = change.topic || change.topic_gone || change.begin;
-    StateTickets tickets;
+    Tickets tickets;
     {
         const std::lock_guard lock(mutex_);
         if (whole_bytes_ + unsaved_bytes_ > STATE_BYTES_MAX && state_.grows_by(change)) {
@@ -150,8 +136,7 @@ Status Broker::write(const Change& change) {
                 "this tenant's consumer groups and transactions exceed its share of {} bytes: delete old groups",
                 STATE_BYTES_MAX);
         }
-        tickets = TRY(
-            append_state(queue_, *changes_topic_, epoch_, std::move(record), queue::Admission::metadata, !ask_leader_));
+        tickets = TRY(append(std::move(record)));
         if (!is_deferred) state_.apply(change);
         unsaved_bytes_ += bytes;
         // there is room again when that is saved
@@ -177,7 +162,7 @@ Status Broker::save_partitions() {
         queue::Ticket ticket;
         {
             const std::lock_guard lock(mutex_);
-            ticket = TRY(append(std::exchange(record, {}), queue::Admission::cleanup));
+            ticket = TRY(append(std::exchange(record, {}), queue::Admission::cleanup)).last;
         }
         place_->applied_up_to(TRY(ticket.wait()) + 1);
         return {};
@@ -211,7 +196,7 @@ Status Broker::save_all() {
         const std::lock_guard lock(mutex_);
         std::string record = encode(state_, from);
         whole_bytes_ = record.size();
-        ticket = TRY(append(std::move(record), queue::Admission::cleanup));
+        ticket = TRY(append(std::move(record), queue::Admission::cleanup)).last;
         unsaved_bytes_ = 0;
         save_now_ = false;
     }

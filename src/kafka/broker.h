@@ -139,9 +139,12 @@ class Broker {
     [[nodiscard]] Result<bool> await_replication(const std::function<bool()>& is_here);
     /// Returns when it is durable. `exhausted`: groups and transactions take too much room for one more.
     [[nodiscard]] Status write(const Change& change);
+    struct Tickets {
+        queue::Ticket original;  // decides whether the record takes effect
+        queue::Ticket last;      // of its copy, if it has one
+    };
     /// Into the topic of changes. Under the lock. A record that changes topics is always admitted as `cleanup`.
-    [[nodiscard]] Result<queue::Ticket> append(std::string record,
-                                               queue::Admission admission = queue::Admission::metadata);
+    [[nodiscard]] Result<Tickets> append(std::string record, queue::Admission admission = queue::Admission::metadata);
     /// `written`: a recent value of `written_bytes_`. Under the lock.
     [[nodiscard]] bool needs_checkpoint(uint64_t written) const;
     /// Writes a checkpoint, if one is needed.

@@ -88,7 +88,7 @@ Status Broker::move_begins(const std::vector<NewBegin>& moved) {
     {
         const std::lock_guard lock(mutex_);
         unsaved_bytes_ += record.size();
-        ticket = TRY(append(std::move(record)));
+        ticket = TRY(append(std::move(record))).last;
         for (size_t i = 0; i < moved.size(); ++i)
             if (state_.topics.contains(moved[i].topic->info.id)) state_.apply(changes[i]);
     }

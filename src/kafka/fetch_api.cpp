@@ -57,6 +57,11 @@ bool read_all(std::vector<Wanted>& wanted, uint64_t bytes_min, uint64_t bytes_ma
     for (Wanted& w : wanted) {
         w.records.clear();
         if (w.partition == nullptr) continue;
+        if (w.partition->is_retired()) {
+            w.fault = Fault::unknown_topic_or_partition;
+            fails = true;
+            continue;
+        }
         w.begin = w.partition->begin();
         w.stable_end = std::max(w.begin, w.partition->stable_end());  // an open transaction may have lost its start
         w.end = w.partition->end();

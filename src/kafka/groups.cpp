@@ -140,7 +140,6 @@ Fault Groups::check_identity(const Group& group, const std::string& id, const st
 }
 
 // Members that did not come back are gone; those with a name of their own have until the end of their session.
-// Until the next rebalance, `joined` marks the members that still owe a SyncGroup, and `join_until_ms` is their deadline.
 void Groups::end_joining(Group& group) {
     std::erase_if(group.members, [](const auto& one) { return !one.second.joined && !one.second.info.instance; });
     ++group.generation;
@@ -154,11 +153,12 @@ void Groups::end_joining(Group& group) {
             group.leader = first == group.members.end() ? group.members.begin()->first : first->first;
         }
     }
-    group.join_until_ms = 0;
+    group.sync_until_ms = 0;
     for (auto& [id, member] : group.members) {
         member.seen_ms = clock_.monotonic_ms();
-        group.join_until_ms =
-            std::max(group.join_until_ms, member.seen_ms + std::max(member.rebalance_ms, member.session_ms));
+        member.owes_sync = member.joined;
+        group.sync_until_ms =
+            std::max(group.sync_until_ms, member.seen_ms + std::max(member.rebalance_ms, member.session_ms));
         for (const Protocol& protocol : member.protocols)
             if (protocol.first == group.protocol) member.info.metadata = protocol.second;
     }
@@ -308,7 +308,7 @@ Groups::Synced Groups::sync(const Member& member, const std::map<std::string, st
         group->stage = Stage::stable;
         changed_.notify_all();
     }
-    if (group->stage != Stage::joining) me->joined = false;
+    me->owes_sync = false;
     const int64_t until_ms = clock_.monotonic_ms() + me->rebalance_ms;
     while (group->stage == Stage::syncing && clock_.monotonic_ms() < until_ms) {
         ++me->waiting;
@@ -439,10 +439,10 @@ void Groups::tick() {
         std::erase_if(group.expected, [&](const auto& one) { return one.second < now_ms; });
         std::vector<std::string> silent;
         // Heartbeats do not extend the deadline for SyncGroup: the group, or the member's partitions, would stall forever.
-        const bool is_sync_overdue = group.stage != Stage::joining && now_ms > group.join_until_ms;
+        const bool is_sync_overdue = group.stage != Stage::joining && now_ms > group.sync_until_ms;
         for (const auto& [id, member] : group.members) {
             const bool has_timed_out =
-                now_ms - member.seen_ms > member.session_ms || (is_sync_overdue && member.joined);
+                now_ms - member.seen_ms > member.session_ms || (is_sync_overdue && member.owes_sync);
             if (member.waiting == 0 && has_timed_out) silent.push_back(id);
         }
         for (const std::string& id : silent)

@@ -103,6 +103,7 @@ class Groups {
         int64_t seen_ms = 0;
         int waiting = 0;  // calls that wait for the others
         bool joined = false;
+        bool owes_sync = false;
     };
     struct Group {
         Stage stage = Stage::empty;
@@ -114,6 +115,7 @@ class Groups {
         std::map<std::string, int64_t> expected;  // ids that were given, and until when
         int64_t not_before_ms = 0;                // the first members wait a moment for more
         int64_t join_until_ms = 0;
+        int64_t sync_until_ms = 0;
     };
     [[nodiscard]] static std::string_view word_of(Stage stage);
     [[nodiscard]] static GroupInfo info_of(const GroupKey& key, const Group& group);

@@ -258,7 +258,9 @@ void Partition::follow() {
 
 void Partition::retire() {
     const std::lock_guard lock(mutex_);
-    if (!retired_.exchange(true)) queue_.keep_partition(queue_topic_, number_, 0, queue::Expiry::by_time);
+    if (retired_.exchange(true)) return;
+    queue_.keep_partition(queue_topic_, number_, 0, queue::Expiry::by_time);
+    queue_.wake_watches(queue_topic_, number_);
 }
 
 void Partition::keep(int64_t keep_ms, queue::Expiry expiry) {

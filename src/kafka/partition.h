@@ -83,7 +83,8 @@ class Partition {
     [[nodiscard]] Result<std::vector<queue::RecordPtr>> read(uint64_t offset, uint64_t bytes) const;
     /// Where its records are, for those who wait for more.
     [[nodiscard]] const queue::Queue& queue() const { return queue_; }
-    /// `watch` is woken when the end or the stable end moves.
+    [[nodiscard]] bool is_retired() const { return retired_; }
+    /// `watch` is woken when the end or the stable end moves, and when the topic is deleted.
     void add_to(queue::Watch& watch) const { watch.add(queue_, queue_topic_, number_); }
     /// The same for a reader of committed records: writes behind an open transaction do not wake it. This outlives `watch`.
     void add_committed_to(queue::Watch& watch) const { watch.add(queue_, queue_topic_, number_, &has_open_); }

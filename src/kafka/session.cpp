@@ -11,7 +11,8 @@ constexpr size_t CLIENT_ID_LOGGED_BYTES = 100;
 constexpr size_t PENDING_MAX = 32;
 constexpr size_t KEPT_BYTES = 1UL << 20;  // of the memory for requests and answers, between them
 constexpr int64_t SILENT_MS = 30'000;     // in the middle of a request, for which there is memory
-constexpr int KEPT_MS = 100;              // how long an idle connection keeps larger buffers
+constexpr size_t IDLE_BYTES = 64UL << 10;
+constexpr int KEPT_MS = 100;  // how long an idle connection keeps buffers above IDLE_BYTES
 constexpr auto AFTER_WRONG_PASSWORD = std::chrono::seconds(1);
 
 /// Frees a large buffer that is mostly unused. Assigning an empty string would keep the capacity.
@@ -209,7 +210,7 @@ void Session::run() {
             if (!answer_first()) return;
             continue;
         }
-        if (std::max(request_.capacity(), response_.capacity()) > KEPT_BYTES && !channel_.has_input(KEPT_MS)) {
+        if (std::max(request_.capacity(), response_.capacity()) > IDLE_BYTES && !channel_.has_input(KEPT_MS)) {
             std::string().swap(request_);
             std::string().swap(response_);
         }

@@ -8,7 +8,7 @@ import socket
 import struct
 import subprocess
 import time
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 
 from harness import BINARY, Server, check
 from ports import free_port
@@ -29,6 +29,20 @@ def kafka_request(connection, key, version, body):
     connection.sendall(struct.pack(">ihhih", 10 + len(body), key, version, 1, -1) + body)
     size = connection.recv(4, socket.MSG_WAITALL)
     return size and connection.recv(struct.unpack(">i", size)[0], socket.MSG_WAITALL)[4:]
+
+
+def test_deleting_a_topic_ends_its_waiting_fetches():
+    port = free_port()
+    with Server(env={**QUIET, "BELFRY_KAFKA__LISTEN": f"127.0.0.1:{port}"}) as server, ThreadPoolExecutor() as pool:
+        ask(server, "POST", "topics", {"name": "a"})
+        topics = struct.pack(">ih", 1, 1) + b"a" + struct.pack(">i", 1)
+        fetch = struct.pack(">iiiib", -1, 60_000, 1, 1000, 0) + topics + struct.pack(">iqi", 0, 0, 1000)
+        with socket.create_connection(("127.0.0.1", port), 30) as kafka:
+            response = pool.submit(kafka_request, kafka, 1, 4, fetch)
+            check(not wait([response], timeout=0.5).done, "the fetch must wait")
+            server.request("DELETE", ROOT + "topics/a", headers=admin(server))
+            unknown_topic = 3
+            check(response.result()[4:].startswith(topics + struct.pack(">ih", 0, unknown_topic)), response.result())
 
 
 def test_revoking_a_key_closes_its_kafka_and_websocket_connections():
@@ -125,6 +139,17 @@ def test_subscribers_that_stop_reading_hold_little_memory():
         while count < 24 * 9:  # by then, the others have filled their buffers
             count += len(json.loads(reader.read())["records"])
         check(server.memory_mb() - before < 250, f"{server.memory_mb() - before} MB")
+
+
+def test_idle_kafka_connections_free_their_buffers():
+    port = free_port()
+    env = {**QUIET, "BELFRY_KAFKA__LISTEN": f"127.0.0.1:{port}", "MALLOC_MMAP_THRESHOLD_": "131072"}
+    with Server(env=env) as server, contextlib.ExitStack() as sockets:
+        before = server.memory_mb("RssAnon")
+        for _ in range(200):
+            connection = sockets.enter_context(socket.create_connection(("127.0.0.1", port), 15))
+            check(kafka_request(connection, 18, 0, b"x" * 900_000)[:2] == b"\0\0", "ApiVersions")
+        eventually("180 MB of requests are freed", lambda: server.memory_mb("RssAnon") - before < 60)
 
 
 def test_a_write_does_not_wake_the_subscribers_and_ingestion_of_other_topics():

@@ -22,9 +22,10 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "..", "e2e"))
 from apache_kafka import start_kafka, wait_for  # noqa: E402
 from compare import machine  # noqa: E402
-from harness import BINARY, NO_PORTS  # noqa: E402
+from harness import BINARY, NO_PORTS, check  # noqa: E402
 from late_requests import read_frame  # noqa: E402
 from traces import cpu_s, memory_mb  # noqa: E402
+from web_socket import WebSocket  # noqa: E402
 
 LOAD = "build/bench/kafka-load"
 NATS_LOAD = "build/bench/nats-load"
@@ -47,6 +48,8 @@ PARTITIONED = {  # only for Kafka's protocol
 }
 IDLE_CONSUMERS = 500
 IDLE_ROUNDS = 9
+HTTP_PORT_OFFSET = 100
+SUBSCRIBE = "/api/v1/belfry/queue/topics/quiet/subscribe"
 SINGLE_WRITES = ["--records", "4000", "--bytes", "100", "--linger", "0", "--rate", "1000"]
 
 
@@ -81,7 +84,7 @@ def thread_cpu_s(pid):
     return total_ns / 1e9
 
 
-def run_idle_consumers(server, port):
+def run_idle_consumers(server, port, has_subscribers):
     """The server's CPU time for a small write, alone and while consumers wait in a fetch of another topic."""
 
     def cost_us():
@@ -99,22 +102,29 @@ def run_idle_consumers(server, port):
     body = (
         struct.pack(">iiiib", -1, wait_ms, 1, 1 << 20, 0) + one_topic("quiet") + struct.pack(">iiqi", 1, 0, 0, 1 << 20)
     )
-    pairs = []
+    rounds = []
     for _ in range(IDLE_ROUNDS):  # alternating, because the speed of a shared core drifts
-        alone = cost_us()
+        costs = [cost_us()]
         with contextlib.ExitStack() as consumers:
             waiting = [consumers.enter_context(send(port, fetch, 4, body)) for _ in range(IDLE_CONSUMERS)]
-            pairs.append((alone, cost_us()))
+            costs.append(cost_us())
             for connection in waiting:
                 read_frame(connection)
-    alone, beside = map(statistics.median, zip(*pairs))
-    return {f"CPU per write, µs: alone; with {IDLE_CONSUMERS} idle consumers": f"{alone:.0f}; {beside:.0f}"}
+        if has_subscribers:
+            with contextlib.ExitStack() as sockets:
+                for _ in range(IDLE_CONSUMERS):
+                    status = sockets.enter_context(WebSocket(port + HTTP_PORT_OFFSET, SUBSCRIBE)).status
+                    check(status == 101, f"subscribing failed with status {status}")
+                costs.append(cost_us())
+        rounds.append(costs)
+    medians = "; ".join(f"{statistics.median(column):.0f}" for column in zip(*rounds))
+    return {f"CPU per write, µs: alone; with {IDLE_CONSUMERS} idle consumers; WebSocket subscribers": medians}
 
 
 def start_belfry(data, port):
     env = {**os.environ, **NO_PORTS, "BELFRY_KAFKA__LISTEN": f"127.0.0.1:{port}"}
     return subprocess.Popen(
-        [BINARY, "serve", "--data", data, "--listen", "127.0.0.1:0"],
+        [BINARY, "serve", "--data", data, "--listen", f"127.0.0.1:{port + HTTP_PORT_OFFSET}"],
         env=env,
         stdout=subprocess.DEVNULL,
         stderr=subprocess.DEVNULL,
@@ -191,7 +201,7 @@ def run(name, port, scale):
                 out[title + ": CPU, ms a MB"] = f"{(cpu_s(server.pid) - before) * 1e3 / megabytes:.1f}"
             out["peak memory, MB"] = f"{memory_mb(server.pid):.0f}"
             if not is_nats:
-                out |= run_idle_consumers(server, port)
+                out |= run_idle_consumers(server, port, has_subscribers=name == "belfry")
         finally:
             server.terminate()
             server.wait()
