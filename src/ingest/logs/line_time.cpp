@@ -1,9 +1,11 @@
 #include "ingest/logs/line_time.h"
 
 #include "base/ascii.h"
+#include "base/time_zone.h"
 #include "ingest/logs/level.h"
 
 #include <array>
+#include <map>
 
 namespace belfry::ingest {
 namespace {
@@ -53,6 +55,28 @@ constexpr std::pair<std::string_view, int64_t> ZONE_NAMES[] = {
     {"EST", -5}, {"EDT", -4}, {"CDT", -5},  {"MST", -7},  {"MDT", -6},  {"PST", -8},
     {"PDT", -7}, {"CET", 1},  {"CEST", 2},  {"EET", 2},   {"EEST", 3},  {"MSK", 3},
     {"JST", 9},  {"KST", 9},  {"AEST", 10}, {"AEDT", 11}, {"NZST", 12}, {"NZDT", 13}};
+
+/// The IANA time zone that follows a space at the start of `text`, as in PHP's `22:13:01 Asia/Kolkata]`. Empty if there is none.
+std::string_view leading_place_name(std::string_view text) {
+    constexpr std::string_view AREAS[] = {" Africa/",   " America/",   " Antarctica/", " Asia/",
+                                          " Atlantic/", " Australia/", " Etc/",        " Europe/",
+                                          " Indian/",   " Pacific/",   " US/"};
+    constexpr size_t NAME_BYTES_MAX = 40;
+    if (text.size() < 2 || text[1] < 'A' || text[1] > 'U') return {};
+    if (std::ranges::none_of(AREAS, [&](std::string_view area) { return text.starts_with(area); })) return {};
+    text = text.substr(1, NAME_BYTES_MAX);
+    return text.substr(0, text.find_first_of(" :],)\""));
+}
+
+/// Null if the host does not have that time zone.
+std::shared_ptr<const TimeZone> find_place(std::string_view name) {
+    constexpr size_t CACHED_MAX = 64;
+    thread_local std::map<std::string, std::shared_ptr<const TimeZone>, std::less<>> cached;
+    if (const auto at = cached.find(name); at != cached.end()) return at->second;
+    if (cached.size() >= CACHED_MAX) cached.clear();
+    const auto found = TimeZone::find(std::string(name));
+    return cached[std::string(name)] = found.ok() ? *found : nullptr;
+}
 
 /// Whether a timestamp after this word is the line's own: `time=`, `ts=`, auditd's `audit(`.
 bool is_timestamp_key(std::string_view word) {
@@ -369,9 +393,15 @@ std::optional<SaidTime> LineClock::read(std::string_view text, int64_t now_ns) {
             --at.year;
     }
     if (at.year < YEAR_MIN || at.year > YEAR_MAX) return std::nullopt;
+    size_t size = weekday + in.at();
+    if (const std::string_view name = leading_place_name(text.substr(size)); !name.empty() && !written.offset_s)
+        if (const Zone named{.place = find_place(name)}; named.place) {
+            written.offset_s = (to_ms(at) - to_ms(at, named)) / 1'000;
+            size += 1 + name.size();
+        }
     const int64_t ms = ms_of(at, written.offset_s);
     if (written.has_short_year && (ms > newest_ms || ms < newest_ms - SHORT_YEAR_MS)) return std::nullopt;
-    return SaidTime{ms * MS_NS + written.fraction_ns, weekday + in.at(), written.offset_s.has_value()};
+    return SaidTime{ms * MS_NS + written.fraction_ns, size, written.offset_s.has_value()};
 }
 
 /// `09:15:07.123`: of the last day that brings it to the present, or at most an hour ahead of it. `[1798063981]` as Nagios has it, and

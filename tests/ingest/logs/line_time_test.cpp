@@ -107,3 +107,13 @@ TEST_CASE("a zone abbreviation is a time zone, and a signed quantity is not") {
     for (const std::string rest : {" +12 users", " -10% load", " ESTABLISHED", " EST-gw1 sshd: x"})
         CHECK(read("2026-11-20 10:01:02" + rest) == "2026-11-20 10:1:2.0|" + rest);
 }
+
+TEST_CASE("an IANA name after a timestamp is its time zone") {
+    CHECK(read("20-Nov-2026 10:01:02 Asia/Kolkata] PHP Warning") == "2026-11-20 4:31:2.0|] PHP Warning");
+    CHECK(read("20-Nov-2026 10:01:02 Europe/Berlin]") == "2026-11-20 9:1:2.0|]");
+    CHECK(read("20-Jul-2026 10:01:02 Europe/Berlin]") == "2026-7-20 8:1:2.0|]");
+    CHECK(read("2026-11-20 10:01:02 America/Argentina/Salta x") == "2026-11-20 13:1:2.0| x");
+    for (const std::string rest : {" Europe/sales.csv", " Asia/../../UTC", " Asia/", " GET/x"})
+        CHECK(read("2026-11-20 10:01:02" + rest) == "2026-11-20 10:1:2.0|" + rest);
+    CHECK(read("2026-11-20T10:01:02Z Asia/Tokyo selected") == "2026-11-20 10:1:2.0| Asia/Tokyo selected");
+}
