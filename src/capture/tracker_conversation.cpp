@@ -1,6 +1,5 @@
 #include "capture/tracker_conversation.h"
 
-#include "capture/protocol/dns.h"
 #include "capture/protocol/proxy_header.h"
 #include "capture/protocol/tls.h"
 
@@ -36,7 +35,7 @@ void Conversation::fail_unanswered(int64_t time_ns, const ConversationContext& c
 }
 
 void Conversation::fail_unreachable(int64_t time_ns, const ConversationContext& context) {
-    if (parser_ && role_ == Role::client) fail_dns_queries(*parser_, time_ns, context.sink);
+    if (parser_ && role_ == Role::client) parser_->fail_unreachable(time_ns, context.sink);
 }
 
 void Conversation::expire(int64_t now_ns, const ConversationContext& context) {

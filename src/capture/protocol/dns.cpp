@@ -87,7 +87,9 @@ class DnsParser final : public Parser, private FrameFormat {
         fail_pending(DNS_TIMEOUT_JSON, TIMEOUT_NS, now_ns, sink);
     }
 
-    void fail_unreachable(int64_t time_ns, ExchangeSink& sink) { fail_pending(DNS_UNREACHABLE_JSON, 0, time_ns, sink); }
+    void fail_unreachable(int64_t time_ns, ExchangeSink& sink) override {
+        fail_pending(DNS_UNREACHABLE_JSON, 0, time_ns, sink);
+    }
 
     void close(int64_t /*time_ns*/, ExchangeSink& sink) override { pending_.discard_all(sink); }
 
@@ -188,10 +190,6 @@ Match match_dns(std::string_view bytes, Transport transport) {
 
 std::unique_ptr<Parser> make_dns_parser(const ParserOptions& options) {
     return std::make_unique<DnsParser>(options.transport);
-}
-
-void fail_dns_queries(Parser& parser, int64_t time_ns, ExchangeSink& sink) {
-    if (auto* dns = dynamic_cast<DnsParser*>(&parser)) dns->fail_unreachable(time_ns, sink);
 }
 
 }  // namespace belfry::capture

@@ -95,6 +95,8 @@ class Parser {
     [[nodiscard]] virtual State feed(Sender sender, const Chunk& chunk, ExchangeSink& sink) = 0;
     /// Reports the requests that the close leaves without a response. `close` follows.
     virtual void fail_unanswered(const SocketClose& /*socket_close*/, ExchangeSink& /*sink*/) {}
+    /// Reports the pending requests as failed, because an ICMP error says that their server is unreachable.
+    virtual void fail_unreachable(int64_t /*time_ns*/, ExchangeSink& /*sink*/) {}
     /// Reports the requests that have timed out. Called periodically.
     virtual void expire(int64_t /*now_ns*/, ExchangeSink& /*sink*/) {}
     /// Parsing ends: the connection was closed, evicted or idle, or its bytes were rejected.
