@@ -119,6 +119,23 @@ std::vector<PartitionLag> lag_of(const std::vector<TopicPtr>& topics, const Brok
     return out;
 }
 
+Status renew_activity(Broker& broker, const GroupKey& key) {
+    const Broker::Offsets offsets = broker.offsets_of(key);
+    const auto activity = offsets.find(ACTIVITY);
+    const int64_t now_ms = broker.clock().now_ms();
+    // Without a record, the retention has not started: OffsetExpiry writes the first one.
+    if (activity == offsets.end() || now_ms - activity->second.time_ms < ACTIVITY_STEP_MS) return {};
+    return broker.save_offsets(key,
+                               {{ACTIVITY, {.offset = 0, .metadata = activity->second.metadata, .time_ms = now_ms}}});
+}
+
+Status OffsetExpiry::renew_groups_in_use() {
+    for (const std::string& tenant : tenants_)
+        for (const std::string& name : broker_.groups_with_offsets(tenant))
+            if (const GroupKey key{tenant, name}; is_in_use_(key)) TRY(renew_activity(broker_, key));
+    return {};
+}
+
 Result<bool> OffsetExpiry::check(const GroupKey& key, const Groups::GroupInfo& group, bool may_expire) {
     const Broker::Offsets offsets = broker_.offsets_of(key);
     if (offsets.empty()) {
@@ -158,14 +175,14 @@ Result<bool> OffsetExpiry::check(const GroupKey& key, const Groups::GroupInfo& g
 }
 
 Status OffsetExpiry::run_once() {
+    tenants_.merge(tenants_of(broker_, groups_));
     if (!broker_.leads() || !groups_.leads()) {
         leading_since_ms_.reset();
-        return {};
+        return renew_groups_in_use();  // the leader cannot see this node's subscribers
     }
     const int64_t now_ms = broker_.clock().monotonic_ms();
     const int64_t since_ms = leading_since_ms_.value_or(now_ms);
     leading_since_ms_ = since_ms;
-    tenants_.merge(tenants_of(broker_, groups_));
     size_t writes = 0;
     Status out;
     for (const std::string& tenant : tenants_)

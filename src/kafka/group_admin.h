@@ -50,6 +50,9 @@ struct PartitionLag {
 /// For each of the group's committed offsets in `topics`.
 [[nodiscard]] std::vector<PartitionLag> lag_of(const std::vector<TopicPtr>& topics, const Broker::Offsets& committed);
 
+/// Postpones offset expiry for a group that has a consumer now. Writes at most once an hour, also from a follower.
+[[nodiscard]] Status renew_activity(Broker& broker, const GroupKey& key);
+
 /// Deletes the offsets of groups that have had no members and no commits for `kafka.offsets_retention`. One thread.
 class OffsetExpiry {
   public:
@@ -59,12 +62,13 @@ class OffsetExpiry {
     OffsetExpiry(Broker& broker, Groups& groups, Transactions& transactions, IsInUse is_in_use)
         : broker_(broker), groups_(groups), transactions_(transactions), is_in_use_(std::move(is_in_use)) {}
 
-    /// About once a minute. Does nothing on a follower.
+    /// About once a minute. A follower only renews the activity of the groups that are in use on it.
     [[nodiscard]] Status run_once();
 
   private:
     /// True if it wrote to the log.
     [[nodiscard]] Result<bool> check(const GroupKey& key, const Groups::GroupInfo& group, bool may_expire);
+    [[nodiscard]] Status renew_groups_in_use();
 
     Broker& broker_;
     Groups& groups_;

@@ -71,6 +71,8 @@ void answer_join_group(Service& service, Call& call) {
     const Groups::Joined joined = call.client.rights.reads
                                       ? service.groups.join(request)
                                       : Groups::Joined{.fault = Fault::group_authorization_failed, .members = {}};
+    // The member may leave before offset expiry sees it. A failed write is no reason to reject the member.
+    if (joined.fault == Fault::none) (void)renew_activity(service.broker, request.group);
     ResponseWriter& out = call.out;
     if (call.version >= 2) out.i32(0);
     out << joined.fault;

@@ -1,6 +1,6 @@
 #include "kafka/group_admin.h"
 
-#include "support/kafka_broker.h"
+#include "support/kafka_cluster.h"
 
 #include <doctest/doctest.h>
 
@@ -63,6 +63,43 @@ TEST_CASE("groups from before offset expiry get a full retention period, and Bel
     CHECK_FALSE(survives_days(2));
     for (const GroupKey& group : own)
         CHECK(c.b.broker->offsets_of(group).contains(c.place));
+}
+
+TEST_CASE("a consumer that connects only between expiry checks keeps its group's offsets") {
+    Coordinator c;
+    CHECK(c.b.broker->save_offsets(c.group, c.offset(1)).ok());
+    OffsetExpiry expiry(*c.b.broker, c.groups, c.transactions, [](const GroupKey&) { return false; });
+    const auto survives_days = [&](int64_t days) {
+        c.b.clock.advance_ms(days * 86'400'000);
+        CHECK(expiry.run_once().ok());
+        return c.b.broker->offsets_of(c.group).contains(c.place);
+    };
+    for (int day = 0; day < 10; ++day) {
+        REQUIRE(survives_days(1));
+        CHECK(renew_activity(*c.b.broker, c.group).ok());
+    }
+    CHECK(survives_days(7));
+    CHECK_FALSE(survives_days(1));
+    CHECK(renew_activity(*c.b.broker, c.group).ok());
+    CHECK(list_groups(*c.b.broker, c.groups, "default").empty());
+}
+
+TEST_CASE("a follower renews the activity of the groups that its subscribers use") {
+    tests::KafkaCluster b;
+    Broker& leader = *b.all[1].broker;
+    Broker& follower = *b.all[2].broker;
+    const PartitionKey activity{0, 0};
+    const GroupKey used{"default", "used"};
+    const GroupKey idle{"default", "idle"};
+    for (const GroupKey& group : {used, idle})
+        CHECK(leader.save_offsets(group, {{activity, {.offset = 0, .metadata = "consumer", .time_ms = 1}}}).ok());
+    REQUIRE(tests::eventually([&] { return follower.take_news().ok() && !follower.offsets_of(idle).empty(); }));
+    Groups groups{system_clock()};
+    OffsetExpiry expiry(follower, groups, *b.all[2].transactions, [&](const GroupKey& key) { return key == used; });
+    CHECK(expiry.run_once().ok());
+    CHECK(leader.offsets_of(used).at(activity).time_ms > 1);
+    CHECK(leader.offsets_of(used).at(activity).metadata == "consumer");
+    CHECK(leader.offsets_of(idle).at(activity).time_ms == 1);
 }
 
 TEST_CASE("a transaction's offset does not overwrite a later plain commit") {

@@ -19,6 +19,7 @@ constexpr int16_t LIST_OFFSETS = 2;
 constexpr int16_t METADATA = 3;
 constexpr int16_t OFFSET_COMMIT = 8;
 constexpr int16_t OFFSET_FETCH = 9;
+constexpr int16_t JOIN_GROUP = 11;
 constexpr int16_t LEAVE_GROUP = 13;
 constexpr int16_t DESCRIBE_GROUPS = 15;
 constexpr int16_t CREATE_TOPICS = 19;
@@ -708,4 +709,17 @@ TEST_CASE("fetch responses shrink while other responses hold the memory, and do 
         CHECK(fetched_bytes() <= FetchMemory::RESPONSE_BYTES_MIN);
     }
     CHECK(fetched_bytes() > 1 << 20);
+}
+
+TEST_CASE("joining a group postpones its offset expiry") {
+    Requests r;
+    const GroupKey group{r.rights.tenant, "g"};
+    const PartitionKey activity{0, 0};
+    CHECK(r.b.broker->save_offsets(group, {{activity, {.offset = 0, .metadata = "", .time_ms = 1}}}).ok());
+    const std::string response = r.ask(JOIN_GROUP, 0, [](ResponseWriter& to) {
+        to.text("g").i32(60'000).text("").text("consumer").begin_list(1);
+        to.text("range").bytes("");
+    });
+    CHECK(fault_at(response, 0) == Fault::none);
+    CHECK(r.b.broker->offsets_of(group).at(activity).time_ms == r.b.clock.now_ms());
 }

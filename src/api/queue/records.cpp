@@ -2,6 +2,7 @@
 #include "api/queue/record_json.h"
 #include "base/json.h"
 #include "base/number.h"
+#include "kafka/group_admin.h"
 #include "kafka/record_reader.h"
 
 #include <deque>
@@ -173,6 +174,8 @@ Result<http::Response> subscribe(const QueueApiParts& parts, const http::Request
         partitions.insert(static_cast<uint32_t>(*number));
         left.remove_prefix(std::min(comma + 1, left.size()));
     }
+    // The subscriber may disconnect before offset expiry sees it. A failed write is no reason to reject the subscriber.
+    (void)kafka::renew_activity(parts.broker, {request.identity.tenant, group});
     return parts.subscribers.add(
         request,
         {.topic = topic,
