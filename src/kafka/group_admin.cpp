@@ -29,6 +29,13 @@ std::optional<Groups::GroupInfo> from_offsets(const std::string& name, const Bro
                              .members = {}};
 }
 
+/// Another Belfry's `kafka.send` commits its source positions, such as "12,0,7,", as the metadata of an offset in the
+/// destination's first partition. That offset is not a position in the destination.
+bool holds_source_positions(std::string_view group, PartitionKey partition, const SavedOffset& committed) {
+    return group.starts_with(FORWARDING_PREFIX) && partition.number == 0 && !committed.metadata.empty() &&
+           committed.metadata.find_first_not_of("0123456789,+") == std::string::npos;
+}
+
 uint64_t count_lag(const Topic& topic, const Partition& partition, uint64_t committed, uint64_t end) {
     const uint64_t from = std::min(end, std::max(committed, partition.begin()));
     // reading a built-in topic renders its records
@@ -102,12 +109,15 @@ bool is_ingestion_offset(const KafkaConfig& config, const GroupKey& group, std::
     });
 }
 
-std::vector<PartitionLag> lag_of(const std::vector<TopicPtr>& topics, const Broker::Offsets& committed) {
+std::vector<PartitionLag> lag_of(const std::vector<TopicPtr>& topics,
+                                 std::string_view group,
+                                 const Broker::Offsets& committed) {
     std::vector<PartitionLag> out;
     for (const TopicPtr& topic : topics)
         for (auto at = committed.lower_bound({topic->info.id, 0});
              at != committed.end() && at->first.topic == topic->info.id && at->first.number < topic->partitions.size();
              ++at) {
+            if (holds_source_positions(group, at->first, at->second)) continue;
             const Partition& partition = *topic->partitions[at->first.number];
             const uint64_t end = partition.stable_end();
             out.push_back({.topic = topic,

@@ -47,8 +47,10 @@ struct PartitionLag {
     /// that has read everything has a lag of 0.
     uint64_t lag = 0;
 };
-/// For each of the group's committed offsets in `topics`.
-[[nodiscard]] std::vector<PartitionLag> lag_of(const std::vector<TopicPtr>& topics, const Broker::Offsets& committed);
+/// For each of the group's committed offsets in `topics`, except those in which `kafka.send` stores its source positions.
+[[nodiscard]] std::vector<PartitionLag> lag_of(const std::vector<TopicPtr>& topics,
+                                               std::string_view group,
+                                               const Broker::Offsets& committed);
 
 /// Postpones offset expiry for a group that has a consumer now. Writes at most once an hour, also from a follower.
 [[nodiscard]] Status renew_activity(Broker& broker, const GroupKey& key);

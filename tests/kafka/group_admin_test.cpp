@@ -102,6 +102,20 @@ TEST_CASE("a follower renews the activity of the groups that its subscribers use
     CHECK(leader.offsets_of(idle).at(activity).time_ms == 1);
 }
 
+TEST_CASE("the offset in which kafka.send stores its source positions has no consumer lag") {
+    Coordinator c;
+    const auto has_lag = [&](std::string_view group, const std::string& metadata) {
+        const Broker::Offsets offsets = {{c.place, {.offset = 0, .metadata = metadata, .time_ms = 0}}};
+        return !lag_of(c.b.broker->topics("default"), group, offsets).empty();
+    };
+    for (const char* positions : {"12", "12,0,7,", "12,0,+"}) {
+        CHECK_FALSE(has_lag("belfry-1f-default-a-b", positions));
+        CHECK(has_lag("billing", positions));
+    }
+    CHECK(has_lag("belfry-ingest-default-influx", ""));
+    CHECK(has_lag("belfry-ingest-default-influx-1f", "belfry-1f-2a"));
+}
+
 TEST_CASE("a transaction's offset does not overwrite a later plain commit") {
     Coordinator c;
     const Transactions::Producer producer = c.open_transaction();

@@ -12,10 +12,11 @@ namespace {
 
 void write_positions(JsonWriter& json,
                      const std::vector<kafka::TopicPtr>& topics,
+                     std::string_view group,
                      const kafka::Broker::Offsets& saved) {
     json.key("positions").begin_array();
     uint64_t behind = 0;
-    for (const kafka::PartitionLag& one : kafka::lag_of(topics, saved)) {
+    for (const kafka::PartitionLag& one : kafka::lag_of(topics, group, saved)) {
         behind += one.lag;
         json.begin_object()
             .field("topic", one.topic->info.name)
@@ -43,7 +44,7 @@ Result<http::Response> groups(const QueueApiParts& parts, const http::Request& r
                 .field("host", member.client_host)
                 .end_object();
         json.end_array();
-        write_positions(json, topics, parts.broker.offsets_of({tenant, group.name}));
+        write_positions(json, topics, group.name, parts.broker.offsets_of({tenant, group.name}));
         json.end_object();
     }
     json.end_array().end_object();

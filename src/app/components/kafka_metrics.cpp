@@ -62,7 +62,8 @@ KafkaSamples sample_tenant(const kafka::Broker& broker,
     std::set<uint32_t> consumed;
     for (const kafka::Groups::GroupInfo& group : groups) {
         out.add(MEMBERS, {{"consumergroup", group.name}}, group.members.size());
-        for (const kafka::PartitionLag& one : kafka::lag_of(topics, broker.offsets_of({tenant, group.name}))) {
+        for (const kafka::PartitionLag& one :
+             kafka::lag_of(topics, group.name, broker.offsets_of({tenant, group.name}))) {
             add_lag(group.name, one, out);
             consumed.insert(one.topic->info.id);
         }
