@@ -140,7 +140,8 @@ Status Broker::write(const Change& change) {
         if (!is_deferred) state_.apply(change);
         unsaved_bytes_ += bytes;
         // there is room again when that is saved
-        save_now_ = save_now_ || (change.group_gone && whole_bytes_ + unsaved_bytes_ > STATE_BYTES_MAX);
+        const bool frees_space = change.group_gone || change.transaction_gone;
+        save_now_ = save_now_ || (frees_space && whole_bytes_ + unsaved_bytes_ > STATE_BYTES_MAX);
     }
     const Result<uint64_t> at = tickets.original.wait();
     if (at.ok()) {
@@ -431,6 +432,11 @@ Status Broker::forget_group(const GroupKey& group) {
     Change change;
     change.group_gone = group;
     return write(change);
+}
+
+bool Broker::is_state_full() const {
+    const std::lock_guard lock(mutex_);
+    return leads_ && whole_bytes_ + unsaved_bytes_ > STATE_BYTES_MAX;
 }
 
 Result<int64_t> Broker::new_producer_id() {

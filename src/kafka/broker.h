@@ -92,6 +92,9 @@ class Broker {
     [[nodiscard]] std::vector<std::string> groups_with_offsets(std::string_view tenant) const;
     [[nodiscard]] Status forget_group(const GroupKey& group);
 
+    /// New consumer groups and transactional IDs are rejected, because the existing ones have reached the size limit.
+    [[nodiscard]] bool is_state_full() const;
+
     [[nodiscard]] Result<int64_t> new_producer_id();
     /// Null when its topic is gone.
     [[nodiscard]] std::shared_ptr<Partition> partition(PartitionKey key) const;
@@ -106,6 +109,8 @@ class Broker {
                                           Markers markers = {});
     [[nodiscard]] Status forget_transaction(const TransactionKey& key);
 
+    /// Expires producer state. On every node, at each checkpoint and about once a minute.
+    void forget_older() const;
     /// Periodic work, about once a second.
     void tick();
     [[nodiscard]] queue::Queue& queue() { return queue_; }
@@ -124,7 +129,6 @@ class Broker {
     [[nodiscard]] Status open_topics(bool all);
     [[nodiscard]] Status take_changes();
     [[nodiscard]] Status catch_up();
-    void forget_older() const;
     [[nodiscard]] Result<TopicPtr> open_topic(const TopicInfo& info, const Topic* before);
     /// `compacted_place` under the lock.
     [[nodiscard]] std::shared_ptr<CompactedPlace> place_of(PartitionKey key);

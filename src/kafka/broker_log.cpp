@@ -2,6 +2,7 @@
 #include "kafka/broker.h"
 
 #include "base/log.h"
+#include "kafka/producer_expiry.h"
 #include "kafka/topic_settings.h"
 
 namespace belfry::kafka {
@@ -12,7 +13,6 @@ constexpr uint64_t READ_BYTES = 4ULL << 20;
 constexpr uint64_t NO_EPOCH = UINT64_MAX;  // the queue never has it
 constexpr int64_t SEEN_MS = 2'000;         // until what the leader has made is known here
 constexpr char REMOVED = '-';              // before the name of a setting in a forwarded change
-constexpr int64_t PRODUCER_KEPT_MS = 7LL * 86'400'000;
 
 }  // namespace
 
@@ -124,10 +124,7 @@ std::vector<TopicPtr> Broker::all_topics() const {
 }
 
 void Broker::forget_older() const {
-    const int64_t oldest_ms = clock_.now_ms() - PRODUCER_KEPT_MS;
-    for (const TopicPtr& topic : all_topics())
-        for (const auto& partition : topic->partitions)
-            partition->forget_older(oldest_ms);
+    expire_producers(all_topics(), clock_.settled_ms());
 }
 
 bool Broker::was_removed(uint32_t topic) const {
@@ -250,8 +247,11 @@ Result<std::string> Broker::change_for_other(std::string_view change) {
         }
         TRY(change_topic(std::move(changed)));
     }
-    for (const auto& [group, offsets] : wanted.offsets)
+    for (auto& [group, offsets] : wanted.offsets) {
+        for (auto& [partition, saved] : offsets)
+            saved.time_ms = clock_.now_ms();  // offset expiry compares it with this node's clock
         TRY(save_offsets(group, offsets));
+    }
     return wanted.next_producer_id == 0 ? std::string() : std::to_string(TRY(new_producer_id()));
 }
 

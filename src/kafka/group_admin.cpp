@@ -1,7 +1,6 @@
 #include "kafka/group_admin.h"
 
 #include "base/log.h"
-#include "kafka/record_reader.h"
 #include "kafka/stats.h"
 #include "model/labels.h"
 
@@ -11,7 +10,6 @@ namespace {
 constexpr std::string_view INGESTION_GROUP = "belfry";
 constexpr std::string_view INGESTION_PREFIX = "belfry-ingest-";
 constexpr std::string_view FORWARDING_PREFIX = "belfry-";
-constexpr uint64_t COUNTED_LAG_MAX = 100;  // up to this many offsets, the records are read and counted
 
 // Membership is not durable, so a group's activity is stored as its offset in topic 0, which never exists. The time is
 // when it last had a consumer, and the metadata is its protocol type.
@@ -39,13 +37,9 @@ bool holds_source_positions(std::string_view group, PartitionKey partition, cons
 uint64_t count_lag(const Topic& topic, const Partition& partition, uint64_t committed, uint64_t end) {
     const uint64_t from = std::min(end, std::max(committed, partition.begin()));
     // reading a built-in topic renders its records
-    if (from == end || end - from > COUNTED_LAG_MAX || topic.is_own) return end - from;
-    uint64_t count = 0;
-    const Result<uint64_t> read = read_records(partition, {.from = from, .to = end}, [&](const BatchRecord&) {
-        ++count;
-        return true;
-    });
-    return read.ok() ? count : end - from;
+    if (from == end || end - from > RecentRecords::OFFSETS_MAX || topic.is_own) return end - from;
+    const Result<uint64_t> count = partition.recent_records().count(partition, from, end);
+    return count.ok() ? *count : end - from;
 }
 
 }  // namespace
@@ -134,7 +128,10 @@ Status renew_activity(Broker& broker, const GroupKey& key) {
     const auto activity = offsets.find(ACTIVITY);
     const int64_t now_ms = broker.clock().now_ms();
     // Without a record, the retention has not started: OffsetExpiry writes the first one.
-    if (activity == offsets.end() || now_ms - activity->second.time_ms < ACTIVITY_STEP_MS) return {};
+    if (activity == offsets.end()) return {};
+    // The record has the leader's time. A follower whose clock is behind cannot tell its age.
+    const int64_t age_ms = now_ms - activity->second.time_ms;
+    if ((broker.leads() ? age_ms : std::abs(age_ms)) < ACTIVITY_STEP_MS) return {};
     return broker.save_offsets(key,
                                {{ACTIVITY, {.offset = 0, .metadata = activity->second.metadata, .time_ms = now_ms}}});
 }

@@ -566,7 +566,19 @@ void Partition::forget_older(int64_t oldest_ms) {
         std::nth_element(times.begin(), oldest, times.end());
         oldest_ms = std::max(oldest_ms, *oldest);
     }
-    std::erase_if(producers_, [&](const auto& one) { return one.second.time_ms < oldest_ms; });
+    std::erase_if(producers_,
+                  [&](const auto& one) { return one.second.time_ms < oldest_ms && !open_.contains(one.first); });
+}
+
+size_t Partition::producer_count() const {
+    const std::lock_guard lock(mutex_);
+    return producers_.size();
+}
+
+void Partition::append_producer_times(std::vector<int64_t>& out) const {
+    const std::lock_guard lock(mutex_);
+    for (const auto& [id, producer] : producers_)
+        out.push_back(producer.time_ms);
 }
 
 PartitionState Partition::state() {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "kafka/compacted_place.h"
+#include "kafka/recent_records.h"
 #include "kafka/record_batch.h"
 #include "kafka/state.h"
 #include "kafka/topic_settings.h"
@@ -129,9 +130,13 @@ class Partition {
     void keep(int64_t keep_ms, queue::Expiry expiry);
     /// Forgets producers that were silent since `oldest_ms`, and what is told of records that are gone.
     void forget_older(int64_t oldest_ms);
+    [[nodiscard]] size_t producer_count() const;
+    /// Appends the time of each producer's last batch.
+    void append_producer_times(std::vector<int64_t>& out) const;
     /// To be saved.
     [[nodiscard]] PartitionState state();
 
+    [[nodiscard]] RecentRecords& recent_records() const { return recent_records_; }
     [[nodiscard]] CompactedPlace& compacted() const { return *compacted_; }
     /// Somebody who keeps records in the log until they are compacted.
     [[nodiscard]] Result<std::shared_ptr<queue::Consumer>> keep_from(uint64_t offset, std::string name);
@@ -183,6 +188,7 @@ class Partition {
     std::atomic<uint64_t>* const written_bytes_ = nullptr;
     const Show show_;  // empty: the records are batches
     const std::shared_ptr<CompactedPlace> compacted_;
+    mutable RecentRecords recent_records_;
     mutable std::mutex mutex_;  // guards what follows, and the order in which batches are appended
     TimestampRules timestamp_rules_;
     uint64_t begin_ = 0;

@@ -9,8 +9,20 @@ namespace {
 using Stage = TransactionInfo::Stage;
 
 constexpr int64_t FORGOTTEN_MS = 7LL * 86'400'000;  // of a producer that does nothing
+// Flink and similar clients use a new ID for each checkpoint. Above half of the broker's state size limit, the tenant with
+// the most IDs loses its oldest ones.
+constexpr uint64_t IDS_BYTES_MAX = 16ULL << 20;
+constexpr uint64_t ID_OVERHEAD_BYTES = 48;  // in a checkpoint, estimated
+constexpr int64_t EVICTABLE_MS = 3'600'000;
+constexpr int64_t EXPIRY_INTERVAL_MS = 60'000;
+constexpr size_t EXPIRED_PER_TICK_MAX = 100;  // each waits for a sync
+constexpr int64_t CLOCK_STEP_MS = 60'000;     // more than the clock skew between nodes
 // In `ended_partitions`: the outcome of the request that ended all that was open in a topic.
 constexpr uint32_t WHOLE_TOPIC = UINT32_MAX;
+
+uint64_t checkpoint_bytes(const TransactionKey& key) {
+    return ID_OVERHEAD_BYTES + key.tenant.size() + key.id.size();
+}
 
 void rewrite_lost_markers(Broker& broker) {
     for (const TopicPtr& topic : broker.all_topics())
@@ -461,11 +473,65 @@ bool Transactions::is_open(int64_t producer_id, PartitionKey partition) const {
     return at != active_.end() && at->second->info.partitions.contains(partition);
 }
 
+void Transactions::expire_idle_ids() {
+    struct Idle {
+        int64_t changed_ms = 0;
+        TransactionKey key;
+        std::shared_ptr<Entry> entry;
+    };
+    const int64_t now_ms = broker_.clock().settled_ms();
+    std::vector<Idle> expired;
+    {
+        const std::lock_guard lock(mutex_);
+        std::map<std::string_view, uint64_t> bytes;  // by tenant
+        uint64_t total_bytes = 0;
+        for (const auto& [key, entry] : entries_) {
+            const uint64_t own_bytes = checkpoint_bytes(key);
+            bytes[key.tenant] += own_bytes;
+            total_bytes += own_bytes;
+        }
+        const auto largest = total_bytes > IDS_BYTES_MAX
+                                 ? std::ranges::max_element(bytes, {}, [](const auto& one) { return one.second; })
+                                 : bytes.end();
+        std::vector<decltype(entries_)::const_iterator> candidates;
+        for (auto at = entries_.cbegin(); at != entries_.cend(); ++at) {
+            const TransactionInfo& info = at->second->info;
+            const bool may_evict = largest != bytes.end() && largest->first == at->first.tenant;
+            if (info.stage == Stage::idle && now_ms - info.changed_ms > (may_evict ? EVICTABLE_MS : FORGOTTEN_MS))
+                candidates.push_back(at);
+        }
+        const size_t count = std::min(candidates.size(), EXPIRED_PER_TICK_MAX);
+        std::ranges::partial_sort(candidates, candidates.begin() + static_cast<std::ptrdiff_t>(count), {},
+                                  [](const auto& at) { return at->second->info.changed_ms; });
+        candidates.resize(count);
+        expired.reserve(count);
+        for (const auto& at : candidates) {
+            if (total_bytes <= IDS_BYTES_MAX && now_ms - at->second->info.changed_ms <= FORGOTTEN_MS) break;
+            total_bytes -= checkpoint_bytes(at->first);
+            expired.push_back({at->second->info.changed_ms, at->first, at->second});
+        }
+    }
+    if (expired.size() < EXPIRED_PER_TICK_MAX) next_expiry_ms_ = broker_.clock().monotonic_ms() + EXPIRY_INTERVAL_MS;
+    for (const Idle& idle : expired) {
+        Entry& entry = *idle.entry;
+        const std::unique_lock lock(entry.mutex, std::try_to_lock);
+        if (!lock || entry.gone || entry.info.changed_ms != idle.changed_ms) continue;  // it is in use again
+        if (const Status done = broker_.forget_transaction(idle.key); !done.ok()) {
+            log_warn("kafka", "could not expire a transactional ID; retrying", {{"error", done.error().message}});
+            return;
+        }
+        const std::lock_guard all(mutex_);
+        entry.gone = true;  // a request that has already found the entry is retried
+        entries_.erase(idle.key);
+    }
+}
+
 void Transactions::tick() {
     const int64_t now_ms = broker_.clock().now_ms();
+    const auto starts_in_future = [&](const TransactionInfo& info) { return info.started_ms - now_ms > CLOCK_STEP_MS; };
     const auto is_due = [&](const TransactionInfo& info) {
-        if (info.stage == Stage::idle) return now_ms - info.changed_ms > FORGOTTEN_MS;
-        return info.stage != Stage::open || !info.ending.empty() || now_ms - info.started_ms > info.timeout_ms;
+        if (info.stage != Stage::open) return info.stage != Stage::idle;
+        return !info.ending.empty() || now_ms - info.started_ms > info.timeout_ms || starts_in_future(info);
     };
     std::vector<std::pair<TransactionKey, std::shared_ptr<Entry>>> due;
     {
@@ -477,21 +543,21 @@ void Transactions::tick() {
         const std::unique_lock lock(entry->mutex, std::try_to_lock);
         if (!lock || entry->gone || !is_due(entry->info)) continue;  // a request is changing it, or just has
         Status done;
-        if (entry->info.stage == Stage::idle) {
-            done = broker_.forget_transaction(key);
-            const std::lock_guard all(mutex_);
-            entry->gone = done.ok();  // who has found it before looks again
-            if (done.ok()) entries_.erase(key);
-        } else if (entry->info.stage == Stage::open && !entry->info.ending.empty()) {
-            done = finish_partitions(key, *entry);
-        } else if (entry->info.stage == Stage::open) {
-            done = cancel_and_renew(key, *entry, Abort::timed_out);
-        } else {
+        if (entry->info.stage != Stage::open) {
             done = finish(key, *entry);
+        } else if (!entry->info.ending.empty()) {
+            done = finish_partitions(key, *entry);
+        } else if (starts_in_future(entry->info)) {  // the clock was set back, so the timeout restarts
+            TransactionInfo restarted = entry->info;
+            restarted.started_ms = now_ms;
+            done = save(key, *entry, std::move(restarted));
+        } else {
+            done = cancel_and_renew(key, *entry, Abort::timed_out);
         }
         if (!done.ok())
             log_warn("kafka", "could not complete a transaction; retrying", {{"error", done.error().message}});
     }
+    if (broker_.clock().monotonic_ms() >= next_expiry_ms_) expire_idle_ids();
 }
 
 }  // namespace belfry::kafka

@@ -80,7 +80,7 @@ class Transactions {
     /// Does that producer have an open transaction that includes the partition?
     [[nodiscard]] bool is_open(int64_t producer_id, PartitionKey partition) const;
 
-    /// Cancels what is open for too long. About once a second.
+    /// Aborts transactions that have timed out, and expires idle transactional IDs. About once a second.
     void tick();
 
   private:
@@ -89,6 +89,8 @@ class Transactions {
         bool gone = false;  // another node leads
         TransactionInfo info;
     };
+    /// Deletes the IDs that have been idle for a week, and evicts the oldest ones while all IDs take too much space.
+    void expire_idle_ids();
     enum class Start { alone, with_transaction };
     [[nodiscard]] Begun start(const Producer& producer, int64_t timeout_ms, Start how);
     [[nodiscard]] std::shared_ptr<Entry> find(const TransactionKey& key) const;
@@ -125,6 +127,7 @@ class Transactions {
     std::map<TransactionKey, std::shared_ptr<Entry>> entries_;
     std::map<int64_t, std::shared_ptr<const Entry>> active_;  // by producer ID: the entries that are not idle
     std::atomic<bool> leads_{false};
+    std::atomic<int64_t> next_expiry_ms_{INT64_MIN};  // monotonic
 };
 
 class Transactions::Writing {

@@ -346,6 +346,21 @@ def test_lag_is_a_metric_and_the_command_line_resets_offsets_and_searches_record
         eventually("its series ends", lambda: lag() == [])
 
 
+def test_the_lag_series_of_a_group_that_is_deleted_right_after_a_crash_ends():
+    with Server("--set", "self.interval=2s", env={"BELFRY_HOST__ENABLED": "false"}) as server:
+        ask(server, "POST", "topics/orders/records", {"value": "a"})
+        for group in "deleted", "kept":
+            cli(server, "queue", "reset", group, "orders", "--to", "oldest")
+        groups = lambda: sorted(r["metric"]["consumergroup"] for r in server.query("kafka_consumergroup_lag"))
+        eventually("both groups have a lag", lambda: groups() == ["deleted", "kept"])
+        server.kill()
+        server.start()
+        check(
+            server.request("DELETE", ROOT + "groups/deleted", headers=admin(server))[0] == 204, "the group is deleted"
+        )
+        eventually("its series ends", lambda: groups() == ["kept"])
+
+
 def test_an_unsupported_request_version_is_logged():
     port = free_port()
     with Server(env={**QUIET, "BELFRY_KAFKA__LISTEN": f"127.0.0.1:{port}"}) as server:

@@ -26,6 +26,7 @@ TEST_CASE("groups take no more room than can be saved, and those that are there 
         saved = save(++groups, 1);
     REQUIRE_FALSE(saved.ok());
     CHECK(saved.error().code == Code::exhausted);
+    CHECK(b.broker->is_state_full());
     CHECK(save(0, 2).ok());
     b.restart(true);
     CHECK(b.broker->offsets_of({"default", "0"}).at(place).offset == 2);
@@ -33,6 +34,7 @@ TEST_CASE("groups take no more room than can be saved, and those that are there 
     CHECK_FALSE(save(groups, 1).ok());
     CHECK(b.broker->forget_group({"default", "1"}).ok());
     b.broker->tick();
+    CHECK_FALSE(b.broker->is_state_full());
     CHECK(save(groups, 1).ok());
 }
 

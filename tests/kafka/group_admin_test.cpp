@@ -1,5 +1,6 @@
 #include "kafka/group_admin.h"
 
+#include "support/disk_broker.h"
 #include "support/kafka_cluster.h"
 
 #include <doctest/doctest.h>
@@ -151,5 +152,48 @@ TEST_CASE("the group of an ingestion entry does not depend on the order of the e
             CHECK(kafka::ingestion_group(entries, entry) ==
                   (entry.topic == "u" ? "belfry" : "belfry-ingest-default-" + entry.as));
         std::ranges::reverse(entries);
+    }
+}
+
+TEST_CASE("a follower whose clock is behind does not let the offsets of its subscribers expire") {
+    tests::KafkaCluster b;
+    Broker& leader = *b.all[1].broker;
+    Broker& follower = *b.all[2].broker;
+    const PartitionKey activity{0, 0};
+    const GroupKey group{"default", "used"};
+    const int64_t start_ms = system_clock().now_ms();
+    SUBCASE("it renews an activity record from its future") {
+        const SavedOffset ahead{.offset = 0, .metadata = "", .time_ms = start_ms + 86'400'000};
+        CHECK(leader.save_offsets(group, {{activity, ahead}}).ok());
+        REQUIRE(tests::eventually([&] { return follower.take_news().ok() && !follower.offsets_of(group).empty(); }));
+        CHECK(renew_activity(follower, group).ok());
+        CHECK(leader.offsets_of(group).at(activity).time_ms != ahead.time_ms);
+    }
+    SUBCASE("its commits get the leader's time") {
+        CHECK(follower.save_offsets(group, {{activity, {.offset = 0, .metadata = "", .time_ms = 1}}}).ok());
+        CHECK(leader.offsets_of(group).at(activity).time_ms > 1);
+    }
+}
+
+TEST_CASE("consumer lag reads each batch once, for all groups and samples") {
+    tests::DiskBroker b(1);
+    b.make("a");
+    for (int i = 0; i < 20; ++i)
+        b.put("a", std::string(5'000, 'x'));
+    b.cut_power();  // empties the cache of recent batches
+    const auto lag_at = [&](int64_t offset) {
+        const PartitionKey place{b.broker->find("default", "a")->info.id, 0};
+        return lag_of(b.broker->topics("default"), "g", {{place, {.offset = offset, .metadata = ""}}}).at(0).lag;
+    };
+    CHECK(lag_at(10) == 10);
+    CHECK(lag_at(2) == 18);
+    const uint64_t read_bytes = b.files.read_bytes();
+    for (int64_t offset = 2; offset <= 20; ++offset)
+        CHECK(lag_at(offset) == static_cast<uint64_t>(20 - offset));
+    CHECK(b.files.read_bytes() == read_bytes);
+    for (uint64_t added = 1; added <= 120; ++added) {
+        b.put("a", "x");
+        CHECK(lag_at(2) == 18 + added);
+        CHECK(lag_at(20) == added);
     }
 }

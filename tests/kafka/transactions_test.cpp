@@ -390,3 +390,35 @@ TEST_CASE("a corrupt marker changes the outcome of neither its transaction nor t
               (first_commits ? TransactionReader::State::committed : TransactionReader::State::aborted));
     }
 }
+
+TEST_CASE("the oldest transactional IDs of the largest tenant are evicted at half of the state size limit") {
+    KafkaBroker b;
+    b.disk->part_bytes = 64 << 20;
+    Transactions all(*b.broker);
+    const auto key_of = [](int checkpoint) {
+        return TransactionKey{"default", std::to_string(checkpoint) + std::string(256 << 10, 'x')};
+    };
+    const TransactionKey other{"small", "quiet"};
+    CHECK(all.begin({other}, 60'000).fault == Fault::none);
+    for (int checkpoint = 0; checkpoint < 72; ++checkpoint) {
+        REQUIRE(all.begin({key_of(checkpoint)}, 60'000).fault == Fault::none);
+        b.clock.advance_ms(10 * 60'000);
+        all.tick();
+        if (checkpoint >= 5) REQUIRE(b.broker->transaction(key_of(checkpoint - 5)));  // idle for an hour
+    }
+    CHECK_FALSE(b.broker->transaction(key_of(0)));
+    CHECK(b.broker->transaction(key_of(12)));  // no more are evicted than necessary
+    CHECK(b.broker->transaction(other));
+}
+
+TEST_CASE("an open transaction times out after the clock is set back") {
+    KafkaBroker b;
+    Transactions all(*b.broker);
+    CHECK(all.open(KEY, 1'000).fault == Fault::none);
+    b.clock.jump_ms(-86'400'000);
+    all.tick();
+    CHECK(b.broker->transaction(KEY)->stage == TransactionInfo::Stage::open);
+    b.clock.advance_ms(1'001);
+    all.tick();
+    CHECK(b.broker->transaction(KEY)->stage == TransactionInfo::Stage::idle);
+}

@@ -161,13 +161,13 @@ void KafkaComponent::start() {
 
 void KafkaComponent::ready() {
     if (!shared_.config.self.enabled) return;
-    metrics_.emplace(
-        "kafka-metrics", shared_.config.self.interval_ms,
-        [metrics = std::make_shared<KafkaMetrics>(*broker_, *groups_, *subscribers_, uses_.metrics.sink("self"))] {
-            const Status done = metrics->collect();
-            if (!done.ok() && !may_pass(done.error().code))
-                log_warn("kafka", "could not store the topic metrics", {{"error", done.error().message}});
-        });
+    metrics_.emplace("kafka-metrics", shared_.config.self.interval_ms,
+                     [metrics = std::make_shared<KafkaMetrics>(*broker_, *groups_, *subscribers_, uses_.metrics.store(),
+                                                               uses_.metrics.sink("self"))] {
+                         const Status done = metrics->collect();
+                         if (!done.ok() && !may_pass(done.error().code))
+                             log_warn("kafka", "could not store the topic metrics", {{"error", done.error().message}});
+                     });
 }
 
 http::Response KafkaComponent::take_in(const http::Request& request) const {
@@ -244,6 +244,10 @@ void KafkaComponent::note_skipped(const std::string& message) {
 
 void KafkaComponent::add_status(api::StatusFacts& out) const {
     const std::lock_guard lock(bridge_status_mutex_);
+    if (is_state_full_)
+        out.problems.push_back({false,
+                                "New consumer groups and transactional IDs are rejected, because the existing ones "
+                                "have reached their size limit. Delete unused consumer groups."});
     if (skipped_.total > 0) out.refusals.push_back(skipped_);
     for (const auto& [bridge, problem] : bridge_problems_)
         if (!problem.empty()) out.problems.push_back({false, problem});
@@ -266,6 +270,7 @@ std::vector<std::string> KafkaComponent::not_open() const {
 
 void KafkaComponent::every_second() {
     broker_->tick();
+    is_state_full_ = broker_->is_state_full();
     if (tenant_size_) tenant_size_->tick();
     check_source_topics();
     groups_->tick();
@@ -281,6 +286,7 @@ void KafkaComponent::hold_wal() const {
 
 void KafkaComponent::every_minute() {
     if (shared_.cluster != nullptr) hold_wal();
+    broker_->forget_older();
     if (const Status done = expiry_->run_once(); !done.ok())
         log_warn("kafka", "could not expire committed offsets; retrying", {{"error", done.error().message}});
 }

@@ -91,6 +91,7 @@ class KafkaComponent final : public Component {
     // The HTTP server stops after this component, so `stop` waits for running requests and rejects later ones.
     std::shared_mutex routes_mutex_;
     std::atomic<bool> stopping_{false};
+    std::atomic<bool> is_state_full_{false};
     const http::Router* router_ = nullptr;
     const ingest::kafka::RecordIntake::Send send_ = [this](const http::Request& request) { return take_in(request); };
     mutable std::mutex bridge_status_mutex_;  // guards the next three

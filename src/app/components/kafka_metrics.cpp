@@ -2,6 +2,8 @@
 
 #include "kafka/group_admin.h"
 
+#include <array>
+
 namespace belfry::app {
 namespace {
 
@@ -17,6 +19,8 @@ constexpr KafkaFamily COMMITTED{"kafka_consumergroup_current_offset", "Committed
 constexpr KafkaFamily COMMITTED_SUM{"kafka_consumergroup_current_offset_sum", "Sum of a group's offsets in a topic."};
 constexpr KafkaFamily LAG{"kafka_consumergroup_lag", "Consumer lag of a group in a partition, in records."};
 constexpr KafkaFamily LAG_SUM{"kafka_consumergroup_lag_sum", "Consumer lag of a group in a topic, in records."};
+constexpr std::array FAMILIES{PARTITIONS, END_OFFSET, START_OFFSET, MEMBERS, COMMITTED, COMMITTED_SUM, LAG, LAG_SUM};
+constexpr int64_t LOOKBACK_MS = 5LL * 60'000;  // queries return a series for this long after its last sample
 
 /// Values by encoded labels. A value that is added twice is summed.
 class KafkaSamples {
@@ -74,13 +78,40 @@ KafkaSamples sample_tenant(const kafka::Broker& broker,
     return out;
 }
 
+/// The encoded labels of the series that an earlier process or leader has written and not marked as stale.
+Result<std::set<std::string>> stored_series(const store::MetricStore& store,
+                                            const std::string& tenant,
+                                            int64_t now_ms) {
+    const auto equal = [](std::string_view name, std::string_view value) {
+        return model::Matcher::make(model::Matcher::Op::equal, std::string(name), std::string(value)).value();
+    };
+    const model::TimeRange range{now_ms - LOOKBACK_MS, now_ms};
+    std::set<std::string> out;
+    model::SampleColumns newest;
+    store::ReadCounts counts;
+    for (const KafkaFamily& family : FAMILIES) {
+        const model::Matchers matchers = {equal(model::METRIC_NAME, family.name), equal("job", "belfry"),
+                                          equal("instance", "kafka")};
+        const auto selection = TRY(store.select(tenant, matchers, range, 0));
+        for (size_t i = 0; i < selection->series().size(); ++i) {
+            TRY(selection->read_newest(i, range, false, newest, counts));
+            if (!newest.empty() && !model::is_stale(newest.values.back())) out.emplace(selection->series()[i].bytes());
+        }
+    }
+    return out;
+}
+
 }  // namespace
 
 Status KafkaMetrics::write_tenant(const std::string& tenant) {
     const KafkaSamples samples = sample_tenant(broker_, subscribers_.list_groups(groups_, tenant), tenant);
     if (!broker_.leads()) return {};  // a failover may have cleared the state meanwhile
-    std::set<std::string>& written = written_[tenant];
     const int64_t now_ms = broker_.clock().now_ms();
+    const bool is_first = !written_.contains(tenant);
+    std::set<std::string>& written = written_[tenant];
+    // If the store cannot be read, the series of deleted groups and topics end with the lookback period.
+    if (is_first)
+        if (auto stored = stored_series(store_, tenant, now_ms); stored.ok()) written = *std::move(stored);
     ingest::WireBatch batch;
     batch.decoder = &ingest::canonical_label_decoder();
     batch.tenant = tenant;
@@ -96,9 +127,8 @@ Status KafkaMetrics::write_tenant(const std::string& tenant) {
         batch.add_sample(now_ms, model::stale_nan());
     }
     if (batch.series.empty()) return {};
-    if (written.empty())
-        for (const KafkaFamily& family :
-             {PARTITIONS, END_OFFSET, START_OFFSET, MEMBERS, COMMITTED, COMMITTED_SUM, LAG, LAG_SUM})
+    if (is_first || written.empty())
+        for (const KafkaFamily& family : FAMILIES)
             batch.metadata.push_back({.tenant = "",
                                       .name = std::string(family.name),
                                       .type = model::MetricType::gauge,

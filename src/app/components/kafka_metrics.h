@@ -4,6 +4,7 @@
 #include "ingest/metric_sink.h"
 #include "kafka/broker.h"
 #include "kafka/groups.h"
+#include "store/metric/metric_store.h"
 
 #include <map>
 #include <set>
@@ -19,8 +20,9 @@ class KafkaMetrics {
     KafkaMetrics(kafka::Broker& broker,
                  const kafka::Groups& groups,
                  api::Subscribers& subscribers,
+                 const store::MetricStore& store,
                  ingest::MetricSink sink)
-        : broker_(broker), groups_(groups), subscribers_(subscribers), sink_(std::move(sink)) {}
+        : broker_(broker), groups_(groups), subscribers_(subscribers), store_(store), sink_(std::move(sink)) {}
 
     /// Writes one sample of each series, and a stale marker for each series that has ended.
     [[nodiscard]] Status collect();
@@ -31,6 +33,7 @@ class KafkaMetrics {
     kafka::Broker& broker_;
     const kafka::Groups& groups_;
     api::Subscribers& subscribers_;
+    const store::MetricStore& store_;
     const ingest::MetricSink sink_;
     std::map<std::string, std::set<std::string>> written_;  // by tenant: the encoded labels of the last samples
 };
