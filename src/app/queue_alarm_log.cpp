@@ -63,6 +63,7 @@ Result<uint64_t> QueueAlarmLog::submit(model::AlarmBatch batch) {
         record.topic = static_cast<uint32_t>(queue::Topic::transitions);
         record.payload = codec::encode_transitions(part);
         record.decoded_bytes = alarm_batch_bytes(part);
+        record.admission = queue::Admission::metadata;
         record.expected_epoch = leadership_.fence();
         record.decoded = std::make_shared<const model::AlarmBatch>(std::move(part));
         Result<queue::Ticket> ticket = queue_.append(record);

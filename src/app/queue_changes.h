@@ -15,6 +15,7 @@ class QueueChanges final : public catalog::ChangeLog {
         queue::Append append;
         append.topic = static_cast<uint32_t>(queue::Topic::definitions);
         append.payload = std::move(record);
+        append.admission = queue::Admission::metadata;
         append.expected_epoch = leadership_.fence();
         return TRY(queue_.append(std::move(append))).wait();
     }

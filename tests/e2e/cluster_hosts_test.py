@@ -10,6 +10,7 @@ import sys
 import tempfile
 import time
 
+from alarms_test import ALARMS, DEFINITIONS, call, until
 from cluster_operations_test import START_S, has, start_together, wait_logged, wait_members, wait_writable, write
 from cluster_restore_test import refused_start
 from cluster_test import QUIET, Cluster, status_of, wait
@@ -162,3 +163,18 @@ def test_startup_on_a_full_disk_names_the_cause():
             os.truncate(f"{disk}/filler", os.path.getsize(f"{disk}/filler") - (4 << 20))
             server.start()
             check(has(server, "before"), "the sample is gone")
+
+
+def test_alarms_fire_and_can_be_changed_while_a_full_disk_rejects_ingestion():
+    with tempfile.TemporaryDirectory() as disk, mounted("-t", "tmpfs", "-o", "size=512m", "tmpfs", disk):
+        with Server("--set", "alarm.hold_back=0s", env=QUIET, data=f"{disk}/data") as server:
+            write(server, "before")
+            with open(f"{disk}/filler", "wb") as filler:
+                space = os.statvfs(disk)
+                os.posix_fallocate(filler.fileno(), 0, space.f_bavail * space.f_frsize - (48 << 20))
+            sample = lambda: [({"__name__": "during"}, [(int(time.time() * 1000), 1)])]
+            until("ingestion is rejected", lambda: server.write(sample())[0] == 503)
+            definition = {"name": "seen", "language": "promql", "expression": "vector(1) > 0", "interval_ms": 1000}
+            call(server, "POST", DEFINITIONS, definition, 201)
+            until("the alarm fires", lambda: call(server, "GET", ALARMS)["counts"]["ALARM"] == 1)
+            check(server.write(sample())[0] == 503, "the disk is no longer full")

@@ -41,6 +41,7 @@ Status NotifyStoreComponent::skip_applied_offsets(int64_t next_id) {
         filler.topic = topic_;
         filler.payload = notify::encode_rows(no_rows, RECORD_BYTES).front();
         filler.record_count = static_cast<uint32_t>(std::min<uint64_t>(applied - end, UINT32_MAX));
+        filler.admission = queue::Admission::metadata;
         filler.expected_epoch = shared_.leadership.fence();
         const queue::Ticket ticket = TRY(wal_.append(std::move(filler)));
         TRY(ticket.wait());
@@ -56,6 +57,7 @@ Status NotifyStoreComponent::write(const notify::StoreBatch& batch) {
         queue::Append append;
         append.topic = topic_;
         append.payload = std::move(record);
+        append.admission = queue::Admission::metadata;
         append.expected_epoch = shared_.leadership.fence();
         tickets.push_back(TRY(wal_.append(std::move(append))));
     }
