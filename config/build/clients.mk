@@ -100,3 +100,11 @@ kafka-oracle: release $(SDKS)/kafka/.installed
 .PHONY: kafka-applications
 kafka-applications: release $(SDKS)/kafka/.installed
 	@$(KAFKA_APPLICATIONS)
+
+## test-kubernetes: service discovery against a real Kubernetes API server, compared with Prometheus (as root; needs micromamba)
+.PHONY: test-kubernetes
+KUBERNETES := build/kubernetes
+$(KUBERNETES)/bin/kube-apiserver:
+	@micromamba create -q -y -p $(KUBERNETES) -c conda-forge kubernetes-server=1.34 etcd prometheus=2.34 >/dev/null
+test-kubernetes: release test-deps $(KUBERNETES)/bin/kube-apiserver
+	@BELFRY=build/release/belfry BELFRY_KUBERNETES=$(KUBERNETES) python3 tests/e2e/run.py kubernetes_cluster_test

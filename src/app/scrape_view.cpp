@@ -42,7 +42,7 @@ std::vector<api::PoolRow> ScrapeView::pools() const {
                          .dropped_labels = {}};
         for (const auto& target : pool.targets) {
             const ingest::scrape::TargetState state = target->state_now();
-            row.targets.push_back({.discovered = target->plan.discovered,
+            row.targets.push_back({.discovered = target->discovered_now(),
                                    .labels = target->plan.labels,
                                    .pool = pool.job->name,
                                    .url = target->plan.url(),

@@ -18,8 +18,8 @@ LONG = (
     "mixed_load_test",
 )  # started first, so that they do not end last
 BUILDS = ("package_test",)  # needs what `make package-test` builds
-# Slow, so they run only by name: `make runbook-test`.
-RUNBOOKS = ("cluster_upgrade_test", "cluster_hosts_test", "cluster_outage_test")
+# Slow, so they run only by name: `make runbook-test` and `make test-kubernetes`.
+BY_NAME = ("cluster_upgrade_test", "cluster_hosts_test", "cluster_outage_test", "kubernetes_cluster_test")
 # What `--any-node` leaves out: modules and tests that are not about what a server answers.
 ONE_SERVER = {
     "cluster_test": "starts clusters itself",
@@ -28,6 +28,7 @@ ONE_SERVER = {
     "cluster_restore_test": "starts clusters itself",
     "data_directory_test": "replaces files of one server, and starts a cluster itself",
     "disk_stall_test": "stalls the disk of one process, and starts a cluster itself",
+    "kubernetes_test": "counts the watches of one server",
     "kafka_cluster_test": "starts clusters itself",
     "random_corruption_test": "starts clusters itself",
     "topic_archives_test": "starts clusters itself",
@@ -79,7 +80,7 @@ def main():
     jobs = []
     for path in sorted(glob.glob(os.path.join(HERE, "*_test.py"))):
         module_name = os.path.basename(path)[:-3]
-        if module_name in left_out or (module_name in RUNBOOKS and not a.names):
+        if module_name in left_out or (module_name in BY_NAME and not a.names):
             continue
         for name in [n for n in vars(importlib.import_module(module_name)) if n.startswith("test_")]:
             if name not in left_out and (not a.names or module_name in a.names or name in a.names):

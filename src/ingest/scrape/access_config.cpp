@@ -107,6 +107,11 @@ std::string join_path(const std::string& directory, const std::string& path) {
     return path.empty() || path.front() == '/' || directory.empty() ? path : directory + "/" + path;
 }
 
+std::string host_and_port(std::string_view host, std::string_view port) {
+    return host.find(':') == std::string_view::npos ? fmt::format("{}:{}", host, port)
+                                                    : fmt::format("[{}]:{}", host, port);
+}
+
 void read_access(YamlFields& fields,
                  const std::string& directory,
                  const std::string& where,

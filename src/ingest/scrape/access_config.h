@@ -17,5 +17,7 @@ void read_access(YamlFields& fields,
                  std::vector<std::string>& warnings);
 
 [[nodiscard]] std::string join_path(const std::string& directory, const std::string& path);
+/// "host:port", with an IPv6 address in brackets.
+[[nodiscard]] std::string host_and_port(std::string_view host, std::string_view port);
 
 }  // namespace belfry::ingest::scrape

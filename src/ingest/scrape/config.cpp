@@ -6,6 +6,7 @@
 #include "base/yaml_fields.h"
 #include "codec/relabel_config.h"
 #include "ingest/scrape/access_config.h"
+#include "ingest/scrape/kubernetes_config.h"
 
 #include <glob.h>
 
@@ -45,6 +46,7 @@ struct Reader {
     [[nodiscard]] Status read_job(const YamlNode& node);
     [[nodiscard]] Status read_more_files(const YamlNode& patterns);
     void read_discoveries(const YamlNode& node, YamlFields& fields, JobConfig& job);
+    void read_kubernetes(const YamlNode& list, JobConfig& job);
     void read_common(YamlFields& fields, Defaults& values);
     void warn_unused(YamlFields& fields, std::string_view key, std::string_view why) {
         if (const YamlNode* node = fields.take(key))
@@ -172,6 +174,23 @@ Status Reader::read_global(const YamlNode& node) {
     return fields.finish(&out.warnings);
 }
 
+// An invalid entry does not fail the file, which earlier releases accepted with any content here.
+void Reader::read_kubernetes(const YamlNode& list, JobConfig& job) {
+    const auto reject = [&](const std::string& message) {
+        job.error = message;
+        out.warnings.push_back(
+            fmt::format("{}; job {} gets no targets from this service discovery", message, job.name));
+    };
+    if (!list.is_sequence()) return reject(fmt::format("line {}: kubernetes_sd_configs must be a list", list.line()));
+    for (size_t i = 0; i < list.size(); i++) {
+        Result<KubernetesSource> source = read_kubernetes_source(list.at(i), directory, out.warnings);
+        if (source.ok())
+            job.kubernetes.push_back(std::make_shared<const KubernetesSource>(std::move(source).value()));
+        else
+            reject(source.error().message);
+    }
+}
+
 void Reader::read_discoveries(const YamlNode& node, YamlFields& fields, JobConfig& job) {
     read_static(fields, job);
     if (const YamlNode* list = fields.take("file_sd_configs")) {
@@ -206,10 +225,12 @@ void Reader::read_discoveries(const YamlNode& node, YamlFields& fields, JobConfi
             job.urls.push_back(std::move(found));
         }
     }
+    if (const YamlNode* list = fields.take("kubernetes_sd_configs")) read_kubernetes(*list, job);
     // Prometheus knows some thirty others, and each year one more.
     for (const YamlNode::Item& item : node.items()) {
         const std::string& key = item.first.text();
-        if (key.ends_with("_sd_configs") && key != "file_sd_configs" && key != "http_sd_configs")
+        if (key.ends_with("_sd_configs") && key != "file_sd_configs" && key != "http_sd_configs" &&
+            key != "kubernetes_sd_configs")
             warn_unused(fields, key, fmt::format(": job {} gets no targets from this service discovery", job.name));
     }
 }
@@ -344,8 +365,7 @@ Result<std::shared_ptr<const JobConfig>> plain_job(const ScraperConfig& config) 
     for (const std::string& text : config.targets) {
         const bool with_scheme = text.find("://") != std::string::npos;
         const http::Url url = TRY(http::parse_url(with_scheme ? text : "http://" + text));
-        std::string address = url.host.find(':') == std::string::npos ? url.host : "[" + url.host + "]";
-        address += fmt::format(":{}", url.port);
+        const std::string address = host_and_port(url.host, std::to_string(url.port));
         job->groups.push_back(
             {.source = text,
              .targets = {address},

@@ -7,6 +7,7 @@
 #include "model/relabel.h"
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -40,6 +41,9 @@ struct TargetGroup {
     TextPairs labels;
 };
 
+using GroupVisitor = std::function<void(const TargetGroup&)>;
+
+struct KubernetesSource;
 struct FileDiscovery {
     std::vector<std::string> files;  // patterns
     int64_t refresh_ms = 5 * 60'000;
@@ -87,6 +91,8 @@ struct JobConfig {
     std::vector<TargetGroup> groups;  // static
     std::vector<FileDiscovery> files;
     std::vector<HttpDiscovery> urls;
+    std::vector<std::shared_ptr<const KubernetesSource>> kubernetes;
+    std::string error;        // why a source of targets was rejected
     std::string fingerprint;  // equal texts: equal jobs
 };
 

@@ -14,7 +14,7 @@ Keys<ScraperConfig> scrape_keys() {
                  "Static targets to scrape without a configuration file, with job=\"scrape\". The default path is "
                  "/metrics."),
         duration_key("scrape.interval", {SECOND, DAY}, &ScraperConfig::interval_ms,
-                     "Scrape interval for scrape.targets."),
+                     "Scrape interval for scrape.targets, and the default for ServiceMonitors and PodMonitors."),
         count_key("scrape.threads_max", "threads", {1, 10'000}, &ScraperConfig::threads_max,
                   "Maximum number of concurrent scrapes. Further scrapes wait for a thread."),
         count_key("scrape.targets_max", "targets", {1, 10'000'000}, &ScraperConfig::targets_max,
@@ -23,6 +23,19 @@ Keys<ScraperConfig> scrape_keys() {
                   "Maximum decompressed size of a scrape response. A larger response fails the scrape."),
         bytes_key("scrape.in_flight_bytes_max", {MIB, 64 * GIB}, &ScraperConfig::in_flight_bytes_max,
                   "Maximum total size of the scrape responses in memory. A scrape that would exceed it fails."),
+        switch_key("scrape.kubernetes_monitors", &ScraperConfig::kubernetes_monitors,
+                   "Scrape the targets of Kubernetes ServiceMonitors and PodMonitors."),
+        text_key("scrape.kubeconfig", "path", Shown::yes, &ScraperConfig::kubeconfig,
+                 "The kubeconfig file for ServiceMonitors and PodMonitors. Without it, Belfry uses the service account "
+                 "of its pod."),
+        list_key("scrape.monitor_namespaces", "namespace", &ScraperConfig::monitor_namespaces,
+                 "The namespaces of the monitors and their targets. Empty means all namespaces."),
+        text_key("scrape.monitor_selector", "label selector", Shown::yes, &ScraperConfig::monitor_selector,
+                 "Use only the monitors that match this label selector, such as team=shop."),
+        switch_key(
+            "scrape.monitor_file_access", &ScraperConfig::monitor_file_access,
+            "Allow bearerTokenFile, caFile, certFile and keyFile in monitors. Anyone who can create a monitor can then "
+            "obtain this server's service account token."),
     };
 }
 

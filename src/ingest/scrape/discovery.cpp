@@ -35,19 +35,21 @@ std::string file_signature(const std::string& path) {
     return fmt::format("{} {} {}.{}", info.st_ino, info.st_size, info.st_mtim.tv_sec, info.st_mtim.tv_nsec);
 }
 
-std::vector<Discovery> discoveries_of(const JobConfig& job) {
+std::vector<Discovery> discoveries_of(const JobConfig& job, kubernetes::Informers& informers) {
     std::vector<Discovery> out;
     if (!job.groups.empty()) out.emplace_back(job.groups);
     for (const FileDiscovery& files : job.files)
         out.emplace_back(files);
     for (const HttpDiscovery& url : job.urls)
         out.emplace_back(url);
+    for (const auto& source : job.kubernetes)
+        out.emplace_back(KubernetesDiscovery(source, informers));
     return out;
 }
 
 // Files are looked at each time: a look costs a few stats, and a change counts at once.
 bool Discovery::is_due(const Clock& clock) const {
-    if (std::holds_alternative<FileDiscovery>(source_)) return true;
+    if (std::holds_alternative<FileDiscovery>(source_) || watches_server()) return true;
     return std::holds_alternative<HttpDiscovery>(source_) && clock.monotonic_ms() >= next_ms_;
 }
 
@@ -57,7 +59,17 @@ bool Discovery::refresh(Clock& clock, const std::string& job, int cancel_fd) {
         next_ms_ = clock.monotonic_ms() + url->refresh_ms;
         return ask(clock, *url, job, cancel_fd);
     }
+    if (auto* cluster = std::get_if<KubernetesDiscovery>(&source_); cluster != nullptr && cluster->refresh(clock)) {
+        error_ = cluster->error();
+        return true;
+    }
     return false;
+}
+
+void Discovery::visit_groups(const GroupVisitor& visit) const {
+    if (const auto* cluster = std::get_if<KubernetesDiscovery>(&source_)) return cluster->visit_groups(visit);
+    for (const TargetGroup& group : groups_)
+        visit(group);
 }
 
 bool Discovery::read_files(const FileDiscovery& files) {

@@ -2,12 +2,20 @@
 
 #include "base/log.h"
 #include "ingest/scrape/discovery.h"
+#include "ingest/scrape/monitor_watch.h"
 #include "ingest/scrape/stats.h"
 
 #include <sys/eventfd.h>
 #include <unistd.h>
 
 namespace belfry::ingest::scrape {
+
+struct ScrapeManager::PoolPlan {
+    std::map<std::string, std::shared_ptr<Target>> targets;  // by key
+    std::vector<DroppedTarget> dropped;
+    uint64_t dropped_count = 0;
+    std::string error;
+};
 
 struct ScrapeManager::Pool {
     std::shared_ptr<const JobConfig> job;
@@ -16,9 +24,12 @@ struct ScrapeManager::Pool {
     std::vector<DroppedTarget> dropped;
     uint64_t dropped_count = 0;
     std::string error;
+    bool over_limit = false;   // of scrape.targets_max, which depends on the other pools
+    int64_t next_look_ms = 0;  // monotonic
 };
 
-ScrapeManager::ScrapeManager(Parts parts) : parts_(std::move(parts)) {
+ScrapeManager::ScrapeManager(Parts parts)
+    : parts_(std::move(parts)), informers_(std::make_unique<kubernetes::Informers>(parts_.clock)) {
     cancel_fd_ = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     scraper_ = std::make_unique<Scraper>(Scraper::Parts{.clock = parts_.clock,
                                                         .config = parts_.config,
@@ -93,30 +104,42 @@ void ScrapeManager::set_more_jobs(std::vector<std::shared_ptr<const JobConfig>> 
 void ScrapeManager::set_pools(Markers markers) {
     std::vector<std::shared_ptr<const JobConfig>> jobs = file_.jobs;
     jobs.insert(jobs.end(), more_jobs_.begin(), more_jobs_.end());
+    if (monitors_) jobs.insert(jobs.end(), monitors_->jobs().begin(), monitors_->jobs().end());
+    bool started = false;
+    {
+        const std::lock_guard lock(mutex_);
+        started = started_;
+    }
     std::vector<std::unique_ptr<Pool>> fresh;  // a null where the pool of before goes on
     std::vector<size_t> same;
+    std::vector<std::optional<PoolPlan>> plans;
     for (const auto& job : jobs) {
         const auto known = std::find_if(pools_.begin(), pools_.end(), [&](const auto& pool) {
             return pool->job->name == job->name && pool->job->fingerprint == job->fingerprint;
         });
         same.push_back(static_cast<size_t>(known - pools_.begin()));
         fresh.push_back(nullptr);
-        if (known != pools_.end()) continue;
+        if (known != pools_.end()) {
+            plans.push_back((*known)->over_limit ? std::optional(plan_pool(**known)) : std::nullopt);
+            continue;
+        }
         auto pool = std::make_unique<Pool>();
         pool->job = job;
-        pool->discoveries = discoveries_of(*job);
+        pool->discoveries = discoveries_of(*job, *informers_);
         // Servers are slow: they are asked by the next look, so that neither the start nor a reload waits for them.
+        // A changed job takes over its predecessor's watches here, and so has its targets at once.
         for (Discovery& discovery : pool->discoveries)
-            if (!discovery.asks_server()) (void)refresh(discovery, *pool);
+            if (!discovery.asks_server() && (started || !discovery.watches_server())) (void)refresh(discovery, *pool);
+        plans.emplace_back(plan_pool(*pool));
         fresh.back() = std::move(pool);
     }
+    std::vector<std::unique_ptr<Pool>> old;  // destroyed without the lock, because that stops their watches
     const std::lock_guard lock(mutex_);
-    std::vector<std::unique_ptr<Pool>> old = std::move(pools_);
-    pools_.clear();
+    old.swap(pools_);
     for (size_t i = 0; i < fresh.size(); i++)
         pools_.push_back(fresh[i] ? std::move(fresh[i]) : std::move(old[same[i]]));
-    for (const auto& pool : pools_)
-        sync(*pool);
+    for (size_t i = 0; i < pools_.size(); i++)
+        if (plans[i]) sync(*pools_[i], std::move(*plans[i]));
     for (const auto& pool : old) {
         if (!pool) continue;
         for (const auto& [key, target] : pool->targets) {
@@ -126,6 +149,7 @@ void ScrapeManager::set_pools(Markers markers) {
                 target->retired = true;
         }
     }
+    targets_now.set(static_cast<double>(target_count()));
     turn_wake_.notify_all();
     look_wake_.notify_all();
 }
@@ -134,58 +158,76 @@ bool ScrapeManager::refresh(Discovery& discovery, const Pool& pool) {
     return discovery.refresh(parts_.clock, pool.job->name, cancel_fd_);
 }
 
-// The targets that the discoveries of a pool come to now; known ones go on. Under mutex_.
-void ScrapeManager::sync(Pool& pool) {
+// The targets that the discoveries of a pool come to now; known ones go on. Under reload_mutex_ only: relabeling
+// thousands of targets must not delay scrapes.
+ScrapeManager::PoolPlan ScrapeManager::plan_pool(const Pool& pool) {
     const JobConfig& job = *pool.job;
-    std::map<std::string, std::shared_ptr<Target>> next;
-    pool.dropped.clear();
-    pool.dropped_count = 0;
-    pool.error.clear();
+    PoolPlan out{.error = job.error};
     const size_t kept_max = job.limits.kept_dropped_targets == 0
                                 ? DROPPED_KEPT_MAX
                                 : std::min<size_t>(DROPPED_KEPT_MAX, job.limits.kept_dropped_targets);
-    for (const Discovery& discovery : pool.discoveries) {
-        if (!discovery.error().empty()) pool.error = discovery.error();
-        for (const TargetGroup& group : discovery.groups()) {
-            for (const std::string& address : group.targets) {
-                Result<TargetPlan> plan = plan_target(job, group, address);
-                if (!plan.ok()) {
-                    pool.error = fmt::format("{}: {}", group.source, plan.error().message);
-                } else if (plan->dropped) {
-                    pool.dropped_count++;
-                    if (pool.dropped.size() < kept_max) pool.dropped.push_back({std::move(plan->discovered)});
-                } else if (std::string key = plan->key(); !next.contains(key)) {
-                    const auto known = pool.targets.find(key);
-                    next.emplace(std::move(key), known != pool.targets.end()
-                                                     ? known->second
-                                                     : std::make_shared<Target>(pool.job, std::move(plan).value()));
+    const auto plan_group = [&](const TargetGroup& group) {
+        for (const std::string& address : group.targets) {
+            Result<TargetPlan> plan = plan_target(job, group, address);
+            if (!plan.ok()) {
+                out.error = fmt::format("{}: {}", group.source, plan.error().message);
+            } else if (plan->dropped) {
+                out.dropped_count++;
+                if (out.dropped.size() < kept_max) out.dropped.push_back({std::move(plan->discovered)});
+            } else if (std::string key = plan->key(); !out.targets.contains(key)) {
+                const auto known = pool.targets.find(key);
+                if (known == pool.targets.end()) {
+                    out.targets.emplace(std::move(key), std::make_shared<Target>(pool.job, std::move(plan).value()));
+                } else {
+                    known->second->set_discovered(std::move(plan->discovered));
+                    out.targets.insert(*known);
                 }
             }
         }
+    };
+    for (const Discovery& discovery : pool.discoveries) {
+        discovery.visit_groups(plan_group);
+        if (!discovery.error().empty()) out.error = discovery.error();
     }
-    uint64_t others = 0;
-    for (const auto& other : pools_)
-        if (other.get() != &pool) others += other->targets.size();
+    return out;
+}
+
+// Under mutex_.
+uint64_t ScrapeManager::target_count() const {
+    uint64_t count = 0;
+    for (const auto& pool : pools_)
+        count += pool->targets.size();
+    return count;
+}
+
+// Under mutex_.
+void ScrapeManager::sync(Pool& pool, PoolPlan plan) {
+    const JobConfig& job = *pool.job;
+    std::map<std::string, std::shared_ptr<Target>>& next = plan.targets;
+    const uint64_t others = target_count() - pool.targets.size();
+    pool.over_limit = false;
     if (job.limits.targets > 0 && next.size() > job.limits.targets) {
-        pool.error = fmt::format("target_limit exceeded: {} targets, limit {}; no target of this job is scraped",
+        plan.error = fmt::format("target_limit exceeded: {} targets, limit {}; no target of this job is scraped",
                                  next.size(), job.limits.targets);
         next.clear();
     } else if (others + next.size() > parts_.config.targets_max) {
-        pool.error =
+        plan.error =
             fmt::format("scrape.targets_max exceeded: {} targets across all jobs, limit {}; this job is not scraped",
                         others + next.size(), parts_.config.targets_max);
+        pool.over_limit = true;
         next.clear();
     }
     for (const auto& [key, target] : pool.targets)
         if (!next.contains(key)) retire(target);
     for (const auto& [key, target] : next)
         if (!pool.targets.contains(key)) add_turn(target, parts_.clock.now_ms());
+    if (!plan.error.empty() && plan.error != pool.error)
+        log_warn("scrape", "targets", {{"job", job.name}, {"error", plan.error}});
     pool.targets = std::move(next);
-    if (!pool.error.empty()) log_warn("scrape", "targets", {{"job", job.name}, {"error", pool.error}});
-    uint64_t count = 0;
-    for (const auto& other : pools_)
-        count += other->targets.size();
-    targets_now.set(static_cast<double>(count));
+    pool.dropped = std::move(plan.dropped);
+    pool.dropped_count = plan.dropped_count;
+    pool.error = std::move(plan.error);
+    targets_now.set(static_cast<double>(target_count()));
 }
 
 // Its series end two intervals from now, with the time of its first turn that was left out: it may come back before.
@@ -343,16 +385,25 @@ void ScrapeManager::look() {
             log_info("scrape", "configuration loaded", {{"file", parts_.config.config_file}});
     }
     const std::lock_guard one(reload_mutex_);
+    if (parts_.config.kubernetes_monitors) {
+        if (!monitors_) monitors_ = std::make_unique<MonitorWatch>(parts_.clock, parts_.config, *informers_);
+        if (monitors_->refresh()) set_pools(Markers::yes);
+    }
     // Pools change under reload_mutex_ alone, so they may be walked without the other; files and servers are slow.
     for (const auto& pool : pools_) {
+        if (parts_.clock.monotonic_ms() < pool->next_look_ms) continue;
         bool fresh = false;
         for (Discovery& discovery : pool->discoveries) {
             if (!discovery.is_due(parts_.clock)) continue;
             fresh = refresh(discovery, *pool) || fresh;
         }
         if (!fresh) continue;
+        const int64_t start_ms = parts_.clock.monotonic_ms();
+        PoolPlan plan = plan_pool(*pool);
+        const int64_t end_ms = parts_.clock.monotonic_ms();
+        pool->next_look_ms = end_ms + std::min((end_ms - start_ms) * REPLAN_PAUSE_FACTOR, REPLAN_PAUSE_MS_MAX);
         const std::lock_guard lock(mutex_);
-        sync(*pool);
+        sync(*pool, std::move(plan));
         turn_wake_.notify_all();
     }
 }

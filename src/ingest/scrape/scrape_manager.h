@@ -14,9 +14,14 @@
 #include <thread>
 #include <vector>
 
+namespace belfry::ingest::kubernetes {
+class Informers;
+}
+
 namespace belfry::ingest::scrape {
 
 class Discovery;
+class MonitorWatch;
 
 /// A target that relabelling dropped, for whoever asks where it went.
 struct DroppedTarget {
@@ -77,11 +82,16 @@ class ScrapeManager {
     static constexpr int64_t ALIGN_MS = 2;              // a start this close to its time counts as that time
     static constexpr size_t DROPPED_KEPT_MAX = 10'000;  // a job, whatever its keep_dropped_targets says
 
+    /// After planning a job's targets, a look waits this many times as long before it plans them again.
+    static constexpr int64_t REPLAN_PAUSE_FACTOR = 20;
+    static constexpr int64_t REPLAN_PAUSE_MS_MAX = 10'000;
+
     /// When a target's turn is at or after `now_ms`: the same place in each interval.
     [[nodiscard]] static int64_t next_turn_ms(int64_t now_ms, int64_t interval_ms, uint64_t spread);
 
   private:
     struct Pool;
+    struct PoolPlan;
     struct Turn {
         int64_t due_ms = 0;
         std::shared_ptr<Target> target;
@@ -100,7 +110,9 @@ class ScrapeManager {
     void look();
     [[nodiscard]] bool refresh(Discovery& discovery, const Pool& pool);
     void set_pools(Markers markers);
-    void sync(Pool& pool);
+    [[nodiscard]] static PoolPlan plan_pool(const Pool& pool);
+    void sync(Pool& pool, PoolPlan plan);
+    [[nodiscard]] uint64_t target_count() const;
     void retire(const std::shared_ptr<Target>& target);
     [[nodiscard]] bool is_taken_over(const Target& gone) const;
     /// The target's next turn at or after `from_ms`.
@@ -112,8 +124,10 @@ class ScrapeManager {
     int cancel_fd_ = -1;
     std::unique_ptr<Scraper> scraper_;
 
-    std::mutex reload_mutex_;  // one reload or look at a time; taken before mutex_; guards more_jobs_
+    std::mutex reload_mutex_;  // one reload or look at a time; taken before mutex_; guards the three below
     std::vector<std::shared_ptr<const JobConfig>> more_jobs_;
+    std::unique_ptr<kubernetes::Informers> informers_;
+    std::unique_ptr<MonitorWatch> monitors_;
     mutable std::mutex mutex_;  // guards all below
     std::condition_variable turn_wake_;
     std::condition_variable work_wake_;

@@ -15,6 +15,13 @@ struct ScraperConfig {
     uint64_t targets_max = 50'000;                // of all jobs together
     uint64_t body_bytes_max = 64ULL << 20;        // of one answer after it is decompressed
     uint64_t in_flight_bytes_max = 512ULL << 20;  // of all answers held at the same time
+
+    // ServiceMonitors and PodMonitors
+    bool kubernetes_monitors = false;
+    std::string kubeconfig;                       // "" for the pod's service account
+    std::vector<std::string> monitor_namespaces;  // empty for all
+    std::string monitor_selector;
+    bool monitor_file_access = false;
 };
 
 }  // namespace belfry::ingest::scrape

@@ -58,13 +58,22 @@ struct Target {
     int64_t clock_ahead_ms = 0;  // of ours, as far as start times ahead of a scrape have shown
     std::unique_ptr<http::FetchConnection> connection;
 
-    mutable std::mutex mutex;  // guards the two below
+    mutable std::mutex mutex;  // guards the three below
     TargetState state;
+    std::optional<model::Labels> rediscovered;  // if discovery now gives other labels than plan.discovered
     std::shared_ptr<const MetadataList> metadata = std::make_shared<const MetadataList>();
 
     [[nodiscard]] TargetState state_now() const {
         const std::lock_guard lock(mutex);
         return state;
+    }
+    [[nodiscard]] model::Labels discovered_now() const {
+        const std::lock_guard lock(mutex);
+        return rediscovered.value_or(plan.discovered);
+    }
+    void set_discovered(model::Labels labels) {
+        const std::lock_guard lock(mutex);
+        rediscovered = labels == plan.discovered ? std::nullopt : std::optional(std::move(labels));
     }
 };
 

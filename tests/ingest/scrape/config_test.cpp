@@ -101,13 +101,13 @@ TEST_CASE("what is known and not used is said, and secrets are not shown") {
 remote_write: [{url: "http://x"}]
 scrape_configs:
 - job_name: a
-  kubernetes_sd_configs: [{role: pod}]
+  consul_sd_configs: [{server: "consul:8500"}]
   basic_auth: {username: u, password: hidden}
   proxy_url: http://p:1
 )");
     REQUIRE(file.warnings.size() == 3);  // the rules read rule_files themselves
     CHECK(std::any_of(file.warnings.begin(), file.warnings.end(),
-                      [](const std::string& w) { return w.find("kubernetes_sd_configs") != std::string::npos; }));
+                      [](const std::string& w) { return w.find("consul_sd_configs") != std::string::npos; }));
     CHECK(file.shown.find("hidden") == std::string::npos);
     CHECK(file.shown.find("<secret>") != std::string::npos);
 }
