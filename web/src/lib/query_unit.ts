@@ -12,7 +12,7 @@ interface Quantity {
   per: number;
   /** A number that is written in the query. */
   constant?: number;
-  /** The metrics it was read from: a quotient of one metric with itself is a share. */
+  /** The metrics it was read from: a quotient of metrics with the same stem is a share. */
   of?: string;
   /** It came from a division of numbers, so that times 100 it is per cent. */
   quotient?: boolean;
@@ -114,6 +114,8 @@ function multiply(a: Known, b: Known): Known {
   if (free(a)) return { base: a.base === 'share' && b.base === 'number' ? 'share' : b.base, per };
   return free(b) ? { base: a.base, per } : null;
 }
+/** The same for a part and its whole: `x_files_free` and `x_files`, `x_open_fds` and `x_max_fds`. */
+const stem = (metric: string): string => metric.replace(/_(free|used|open|max|limit)/, '');
 function divide(a: Known, b: Known): Known {
   if (a?.constant !== undefined && b?.constant !== undefined)
     return constant(a.constant / b.constant);
@@ -280,7 +282,7 @@ class Reader {
     if (isTimestampName(name)) return TIME;
     const plain = !buckets && /_(bucket|count)$/.test(name),
       q = plain ? number() : fromUnit(this.unitOf(buckets ? name.replace(/_bucket$/, '') : name));
-    return q && { ...q, of: name };
+    return q && { ...q, of: stem(name) };
   }
   private call(name: string, buckets: boolean): Known {
     this.at++;
