@@ -8,8 +8,22 @@
 #include <unistd.h>
 
 namespace belfry::app {
+namespace {
+
+/// A restore into a missing directory fills a sibling first. A service manager may have created the directory since.
+Status check_no_restore_beside(FileSystem& files, const std::string& path) {
+    const std::string staging = path.substr(0, path.find_last_not_of('/') + 1) + ".making";
+    if (!files.exists(staging) || (files.exists(path) && !TRY(datapath::list_content(files, path)).empty())) return {};
+    return make_error(
+        Code::invalid,
+        "a restore into {} has not finished: wait for it, restore again, or delete {} to start without data", path,
+        staging);
+}
+
+}  // namespace
 
 Result<DataDir> DataDir::hold(FileSystem& files, const std::string& path) {
+    TRY(check_no_restore_beside(files, path));
     if (files.exists(fmt::format("{}/{}", path, datapath::UNFINISHED_COPY)))
         return make_error(Code::invalid,
                           "a restore into {} has not finished: wait for it, or empty the directory and restore again",

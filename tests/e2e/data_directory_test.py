@@ -8,7 +8,7 @@ import tempfile
 import time
 
 from cluster_restore_test import refused_start, restore, write
-from cluster_test import QUIET, Cluster
+from cluster_test import QUIET, Cluster, wait
 from corruption_test import belfry, fill
 from harness import BINARY, Failure, Server, check
 
@@ -28,6 +28,22 @@ def test_restore_keeps_an_existing_target_directory():
         with restored:
             check(restored.query("saved"), "the sample is gone")
         check(belfry("restore", f"{scratch}/a.tar", "--data", restored.data).returncode == 2, "it holds data")
+
+
+def test_a_server_refuses_to_start_after_an_interrupted_restore_into_a_new_directory():
+    with Server(env=QUIET) as server, tempfile.TemporaryDirectory() as scratch:
+        write(server, "saved")
+        check(belfry("backup", f"{scratch}/a.tar", "--data", server.data).returncode == 0, "backup")
+        restored = Server("--listen", "127.0.0.1:0", env=QUIET, data=f"{scratch}/new/")
+        with subprocess.Popen([BINARY, "restore", "-", "--data", restored.data], stdin=subprocess.PIPE) as restoring:
+            wait("the restore has begun", lambda: os.path.exists(f"{scratch}/new.making"))
+            restoring.kill()
+        check("has not finished" in refused_start(restored), "without the directory")
+        os.mkdir(restored.data)
+        check("has not finished" in refused_start(restored), "with an empty directory")
+        restore(f"{scratch}/a.tar", restored)
+        with restored:
+            check(restored.query("saved"), "the sample is gone")
 
 
 def test_verify_and_restore_agree_on_repacked_and_incomplete_backups():
