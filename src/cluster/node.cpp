@@ -5,6 +5,8 @@
 #include "cluster/replicated_log.h"
 #include "cluster/shared_settings.h"
 
+#include <sys/stat.h>
+
 namespace belfry::cluster {
 namespace {
 
@@ -77,10 +79,32 @@ StoreRepair::Parts Node::repair_parts() {
             .log_bytes_max = context_.config.queue.log_bytes_max / 2,
             .ends = [this] { return progress_.ends(); },
             .restart = [this] { context_.node.parts->restart(); },
-            .resync =
-                [this] {
-                    start_resync(context_, includes_topics(snapshots_->find_damage()), "this node has corrupt data");
-                }};
+            .resync = [this] { resync(); }};
+}
+
+void Node::resync() {
+    if (const Status restored = restore_node_file(); !restored.ok()) {
+        static LogLimiter limiter;
+        if (uint64_t suppressed = 0; limiter.allow(&suppressed))
+            log_error("cluster", "cannot recreate the data directory",
+                      {{"error", restored.error().message}, {"suppressed", suppressed}});
+        return;
+    }
+    start_resync(context_, includes_topics(snapshots_->find_damage()), "this node has corrupt data");
+}
+
+/// The data directory may have been deleted. The node file tells the restarted process which cluster to rejoin.
+Status Node::restore_node_file() {
+    FileSystem& files = context_.files;
+    if (files.exists(context_.data.node_file())) return {};
+    if (const std::string& path = context_.data.path(); !files.exists(path)) {
+        // Its volume may be unmounted, and the copy must not fill another one.
+        const std::string parent = parent_dir(path.substr(0, path.find_last_not_of('/') + 1));
+        if (!files.exists(parent)) return make_error(Code::not_found, "{} does not exist", parent);
+        TRY(files.make_dirs(path));
+        ::chmod(path.c_str(), 0700);
+    }
+    return update_node_file([](NodeFile&) {});
 }
 
 void Node::tick_membership() {

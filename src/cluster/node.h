@@ -37,6 +37,8 @@ class Node {
     [[nodiscard]] Membership::Parts membership_parts();
     [[nodiscard]] LeaderProxy::Parts proxy_parts();
     [[nodiscard]] StoreRepair::Parts repair_parts();
+    void resync();
+    [[nodiscard]] Status restore_node_file();
     [[nodiscard]] Status update_node_file(const std::function<void(NodeFile&)>& change);
     [[nodiscard]] Result<std::string> join(NodeId from, const std::string& greeting);
     void wait_for_topics_without(NodeId node) const;

@@ -141,6 +141,20 @@ def test_a_node_returns_at_a_new_address():
         wait_members(cluster, [1, 2, 3], second)
 
 
+def test_a_leader_whose_data_directory_is_deleted_while_it_runs_rejoins():
+    with Cluster(3) as cluster:
+        first, second, _ = cluster.nodes  # the first node has no --join
+        wait_members(cluster, [1, 2, 3])
+        write(first, "before")
+        os.rename(first.data, first.data + ".deleted")
+        shutil.rmtree(first.data + ".deleted")
+        write(second, "after")
+        wait_members(cluster, [2, 3, 4], second)
+        wait_writable(cluster.nodes)
+        wait("it has all samples", lambda: has(first, "before") and has(first, "after"))
+        check(os.stat(first.data).st_mode & 0o777 == 0o700, "the data directory is not private")
+
+
 def test_a_wiped_founder_waits_for_its_cluster_and_replaces_its_former_self():
     with cluster_with_one_join_list() as cluster:
         cluster_id = cluster.report()["cluster"]
