@@ -103,6 +103,36 @@ def test_nodes_with_one_command_line_follow_their_dns_names():
             wait("it has all samples", lambda: all(has(node, name) for name in ("created", "one_moves", "all_moved")))
 
 
+def test_a_leader_behind_an_mtu_black_hole_is_replaced():
+    cluster = Cluster(0)
+    with contextlib.ExitStack() as cleanup:
+        hosts = Hosts()
+        cleanup.callback(hosts.remove)
+        for host in (1, 2, 3):
+            flags = ["--listen", "0.0.0.0:2353", "--cluster-secret-file", f"{cluster.dir}/secret"]
+            flags += ["--set", f"cluster.address={address(host)}:2353"]
+            flags += ["--join", f"{address(1)}:2353"] if host > 1 else []
+            cluster.nodes.append(HostedNode(*flags, env=QUIET, data=f"{cluster.dir}/node{host}"))
+            cluster.nodes[-1].move_to(hosts, host)
+            # Segmentation offload would carry large packets past the MTU of a virtual link.
+            run("ip", "-n", hosts.space(host), "link", "set", "eth0", "gso_max_segs", "1")
+        cleanup.enter_context(cluster)
+        wait_writable(cluster.nodes)
+        leader = cluster.leader()
+        others = [node for node in cluster.nodes if node is not leader]
+        set_mtu = lambda mtu: run("ip", "-n", hosts.space("net"), "link", "set", f"h{leader.host}", "mtu", str(mtu))
+        set_mtu(1400)
+        wait("the leader is not writable", lambda: leader.request("GET", "/-/writable")[0] == 503)
+        wait("another node leads", lambda: cluster.report(others[0])["leader"] in [node.host for node in others])
+        for node in others:
+            line = [str(time.time_ns()), os.urandom(8192).hex()]
+            wait("a large write is accepted", lambda: push(node, {"app": "large"}, [line])[0] == 204)
+        check(leader.request("GET", "/-/writable")[0] == 503, "the former leader is writable")
+        set_mtu(1500)
+        wait_writable(cluster.nodes)
+        wait("it has caught up", lambda: len(lines_of(leader, '{app="large"}')) == 2)
+
+
 def test_a_node_catches_up_on_a_disk_that_is_over_half_full():
     env = {
         "BELFRY_JOURNAL__SEGMENT_BYTES": "1MiB",

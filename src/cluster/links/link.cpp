@@ -9,6 +9,11 @@ namespace {
 
 constexpr size_t MESSAGE_BYTES_MOSTLY = 9 * PIECE_BYTES_MAX;  // entries of the log come in messages of 1 MiB
 
+// A path that drops only large packets (an MTU black hole) would carry heartbeats but no writes, and its leader would stay in
+// office. Nothing overtakes a padded ping in the TCP stream, so such a path fails like a partition, also after a reconnect.
+constexpr size_t PADDED_PING_BYTES = 10'000;  // more than a jumbo frame
+constexpr int64_t PADDED_PING_MS = 5'000;
+
 bool is_part_of_message(PieceKind kind) {
     return kind == PieceKind::message || kind == PieceKind::call || kind == PieceKind::answer;
 }
@@ -92,7 +97,9 @@ Status Link::take_greeting(std::string_view content) {
         greeted_ = false;
         why_ = fits.error().message;
         connection_.set_deadline_ms(GREETING_MS);
+        return {};
     }
+    ping(PADDED_PING_BYTES);
     return {};
 }
 
@@ -102,11 +109,11 @@ Status Link::take_piece() {
     if (piece_.kind == PieceKind::refusal) return make_error(Code::conflict, "rejected: {}", words.substr(0, 1000));
     if (!greeted_) return why_.empty() ? Status(make_error(Code::corrupt, "missing handshake")) : Status();
     if (piece_.kind == PieceKind::ping) {
-        send(PieceKind::pong, 0, words);
+        send(PieceKind::pong, 0, words.substr(0, sizeof(int64_t)));
         return {};
     }
     if (piece_.kind == PieceKind::pong) {
-        if (words.size() == sizeof(int64_t))
+        if (words.size() >= sizeof(int64_t))
             round_trip_ms_ = connection_.loop().now_ms() - get_le<int64_t>(words.data());
         return {};
     }
@@ -134,7 +141,7 @@ void Link::on_deadline() {
     const int64_t now_ms = connection_.loop().now_ms();
     if (now_ms - heard_ms_ > SILENCE_MS) return close(fmt::format("no data received for {} ms", now_ms - heard_ms_));
     if (probing_) return close("no response to a probe");
-    ping();
+    ping(now_ms - padded_ms_ >= PADDED_PING_MS ? PADDED_PING_BYTES : sizeof(int64_t));
     connection_.set_deadline_ms(PING_MS);
 }
 
@@ -145,9 +152,11 @@ void Link::probe() {
     connection_.set_deadline_ms(PROBE_MS);
 }
 
-void Link::ping() {
+void Link::ping(size_t bytes) {
     std::string time;
     put_le(time, connection_.loop().now_ms());
+    if (bytes > time.size()) padded_ms_ = connection_.loop().now_ms();
+    time.resize(bytes);
     send(PieceKind::ping, 0, std::move(time));
 }
 

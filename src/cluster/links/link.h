@@ -69,7 +69,8 @@ class Link final : public net::StreamHandler {
     [[nodiscard]] Status take_greeting(std::string_view content);
     void hand_on(std::string message);
     void write_on();
-    void ping();
+    /// `bytes`: the size to pad it to.
+    void ping(size_t bytes = sizeof(int64_t));
 
     net::Connection& connection_;  // owns this
     LinkOwner& owner_;             // outlives this
@@ -86,6 +87,7 @@ class Link final : public net::StreamHandler {
     bool probing_ = false;  // nothing has arrived since `probe`
     std::string why_;
     int64_t heard_ms_ = 0;
+    int64_t padded_ms_ = 0;  // when the last padded ping was sent
     int64_t round_trip_ms_ = -1;
 };
 

@@ -29,7 +29,7 @@ enum class PieceKind : uint8_t {
     message = 3,
     call = 4,
     answer = 5,
-    ping = 6,  // answered by a pong with the same content
+    ping = 6,  // a timestamp of 8 bytes and optional padding; answered by a pong that starts with the timestamp
     pong = 7,
 };
 
