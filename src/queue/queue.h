@@ -64,7 +64,7 @@ enum class Admission {
     normal,
     producer,  // also rejected at a `ProducerLimit`
     metadata,  // may use most of the disk reserve, so that consumers can commit on a full disk
-    cleanup,   // may use all of the disk reserve, because deleting a topic or shortening its retention frees space
+    cleanup,   // may use all of the disk reserve, because deleting data or shortening its retention frees space
 };
 
 struct Append {

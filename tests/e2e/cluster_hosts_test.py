@@ -208,3 +208,19 @@ def test_alarms_fire_and_can_be_changed_while_a_full_disk_rejects_ingestion():
             call(server, "POST", DEFINITIONS, definition, 201)
             until("the alarm fires", lambda: call(server, "GET", ALARMS)["counts"]["ALARM"] == 1)
             check(server.write(sample())[0] == 503, "the disk is no longer full")
+
+
+def test_a_full_disk_accepts_deletions():
+    with tempfile.TemporaryDirectory() as disk, mounted("-t", "tmpfs", "-o", "size=512m", "tmpfs", disk):
+        with Server(env=QUIET, data=f"{disk}/data") as server:
+            write(server, "unwanted")
+            check(push(server, {"app": "flood"}, [[str(time.time_ns() - 10**10), "line"]])[0] == 204, "push")
+            with open(f"{disk}/filler", "wb") as filler:
+                space = os.statvfs(disk)
+                os.posix_fallocate(filler.fileno(), 0, space.f_bavail * space.f_frsize - (48 << 20))
+            wait("the disk is full", lambda: server.request("GET", "/-/writable")[0] == 503)
+            call(server, "POST", "/api/v1/admin/tsdb/delete_series?match[]=unwanted", None, 204)
+            call(
+                server, "POST", '/loki/api/v1/delete?query={app="flood"}&start=' + str(int(time.time()) - 60), None, 204
+            )
+            wait("the data is gone", lambda: not has(server, "unwanted") and not lines_of(server, '{app="flood"}'))

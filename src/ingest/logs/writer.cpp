@@ -107,6 +107,7 @@ Result<LineOutcome> LogWriter::write(LineRecord record) {
 Result<uint64_t> LogWriter::erase(std::string_view tenant, const codec::LogDeletion& deletion) {
     queue::Append append;
     append.topic = static_cast<uint32_t>(queue::Topic::logs);
+    append.admission = queue::Admission::cleanup;
     append.payload = codec::encode_log_deletion(tenant, deletion);
     return records_.write(std::move(append));
 }

@@ -11,6 +11,7 @@ Result<uint64_t> MetricWriter::erase(std::string_view tenant, const model::Match
     record->deletions.push_back({.tenant = std::string(tenant), .matchers = matchers, .range = range});
     queue::Append append;
     append.topic = static_cast<uint32_t>(queue::Topic::metrics);
+    append.admission = queue::Admission::cleanup;
     codec::encode_metric_record(*record, append.payload);
     append.decoded = record;
     append.decoded_bytes = record->memory_bytes();

@@ -177,6 +177,7 @@ Result<SpanOutcome> SpanWriter::write(std::string_view tenant, std::string messa
 Result<uint64_t> SpanWriter::erase(std::string_view tenant, const codec::SpanDeletion& deletion) {
     queue::Append append;
     append.topic = static_cast<uint32_t>(queue::Topic::spans);
+    append.admission = queue::Admission::cleanup;
     append.payload = codec::encode_span_deletion(tenant, deletion);
     return records_.write(std::move(append));
 }
