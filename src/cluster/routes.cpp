@@ -12,6 +12,7 @@ std::string why_not_writable(const NodeApi& with) {
     if (const std::vector<std::string> reasons = with.readiness.reasons(); !reasons.empty()) return reasons.front();
     const queue::QueueStatus wal = with.wal.snapshot();
     if (datapath::is_stalled(wal)) return "the disk has stalled";
+    if (!wal.write_error.empty()) return "writes to the write-ahead log are failing";  // the error may contain paths
     if (with.node != nullptr) return with.node->status().why_not_writable();
     return wal.disk_guard == queue::DiskGuard::full ? "the disk is full" : "";
 }

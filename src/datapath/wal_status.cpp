@@ -18,7 +18,9 @@ bool is_stalled(const queue::QueueStatus& journal) {
     return journal.oldest_waiting_ms >= STALL_MS;
 }
 
-void add_stall(const queue::QueueStatus& journal, std::string_view title, api::StatusFacts& out) {
+void add_write_problems(const queue::QueueStatus& journal, std::string_view title, api::StatusFacts& out) {
+    if (!journal.write_error.empty())
+        out.problems.push_back({true, fmt::format("Writes to the {} are failing: {}.", title, journal.write_error)});
     if (!is_stalled(journal)) return;
     out.problems.push_back({true, fmt::format("The disk has stalled: a write to the {} has been waiting for {} s.",
                                               title, journal.oldest_waiting_ms / 1000)});
@@ -26,7 +28,7 @@ void add_stall(const queue::QueueStatus& journal, std::string_view title, api::S
 
 void add_wal_status(const queue::Queue& wal, api::StatusFacts& out) {
     const queue::QueueStatus q = wal.snapshot();
-    add_stall(q, "write-ahead log", out);
+    add_write_problems(q, "write-ahead log", out);
     out.log = {.oldest_waiting_ms = q.oldest_waiting_ms,
                .bytes = q.log_bytes,
                .appended_bytes_total = q.appended_bytes_total,

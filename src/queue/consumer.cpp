@@ -183,6 +183,7 @@ QueueStatus Queue::snapshot() const {
     const int64_t now_ms = m.clock.monotonic_ms();
     const std::lock_guard lock(m.mutex);
     out.quarantined = m.damaged;
+    out.write_error = m.write_error();
     if (m.committing_since_ms)
         out.oldest_waiting_ms = std::max<int64_t>(0, now_ms - *m.committing_since_ms);
     else if (!m.pending.empty() && !m.pending.front()->records.empty())

@@ -127,6 +127,8 @@ struct Queue::Impl {
     Ring ring;
     std::deque<std::shared_ptr<Ticket::Group>> pending;
     std::optional<int64_t> committing_since_ms;  // when the first record of the group that is being committed arrived
+    std::string commit_error;                    // of the last commit; empty if it succeeded
+    int64_t commit_error_ms = 0;                 // monotonic
     uint64_t pending_bytes = 0;
     uint64_t pending_records = 0;
     std::vector<std::function<void()>> commands;
@@ -200,6 +202,7 @@ struct Queue::Impl {
     /// Writes all positions of groups anew, so that what was written before may be forgotten.
     Status renew_groups();
     [[nodiscard]] Status check_global(uint64_t more_bytes, Admission admission = Admission::normal) const;
+    [[nodiscard]] std::string write_error() const;  // under the lock
     [[nodiscard]] Status check_lag(const PartitionState& partition) const;
     [[nodiscard]] int64_t lag_ms(const ConsumerState& consumer, const PartitionState& partition) const;
     /// Runs `command` on the writer's thread and returns when done; not at all when closing.

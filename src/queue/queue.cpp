@@ -327,6 +327,14 @@ Status Queue::Impl::check_lag(const PartitionState& partition) const {
     return {};
 }
 
+std::string Queue::Impl::write_error() const {
+    // The error expires, because a load balancer sends an unwritable node no write that could clear it.
+    constexpr int64_t COMMIT_ERROR_MS = 30'000;
+    if (failed) return "the log has failed; restart to recover";
+    if (!commit_error.empty() && clock.monotonic_ms() - commit_error_ms < COMMIT_ERROR_MS) return commit_error;
+    return log_used_bytes > config.log_bytes_max ? "it is larger than queue.log_bytes_max" : "";
+}
+
 Status Queue::Impl::check_global(uint64_t more_bytes, Admission admission) const {
     if (closing) return make_error(Code::unavailable, "the queue is closing");
     if (failed) return make_error(Code::unavailable, "the WAL has failed; restart to recover");
@@ -628,6 +636,7 @@ void Queue::Impl::commit_group(Ticket::Group& group) {
         }
         appended_records += records.size();
         appended_bytes += group.bytes;
+        commit_error.clear();
         committing_since_ms.reset();
         pending_bytes -= group.bytes;
         pending_records -= records.size();
@@ -653,6 +662,11 @@ void Queue::Impl::fail_pending(Ticket::Group& group, const Error& error) {
         pending_records = 0;
         epoch = log->term();
         failed = failed || log->failed();
+        // A lost leadership or quorum is no fault of this log, and the cluster reports it.
+        if (shared == nullptr || error.code != Code::unavailable) {
+            commit_error = error.message;
+            commit_error_ms = clock.monotonic_ms();
+        }
         pending_bytes_now.set(0);
     }
     group.finish(error);

@@ -244,6 +244,7 @@ struct PartitionAddress {
 
 struct QueueStatus {
     int64_t oldest_waiting_ms = 0;  // age of the oldest record not yet on disk
+    std::string write_error;        // why commits are failing; empty if they are not
     uint64_t pending_records = 0;
     uint64_t pending_bytes = 0;
     uint64_t ring_bytes = 0;

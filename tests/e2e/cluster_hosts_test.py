@@ -224,3 +224,23 @@ def test_a_full_disk_accepts_deletions():
                 server, "POST", '/loki/api/v1/delete?query={app="flood"}&start=' + str(int(time.time()) - 60), None, 204
             )
             wait("the data is gone", lambda: not has(server, "unwanted") and not lines_of(server, '{app="flood"}'))
+
+
+def test_health_checks_fail_while_commits_fail_on_a_disk_with_free_space():
+    with tempfile.TemporaryDirectory() as disk, mounted("-t", "tmpfs", "-o", "size=512m,nr_inodes=400", "tmpfs", disk):
+        with Server("--set", "journal.segment_bytes=1MiB", env=QUIET, data=f"{disk}/data") as server:
+            push_noise = lambda: push(server, {"app": "noise"}, [[str(time.time_ns()), os.urandom(50_000).hex()]])[0]
+
+            def fails_without_inodes():
+                for _ in range(os.statvfs(disk).f_favail):
+                    with contextlib.suppress(OSError):
+                        os.close(tempfile.mkstemp(prefix="filler", dir=disk)[0])
+                return push_noise() == 503 and server.request("GET", "/-/writable")[0] == 503
+
+            wait("writes and the probe fail", fails_without_inodes)
+            status = status_of(server)
+            check(status[0] == 1 and "Writes to the write-ahead log are failing" in status[1], status)
+            for path in glob.glob(f"{disk}/filler*"):
+                os.remove(path)
+            wait("writes succeed", lambda: push_noise() == 204)
+            check(server.request("GET", "/-/writable")[0] == 200, "it is not writable")

@@ -87,7 +87,7 @@ Status TopicJournalComponent::copy_to(const SnapshotRequest& request) {
 
 void TopicJournalComponent::add_status(api::StatusFacts& out) const {
     const queue::QueueStatus q = queue_->snapshot();
-    datapath::add_stall(q, "topic log", out);
+    datapath::add_write_problems(q, "topic log", out);
     std::string detail = fmt::format("{} of {} bytes written", q.log_used_bytes, q.log_bytes);
     const kafka::KafkaConfig& config = shared_.config.kafka;
     if (const queue::ProducerLimit limit = queue_->log_use().limit; limit != queue::ProducerLimit::none) {
