@@ -3,6 +3,8 @@
 #include "base/plural.h"
 #include "codec/metric_record.h"
 #include "consumer/decode_or_wait.h"
+#include "ingest/logs/scrub.h"
+#include "ingest/metric/exemplar_secrets.h"
 
 namespace belfry::datapath {
 namespace {
@@ -49,15 +51,28 @@ Result<store::Store*> Metrics::open_store(const std::string& directory) {
                                                                   .max_values_per_label = limits.max_values_per_label,
                                                                   .pairs_max = limits.cardinality_pairs_max});
     writer_ = std::make_unique<ingest::MetricWriter>(with.clock, wal(), *dictionary_, limits);
+    if (const ingest::SpanRulesConfig& rules = with.config.span_rules;
+        !rules.secrets.empty() || !rules.secret_patterns.empty())
+        secrets_ = std::make_shared<const ingest::LineSecrets>(TRY(ingest::LineSecrets::make(rules)));
     store_ =
         TRY(store::MetricStore::open(with.files, with.clock, {.dir = directory, .config = config_, .crash_point = {}}));
     return store_.get();
 }
 
+std::optional<ingest::WireBatch> Metrics::redacted(const ingest::WireBatch& batch) const {
+    return secrets_ ? ingest::redact_exemplars(batch, *secrets_) : std::nullopt;
+}
+
+Result<ingest::WriteOutcome> Metrics::write(const ingest::WireBatch& batch, std::string_view receiver) {
+    const std::optional<ingest::WireBatch> clean = redacted(batch);
+    return writer_->write(clean ? *clean : batch, receiver);
+}
+
 ingest::MetricSink Metrics::sink(std::string_view receiver) {
     return [this, receiver](const ingest::WireBatch& batch) {
-        return forward_ && !environment().leadership.leads() ? forward_(batch, receiver)
-                                                             : writer_->write(batch, receiver);
+        if (!forward_ || environment().leadership.leads()) return write(batch, receiver);
+        const std::optional<ingest::WireBatch> clean = redacted(batch);
+        return forward_(clean ? *clean : batch, receiver);
     };
 }
 

@@ -7,7 +7,12 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string_view>
+
+namespace belfry::ingest {
+class LineSecrets;
+}
 
 namespace belfry::datapath {
 
@@ -18,8 +23,11 @@ class Metrics final : public StoreComponent {
     Metrics(const Environment& with, queue::Queue& queue, store::MetricStoreConfig config);
 
     [[nodiscard]] store::MetricStore& store() { return *store_; }
+    /// Does not redact exemplars. Data from outside goes through `write` or a `sink`.
     [[nodiscard]] ingest::MetricWriter& writer() { return *writer_; }
     [[nodiscard]] const ingest::Dictionary& dictionary() const { return *dictionary_; }
+    /// Redacts exemplars and writes the batch on this node.
+    [[nodiscard]] Result<ingest::WriteOutcome> write(const ingest::WireBatch& batch, std::string_view receiver);
     /// Takes the batches of one receiver; its ID must be a string literal.
     [[nodiscard]] ingest::MetricSink sink(std::string_view receiver);
     using Forward = std::function<Result<ingest::WriteOutcome>(const ingest::WireBatch&, std::string_view receiver)>;
@@ -41,6 +49,8 @@ class Metrics final : public StoreComponent {
     static constexpr int64_t APPLY_MS = 10'000;
 
     [[nodiscard]] Result<store::Store*> open_store(const std::string& directory) override;
+    /// Empty if redaction changes nothing.
+    [[nodiscard]] std::optional<ingest::WireBatch> redacted(const ingest::WireBatch& batch) const;
     /// Series that another leader has defined, so that this node can assign IDs as soon as it is elected.
     void learn(const model::MetricBatch& batch);
 
@@ -48,6 +58,7 @@ class Metrics final : public StoreComponent {
     std::unique_ptr<store::MetricStore> store_;
     std::unique_ptr<ingest::Dictionary> dictionary_;
     std::unique_ptr<ingest::MetricWriter> writer_;
+    std::shared_ptr<const ingest::LineSecrets> secrets_;  // null: redaction is disabled
     Forward forward_;
 };
 

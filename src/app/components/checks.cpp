@@ -33,8 +33,7 @@ void CheckComponent::write(const std::string& plugin, const ingest::agent::Measu
     ingest::WireBatch batch;
     std::deque<std::string> storage;
     to_batch(measurements, batch, storage);
-    const auto outcome =
-        looks_ == Looks::at_itself ? metrics_.sink("agent")(batch) : metrics_.writer().write(batch, "agent");
+    const auto outcome = looks_ == Looks::at_itself ? metrics_.sink("agent")(batch) : metrics_.write(batch, "agent");
     if (!outcome.ok()) return stats_->refused("not_written", measurements.size(), outcome.error().message, plugin);
     ingest::report_refusals(*outcome, *stats_);
     stats_->accepted(measurements.size() - outcome->rejected_samples, 0, plugin);

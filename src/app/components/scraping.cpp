@@ -10,7 +10,7 @@ Status ScrapeComponent::open() {
     const auto write = [this](const ingest::WireBatch& batch) -> Result<ingest::WriteOutcome> {
         if (!shared_.leadership.may_act())
             return make_error(Code::unavailable, "this node may no longer be the leader");
-        return metrics_.writer().write(batch, "scrape");
+        return metrics_.write(batch, "scrape");
     };
     ingest::scrape::ScraperConfig config = shared_.config.scrape;
     config.config_file = files_.path("scrape.config_file", config.config_file);
