@@ -245,7 +245,7 @@ std::string_view text_of(std::string_view bytes, const std::string& charset, std
     if (charset.empty()) {
         // a hole, where a program went on writing in a file that was emptied
         bytes.remove_prefix(std::min(bytes.find_first_not_of('\0'), bytes.size()));
-        bytes = without_ends(bytes);
+        bytes = without_ends(bytes.substr(0, bytes.find_last_not_of('\0') + 1));  // a compressed copy keeps its padding
     }
     if (charset.empty() && is_utf8(bytes)) {
         if (bytes.find('\r') == std::string_view::npos) return bytes;

@@ -135,10 +135,11 @@ void FileTracker::note_closed(FollowedFile& file) {
     check(file);
     Tracked& tracked = tracked_.at(file.id());
     tracked.read_look.reset();
-    if (file.is_at_end()) tracked.read_look = file.last_look();
+    // the metadata of a padded file does not show new lines, so it has to be polled
+    if (file.is_at_end() && !(file.is_padded() && tracked.is_listed)) tracked.read_look = file.last_look();
     if (file.is_at_end() && file.is_compressed() && !tracked.is_damaged) file.skip_all();
     record(file.id(), file.position());
-    if (tracked.read_look) set_history(file.id(), false);
+    if (file.is_at_end()) set_history(file.id(), false);
     if (!tracked.is_listed) return;
     std::error_code error;
     const std::string real = std::filesystem::canonical(tracked.location, error);

@@ -3,6 +3,7 @@
 #include "base/hash.h"
 #include "base/number.h"
 #include "base/text.h"
+#include "ingest/files/padding.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -98,7 +99,7 @@ Result<std::unique_ptr<FollowedFile>> FollowedFile::open(const std::string& path
         out->size_ = out->unpacked_->size();
         out->extend_fingerprint();
     }
-    if (is_binary(TRY(out->bytes_at(0, BINARY_LOOK_BYTES))))
+    if (is_binary(TRY(out->first_bytes(BINARY_LOOK_BYTES))))
         return make_error(Code::invalid, "{} is not a text file", path);
     out->rest();
     return out;
@@ -113,10 +114,16 @@ Status FollowedFile::look(int64_t now_ms) {
     if (::fstat(fd_, &found) != 0) return errno_error("stat " + path(), errno);
     const FileLook now = look_of(found);
     if (!now.is_regular) return make_error(Code::invalid, "{} is not a regular file", path());
-    const uint64_t size = unpacked_ ? unpacked_->size() : now.size;
-    const bool has_changed = std::exchange(look_, now) != now;
-    if (!unpacked_ && (size < position_.offset || (has_changed && !is_unchanged()))) {
-        grew_ms_ = now.changed_ms;
+    const bool was_padded = is_padded();
+    const FileLook before = std::exchange(look_, now);
+    const bool may_have_changed = before != now || was_padded;
+    const bool is_rewritten = !unpacked_ && (now.size < position_.offset || (may_have_changed && !is_unchanged()));
+    uint64_t size = unpacked_ ? unpacked_->size() : size_;
+    if (!unpacked_ && may_have_changed) size = written_size(was_padded && before.size == now.size && !is_rewritten);
+    // a write to a mapped page that is already dirty does not update the modification time
+    const int64_t written_ms = was_padded ? now_ms : now.changed_ms;
+    if (is_rewritten) {
+        grew_ms_ = written_ms;
         emptied_ = std::exchange(position_, {.path = path()});
         old_size_ = 0;
         is_stuck_ = false;
@@ -124,7 +131,7 @@ Status FollowedFile::look(int64_t now_ms) {
     }
     // one that was there before rests since it was written last
     if (size != size_) {
-        grew_ms_ = now.changed_ms;
+        grew_ms_ = written_ms;
         is_buffered_ = (size < size_ ? size : size - size_) % BUFFER_BYTES == 0;
         is_stalled_ = false;
     }
@@ -134,9 +141,20 @@ Status FollowedFile::look(int64_t now_ms) {
     return {};
 }
 
+uint64_t FollowedFile::written_size(bool is_same_extent) {
+    const uint64_t size = is_same_extent ? follow_padding(fd_, size_, look_.size) : find_padding(fd_, look_.size);
+    if (size == look_.size || size % 2 == 0) return size;
+    find_charset();
+    return form_.charset.starts_with("utf-16") ? size + 1 : size;  // that NUL is half of a character
+}
+
+Result<std::string> FollowedFile::first_bytes(size_t count) const {
+    return bytes_at(0, unpacked_ ? count : std::min<uint64_t>(count, size_));
+}
+
 void FollowedFile::extend_fingerprint() {
     if (position_.begin_bytes >= BEGIN_BYTES || (!unpacked_ && position_.begin_bytes >= size_)) return;
-    const Result<std::string> begin = bytes_at(0, BEGIN_BYTES);
+    const Result<std::string> begin = first_bytes(BEGIN_BYTES);
     if (!begin.ok() || begin->size() <= position_.begin_bytes) return;
     // a file that was truncated just now keeps the old hash, so that the next look notices
     if (position_.begin_bytes > 0 &&
@@ -182,7 +200,7 @@ bool FollowedFile::is_unchanged() const {
 }
 
 FilePosition FollowedFile::fingerprint() const {
-    const Result<std::string> begin = bytes_at(0, BEGIN_BYTES);
+    const Result<std::string> begin = first_bytes(BEGIN_BYTES);
     if (!begin.ok()) return {};
     return {.begin_bytes = begin->size(), .begin_hash = hash64(*begin), .path = {}};
 }

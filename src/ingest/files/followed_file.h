@@ -114,6 +114,9 @@ class FollowedFile {
     [[nodiscard]] bool is_read() const { return has_failed_ || is_at_end(); }
     /// The same, and nothing was written for so long.
     [[nodiscard]] bool rests_for(int64_t ms, int64_t now_ms) const { return is_read() && now_ms - grew_ms_ >= ms; }
+    /// It ends in NUL bytes that its writer may overwrite, without changing its size or modification time.
+    [[nodiscard]] bool is_padded() const { return !unpacked_ && size_ < look_.size; }
+    /// Without the padding.
     [[nodiscard]] uint64_t size() const { return size_; }
     [[nodiscard]] const FilePosition& position() const { return position_; }
     [[nodiscard]] bool is_deleted() const { return look_.names == 0; }
@@ -144,6 +147,10 @@ class FollowedFile {
     explicit FollowedFile(int fd) : fd_(fd) {}
     /// Whether both ends of what was read are still there. The start alone can be a repeated header, or zeros.
     [[nodiscard]] bool is_unchanged() const;
+    /// The size without padding. `is_same_extent`: the file was neither resized nor rewritten since the last look.
+    [[nodiscard]] uint64_t written_size(bool is_same_extent);
+    /// Up to `count` bytes from the start, without padding.
+    [[nodiscard]] Result<std::string> first_bytes(size_t count) const;
     /// Makes the position's hash cover as much of the first BEGIN_BYTES as exists.
     void extend_fingerprint();
     /// Gives back the memory that decompression takes.
