@@ -101,7 +101,7 @@ Peer peer_of_call(const model::SpanBatch& batch, const model::Span& span) {
     if (name.empty()) return peer_of_url(batch, span);
     if (first_of(names, FIRST_DATABASE).empty()) return {Peer::Kind::service, name};
     const std::string_view system = first_of(names, FIRST_DATABASE_SYSTEM);  // a host may run several
-    return {Peer::Kind::database, is_loopback(name) && !system.empty() ? system : name};
+    return {Peer::Kind::database, is_loopback(name) && !system.empty() ? system : name, system};
 }
 
 Peer peer_of_answer(const model::SpanBatch& batch, const model::Span& span) {

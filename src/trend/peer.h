@@ -10,7 +10,8 @@ namespace belfry::trend {
 struct Peer {
     enum class Kind : uint8_t { unknown, service, database };
     Kind kind = Kind::unknown;
-    std::string_view name;  // valid as long as the batch
+    std::string_view name;         // valid as long as the batch
+    std::string_view system = {};  // of a database, such as "postgresql"
 };
 
 /// Of a client or producer: the peer service, the queue, the address, or else the database.

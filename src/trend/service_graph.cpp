@@ -62,11 +62,6 @@ bool leads_to_server(const WaitingSpan& parent, const WaitingSpan& child) {
            (child.above_server || (child.kind == SpanKind::server && is_internal(parent.kind)));
 }
 
-/// Datadog gives a database call the service name of the database. Its caller is then the parent's service.
-bool is_named_after_database(const WaitingSpan& span) {
-    return span.database && span.peer == span.service;
-}
-
 /// Zipkin's way: the server's span has the id of the client's.
 bool shares_id(const model::SpanBatch& batch, const model::Span& span) {
     const auto attributes = batch.attributes_of(span.attributes);
@@ -204,6 +199,8 @@ bool ServiceGraph::pair(WaitingSpan& caller, WaitingSpan& called) {
         return false;
     }
     called.has_caller = true;
+    // The parent accounts for the call. A link beside it is another message only if it points to a span that sent one.
+    if (called.beside_parent && !by_call) return true;
     // Such children are one call, also together with their own server span if that shares the client's ID.
     if (caller.kind == SpanKind::client && (indirect ? caller.answered : caller.indirect && called.caller == called.id))
         return true;
@@ -213,7 +210,7 @@ bool ServiceGraph::pair(WaitingSpan& caller, WaitingSpan& called) {
     else if (caller.service == called.service)
         return true;
     if (caller.database) return true;
-    if (is_named_after_database(called)) called.counted = true;
+    if (called.eponymous) called.counted = true;
     const bool is_own_call = !by_call && calls(called.kind);  // the child is the whole call; its parent does more
     const bool message = caller.kind == SpanKind::producer || called.kind == SpanKind::consumer;
     count({.client = caller.service->name,
@@ -250,7 +247,11 @@ WaitingSpan ServiceGraph::read(const model::SpanBatch& batch, const model::Span&
     if (calls(span.kind)) {
         const Peer peer = peer_of_call(batch, span);
         out.database = out.answered = peer.kind == Peer::Kind::database;
-        if (peer.kind != Peer::Kind::unknown) out.peer = use(peer.name);
+        // Datadog gives a database call the service name of the database, and its caller is the parent's service. Without
+        // such a parent, the service and its database just share a name, and the system tells them apart.
+        out.eponymous = out.database && peer.name == service;
+        if (peer.kind != Peer::Kind::unknown)
+            out.peer = use(out.eponymous && !peer.system.empty() ? peer.system : peer.name);
     } else if (answers(span.kind)) {
         const Peer peer = peer_of_answer(batch, span);
         if (out.caller == 0 && span.kind == SpanKind::server) {
@@ -297,6 +298,7 @@ void ServiceGraph::read_links(const model::SpanBatch& batch, const model::Span& 
         if (message.caller == 0 || message.caller == consumer.caller || message.caller == parent_caller) continue;
         message.id = link_id(consumer, message.caller);
         message.link = true;
+        message.beside_parent = consumer.caller != 0;
         message.linked = false;
         consumer.linked = true;
         ++message.service->uses;
@@ -344,7 +346,7 @@ void ServiceGraph::let_wait() {
         ++budget_.used;
         WaitingSpan& added = window_.push(span);
         find_others(added);
-        if (!added.database || added.delegated || added.counted || is_named_after_database(added)) continue;
+        if (!added.database || added.delegated || added.counted || added.eponymous) continue;
         added.counted = true;
         count({added.service->name, added.peer->name, DATABASE, "", added.failed, added.duration_ns, added.duration_ns,
                added.late_slot});
@@ -367,7 +369,7 @@ void ServiceGraph::settle_oldest() {
                    span.failed, std::nullopt, span.duration_ns, span.late_slot});
         }
     }
-    if (is_named_after_database(span) && !span.delegated && !span.counted)  // no parent in another service came
+    if (span.eponymous && !span.delegated && !span.counted)  // no parent in another service came
         count({span.service->name, span.peer->name, DATABASE, "", span.failed, span.duration_ns, span.duration_ns,
                span.late_slot});
     window_.pop();

@@ -25,20 +25,22 @@ struct WaitingSpan {
     uint32_t late_slot = 0;  // see late_spans.h
     model::SpanKind kind = model::SpanKind::unspecified;
     bool failed : 1 = false;
-    bool database : 1 = false;      // a call that was counted when it came
-    bool has_caller : 1 = false;    // who called it is known
-    bool answered : 1 = false;      // a call whose other end is known
-    bool indirect : 1 = false;      // that call was counted for a child that is no server
-    bool linked : 1 = false;        // a consumer whose links have entries of their own
-    bool link : 1 = false;          // such an entry
-    bool delegated : 1 = false;     // its edge is counted for a parent or child in the same service
-    bool covered : 1 = false;       // a call that only carries out the database call or message above it
-    bool counted : 1 = false;       // a database call that an edge has counted
-    bool wrapper : 1 = false;       // a server or consumer span with a child of the same kind and service
-    bool inner_failed : 1 = false;  // such a child failed
-    bool above_server : 1 = false;  // an internal span with a server span of its service below it
-    bool above_failed : 1 = false;  // such a server span failed
-    bool error_part : 1 = false;    // not a span, but a separate report that the span `caller` failed
+    bool database : 1 = false;       // a call that was counted when it came
+    bool eponymous : 1 = false;      // such a call with the service name of its database
+    bool has_caller : 1 = false;     // who called it is known
+    bool answered : 1 = false;       // a call whose other end is known
+    bool indirect : 1 = false;       // that call was counted for a child that is no server
+    bool linked : 1 = false;         // a consumer whose links have entries of their own
+    bool link : 1 = false;           // such an entry
+    bool beside_parent : 1 = false;  // such an entry of a consumer that also has a parent
+    bool delegated : 1 = false;      // its edge is counted for a parent or child in the same service
+    bool covered : 1 = false;        // a call that only carries out the database call or message above it
+    bool counted : 1 = false;        // a database call that an edge has counted
+    bool wrapper : 1 = false;        // a server or consumer span with a child of the same kind and service
+    bool inner_failed : 1 = false;   // such a child failed
+    bool above_server : 1 = false;   // an internal span with a server span of its service below it
+    bool above_failed : 1 = false;   // such a server span failed
+    bool error_part : 1 = false;     // not a span, but a separate report that the span `caller` failed
 };
 
 /// How many spans all windows have together.

@@ -131,6 +131,28 @@ TEST_CASE("a consumer finds its producers by its links, and each message counts 
     CHECK(f.spans.used == 0);
 }
 
+TEST_CASE("a link beside a parent is a call only if it points to a span that sent a message") {
+    const auto edges = [](SpanKind linked, uint64_t parent, bool consumer_first) {
+        const Wanted consumer{.service = "mail", .kind = SpanKind::consumer, .id = 5, .parent = parent, .links = {2}};
+        Fixture f;
+        if (consumer_first) f.put(consumer);
+        f.put({.service = "orders", .kind = SpanKind::producer, .id = 3});
+        f.put({.service = "web", .kind = linked, .id = 2, .parent = 9});
+        if (!consumer_first) f.put(consumer);
+        f.graph.settle(INT64_MAX, 0, true);
+        return f.edges();
+    };
+    const std::string by_parent = "orders>mail messaging_system 1/0";
+    const std::string by_link = "web>mail messaging_system 1/0";
+    for (const bool consumer_first : {true, false}) {
+        for (const SpanKind kind : {SpanKind::server, SpanKind::internal, SpanKind::consumer}) {
+            CHECK(edges(kind, 3, consumer_first) == by_parent);
+            CHECK(edges(kind, 0, consumer_first) == by_link);
+        }
+        CHECK(edges(SpanKind::producer, 3, consumer_first) == fmt::format("{}; {}", by_parent, by_link));
+    }
+}
+
 TEST_CASE("a consumer that comes much later is connected to its producer through the queue") {
     const std::vector<std::pair<std::string, std::string>> queue = {{"server.address", "broker-1"},
                                                                     {"messaging.destination.name", "jobs"}};
@@ -149,6 +171,18 @@ TEST_CASE("databases on localhost are named after their system") {
     for (const char* system : {"redis", "postgresql"})
         f.put({.kind = SpanKind::client, .attributes = {{"server.address", "localhost"}, {"db.system", system}}});
     CHECK(f.edges() == "shop>postgresql database 1/0; shop>redis database 1/0");
+}
+
+TEST_CASE("a database with the name of its calling service is named after its system") {
+    for (const char* key : {"db.name", "db.namespace", "server.address", "peer.service"})
+        for (const std::string parent : {"shop", "web"}) {
+            CAPTURE(key);
+            Fixture f;
+            f.put({.service = parent, .kind = SpanKind::internal, .id = 2, .parent = 1});
+            f.put({.kind = SpanKind::client, .id = 3, .parent = 2, .attributes = {{key, "shop"}, {"db.system", "h2"}}});
+            f.graph.settle(INT64_MAX, 60'000, true);
+            CHECK(f.edges() == (parent == "shop" ? "shop>h2 database 1/0" : "web>shop 1/0"));
+        }
 }
 
 TEST_CASE("a database span with the service name of the database is one call with its own status") {
