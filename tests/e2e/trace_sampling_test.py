@@ -39,9 +39,9 @@ def test_nodes_that_flush_at_different_times_keep_the_same_whole_traces():
         traces = range(1, TRACES + 1)
         failed = set(traces[::20])
         first = cluster.nodes[0]
-        send(first, [span(trace, 1, now - 600) for trace in traces])
+        send(first, [span(trace, 1, now - 120) for trace in traces])
         wait("a flush", lambda: first.counter("belfry_trace_store_written_bytes_total") > 0)
-        send(first, [span(trace, 2, now - 599, tags={"error": "late"} if trace in failed else {}) for trace in traces])
+        send(first, [span(trace, 2, now - 119, tags={"error": "late"} if trace in failed else {}) for trace in traces])
         send(first, [span(999, 1, now)])  # ends the decision wait
 
         def agreed():

@@ -12,6 +12,7 @@ namespace {
 
 constexpr uint64_t SLOWEST_OF = 100;
 constexpr double BUCKETS_PER_DOUBLING = 64;
+constexpr int64_t BACKLOG_AGE_MS_MIN = 5 * 60'000;
 
 struct RootSpan {
     model::Span* span = nullptr;
@@ -20,11 +21,12 @@ struct RootSpan {
     int32_t bucket = 0;
 };
 
-/// Those without an error, ordered so that the order of spans in a request does not matter.
-std::vector<RootSpan> ordinary_roots(std::string_view tenant, model::SpanBatch& batch) {
+/// Those without an error that ended at `from_ms` or later, ordered so that the order of spans in a request does not matter.
+std::vector<RootSpan> ordinary_roots(std::string_view tenant, model::SpanBatch& batch, int64_t from_ms) {
     std::vector<RootSpan> out;
     for (model::Span& span : batch.spans) {
         if (!model::is_finished_root(span) || span.status == model::SpanStatus::error) continue;
+        if (span.end_ns / 1'000'000 < from_ms) continue;
         const uint64_t id = hash64({reinterpret_cast<const char*>(span.trace_id.data()), span.trace_id.size()});
         const auto duration_ns = static_cast<double>(model::duration_ns_of(span));
         out.push_back({.span = &span,
@@ -62,8 +64,12 @@ bool TailSampler::mark(std::string_view tenant, model::SpanBatch& batch) {
         span.flags &= ~model::SPAN_SAMPLED_OUT;
     }
     if (config_.keep_ratio >= 1) return changed;
-    const std::vector<RootSpan> roots = ordinary_roots(tenant, batch);
-    const int64_t window = clock_.now_ms() / config_.window_ms;
+    // The decision wait runs in span time. For a root from a backlog it may be over before other agents deliver the rest of
+    // the trace, so such traces are kept.
+    const int64_t now_ms = clock_.now_ms();
+    const std::vector<RootSpan> roots =
+        ordinary_roots(tenant, batch, now_ms - std::max(BACKLOG_AGE_MS_MIN, config_.window_ms / 2));
+    const int64_t window = now_ms / config_.window_ms;
     const std::lock_guard lock(mutex_);
     if (std::exchange(window_, window) != window) operations_.clear();
     for (const RootSpan& root : roots)

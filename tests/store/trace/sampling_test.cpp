@@ -231,3 +231,42 @@ TEST_CASE("nodes that flush, compact and restart at different times keep the sam
         CHECK((stored(*store) == wanted));
     }
 }
+
+TEST_CASE("traces stay whole when agents deliver their backlogs one after the other") {
+    constexpr int64_t NOW_S = 3 * 3'600;
+    constexpr size_t BACKLOG = 200;
+    const tests::TempDir dir;
+    ManualClock clock(NOW_S * 1'000);
+    TraceStoreConfig config;
+    config.keep_ratio = 0;
+    const auto store = TraceStore::open(real_file_system(), clock, {dir.path(), config, {}}).value();
+    ingest::TailSampler sampler(clock, {.keep_ratio = 0, .keep_least = 1});
+    const auto deliver = [&](model::SpanBatch spans) {
+        sampler.mark("default", spans);
+        REQUIRE(store->apply("default", spans, store->applied_offset()).ok());
+        REQUIRE(store->compact().ok());
+    };
+    const auto current = [&](size_t first) {
+        model::SpanBatch spans = batch();
+        spans.spans.erase(spans.spans.begin(), spans.spans.begin() + static_cast<ptrdiff_t>(first));
+        spans.spans.resize(BACKLOG);
+        for (model::Span& span : spans.spans) {
+            span.start_ns = (clock.now_ms() - 60'000) * 1'000'000;
+            span.end_ns = span.start_ns + 1;
+        }
+        return spans;
+    };
+    model::SpanBatch backlog = batch();
+    backlog.spans.resize(BACKLOG);
+    deliver(backlog);
+    deliver(current(BACKLOG));
+    for (model::Span& span : backlog.spans)
+        span.parent_id = std::exchange(span.span_id, {2});
+    clock.advance_ms(3'600'000);
+    deliver(backlog);
+    deliver(current(2 * BACKLOG));
+    const std::map<model::TraceId, size_t> traces = stored(*store);
+    for (const model::Span& span : backlog.spans)
+        REQUIRE(traces.at(span.trace_id) == 2);
+    CHECK(traces.size() < 2 * BACKLOG + BACKLOG / 10);  // current traces are still sampled
+}
