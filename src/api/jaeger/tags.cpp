@@ -30,13 +30,17 @@ void for_each_reference(const model::SpanBatch& trace, const model::Span& span, 
             if (attribute.key == "opentracing.ref_type") return attribute.value.text;
         return std::string_view();
     };
-    bool child_of_parent = span.parent_id != model::SpanId{};
+    // A link to the parent sets the type of the parent's reference, which comes first.
+    const bool has_parent = span.parent_id != model::SpanId{};
+    const auto is_to_parent = [&](const model::SpanLink& link) {
+        return has_parent && link.trace_id == span.trace_id && link.span_id == span.parent_id;
+    };
+    bool child_of_parent = true;
     for (const model::SpanLink& link : trace.links_of(span))
-        if (link.trace_id == span.trace_id && link.span_id == span.parent_id && type_of(link) == "follows_from")
-            child_of_parent = false;
-    if (child_of_parent) use(true, span.trace_id, span.parent_id);
+        if (is_to_parent(link)) child_of_parent = type_of(link) == "child_of";
+    if (has_parent) use(child_of_parent, span.trace_id, span.parent_id);
     for (const model::SpanLink& link : trace.links_of(span))
-        use(type_of(link) == "child_of", link.trace_id, link.span_id);
+        if (!is_to_parent(link)) use(type_of(link) == "child_of", link.trace_id, link.span_id);
 }
 
 }  // namespace belfry::jaeger

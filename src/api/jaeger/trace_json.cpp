@@ -13,6 +13,9 @@ namespace {
 using model::AttributeValue;
 using model::ValueKind;
 
+/// JavaScript rounds larger numbers, so Jaeger sends them as strings.
+constexpr int64_t SAFE_INTEGER_MAX = (int64_t{1} << 53) - 1;
+
 /// 64-bit ids stay as short as they came.
 std::string trace_id_of(const model::TraceId& id) {
     std::string out = model::hex_of(id);
@@ -27,6 +30,9 @@ void write_tag(JsonWriter& json, std::string_view key, const AttributeValue& val
         json.string(codec::to_json(value));
     else if (value.kind == ValueKind::none)
         json.string("");
+    else if (value.kind == ValueKind::integer &&
+             (value.integer > SAFE_INTEGER_MAX || value.integer < -SAFE_INTEGER_MAX))
+        json.string(std::to_string(value.integer));
     else
         codec::append_json(json, value);
     json.end_object();
