@@ -61,6 +61,7 @@ Result<codec::LogDeletion> read_deletion(const LogDeletionParts& parts,
     out.from_ns = TRY(loki::parse_time_ns(start).context("start"));
     out.to_ns = end.empty() ? parts.clock.now_ns() : TRY(loki::parse_time_ns(end).context("end"));
     if (out.to_ns <= out.from_ns) return make_error(Code::invalid, "start time can't be greater than end time");
+    out.to_ns = std::min(out.to_ns, INT64_MAX - 1) + 1;  // Loki's `end` is inclusive
     return out;
 }
 
@@ -83,7 +84,7 @@ Result<http::Response> erase(const LogDeletionParts& parts, const http::Request&
     json.begin_object()
         .field("query", logql::print(deletion.streams) + (deletion.filters.empty() ? "" : HIDDEN_FILTERS))
         .field("from_ns", deletion.from_ns)
-        .field("to_ns", deletion.to_ns)
+        .field("to_ns", deletion.to_ns - 1)
         .end_object();
     catalog::Document document;
     document.kind = KIND;

@@ -43,13 +43,14 @@ TEST_CASE("lines are deleted by the labels of their source and by time, and dele
     CHECK(f.call("POST", {{"query", R"({app="a"})"}, {"start", "1795340000"}, {"end", "1795341000"}}).status == 204);
     REQUIRE(f.erased.size() == 1);
     CHECK(f.erased[0].from_ns == 1'795'340'000'000'000'000);
-    CHECK(f.erased[0].to_ns == 1'795'341'000'000'000'000);
+    CHECK(f.erased[0].to_ns == 1'795'341'000'000'000'001);  // lines at `end` are deleted too
     CHECK(f.erased[0].streams.at(0).to_string() == R"(app="a")");
     const JsonView all = JsonView::parse(f.call("GET", {}).body).value();
     REQUIRE(all.size() == 1);
     CHECK(all.at(0).string_or("query", "") == R"({app="a"})");
     CHECK(all.at(0).string_or("status", "") == "processed");
     CHECK(all.at(0).double_or("start_time", 0) == 1'795'340'000);
+    CHECK(all.at(0).double_or("end_time", 0) == 1'795'341'000);
     CHECK(f.call("DELETE", {{"request_id", all.at(0).string_or("request_id", "")}}).status == 400);
     CHECK(f.call("DELETE", {{"request_id", "other"}}).status == 404);
 }
