@@ -19,6 +19,17 @@ bool names_exception(std::string_view line) {
            (name.ends_with("Exception") || name.ends_with("Error") || name.ends_with("Throwable"));
 }
 
+/// The line of a Java or .NET stack trace that has the message.
+bool begins_exception(std::string_view line) {
+    return names_exception(line) || line.starts_with("Caused by: ") || line.starts_with("\tSuppressed: ") ||
+           line.starts_with("Exception in thread \"");
+}
+
+/// A frame of Java, also as Docker escapes it, or of .NET.
+bool is_stack_frame(std::string_view line) {
+    return line.starts_with("\tat ") || line.starts_with("\\tat ") || line.starts_with("   at ");
+}
+
 bool is_traceback(std::string_view line) {
     return line.starts_with("Traceback (most recent call last):");
 }
@@ -56,6 +67,18 @@ bool starts_with_padded_time(std::string_view line) {
     if (fits(" 0:00:00") || fits(" 0/00/00")) return true;
     line.remove_prefix(std::min(line.find_first_not_of(' '), line.size()));
     return fits("0000-00-00?00:00");
+}
+
+/// A timestamp or a level, as at the start of most records.
+bool looks_like_record(std::string_view line) {
+    constexpr size_t HEAD_BYTES = 32;
+    line = line.substr(0, HEAD_BYTES);
+    const auto is_digit_at = [&line](size_t at) { return at < line.size() && line[at] >= '0' && line[at] <= '9'; };
+    for (size_t at = 1; at + 3 < line.size(); ++at)
+        if (line[at] == ':' && line[at + 3] == ':' && is_digit_at(at - 1) && is_digit_at(at + 1)) return true;
+    if (line.starts_with('[')) line.remove_prefix(1);
+    const std::string_view word = line.substr(0, line.find_first_of(" :]"));
+    return !level_of_word(word).empty() && word == upper(word);
 }
 
 /// What ends an object that is written over many lines.
@@ -141,6 +164,7 @@ void RecordCutter::begin_record(const Line& first) {
     container_ = ContainerLine::read(first.bytes);
     const std::string_view text = container_.stream.empty() ? first.bytes : container_.text;
     is_in_key_ = begins_private_key(text);
+    is_in_message_ = begins_exception(text);
     trace_ = is_traceback(text)                                                 ? Trace::python
              : names_exception(text)                                            ? Trace::java
              : text.starts_with("panic: ") || text.starts_with("fatal error: ") ? Trace::go
@@ -154,19 +178,57 @@ bool RecordCutter::goes_on(std::string_view line) {
     const ContainerLine next = ContainerLine::read(line);
     const bool has_open_part = container_.is_part || is_other_part_;
     if (next.stream != container_.stream) {
-        if (!has_open_part || !is_standard_stream(next.stream) || !is_standard_stream(container_.stream)) return false;
-        is_other_part_ = next.is_part;
-        is_interleaved_ = true;
+        const bool is_indented =
+            next.text.starts_with(' ') || next.text.starts_with('\t') || next.text.starts_with("\\t");
+        if (!is_other_stream(next) || !(has_open_part || (is_interleaved_ && is_indented))) return false;
+        pass_over(line);
         return true;
     }
     container_.is_part = next.is_part;
     if (has_open_part) return true;
     // Docker's text is as it stands in JSON
     if (next.text.empty() || next.text == "\\n") return lines_ > 1;
+    if (is_stack_frame(next.text)) is_in_message_ = false;
     return next.text.starts_with("\\t") || text_goes_on(next.text);
 }
 
+bool RecordCutter::is_other_stream(const ContainerLine& line) const {
+    return line.stream != container_.stream && is_standard_stream(line.stream) && is_standard_stream(container_.stream);
+}
+
+void RecordCutter::pass_over(std::string_view line) {
+    const ContainerLine other = ContainerLine::read(line);
+    if (!is_other_stream(other)) return;
+    is_other_part_ = other.is_part;
+    is_interleaved_ = true;
+}
+
+RecordCutter::Resumes RecordCutter::resumes(size_t at) {
+    const bool may_be_message = is_in_message_ && !form_.first_line;
+    if (container_.stream.empty() && !may_be_message) return Resumes::no;
+    bool has_own_line = false;
+    for (size_t count = 0; count < LOOKAHEAD_LINES; ++count) {
+        if (at >= bytes_.size()) return Resumes::unknown;
+        const Line line = line_at(at);
+        if (!line.has_end && end_ != End::final) return Resumes::unknown;
+        at = line.next;
+        std::string_view text = line.bytes;
+        if (!container_.stream.empty()) {
+            const ContainerLine next = ContainerLine::read(line.bytes);
+            if (is_other_stream(next)) continue;
+            if (next.stream != container_.stream) return Resumes::no;
+            if (count > 0 && !has_own_line && RecordCutter(*this).goes_on(line.bytes)) return Resumes::yes;
+            text = next.text;
+        }
+        if (!may_be_message || begins_exception(text) || looks_like_record(text)) return Resumes::no;
+        if (is_stack_frame(text)) return Resumes::yes;
+        has_own_line = true;
+    }
+    return Resumes::no;
+}
+
 bool RecordCutter::text_goes_on(std::string_view line) {
+    is_in_message_ = begins_exception(line) || (is_in_message_ && !is_stack_frame(line));
     if (is_in_key_) {
         const std::string_view bare = bare_line(line);
         is_in_key_ = is_pem_content(bare);
@@ -226,9 +288,15 @@ bool RecordCutter::next(std::string_view& record) {
         const bool is_open = next >= bytes_.size() || (!line.has_end && end_ != End::final);
         const bool is_incomplete = container_.is_part || is_other_part_ || is_in_key_;
         if (is_open && (end_ == End::goes_on || (end_ == End::resting && is_incomplete))) return false;
-        if (is_open || !goes_on(line.bytes)) break;
+        if (is_open) break;
+        if (!goes_on(line.bytes)) {
+            const Resumes later = resumes(next);
+            if (later == Resumes::unknown && end_ == End::goes_on) return false;
+            if (later != Resumes::yes) break;
+            pass_over(line.bytes);
+        }
         if (is_blank(line.bytes)) continue;
-        ++lines_;
+        if (!is_interleaved_ || !is_other_stream(ContainerLine::read(line.bytes))) ++lines_;
         end = next + line.bytes.size();
     }
     record = bytes_.substr(begin, end - begin);

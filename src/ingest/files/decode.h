@@ -37,7 +37,7 @@ class RecordCutter {
     /// Behind the last record, and blank lines.
     [[nodiscard]] size_t position() const { return at_; }
 
-    /// The last record has lines of both stdout and stderr, because one came between the parts of a line of the other.
+    /// The last record has lines of both stdout and stderr, because one came between the lines or parts of the other.
     [[nodiscard]] bool is_interleaved() const { return is_interleaved_; }
 
     /// A record that grows beyond it ends there, and the next line begins another.
@@ -49,9 +49,18 @@ class RecordCutter {
         size_t next = 0;
         bool has_end = false;
     };
+    enum class Resumes { no, yes, unknown };
+    static constexpr size_t LOOKAHEAD_LINES = 32;
+
     [[nodiscard]] Line line_at(size_t at);
     void begin_record(const Line& first);
     [[nodiscard]] bool goes_on(std::string_view line);
+    /// Whether the record continues after the line at `at`, which does not look like part of it. The line may be from a
+    /// container's other stream, or from an exception message that stack frames follow.
+    [[nodiscard]] Resumes resumes(size_t at);
+    [[nodiscard]] bool is_other_stream(const ContainerLine& line) const;
+    /// Includes such a line in the record.
+    void pass_over(std::string_view line);
     [[nodiscard]] bool text_goes_on(std::string_view line);
     [[nodiscard]] bool trace_goes_on(std::string_view line);
 
@@ -66,6 +75,7 @@ class RecordCutter {
     enum class Trace { none, java, python, go, php } trace_ = Trace::none;
     size_t lines_ = 0;
     bool is_in_key_ = false;      // between the BEGIN and END lines of a PEM private key
+    bool is_in_message_ = false;  // between the name of an exception and its first stack frame
     ContainerLine container_;     // its first line; `is_part` is that of the last line of that stream
     bool is_other_part_ = false;  // the same for the other stream
     bool is_interleaved_ = false;

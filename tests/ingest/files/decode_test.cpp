@@ -56,6 +56,19 @@ TEST_CASE("stack traces belong to the line before them") {
     CHECK(cut("java.io.IOException: a\n\tat b\njava.io.IOException: c\n\tat d\n").size() == 2);
 }
 
+TEST_CASE("an exception message of several lines stays in its stack trace") {
+    for (const std::string trace :
+         {"ERROR failed\na.BException: x\n\tat a\nCaused by: c.DException: SQL statement:\ninsert into o\n\tat b",
+          "a.BException: one\ntwo\n\n  three\nfour\n\tat a", "Exception in thread \"main\" a.BError: one\ntwo\n\tat a",
+          "System.IO.IOException: one\ntwo\n   at A.B()"})
+        CHECK(cut(trace + "\nnext\n") == Texts{trace, "next"});
+    CHECK(cut("a.BException: one\ntwo\n", End::goes_on).empty());
+    CHECK(cut("a.BException: one\ntwo\n") == Texts{"a.BException: one", "two"});
+    for (const std::string next : {"failed\nc.DException\n\tat a", "12:00:01 failed\n\tat a", "[WARN] slow\n\tat a"})
+        CHECK(cut("a.BException: no frames\n" + next + "\n") == Texts{"a.BException: no frames", next});
+    CHECK(cut("a.BException\n\tat a\nnext\n\tat b\n") == Texts{"a.BException\n\tat a", "next\n\tat b"});
+}
+
 TEST_CASE("so do the traces of Go, PHP, Ruby and Node") {
     const std::string go =
         "panic: runtime error: index out of range\n\ngoroutine 1 [running]:\nmain.(*Cart).pay(0xc00001, 0x1)\n"
@@ -108,7 +121,7 @@ TEST_CASE("lines of containers are put together again") {
                                 R"({"log":"long\n","stream":"stdout","time":"3"})"});
 }
 
-TEST_CASE("the parts of a container line are joined across lines of the other stream") {
+TEST_CASE("the parts of a container line and of a stack trace are joined across lines of the other stream") {
     const auto read = [](const std::string& bytes, End end = End::resting) {
         const tests::RecordedLines sink;
         ingest::LineBuilder lines = sink.begin("default");
@@ -125,6 +138,18 @@ TEST_CASE("the parts of a container line are joined across lines of the other st
     };
     CHECK(read(docker("a", "stdout") + "\n" + docker("b\\n", "stderr") + "\n" + docker("c\\n", "stdout") + "\n") ==
           Texts{docker("ac\\n", "stdout"), docker("b\\n", "stderr")});
+    CHECK(read(cri("stdout F Error: boom\n") + cri("stderr P half \n") + cri("stdout F     at a\n") +
+               cri("stderr F other\n") + cri("stdout F     at b\n") + cri("stdout F next\n")) ==
+          Texts{cri("stdout F Error: boom\n    at a\n    at b"), cri("stderr F half other"), cri("stdout F next")});
+    CHECK(read(cri("stdout F ERROR a\n") + cri("stderr F b.BError\n") + cri("stdout F a.AError: x\n") +
+               cri("stderr F \tat b\n") + cri("stdout F y\n") + cri("stdout F \tat a\n") + cri("stderr F \tat c\n")) ==
+          Texts{cri("stdout F ERROR a\na.AError: x\ny\n\tat a"), cri("stderr F b.BError\n\tat b\n\tat c")});
+    CHECK(read(docker("a.AError\\n", "stderr") + "\n" + docker("b\\n", "stdout") + "\n" +
+               docker("\\tat a\\n", "stderr") + "\n") ==
+          Texts{docker("a.AError\\n\\tat a\\n", "stderr"), docker("b\\n", "stdout")});
+    const std::string unrelated = cri("stdout F a\n") + cri("stderr F b\n");
+    CHECK(read(unrelated, End::goes_on).empty());
+    CHECK(read(unrelated + cri("stdout F c\n")) == Texts{cri("stdout F a"), cri("stderr F b"), cri("stdout F c")});
     CHECK(read(cri("stdout P a\n")).empty());
     CHECK(read(cri("stdout P a\n"), End::final).size() == 1);
 }
