@@ -80,7 +80,10 @@ uint64_t Queue::Impl::archivable_below(const std::vector<journal::LogPart>& part
             const PartitionState& partition = partitions[at->second];
             for (const auto& consumer : partition.consumers) {
                 if (consumer->options.policy != ConsumerPolicy::must || consumer->stored >= end) continue;
-                stays = true;
+                // An archive keeps the records that consumers need. So a compactor, which may wait for days
+                // (min.compaction.lag.ms), does not pin the garbage of other partitions. The broker's metadata, which has
+                // no retention, stays in place because it protects the segments of topics that are not open yet.
+                stays = stays || keep_ms_of(partition) == 0;
                 if (asks_to_save && consumer->options.saves_cheaply && &part != &parts.back())
                     consumer->flush_wanted = true;
             }

@@ -1,10 +1,12 @@
 #include "kafka/compactor.h"
 
+#include "base/log.h"
 #include "journal/inventory.h"
 #include "kafka/record_reader.h"
 #include "kafka/service.h"
 #include "kafka/transaction_scan.h"
 #include "kafka/transactions.h"
+#include "support/disk_broker.h"
 #include "support/dying_file_system.h"
 #include "support/kafka_broker.h"
 #include "support/temp_dir.h"
@@ -431,4 +433,42 @@ TEST_CASE("the first transaction after the compacted records is read whole") {
             transactions.back().push_back(batch->offset);
     }
     CHECK(transactions == std::vector<std::vector<uint64_t>>{{0}, {2, 3}});
+}
+
+TEST_CASE("records that cannot be compacted yet do not keep other topics' expired records on disk") {
+    set_log_level(LogLevel::error);
+    for (const bool has_lag : {true, false}) {  // or an open transaction
+        CAPTURE(has_lag);
+        tests::DiskBroker b(1);
+        const Settings settings{{"cleanup.policy", "compact"}, {"min.compaction.lag.ms", has_lag ? "3600000" : "0"}};
+        REQUIRE(b.broker->make_topic({.tenant = "default", .name = "table", .settings = settings}).ok());
+        b.make("busy", "retention.ms", "1500");
+        const auto open = [&] { return Compactor::open({*b.broker, b.files, "/log"}).value(); };
+        auto compactor = open();
+        const auto put = [&](const std::string& value, const BatchProducer& producer) {
+            const std::string batch = make_batch({{.key = "k", .value = value, .headers = {}}}, producer);
+            b.partition("table").append(batch, read_batch_header(batch), b.clock.now_ms()).wait();
+        };
+        Lines values{"first"};
+        put("first", has_lag ? BatchProducer() : BatchProducer{7, 0, 0});
+        for (int step = 0; step < 40; ++step) {
+            put(values.emplace_back(std::to_string(step)), {});
+            for (int i = 0; i < 5; ++i)
+                b.put("busy", std::string(5000, 'b'));
+            b.clock.advance_ms(20'000);  // in total, more than the log keeps compacted records
+            b.maintain();
+            REQUIRE(compactor->run_once(false).ok());
+            REQUIRE(b.queue->snapshot().log_used_bytes < 3 * tests::DiskBroker::SEGMENT_BYTES);
+        }
+        if (!has_lag) REQUIRE(b.partition("table").end_transaction(7, 0, true, b.clock.now_ms()).ok());
+        compactor.reset();
+        b.cut_power();
+        compactor = open();
+        CHECK(b.read("table") == values);
+        b.clock.advance_ms(3'700'000);
+        REQUIRE(compactor->run_once(true).ok());
+        b.maintain();
+        CHECK(b.read("table") == Lines{"39"});
+    }
+    set_log_level(LogLevel::info);
 }
