@@ -148,7 +148,8 @@ Status Compactor::run_once(bool all) {
         const bool compacts = topic->info.is_compacted();
         if (compacts) TRY(keep(*topic));
         for (uint32_t i = 0; i < topic->partitions.size() && !stopping_; ++i) {
-            const Status done = compacts ? look_at(*topic, i, all) : expire(*topic, i);
+            Status done = drop_deleted_records(*topic, i);
+            if (done.ok()) done = compacts ? look_at(*topic, i, all) : expire(*topic, i);
             // the others are compacted nevertheless
             if (!done.ok()) out = Error(done.error()).context("topic {}, partition {}", topic->info.name, i);
         }
@@ -169,6 +170,18 @@ void Compactor::drop_removed() {
     });
     if (!obsolete.empty()) (void)remove_files(obsolete).ok();  // else the next start does
     resume_retention(broker_);                                 // it stops when somebody who kept records goes
+}
+
+Status Compactor::drop_deleted_records(const Topic& topic, uint32_t number) {
+    Partition& partition = *topic.partitions[number];
+    const uint64_t begin = partition.begin();
+    if (const auto file = partition.compacted().file()) {
+        if (begin < file->end()) return {};
+        partition.compacted().set_file(nullptr);
+        TRY(remove_files({{topic.info.id, number}}));
+    }
+    if (const auto keeper = partition.compacted().keeper()) keeper->stored_up_to(partition.log_offset(begin));
+    return {};
 }
 
 Status Compactor::keep(const Topic& topic) {

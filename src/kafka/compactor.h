@@ -53,6 +53,8 @@ class Compactor {
     [[nodiscard]] Status save_inventory() const;
     /// These files must not be in `places_`.
     [[nodiscard]] Status remove_files(const std::vector<PartitionKey>& keys) const;
+    /// Frees what lies below the start offset: uncompacted records, and the compacted file if all of it does.
+    [[nodiscard]] Status drop_deleted_records(const Topic& topic, uint32_t number);
     /// Nothing of it leaves the log before it is compacted.
     [[nodiscard]] Status keep(const Topic& topic);
     [[nodiscard]] Status look_at(const Topic& topic, uint32_t number, bool all);

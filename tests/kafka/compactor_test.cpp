@@ -472,3 +472,34 @@ TEST_CASE("records that cannot be compacted yet do not keep other topics' expire
     }
     set_log_level(LogLevel::info);
 }
+
+TEST_CASE("a compacted file is deleted when the start offset has passed its records") {
+    for (const char* policy : {"compact,delete", "delete"}) {
+        CAPTURE(policy);
+        Compacted c(Settings{{"retention.ms", "-1"}});
+        c.put({{"a", "1"}, {"b", "1"}, {"c", "1"}, {"d", "1"}});
+        REQUIRE(c.compactor->run_once(true).ok());
+        TopicInfo info = c.b.broker->find("default", "a")->info;
+        info.settings["cleanup.policy"] = policy;
+        REQUIRE(c.b.broker->change_topic(info).ok());
+        c.partition().set_begin(3);
+        REQUIRE(c.compactor->run_once(false).ok());
+        CHECK(c.read(3) == Lines{"3 d=1"});
+
+        c.put({{"e", "1"}});
+        c.partition().set_begin(5);
+        REQUIRE(c.compactor->run_once(false).ok());
+        CHECK_FALSE(c.partition().compacted().file());
+        const Lines names = real_file_system().list(c.dir.path()).value();
+        for (const std::string& name : names)
+            CHECK_FALSE(name.starts_with(COMPACTED_PREFIX));
+        const queue::QueueStatus status = c.b.queue->snapshot();
+        for (const queue::ConsumerStatus& consumer : status.consumers)
+            if (consumer.name.starts_with("compactor_")) CHECK(consumer.stored == 5);
+
+        c.put({{"f", "1"}});
+        REQUIRE(c.compactor->run_once(true).ok());
+        CHECK(c.partition().begin() == 5);
+        CHECK(c.read(5) == Lines{"5 f=1"});
+    }
+}
