@@ -361,6 +361,20 @@ def test_the_lag_series_of_a_group_that_is_deleted_right_after_a_crash_ends():
         eventually("its series ends", lambda: groups() == ["kept"])
 
 
+def test_the_series_of_a_tenant_end_if_its_last_topic_is_deleted_right_before_a_restart():
+    for end in Server.kill, Server.stop:
+        with Server("--set", "self.interval=2s", env={"BELFRY_HOST__ENABLED": "false"}) as server:
+            shop = lambda: admin(server, "shop")  # the key changes at a restart
+            path = "/api/v1/query?query=kafka_topic_partitions"
+            series = lambda: json.loads(server.request("GET", path, headers=shop())[1])["data"]["result"]
+            server.request("POST", ROOT + "topics", json.dumps({"name": "orders"}), shop())
+            eventually("the topic has a series", series)
+            check(server.request("DELETE", ROOT + "topics/orders", headers=shop())[0] == 204, "the topic is deleted")
+            end(server)
+            server.start()
+            eventually("its series ends", lambda: not series())
+
+
 def test_an_unsupported_request_version_is_logged():
     port = free_port()
     with Server(env={**QUIET, "BELFRY_KAFKA__LISTEN": f"127.0.0.1:{port}"}) as server:

@@ -101,6 +101,15 @@ Result<std::set<std::string>> stored_series(const store::MetricStore& store,
     return out;
 }
 
+/// Includes the tenants that no longer have a topic or a consumer group.
+std::set<std::string> tenants_with_series(const store::MetricStore& store) {
+    std::set<std::string> out;
+    store.for_each_head_series([&](model::HeadId, model::LabelsView labels, int32_t) {
+        if (labels.get("instance") == "kafka" && labels.get("job") == "belfry") out.emplace(labels.tenant());
+    });
+    return out;
+}
+
 }  // namespace
 
 Status KafkaMetrics::write_tenant(const std::string& tenant) {
@@ -145,6 +154,7 @@ Status KafkaMetrics::collect() {
         return {};
     }
     std::set<std::string> tenants = kafka::tenants_of(broker_, groups_);
+    if (written_.empty()) tenants.merge(tenants_with_series(store_));  // after a restart or failover
     for (const auto& [tenant, series] : written_)
         if (!series.empty()) tenants.insert(tenant);
     Status out;
