@@ -113,6 +113,14 @@ bool RaftCore::Impl::has_been_silent(NodeId node) const {
 Status RaftCore::move_leadership(NodeId to) {
     Impl& m = *impl_;
     if (m.broken || !settled()) return not_leading();
+    const raft_configuration& now = m.core.configuration;
+    if (to == 0 && voters_of(now) < 2)
+        return make_error(Code::not_found, "cannot transfer leadership: no other node is a voter");
+    if (to != 0 && m.place_of(to) == now.n)
+        return make_error(Code::not_found, "cannot transfer leadership: node {} is not a member", to);
+    if (to != 0 && now.servers[m.place_of(to)].role != RAFT_VOTER)
+        return make_error(Code::not_found, "cannot transfer leadership: node {} is not a voter", to);
+    if (m.core.transfer != nullptr) return make_error(Code::try_again, "a leadership transfer is in progress");
     auto* request = new_request<struct raft_transfer>(nullptr);
     const int refused = ::raft_transfer(&m.core, request, to, [](struct raft_transfer* r) { raft_free(r); });
     if (refused != 0) {

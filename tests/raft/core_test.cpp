@@ -85,6 +85,20 @@ TEST_CASE("a leader that started with an empty log still serves a follower that 
     CHECK(host.last[3].index == 9);
 }
 
+TEST_CASE("a leadership transfer that has no eligible target says why") {
+    const cluster::RaftMembers members = {{.node = 1}, {.node = 2, .votes = false}};
+    RecordingHost host;
+    cluster::RaftCore core(
+        1, host, {}, 1,
+        {.term = 1, .start = {.index = 9, .term = 1, .members = members, .members_index = 9}, .first_index = 10});
+    core.stored(10);
+    REQUIRE(core.settled());
+    CHECK(core.move_leadership(0).error().message == "cannot transfer leadership: no other node is a voter");
+    CHECK(core.move_leadership(2).error().message == "cannot transfer leadership: node 2 is not a voter");
+    CHECK(core.move_leadership(3).error().message == "cannot transfer leadership: node 3 is not a member");
+    CHECK(core.lease_until_ms() > host.time_ms);
+}
+
 TEST_CASE("a node whose disk is full does not keep all that the next leader sends meanwhile") {
     const cluster::RaftMembers members = {{.node = 1}, {.node = 2}, {.node = 3}};
     StuckHost host;
