@@ -100,6 +100,17 @@ void Front::drain() {
     close_list(idle_);
 }
 
+void Front::close_stalled() {
+    constexpr int64_t STALL_MS = 1'000;
+    std::vector<std::weak_ptr<net::Connection>> stalled;
+    for (FrontConnection* connection : busy_)
+        if (connection->measure_write_stall_ms() >= STALL_MS) stalled.push_back(connection->weak());
+    for (const auto& weak : stalled) {
+        const auto connection = weak.lock();
+        if (connection && !connection->closing()) static_cast<FrontConnection*>(connection->handler())->evict();
+    }
+}
+
 void Front::close_all() {
     close_list(idle_);
     close_list(receiving_);

@@ -58,6 +58,8 @@ class Front {
 
     /// No new requests: idle connections are closed, answers say Connection: close.
     void drain();
+    /// Closes the connections whose clients have stopped reading their responses. Call it repeatedly while draining.
+    void close_stalled();
     void close_all();
     /// Any thread.
     [[nodiscard]] bool draining() const { return draining_.load(std::memory_order_relaxed); }

@@ -15,6 +15,13 @@ void FrontConnection::stand(Front::Standing standing) {
     standing_ = standing;
 }
 
+int64_t FrontConnection::measure_write_stall_ms() {
+    const size_t unwritten = connection_.unwritten_bytes();
+    const int64_t now_ms = connection_.loop().now_ms();
+    if (std::exchange(measured_unwritten_bytes_, unwritten) != unwritten || unwritten == 0) stalled_since_ms_ = now_ms;
+    return now_ms - stalled_since_ms_;
+}
+
 void FrontConnection::leave_front() {
     if (!in_front_) return;
     in_front_ = false;

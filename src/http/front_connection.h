@@ -25,6 +25,9 @@ class FrontConnection : public net::StreamHandler {
     /// Held for bodies that are still being received.
     [[nodiscard]] virtual uint64_t body_bytes() const = 0;
 
+    /// For how long the client has taken none of the bytes that wait for it. Only calls of this function measure that.
+    [[nodiscard]] int64_t measure_write_stall_ms();
+
     [[nodiscard]] std::weak_ptr<net::Connection> weak() { return connection_.weak_from_this(); }
 
   protected:
@@ -42,6 +45,8 @@ class FrontConnection : public net::StreamHandler {
     Front::Place place_;
     Front::Standing standing_ = Front::Standing::receiving;
     bool in_front_ = true;
+    size_t measured_unwritten_bytes_ = 0;
+    int64_t stalled_since_ms_ = 0;
 };
 
 }  // namespace belfry::http

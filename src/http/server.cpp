@@ -173,6 +173,7 @@ void Server::stop() {
         front_->drain();
         const int64_t until_ms = loop_->now_ms() + parts_.config.drain_ms;
         const auto look = [this, &drained, &timer, until_ms] {
+            front_->close_stalled();
             if (front_->busy() > 0 && loop_->now_ms() < until_ms) return;
             front_->close_all();
             deferred_.reset();

@@ -365,6 +365,28 @@ TEST_CASE("a stop does not wait for ever") {
     CHECK(gate.disconnected() == 1);
 }
 
+TEST_CASE("a stop does not wait for a client that has stopped reading") {
+    HttpFixture f;
+    f.config.drain_ms = f.config.write_timeout_ms = 3'600'000;
+    std::atomic<bool> has_begun = false;
+    f.router.add("GET", "/endless", Access::read, [&](const Request&) {
+        Response response;
+        response.more = [&](std::string& out) -> Result<bool> {
+            out.append(1 << 20, 'x');
+            has_begun = true;
+            return true;
+        };
+        return response;
+    });
+    f.start();
+    std::future<void> stopped;  // waited for after the client has closed
+    RawClient stalled = f.client();
+    stalled.send("GET /endless HTTP/1.1\r\nHost: localhost\r\n\r\n");
+    REQUIRE(tests::eventually([&] { return has_begun.load(); }));
+    stopped = std::async(std::launch::async, [&] { f.stop(); });
+    CHECK(tests::eventually([&] { return stopped.wait_for(std::chrono::seconds(0)) == std::future_status::ready; }));
+}
+
 TEST_CASE("an alias finds the paths of its own system first") {
     HttpFixture f;
     add_hello(f);
