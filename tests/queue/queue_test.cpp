@@ -590,6 +590,23 @@ TEST_CASE("a write that fails refuses its records and those accepted behind it")
     CHECK(q->append(stale)->wait().value() == 1);
 }
 
+TEST_CASE("the status reports a failed commit until one succeeds or the error expires") {
+    Bench b;
+    const auto q = b.open();
+    const auto fail = [&] {
+        b.files.set_faults({.no_space = 1});
+        REQUIRE_FALSE(q->append(Topic::metrics, std::string(5000, 'x'))->wait().ok());
+        b.files.set_faults({});
+        CHECK_FALSE(q->snapshot().write_error.empty());
+    };
+    fail();
+    put(*q, Topic::metrics, "next");
+    CHECK(q->snapshot().write_error.empty());
+    fail();
+    b.clock.advance_ms(30'000);
+    CHECK(q->snapshot().write_error.empty());
+}
+
 TEST_CASE("records whose place another leader's have taken are refused, and the queue goes on") {
     BenchOn<InMemory> b;
     const auto q = b.open();
