@@ -294,11 +294,18 @@ Result<FetchResponse> FetchConnection::exchange(const FetchRequest& request, int
     for (const auto& [name, value] : request.headers)
         fmt::format_to(std::back_inserter(out), "{}: {}\r\n", name, value);
     if (!request.body.empty() || request.method == "POST" || request.method == "PUT")
-        fmt::format_to(std::back_inserter(out), "Content-Length: {}\r\n", request.body.size());
+        fmt::format_to(std::back_inserter(out), "Content-Length: {}\r\n", request.body.size() + request.streamed_bytes);
     out += "\r\n";
     out += request.body;
     // A server may reject a request by its headers and close the connection. Its response is then still readable.
-    const Status sent = write_all(out, deadline_ms);
+    Status sent = write_all(out, deadline_ms);
+    for (uint64_t offset = 0; sent.ok() && offset < request.streamed_bytes;) {
+        const std::string_view part = TRY(request.read_body(offset)).substr(0, request.streamed_bytes - offset);
+        INVARIANT(!part.empty(), "a streamed body has the announced length");
+        sent = write_all(part, deadline_ms);
+        offset += part.size();
+        if (sent.ok()) deadline_ms = clock_.monotonic_ms() + request.timeout_ms;
+    }
 
     std::string head;
     std::string rest;
@@ -338,6 +345,7 @@ Result<FetchResponse> FetchConnection::exchange(const FetchRequest& request, int
         return response;
     }
     const bool streamed = request.receive && response.status / 100 == 2;
+    if (streamed && request.check_head) TRY(request.check_head(response));
     if (!streamed && !chunked && length && *length > request.body_bytes_max) return too_long();
     uint64_t handed_on = 0;
     ChunkedDecoder decoder;

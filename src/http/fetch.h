@@ -47,6 +47,8 @@ class TlsClient {
     int64_t made_ms_ = 0;
 };
 
+struct FetchResponse;
+
 struct FetchRequest {
     std::string method = "GET";
     std::string target = "/";  // path and query, encoded
@@ -60,6 +62,12 @@ struct FetchRequest {
     /// Gets the body of a 2xx answer part by part, without a limit of bytes; false gives it up. The deadline then
     /// counts from the last part.
     std::function<bool(std::string_view)> receive;
+    /// Sees the status and the headers before `receive` is first called; an error ends the exchange.
+    std::function<Status(const FetchResponse&)> check_head;
+    /// Streams a body of `streamed_bytes` in place of `body`. Returns at least one byte from `offset` on, valid until the
+    /// next call. The deadline then counts from the last part.
+    std::function<Result<std::string_view>(uint64_t offset)> read_body;
+    uint64_t streamed_bytes = 0;
 };
 
 struct FetchResponse {

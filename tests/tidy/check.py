@@ -31,7 +31,7 @@ ROOMS = [
     ["store/shelf"],  # what all stores share
     ["store/kv", "queue"],
     ["cluster/links"],
-    ["raft"],
+    ["raft", "s3"],
     ["journal", "net", "http", "table"],
     ["codec", "templates"],
     ["model"],
@@ -68,7 +68,7 @@ THIRD_PARTY = {
     "nlohmann/": ["base"],
     "yaml.h": ["base/yaml.cpp"],
     "re2/": ["model", "query", "store/metric"],
-    "openssl/": ["catalog", "net", "http", "notify", "model/md5.cpp", "ingest/fluent/login.cpp"],
+    "openssl/": ["catalog", "net", "http", "notify", "s3/digest.cpp", "model/md5.cpp", "ingest/fluent/login.cpp"],
     "zlib.h": ["codec", "http"],
     "lzma.h": ["codec", "tests/support"],
     "bzlib.h": ["codec", "tests/support"],
