@@ -244,9 +244,12 @@ void FlagTree::add_px() {
 
 void FlagTree::add_backup() {
     CLI::App* sub = command(app, "backup", Command::backup, "Back up a running server without stopping it");
-    sub->add_option("TO", line.file, "Destination: a new directory, a new .tar file, or - for standard output")
+    sub->add_option(
+           "TO", line.file,
+           "Destination: a new directory, a new .tar file, s3://BUCKET/PREFIX (incremental), or - for standard output")
         ->required();
     add_client_flags(sub);
+    add_bucket_flags(sub);
 }
 
 void FlagTree::add_cluster() {

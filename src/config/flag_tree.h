@@ -29,12 +29,14 @@ struct FlagTree {
     void add_config_flags(CLI::App* sub);
     void add_ca_flag(CLI::App* sub);
     void add_client_flags(CLI::App* sub);
+    void add_bucket_flags(CLI::App* sub);
 
     // the server itself, and files
     void add_serve();
     void add_check_config();
     void add_check_rules();
     void add_agent();
+    void add_backups();
     void add_restore();
     void add_verify();
 

@@ -23,6 +23,7 @@ FlagTree::FlagTree() {
     add_queue();
     add_px();
     add_backup();
+    add_backups();
     add_restore();
     add_verify();
     add_cluster();
@@ -77,6 +78,19 @@ void FlagTree::add_ca_flag(CLI::App* sub) {
         ->envname("BELFRY_CA_FILE");
 }
 
+void FlagTree::add_bucket_flags(CLI::App* sub) {
+    const auto add = [sub](const char* flag, std::string& value, const char* value_name, const char* help) {
+        sub->add_option(flag, value, help)->type_name(value_name)->group("S3 options");
+    };
+    add("--s3-endpoint", line.bucket.endpoint, "URL", "S3-compatible server; default: AWS_ENDPOINT_URL, or Amazon S3");
+    add("--s3-region", line.bucket.region, "NAME", "Region of the bucket; default: AWS_REGION, or us-east-1");
+    add("--s3-addressing", line.bucket.addressing, "STYLE", "path or virtual; default: path with a custom endpoint");
+    add("--s3-credentials-file", line.bucket.credentials_file, "FILE",
+        "AWS credentials file; default: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or ~/.aws/credentials");
+    add("--s3-profile", line.bucket.profile, "NAME", "Profile in the credentials file; default: AWS_PROFILE");
+    add("--s3-ca-file", line.bucket.ca_file, "FILE", "CA certificates for the endpoint (PEM); default: AWS_CA_BUNDLE");
+}
+
 void FlagTree::add_client_flags(CLI::App* sub) {
     sub->add_option("--url", line.url, "Server URL; default: the server that uses the data directory")
         ->type_name("URL")
@@ -125,19 +139,41 @@ void FlagTree::add_check_rules() {
 
 void FlagTree::add_verify() {
     CLI::App* sub = command(app, "verify", Command::verify, "Check a data directory or a backup for corruption");
-    sub->add_option("PATH", line.file, "Data directory, snapshot or output of `belfry backup`; - reads standard input")
+    sub->add_option("PATH", line.file, "Data directory, snapshot, backup or s3://BUCKET/PREFIX; - reads standard input")
         ->required();
     sub->add_flag("--json", line.json, "Print JSON output");
+    sub->add_option("--backup", line.backup_id, "Backup in an s3:// URL; default: the newest")->type_name("ID");
+    add_bucket_flags(sub);
+}
+
+void FlagTree::add_backups() {
+    CLI::App* backups = app.add_subcommand("backups", "Manage the backups in an S3 bucket");
+    backups->require_subcommand(1);
+    const auto of_bucket = [&](const char* name, Command id, const char* help) {
+        CLI::App* sub = command(*backups, name, id, help);
+        sub->add_option("URL", line.file, "s3://BUCKET/PREFIX")->required();
+        sub->add_flag("--json", line.json, "Print JSON output");
+        add_bucket_flags(sub);
+        return sub;
+    };
+    of_bucket("list", Command::backups_list, "List backups, oldest first");
+    CLI::App* prune = of_bucket("prune", Command::backups_prune, "Delete old backups and the data that only they use");
+    prune->add_option("--keep", line.keep, "Number of newest backups to keep")
+        ->required()
+        ->check(CLI::Range(1, 1'000'000));
+    prune->add_flag("--dry-run", line.dry_run, "Show what would be deleted");
 }
 
 void FlagTree::add_restore() {
     CLI::App* sub = command(app, "restore", Command::restore, "Restore a backup or snapshot into a data directory");
-    sub->add_option("FROM", line.file, "Output of `belfry backup`, or a snapshot directory; - reads standard input")
+    sub->add_option("FROM", line.file, "Backup, snapshot directory or s3://BUCKET/PREFIX; - reads standard input")
         ->required();
     sub->add_option("--data", line.data_dir, "Target data directory; must be empty or not exist")
         ->type_name("DIR")
         ->required();
     sub->add_flag("--json", line.json, "Print JSON output");
+    sub->add_option("--backup", line.backup_id, "Backup in an s3:// URL; default: the newest")->type_name("ID");
+    add_bucket_flags(sub);
 }
 
 void FlagTree::add_agent() {

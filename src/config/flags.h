@@ -48,6 +48,8 @@ enum class Command {
     px_show,
     px_live,
     backup,
+    backups_list,
+    backups_prune,
     restore,
     verify,
     cluster_status,
@@ -56,6 +58,16 @@ enum class Command {
     cluster_dissolve,
     version,
     completion
+};
+
+/// How to reach an s3:// URL. An empty field falls back to AWS's environment variable.
+struct BucketFlags {
+    std::string endpoint;
+    std::string region;
+    std::string addressing;
+    std::string credentials_file;
+    std::string profile;
+    std::string ca_file;
 };
 
 /// What the user asked for. Fields of other commands stay empty.
@@ -91,6 +103,11 @@ struct CommandLine {
     std::string format;                  // import: the columns of a CSV file
     std::vector<std::pair<std::string, std::string>> csv_options;  // import: separator, decimal, dates, zone
     std::string charset;                                           // import: "" = as the bytes tell
+
+    // backup, backups, restore and verify, when `file` is an s3:// URL
+    BucketFlags bucket;
+    std::string backup_id;  // "" = the newest
+    uint32_t keep = 0;      // prune: how many backups stay
 
     std::vector<std::string> files;  // check-rules
 

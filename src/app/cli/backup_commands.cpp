@@ -1,5 +1,7 @@
 // A backup of a running server, and a data directory made of one.
 #include "app/backup/archive.h"
+#include "app/backup/bucket_backups.h"
+#include "app/cli/bucket.h"
 #include "app/cli/commands.h"
 #include "app/cli/table.h"
 
@@ -99,20 +101,36 @@ Outcome told(const std::string& sentence, bool json, uint64_t bytes, size_t file
 }
 
 /// A backup of corrupt files is kept, because it has all the other data. It must not pass for a good one.
-Outcome with_corruption(Outcome outcome, const ArchiveTarget& backup, int status) {
-    if (backup.corrupt_files().empty()) return outcome;
+Outcome with_corruption(Outcome outcome, const std::string& corrupt_files, int status) {
+    if (corrupt_files.empty()) return outcome;
     outcome.status = status;
-    outcome.err = "belfry: these files were corrupt when the backup was taken; all other data is intact:\n" +
-                  backup.corrupt_files();
+    outcome.err =
+        "belfry: these files were corrupt when the backup was taken; all other data is intact:\n" + corrupt_files;
     return outcome;
 }
 
+Outcome write_to_bucket(const config::CommandLine& line, const Remote& remote, bool& is_stale) {
+    const auto bucket = open_bucket(line);
+    if (!bucket.ok()) return failed(bucket.error());
+    const Result<UploadedBackup> backup =
+        upload_backup(**bucket, system_clock(), [&](const auto& take) { return fetch(remote, is_stale, take); });
+    if (!backup.ok()) return failed(backup.error());
+    JsonWriter json;
+    json.begin_object().field("bytes", backup->bytes).field("files", backup->files).field("id", backup->id);
+    json.field("uploaded_bytes", backup->uploaded_bytes).end_object();
+    const std::string sentence = fmt::format("{} in {} files written to {} as backup {}; {} uploaded",
+                                             format_size(static_cast<double>(backup->bytes)), backup->files, line.file,
+                                             backup->id, format_size(static_cast<double>(backup->uploaded_bytes)));
+    return with_corruption({.out = (line.json ? json.take() : sentence) + "\n"}, backup->corrupt_files, 1);
+}
+
 Outcome write_backup(const config::CommandLine& line, const Remote& remote, std::FILE* output, bool& is_stale) {
+    if (s3::is_bucket_url(line.file)) return write_to_bucket(line, remote, is_stale);
     FileSystem& files = real_file_system();
     ArchiveTarget check(files, "");
     if (line.file == "-") {
         auto done = fetch_to_file(remote, is_stale, output, check);
-        return done.ok() ? with_corruption({}, check, 1) : failed(done.error());
+        return done.ok() ? with_corruption({}, check.corrupt_files(), 1) : failed(done.error());
     }
     if (line.file.ends_with(".tar")) {
         if (files.exists(line.file)) return failed(make_error(Code::invalid, "{} already exists", line.file));
@@ -131,7 +149,7 @@ Outcome write_backup(const config::CommandLine& line, const Remote& remote, std:
         }
         return with_corruption(told(fmt::format("{} written to {}", format_size(static_cast<double>(*done)), line.file),
                                     line.json, *done, 1),
-                               check, 1);
+                               check.corrupt_files(), 1);
     }
     auto filled = fill(files, line.file, [&](ArchiveTarget& target) -> Status {
         TarReader reader(target);
@@ -143,7 +161,7 @@ Outcome write_backup(const config::CommandLine& line, const Remote& remote, std:
         told(fmt::format("{} in {} files written to {}", format_size(static_cast<double>(filled->bytes())),
                          filled->files(), line.file),
              line.json, filled->bytes(), filled->files()),
-        *filled, 1);
+        filled->corrupt_files(), 1);
 }
 
 }  // namespace
@@ -164,7 +182,15 @@ Outcome backup_command(const config::CommandLine& line, const Remote& remote, st
 
 Outcome restore_command(const config::CommandLine& line, std::FILE* input) {
     FileSystem& files = real_file_system();
+    if (const Status usage = check_backup_id_flag(line); !usage.ok()) return failed(usage.error());
+    std::string origin;
     auto filled = fill(files, line.data_dir, [&](ArchiveTarget& target) -> Status {
+        if (s3::is_bucket_url(line.file)) {
+            const std::unique_ptr<s3::Client> bucket = TRY(open_bucket(line));
+            const std::string id = TRY(find_backup(*bucket, line.backup_id));
+            origin = " from backup " + id;
+            return read_archive(*bucket, id, target);
+        }
         if (line.file == "-") return read_archive(input, target);
         if (files.exists(line.file + "/.")) return read_archive(files, line.file, target);
         OpenFile file(std::fopen(line.file.c_str(), "rbe"), &std::fclose);
@@ -173,10 +199,10 @@ Outcome restore_command(const config::CommandLine& line, std::FILE* input) {
     });
     if (!filled.ok()) return failed(std::move(filled).error().context("nothing was restored"));
     return with_corruption(
-        told(fmt::format("{} in {} files restored; start the server with: belfry --data {}",
-                         format_size(static_cast<double>(filled->bytes())), filled->files(), line.data_dir),
+        told(fmt::format("{} in {} files restored{}; start the server with: belfry --data {}",
+                         format_size(static_cast<double>(filled->bytes())), filled->files(), origin, line.data_dir),
              line.json, filled->bytes(), filled->files()),
-        *filled, 0);
+        filled->corrupt_files(), 0);
 }
 
 }  // namespace belfry::app

@@ -87,6 +87,8 @@ int run_cli(const std::vector<std::string>& arguments, const Serve& serve) {
         case config::Command::serve: return run_server(line, serve);
         case config::Command::check_config: return print(check_config_command(line));
         case config::Command::check_rules: return print(check_rules_command(line, stdin));
+        case config::Command::backups_list: return print(backups_list_command(line));
+        case config::Command::backups_prune: return print(backups_prune_command(line));
         case config::Command::restore: return print(restore_command(line, stdin));
         case config::Command::verify: return print(verify_command(line, stdin));
         case config::Command::agent: return print(agent_command(line));

@@ -60,8 +60,10 @@ namespace belfry::app {
 [[nodiscard]] Outcome cluster_remove_command(const config::CommandLine& line, const Remote& remote);
 [[nodiscard]] Outcome cluster_move_leader_command(const config::CommandLine& line, const Remote& remote);
 [[nodiscard]] Outcome cluster_dissolve_command(const config::CommandLine& line);
-/// To a directory, a .tar file or `output` ("-").
+/// To a directory, a .tar file, a bucket or `output` ("-").
 [[nodiscard]] Outcome backup_command(const config::CommandLine& line, const Remote& remote, std::FILE* output);
+[[nodiscard]] Outcome backups_list_command(const config::CommandLine& line);
+[[nodiscard]] Outcome backups_prune_command(const config::CommandLine& line);
 /// Needs no server: fills the data directory of one that will start.
 [[nodiscard]] Outcome restore_command(const config::CommandLine& line, std::FILE* input);
 /// Needs no server and changes nothing.

@@ -1,6 +1,8 @@
 // Checks a data directory or a backup for corruption.
 #include "app/backup/archive.h"
+#include "app/backup/bucket_backups.h"
 #include "app/backup/verification.h"
+#include "app/cli/bucket.h"
 #include "app/cli/commands.h"
 #include "app/cli/table.h"
 #include "base/plural.h"
@@ -42,10 +44,23 @@ Result<Verification> verify_path(FileSystem& files, const std::string& path, std
     return out;
 }
 
+Result<Verification> verify_bucket(const config::CommandLine& line) {
+    const std::unique_ptr<s3::Client> bucket = TRY(open_bucket(line));
+    const std::string id = TRY(find_backup(*bucket, line.backup_id));
+    Status read;
+    Verification out = verify_archive(real_file_system(),
+                                      [&](ArchiveTarget& check) { return read = read_archive(*bucket, id, check); });
+    // An outage or a denied request says nothing about the backup.
+    if (!read.ok() && read.error().code != Code::corrupt && read.error().code != Code::not_found) return read.error();
+    return out;
+}
+
 }  // namespace
 
 Outcome verify_command(const config::CommandLine& line, std::FILE* input) {
-    const Result<Verification> found = verify_path(real_file_system(), line.file, input);
+    if (const Status usage = check_backup_id_flag(line); !usage.ok()) return failed(usage.error());
+    const Result<Verification> found =
+        s3::is_bucket_url(line.file) ? verify_bucket(line) : verify_path(real_file_system(), line.file, input);
     if (!found) return failed(found.error());
     const std::vector<std::string>& problems = found->problems;
     Outcome out{.status = problems.empty() ? 0 : 1};
