@@ -10,7 +10,8 @@ Keys<ForwardConfig> forward_keys() {
     return {
         text_key("forward.file", "path", Shown::yes, &ForwardConfig::file,
                  "A Prometheus configuration file. Metrics are forwarded to the destinations in its remote_write "
-                 "section, traces to those in belfry_traces, and logs to those in belfry_logs."),
+                 "section, traces to those in belfry_traces, and logs to those in belfry_logs. The last two "
+                 "also accept s3:// URLs, which archive the data to a bucket."),
         text_key("forward.to", "URL", Shown::yes, &ForwardConfig::to,
                  "URL of another Belfry server, such as https://belfry.example.org:2353. All metrics, traces and logs "
                  "are forwarded to it."),

@@ -15,6 +15,14 @@ constexpr std::string_view SPANS = "belfry_traces";  // Belfry's own sections
 constexpr std::string_view LINES = "belfry_logs";
 constexpr uint64_t FILE_BYTES_MAX = 16 << 20;
 constexpr int64_t DURATION_MS_MAX = 86'400'000;
+// A bucket bills each request, so an object ends by size or after a minute.
+constexpr int64_t ARCHIVE_DEADLINE_MS = 60'000;
+constexpr int64_t BATCH_ITEMS_MAX = 1'000'000;
+constexpr s3::SettingNames BUCKET_KEY_NAMES{.endpoint = "s3.endpoint in forward.file",
+                                            .region = "s3.region in forward.file",
+                                            .addressing = "s3.addressing in forward.file",
+                                            .credentials_file = "s3.credentials_file in forward.file",
+                                            .ca_file = "tls_config.ca_file in forward.file"};
 
 Error at(const YamlNode& node, std::string_view message) {
     return make_error(Code::invalid, "line {}: {}", node.line(), message);
@@ -67,12 +75,15 @@ class EntryReader {
     Status read_tls(const YamlNode& map);
     Status read_url(const YamlNode& value);
     Result<bool> read_span_key(const std::string& name, const YamlNode& value);
+    Status read_bucket(const YamlNode& map);
+    Status check_bucket(const YamlNode& map);
     Status check(const YamlNode& map);
 
     const std::string_view section_;
     const std::string& directory_;
     std::vector<std::string>& warnings_;
     DestinationConfig out_;
+    s3::Settings bucket_;  // its URL is empty unless the entry is a bucket
 };
 
 Status EntryReader::read_basic_auth(const YamlNode& map) {
@@ -136,7 +147,7 @@ Status EntryReader::read_queue(const YamlNode& map) {
     for (const auto& [key, value] : map.items()) {
         const std::string& name = key.text();
         if (name == "max_samples_per_send")
-            out_.samples_per_send = TRY(count_of(value, name, 1, 1'000'000));
+            out_.samples_per_send = TRY(count_of(value, name, 1, BATCH_ITEMS_MAX));
         else if (name == "batch_send_deadline")
             out_.batch_deadline_ms = TRY(duration_of(value, name));
         else if (name == "min_backoff")
@@ -186,6 +197,10 @@ Status EntryReader::read_tls(const YamlNode& map) {
 /// `https://user:password@host:443/path/?query`; what stands before the @ is basic_auth, as in every browser.
 Status EntryReader::read_url(const YamlNode& value) {
     std::string text = TRY(text_of(value, "url"));
+    if (s3::is_bucket_url(text)) {
+        bucket_.url = std::move(text);
+        return {};
+    }
     text = text.substr(0, text.find('#'));
     const size_t scheme_end = text.find("://");
     const size_t host = scheme_end == std::string::npos ? 0 : scheme_end + 3;
@@ -230,7 +245,49 @@ Result<bool> EntryReader::read_span_key(const std::string& name, const YamlNode&
     return true;
 }
 
+/// An unknown key is an error, because a misspelled endpoint would send the data to Amazon S3.
+Status EntryReader::read_bucket(const YamlNode& map) {
+    if (!map.is_map()) return at(map, "s3 must be a map");
+    for (const auto& [key, value] : map.items()) {
+        const std::string& name = key.text();
+        if (name == "endpoint")
+            bucket_.endpoint = TRY(text_of(value, name));
+        else if (name == "region")
+            bucket_.region = TRY(text_of(value, name));
+        else if (name == "addressing")
+            bucket_.addressing = TRY(text_of(value, name));
+        else if (name == "credentials_file")
+            bucket_.credentials_file = TRY(path_of(value, name));
+        else if (name == "profile")
+            bucket_.profile = TRY(text_of(value, name));
+        else
+            return at(key, fmt::format("s3 accepts endpoint, region, addressing, credentials_file and profile, not {}",
+                                       name));
+    }
+    return {};
+}
+
+Status EntryReader::check_bucket(const YamlNode& map) {
+    if (bucket_.url.empty()) return map.find("s3") == nullptr ? Status() : at(map, "s3 needs an s3:// url");
+    if (section_ == SAMPLES) return at(map, "only belfry_traces and belfry_logs accept an s3:// url");
+    if (section_ == SPANS && map.find("format") != nullptr && out_.protocol != Protocol::span_lines)
+        return at(map, "the format of a bucket must be json_lines");
+    if (!out_.headers.empty() || !out_.file_headers.empty() || out_.basic_auth)
+        return at(map, "a bucket takes AWS credentials, and no headers or HTTP authentication");
+    bucket_.tls = out_.tls;
+    Result<s3::Options> options = s3::resolve_options(bucket_, BUCKET_KEY_NAMES);
+    if (!options.ok()) return at(map, options.error().message);
+    out_.url = options->url_of("");
+    out_.bucket = *std::move(options);
+    out_.protocol = section_ == SPANS ? Protocol::span_lines : Protocol::log_lines;
+    const YamlNode* const queue = map.find("queue_config");
+    if (queue == nullptr || queue->find("batch_send_deadline") == nullptr) out_.batch_deadline_ms = ARCHIVE_DEADLINE_MS;
+    if (queue == nullptr || queue->find("max_samples_per_send") == nullptr) out_.samples_per_send = BATCH_ITEMS_MAX;
+    return {};
+}
+
 Status EntryReader::check(const YamlNode& map) {
+    TRY(check_bucket(map));
     if (out_.url.empty() == out_.file.empty())
         return at(map, section_ == SPANS ? "an entry of belfry_traces needs a url or a file"
                                          : fmt::format("an entry of {} needs a url", section_));
@@ -257,6 +314,8 @@ Result<DestinationConfig> EntryReader::read(const YamlNode& map) {
             out_.send_native_histograms = TRY(flag_of(value, name));
         else if (name == "belfry_tenant")
             out_.tenant = TRY(text_of(value, name));
+        else if (name == "s3")
+            TRY(read_bucket(value));
         else if (name == "tls_config")
             TRY(read_tls(value));
         else if (name == "basic_auth")
@@ -312,6 +371,11 @@ std::string name_of(const DestinationConfig& destination) {
     while (path.ends_with('/'))
         path.remove_suffix(1);
     std::string out = url.ok() ? fmt::format("{}_{}{}", url->host, url->port, path) : "destination";
+    if (const auto& bucket = destination.bucket) {
+        out = fmt::format("{}_s3_{}/{}", destination.protocol == Protocol::log_lines ? "logs" : "traces",
+                          bucket->bucket, bucket->prefix);
+        out.pop_back();
+    }
     for (char& c : out)
         if (!is_plain_name({&c, 1}) && c != '.') c = '_';
     return out.substr(0, 64);

@@ -4,6 +4,7 @@
 #include "base/result.h"
 #include "http/fetch.h"
 #include "model/relabel.h"
+#include "s3/options.h"
 
 #include <cstdint>
 #include <optional>
@@ -27,15 +28,16 @@ enum class Protocol : uint8_t {
     span_lines,    // spans: a line of JSON each
     loki,          // lines of logs: Loki's push
     blobs,         // request and response bodies: one Blob message per request, to another Belfry
+    log_lines,     // lines of logs: a line of JSON each; only for a bucket
 };
 
 /// One entry of `remote_write`, with Prometheus' keys and defaults, or of
 /// Belfry's own sections `belfry_traces` and `belfry_logs`.
 struct DestinationConfig {
     Protocol protocol = Protocol::remote_write;
-    std::string name;                                          // unique; made of the URL when the file gives none
-    std::string url;                                           // scheme, host and port; "" for a file
-    std::string target = "/";                                  // path and query
+    std::string name;          // unique; made of the URL when the file gives none
+    std::string url;           // scheme, host and port; "" for a file; s3://bucket/prefix/ for a bucket
+    std::string target = "/";  // path and query
     std::vector<std::pair<std::string, std::string>> headers;  // Authorization included
     struct FileHeader {
         std::string name, prefix, file;
@@ -59,6 +61,7 @@ struct DestinationConfig {
     std::string file;                        // in place of a server: lines are appended there
     uint64_t file_bytes_max = 100ULL << 20;  // then it becomes file.1, file.1 becomes file.2 ...
     uint64_t old_files_max = 5;              // ... and what was the last of these goes
+    std::optional<s3::Options> bucket;       // in place of a server: requests become objects there (archive.h)
 
     [[nodiscard]] bool takes_tenant(std::string_view owner) const { return (owner == tenant) != other_tenants; }
 };

@@ -1,6 +1,7 @@
 #include "forward/forwarder.h"
 
 #include "base/log.h"
+#include "forward/archive.h"
 #include "forward/blob_requests.h"
 #include "forward/line_requests.h"
 #include "forward/position_file.h"
@@ -34,6 +35,9 @@ model::Labels with_labels(const model::Labels& own, const std::vector<std::pair<
 std::unique_ptr<Outgoing> outgoing_for(const DestinationConfig& config,
                                        const Forwarder::Parts& parts,
                                        const model::Labels& external) {
+    if (config.protocol == Protocol::log_lines)
+        return std::make_unique<ArchiveBuilder>(std::make_unique<LineRequestBuilder>(config));
+    if (config.bucket) return std::make_unique<ArchiveBuilder>(std::make_unique<SpanRequestBuilder>(config));
     if (config.protocol == Protocol::loki) return std::make_unique<LineRequestBuilder>(config);
     if (config.protocol == Protocol::blobs) return std::make_unique<BlobRequestBuilder>(config);
     if (config.protocol != Protocol::remote_write) return std::make_unique<SpanRequestBuilder>(config);
@@ -139,6 +143,8 @@ class Forwarder::Destination {
             if (idle) began_ms_ = parts_.clock.monotonic_ms();
             count();
             if (outgoing_->empty()) settle();
+            // Waiting a minute for an object to fill is not lag. The WAL keeps these records until `save`.
+            if (config.bucket) consumer_->applied_up_to(taken_);
         }
         save();
     }
@@ -175,9 +181,9 @@ class Forwarder::Destination {
     void settle() {
         done_ = std::max(done_, taken_);
         consumer_->applied_up_to(done_);
-        // equal samples and spans are dropped where they arrive, equal lines are not
-        const bool sent_lines = std::exchange(has_sent_, false) && config.protocol == Protocol::loki;
-        if (sent_lines || parts_.clock.monotonic_ms() - saved_at_ms_ >= SAVE_MS) save();
+        // equal samples and spans are dropped where they arrive, equal lines are not, and a bucket drops nothing
+        const bool must_save = std::exchange(has_sent_, false) && (config.protocol == Protocol::loki || config.bucket);
+        if (must_save || parts_.clock.monotonic_ms() - saved_at_ms_ >= SAVE_MS) save();
     }
 
     void save() {
@@ -289,7 +295,8 @@ std::vector<DestinationStatus> Forwarder::status() const {
     std::vector<DestinationStatus> out;
     for (const auto& d : destinations_)
         out.push_back({d->consumer_name, d->config.file.empty() ? d->config.url : d->config.file, d->sender.trouble(),
-                       d->given_up(), d->sender.rejection_status(), d->has_recent_loss()});
+                       d->given_up(), d->sender.rejection_status(), d->has_recent_loss(),
+                       d->config.bucket.has_value()});
     return out;
 }
 

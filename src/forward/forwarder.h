@@ -22,6 +22,7 @@ struct DestinationStatus {
     uint64_t records_given_up = 0;
     int rejection_status = 0;      // see `Sender::rejection_status`
     bool has_recent_loss = false;  // data was discarded in the last hour
+    bool retries_every_rejection = false;
 };
 
 /// Sends what comes into topics `metrics`, `spans` and `logs` on to others. A thread, a position and a place in the queue

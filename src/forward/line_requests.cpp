@@ -1,6 +1,7 @@
 #include "forward/line_requests.h"
 
 #include "codec/protobuf.h"
+#include "forward/span_line.h"
 
 namespace belfry::forward {
 namespace {
@@ -36,6 +37,20 @@ void LineRequestBuilder::take_left_out(const LeftOut& tell) {
     if (damaged_ > 0) tell("damaged", std::exchange(damaged_, 0));
 }
 
+bool LineRequestBuilder::add_as_json(const model::LogLines& lines, const Emit& emit) {
+    for (const model::LogLines::Stream& stream : lines.streams) {
+        for (const model::LogLines::Line& line : lines.lines_of(stream)) {
+            append_log_line(message_, {.stream = model::LabelsView(stream.labels),
+                                       .time_ns = line.time_ns,
+                                       .text = line.text,
+                                       .metadata = lines.metadata_of(line)});
+            const bool is_full = ++lines_ >= config_.samples_per_send || message_.size() >= MESSAGE_BYTES_MAX;
+            if (is_full && !flush(emit)) return false;
+        }
+    }
+    return true;
+}
+
 bool LineRequestBuilder::add(const queue::Record& record, const Emit& emit) {
     std::shared_ptr<const model::LogLines> lines;
     if (const auto* const live = static_cast<const codec::DecodedLogs*>(record.decoded.get())) {
@@ -50,6 +65,7 @@ bool LineRequestBuilder::add(const queue::Record& record, const Emit& emit) {
     }
     if (!config_.takes_tenant(lines->tenant)) return true;
     if (!switch_tenant(lines->tenant, emit)) return false;
+    if (config_.protocol == Protocol::log_lines) return add_as_json(*lines, emit);
     uint64_t index = 0;
     for (const model::LogLines::Stream& stream : lines->streams) {
         const std::string labels = model::LabelsView(stream.labels).to_string();

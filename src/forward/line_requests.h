@@ -9,7 +9,8 @@
 
 namespace belfry::forward {
 
-/// Makes Loki's PushRequest messages (ingest/loki/decode.h) of topic `logs`. Deletions stay here.
+/// Makes Loki's PushRequest messages (ingest/loki/decode.h) or lines of JSON (span_line.h) of topic `logs`.
+/// Deletions stay here.
 class LineRequestBuilder final : public Outgoing {
   public:
     /// A request ends with the line that reaches this.
@@ -26,6 +27,8 @@ class LineRequestBuilder final : public Outgoing {
     [[nodiscard]] std::string_view idempotency_key() const override { return idempotency_key_; }
 
   private:
+    [[nodiscard]] bool add_as_json(const model::LogLines& lines, const Emit& emit);
+
     const DestinationConfig& config_;  // outlives this
     std::string message_;
     std::string idempotency_key_;

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "codec/compress.h"
 #include "codec/otlp_response.h"
+#include "forward/archive.h"
 #include "forward/span_file.h"
 #include "forward/split_request.h"
 #include "forward/stats.h"
@@ -30,13 +31,23 @@ struct Form {
     const char* content_type;
     codec::Coding coding;
 };
-const Form& form_of(Protocol protocol) {
-    static constexpr Form FORMS[] = {{"application/x-protobuf", codec::Coding::snappy},
-                                     {"application/x-protobuf", codec::Coding::gzip},
-                                     {"application/x-ndjson", codec::Coding::identity},
-                                     {"application/x-protobuf", codec::Coding::snappy},
-                                     {"application/x-protobuf", codec::Coding::identity}};
-    return FORMS[static_cast<size_t>(protocol)];
+const Form& form_of(const DestinationConfig& config) {
+    static constexpr Form ARCHIVE{"application/x-ndjson", codec::Coding::gzip};
+    if (config.bucket) return ARCHIVE;
+    static constexpr Form FORMS[] = {
+        {"application/x-protobuf", codec::Coding::snappy},   {"application/x-protobuf", codec::Coding::gzip},
+        {"application/x-ndjson", codec::Coding::identity},   {"application/x-protobuf", codec::Coding::snappy},
+        {"application/x-protobuf", codec::Coding::identity}, {"application/x-ndjson", codec::Coding::identity}};
+    return FORMS[static_cast<size_t>(config.protocol)];
+}
+
+Verdict judge_for(const DestinationConfig& config, const PostAnswer& answer) {
+    const bool is_success = answer.status / 100 == 2;
+    // A bucket never rejects the content: its 400 means an expired token or a wrong region.
+    if (config.bucket) return is_success ? Verdict::taken : Verdict::again;
+    // JSON lines go to arbitrary endpoints, which may confirm them with a web page
+    if (config.protocol == Protocol::span_lines && is_success) return Verdict::taken;
+    return judge(answer.status, answer.body);
 }
 
 Result<std::string> secret_of(const Secret& secret) {
@@ -50,6 +61,7 @@ Result<std::string> secret_of(const Secret& secret) {
 }  // namespace
 
 Post post_to(const DestinationConfig& config, Clock& clock, int cancel_fd) {
+    if (config.bucket) return archive_post(config, clock, cancel_fd);
     return config.file.empty() ? http_post(config, clock, cancel_fd) : file_post(config);
 }
 
@@ -135,7 +147,7 @@ Result<std::vector<std::pair<std::string, std::string>>> Sender::headers(std::st
                                                                          std::string_view key) const {
     auto out = config_.headers;
     if (!tenant.empty()) out.emplace_back("X-Scope-OrgID", tenant);
-    if (!key.empty()) out.emplace_back("Idempotency-Key", key);
+    if (!key.empty()) out.emplace_back(IDEMPOTENCY_KEY_HEADER, key);
     if (config_.basic_auth) {
         const std::string user = TRY(secret_of(config_.basic_auth->first));
         const std::string password = TRY(secret_of(config_.basic_auth->second));
@@ -143,7 +155,7 @@ Result<std::vector<std::pair<std::string, std::string>>> Sender::headers(std::st
     }
     for (const auto& header : config_.file_headers)
         out.emplace_back(header.name, header.prefix + TRY(secret_of({.text = "", .file = header.file})));
-    const Form& form = form_of(config_.protocol);
+    const Form& form = form_of(config_);
     out.emplace_back("Content-Type", form.content_type);
     if (form.coding != codec::Coding::identity) out.emplace_back("Content-Encoding", codec::to_string(form.coding));
     if (config_.protocol == Protocol::remote_write) out.emplace_back("X-Prometheus-Remote-Write-Version", "0.1.0");
@@ -165,7 +177,7 @@ Sender::Outcome Sender::send(const std::string& message,
                              uint64_t items,
                              std::string_view tenant,
                              std::string_view key) {
-    const codec::Coding coding = form_of(config_.protocol).coding;
+    const codec::Coding coding = form_of(config_).coding;
     const std::string packed = coding == codec::Coding::identity ? "" : codec::compress(coding, message);
     const std::string& body = coding == codec::Coding::identity ? message : packed;
     const ItemCounters counters = counters_of(config_.protocol);
@@ -177,10 +189,9 @@ Sender::Outcome Sender::send(const std::string& message,
         uint64_t more = 0;
         if (answer.ok()) {
             const std::string said =
-                fmt::format("HTTP {} {}", answer->status, answer->body.substr(0, BODY_SHOWN_BYTES));
-            // JSON lines go to arbitrary endpoints, which may confirm them with a web page
-            const bool is_confirmed = config_.protocol == Protocol::span_lines && answer->status / 100 == 2;
-            switch (is_confirmed ? Verdict::taken : judge(answer->status, answer->body)) {
+                config_.bucket ? answer->body  // the client's diagnosis
+                               : fmt::format("HTTP {} {}", answer->status, answer->body.substr(0, BODY_SHOWN_BYTES));
+            switch (judge_for(config_, *answer)) {
                 case Verdict::taken: {
                     const codec::OtlpPartialSuccess partial = config_.protocol == Protocol::otlp
                                                                   ? codec::read_otlp_response(answer->body)

@@ -16,6 +16,8 @@
 
 namespace belfry::forward {
 
+inline constexpr std::string_view IDEMPOTENCY_KEY_HEADER = "Idempotency-Key";
+
 struct PostAnswer {
     int status = 0;
     std::string retry_after;  // of the header; "" without
@@ -26,7 +28,7 @@ using Post = std::function<Result<PostAnswer>(const std::vector<std::pair<std::s
                                               const std::string& body)>;
 /// `cancel_fd`: as soon as it can be read, a request under way gives up.
 using MakePost = std::function<Post(const DestinationConfig& config, Clock& clock, int cancel_fd)>;
-/// To its server, or to its file.
+/// To its server, its file or its bucket.
 [[nodiscard]] Post post_to(const DestinationConfig& config, Clock& clock, int cancel_fd);
 /// Over one connection that is kept.
 [[nodiscard]] Post http_post(const DestinationConfig& config, Clock& clock, int cancel_fd);

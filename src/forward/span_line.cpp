@@ -80,4 +80,23 @@ void append_span_line(std::string& out, const model::SpanBatch& batch, const mod
     out += '\n';
 }
 
+void append_log_line(std::string& out, const model::LogLine& line) {
+    JsonWriter json;
+    json.begin_object();
+    write_time(json, "time", line.time_ns);
+    json.key("labels").begin_object();
+    for (const model::Label& label : line.stream)
+        json.field(label.name, label.value);
+    json.end_object().field("line", line.text);
+    if (!line.metadata.empty()) {
+        json.key("metadata").begin_object();
+        for (const model::Label& label : line.metadata)
+            json.field(label.name, label.value);
+        json.end_object();
+    }
+    json.end_object();
+    out += json.text();
+    out += '\n';
+}
+
 }  // namespace belfry::forward

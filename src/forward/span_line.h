@@ -1,5 +1,6 @@
 #pragma once
 
+#include "model/log_lines.h"
 #include "model/span.h"
 
 #include <string>
@@ -15,5 +16,10 @@ namespace belfry::forward {
 ///
 /// Members without a value are left out, but for ids, service, name, times and kind.
 void append_span_line(std::string& out, const model::SpanBatch& batch, const model::Span& span);
+
+/// Appends a log line as one line of JSON. `metadata` is left out if the line has none.
+///
+///     {"time":"2026-12-18T14:00:00.123456789Z","labels":{"service_name":"cart"},"line":"..","metadata":{"trace_id":".."}}
+void append_log_line(std::string& out, const model::LogLine& line);
 
 }  // namespace belfry::forward

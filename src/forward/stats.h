@@ -42,7 +42,7 @@ struct ItemCounters {
 };
 [[nodiscard]] inline ItemCounters counters_of(Protocol protocol) {
     if (protocol == Protocol::remote_write) return {samples_sent, samples_dropped, "samples"};
-    if (protocol == Protocol::loki) return {lines_sent, lines_dropped, "lines"};
+    if (protocol == Protocol::loki || protocol == Protocol::log_lines) return {lines_sent, lines_dropped, "lines"};
     if (protocol == Protocol::blobs) return {blobs_sent, blobs_dropped, "blobs"};
     return {spans_sent, spans_dropped, "spans"};
 }

@@ -11,7 +11,8 @@ constexpr std::string_view BUFFER_IS_KEPT =
 /// Every tenant sees this, so the URL and the response body appear only in the consumer's error.
 std::optional<api::ProblemFacts> problem_of(const forward::DestinationStatus& d, std::string_view title) {
     const bool is_discarding =
-        d.rejection_status == 413 || forward::judge(d.rejection_status) == forward::Verdict::dropped;
+        !d.retries_every_rejection &&
+        (d.rejection_status == 413 || forward::judge(d.rejection_status) == forward::Verdict::dropped);
     if (d.rejection_status != 0 && !is_discarding)
         return {{true, fmt::format("Forwarding is blocked: the destination of \"{}\" responds with HTTP {}. Data is "
                                    "buffered and retried.",
