@@ -108,3 +108,12 @@ $(KUBERNETES)/bin/kube-apiserver:
 	@micromamba create -q -y -p $(KUBERNETES) -c conda-forge kubernetes-server=1.34 etcd prometheus=2.34 >/dev/null
 test-kubernetes: release test-deps $(KUBERNETES)/bin/kube-apiserver
 	@BELFRY=build/release/belfry BELFRY_KUBERNETES=$(KUBERNETES) python3 tests/e2e/run.py kubernetes_cluster_test
+
+## test-s3: the S3 client, backups and archives against SeaweedFS, in a network namespace (as root); BUILD=release tests the release
+.PHONY: test-s3
+SEAWEEDFS := build/seaweedfs/bin/weed
+$(SEAWEEDFS):
+	@micromamba create -q -y -p "$(CURDIR)/build/seaweedfs" -c conda-forge seaweedfs=4.18 >/dev/null
+test-s3: $(BUILD) $(SEAWEEDFS)
+	@$(MAKE) unit M=s3
+	@BELFRY=$(BIN) python3 tests/e2e/s3_seaweedfs.py "$(abspath $(SEAWEEDFS))" $(OUT)/unit-tests-s3

@@ -43,6 +43,7 @@ ONE_SERVER = {
     "capture_test": "captured tables stay on their node",
     "capture_programs_test": "captured tables stay on their node",
     "pxl_api_test": "a script runs on one node, which counts its own streams",
+    "s3_test": "kills and backs up one process",
     "released_test": "asks the program, not a server",
     "proxy_test": "a server recognizes a proxy by its process; here that is three_nodes.py",
     "query_memory_test": "measures the memory of one process",
