@@ -10,6 +10,7 @@ constexpr int64_t LATEST = -1;
 constexpr int64_t EARLIEST = -2;
 constexpr int64_t MAX_TIMESTAMP = -3;
 constexpr int16_t MAX_TIMESTAMP_VERSION = 7;
+constexpr int16_t KAFKA_GO_VERSION = 10;  // of Fetch, as segmentio/kafka-go's Reader sends it
 constexpr int64_t NO_TIMESTAMP = -1;
 constexpr int64_t WAIT_MS_MAX = 60'000;
 constexpr int64_t DISCONNECT_CHECK_MS = 2'000;      // a waiting fetch holds one of `kafka.connections_max`
@@ -47,8 +48,38 @@ queue::RecordPtr gap_batch(uint64_t from, uint64_t to, bool as_marker) {
     return out;
 }
 
+/// kafka-go rewinds to offset 1 after a response that has only empty batches, and delivers markers as records. It passes a
+/// gap if the batch starts with a record below the fetch offset, which every client skips.
+queue::RecordPtr placeholder_batch(uint64_t from, uint64_t to) {
+    if (from == 0) return gap_batch(from, to, false);
+    auto out = std::make_shared<queue::Record>();
+    out->offset = from - 1;
+    out->record_count = static_cast<uint32_t>(std::min<uint64_t>(to - out->offset, INT32_MAX));
+    out->payload_storage = make_placeholder_batch(out->record_count, NO_TIMESTAMP);
+    out->payload = out->payload_storage;
+    return out;
+}
+
+struct FetchMode {
+    bool only_committed = false;
+    bool needs_placeholders = false;
+};
+
+/// Makes `records`, which were read at `offset`, advance the consumer even if it may see none below `readable`.
+void cover_gap(std::vector<queue::RecordPtr>& records, uint64_t offset, uint64_t readable, FetchMode mode) {
+    if (mode.needs_placeholders && !records.empty()) {
+        const uint64_t read_to = records.back()->next_offset();
+        std::erase_if(records,
+                      [](const queue::RecordPtr& batch) { return batch->payload.size() == BATCH_HEADER_BYTES; });
+        if (records.empty()) readable = std::min(readable, read_to);
+    }
+    if (!records.empty() && records.front()->offset < readable) return;
+    records = {mode.needs_placeholders ? placeholder_batch(offset, readable)
+                                       : gap_batch(offset, readable, mode.only_committed)};
+}
+
 /// Reads what is there; true when there is enough to answer.
-bool read_all(std::vector<Wanted>& wanted, uint64_t bytes_min, uint64_t bytes_max, bool only_committed) {
+bool read_all(std::vector<Wanted>& wanted, uint64_t bytes_min, uint64_t bytes_max, FetchMode mode) {
     uint64_t bytes = 0;
     uint64_t discarded = 0;  // read, but past a limit
     bool is_full = false;    // a batch did not fit into the response
@@ -65,7 +96,7 @@ bool read_all(std::vector<Wanted>& wanted, uint64_t bytes_min, uint64_t bytes_ma
         w.begin = w.partition->begin();
         w.stable_end = std::max(w.begin, w.partition->stable_end());  // an open transaction may have lost its start
         w.end = w.partition->end();
-        const uint64_t readable = only_committed ? w.stable_end : w.end;
+        const uint64_t readable = mode.only_committed ? w.stable_end : w.end;
         w.fault = Fault::none;
         const auto offset = static_cast<uint64_t>(w.offset);
         if (w.offset < 0 || offset < w.begin || offset > w.end) {
@@ -82,8 +113,7 @@ bool read_all(std::vector<Wanted>& wanted, uint64_t bytes_min, uint64_t bytes_ma
             continue;
         }
         w.records = *std::move(found);
-        if (w.records.empty() || w.records.front()->offset >= readable)
-            w.records = {gap_batch(offset, readable, only_committed)};
+        cover_gap(w.records, offset, readable, mode);
         // the first batch is sent whatever its size, or a reader with small limits would never come past it
         uint64_t taken = 0;
         size_t count = 0;
@@ -176,11 +206,11 @@ void answer_fetch(Service& service, Call& call) {
 
     const uint64_t most = std::min<uint64_t>(static_cast<uint64_t>(std::max(bytes_max, 1)), ANSWER_BYTES_MAX);
     const int64_t until_ms = service.broker.clock().monotonic_ms() + wait_ms;
+    const FetchMode mode{.only_committed = only_committed, .needs_placeholders = call.version == KAFKA_GO_VERSION};
     const auto read = [&] {
         const uint64_t allowed = call.records_memory.reserve(service.fetch_memory, most);
         const auto least = static_cast<uint64_t>(std::max(bytes_min, 0));
-        const bool is_done =
-            read_all(wanted, allowed < most ? std::min(least, allowed / 2) : least, allowed, only_committed);
+        const bool is_done = read_all(wanted, allowed < most ? std::min(least, allowed / 2) : least, allowed, mode);
         call.records_memory.resize(record_bytes(wanted));
         return is_done;
     };

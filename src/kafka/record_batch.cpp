@@ -264,6 +264,14 @@ std::string make_empty_batch(uint32_t offsets, int64_t time_ms) {
     return finish_batch({.base_timestamp_ms = time_ms, .newest_timestamp_ms = time_ms}, offsets, {});
 }
 
+std::string make_placeholder_batch(uint32_t offsets, int64_t time_ms) {
+    std::string body;
+    std::string one;
+    put_record(body, one, {.timestamp_ms = time_ms, .key = {}, .value = {}, .headers = {}}, time_ms, 0);
+    return finish_batch({.record_count = 1, .base_timestamp_ms = time_ms, .newest_timestamp_ms = time_ms}, offsets,
+                        body);
+}
+
 // key: version i16, type i16 (0 aborted, 1 committed); value: version i16, epoch of the coordinator i32
 std::string make_marker(int64_t producer_id, int16_t producer_epoch, bool committed, int64_t time_ms) {
     std::string key;

@@ -107,6 +107,8 @@ struct FilteredBatch {
 
 /// One without records, which takes so many offsets.
 [[nodiscard]] std::string make_empty_batch(uint32_t offsets, int64_t time_ms);
+/// The same, with an empty record at its first offset.
+[[nodiscard]] std::string make_placeholder_batch(uint32_t offsets, int64_t time_ms);
 
 /// Ends a transaction in a partition; `is_commit` tells how such a batch ends it.
 [[nodiscard]] std::string make_marker(int64_t producer_id, int16_t producer_epoch, bool committed, int64_t time_ms);

@@ -375,6 +375,41 @@ def test_the_series_of_a_tenant_end_if_its_last_topic_is_deleted_right_before_a_
             eventually("its series ends", lambda: not series())
 
 
+def test_the_fetch_version_of_kafka_go_gets_no_empty_batches():
+    port = free_port()
+    with Server(env={**QUIET, "BELFRY_KAFKA__LISTEN": f"127.0.0.1:{port}"}) as server:
+
+        def write(tenant, text):
+            status = server.request("POST", "/insert/jsonline", json.dumps({"_msg": text}), admin(server, tenant))[0]
+            check(status == 204, f"HTTP {status}")
+
+        write("default", "first")
+        for _ in range(50):  # offsets without records for the default tenant
+            write("other", os.urandom(60_000).hex())
+        write("default", "second")
+        write("other", "last")
+        topic = struct.pack(">ih", 1, 11) + b"belfry.logs" + struct.pack(">i", 1)
+        with socket.create_connection(("127.0.0.1", port), 30) as kafka:
+            for isolation in 0, 1:
+                offset, end, delivered = 0, 1, b""
+                while offset < end:
+                    request = struct.pack(">iiiibii", -1, 0, 1, 1000, isolation, 0, -1) + topic
+                    request += struct.pack(">iiqqii", 0, -1, offset, 0, 1000, 0)
+                    partition = kafka_request(kafka, 1, 10, request)[10 + len(topic) :]
+                    _, error, end, _, _, _, size = struct.unpack_from(">ihqqqii", partition)
+                    check(error == 0 and size > 0, f"error {error}, {size} bytes at offset {offset}")
+                    batches = partition[-size:]
+                    while batches:
+                        base, length, attributes, last, count = struct.unpack_from(">qi9xhi30xi", batches)
+                        check(count == 1 and attributes == 0, f"an empty batch or a marker at offset {base}")
+                        check(base + last >= offset, "the batch does not advance the consumer")
+                        if base >= offset:
+                            check(b"_msg" in batches[: 12 + length], "a placeholder is delivered")
+                            delivered += batches[: 12 + length]
+                        offset, batches = base + last + 1, batches[12 + length :]
+                check(delivered.count(b"first") == delivered.count(b"second") == 1, "each record arrives once")
+
+
 def test_an_unsupported_request_version_is_logged():
     port = free_port()
     with Server(env={**QUIET, "BELFRY_KAFKA__LISTEN": f"127.0.0.1:{port}"}) as server:
