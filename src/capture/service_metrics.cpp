@@ -127,9 +127,9 @@ void ServiceMetrics::count(const Names& names, int64_t now_ms) {
 std::string_view ServiceMetrics::operation_of(Service& service, const ObservedRequest& request) {
     operation_ = request.operation;
     if (!request.path.empty()) service.routes.add_and_append_route(request.path, operation_ += ' ');
-    if (service.operations.contains(operation_)) return operation_;
-    return service.operations.size() < routes_max_ ? std::string_view(*service.operations.insert(operation_).first)
-                                                   : "";
+    if (service.operations.size() >= routes_max_ && !service.operations.contains(operation_)) return "";
+    service.operations[operation_] = service.active_ms;
+    return operation_;
 }
 
 trend::Row* ServiceMetrics::row_of(trend::RowTable& table, std::initializer_list<std::string_view> labels) {
@@ -231,6 +231,8 @@ void ServiceMetrics::write(const std::vector<std::string>& instrumented, int64_t
     }
     const int64_t idle_ms = now_ms - IDLE_MS;
     std::erase_if(services_, [&](const auto& entry) { return entry.second.active_ms < idle_ms; });
+    for (auto& [name, service] : services_)
+        std::erase_if(service.operations, [&](const auto& entry) { return entry.second < idle_ms; });
     std::erase_if(listeners_, [&](const auto& entry) { return entry.second.active_ms < idle_ms; });
     std::erase_if(served_, [&](const auto& entry) {
         const bool expired = entry.second.since_ms < now_ms - INTERVAL_MS;

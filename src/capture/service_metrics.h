@@ -11,7 +11,7 @@
 #include <memory_resource>
 #include <mutex>
 #include <string>
-#include <unordered_set>
+#include <unordered_map>
 #include <vector>
 
 namespace belfry::capture {
@@ -51,7 +51,7 @@ class ServiceMetrics {
   private:
     struct Service {
         model::RouteSet routes;
-        std::unordered_set<std::string> operations;  // those with series of their own
+        std::unordered_map<std::string, int64_t> operations;  // those with series of their own, and their last use
         int64_t active_ms = 0;
         int64_t instrumented_until_ms = 0;
     };

@@ -37,11 +37,11 @@ struct Rig {
         metrics.observe({upid, Role::client, protocol, EPHEMERAL, server},
                         {.end_ns = 2000, .operation = "GET", .path = path});
     }
-    void write(const std::vector<std::string>& instrumented = {}) {
+    void write(const std::vector<std::string>& instrumented = {}, int64_t now_ms = NOW_MS) {
         metrics.count({.process = [this](auto upid) { return metadata.processes.at(upid); },
                        .host = [](auto) { return std::nullopt; }},
-                      NOW_MS);
-        metrics.write(instrumented, NOW_MS);
+                      now_ms);
+        metrics.write(instrumented, now_ms);
     }
     /// The sum of the newest samples of a metric whose series contain all the texts.
     [[nodiscard]] double total(std::string_view metric, std::initializer_list<std::string_view> texts = {}) const {
@@ -84,6 +84,18 @@ TEST_CASE("routes past the limit of a service are counted together") {
     rig.write();
     CHECK(rig.total(CALLS) == 6);
     CHECK(rig.total(CALLS, {R"(metric_overflow="true")"}) == 2);
+}
+
+TEST_CASE("routes that a busy service no longer serves make room for new ones") {
+    Rig rig;
+    for (const char* path : {"/a", "/b", "/c"})
+        rig.serve(path);
+    rig.write({}, NOW_MS - 700'000);
+    rig.serve("/a");
+    rig.write({}, NOW_MS - 10'000);
+    rig.serve("/new");
+    rig.write();
+    CHECK(rig.total(CALLS, {R"(span_name="GET /new")"}) == 1);
 }
 
 TEST_CASE("a service that sends spans is not counted from captured requests") {
