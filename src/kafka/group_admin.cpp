@@ -11,9 +11,10 @@ constexpr std::string_view INGESTION_GROUP = "belfry";
 constexpr std::string_view INGESTION_PREFIX = "belfry-ingest-";
 constexpr std::string_view FORWARDING_PREFIX = "belfry-";
 
-// Membership is not durable, so a group's activity is stored as its offset in topic 0, which never exists. The time is
+// Consumers' membership is not durable, so a group's activity is stored as its offset in topic 0, which never exists. The time is
 // when it last had a consumer, and the metadata is its protocol type.
 constexpr PartitionKey ACTIVITY{0, 0};
+constexpr PartitionKey ROSTER{0, 1};             // its metadata lists the members of a Connect group
 constexpr int64_t ACTIVITY_STEP_MS = 3'600'000;  // it is rewritten this often, and expiry allows for that
 constexpr int64_t REJOIN_MS = 3'600'000;         // after a restart or failover, nothing expires for this long
 constexpr size_t WRITES_PER_RUN_MAX = 500;       // each waits for a sync; the rest follows in the next run
@@ -134,6 +135,17 @@ Status renew_activity(Broker& broker, const GroupKey& key) {
     if ((broker.leads() ? age_ms : std::abs(age_ms)) < ACTIVITY_STEP_MS) return {};
     return broker.save_offsets(key,
                                {{ACTIVITY, {.offset = 0, .metadata = activity->second.metadata, .time_ms = now_ms}}});
+}
+
+std::string load_roster(const Broker& broker, const GroupKey& key) {
+    const Broker::Offsets offsets = broker.offsets_of(key);
+    const auto roster = offsets.find(ROSTER);
+    return roster == offsets.end() ? "" : roster->second.metadata;
+}
+
+Status save_roster(Broker& broker, const GroupKey& key, const std::string& roster) {
+    if (roster.empty()) return broker.save_offsets(key, {{ROSTER, SavedOffset()}});
+    return broker.save_offsets(key, {{ROSTER, {.offset = 0, .metadata = roster, .time_ms = broker.clock().now_ms()}}});
 }
 
 Status OffsetExpiry::renew_groups_in_use() {

@@ -55,6 +55,10 @@ struct PartitionLag {
 /// Postpones offset expiry for a group that has a consumer now. Writes at most once an hour, also from a follower.
 [[nodiscard]] Status renew_activity(Broker& broker, const GroupKey& key);
 
+/// The storage behind `Groups::LoadRoster` and `Groups::save_rosters`.
+[[nodiscard]] std::string load_roster(const Broker& broker, const GroupKey& key);
+[[nodiscard]] Status save_roster(Broker& broker, const GroupKey& key, const std::string& roster);
+
 /// Deletes the offsets of groups that have had no members and no commits for `kafka.offsets_retention`. One thread.
 class OffsetExpiry {
   public:

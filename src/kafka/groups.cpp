@@ -182,6 +182,7 @@ Groups::Joined Groups::join(const JoinRequest& request) {
     if (request.group.group.empty()) return refuse(Fault::invalid_group_id);
     if (request.session_ms < SESSION_MS_MIN || request.session_ms > SESSION_MS_MAX)
         return refuse(Fault::invalid_session_timeout);
+    restore_roster(request.group);
     std::unique_lock lock(mutex_);
     if (stopping_) return refuse(Fault::coordinator_not_available);
     if (!leads_) return refuse(Fault::not_coordinator);
@@ -287,6 +288,7 @@ Fault Groups::find_member(const Member& member, Group*& group, GroupMember*& fou
 }
 
 Groups::Synced Groups::sync(const Member& member, const std::map<std::string, std::string>& assignments) {
+    restore_roster(member.group);
     std::unique_lock lock(mutex_);
     Group* group = nullptr;
     GroupMember* me = nullptr;
@@ -324,6 +326,7 @@ Groups::Synced Groups::sync(const Member& member, const std::map<std::string, st
 }
 
 Fault Groups::heartbeat(const Member& member) {
+    restore_roster(member.group);
     const std::lock_guard lock(mutex_);
     Group* group = nullptr;
     GroupMember* me = nullptr;
@@ -344,6 +347,7 @@ void Groups::remove(Group& group, const std::string& member) {
 }
 
 Fault Groups::leave(const Member& member) {
+    restore_roster(member.group);
     const std::lock_guard lock(mutex_);
     if (!leads_) return Fault::not_coordinator;
     const auto at = groups_.find(member.group);

@@ -5,6 +5,7 @@
 #include "kafka/state.h"
 
 #include <condition_variable>
+#include <functional>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -20,7 +21,9 @@ namespace belfry::kafka {
 /// `join` and `sync` wait for the others. Any thread.
 class Groups {
   public:
-    explicit Groups(Clock& clock) : clock_(clock) {}
+    /// Returns what `save_rosters` has last saved for a group, or nothing.
+    using LoadRoster = std::function<std::string(const GroupKey&)>;
+    explicit Groups(Clock& clock, LoadRoster load_roster = {}) : clock_(clock), load_roster_(std::move(load_roster)) {}
 
     using Protocol = std::pair<std::string, std::string>;  // name, and what the member says for it
     struct JoinRequest {
@@ -90,6 +93,8 @@ class Groups {
 
     /// Members that were silent for too long are gone. About once a second.
     void tick();
+    /// Saves the members of each Kafka Connect group that has changed; an empty text if it has none. One thread.
+    [[nodiscard]] Status save_rosters(const std::function<Status(const GroupKey&, const std::string&)>& save);
     /// All who wait are sent away.
     void stop();
 
@@ -108,6 +113,7 @@ class Groups {
     struct Group {
         Stage stage = Stage::empty;
         int32_t generation = 0;
+        int32_t saved_generation = 0;  // of its roster
         std::string protocol_type;
         std::string protocol;
         std::string leader;
@@ -139,8 +145,12 @@ class Groups {
                                               const std::string& id,
                                               const std::optional<std::string>& instance);
     void remove(Group& group, const std::string& member);
+    [[nodiscard]] static std::string roster_of(const Group& group);
+    /// Does nothing if the group is in memory. The caller does not hold the lock.
+    void restore_roster(const GroupKey& key);
 
-    Clock& clock_;              // outlives this
+    Clock& clock_;  // outlives this
+    const LoadRoster load_roster_;
     mutable std::mutex mutex_;  // guards what follows
     std::condition_variable changed_;
     std::map<GroupKey, Group> groups_;

@@ -29,7 +29,7 @@ WORKER = {
     "exactly.once.source.support": "enabled",
     "offset.flush.interval.ms": 300,
     "offset.storage.partitions": 3,
-    "scheduled.rebalance.max.delay.ms": 0,
+    "scheduled.rebalance.max.delay.ms": 0,  # the tests also kill the worker
     "plugin.discovery": "service_load",
 }
 

@@ -247,3 +247,47 @@ TEST_CASE("tenants share a memory limit for group members") {
     CHECK(m.groups.leave({.group = {"a", "1"}, .id = first.member, .instance = std::nullopt}) == Fault::none);
     CHECK(m.groups.sync(Members::member(own), {{own.member, large}}).fault == Fault::none);
 }
+
+TEST_CASE("Connect workers keep their member IDs across a restart, however late each one returns") {
+    Members m;
+    std::string roster;
+    const auto save = [&](const GroupKey&, const std::string& text) {
+        roster = text;
+        return Status();
+    };
+    const auto worker = [&](Groups& groups, const std::string& id) {
+        Groups::JoinRequest request = m.request(id);
+        request.protocol_type = "connect";
+        request.session_ms = request.rebalance_ms = 600'000;
+        return std::async(std::launch::async, [&groups, request] { return groups.join(request); });
+    };
+    const Groups::Joined alone = worker(m.groups, "").get();
+    auto joining = worker(m.groups, "");
+    m.wait_for(2);
+    const Groups::Joined a = worker(m.groups, alone.member).get();
+    const Groups::Joined b = joining.get();
+    REQUIRE(m.groups.sync(Members::member(a), {}).fault == Fault::none);
+    REQUIRE(m.groups.save_rosters(save).ok());
+
+    Groups restarted(m.clock, [&](const GroupKey& key) { return key == KEY ? roster : ""; });
+    CHECK(restarted.heartbeat(Members::member(b)) == Fault::rebalance_in_progress);
+    CHECK(worker(restarted, "stranger").get().fault == Fault::unknown_member);
+    auto early = worker(restarted, b.member);
+    const Groups::Joined late = worker(restarted, a.member).get();
+    CHECK(early.get().member == b.member);
+    CHECK(late.generation == a.generation + 1);
+    CHECK(late.members.size() == 2);
+    for (const Groups::Joined& joined : {a, b})
+        REQUIRE(restarted.leave(Members::member(joined)) == Fault::none);
+    REQUIRE(restarted.save_rosters(save).ok());
+    CHECK(roster.empty());
+}
+
+TEST_CASE("the members of a consumer group are not saved") {
+    Members m;
+    REQUIRE(m.groups.sync(Members::member(m.join("").get()), {}).fault == Fault::none);
+    CHECK(
+        m.groups
+            .save_rosters([](const GroupKey&, const std::string&) -> Status { return Error(Code::internal, "saved"); })
+            .ok());
+}

@@ -42,7 +42,8 @@ Status KafkaComponent::open() {
         TRY(kafka::Broker::open(uses_.topics.queue(), shared_.clock, config.kafka, ask_leader).context("open topics"));
     add_own_topics();
     tenant_size_.emplace(*broker_, uses_.topics.queue());
-    groups_ = std::make_unique<kafka::Groups>(shared_.clock);
+    groups_ = std::make_unique<kafka::Groups>(
+        shared_.clock, [this](const kafka::GroupKey& key) { return kafka::load_roster(*broker_, key); });
     transactions_ = std::make_unique<kafka::Transactions>(*broker_);
     subscribers_ = std::make_unique<api::Subscribers>(*broker_, *transactions_);
     expiry_ = std::make_unique<kafka::OffsetExpiry>(*broker_, *groups_, *transactions_,
@@ -274,6 +275,10 @@ void KafkaComponent::every_second() {
     if (tenant_size_) tenant_size_->tick();
     check_source_topics();
     groups_->tick();
+    // It is retried every second, and the status already reports a full disk or a full state.
+    (void)groups_->save_rosters([this](const kafka::GroupKey& key, const std::string& roster) {
+        return kafka::save_roster(*broker_, key, roster);
+    });
     quotas_->tick();
     transactions_->tick();
     if (server_) server_->tick();
