@@ -95,3 +95,8 @@ $(OUT)/bench-%_load: $(OUT)/tests/bench/%_load.o $(OBJECTS) $(OUT)/web.o | $(RDK
 	@$(LINK) -o $@ $^ $(LDLIBS)
 $(OUT)/bench-%: $(OUT)/tests/bench/%_bench.o $(OBJECTS) $(OUT)/web.o | $(RDKAFKA)
 	@$(LINK) -o $@ $^ $(LDLIBS)
+
+## bench-fleet: one server with 1,000 simulated agents, and the footprint of an agent
+.PHONY: bench-fleet
+bench-fleet: release
+	@BELFRY=build/release/belfry python3 tests/bench/fleet.py

@@ -133,6 +133,15 @@ void FlagTree::add_users() {
     with_password(passwd);
 }
 
+void FlagTree::add_agents() {
+    CLI::App* agents = app.add_subcommand("agents", "List and retire the agents of a server");
+    agents->require_subcommand(1);
+    add_client_flags(command(*agents, "list", Command::agents_list, "List registered agents and their state"));
+    CLI::App* retire = command(*agents, "retire", Command::agents_retire, "Remove a silent agent from the registry");
+    retire->add_option("AGENT", line.agent, "Name or ID, as shown by `belfry agents list`")->required();
+    add_client_flags(retire);
+}
+
 void FlagTree::add_alarms() {
     CLI::App* alarms = app.add_subcommand("alarms", "List, acknowledge, mute and test alarms");
     alarms->require_subcommand(1);

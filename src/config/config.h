@@ -14,6 +14,7 @@
 #include "catalog/catalog_config.h"
 #include "cluster/links/cluster_config.h"
 #include "config/server_config.h"
+#include "fleet/fleet_config.h"
 #include "forward/forward_config.h"
 #include "http/http_config.h"
 #include "ingest/agent/agent_config.h"
@@ -96,6 +97,7 @@ struct Config {
     ingest::gelf::GelfConfig gelf;
     cluster::ClusterConfig cluster;
     capture::CaptureConfig capture;
+    fleet::FleetConfig fleet;
 };
 
 }  // namespace belfry::config

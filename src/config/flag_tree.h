@@ -50,6 +50,7 @@ struct FlagTree {
     void add_demo();
     void add_keys();
     void add_users();
+    void add_agents();
     void add_alarms();
     void add_notify();
     void add_queue();

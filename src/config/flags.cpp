@@ -18,6 +18,7 @@ FlagTree::FlagTree() {
     add_keys();
     add_users();
     add_agent();
+    add_agents();
     add_alarms();
     add_notify();
     add_queue();
@@ -195,12 +196,23 @@ void FlagTree::add_agent() {
     key_flag(sub, "--listen", "server.listen", "HOST:PORT",
              "Also accept telemetry on this address, in every protocol the server supports, and forward it");
     key_flag(sub, "--data", "server.data", "DIR", "With --listen: directory that buffers data until it is forwarded");
+    sub->add_option_function<std::string>(
+           "--site", [this](const std::string& site) { settings.push_back("agent.site=" + site); },
+           "Location of this agent, as shown in the agent registry")
+        ->type_name("NAME");
+    sub->add_flag_callback(
+        "--monitors", [this] { settings.emplace_back("agent.monitors=true"); },
+        "Run the uptime monitors that the server assigns to this agent");
+    sub->add_flag_callback(
+        "--capture", [this] { line.overrides.emplace_back("capture.enabled", "true"); },
+        "Capture this host's traffic with eBPF for the server's PxL scripts; implies --listen 127.0.0.1:2353");
 }
 
 void FlagTree::settle_agent() {
     if (line.command != Command::agent || line.overrides.empty()) return;
     line.command = Command::serve;
-    Overrides all = {{"forward.to", line.to}, {"server.retention", "1d"}, {"forward.keep", "1d"}};
+    Overrides all = {
+        {"forward.to", line.to}, {"server.retention", "1d"}, {"forward.keep", "1d"}, {"agent.managed", "true"}};
     if (!line.key.empty()) all.emplace_back("forward.to_key", line.key);
     if (!line.ca_file.empty()) all.emplace_back("server.ca_file", line.ca_file);
     all.insert(all.end(), line.overrides.begin(), line.overrides.end());

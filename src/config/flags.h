@@ -25,6 +25,8 @@ enum class Command {
     keys_list,
     keys_revoke,
     agent,
+    agents_list,
+    agents_retire,
     alarms_list,
     alarms_show,
     alarms_ack,
@@ -122,7 +124,8 @@ struct CommandLine {
     std::string key_id;
     std::vector<std::string> permissions;
 
-    std::string to;  // agent
+    std::string to;     // agent
+    std::string agent;  // agents retire: a name or an ID
 
     // user
     std::string user_name;

@@ -13,6 +13,7 @@
 #include "catalog/config_keys.h"
 #include "cluster/links/config_keys.h"
 #include "config/server_keys.h"
+#include "fleet/config_keys.h"
 #include "forward/config_keys.h"
 #include "http/config_keys.h"
 #include "ingest/agent/config_keys.h"
@@ -80,6 +81,7 @@ std::vector<Key> make_keys() {
     add(all, &Config::capture, capture::capture_keys());
     add(all, &Config::self, ingest::self::self_keys());
     add(all, &Config::agent, ingest::agent::agent_keys());
+    add(all, &Config::fleet, fleet::fleet_keys());
     add(all, &Config::transform, alarm::transform_keys());
     add(all, &Config::graphite, ingest::graphite::graphite_keys());
     add(all, &Config::statsd, ingest::statsd::statsd_keys());

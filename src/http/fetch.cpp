@@ -317,6 +317,10 @@ Result<FetchResponse> FetchConnection::exchange(const FetchRequest& request, int
         Result<FetchResponse> parsed = parse_head(head, &http_1_0);
         if (!parsed.ok()) return std::move(parsed).error().context("{}", url_.authority());
         response = std::move(parsed).value();
+        if (response.status == 101 && request.upgrades) {
+            response.body = std::move(rest);
+            return response;
+        }
     } while (response.status < 200);
     if (!sent.ok() && (response.status < 300 || response.status == 408)) {
         *untouched = true;  // a success cannot be for an incomplete request, and 408 ends an idle connection

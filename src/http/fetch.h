@@ -57,6 +57,7 @@ struct FetchRequest {
     int64_t timeout_ms = 10'000;          // of the whole exchange, from the resolver to the last byte
     int64_t connect_timeout_ms = 10'000;  // of resolving and connecting
     uint64_t body_bytes_max = 64ULL << 20;
+    bool upgrades = false;  // 101 is a final status, and its body holds the first bytes of the new protocol
     /// Asked with each growth of the body; false ends the exchange as `exhausted`.
     std::function<bool(size_t more_bytes)> may_grow;
     /// Gets the body of a 2xx answer part by part, without a limit of bytes; false gives it up. The deadline then
@@ -102,6 +103,7 @@ class FetchConnection {
     static constexpr size_t HEAD_BYTES_MAX = 64 << 10;
 
   private:
+    friend class WebSocketClient;
     struct Exchange;
     [[nodiscard]] Status connect(int64_t deadline_ms);
     [[nodiscard]] Status start_tls(int64_t deadline_ms);

@@ -27,7 +27,11 @@ bool sees_capture(const Identity& identity) {
 }
 
 bool has_permission(const Identity& identity, Permission permission) {
-    if (permission == Permission::exporting ? !has_credential(identity) : !sees_capture(identity)) return false;
+    return (permission == Permission::exporting || sees_capture(identity)) && holds_permission(identity, permission);
+}
+
+bool holds_permission(const Identity& identity, Permission permission) {
+    if (!has_credential(identity)) return false;
     const std::string_view name = PERMISSION_NAMES[static_cast<size_t>(permission)];
     return identity.role == Role::admin ||
            std::find(identity.roles.begin(), identity.roles.end(), name) != identity.roles.end();

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "http/message.h"
+#include "http/route_table.h"
 
 #include <array>
 #include <cstdint>
@@ -21,9 +21,22 @@ inline constexpr std::array<std::string_view, 3> PERMISSION_NAMES = {"pxl-payloa
 /// The 401 response for a request without a credential, on a route that needs one even on loopback.
 [[nodiscard]] std::optional<Response> require_credential(const Request& request);
 
+/// The same rows, but each rejects a request without a credential.
+template <typename Parts>
+[[nodiscard]] RouteTable<Parts> with_required_credential(RouteTable<Parts> rows) {
+    for (RouteRow<Parts>& row : rows)
+        row.handler = [inner = row.handler](const Parts& parts, const Request& request) -> Result<Response> {
+            if (auto rejected = require_credential(request)) return *std::move(rejected);
+            return inner(parts, request);
+        };
+    return rows;
+}
+
 /// Captured rows and their process metadata belong to the default tenant.
 [[nodiscard]] bool sees_capture(const Identity& identity);
-/// Admins have every permission. Those that concern captured data apply only in the default tenant.
+/// Admins hold every permission. It applies to the agents of their own tenant.
+[[nodiscard]] bool holds_permission(const Identity& identity, Permission permission);
+/// The same for the server itself, whose captured data belongs to the default tenant.
 [[nodiscard]] bool has_permission(const Identity& identity, Permission permission);
 
 }  // namespace belfry::http

@@ -13,14 +13,6 @@ namespace {
 constexpr std::string_view VERSION = "13";
 constexpr size_t KEY_BYTES = 16;
 
-/// Section 4.2.2: proof that the answer is one to this request.
-std::string accept_key_of(std::string_view key) {
-    const std::string text = std::string(key) + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
-    std::array<unsigned char, SHA_DIGEST_LENGTH> digest{};
-    SHA1(reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest.data());
-    return encode_base64({reinterpret_cast<const char*>(digest.data()), digest.size()});
-}
-
 /// Is `wanted` one of the words of a header like `keep-alive, Upgrade`?
 bool lists(std::string_view header, std::string_view wanted) {
     while (!header.empty()) {
@@ -38,13 +30,20 @@ bool lists(std::string_view header, std::string_view wanted) {
 
 }  // namespace
 
-bool WebSocket::send(std::string_view text) {
+std::string web_socket_accept_key(std::string_view key) {
+    const std::string text = std::string(key) + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
+    std::array<unsigned char, SHA_DIGEST_LENGTH> digest{};
+    SHA1(reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest.data());
+    return encode_base64({reinterpret_cast<const char*>(digest.data()), digest.size()});
+}
+
+bool WebSocket::enqueue(SocketMessage::Kind kind, std::string_view text) {
     const std::lock_guard lock(mutex_);
     const size_t unsent = waiting_.size() + taken_bytes_;
     const bool fits = unsent + text.size() <= options_.unsent_bytes_max || (unsent == 0 && options_.sends_any_size);
     if (!open_ || !fits) return false;
     const bool wakes = waiting_.empty();
-    append_frame(waiting_, SocketMessage::Kind::text, text);
+    append_frame(waiting_, kind, text);
     if (wakes && wake_) wake_();
     return true;
 }
@@ -106,7 +105,7 @@ Response accept_web_socket(const Request& request, const std::shared_ptr<WebSock
     const std::string_view key = request.header("sec-websocket-key");
     const auto decoded = decode_base64(key);
     if (!decoded || decoded->size() != KEY_BYTES) return refuse(400, "Sec-WebSocket-Key must be 16 bytes in base64");
-    SocketOffer offer{.accept_key = accept_key_of(key), .socket = nullptr};
+    SocketOffer offer{.accept_key = web_socket_accept_key(key), .socket = nullptr};
     // whoever drops the answer, drops the client
     offer.socket = std::shared_ptr<WebSocket>(socket.get(), [socket](WebSocket* last) { last->detach(); });
     Response out;

@@ -24,7 +24,8 @@ class WebSocket {
     explicit WebSocket(Options options) : options_(std::move(options)) {}
 
     /// False when it was not sent: the client has not read enough of what was sent before, or is gone.
-    [[nodiscard]] bool send(std::string_view text);
+    [[nodiscard]] bool send(std::string_view text) { return enqueue(SocketMessage::Kind::text, text); }
+    [[nodiscard]] bool send_binary(std::string_view bytes) { return enqueue(SocketMessage::Kind::binary, bytes); }
     void close(SocketEnd end, std::string_view reason);
     /// False once the client is gone or `close` was called.
     [[nodiscard]] bool open() const;
@@ -45,6 +46,8 @@ class WebSocket {
     void receive(SocketMessage message) const;
 
   private:
+    [[nodiscard]] bool enqueue(SocketMessage::Kind kind, std::string_view text);
+
     const Options options_;
     std::function<bool()> access_check_;
     mutable std::mutex mutex_;  // guards what follows
@@ -58,6 +61,8 @@ class WebSocket {
 /// The answer that makes a socket of a request; a refusal for one that does not ask for it as RFC 6455, section 4.2.1 wants.
 /// `socket` stays open until the client goes, or at once if the answer never reaches it.
 [[nodiscard]] Response accept_web_socket(const Request& request, const std::shared_ptr<WebSocket>& socket);
+/// Section 4.2.2: proves that a response belongs to the handshake with this key.
+[[nodiscard]] std::string web_socket_accept_key(std::string_view key);
 /// Does it ask to become a socket?
 [[nodiscard]] bool asks_for_web_socket(const Request& request);
 

@@ -37,16 +37,17 @@ std::optional<SocketFault> read_close(std::string_view payload, SocketMessage& o
 }  // namespace
 
 size_t SocketReader::head_bytes() const {
-    if (head_.size() < 2 || (byte_of(head_, 1) & MASKED) == 0) return 2;
+    if (head_.size() < 2 || ((byte_of(head_, 1) & MASKED) != 0) != is_masked_) return 2;
     const uint64_t length = byte_of(head_, 1) & ~MASKED;
-    return 2 + (length == IN_TWO_BYTES ? 2 : length == IN_EIGHT_BYTES ? 8 : 0) + sizeof mask_;
+    return 2 + (length == IN_TWO_BYTES ? 2 : length == IN_EIGHT_BYTES ? 8 : 0) + (is_masked_ ? sizeof mask_ : 0);
 }
 
 std::optional<SocketFault> SocketReader::begin_frame() {
     const auto fault = [](std::string_view reason) { return SocketFault{SocketEnd::protocol_error, reason}; };
     const uint8_t first = byte_of(head_, 0);
     if ((first & RESERVED) != 0) return fault("frame uses an extension that was not negotiated");
-    if ((byte_of(head_, 1) & MASKED) == 0) return fault("client frames must be masked");
+    if (((byte_of(head_, 1) & MASKED) != 0) != is_masked_)
+        return fault(is_masked_ ? "client frames must be masked" : "server frames must not be masked");
     left_ = byte_of(head_, 1) & ~MASKED;
     size_t at = 2;
     if (left_ >= IN_TWO_BYTES) {
@@ -58,7 +59,7 @@ std::optional<SocketFault> SocketReader::begin_frame() {
             return fault("frame length is not minimally encoded");
     }
     for (uint8_t& part : mask_)
-        part = byte_of(head_, at++);
+        part = is_masked_ ? byte_of(head_, at++) : uint8_t{0};
     mask_at_ = 0;
     is_last_ = (first & LAST) != 0;
     const uint8_t kind = first & 0x0f;
@@ -130,6 +131,15 @@ void append_frame(std::string& out, Kind kind, std::string_view payload) {
     for (int i = length_bytes - 1; i >= 0; --i)
         out += static_cast<char>(length >> (8 * i));
     out += payload;
+}
+
+void append_masked_frame(std::string& out, Kind kind, std::string_view payload, std::string_view mask) {
+    const size_t begin = out.size();
+    append_frame(out, kind, payload);
+    out[begin + 1] = static_cast<char>(byte_of(out, begin + 1) | MASKED);
+    out.insert(out.size() - payload.size(), mask);
+    for (size_t i = 0, at = out.size() - payload.size(); i < payload.size(); ++i)
+        out[at + i] = static_cast<char>(payload[i] ^ mask[i % mask.size()]);
 }
 
 void append_close_frame(std::string& out, SocketEnd end, std::string_view reason) {

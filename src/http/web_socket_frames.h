@@ -9,7 +9,7 @@
 
 namespace belfry::http {
 
-// Frames of the WebSocket protocol (RFC 6455, section 5) as a server reads and writes them. Pure; no extension is offered.
+// Frames of the WebSocket protocol (RFC 6455, section 5) in both directions. Pure; no extension is offered.
 
 /// Why a socket ends (section 7.4.1).
 enum class SocketEnd : uint16_t {
@@ -35,10 +35,13 @@ struct SocketFault {
     std::string_view reason;
 };
 
-/// What a client sends. Memory grows with what has arrived, not with the length that a frame claims.
+enum class SocketPeer : uint8_t { client, server };
+
+/// What the peer sends. Memory grows with what has arrived, not with the length that a frame claims.
 class SocketReader {
   public:
-    explicit SocketReader(size_t message_bytes_max) : message_bytes_max_(message_bytes_max) {}
+    explicit SocketReader(size_t message_bytes_max, SocketPeer peer = SocketPeer::client)
+        : message_bytes_max_(message_bytes_max), is_masked_(peer == SocketPeer::client) {}
 
     /// Takes all of `bytes` and appends the messages that they complete. After a fault nothing more can be read.
     [[nodiscard]] std::optional<SocketFault> read(std::string_view bytes, std::vector<SocketMessage>& out);
@@ -51,6 +54,7 @@ class SocketReader {
     [[nodiscard]] std::optional<SocketFault> end_frame(std::vector<SocketMessage>& out);
 
     const size_t message_bytes_max_;
+    const bool is_masked_;
     std::string head_;  // of the frame that begins
     bool in_payload_ = false;
     bool is_control_ = false;
@@ -65,6 +69,8 @@ class SocketReader {
 
 /// One whole frame; servers do not mask.
 void append_frame(std::string& out, SocketMessage::Kind kind, std::string_view payload);
+/// As a client sends it. `mask` has four random bytes.
+void append_masked_frame(std::string& out, SocketMessage::Kind kind, std::string_view payload, std::string_view mask);
 void append_close_frame(std::string& out, SocketEnd end, std::string_view reason);
 
 }  // namespace belfry::http

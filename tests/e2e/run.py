@@ -29,6 +29,8 @@ ONE_SERVER = {
     "data_directory_test": "replaces files of one server, and starts a cluster itself",
     "disk_stall_test": "stalls the disk of one process, and starts a cluster itself",
     "kubernetes_test": "counts the watches of one server",
+    "fleet_test": "starts agents and clusters itself",
+    "fleet_capture_test": "starts agents and clusters itself",
     "kafka_cluster_test": "starts clusters itself",
     "random_corruption_test": "starts clusters itself",
     "topic_archives_test": "starts clusters itself",

@@ -21,7 +21,7 @@ ROOMS = [
     ["capture"],  # eBPF probes, protocol parsers and process metadata
     ["trend"],  # a consumer that writes samples by the way in
     ["api", "ingest"],
-    ["alarm", "consumer", "forward", "notify"],  # forward: a consumer of the queue that speaks HTTP to others
+    ["alarm", "consumer", "fleet", "forward", "notify"],  # forward: a consumer of the queue that speaks HTTP to others
     ["query/analysis"],  # computations over the results of TraceQL
     ["query/promql", "query/pxl", "query/logql", "query/traceql"],
     ["query/vector"],  # what all of them calculate with

@@ -3,6 +3,7 @@
 #include "base/json.h"
 #include "base/log.h"
 #include "catalog/document_json.h"
+#include "model/labels.h"
 
 #include <set>
 
@@ -129,6 +130,35 @@ constexpr ReadyMade TABLE[] = {
      .summary = "{{ $labels.instance }} has stopped sending metrics",
      .what_to_do = "Check the host, its network and its agent or exporter. If the host was retired or renamed, dismiss "
                    "this alarm."},
+    {.key = "agent_silent",
+     .watches = Watches::agents,
+     .name = "Agent is silent",
+     .expression = "belfry_agent_up == 0",
+     .severity = Severity::high,
+     .summary = "The agent {{ $labels.agent }} has stopped sending heartbeats",
+     .what_to_do =
+         "Check the host, its network and the agent's log. If the host is gone, retire the agent on the Agents page."},
+    {.key = "monitor_down",
+     .watches = Watches::monitors,
+     .name = "Uptime monitor is down",
+     .expression = "belfry_monitor_up == 0",
+     .severity = Severity::critical,
+     .summary = "{{ $labels.monitor }} is down",
+     .what_to_do = "The Uptime page shows the error at each location."},
+    {.key = "schedule_rows",
+     .watches = Watches::schedules,
+     .name = "Scheduled script found rows",
+     .expression = "belfry_schedule_alarm_rows > 0",
+     .severity = Severity::high,
+     .summary = "{{ $labels.schedule }} returned {{ $value }} rows",
+     .what_to_do = "Run the script on the Live page to see the rows."},
+    {.key = "schedule_failing",
+     .watches = Watches::schedules,
+     .name = "Scheduled script is failing",
+     .expression = "belfry_schedule_failing > 0",
+     .for_ms = 5 * MINUTE,
+     .summary = "{{ $labels.schedule }} fails to run or to export",
+     .what_to_do = "The schedule's run history shows the error."},
     {.key = "cluster_node_down",
      .watches = Watches::belfry,
      .name = "Cluster node is down",
@@ -262,9 +292,9 @@ constexpr ReadyMade TABLE[] = {
 #undef ON_DISK
 #undef STILL_REPORTING
 
-std::set<std::string> made_before(const catalog::Catalog& catalog) {
+std::set<std::string> made_before(const catalog::Catalog& catalog, std::string_view setting_name) {
     const auto snapshot = catalog.snapshot();
-    const auto setting = snapshot->settings.find(std::string_view(SETTING));
+    const auto setting = snapshot->settings.find(setting_name);
     if (setting == snapshot->settings.end()) return {};
     const auto json = JsonView::parse(setting->second);
     if (!json.ok()) return {};
@@ -287,19 +317,27 @@ catalog::AlarmDefinition to_definition(const ReadyMade& entry) {
     out.no_data = entry.no_data;
     out.annotations = {{"summary", std::string(entry.summary)}, {"what_to_do", std::string(entry.what_to_do)}};
     out.ready_made = true;
+    // These read a few series that Belfry writes itself, and their delay adds to that of the checks.
+    if (entry.watches == Watches::agents || entry.watches == Watches::monitors) out.interval_ms = 15'000;
     return out;
 }
 
-Result<size_t> make_ready_made(Definitions& definitions,
-                               const catalog::Catalog& catalog,
-                               catalog::Changes& changes,
-                               const std::function<bool(Watches)>& wanted) {
-    std::set<std::string> made = made_before(catalog);
+namespace {
+
+Result<size_t> make_missing(const std::string& tenant,
+                            const std::string& setting_name,
+                            Definitions& definitions,
+                            const catalog::Catalog& catalog,
+                            catalog::Changes& changes,
+                            const std::function<bool(Watches)>& wanted) {
+    std::set<std::string> made = made_before(catalog, setting_name);
     size_t count = 0;
     bool learnt = false;
     for (const ReadyMade& entry : ready_made()) {
         if (!wanted(entry.watches) || made.contains(std::string(entry.key))) continue;
-        const auto done = definitions.create(to_definition(entry), BY);
+        catalog::AlarmDefinition definition = to_definition(entry);
+        definition.tenant = tenant;
+        const auto done = definitions.create(std::move(definition), BY);
         // a user's own of that name stands in its place
         if (!done.ok() && done.error().code != Code::conflict) return done.error();
         count += done.ok() ? 1 : 0;
@@ -311,8 +349,26 @@ Result<size_t> make_ready_made(Definitions& definitions,
     json.begin_object();
     catalog::write_texts(json, "made", {made.begin(), made.end()});
     json.end_object();
-    TRY(changes.make(catalog::Setting{.name = SETTING, .json = json.take()}, BY));
+    TRY(changes.make(catalog::Setting{.name = setting_name, .json = json.take()}, BY));
     return count;
+}
+
+}  // namespace
+
+Result<size_t> make_ready_made(Definitions& definitions,
+                               const catalog::Catalog& catalog,
+                               catalog::Changes& changes,
+                               const std::function<bool(Watches)>& wanted) {
+    return make_missing(std::string(model::DEFAULT_TENANT), SETTING, definitions, catalog, changes, wanted);
+}
+
+Result<size_t> make_ready_made_in(const std::string& tenant,
+                                  Watches what,
+                                  Definitions& definitions,
+                                  const catalog::Catalog& catalog,
+                                  catalog::Changes& changes) {
+    return make_missing(tenant, fmt::format("{}.fleet.{}", SETTING, tenant), definitions, catalog, changes,
+                        [what](Watches other) { return other == what; });
 }
 
 }  // namespace belfry::alarm

@@ -11,7 +11,8 @@
 namespace belfry::alarm {
 
 /// What an alarm that comes with Belfry watches; those of what is switched off are not made.
-enum class Watches : uint8_t { host, belfry, anything };
+/// The last three are created in a tenant once it has an agent, an uptime monitor or a scheduled script.
+enum class Watches : uint8_t { host, belfry, anything, agents, monitors, schedules };
 
 struct ReadyMade {
     std::string_view key;  // known again by it, for ever
@@ -33,5 +34,11 @@ struct ReadyMade {
                                              const catalog::Catalog& catalog,
                                              catalog::Changes& changes,
                                              const std::function<bool(Watches)>& wanted);
+/// The same for one kind of alarm in any tenant.
+[[nodiscard]] Result<size_t> make_ready_made_in(const std::string& tenant,
+                                                Watches what,
+                                                Definitions& definitions,
+                                                const catalog::Catalog& catalog,
+                                                catalog::Changes& changes);
 
 }  // namespace belfry::alarm

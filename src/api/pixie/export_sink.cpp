@@ -95,7 +95,8 @@ Status ExportSink::flush(TransferKey key) {
     const int64_t items = std::exchange(transfer.pending_items, 0);
     std::string body = std::exchange(transfer.pending, {});
     budget_.release_memory(body.size());
-    Result<std::string> response = endpoint ? post(*endpoint, path, body) : ingest_locally(path, std::move(body));
+    Result<std::string> response =
+        endpoint ? post(*outputs_[key.first].export_spec, path, body) : ingest_locally(path, std::move(body));
     if (!response.ok())
         return response.take_error().context("px.export of {} to {} failed after {} were exported",
                                              signal_name(key.second), endpoint ? endpoint->url : "the local store",
@@ -127,9 +128,8 @@ Result<std::string> ExportSink::ingest_locally(std::string_view path, std::strin
     return otlp_success_body(response.status, response.content_type, std::move(response.body));
 }
 
-Result<std::string> ExportSink::post(const pxl::ExportEndpoint& endpoint,
-                                     std::string_view path,
-                                     std::string_view body) const {
+Result<std::string> ExportSink::post(const pxl::ExportSpec& spec, std::string_view path, std::string_view body) const {
+    const pxl::ExportEndpoint& endpoint = *spec.endpoint;
     const http::Url url = TRY(http::parse_url(endpoint.url));
     const std::string compressed = codec::compress(codec::Coding::gzip, body);
     http::FetchRequest request{.method = "POST",
@@ -144,8 +144,16 @@ Result<std::string> ExportSink::post(const pxl::ExportEndpoint& endpoint,
     const int64_t left_ms = query_ms > 0 ? std::max<int64_t>(query_ms - budget_.elapsed_ms(), 1) : INT32_MAX;
     request.timeout_ms = endpoint.timeout_ms > 0 ? std::min(endpoint.timeout_ms, left_ms) : left_ms;
     request.connect_timeout_ms = request.timeout_ms;
-    http::FetchResponse response = TRY(parts_.fetch(url, request, request_.identity));
-    return otlp_success_body(response.status, response.header("content-type"), std::move(response.body));
+    Result<http::FetchResponse> response =
+        parts_.fetch(url, request, endpoint.is_named ? http::Identity{.role = http::Role::admin} : request_.identity);
+    const int status = response.ok() ? response->status : 0;
+    Result<std::string> out =
+        response.ok() ? otlp_success_body(status, response->header("content-type"), std::move(response->body))
+                      : response.take_error();
+    // A wrong credential or address is not the fault of this window's data, so a schedule keeps the window.
+    const bool rejects_data = status == 400 || status == 413 || status == 422;
+    if (!out.ok() && spec.is_scheduled && !rejects_data) return Error(Code::unavailable, out.error().message);
+    return out;
 }
 
 }  // namespace belfry::pixie

@@ -10,6 +10,11 @@
 
 namespace belfry::pixie {
 
+// The columns of the table of an export's counts.
+inline constexpr size_t EXPORTED_COLUMN = 1;
+inline constexpr size_t REJECTED_COLUMN = 2;
+inline constexpr size_t EXPORT_MESSAGE_COLUMN = 3;
+
 /// The tables that the client receives. An export is replaced by the table of its counts.
 [[nodiscard]] std::vector<pxl::PlanOutput> client_tables(std::vector<pxl::PlanOutput> outputs);
 
@@ -46,7 +51,7 @@ class ExportSink final : public pxl::ResultSink {
     [[nodiscard]] Status report(TransferKey key);
     /// Returns the body of a successful response.
     [[nodiscard]] Result<std::string> ingest_locally(std::string_view path, std::string body) const;
-    [[nodiscard]] Result<std::string> post(const pxl::ExportEndpoint& endpoint,
+    [[nodiscard]] Result<std::string> post(const pxl::ExportSpec& spec,
                                            std::string_view path,
                                            std::string_view body) const;
 

@@ -46,7 +46,7 @@ void write_strings(JsonWriter& json, std::string_view name, const std::vector<st
 }
 
 void write_completeness(JsonWriter& json, const RunSummary& run) {
-    write_strings(json, "incomplete", {});  // a script runs on one node, so none can be missing
+    write_strings(json, "incomplete", run.incomplete);
     json.key("since");
     if (run.complete_since_ns)
         json.string(std::to_string(*run.complete_since_ns));
@@ -57,6 +57,7 @@ void write_completeness(JsonWriter& json, const RunSummary& run) {
 
 void write_stats(JsonWriter& json, const RunSummary& run) {
     json.field("rows_scanned", run.rows_scanned).field("bytes_scanned", run.bytes_scanned);
+    if (run.bytes_transferred > 0) json.field("bytes_transferred", run.bytes_transferred);
     json.field("compilation_ns", run.compilation_ns).field("execution_ns", run.execution_ns);
 }
 
@@ -135,6 +136,12 @@ class NdjsonEncoder final : public ResultEncoder {
         JsonWriter json = open_line("rows");
         json.field("table", (*outputs_)[output].name).key("rows").begin_array().end_array();
         return close_line(json.field("truncated", true));
+    }
+
+    std::string incomplete(const std::vector<std::string>& nodes) override {
+        JsonWriter json = open_line("incomplete");
+        write_strings(json, "nodes", nodes);
+        return close_line(json);
     }
 
     std::string summary(const RunSummary& run) override {

@@ -1,6 +1,8 @@
 // Rows are written in the JSON form of OTLP, which the codec's schema converts to protobuf.
 #include "api/pixie/otlp_rows.h"
 
+#include "base/bytes.h"
+#include "base/hash.h"
 #include "base/json.h"
 #include "catalog/account.h"
 #include "codec/otlp_schema.h"
@@ -28,7 +30,7 @@ class OtlpRowWriter {
                 write_metric(metric);
         } else {
             for (const pxl::ExportSpan& span : spec.spans)
-                write_span(span);
+                write_span(span, spec.is_scheduled ? row_hash(span, spec) : std::string());
         }
         return json_.end_array().end_object().take();
     }
@@ -118,14 +120,31 @@ class OtlpRowWriter {
         return std::string(digits - id.size(), '0').append(id);
     }
 
-    [[nodiscard]] std::string hex_id_or_random(std::optional<size_t> column, size_t digits) const {
-        const std::string id = hex_id(column, digits);
-        return id.empty() ? catalog::random_hex_id().substr(0, digits) : id;
+    /// 32 hexadecimal digits that depend only on the row and on which of the export's spans this is.
+    [[nodiscard]] std::string row_hash(const pxl::ExportSpan& span, const pxl::ExportSpec& spec) const {
+        std::string bytes;
+        put_le(bytes, &span - spec.spans.data());
+        for (const table::ColumnPtr& column : batch_.columns) {
+            const table::Cell cell = column->cell_at(row_);
+            if (const auto* text = std::get_if<std::string_view>(&cell)) put_sized(bytes, *text);
+            if (const auto* integer = std::get_if<int64_t>(&cell)) put_le(bytes, *integer);
+            if (const auto* real = std::get_if<double>(&cell)) put_le(bytes, *real);
+        }
+        const Hash128 hash = hash128(bytes);
+        return fmt::format("{:016x}{:016x}", hash.high, hash.low);
     }
 
-    void write_span(const pxl::ExportSpan& span) {
-        json_.begin_object().field("traceId", hex_id_or_random(span.trace_id, TRACE_ID_DIGITS));
-        json_.field("spanId", hex_id_or_random(span.span_id, SPAN_ID_DIGITS));
+    /// An empty `fallback` stands for a random ID.
+    [[nodiscard]] std::string hex_id_or(std::optional<size_t> column,
+                                        size_t digits,
+                                        const std::string& fallback) const {
+        std::string id = hex_id(column, digits);
+        return !id.empty() ? id : (fallback.empty() ? catalog::random_hex_id() : fallback).substr(0, digits);
+    }
+
+    void write_span(const pxl::ExportSpan& span, const std::string& fallback_id) {
+        json_.begin_object().field("traceId", hex_id_or(span.trace_id, TRACE_ID_DIGITS, fallback_id));
+        json_.field("spanId", hex_id_or(span.span_id, SPAN_ID_DIGITS, fallback_id));
         if (const std::string parent = hex_id(span.parent_span_id, SPAN_ID_DIGITS); !parent.empty())
             json_.field("parentSpanId", parent);
         json_.field("name", at(span.name).string_at(row_)).field("kind", span.kind);

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "catalog/changes.h"
+#include "fleet/task.h"
 #include "http/fetch.h"
 #include "http/router.h"
 #include "query/budget.h"
@@ -16,6 +17,16 @@
 namespace belfry::pixie {
 
 using Tables = std::vector<std::shared_ptr<const pxl::TableSource>>;
+
+/// How scripts reach the agents and the other cluster nodes; see `fleet::FanOut`. Without functions, they run on one node.
+struct FleetAccess {
+    std::function<bool(const http::Identity&)> reaches_other_nodes;
+    std::function<Result<std::vector<fleet::NodeResponse>>(
+        const fleet::Task&, query::Budget&, const std::function<Status()>& meanwhile)>
+        gather;
+    std::function<Result<std::vector<pxl::AgentStatus>>(const http::Identity&)> agents;
+    int64_t timeout_ms = 0;
+};
 
 /// What the PxL routes work with. The references outlive the HTTP server. Any thread.
 struct PxlParts {
@@ -33,6 +44,7 @@ struct PxlParts {
         fetch;
     int64_t started_ns = 0;
     std::string version;
+    FleetAccess fleet;
     std::shared_ptr<std::atomic<uint32_t>> open_streams = std::make_shared<std::atomic<uint32_t>>(0);
 };
 

@@ -20,11 +20,14 @@ struct RowSlice {
 struct RunSummary {
     uint64_t rows_scanned = 0;
     uint64_t bytes_scanned = 0;
+    uint64_t bytes_transferred = 0;  // from other nodes
     int64_t compilation_ns = 0;
     int64_t execution_ns = 0;
     std::optional<int64_t> complete_since_ns;
     std::vector<std::string> truncated;  // names of tables
     std::vector<std::string> warnings;
+    std::vector<std::string> incomplete;  // the nodes whose rows are missing
+    bool misses_live_node = false;        // one of them is not known to be silent
 };
 
 /// A wire format for the result of one script. Each method returns the next bytes. The client receives `begin` first, then
@@ -39,6 +42,8 @@ class ResultEncoder {
     /// An empty slice is a heartbeat, and its batch may have no columns.
     [[nodiscard]] virtual std::string rows(size_t output, const RowSlice& slice) = 0;
     [[nodiscard]] virtual std::string end(size_t output, bool truncated) = 0;
+    /// The nodes that a stream is missing have changed. Only NDJSON has such a message.
+    [[nodiscard]] virtual std::string incomplete(const std::vector<std::string>& /*nodes*/) { return {}; }
     [[nodiscard]] virtual std::string summary(const RunSummary& run) = 0;
     /// A stream has failed after its response began.
     [[nodiscard]] virtual std::string failure(const Error& error) = 0;

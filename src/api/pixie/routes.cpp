@@ -11,13 +11,6 @@ namespace {
 
 constexpr std::string_view NDJSON = "application/x-ndjson";
 
-http::Response compile_error_response(Error error, const pxl::SourcePosition& position) {
-    if (error.code == Code::not_found) error.code = Code::invalid;  // a name in the script, not the route
-    http::Response out = http::error_response(error);
-    out.body.insert(out.body.size() - 1, fmt::format(R"(,"line":{},"column":{})", position.line, position.column));
-    return out;
-}
-
 Result<http::Response> post_script(const PxlParts& parts, const http::Request& request) {
     RunRequest run = TRY(parse_script_request(request.body, [&](std::string_view name) {
         return find_script(*parts.catalog.snapshot(), request.identity.tenant, name);
@@ -111,13 +104,7 @@ void add_pxl_routes(http::Router& router, const PxlParts& parts) {
         {"DELETE", "/api/v1/pxl/script", Access::edit, delete_script},
         {"GET", "/api/v1/pxl/schema", Access::read, get_schema},
     };
-    for (http::RouteRow<PxlParts>& row : rows)
-        row.handler = [inner = row.handler](const PxlParts& with,
-                                            const http::Request& request) -> Result<http::Response> {
-            if (auto rejected = http::require_credential(request)) return *std::move(rejected);
-            return inner(with, request);
-        };
-    http::add_routes(router, parts, rows, {.plain_body = true});
+    http::add_routes(router, parts, with_required_credential(std::move(rows)), {.plain_body = true});
 }
 
 }  // namespace belfry::pixie

@@ -76,6 +76,13 @@ Result<std::vector<pxl::EntryPoint>> read_vis_funcs(const JsonView& vis, const p
 
 }  // namespace
 
+http::Response compile_error_response(Error error, const pxl::SourcePosition& position) {
+    if (error.code == Code::not_found) error.code = Code::invalid;  // a name in the script, not the route
+    http::Response out = http::error_response(error);
+    out.body.insert(out.body.size() - 1, fmt::format(R"(,"line":{},"column":{})", position.line, position.column));
+    return out;
+}
+
 Result<RunRequest> parse_script_request(std::string_view body, const FindScript& find) {
     const Result<JsonView> json = JsonView::parse(body);
     if (!json.ok()) return make_error(Code::invalid, "the body must be JSON: {}", json.error().message);

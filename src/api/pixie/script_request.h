@@ -15,4 +15,7 @@ using FindScript = std::function<Result<NamedScript>(std::string_view name)>;
 /// arguments, and also the entry points unless the request has `funcs`.
 [[nodiscard]] Result<RunRequest> parse_script_request(std::string_view body, const FindScript& find);
 
+/// The error, with the `line` and `column` at which the compiler rejected the script.
+[[nodiscard]] http::Response compile_error_response(Error error, const pxl::SourcePosition& position);
+
 }  // namespace belfry::pixie

@@ -1,5 +1,6 @@
 #include "api/pixie/script_run.h"
 
+#include "api/pixie/distributed_run.h"
 #include "api/pixie/export_sink.h"
 #include "api/pixie/result_buffer.h"
 #include "api/pixie/stream_slot.h"
@@ -9,6 +10,17 @@
 
 namespace belfry::pixie {
 namespace {
+
+/// A scheduled window may run twice, and then has to export the same data.
+void prepare_scheduled_exports(const RunRequest& run, pxl::Plan& plan) {
+    for (pxl::PlanOutput& output : plan.outputs) {
+        if (!output.export_spec) continue;
+        pxl::ExportSpec spec = *output.export_spec;
+        if (!spec.endpoint) spec.endpoint = run.destination;
+        spec.is_scheduled = true;
+        output.export_spec = std::make_shared<const pxl::ExportSpec>(std::move(spec));
+    }
+}
 
 /// A script from its compilation to the last byte of its response. It runs in rounds: the first produces all tables, and each
 /// later one the new rows of the streams. A round has its own query budget, and begins only after the client has read the
@@ -23,6 +35,7 @@ class ScriptRun {
           request_(api::subrequest_of(request)),
           may_export_(run.may_export),
           may_trace_(run.may_trace),
+          requires_live_nodes_(run.requires_live_nodes),
           encoder_(std::move(encoder)) {}
 
     /// Runs the first round.
@@ -41,17 +54,20 @@ class ScriptRun {
     };
 
     [[nodiscard]] pxl::Environment environment() const;
-    [[nodiscard]] Status execute(const pxl::Environment& visible);
+    [[nodiscard]] Status execute(pxl::Environment visible);
     void write_heartbeat(std::string& out);
 
     const PxlParts& parts_;  // outlives this
     http::Request request_;
     const bool may_export_;
     const bool may_trace_;
+    const bool requires_live_nodes_;
     const std::unique_ptr<ResultEncoder> encoder_;
     std::vector<pxl::PlanOutput> tables_;  // as the client sees them
     std::unique_ptr<Round> round_;
     std::optional<pxl::Execution> execution_;
+    std::unique_ptr<DistributedRun> distributed_;  // null if the script runs on this node only
+    std::vector<std::string> reported_incomplete_;
     std::shared_ptr<void> stream_slot_;
     std::string head_;  // not sent yet
     std::set<size_t> open_streams_;
@@ -71,6 +87,8 @@ Status ScriptRun::start(const RunRequest& run, std::optional<pxl::SourcePosition
     const int64_t began_ns = parts_.clock.monotonic_ns();
     pxl::Environment visible = environment();
     visible.exports_disabled = !run.allows_exports;
+    visible.window = run.window;
+    if (run.window) visible.now_ns = run.window->to_ns;
     std::vector<pxl::TracepointStatus> mutations;
     if (run.script.reports_mutations)
         visible.on_mutation = [&](const pxl::TracepointStatus& state) { mutations.push_back(state); };
@@ -88,18 +106,25 @@ Status ScriptRun::start(const RunRequest& run, std::optional<pxl::SourcePosition
         if (streaming) open_streams_.insert(output);
     }
     if (!open_streams_.empty()) stream_slot_ = TRY(take_stream_slot(parts_.open_streams));
+    if (run.window) prepare_scheduled_exports(run, *plan);
     tables_ = client_tables(plan->outputs);
+    if (visible.is_distributed)
+        distributed_ = TRY(DistributedRun::split(parts_, request_.identity, *plan, round_->context));
     execution_.emplace(*std::move(plan));
     if (!mutations.empty()) head_ = encoder_->mutations(mutations);
     head_ += encoder_->begin(tables_);
-    TRY(execute(visible));
+    TRY(execute(std::move(visible)));
     // Without a place for warnings, corrupt data fails a later round.
     if (const auto warnings = std::exchange(request_.warnings, nullptr)) summary_.warnings = warnings->finish();
     return {};
 }
 
-Status ScriptRun::execute(const pxl::Environment& visible) {
+Status ScriptRun::execute(pxl::Environment visible) {
     const int64_t began_ns = parts_.clock.monotonic_ns();
+    if (distributed_) TRY(distributed_->gather(visible, round_->context, summary_));
+    if (requires_live_nodes_ && summary_.misses_live_node)
+        return make_error(Code::unavailable, "waiting for {} of the nodes, such as {}", summary_.incomplete.size(),
+                          summary_.incomplete.front());
     ResultBuffer& results = round_->results.emplace(tables_, *encoder_, round_->context);
     ExportSink exports(parts_, request_, execution_->plan().outputs, round_->context, results);
     TRY(execution_->run(visible, round_->context, exports));
@@ -108,10 +133,12 @@ Status ScriptRun::execute(const pxl::Environment& visible) {
         open_streams_.erase(output);
     summary_.truncated.insert(summary_.truncated.end(), results.truncated().begin(), results.truncated().end());
     summary_.execution_ns += parts_.clock.monotonic_ns() - began_ns;
-    summary_.rows_scanned = execution_->stats().rows_scanned;
-    summary_.bytes_scanned = execution_->stats().bytes_scanned;
-    summary_.complete_since_ns = execution_->stats().complete_since_ns;
-    next_round_ms_ = parts_.clock.monotonic_ms() + STREAM_POLL_MS / 2;
+    pxl::ExecutionStats stats = execution_->stats();
+    if (distributed_) distributed_->finish_round(stats);
+    summary_.rows_scanned = stats.rows_scanned;
+    summary_.bytes_scanned = stats.bytes_scanned;
+    summary_.complete_since_ns = stats.complete_since_ns;
+    next_round_ms_ = parts_.clock.monotonic_ms() + (distributed_ ? DistributedRun::ROUND_MS : STREAM_POLL_MS / 2);
     return {};
 }
 
@@ -137,6 +164,10 @@ bool ScriptRun::read(std::string& out) {
     if (!is_stream()) {
         out += encoder_->summary(summary_);
         return false;
+    }
+    if (summary_.incomplete != reported_incomplete_) {
+        reported_incomplete_ = summary_.incomplete;
+        out += encoder_->incomplete(reported_incomplete_);
     }
     if (parts_.clock.monotonic_ms() >= next_heartbeat_ms_) write_heartbeat(out);
     return true;

@@ -18,6 +18,10 @@ struct RunRequest {
     // A saved script gets a permission only if its author had it, too.
     bool may_export = true;
     bool may_trace = true;
+    // Of a scheduled run.
+    std::optional<pxl::RunWindow> window;
+    std::optional<pxl::ExportEndpoint> destination;  // for exports without an endpoint
+    bool requires_live_nodes = false;  // it fails before any export if `RunSummary::misses_live_node` is set
 };
 
 /// Compiles and runs a script, and sets the body of `response`: whole, in parts, or as a live stream. If the compiler rejects

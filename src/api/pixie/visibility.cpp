@@ -113,25 +113,32 @@ Tables empty_captured_tables() {
     return out;
 }
 
-Tables captured_tables_for(const PxlParts& parts, const http::Identity& identity) {
-    if (!http::sees_capture(identity)) return empty_captured_tables();
-    Tables out = parts.captured_tables();
-    if (!http::has_permission(identity, http::Permission::payloads))
-        for (auto& source : out)
+}  // namespace
+
+pxl::Environment captured_environment(const PxlParts& parts, bool sees_payloads) {
+    pxl::Environment out{.tables = parts.captured_tables(),
+                         .metadata = parts.metadata(),
+                         .now_ns = parts.clock.now_ns(),
+                         .started_ns = parts.started_ns,
+                         .arguments_restricted = !sees_payloads};
+    if (!sees_payloads)
+        for (auto& source : out.tables)
             source = std::make_shared<RestrictedTable>(source);
     return out;
 }
 
-}  // namespace
-
 pxl::Environment environment_for(const PxlParts& parts, const http::Identity& identity) {
-    pxl::Environment out;
-    out.tables = captured_tables_for(parts, identity);
+    const bool sees_payloads = http::holds_permission(identity, http::Permission::payloads);
+    pxl::Environment out = http::sees_capture(identity)
+                               ? captured_environment(parts, sees_payloads)
+                               : pxl::Environment{.tables = empty_captured_tables(),
+                                                  .metadata = std::make_shared<const table::Metadata>(),
+                                                  .now_ns = parts.clock.now_ns(),
+                                                  .started_ns = parts.started_ns,
+                                                  .arguments_restricted = !sees_payloads};
     out.tables.insert(out.tables.end(), parts.telemetry_tables.begin(), parts.telemetry_tables.end());
-    out.metadata = http::sees_capture(identity) ? parts.metadata() : std::make_shared<const table::Metadata>();
-    out.now_ns = parts.clock.now_ns();
-    out.started_ns = parts.started_ns;
-    out.arguments_restricted = !http::has_permission(identity, http::Permission::payloads);
+    out.is_distributed = parts.fleet.reaches_other_nodes && parts.fleet.reaches_other_nodes(identity);
+    if (parts.fleet.agents) out.agents = [&parts, identity] { return parts.fleet.agents(identity); };
     out.may_export = http::has_permission(identity, http::Permission::exporting);
     out.may_trace = http::has_permission(identity, http::Permission::tracing);
     if (out.may_trace) out.tracer = parts.tracer;

@@ -11,4 +11,7 @@ inline constexpr std::string_view RESTRICTED = "<restricted>";
 /// reach nothing that its environment does not contain.
 [[nodiscard]] pxl::Environment environment_for(const PxlParts& parts, const http::Identity& identity);
 
+/// What the scripts of another node see of this one: only its captured tables.
+[[nodiscard]] pxl::Environment captured_environment(const PxlParts& parts, bool sees_payloads);
+
 }  // namespace belfry::pixie

@@ -1,6 +1,7 @@
 // `belfry agent`: this host and its checks, reported elsewhere, without a server.
 #include "app/agent_checks.h"
 #include "app/cli/commands.h"
+#include "app/managed_agent.h"
 #include "app/node_name.h"
 #include "base/log.h"
 #include "config/load.h"
@@ -45,6 +46,18 @@ Result<SenderConfig> sender_config(const config::CommandLine& line, const AgentC
     return out;
 }
 
+/// Null if the server is not Belfry, or the agent has no API key but a Keystone token.
+Result<std::unique_ptr<ManagedAgent>> start_managed(const config::CommandLine& line,
+                                                    const config::Config& config,
+                                                    const SenderConfig& to,
+                                                    const Sender& sender) {
+    if (!to.url.ends_with(BELFRY_MONASCA_PATH) || !to.user.empty()) return std::unique_ptr<ManagedAgent>();
+    const auto describe = [&sender](fleet::Heartbeat& out) { out.backlog_records = sender.totals().waiting; };
+    return ManagedAgent::start(
+        config,
+        {.url = to.url.substr(0, to.url.size() - BELFRY_MONASCA_PATH.size()), .key = line.key, .describe = describe});
+}
+
 }  // namespace
 
 Outcome agent_command(const config::CommandLine& line) {
@@ -79,8 +92,11 @@ Outcome agent_command(const config::CommandLine& line) {
     CheckRunner runner(system_clock(), *std::move(checks),
                        [raw = sender->get()](const std::string&, Measurements found) { raw->add(std::move(found)); });
     runner.start();
+    Result<std::unique_ptr<ManagedAgent>> managed = start_managed(line, loaded->config, *to, **sender);
+    if (!managed.ok()) return failed(managed.error());
     int signal = 0;
     sigwait(&signals, &signal);
+    managed->reset();
     runner.stop();
     (*sender)->stop();
     const Sender::Totals totals = (*sender)->totals();

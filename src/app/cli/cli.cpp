@@ -43,6 +43,8 @@ Outcome run_with_server(const config::CommandLine& line) {
         case config::Command::keys_create: return keys_create_command(line, *remote, system_clock());
         case config::Command::keys_list: return keys_list_command(line, *remote);
         case config::Command::keys_revoke: return keys_revoke_command(line, *remote);
+        case config::Command::agents_list: return agents_list_command(line, *remote);
+        case config::Command::agents_retire: return agents_retire_command(line, *remote);
         case config::Command::alarms_list: return alarms_list_command(line, *remote);
         case config::Command::alarms_show: return alarms_show_command(line, *remote);
         case config::Command::alarms_history: return alarms_history_command(line, *remote);

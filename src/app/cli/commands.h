@@ -54,6 +54,8 @@ namespace belfry::app {
 [[nodiscard]] Outcome px_show_command(const config::CommandLine& line, const Remote& remote);
 /// Uses the terminal on standard input and output until the user quits.
 [[nodiscard]] Outcome px_live_command(const config::CommandLine& line, const Remote& remote);
+[[nodiscard]] Outcome agents_list_command(const config::CommandLine& line, const Remote& remote);
+[[nodiscard]] Outcome agents_retire_command(const config::CommandLine& line, const Remote& remote);
 /// Runs until a signal ends it.
 [[nodiscard]] Outcome agent_command(const config::CommandLine& line);
 [[nodiscard]] Outcome cluster_status_command(const config::CommandLine& line, const Remote& remote);

@@ -70,6 +70,12 @@ void PxPrinter::take_line(const JsonView& line) {
             {line.string_or("table", ""), read_px_columns(line.get("columns")), line.bool_or("streaming", false)});
     } else if (type == "rows") {
         take_rows(line);
+    } else if (type == "incomplete") {
+        const JsonView nodes = line.get("nodes");
+        std::string names;
+        for (size_t i = 0; i < nodes.size(); ++i)
+            names += (i == 0 ? "" : ", ") + nodes.at(i).as_string().value_or("");
+        note(names.empty() ? "all nodes respond again" : "the stream is missing the rows of " + names);
     } else if (type == "error") {
         error_ = Error(Code::unavailable, printable(line.string_or("error", ""), false));
     } else if (type == "stats") {

@@ -1,5 +1,6 @@
 #include "app/components/all.h"
 
+#include "app/components/agent.h"
 #include "app/components/alarm_keeper.h"
 #include "app/components/alarm_pages.h"
 #include "app/components/alarm_topic.h"
@@ -11,6 +12,7 @@
 #include "app/components/data_path.h"
 #include "app/components/demo.h"
 #include "app/components/demo_topic.h"
+#include "app/components/fleet.h"
 #include "app/components/forwarding.h"
 #include "app/components/integrity.h"
 #include "app/components/kafka.h"
@@ -56,7 +58,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     auto& threshold = *TRY(all.open<ThresholdComponent>(shared, wal, metrics, catalog, alarms));
     auto& notified = *TRY(all.open<NotifyStoreComponent>(shared, wal));
     auto& notifications = *TRY(all.open_at_leader<NotifyComponent>(shared, wal, catalog, alarms, notified));
-    TRY(all.open_at_leader<ForwardComponent>(shared, wal, metrics, files));
+    auto& forwarding = *TRY(all.open_at_leader<ForwardComponent>(shared, wal, metrics, files));
 
     // queries, and engines that run them periodically
     auto& queries = *TRY(all.open<QueryComponent>(shared, metrics, logs, catalog));
@@ -81,7 +83,8 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
 
     // APIs and pages
     TRY(all.open<TraceApiComponent>(shared, traces, logs, queries, catalog));
-    TRY(all.open<PxlComponent>(shared, PxlComponent::Uses{capture, metrics, logs, traces, queries, catalog, alarms}));
+    auto& pxl = *TRY(all.open<PxlComponent>(
+        shared, router, PxlComponent::Uses{capture, metrics, logs, traces, queries, catalog, alarms}));
     TRY(all.open<MonascaComponent>(shared, MonascaComponent::Uses{wal, logs, metrics, catalog, alarms, queries}));
     TRY(all.open_at_leader<AlarmPagesComponent>(
         shared,
@@ -98,6 +101,10 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     TRY(all.open_at_leader<AlarmTopicComponent>(shared, wal, kafka));
     TRY(all.open_at_leader<DemoTopicComponent>(shared, metrics, catalog, kafka));
     TRY(all.open<LogPortComponent>(shared, logs));
+
+    // the fleet: this server's agents, and this server as an agent
+    TRY(all.open_at_leader<FleetComponent>(shared, FleetComponent::Uses{metrics, catalog, alarms, pxl}));
+    TRY(all.open_at_leader<AgentComponent>(shared, AgentComponent::Uses{wal, forwarding, capture, pxl}));
 
     // the status page and housekeeping of all
     TRY(all.open<IntegrityComponent>(shared));

@@ -112,6 +112,14 @@ std::shared_ptr<const table::Metadata> CaptureComponent::metadata() const {
         table::Metadata{.asid = capture::node_asid({}, shared_.server.node), .host_name = shared_.server.node});
 }
 
+std::vector<fleet::ProbeStatus> CaptureComponent::probes() const {
+    std::vector<fleet::ProbeStatus> out;
+    if (collector_)
+        for (capture::FacilityStatus& facility : collector_->status())
+            out.push_back({std::move(facility.name), facility.active, std::move(facility.reason)});
+    return out;
+}
+
 pxl::Tracer* CaptureComponent::tracer() const {
     return tracepoints_.get();
 }

@@ -4,6 +4,7 @@
 #include "app/periodic.h"
 #include "datapath/metrics.h"
 #include "datapath/traces.h"
+#include "fleet/heartbeat.h"
 #include "query/pxl/tracer.h"
 #include "store/table/table_persistence.h"
 #include "store/table/table_store.h"
@@ -32,6 +33,8 @@ class CaptureComponent final : public Component {
     /// Any thread.
     [[nodiscard]] std::vector<std::shared_ptr<const pxl::TableSource>> tables() const;
     [[nodiscard]] std::shared_ptr<const table::Metadata> metadata() const;
+    /// Empty while capture is off.
+    [[nodiscard]] std::vector<fleet::ProbeStatus> probes() const;
     /// Null while capture is off.
     [[nodiscard]] pxl::Tracer* tracer() const;
 

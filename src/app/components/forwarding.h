@@ -19,6 +19,8 @@ class ForwardComponent final : public Component {
     void start() override { forwarder_->start(); }
     void add_status(api::StatusFacts& out) const override;
     void stop() override { forwarder_->stop(); }
+    /// Any thread.
+    [[nodiscard]] std::vector<forward::DestinationStatus> destinations() const { return forwarder_->status(); }
 
   private:
     [[nodiscard]] forward::Post post_while_leading(const forward::DestinationConfig& config,

@@ -1,15 +1,43 @@
 #include "app/components/pxl.h"
 
-#include "api/pixie/pixie_api.h"
+#include "api/pixie/agent_statuses.h"
+#include "api/pixie/distributed_run.h"
 #include "api/pixie/profile_route.h"
 #include "api/pixie/telemetry_tables.h"
 #include "base/time_units.h"
+#include "cluster/startup.h"
+#include "fleet/routes.h"
+#include "http/permission.h"
 #include "notify/net_line.h"
 
 namespace belfry::app {
 
-void PxlComponent::add_routes(http::Router& router) {
-    const pixie::PxlParts parts{
+http::Response PxlComponent::call_route(const http::Request& request) const {
+    const http::Route* route = router_.find(request.method, request.path).route;
+    INVARIANT(route != nullptr, "the OTLP routes and the list of agents are always registered");
+    return route->handler(request);
+}
+
+pixie::FleetAccess PxlComponent::fleet_access() {
+    return {.reaches_other_nodes =
+                [this](const http::Identity& identity) {
+                    return fan_out_->reaches_other_nodes(identity.tenant, http::sees_capture(identity));
+                },
+            .gather =
+                [this](const fleet::Task& task, query::Budget& budget, const std::function<Status()>& meanwhile) {
+                    return fan_out_->gather(task, budget, meanwhile);
+                },
+            // Only the leader knows the heartbeats, and a follower's route asks it.
+            .agents =
+                [this](const http::Identity& identity) {
+                    return pixie::agent_statuses_of(
+                        call_route({.method = "GET", .path = std::string(fleet::AGENTS_PATH), .identity = identity}));
+                },
+            .timeout_ms = shared_.config.fleet.query_timeout_ms};
+}
+
+pixie::PxlParts PxlComponent::make_parts() {
+    return {
         .clock = shared_.clock,
         .limits = shared_.config.query,
         .catalog = uses_.catalog.catalog(),
@@ -21,12 +49,7 @@ void PxlComponent::add_routes(http::Router& router) {
                              pixie::logs_table(uses_.logs.source(), [this] { uses_.logs.settle(); }),
                              pixie::spans_table(uses_.traces.source(), [this] { uses_.traces.settle(); }),
                              pixie::alarms_table(uses_.alarms.store(), [this] { uses_.alarms.settle(); })},
-        .ingest =
-            [&router](const http::Request& request) {
-                const http::Route* route = router.find(request.method, request.path).route;
-                INVARIANT(route != nullptr, "the OTLP routes are always registered");
-                return route->handler(request);
-            },
+        .ingest = [this](const http::Request& request) { return call_route(request); },
         .fetch = [this](const http::Url& url, const http::FetchRequest& request,
                         const http::Identity& caller) -> Result<http::FetchResponse> {
             const auto& rules = shared_.config.notify;
@@ -36,10 +59,30 @@ void PxlComponent::add_routes(http::Router& router) {
         },
         .started_ns = ns_of_ms(shared_.server.start_ms),
         .version = shared_.server.version,
+        .fleet = fleet_access(),
     };
-    pixie::add_pxl_routes(router, parts);
-    pixie::add_vizier_methods(router, parts);
-    pixie::add_profile_route(router, parts, shared_.config.capture.profile_hz);
+}
+
+Status PxlComponent::open() {
+    const auto run_here = [this, handler = pixie::fragment_handler(parts_, true)](
+                              const fleet::NodeTask& task, const fleet::ResponseWriter& write) -> Status {
+        if (!is_started_) return Error(Code::unavailable, "it is starting");
+        return handler(task, write);
+    };
+    fan_out_.emplace(fleet::FanOut::Parts{.clock = shared_.clock,
+                                          .catalog = parts_.catalog,
+                                          .hub = hub_,
+                                          .links = shared_.cluster != nullptr ? shared_.cluster->parts->links : nullptr,
+                                          .limits = shared_.config.query,
+                                          .handler = run_here});
+    return {};
+}
+
+void PxlComponent::add_routes(http::Router& router) {
+    pixie::add_pxl_routes(router, parts_);
+    pixie::add_vizier_methods(router, parts_);
+    pixie::add_profile_route(router, parts_, shared_.config.capture.profile_hz);
+    fleet::add_channel_route(router, hub_);
 }
 
 }  // namespace belfry::app

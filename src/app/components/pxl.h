@@ -1,5 +1,6 @@
 #pragma once
 
+#include "api/pixie/pixie_api.h"
 #include "app/component.h"
 #include "app/components/alarms.h"
 #include "app/components/capture.h"
@@ -8,10 +9,13 @@
 #include "datapath/logs.h"
 #include "datapath/metrics.h"
 #include "datapath/traces.h"
+#include "fleet/fan_out.h"
+
+#include <optional>
 
 namespace belfry::app {
 
-/// The APIs that run PxL scripts on this node's captured tables and on the stored telemetry.
+/// The APIs that run PxL scripts on the captured tables of all nodes and agents, and on the stored telemetry.
 class PxlComponent final : public Component {
   public:
     struct Uses {
@@ -23,13 +27,29 @@ class PxlComponent final : public Component {
         CatalogComponent& catalog;
         AlarmComponent& alarms;
     };
-    PxlComponent(Shared& shared, Uses uses) : shared_(shared), uses_(uses) {}
+    PxlComponent(Shared& shared, const http::Router& router, Uses uses)
+        : shared_(shared), router_(router), uses_(uses), parts_(make_parts()) {}
 
+    [[nodiscard]] const pixie::PxlParts& parts() const { return parts_; }
+
+    [[nodiscard]] Status open() override;
     void add_routes(http::Router& router) override;
+    void start() override { is_started_ = true; }
+    void every_second() override { hub_.sweep(); }
+    void stop() override { fan_out_.reset(); }
 
   private:
+    [[nodiscard]] pixie::PxlParts make_parts();
+    [[nodiscard]] pixie::FleetAccess fleet_access();
+    [[nodiscard]] http::Response call_route(const http::Request& request) const;
+
     Shared& shared_;
+    const http::Router& router_;
     const Uses uses_;
+    const pixie::PxlParts parts_;
+    std::atomic<bool> is_started_{false};  // the captured tables are restored
+    fleet::Hub hub_;
+    std::optional<fleet::FanOut> fan_out_;
 };
 
 }  // namespace belfry::app

@@ -13,12 +13,10 @@ using http::Access;
 constexpr int64_t RETRY_MS = 20;
 constexpr int64_t TAKEOVER_MS = 3'000;  // an election and the start of the leader's components, on a busy machine
 
-/// Work on this node's own files, whatever its route asks for.
+/// Work on this node's own files and connections, whatever its route asks for.
 constexpr std::string_view OF_THE_NODE[] = {
-    "/api/v1/admin/tsdb/snapshot",
-    "/api/v1/admin/tsdb/compact",
-    "/api/v1/admin/tsdb/clean_tombstones",
-    "/api/v1/belfry/snapshots/:name",
+    "/api/v1/admin/tsdb/snapshot",    "/api/v1/admin/tsdb/compact",    "/api/v1/admin/tsdb/clean_tombstones",
+    "/api/v1/belfry/snapshots/:name", "/api/v1/belfry/agents/channel",
 };
 
 /// Reads that tell of what was written, too: who was refused, and why.

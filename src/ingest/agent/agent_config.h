@@ -15,6 +15,11 @@ struct AgentConfig {
     uint64_t backlog_bytes_max = 64 << 20;  // of `belfry agent`, while its server is away
     uint64_t batch_max = 1'000;             // metrics it sends at once
     std::string hostname;                   // dimension of everything; "" is this machine's name
+    bool managed = false;                   // it registers with the server in forward.to
+    std::string site;
+    bool scripts = true;
+    bool payloads = true;
+    bool monitors = false;
 };
 
 }  // namespace belfry::ingest::agent

@@ -22,8 +22,22 @@ Keys<AgentConfig> agent_keys() {
                   "Maximum number of check instances; each uses a thread. A configuration with more is rejected."),
         count_key("agent.files_max", "files", {1, 100'000'000}, &AgentConfig::files_max,
                   "Maximum number of files that a directory check examines. The check fails if there are more."),
-        text_key("agent.hostname", "name", Shown::yes, &AgentConfig::hostname,
-                 "Value of the hostname dimension. Empty uses this machine's host name."),
+        text_key(
+            "agent.hostname", "name", Shown::yes, &AgentConfig::hostname,
+            "Value of the hostname dimension, and the name of a managed agent. Empty uses this machine's host name."),
+        switch_key(
+            "agent.managed", &AgentConfig::managed,
+            "Register as an agent with the server in forward.to and send it heartbeats. belfry agent enables this."),
+        text_key("agent.site", "name", Shown::yes, &AgentConfig::site,
+                 "Location of this agent, such as a data center, as shown in the agent registry."),
+        switch_key("agent.scripts", &AgentConfig::scripts,
+                   "Let the server run PxL scripts on this agent's captured data, if capture is enabled."),
+        switch_key("agent.payloads", &AgentConfig::payloads,
+                   "Let those scripts read headers, bodies, statements and command lines, if their user has the "
+                   "permission pxl-payloads."),
+        switch_key("agent.monitors", &AgentConfig::monitors,
+                   "Run the uptime monitors that the server assigns to this agent. They can connect to any address "
+                   "that this host reaches."),
         bytes_key("agent.backlog_bytes_max", {64 * KIB, 16 * GIB}, &AgentConfig::backlog_bytes_max,
                   "Buffer size of belfry agent while its server is unreachable. When the buffer is full, the oldest "
                   "data is dropped."),

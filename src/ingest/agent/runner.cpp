@@ -48,15 +48,22 @@ void CheckRunner::start() {
 }
 
 void CheckRunner::stop() {
+    if (const size_t hung = abandon(STOP_MS); hung > 0)
+        log_warn("agent", "stopping without waiting for hung checks", {{"checks", hung}});
+}
+
+size_t CheckRunner::abandon(int64_t wait_ms) {
+    size_t left = 0;
     {
         std::unique_lock lock(shared_->mutex);
-        shared_->stopping = true;
+        if (std::exchange(shared_->stopping, true)) return 0;
         shared_->wake.notify_all();
-        if (!shared_->ended.wait_for(lock, std::chrono::milliseconds(STOP_MS), [&] { return shared_->threads == 0; }))
-            log_warn("agent", "stopping without waiting for hung checks", {{"checks", shared_->threads}});
+        shared_->ended.wait_for(lock, std::chrono::milliseconds(wait_ms), [&] { return shared_->threads == 0; });
+        left = shared_->threads;
     }
     const std::lock_guard lock(shared_->sink_mutex);
     shared_->sink = nullptr;
+    return left;
 }
 
 void CheckRunner::run(const std::shared_ptr<Shared>& shared, ScheduledCheck check, int64_t offset_ms) {

@@ -23,6 +23,8 @@ class CheckRunner {
     /// Waits for the checks under way, at most STOP_MS: one that hangs in the kernel is left behind, and its findings
     /// are dropped.
     void stop();
+    /// Like `stop`, but waits only this long, and does not log what it leaves behind. Returns the number of those checks.
+    size_t abandon(int64_t wait_ms);
 
     static constexpr int64_t STOP_MS = 2'000;
 

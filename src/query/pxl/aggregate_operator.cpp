@@ -40,11 +40,14 @@ class AggregateOperator final : public PhysicalOperator {
             Accumulator& accumulator = *accumulators_[index];
             const AggregateOp::Value& value = op_.values[index];
             const table::Column& column = *batch.columns[value.column];
-            if (value.function->result == table::Type::string && column.type == table::Type::string)
+            const bool merges = op_.phase == AggregateOp::Phase::merge;
+            if (!merges && value.function->result == table::Type::string && column.type == table::Type::string)
                 TRY(check_first_values_fit(column, groups, known_groups));
             const size_t before = accumulator.memory_bytes();
             accumulator.resize(groups_->size());
-            accumulator.update(column, groups);
+            if (!merges) accumulator.update(column, groups);
+            for (size_t row = 0; merges && row < groups.size(); ++row)
+                TRY(accumulator.merge(groups[row], column.string_at(row)));
             if (accumulator.memory_bytes() > before) TRY(charge_.add(accumulator.memory_bytes() - before));
         }
         return {};
@@ -77,13 +80,22 @@ class AggregateOperator final : public PhysicalOperator {
 
     [[nodiscard]] table::Batch results(size_t first, size_t rows_max) const {
         std::vector<table::Column> values;
+        const bool outputs_states = op_.phase == AggregateOp::Phase::partial;
         for (const AggregateOp::Value& value : op_.values)
-            values.push_back({.type = value.function->result});
+            values.push_back({.type = outputs_states ? table::Type::string : value.function->result});
+        std::string state;
         size_t rows = 0;
         for (size_t text_bytes = 0; rows < rows_max && text_bytes < BATCH_BYTES_MAX; ++rows) {
             text_bytes = 0;
             for (size_t index = 0; index < values.size(); ++index) {
-                accumulators_[index]->finish(static_cast<uint32_t>(first + rows), values[index]);
+                const auto group = static_cast<uint32_t>(first + rows);
+                if (outputs_states) {
+                    state.clear();
+                    accumulators_[index]->serialize(group, state);
+                    values[index].strings.push_back(state);
+                } else {
+                    accumulators_[index]->finish(group, values[index]);
+                }
                 text_bytes += values[index].strings.memory_bytes();
             }
         }

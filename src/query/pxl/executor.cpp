@@ -96,7 +96,8 @@ class PlanRunner {
         ScanRequest request = scan.request;
         request.cursor = progress.cursor;
         const auto consume = [&](table::Batch batch, const ColumnLoader& load) -> Result<bool> {
-            TRY(push_scanned(std::move(batch), load, source, context.deferred));
+            TRY(scan.source->holds_results() ? source.push(0, batch)
+                                             : push_scanned(std::move(batch), load, source, context.deferred));
             return !source.closed();
         };
         progress.cursor = TRY(scan.source->scan_lazily(request, context.query, consume));

@@ -45,6 +45,7 @@ struct ExportEndpoint {
     std::string url;  // with a scheme
     std::vector<std::pair<std::string, std::string>> headers;
     int64_t timeout_ms = 0;  // per request; 0: only the query's deadline applies
+    bool is_named = false;   // a destination that an admin has set up
 };
 
 struct ExportSpec {
@@ -52,6 +53,7 @@ struct ExportSpec {
     std::vector<ExportMetric> metrics;
     std::vector<ExportSpan> spans;
     std::optional<ExportEndpoint> endpoint;  // none: Belfry's own stores
+    bool is_scheduled = false;  // a failed export is retried, so generated IDs have to be the same each time
 };
 
 }  // namespace belfry::pxl

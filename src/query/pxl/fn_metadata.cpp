@@ -140,7 +140,10 @@ void add_property_functions(std::vector<Function>& out) {
                        .kernel = KERNELS[pair],
                        .description = "Metadata of a systemd unit, container or program; empty if it is unknown.",
                        .semantic = is_status && KEYS[key].name.starts_with("container") ? Semantic::container_status
-                                                                                        : property.semantic});
+                                                                                        : property.semantic,
+                       .lookup = key == UPID_KEY ? Lookup::process
+                                 : key == IP_KEY ? Lookup::address
+                                                 : Lookup::workload});
     }
 }
 
@@ -193,15 +196,20 @@ std::vector<Function> metadata_functions() {
         row_function<upid_to_asid>("upid_to_asid", "ID of the node that runs a process.", Semantic::asid),
         row_function<upid_to_start_ticks>("upid_to_start_ts", "Start of a process in clock ticks since boot."),
         row_function<upid_to_string>("upid_to_string", "A unique process ID as ASID:PID:START."),
-        row_function<upid_to_cmdline>("upid_to_cmdline", "Command line of a process."),
-        row_function<upid_to_process_name>("upid_to_process_name", "Name of a process."),
+        with_lookup(Lookup::process, row_function<upid_to_cmdline>("upid_to_cmdline", "Command line of a process.")),
+        with_lookup(Lookup::process, row_function<upid_to_process_name>("upid_to_process_name", "Name of a process.")),
         row_function<build_upid>("upid", "Builds a unique process ID from ASID, PID and start ticks.", Semantic::upid),
-        row_function<build_local_upid>("upid", "Builds a unique process ID of this node from PID and start ticks.",
-                                       Semantic::upid),
-        row_function<local_asid>("asid", "ID of this node.", Semantic::asid),
-        row_function<local_host_name>("_exec_hostname", "Host name of this node.", Semantic::node_name),
-        row_function<local_host_name>("vizier_name", "Host name of this node."),
-        row_function<cpu_count>("_exec_host_num_cpus", "Number of CPUs of this node."),
+        with_lookup(Lookup::node,
+                    row_function<build_local_upid>(
+                        "upid", "Builds a unique process ID of this node from PID and start ticks.", Semantic::upid)),
+        with_lookup(Lookup::node,
+                    row_function<local_asid>("asid", "ID of the node that holds the row.", Semantic::asid)),
+        with_lookup(Lookup::node,
+                    row_function<local_host_name>("_exec_hostname", "Host name of the node that holds the row.",
+                                                  Semantic::node_name)),
+        row_function<local_host_name>("vizier_name", "Host name of the queried server."),
+        with_lookup(Lookup::node,
+                    row_function<cpu_count>("_exec_host_num_cpus", "Number of CPUs of the node that holds the row.")),
     };
     add_property_functions(functions);
     return functions;

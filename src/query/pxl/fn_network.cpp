@@ -128,9 +128,11 @@ Status predict_route(const Call& call, table::Column& out) {
 
 std::vector<Function> network_functions() {
     return {
-        row_function<nslookup>("nslookup",
-                               "Host name of an address according to captured DNS answers, or the address."),
-        row_function<get_cidrs>("get_cidrs", "The networks of the host's interfaces as a JSON array."),
+        with_lookup(Lookup::host_name,
+                    row_function<nslookup>(
+                        "nslookup", "Host name of an address according to captured DNS answers, or the address.")),
+        with_lookup(Lookup::node,
+                    row_function<get_cidrs>("get_cidrs", "The networks of the host's interfaces as a JSON array.")),
         {"cidrs_contain_ip",
          {Type::string, Type::string},
          Type::boolean,

@@ -47,7 +47,13 @@ Status list_agents(const Environment& environment, BatchBuilder& out) {
         external == metadata.cidrs.end() ? "127.0.0.1" : external->substr(0, external->find('/'));
     // The node that runs the script is alive, so its last heartbeat is now. The probes never lack kernel headers: they need none.
     out.append({table::Uint128{.low = metadata.asid}, int64_t{metadata.asid}, metadata.host_name, address,
-                "AGENT_STATE_HEALTHY", environment.started_ns, int64_t{0}, int64_t{1}});
+                "AGENT_STATE_HEALTHY", environment.started_ns, int64_t{0}, int64_t{1}, "", VERSION, int64_t{0}, "[]"});
+    if (!environment.agents) return {};
+    for (const AgentStatus& agent : TRY(environment.agents()))
+        out.append({agent.id, int64_t{agent.asid}, agent.name, agent.address,
+                    agent.is_healthy ? "AGENT_STATE_HEALTHY" : "AGENT_STATE_UNRESPONSIVE", agent.started_ns,
+                    agent.heartbeat_age_ns, int64_t{1}, agent.site, agent.version,
+                    static_cast<int64_t>(agent.backlog_records), agent.probes});
     return {};
 }
 
@@ -76,6 +82,9 @@ Status list_table_functions(const Environment& /*environment*/, BatchBuilder& ou
 
 Status list_version(const Environment& environment, BatchBuilder& out) {
     out.append({int64_t{environment.metadata->asid}, VERSION});
+    if (!environment.agents) return {};
+    for (const AgentStatus& agent : TRY(environment.agents()))
+        out.append({int64_t{agent.asid}, agent.version});
     return {};
 }
 
@@ -102,7 +111,7 @@ std::span<const TableFunction> table_functions() {
         {"GetSchemas", "The columns of all tables.",
          text_columns({"table_name", "column_name", "column_type", "pattern_type", "column_desc"}), list_schemas},
         {"GetAgentStatus",
-         "The nodes that the script runs on.",
+         "The queried server and the registered agents.",
          {{"agent_id", Type::uint128, Semantic::agent_uid},
           {"asid", Type::int64, Semantic::asid},
           {"hostname", Type::string},
@@ -110,7 +119,11 @@ std::span<const TableFunction> table_functions() {
           {"agent_state", Type::string},
           {"create_time", Type::time64ns},
           {"last_heartbeat_ns", Type::int64, Semantic::duration_ns},
-          {"kernel_headers_installed", Type::boolean}},
+          {"kernel_headers_installed", Type::boolean},
+          {"site", Type::string},
+          {"version", Type::string},
+          {"backlog_records", Type::int64},
+          {"probes", Type::string}},
          list_agents},
         {"GetUDFList", "The scalar functions.", text_columns({"name", "return_type", "args"}), list_scalar_functions},
         {"GetUDAList", "The aggregate functions.", text_columns({"name", "return_type", "args"}),

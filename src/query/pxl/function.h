@@ -38,6 +38,9 @@ using Kernel = Status (*)(const Call& call, table::Column& out);
 /// The semantic type of a result, given those of the arguments.
 using SemanticRule = table::Semantic (*)(std::span<const table::Semantic> arguments);
 
+/// The part of `Environment::metadata` that a function reads. It decides where a distributed script calls the function.
+enum class Lookup : uint8_t { none, node, process, workload, address, host_name };
+
 /// One overload of a scalar function. Operators are functions too, under Pixie's names: `add`, `equal`, `logicalAnd`.
 struct Function {
     std::string_view name;
@@ -47,6 +50,7 @@ struct Function {
     std::string_view description;
     table::Semantic semantic = table::Semantic::none;
     SemanticRule infer_semantic = nullptr;  // overrides `semantic`
+    Lookup lookup = Lookup::none;
 };
 
 /// A function that returns a table (UDTF), such as `px.GetSchemas()`.
@@ -61,6 +65,8 @@ struct TableFunction {
 [[nodiscard]] std::vector<Function> operator_functions();
 /// The operators, and the string, JSON, time, network, protocol and metadata functions.
 [[nodiscard]] std::span<const Function> scalar_functions();
+/// The overload with exactly these parameters; null if there is none.
+[[nodiscard]] const Function* find_function(std::string_view name, std::span<const table::Type> parameters);
 [[nodiscard]] std::span<const TableFunction> table_functions();
 
 }  // namespace belfry::pxl

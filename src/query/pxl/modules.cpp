@@ -131,8 +131,20 @@ Result<ScriptValue> px_script_reference(Compilation& compilation, const CallArgu
     return ScriptValue(TRY(call_term(compilation, script_reference_function(terms.size() / 2 - 1), terms)));
 }
 
-Status check_plugin(const Environment& /*environment*/) {
-    return make_error(Code::invalid, "px.plugin is not supported; pass start_time and end_time as arguments");
+Status check_plugin(const Environment& environment) {
+    if (environment.window) return {};
+    return make_error(Code::invalid,
+                      "px.plugin is available only in scheduled scripts; pass start_time and end_time as arguments");
+}
+
+ScriptScope* make_plugin(Compilation& compilation) {
+    ScriptScope& plugin =
+        compilation.scopes.emplace_back(ScriptScope{.name = "px.plugin", .check_access = check_plugin});
+    if (const std::optional<RunWindow>& window = compilation.environment.window) {
+        plugin.variables["start_time"] = constant_term(Type::time64ns, window->from_ns);
+        plugin.variables["end_time"] = constant_term(Type::time64ns, window->to_ns - 1);  // inclusive
+    }
+    return &plugin;
 }
 
 std::span<const Builtin> px_builtins() {
@@ -164,12 +176,19 @@ ScriptScope* make_px(Compilation& compilation) {
             px.variables[builtin.name] = &builtin;
     }
     px.variables["otel"] = make_otel_module(compilation);
-    px.variables["plugin"] =
-        &compilation.scopes.emplace_back(ScriptScope{.name = "px.plugin", .check_access = check_plugin});
+    px.variables["plugin"] = make_plugin(compilation);
     return &px;
 }
 
 }  // namespace
+
+const Function* find_script_reference(std::span<const Type> parameters) {
+    const size_t count = parameters.size();
+    const bool are_strings =
+        std::all_of(parameters.begin(), parameters.end(), [](Type type) { return type == Type::string; });
+    if (!are_strings || count < 2 || count % 2 != 0 || count / 2 - 1 > REFERENCE_ARGUMENTS_MAX) return nullptr;
+    return &script_reference_function(count / 2 - 1);
+}
 
 ScriptScope& make_root_scope(Compilation& compilation) {
     ScriptScope& root = compilation.scopes.emplace_back();

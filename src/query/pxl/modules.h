@@ -12,4 +12,7 @@ namespace belfry::pxl {
 /// A module that is implemented in C++: `px` or `pxtrace`.
 [[nodiscard]] Result<ScriptScope*> make_native_module(Compilation& compilation, std::string_view name);
 
+/// The function behind `px.script_reference` with these parameters; null if there is none.
+[[nodiscard]] const Function* find_script_reference(std::span<const table::Type> parameters);
+
 }  // namespace belfry::pxl

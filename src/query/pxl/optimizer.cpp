@@ -184,6 +184,7 @@ Status add_scan_hints(Plan& plan, query::Context& context) {
     }
     return rewrite_plan(plan, context, [&](const Node& original, Node node, const SharedNodes& /*shared*/) {
         if (auto* scan = std::get_if<ScanOp>(&node.op)) {
+            scan->request.hints.clear();  // a distributed plan is optimized twice
             for (const auto& [column, value] : demands[&original])
                 if (value.size() <= HINT_BYTES_MAX)
                     scan->request.hints.push_back({scan->request.columns[column], std::string(value)});

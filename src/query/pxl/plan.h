@@ -55,8 +55,11 @@ struct AggregateOp {
         const AggregateFunction* function = nullptr;
         size_t column = 0;
     };
+    /// A `partial` aggregation outputs serialized states as STRING columns, and a `merge` reads them instead of values.
+    enum class Phase : uint8_t { whole, partial, merge };
     std::vector<size_t> keys;
     std::vector<Value> values;
+    Phase phase = Phase::whole;
 };
 
 /// An equi-join of two inputs; without keys, their cross product. A side without a match has zeros and empty strings.

@@ -29,6 +29,19 @@ Function named(Function function, std::string_view name, std::string_view descri
     return function;
 }
 
+Function with_lookup(Lookup lookup, Function function) {
+    function.lookup = lookup;
+    return function;
+}
+
+const Function* find_function(std::string_view name, std::span<const table::Type> parameters) {
+    for (const Function& function : scalar_functions())
+        if (function.name == name &&
+            std::equal(parameters.begin(), parameters.end(), function.parameters.begin(), function.parameters.end()))
+            return &function;
+    return nullptr;
+}
+
 std::span<const Function> scalar_functions() {
     static const std::vector<Function> all = all_scalar_functions();
     return all;

@@ -100,6 +100,8 @@ template <auto F>
     return named(RowFunction<F>::make(), name, description, semantic);
 }
 
+[[nodiscard]] Function with_lookup(Lookup lookup, Function function);
+
 // The families that `scalar_functions` consists of
 [[nodiscard]] std::vector<Function> string_functions();
 [[nodiscard]] std::vector<Function> regex_functions();

@@ -214,7 +214,9 @@ Result<Term> call_term(Compilation& compilation, const Function& function, std::
         term.height = std::max(term.height, argument.height + 1);
     }
     call->semantic = function.infer_semantic != nullptr ? function.infer_semantic(semantics) : function.semantic;
-    if (std::all_of(arguments.begin(), arguments.end(), is_constant_term)) return fold_call(compilation, *call);
+    const bool needs_other_nodes = function.lookup != Lookup::none && compilation.environment.is_distributed;
+    if (!needs_other_nodes && std::all_of(arguments.begin(), arguments.end(), is_constant_term))
+        return fold_call(compilation, *call);
     if (const std::optional<Term> decided = short_circuit(function.name, arguments))
         return with_semantic(*decided, call->semantic);
     if (term.size > TERM_SIZE_MAX)

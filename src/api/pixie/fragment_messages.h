@@ -1,0 +1,51 @@
+#pragma once
+
+#include "query/pxl/plan_split.h"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace belfry::pixie {
+
+// The task and the response of a distributed script. The formats are in docs/internals/fleet.md.
+
+struct FragmentRequest {
+    std::string fragments;  // from `pxl::encode_fragments`
+    pxl::MetadataNeeds needs;
+    bool streams_only = false;  // a later round
+    bool sees_payloads = false;
+
+    [[nodiscard]] std::string encode() const;
+    [[nodiscard]] static Result<FragmentRequest> decode(std::string_view bytes);
+};
+
+/// Follows a node's batches.
+struct FragmentTrailer {
+    uint64_t rows_scanned = 0;
+    uint64_t bytes_scanned = 0;
+    std::optional<int64_t> complete_since_ns;
+    std::vector<std::string> warnings;
+    std::string cursors;   // the node gets them back in the next round
+    std::string metadata;  // from `pxl::encode_metadata`
+
+    [[nodiscard]] std::string encode() const;
+    [[nodiscard]] static Result<FragmentTrailer> decode(std::string_view bytes);
+};
+
+/// A response is a sequence of compressed frames. A batch has the number of its fragment as its tag.
+inline constexpr uint64_t TRAILER_TAG = UINT32_MAX;
+
+struct ResponseFrame {
+    uint64_t tag = 0;
+    std::string_view compressed;
+
+    [[nodiscard]] static std::string encode(uint64_t tag, std::string_view content);
+    [[nodiscard]] Result<std::string> content() const;
+};
+/// The frames point into `response`. The last one is the trailer.
+[[nodiscard]] Result<std::vector<ResponseFrame>> split_frames(std::string_view response);
+
+}  // namespace belfry::pixie

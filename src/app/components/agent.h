@@ -1,0 +1,38 @@
+#pragma once
+
+#include "app/component.h"
+#include "app/components/forwarding.h"
+#include "app/components/pxl.h"
+#include "app/managed_agent.h"
+
+#include <memory>
+#include <mutex>
+
+namespace belfry::app {
+
+/// With `agent.managed`, registers this server as an agent of the one that it forwards to.
+class AgentComponent final : public Component {
+  public:
+    struct Uses {
+        queue::Queue& wal;
+        ForwardComponent& forwarding;
+        CaptureComponent& capture;
+        PxlComponent& pxl;
+    };
+    AgentComponent(Shared& shared, Uses uses) : shared_(shared), uses_(uses) {}
+
+    [[nodiscard]] Status open() override;
+    void start() override;
+    void add_status(api::StatusFacts& out) const override;
+    void stop() override { agent_.reset(); }
+
+  private:
+    void describe(fleet::Heartbeat& out) const;
+
+    Shared& shared_;
+    const Uses uses_;
+    mutable std::mutex mutex_;  // guards agent_ while the component is in use
+    std::unique_ptr<ManagedAgent> agent_;
+};
+
+}  // namespace belfry::app

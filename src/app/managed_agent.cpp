@@ -1,0 +1,46 @@
+#include "app/managed_agent.h"
+
+#include "app/node_name.h"
+#include "base/log.h"
+#include "base/version.h"
+#include "ingest/host/proc_file.h"
+
+namespace belfry::app {
+
+std::string agent_name(const config::Config& config) {
+    return config.agent.hostname.empty() ? node_name() : config.agent.hostname;
+}
+
+Result<std::unique_ptr<ManagedAgent>> ManagedAgent::start(const config::Config& config, const Options& options) {
+    const http::Url url = TRY(http::parse_url(options.url));
+    const std::string name = agent_name(config);
+    const bool is_local = url.host == "localhost" || url.host == "::1" || url.host.starts_with("127.");
+    if (options.handler && url.scheme != "https" && !is_local)
+        log_warn("fleet", "script results are sent without encryption; use an https:// URL",
+                 {{"server", url.authority()}});
+    auto agent = std::make_unique<ManagedAgent>();
+    ingest::agent::MonitorRunner& monitors = agent->monitors_;
+    const fleet::AgentFacts facts{
+        .id = fleet::agent_id_of(ingest::host::read_small_file(config.host.root + "/etc/machine-id"), name),
+        .name = name,
+        .site = config.agent.site,
+        .version = std::string(VERSION),
+        .asid = options.asid,
+        .runs_scripts = static_cast<bool>(options.handler),
+        .runs_monitors = config.agent.monitors};
+    const auto describe = [&monitors, inner = options.describe](fleet::Heartbeat& heartbeat) {
+        inner(heartbeat);
+        heartbeat.checks = monitors.results();
+    };
+    const fleet::AgentClient::Parts parts{
+        .clock = system_clock(),
+        .server = {url, options.key, options.key_file},
+        .facts = facts,
+        .describe = describe,
+        .assign = [&monitors](const std::vector<fleet::Monitor>& all) { monitors.assign(all); },
+        .handler = options.handler};
+    agent->client_ = TRY(fleet::AgentClient::start(parts));
+    return agent;
+}
+
+}  // namespace belfry::app

@@ -1,0 +1,68 @@
+#pragma once
+
+#include "base/json.h"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace belfry::fleet {
+
+inline constexpr std::string_view HEARTBEAT_PATH = "/api/v1/belfry/agents/heartbeat";
+inline constexpr size_t MESSAGE_BYTES_MAX = 1024;  // of an error that an agent reports
+
+/// What the registry stores about an agent.
+struct AgentFacts {
+    std::string id;  // a UUID
+    std::string name;
+    std::string site;
+    std::string version;
+    uint32_t asid = 0;
+    bool runs_scripts = false;
+    bool runs_monitors = false;
+
+    friend bool operator==(const AgentFacts&, const AgentFacts&) = default;
+    /// Appends fields to an open object.
+    void write(JsonWriter& json) const;
+    [[nodiscard]] static Result<AgentFacts> read(const JsonView& json);
+};
+
+/// The state of one capture facility.
+struct ProbeStatus {
+    std::string name;
+    bool active = false;
+    std::string reason;
+};
+void write_probes(JsonWriter& json, const std::vector<ProbeStatus>& probes);
+
+/// The latest check of an uptime monitor at one location.
+struct CheckResult {
+    std::string monitor;
+    int64_t revision = 0;
+    int64_t age_ms = 0;      // not a timestamp, because an agent's clock may be wrong
+    std::optional<bool> up;  // none: the check could not run, or its first failure is not confirmed yet
+    int64_t duration_us = 0;
+    std::optional<int64_t> certificate_days;
+    std::string error;
+};
+
+/// An agent's periodic report. Unknown fields are ignored, so newer agents can add some.
+struct Heartbeat {
+    AgentFacts agent;
+    int64_t started_ms = 0;
+    uint64_t backlog_records = 0;
+    int64_t backlog_age_ms = 0;
+    std::string problem;  // why forwarding fails
+    std::vector<ProbeStatus> probes;
+    std::vector<CheckResult> checks;
+
+    [[nodiscard]] std::string to_json() const;
+    [[nodiscard]] static Result<Heartbeat> parse(std::string_view body);
+};
+
+/// The same for a machine ID and a name across restarts, upgrades and the loss of the data directory.
+[[nodiscard]] std::string agent_id_of(std::string_view machine_id, std::string_view name);
+
+}  // namespace belfry::fleet

@@ -1,0 +1,135 @@
+#include "fleet/monitor.h"
+
+#include "base/ascii.h"
+#include "fleet/json_fields.h"
+#include "http/url_parts.h"
+
+#include <algorithm>
+#include <array>
+
+namespace belfry::fleet {
+namespace {
+
+constexpr std::array<std::string_view, 5> MONITOR_TYPES = {"http", "tcp", "ping", "certificate", "heartbeat"};
+constexpr size_t TARGET_BYTES_MAX = 2048;
+constexpr size_t LOCATIONS_MAX = 20;
+constexpr int64_t MONITOR_DAY_MS = 86'400'000;
+
+/// Adds the scheme that people omit, and rejects what a check could not use.
+Result<std::string> checked_target(Monitor::Type type, std::string target) {
+    const bool has_scheme = target.find("://") != std::string::npos;
+    const bool is_url = type == Monitor::Type::http || type == Monitor::Type::certificate;
+    if (is_url) target.resize(std::min(target.find('#'), target.size()));
+    if (is_url && !has_scheme) target = "https://" + target;
+    const std::string_view example = is_url                       ? "a URL such as https://example.org/health"
+                                     : type == Monitor::Type::tcp ? "HOST:PORT"
+                                                                  : "a host name or an IPv4 address";
+    const Error wrong = make_error(Code::invalid, "\"target\" must be {}", example);
+    if (target.find(' ') != std::string::npos || (!is_url && target.find_first_of("/?@") != std::string::npos))
+        return wrong;
+    const Result<http::Url> url = http::parse_url(is_url ? target.substr(0, target.find('?')) : "http://" + target);
+    if (!url.ok()) return make_error(Code::invalid, "{}: {}", wrong.message, url.error().message);
+    const size_t colon = target.rfind(':');
+    const bool has_port = colon != std::string::npos && colon + 1 < target.size() && !target.ends_with(']');
+    if (type == Monitor::Type::tcp && !has_port) return wrong;
+    if (type == Monitor::Type::ping && colon != std::string::npos) return wrong;
+    if (type == Monitor::Type::certificate && url->scheme != "https")
+        return make_error(Code::invalid, "\"target\" of a certificate monitor must begin with https://");
+    return target;
+}
+
+Result<std::vector<std::string>> read_locations(const JsonView& list) {
+    if (list.is_null()) return std::vector{std::string(SERVER_LOCATION)};
+    const Error wrong = make_error(Code::invalid, "\"locations\" must list 1 to {} agent names or \"{}\"",
+                                   LOCATIONS_MAX, SERVER_LOCATION);
+    if (!list.is_array() || list.size() == 0 || list.size() > LOCATIONS_MAX) return wrong;
+    std::vector<std::string> out;
+    for (size_t i = 0; i < list.size(); ++i) {
+        std::string location = list.at(i).as_string().value_or("");
+        if (location.empty() || location.size() > NAME_BYTES_MAX) return wrong;
+        if (std::find(out.begin(), out.end(), location) == out.end()) out.push_back(std::move(location));
+    }
+    return out;
+}
+
+Result<Monitor> read_settings(const JsonView& json) {
+    Monitor out;
+    out.name = TRY(name_field(json));
+    const auto* type = std::find(MONITOR_TYPES.begin(), MONITOR_TYPES.end(), lower(json.string_or("type", "")));
+    if (type == MONITOR_TYPES.end())
+        return make_error(Code::invalid, "\"type\" must be http, tcp, ping, certificate or heartbeat");
+    out.type = static_cast<Monitor::Type>(type - MONITOR_TYPES.begin());
+    out.enabled = TRY(flag_field(json, "enabled", true));
+    if (out.type == Monitor::Type::heartbeat) {
+        out.interval_ms = TRY(number_field(json, "interval_ms", {MONITOR_DAY_MS, 1'000, 366 * MONITOR_DAY_MS}));
+        out.grace_ms = TRY(number_field(json, "grace_ms",
+                                        {std::min<int64_t>(out.interval_ms, 3'600'000), 1'000, 31 * MONITOR_DAY_MS}));
+        return out;
+    }
+    out.target = TRY(checked_target(out.type, TRY(line_field(json, "target", TARGET_BYTES_MAX))));
+    out.interval_ms = TRY(number_field(json, "interval_ms", {60'000, 1'000, MONITOR_DAY_MS}));
+    out.timeout_ms = TRY(number_field(json, "timeout_ms", {10'000, 100, 60'000}));
+    out.keyword = TRY(line_field(json, "keyword", NAME_BYTES_MAX));
+    if (!out.keyword.empty() && out.type != Monitor::Type::http)
+        return make_error(Code::invalid, "\"keyword\" applies only to HTTP monitors");
+    out.verify_tls = TRY(flag_field(json, "verify_tls", true));
+    out.certificate_days = TRY(number_field(json, "certificate_days", {14, 0, 365}));
+    out.locations = TRY(read_locations(json.get("locations")));
+    return out;
+}
+
+}  // namespace
+
+std::string_view Monitor::type_name() const {
+    return MONITOR_TYPES[static_cast<size_t>(type)];
+}
+
+bool Monitor::runs_at(std::string_view location) const {
+    return enabled && std::find(locations.begin(), locations.end(), location) != locations.end();
+}
+
+void Monitor::write_settings(JsonWriter& json) const {
+    json.field("name", name).field("type", type_name()).field("enabled", enabled).field("interval_ms", interval_ms);
+    if (type == Type::heartbeat) {
+        json.field("grace_ms", grace_ms);
+        return;
+    }
+    json.field("target", target).field("timeout_ms", timeout_ms);
+    if (type == Type::http) json.field("keyword", keyword).field("verify_tls", verify_tls);
+    if (type == Type::certificate) json.field("certificate_days", certificate_days);
+    json.key("locations").begin_array();
+    for (const std::string& location : locations)
+        json.string(location);
+    json.end_array();
+}
+
+void Monitor::write_assignment(JsonWriter& json) const {
+    write_settings(json.begin_object().field("id", id).field("revision", revision));
+    json.end_object();
+}
+
+Result<Monitor> Monitor::from_request(std::string_view body) {
+    // The last two let a client send back what it has read.
+    return read_settings(
+        TRY(parse_object(body, {"name", "type", "enabled", "target", "interval_ms", "timeout_ms", "grace_ms", "keyword",
+                                "verify_tls", "certificate_days", "locations", "id", "status"})));
+}
+
+Result<Monitor> Monitor::from_assignment(const JsonView& json) {
+    Monitor out = TRY(read_settings(json));
+    out.id = json.string_or("id", "");
+    out.revision = json.int_or("revision", 0);
+    return out;
+}
+
+Result<Monitor> Monitor::from_document(const catalog::Document& document) {
+    const JsonView json = TRY(JsonView::parse(document.json));
+    Monitor out = TRY(read_settings(json));
+    out.id = document.id;
+    out.tenant = document.tenant;
+    out.revision = document.updated_ms;
+    out.token = json.string_or("token", "");
+    return out;
+}
+
+}  // namespace belfry::fleet

@@ -1,0 +1,181 @@
+#include "fleet/registry.h"
+
+#include "base/duration.h"
+#include "base/version.h"
+
+#include <algorithm>
+#include <charconv>
+#include <tuple>
+
+namespace belfry::fleet {
+namespace {
+
+constexpr size_t WRITES_PER_MAINTENANCE_MAX = 50;  // each waits for a commit, and shutdown waits for all
+constexpr std::string_view REGISTRY_AUTHOR = "belfry";
+
+std::string agent_document_id(std::string_view tenant, std::string_view id) {
+    return fmt::format("{}/{}", tenant, id);
+}
+
+std::vector<uint64_t> version_numbers(std::string_view version) {
+    std::vector<uint64_t> numbers;
+    for (const char *at = version.data(), *end = at + version.size(); at < end; ++at) {
+        at = std::from_chars(at, end, numbers.emplace_back()).ptr;
+        if (at == end || *at != '.') break;
+    }
+    return numbers;
+}
+
+/// A reinstalled host has a new machine ID, and so a new agent ID.
+bool replaces(const AgentView& newer, const AgentView& older) {
+    return newer.state == AgentState::healthy && newer.agent.facts.site == older.agent.facts.site &&
+           newer.agent.registered_ms >= older.agent.seen_ms;
+}
+
+bool has_same_name(const AgentView& a, const AgentView& b) {
+    return a.agent.tenant == b.agent.tenant && a.agent.facts.name == b.agent.facts.name;
+}
+
+}  // namespace
+
+bool is_older_version(std::string_view version, std::string_view than) {
+    return version_numbers(version) < version_numbers(than);
+}
+
+Result<RegisteredAgent> RegisteredAgent::from_document(const catalog::Document& document) {
+    const JsonView json = TRY(JsonView::parse(document.json));
+    AgentFacts stored = TRY(AgentFacts::read(json));
+    return RegisteredAgent{.tenant = document.tenant,
+                           .facts = std::move(stored),
+                           .registered_ms = document.created_ms,
+                           .is_silent = json.bool_or("silent", false),
+                           .seen_ms = json.int_or("seen_ms", 0),
+                           .address = json.string_or("address", "")};
+}
+
+Status Registry::save(const RegisteredAgent& agent) {
+    JsonWriter json;
+    agent.facts.write(json.begin_object());
+    json.field("silent", agent.is_silent).field("seen_ms", agent.seen_ms).field("address", agent.address).end_object();
+    const catalog::Document document{.kind = std::string(RegisteredAgent::KIND),
+                                     .id = agent_document_id(agent.tenant, agent.facts.id),
+                                     .tenant = agent.tenant,
+                                     .json = json.take()};
+    TRY(parts_.changes.save_document(document, REGISTRY_AUTHOR));
+    return {};
+}
+
+Status Registry::check_capacity(const std::string& tenant) const {
+    const auto documents = parts_.catalog.snapshot()->documents(RegisteredAgent::KIND);
+    uint64_t count = 0;
+    for (const auto& entry : *documents)
+        count += entry.second->tenant == tenant ? 1U : 0U;
+    if (count < parts_.config.agents_max) return {};
+    return make_error(Code::exhausted, "{} agents are already registered (fleet.agents_max)", count);
+}
+
+Status Registry::receive(const std::string& tenant, Heartbeat heartbeat, const std::string& address) {
+    const std::string key = agent_document_id(tenant, heartbeat.agent.id);
+    const int64_t now_ms = parts_.clock.monotonic_ms();
+    {
+        const std::lock_guard lock(mutex_);
+        const auto last = received_.find(key);
+        if (last != received_.end() && last->second.heartbeat->started_ms > heartbeat.started_ms &&
+            now_ms - last->second.at_ms <= parts_.config.silent_after_ms)
+            return make_error(Code::conflict,
+                              "another agent at {} has the same name and machine ID; set agent.hostname",
+                              last->second.address);
+    }
+    const Result<RegisteredAgent> known = agents_.find(tenant, key);
+    if (!known.ok()) TRY(check_capacity(tenant));
+    if (!known.ok() || known->is_silent || known->facts != heartbeat.agent)
+        TRY(save({.tenant = tenant, .facts = heartbeat.agent, .seen_ms = parts_.clock.now_ms(), .address = address}));
+    Received latest{std::make_shared<const Heartbeat>(std::move(heartbeat)), now_ms, address};
+    const std::lock_guard lock(mutex_);
+    received_[key] = std::move(latest);
+    return {};
+}
+
+AgentView Registry::view_of(const RegisteredAgent& agent) const {
+    AgentView out{.agent = agent};
+    const std::lock_guard lock(mutex_);
+    const int64_t now_ms = parts_.clock.monotonic_ms();
+    const auto last = received_.find(agent_document_id(agent.tenant, agent.facts.id));
+    if (last == received_.end()) {
+        const bool is_overdue = now_ms - started_ms_ > parts_.config.silent_after_ms;
+        out.state = agent.is_silent || is_overdue ? AgentState::silent : AgentState::unknown;
+        out.heartbeat_age_ms = std::max<int64_t>(parts_.clock.now_ms() - agent.seen_ms, 0);
+        return out;
+    }
+    out.heartbeat = last->second.heartbeat;
+    out.heartbeat_age_ms = now_ms - last->second.at_ms;
+    out.state = out.heartbeat_age_ms > parts_.config.silent_after_ms ? AgentState::silent : AgentState::healthy;
+    out.agent.seen_ms = parts_.clock.now_ms() - out.heartbeat_age_ms;
+    out.agent.address = last->second.address;
+    return out;
+}
+
+std::vector<AgentView> Registry::list(std::optional<std::string_view> tenant) const {
+    std::vector<AgentView> out;
+    const auto all = agents_.all();
+    for (const RegisteredAgent& agent : *all)
+        if (!tenant || agent.tenant == *tenant) out.push_back(view_of(agent));
+    std::stable_sort(out.begin(), out.end(), [](const AgentView& a, const AgentView& b) {
+        return std::tie(a.agent.tenant, a.agent.facts.name) < std::tie(b.agent.tenant, b.agent.facts.name);
+    });
+    return out;
+}
+
+Status Registry::retire(const std::string& tenant, std::string_view id, std::string_view by) {
+    const std::string key = agent_document_id(tenant, id);
+    const Result<RegisteredAgent> agent = agents_.find(tenant, key);
+    if (!agent.ok()) return make_error(Code::not_found, "there is no agent with the ID '{:.100}'", id);
+    if (const AgentView view = view_of(*agent); view.state == AgentState::healthy)
+        return make_error(Code::conflict, "the agent {} still sends heartbeats; stop it or revoke its key, and wait {}",
+                          agent->facts.name, format_duration_ms(parts_.config.silent_after_ms));
+    TRY(parts_.changes.remove_document(RegisteredAgent::KIND, key, tenant, by));
+    const std::lock_guard lock(mutex_);
+    received_.erase(key);
+    return {};
+}
+
+Status Registry::maintain() {
+    const std::vector<AgentView> views = list(std::nullopt);
+    size_t writes = 0;
+    for (auto first = views.begin(); first != views.end() && writes < WRITES_PER_MAINTENANCE_MAX;) {
+        const auto end =
+            std::find_if(first, views.end(), [&](const AgentView& next) { return !has_same_name(next, *first); });
+        for (auto view = first; view != end; ++view) {
+            // An earlier write may have taken long enough for the agent to return.
+            if (view->state != AgentState::silent || view_of(view->agent).state != AgentState::silent) continue;
+            if (std::any_of(first, end, [&](const AgentView& other) { return replaces(other, *view); })) {
+                TRY(retire(view->agent.tenant, view->agent.facts.id, REGISTRY_AUTHOR));
+                ++writes;
+            } else if (!view->agent.is_silent &&
+                       agents_.find(view->agent.tenant, agent_document_id(view->agent.tenant, view->agent.facts.id))
+                           .ok()) {
+                RegisteredAgent silent = view->agent;
+                silent.is_silent = true;
+                TRY(save(silent));
+                ++writes;
+            }
+        }
+        first = end;
+    }
+    return {};
+}
+
+void Registry::add_gauges(Gauges& out) const {
+    for (const AgentView& view : list(std::nullopt)) {
+        if (view.state == AgentState::unknown) continue;
+        const AgentFacts& facts = view.agent.facts;
+        const std::vector<model::Label> labels = {{"agent", facts.name}, {"agent_id", facts.id}, {"site", facts.site}};
+        out.set(view.agent.tenant, "belfry_agent_up", labels, view.state == AgentState::healthy ? 1 : 0);
+        if (view.state != AgentState::healthy) continue;
+        out.set(view.agent.tenant, "belfry_agent_backlog_records", labels,
+                static_cast<double>(view.heartbeat->backlog_records));
+        out.set(view.agent.tenant, "belfry_agent_outdated", labels, is_older_version(facts.version, VERSION) ? 1 : 0);
+    }
+}
+
+}  // namespace belfry::fleet

@@ -1,0 +1,138 @@
+#include "fleet/fan_out.h"
+
+#include "fleet/channel_message.h"
+#include "fleet/fleet_fixture.h"
+#include "fleet/task_runner.h"
+
+#include <future>
+
+namespace belfry::fan_out_test {
+namespace {
+
+using fleet::ChannelMessage;
+using Kind = ChannelMessage::Kind;
+
+struct FanOutFixture : tests::FleetFixture {
+    fleet::Hub hub;
+    fleet::FanOut fan_out{{.clock = clock, .catalog = *definitions, .hub = hub}};
+
+    std::shared_ptr<http::WebSocket> connect(const std::string& name, const std::string& tenant = "default") {
+        REQUIRE(registry->receive(tenant, heartbeat_of(name), "").ok());
+        return hub.attach(tenant, heartbeat_of(name).agent.id);
+    }
+
+    /// "name=body" or "name!error" for each agent.
+    std::string gather(const std::function<void()>& agents, uint64_t memory_bytes_max = 1 << 20) {
+        query::Budget budget({.memory_bytes_max = memory_bytes_max}, clock);
+        const auto responses = fan_out.gather({.tenant = "default", .body = "task", .timeout_ms = 5'000}, budget, [&] {
+            agents();
+            return Status();
+        });
+        if (!responses.ok()) return std::string(to_string(responses.error().code));
+        std::string out;
+        for (const fleet::NodeResponse& response : *responses)
+            out +=
+                response.name + (response.body.ok() ? "=" + *response.body : "!" + response.body.error().message) + ";";
+        return out;
+    }
+};
+
+/// The kind and the call of each message that the server has sent since the last look.
+std::vector<std::pair<Kind, uint64_t>> sent_to(http::WebSocket& socket) {
+    bool closes = false;
+    std::vector<http::SocketMessage> messages;
+    REQUIRE_FALSE(http::SocketReader(1 << 20, http::SocketPeer::server).read(socket.take(&closes), messages));
+    std::vector<std::pair<Kind, uint64_t>> out;
+    out.reserve(messages.size());
+    for (const http::SocketMessage& message : messages)
+        out.emplace_back(ChannelMessage::decode(message.bytes)->kind, ChannelMessage::decode(message.bytes)->call);
+    return out;
+}
+
+void respond(const http::WebSocket& socket, const ChannelMessage& message) {
+    socket.receive({http::SocketMessage::Kind::binary, message.encode()});
+}
+
+TEST_CASE("a frozen agent delays a task only until its timeout, and is told to cancel it") {
+    FanOutFixture f;
+    const auto quick = f.connect("quick");
+    const auto frozen = f.connect("frozen");
+    f.connect("gone")->detach();
+    uint64_t call = 0;
+    CHECK(f.gather([&] {
+        call = sent_to(*quick).at(0).second;
+        respond(*quick, {Kind::chunk, call, "a"});
+        respond(*frozen, {Kind::chunk, call, "half"});
+        respond(*quick, {Kind::chunk, call, "b"});
+        respond(*quick, {Kind::done, call});
+        respond(*quick, {Kind::chunk, call, "late"});
+        f.clock.advance_ms(5'000);
+    }) == "frozen!no complete response within 5s;gone!it is not connected;quick=ab;");
+    CHECK(sent_to(*frozen) == std::vector<std::pair<Kind, uint64_t>>{{Kind::task, call}, {Kind::cancel, call}});
+    CHECK(sent_to(*quick).empty());
+}
+
+TEST_CASE("another tenant's agent neither receives a task nor can respond to it, even under the same ID") {
+    FanOutFixture f;
+    const auto own = f.connect("edge");
+    const auto foreign = f.connect("edge", "other");
+    CHECK(f.gather([&] {
+        const uint64_t call = sent_to(*own).at(0).second;
+        respond(*foreign, {Kind::chunk, call, "forged"});
+        respond(*foreign, {Kind::done, call});
+        respond(*own, {Kind::failed, call, "out of memory"});
+    }) == "edge!out of memory;");
+    CHECK(sent_to(*foreign).empty());
+    CHECK_FALSE(f.fan_out.reaches_other_nodes("third", true));
+}
+
+TEST_CASE("a task ends early when a channel closes or its responses exceed the query's memory") {
+    FanOutFixture f;
+    auto socket = f.connect("edge");
+    CHECK(f.gather(
+              [&] {
+                  respond(*socket, {Kind::chunk, sent_to(*socket).at(0).second, std::string(2'000, 'x')});
+              },
+              1'000) == "exhausted");
+    CHECK(f.gather([&] { socket = f.connect("edge"); }) == "edge!its connection closed during the query;");
+}
+
+TEST_CASE("an agent splits a long response into chunks, and cancels a task that waits to send") {
+    const fleet::EventFlag has_output;
+    std::promise<Status> endless;
+    const fleet::TaskHandler handler = [&](const fleet::NodeTask& task, const fleet::ResponseWriter& write) {
+        Status sent = write(std::string(100'000, task.addition[0]));
+        while (task.body == "endless" && sent.ok())
+            sent = write(std::string(100'000, 'e'));
+        if (task.body == "endless") endless.set_value(sent);
+        return sent;
+    };
+    const auto task = [](uint64_t call, std::string_view body) {
+        std::string payload;
+        put_varint(payload, 1'000);
+        put_sized(payload, body);
+        return ChannelMessage{Kind::task, call, payload + "x"}.encode();
+    };
+    fleet::TaskRunner runner(handler, has_output);
+    runner.receive(task(1, "once"));
+    std::string body;
+    for (bool is_done = false; !is_done;) {
+        REQUIRE(has_output.wait(60'000));
+        has_output.clear();
+        for (const std::string& bytes : runner.take()) {
+            const ChannelMessage message = *ChannelMessage::decode(bytes);
+            CHECK(message.payload.size() <= fleet::CHANNEL_CHUNK_BYTES);
+            body += message.payload;
+            is_done = message.kind == Kind::done;
+        }
+    }
+    CHECK(body == std::string(100'000, 'x'));
+    has_output.clear();
+    runner.receive(task(2, "endless"));
+    REQUIRE(has_output.wait(60'000));
+    runner.receive(ChannelMessage{Kind::cancel, 2}.encode());
+    CHECK_FALSE(endless.get_future().get().ok());
+}
+
+}  // namespace
+}  // namespace belfry::fan_out_test
