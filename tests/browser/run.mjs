@@ -11,6 +11,7 @@ import { journeys as calls } from './calls.mjs';
 import { journeys as chain } from './chain.mjs';
 import { journeys as charts } from './charts.mjs';
 import { journeys as dashboards } from './dashboards.mjs';
+import { journeys as fleet } from './fleet.mjs';
 import { journeys as live } from './live.mjs';
 import { journeys as logSearch } from './log_search.mjs';
 import { journeys as paging } from './paging.mjs';
@@ -44,6 +45,7 @@ const all = [
   ...paging,
   ...sdkApp,
   ...live,
+  ...fleet,
 ].filter((j) => !only.length || only.some((part) => j.name.includes(part)));
 const browser = await launch();
 let server,

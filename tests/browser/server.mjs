@@ -8,7 +8,7 @@ import { startMock } from '../../web/dev/mock.mjs';
 const START_MS = Number(process.env.BELFRY_START_S ?? 20) * 1000; // three_nodes.py, and busy machines, take longer
 
 /** {base, login, link, stop, real}: `login` is the printed link, which works once; `link()` gives another. */
-export async function startServer() {
+export async function startServer(args = []) {
   if (process.env.BASE_URL)
     return {
       base: process.env.BASE_URL.replace(/\/$/, ''),
@@ -27,6 +27,7 @@ export async function startServer() {
       '--listen',
       '127.0.0.1:0',
       ...(process.env.BELFRY_ARGS ?? '').split(' ').filter(Boolean),
+      ...args,
     ],
     {
       stdio: ['ignore', 'pipe', 'pipe'],

@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { mockAlarms } from './mock_alarms.mjs';
 import { mockCardinality, mockRules } from './mock_rules.mjs';
+import { mockFleet } from './mock_fleet.mjs';
 import { mockLogs } from './mock_logs.mjs';
 import { mockNodes } from './mock_nodes.mjs';
 import { mockPxl } from './mock_pxl.mjs';
@@ -306,6 +307,7 @@ export function startMock(o = {}) {
     services = mockServices(o, hostile),
     traces = mockTraces(o, hostile),
     logs = mockLogs(o),
+    fleet = mockFleet(o, hostile, { ok, fail }),
     nodes = mockNodes(o, hostile),
     pxl = mockPxl(o, hostile, { ok, fail });
   const number = (v) => (v === Infinity ? '+Inf' : v === -Infinity ? '-Inf' : String(v));
@@ -619,6 +621,8 @@ export function startMock(o = {}) {
       };
       return ok({ blobs: o.empty ? [] : [body], more: 0 });
     }
+    const managed = fleet.api(method, path, p, body);
+    if (managed) return managed;
     if (/^\/api\/v1\/(pxl|capture)/.test(path)) return pxl(method, path, p, body);
     if (path === B + 'rules') return ok(mockRules(o, hostile));
     if (path.startsWith(B + 'nodes')) return nodes(method, path.slice((B + 'nodes').length));
@@ -864,7 +868,7 @@ export function startMock(o = {}) {
             ? []
             : mockTrends(q, ...['start', 'end', 'step'].map((k) => Number(p.get(k)))),
         });
-      const r = evaluate(q, catalog);
+      const r = fleet.evaluate(q) ?? evaluate(q, catalog);
       if (r.error) return fail(400, r.error);
       if (/topk\(999999/.test(q))
         return fail(
@@ -976,7 +980,7 @@ export function startMock(o = {}) {
           send(
             r.status,
             { 'Content-Type': 'application/json', 'Cache-Control': 'no-store', ...r.headers },
-            r.json === undefined ? undefined : JSON.stringify(r.json),
+            r.json === undefined ? r.text : JSON.stringify(r.json),
           );
         }, o.slow ?? 0),
       );

@@ -109,7 +109,11 @@ function tableFor(specs, hostile) {
 
 export function mockPxl(o, hostile, { ok, fail }) {
   const scripts = new Map(libraryScripts().map((s) => [s.name, s]));
-  const run = ({ vis }) => {
+  const run = ({ script, vis }) => {
+    if (script?.includes("'namespaces')")) {
+      const tables = [{ name: 'services', columns: [], rows: [['edge-cache']] }];
+      return ok({ tables, incomplete: [], since: null, stats: {} });
+    }
     const widgets = vis?.widgets ?? [{ name: 'output', displaySpec: {} }],
       tableOf = (w) => w.globalFuncOutputName ?? w.name,
       tables = [...new Set(widgets.map(tableOf))].map((name) => {
@@ -118,7 +122,9 @@ export function mockPxl(o, hostile, { ok, fail }) {
         return { name, columns, rows: o.empty ? [] : rows, truncated: !!o.full };
       });
     const since = o.full ? `${Date.now() - 60_000}000000` : null;
-    return ok({ tables, incomplete: [], since, stats: { rows_scanned: 48_200 } });
+    const incomplete = o.full ? [hostile('edge-5', 5)] : [],
+      warnings = incomplete.map((node) => `${node}: its rows are missing: it is not connected`);
+    return ok({ tables, incomplete, warnings, since, stats: { rows_scanned: 48_200 } });
   };
   const routes = {
     'POST pxl': (_, body) => run(JSON.parse(body)),

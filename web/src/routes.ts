@@ -9,6 +9,8 @@ export interface Page {
   icon: string;
   /** Where it stands in the rail; groups are divided by hairlines, `low` is at the bottom. */
   group: 'top' | 'look' | 'low';
+  /** The page that links to this one. This page then has no entry in the rail, which highlights that page instead. */
+  parent?: string;
   keys?: string;
   /** Range when the URL names none. Pages without `range` show no time picker. */
   range?: RangeSpec;
@@ -125,6 +127,26 @@ const TABLE = [
     path: '/hosts',
   },
   {
+    id: 'agents',
+    title: 'Agents',
+    icon: 'hosts',
+    group: 'look',
+    parent: 'hosts',
+    keys: 'g f',
+    refreshMs: 5000,
+    path: '/agents',
+  },
+  {
+    id: 'uptime',
+    title: 'Uptime',
+    icon: 'uptime',
+    group: 'look',
+    keys: 'g p',
+    range: { from: 'now-1d', to: 'now' },
+    refreshMs: 5000,
+    path: '/uptime',
+  },
+  {
     id: 'alarms',
     filters: /^\/alarms(\/(?!definitions|notifications|new)[^/]*)?$/,
     title: 'Alarms',
@@ -159,6 +181,17 @@ const TABLE = [
     refreshMs: 5000,
     deep: true,
     path: '/live',
+  },
+  {
+    id: 'schedules',
+    title: 'Schedules',
+    icon: 'clock',
+    group: 'look',
+    parent: 'live',
+    keys: 'g j',
+    refreshMs: 5000,
+    deep: true,
+    path: '/schedules',
   },
   {
     id: 'targets',

@@ -8,11 +8,14 @@ const KB = 1024;
 /**
  * In KiB after gzip. `initial` is loaded with any page, `home` is all that the first sight of Home needs, `editor` comes with
  * the first focus of a query. `viewer` goes into traces that are saved as pages; no page runs it, so it is not in `all`.
+ * `fleet` is the code that only Agents, Uptime, Schedules, the agent installer and widgets/fleet.tsx load. It is not in
+ * `all` either.
  */
-const BUDGET = { initial: 150, home: 150, editor: 160, viewer: 24, all: 524 };
+const BUDGET = { initial: 150, home: 150, editor: 160, viewer: 24, fleet: 22, all: 526 };
 /** What opening a page loads beyond `initial`: its own chunk and all that this imports. About a fifth is spare. */
 const PAGE_BUDGET = {
   add: 12,
+  agents: 12,
   alarms: 82,
   calls: 6,
   cardinality: 8,
@@ -25,14 +28,16 @@ const PAGE_BUDGET = {
   queue: 42,
   nodes: 6,
   rules: 6,
+  schedules: 21,
   search: 3,
   services: 50,
   settings: 8,
   status: 8,
   targets: 12,
   traces: 30,
+  uptime: 20,
 };
-const { initial, pages, editor, files } = await once();
+const { initial, pages, editor, fleet, files } = await once();
 const size = (f) => {
   const packed = join(dist, f + '.gz');
   return readFileSync(existsSync(packed) ? packed : join(dist, f)).length;
@@ -58,7 +63,8 @@ for (const id of Object.keys(PAGE_BUDGET))
 weigh('query editor', sum(editor), BUDGET.editor);
 const viewer = files.filter((f) => f.startsWith('assets/viewer.'));
 weigh('saved trace', sum(viewer), BUDGET.viewer);
-weigh('all', sum(files) - sum(viewer) + html, BUDGET.all);
+weigh('fleet', sum(fleet), BUDGET.fleet);
+weigh('all', sum(files) - sum(viewer) - sum(fleet) + html, BUDGET.all);
 const manifest = readFileSync(join(dist, 'manifest.txt'), 'utf8').trim().split('\n');
 for (const line of manifest) {
   const [path, file, type, etag, cache, enc] = line.split('\t');

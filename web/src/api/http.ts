@@ -37,6 +37,8 @@ export interface Asked {
   raw?: Blob;
   headers?: Record<string, string>;
   timeoutMs?: number;
+  /** The response is text instead of JSON. */
+  plain?: boolean;
 }
 export interface Answer<T> {
   body: T;
@@ -124,6 +126,7 @@ async function once<T>(path: string, a: Asked): Promise<Answer<T>> {
       json?.line ? { line: json.line, column: json.column ?? 1 } : undefined,
     );
   }
+  if (a.plain) return { body: text as T, headers: r.headers };
   if (json === undefined)
     throw new ApiError(
       r.status,

@@ -17,6 +17,8 @@ export interface ScriptResult {
   tables: Table[];
   /** Nodes that did not respond. */
   incomplete: string[];
+  /** Why nodes are missing, and anything else that makes the result partial. */
+  warnings?: string[];
   /** Rows before this time, in nanoseconds, were evicted or never captured. */
   since: string | null;
   stats: { rows_scanned?: number; bytes_scanned?: number };

@@ -13,7 +13,7 @@ function Item({ p }: { p: Page }) {
     <a
       class="nav"
       href={href(p.path)}
-      aria-current={page.value?.id === p.id ? 'page' : undefined}
+      aria-current={page.value?.id === p.id ? 'page' : page.value?.parent === p.id || undefined}
       title={railShort.value ? p.title : undefined}
     >
       <Ico n={p.icon} />
@@ -46,7 +46,7 @@ const SignIn = () =>
 
 export function Rail() {
   const group = (g: Page['group']) =>
-    PAGES.filter((p) => p.group === g).map((p) => <Item key={p.id} p={p} />);
+    PAGES.filter((p) => p.group === g && !p.parent).map((p) => <Item key={p.id} p={p} />);
   return (
     <nav class="rail" aria-label="Main">
       <div class="brand-row">

@@ -2,6 +2,8 @@
 import { useEffect, useId, useState } from 'preact/hooks';
 import type { Schema } from '../lib/pxl/language.ts';
 import type { Arguments, Variable } from '../lib/pxl/vis.ts';
+import { useAsk } from '../state/live.ts';
+import { param } from '../state/url.ts';
 
 type Entities = Schema['entities'];
 const ENTITY_OF = new Map<string, keyof Entities>([
@@ -11,7 +13,10 @@ const ENTITY_OF = new Map<string, keyof Entities>([
   ['PX_NODE', 'nodes'],
 ]);
 
-export const ArgumentForm = ({
+/** The script that lists entities runs on every node, so its result is reused for this long. */
+const ENTITIES_CACHE_MS = 30_000;
+
+export function ArgumentForm({
   variables,
   args,
   entities,
@@ -20,25 +25,41 @@ export const ArgumentForm = ({
 }: {
   variables: readonly Variable[];
   args: Arguments;
+  /** From the schema. Those of agents and other nodes are added when the form gets the focus. */
   entities: Entities;
   /** The value is undefined when it is the default. */
   onChange: (name: string, value: string | undefined) => void;
   onFocus?: () => void;
-}) => (
-  <div class="px-args" onFocusIn={onFocus}>
-    {variables.map((v) => (
-      <Argument
-        key={v.name}
-        variable={v}
-        value={Object.hasOwn(args, v.name) ? args[v.name]! : (v.defaultValue ?? '')}
-        suggestions={entities[ENTITY_OF.get(v.type)!] ?? []}
-        onChange={(value) =>
-          onChange(v.name, value && value !== v.defaultValue ? value : undefined)
-        }
-      />
-    ))}
-  </div>
-);
+}) {
+  const [focusedMs, setFocusedMs] = useState(0),
+    tenant = param('tenant'),
+    all = useAsk(
+      focusedMs && variables.some((v) => ENTITY_OF.has(v.type))
+        ? async (s) => (await import('./fleet.tsx')).loadEntities(entities, s)
+        : null,
+      [focusedMs, tenant],
+      tenant,
+    ).value.data;
+  const focus = (): void => {
+    if (Date.now() - focusedMs > ENTITIES_CACHE_MS) setFocusedMs(Date.now());
+    onFocus?.();
+  };
+  return (
+    <div class="px-args" onFocusIn={focus}>
+      {variables.map((v) => (
+        <Argument
+          key={v.name}
+          variable={v}
+          value={Object.hasOwn(args, v.name) ? args[v.name]! : (v.defaultValue ?? '')}
+          suggestions={(all ?? entities)[ENTITY_OF.get(v.type)!] ?? []}
+          onChange={(value) =>
+            onChange(v.name, value && value !== v.defaultValue ? value : undefined)
+          }
+        />
+      ))}
+    </div>
+  );
+}
 
 function Argument({
   variable: v,

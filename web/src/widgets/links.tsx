@@ -1,9 +1,17 @@
 // Links from values to the scripts that describe them.
 import type { Cell, ScriptLink } from '../lib/pxl/table.ts';
-import { href } from '../state/url.ts';
+import type { Arguments } from '../lib/pxl/vis.ts';
+import { href, place } from '../state/url.ts';
 
 /** The URL parameter of a script argument starts with this. */
 export const ARGUMENT = 'arg.';
+
+export const argumentsInUrl = (): Arguments =>
+  Object.fromEntries(
+    Object.entries(place.value.params)
+      .filter(([key]) => key.startsWith(ARGUMENT))
+      .map(([key, value]) => [key.slice(ARGUMENT.length), value]),
+  );
 
 export const scriptPath = (name: string): string => `/live/${encodeURIComponent(name)}`;
 /** The time range is not among them, because it follows every link. */

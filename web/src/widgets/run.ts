@@ -26,6 +26,9 @@ export interface RunState {
   again: () => void;
 }
 
+export const isPartial = (r: ScriptResult): boolean =>
+  !!(r.incomplete.length || r.warnings?.length);
+
 async function run(
   source: Source,
   args: Arguments,

@@ -15,7 +15,7 @@ const MAY: Record<string, RegExp> = {
   state: /^(lib|api|state|routes|keys)/,
   draw: /^(lib|state|draw|parts)/,
   parts: /^(lib|state|api|parts|keys|routes|editor\/promql\.ts$)/,
-  widgets: /^(lib|state|api|parts|draw|widgets)/,
+  widgets: /^(lib|state|api|parts|draw|widgets|editor\/pxl\.ts$)/,
   editor: /^(lib|editor)/,
   shell: /^(lib|state|api|parts|draw|shell|keys|routes|pages\.ts$)/,
 };

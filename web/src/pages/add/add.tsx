@@ -8,6 +8,7 @@ import { ago } from '../../lib/timespec.ts';
 import { fmt, plural, whole } from '../../lib/units.ts';
 import { Copyable } from '../../parts/copyable.tsx';
 import { Ico } from '../../parts/icon.tsx';
+import { later } from '../../parts/later.tsx';
 import { Glyph } from '../../parts/state.tsx';
 import { metricFamilies, metricQuery, wantMetrics } from '../../state/catalog.ts';
 import { usePoll } from '../../state/live.ts';
@@ -17,6 +18,8 @@ import { BASE, href, param, setParams } from '../../state/url.ts';
 import { DemoTab } from './demo.tsx';
 import { ImportTab } from './import_file.tsx';
 import { WAYS, type Way } from './ways.ts';
+
+const AgentInstall = later(() => import('./agent_install.tsx'));
 
 const FRESH_MS = 60_000,
   LINKS_MOST = 3;
@@ -276,7 +279,9 @@ export default function Add() {
                 <span class="sub">{way.says}</span>
               </header>
               <div class="pbox">
-                {way.receiver ? (
+                {way.id === 'agent' ? (
+                  <AgentInstall origin={c.origin} apiKey={key} />
+                ) : way.receiver ? (
                   <Light r={here} error={l.error} way={way} fresh={fresh} />
                 ) : (
                   <p class="small dim">
@@ -302,7 +307,12 @@ export default function Add() {
                 )}
                 {!way.fetched && !way.keyless && (
                   <div class="prow small">
-                    {loopback(location.hostname) ? (
+                    {way.id === 'agent' ? (
+                      <span class="dim">
+                        The agent needs an ingest key, and the server must listen on an address that
+                        the host can reach (server.listen).
+                      </span>
+                    ) : loopback(location.hostname) ? (
                       <span class="dim">
                         Local clients need no API key. Remote clients need a key, and the server
                         must listen on an address they can reach (server.listen).

@@ -496,20 +496,10 @@ export const WAYS: readonly Way[] = [
     id: 'agent',
     title: 'Another host',
     icon: 'hosts',
-    receiver: 'monasca',
-    makes: ['node_load1'],
-    says: 'Run the Belfry agent on another machine. It appears on the Hosts page, and the built-in host alarms apply to it.',
-    steps: (c) => [
-      {
-        text: 'Install Belfry on that host and start the agent. This server must listen on an address that the host can reach (server.listen), and the agent needs an ingest key:',
-        code: `BELFRY_KEY=${c.key ?? 'bf_i_...'} belfry agent --to ${c.origin}`,
-      },
-      {
-        text: 'To also forward the host’s logs and the telemetry of its applications, with a buffer on disk:',
-        code: `BELFRY_KEY=${c.key ?? 'bf_i_...'} belfry agent --to ${c.origin} --listen 127.0.0.1:2353 --data ./belfry-agent`,
-      },
-      { text: 'The host appears within a minute.', page: { title: 'Open Hosts', path: '/hosts' } },
-    ],
+    receiver: '',
+    says: 'Run the Belfry agent on another machine. It sends the host’s metrics and logs, and the built-in host alarms apply to it.',
+    // agent_install.tsx shows the status and the command.
+    steps: () => [{ text: 'The host appears on the Agents and Hosts pages within a minute.' }],
   },
   {
     id: 'grafana',

@@ -4,13 +4,17 @@ import { getScript } from '../../api/pxl.ts';
 import type { PxlQuery } from '../../lib/dash/model.ts';
 import { hasSideEffects, onlyWidget, widgetsFor, widgetsOf } from '../../lib/pxl/vis.ts';
 import { Empty, Fault, Panel } from '../../parts/empty.tsx';
+import { later } from '../../parts/later.tsx';
 import { Modal } from '../../parts/pop.tsx';
 import { useAsk } from '../../state/live.ts';
 import { RowDetails } from '../../widgets/row_details.tsx';
-import { useRun } from '../../widgets/run.ts';
+import { isPartial, useRun } from '../../widgets/run.ts';
 import { mayRunScripts, SignInPrompt } from '../../widgets/sign_in.tsx';
 import type { OpenRow } from '../../widgets/table.tsx';
 import { WidgetBody } from '../../widgets/widget.tsx';
+
+const PartialNotice = later(() => import('../../widgets/fleet.tsx')),
+  NOTICE_PX = 24;
 
 interface Props {
   /** With the dashboard's variables substituted. */
@@ -45,6 +49,7 @@ function ScriptWidget({ query, width, height }: Props) {
     );
   return (
     <>
+      {l.data && isPartial(l.data) && <PartialNotice result={l.data} />}
       <Panel l={l} what="this panel" again={again}>
         {(run) => {
           const widget = widgetsFor(run.source.vis, run.tables).find(isChosen);
@@ -56,7 +61,7 @@ function ScriptWidget({ query, width, height }: Props) {
               widget={widget}
               table={run.tables.find((t) => t.name === widget.table)}
               range={run.range}
-              size={{ width, height }}
+              size={{ width, height: height - (isPartial(run) ? NOTICE_PX : 0) }}
               openRow={openRow}
               onRow={setOpenRow}
             />

@@ -68,6 +68,9 @@ export function HostList() {
             : ''}
         </span>
         <span class="grow" />
+        <a class="ctl sm" href={href('/agents')}>
+          Manage agents
+        </a>
         <Seg
           label="Host filter"
           value={only ? 'silent' : 'all'}

@@ -5,6 +5,8 @@ import { plural } from '../../lib/units.ts';
 import { Copyable } from '../../parts/copyable.tsx';
 import { Ico } from '../../parts/icon.tsx';
 import { Pop } from '../../parts/pop.tsx';
+import { useAsk } from '../../state/live.ts';
+import { href, param } from '../../state/url.ts';
 
 /** Without the socket probe there are no requests. The others are optional. */
 const capturesRequests = (s: CaptureStatus): boolean =>
@@ -32,7 +34,23 @@ function Reasons({ status }: { status: CaptureStatus }) {
 }
 
 export function CaptureNotice({ status }: { status: CaptureStatus }) {
-  if (capturesRequests(status)) return null;
+  const { data: agents, error } = useAsk(
+    status.enabled
+      ? null
+      : async (s) => (await import('../../widgets/fleet.tsx')).countCapturingAgents(s),
+    [status.enabled, param('tenant')],
+  ).value;
+  if (capturesRequests(status) || (!status.enabled && agents === null && !error)) return null;
+  if (agents)
+    return (
+      <p class="small faint">
+        This server does not capture traffic. Captured rows come from{' '}
+        <a class="link" href={href('/agents')}>
+          {plural(agents, 'agent')}
+        </a>
+        .
+      </p>
+    );
   return (
     <section class="panel px-notice" aria-label="Capture status">
       <h2 class="h2">{status.enabled ? 'Requests are not being captured' : 'Capture is off'}</h2>

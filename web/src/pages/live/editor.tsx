@@ -9,8 +9,8 @@ import { Ico } from '../../parts/icon.tsx';
 import { Seg } from '../../parts/seg.tsx';
 import { Glyph } from '../../parts/state.tsx';
 import { useAsk } from '../../state/live.ts';
+import { Code } from '../../widgets/code.tsx';
 import type { ScriptError } from '../../widgets/run.ts';
-import { Code } from './code.tsx';
 import { SCRATCH, type SourceState, type Texts } from './source.ts';
 
 const TABS = [

@@ -1,6 +1,7 @@
 // Live: runs a PxL script over captured traffic and shows its widgets. The path is `/live/<script>`.
 import { useEffect, useState } from 'preact/hooks';
 import { getCaptureStatus, getSchema, profilePath } from '../../api/pxl.ts';
+import { mayEdit, session } from '../../api/session.ts';
 import {
   formVariables,
   hasSideEffects,
@@ -11,6 +12,7 @@ import {
 } from '../../lib/pxl/vis.ts';
 import { Empty, Fault } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
+import { later } from '../../parts/later.tsx';
 import { useLeaveGuard } from '../../parts/leave.tsx';
 import { Glyph } from '../../parts/state.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
@@ -18,19 +20,21 @@ import { useKeys } from '../../state/keyboard.ts';
 import { useAsk, usePoll, type Loaded } from '../../state/live.ts';
 import { now, range } from '../../state/time.ts';
 import { toast } from '../../state/toast.ts';
-import { BASE, go, param, place, setParams } from '../../state/url.ts';
+import { BASE, go, href, param, place, setParams } from '../../state/url.ts';
 import { ArgumentForm } from '../../widgets/arguments.tsx';
-import { ARGUMENT, argumentParams, scriptPath } from '../../widgets/links.tsx';
+import { ARGUMENT, argumentParams, argumentsInUrl, scriptPath } from '../../widgets/links.tsx';
 import { RowDetails } from '../../widgets/row_details.tsx';
-import { useRun, type RunState } from '../../widgets/run.ts';
+import { isPartial, useRun, type RunState } from '../../widgets/run.ts';
 import { mayRunScripts, SignInPrompt } from '../../widgets/sign_in.tsx';
 import type { OpenRow } from '../../widgets/table.tsx';
 import { CaptureNotice, InactiveProbes } from './capture_notice.tsx';
 import { EditorDrawer, errorText } from './editor.tsx';
 import { Grid } from './grid.tsx';
 import { Picker } from './picker.tsx';
-import { SCRATCH, useSource } from './source.ts';
+import { SCRATCH, useSource, type SourceState } from './source.ts';
 import { Summary } from './summary.tsx';
+
+const PartialNotice = later(() => import('../../widgets/fleet.tsx'));
 
 const DEFAULT_SCRIPT = 'overview',
   CAPTURE_POLL_MS = 10_000;
@@ -43,13 +47,6 @@ function scriptName(): string {
     return encoded;
   }
 }
-
-const argumentsInUrl = (): Arguments =>
-  Object.fromEntries(
-    Object.entries(place.value.params)
-      .filter(([key]) => key.startsWith(ARGUMENT))
-      .map(([key, value]) => [key.slice(ARGUMENT.length), value]),
-  );
 
 export default function LivePage() {
   if (mayRunScripts()) return <ScriptView key={scriptName()} name={scriptName()} />;
@@ -136,6 +133,10 @@ function ScriptView({ name }: { name: string }) {
             widgetsOf(source?.vis ?? null).some((w) => w.kind === 'StackTraceFlameGraph') && (
               <ProfileDownload service={args['service'] ?? ''} />
             )}
+          <a class="ctl ghost" href={href('/schedules')}>
+            <Ico n="clock" s />
+            Schedules
+          </a>
           <button
             type="button"
             class="ctl"
@@ -161,8 +162,14 @@ function ScriptView({ name }: { name: string }) {
           />
           {result && <Summary run={result} capture={capture} />}
           {capture && <InactiveProbes status={capture} />}
+          {source && mayEdit(session.value) && (
+            <a class="link small" href={scheduleHref(state, source, args)}>
+              Schedule this script
+            </a>
+          )}
         </div>
         {capture && <CaptureNotice status={capture} />}
+        {result && isPartial(result) && <PartialNotice result={result} />}
         {result && run.l.error && (
           <p class="stale-note" role="status">
             <Glyph s="undet" /> Refresh failed: {run.l.error}
@@ -202,6 +209,17 @@ function ScriptView({ name }: { name: string }) {
       {leave.dialog}
     </div>
   );
+}
+
+/** The link names a stored script, and contains only the parts that differ from it. */
+function scheduleHref(state: SourceState, { script, vis }: Source, args: Arguments): string {
+  const stored = state.stored.data === SCRATCH ? null : state.stored.data;
+  return href('/schedules/new', {
+    ...argumentParams(args),
+    from: stored?.name,
+    script: script === stored?.script ? undefined : script,
+    vis: vis === (stored?.vis ?? null) ? undefined : JSON.stringify(vis ?? {}),
+  });
 }
 
 function ProfileDownload({ service }: { service: string }) {

@@ -1,4 +1,4 @@
-// The cost of a run, and everything that makes its result incomplete.
+// The cost of a run, and the gaps in this server's capture.
 import type { CaptureStatus } from '../../api/pxl.ts';
 import { millisecondsOf } from '../../lib/pxl/table.ts';
 import { hasVariable } from '../../lib/pxl/vis.ts';
@@ -22,7 +22,6 @@ export function Summary({ run, capture }: { run: Run; capture: CaptureStatus | n
           'No end_time variable: the range ends now',
     ],
     warnings = [
-      run.incomplete.length > 0 && `No response from ${run.incomplete.join(', ')}`,
       capture?.dropped_events && `${plural(capture.dropped_events, 'event')} dropped`,
       capture?.discarded_exchanges && `${plural(capture.discarded_exchanges, 'request')} discarded`,
     ].filter(Boolean);

@@ -1,9 +1,9 @@
 // A field for a script or its layout: CodeMirror, and a plain textarea until that has loaded.
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { ScriptEditor } from '../../editor/pxl.ts';
-import type { Schema } from '../../lib/pxl/language.ts';
-import { toast } from '../../state/toast.ts';
-import type { ScriptError } from '../../widgets/run.ts';
+import type { ScriptEditor } from '../editor/pxl.ts';
+import type { Schema } from '../lib/pxl/language.ts';
+import { toast } from '../state/toast.ts';
+import type { ScriptError } from './run.ts';
 
 interface Props {
   label: string;
@@ -22,7 +22,7 @@ export function Code(props: Props) {
     [editor, setEditor] = useState<ScriptEditor | null>(null);
   latest.current = props;
   useEffect(() => {
-    import('../../editor/pxl.ts').then(
+    import('../editor/pxl.ts').then(
       ({ mountScript }) =>
         host.current &&
         setEditor(

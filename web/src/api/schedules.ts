@@ -1,0 +1,74 @@
+// Scheduled PxL scripts, their presets and their export destinations.
+import { ask, get } from './http.ts';
+
+export interface ScheduleSettings {
+  name: string;
+  script: string;
+  enabled: boolean;
+  interval_ms: number;
+  delay_ms: number;
+  /** Empty for Belfry's own stores. */
+  destination: string;
+  alarm: boolean;
+}
+export interface ScheduleRun {
+  outcome: 'ok' | 'incomplete' | 'retrying' | 'skipped';
+  message: string;
+  from_ms: number;
+  to_ms: number;
+  ran_ms: number;
+  duration_ms: number;
+  attempts: number;
+  rows: number;
+  exported: number;
+  rejected: number;
+}
+export interface Schedule extends ScheduleSettings {
+  id: string;
+  /** `next_window_ms` is the start of the next window. The newest run comes first. */
+  status: { author: string; next_window_ms: number; runs: ScheduleRun[] };
+}
+export interface Preset {
+  name: string;
+  description: string;
+  alarm: boolean;
+  script: string;
+}
+export interface Destination {
+  name: string;
+  url: string;
+  /** The server never returns header values. */
+  header_names: string[];
+}
+
+const SCHEDULES = '/api/v1/pxl/schedules',
+  DESTINATIONS = '/api/v1/pxl/destinations';
+const below = (path: string, id: string): string => `${path}/${encodeURIComponent(id)}`;
+
+export const listSchedules = async (signal?: AbortSignal): Promise<Schedule[]> =>
+  (await get<{ schedules: Schedule[] }>(SCHEDULES, signal)).schedules;
+export const getSchedule = (id: string, signal?: AbortSignal): Promise<Schedule> =>
+  get(below(SCHEDULES, id), signal);
+export async function saveSchedule(body: ScheduleSettings, id?: string): Promise<Schedule> {
+  const path = id ? below(SCHEDULES, id) : SCHEDULES;
+  return (await ask<Schedule>(path, { method: id ? 'PUT' : 'POST', body })).body;
+}
+export async function deleteSchedule(id: string): Promise<void> {
+  await ask(below(SCHEDULES, id), { method: 'DELETE' });
+}
+export const listPresets = async (signal?: AbortSignal): Promise<Preset[]> =>
+  (await get<{ presets: Preset[] }>('/api/v1/pxl/presets', signal)).presets;
+
+export const listDestinations = async (signal?: AbortSignal): Promise<Destination[]> =>
+  (await get<{ destinations: Destination[] }>(DESTINATIONS, signal)).destinations;
+/** Without `headers`, the stored headers are kept. */
+export async function saveDestination(
+  name: string,
+  url: string,
+  headers?: Record<string, string>,
+): Promise<void> {
+  await ask(below(DESTINATIONS, name), { method: 'PUT', body: { url, headers } });
+}
+export async function deleteDestination(name: string): Promise<void> {
+  await ask(below(DESTINATIONS, name), { method: 'DELETE' });
+}

@@ -1,0 +1,50 @@
+// Uptime monitors.
+import { ask, get } from './http.ts';
+
+export type MonitorType = 'http' | 'tcp' | 'ping' | 'certificate' | 'heartbeat';
+export type Verdict = 'up' | 'down' | 'unknown';
+
+/** Which optional fields a monitor has depends on its type. */
+export interface MonitorSettings {
+  name: string;
+  type: MonitorType;
+  enabled: boolean;
+  interval_ms: number;
+  target?: string;
+  timeout_ms?: number;
+  keyword?: string;
+  verify_tls?: boolean;
+  certificate_days?: number;
+  locations?: string[];
+  grace_ms?: number;
+}
+export interface LocationResult {
+  name: string;
+  state: Verdict;
+  reason: string;
+  checked_ms?: number;
+  duration_ms?: number;
+  certificate_days?: number;
+}
+export interface Monitor extends MonitorSettings {
+  id: string;
+  status: {
+    state: Verdict | 'paused';
+    reason: string;
+    /** Only editors and admins receive it. */
+    ping_path?: string;
+    last_ping_ms?: number;
+    locations: LocationResult[];
+  };
+}
+
+const MONITORS = '/api/v1/belfry/monitors';
+const pathOf = (id: string): string => `${MONITORS}/${encodeURIComponent(id)}`;
+
+export const listMonitors = async (signal?: AbortSignal): Promise<Monitor[]> =>
+  (await get<{ monitors: Monitor[] }>(MONITORS, signal)).monitors;
+export const saveMonitor = async (body: MonitorSettings, id?: string): Promise<Monitor> =>
+  (await ask<Monitor>(id ? pathOf(id) : MONITORS, { method: id ? 'PUT' : 'POST', body })).body;
+export async function deleteMonitor(id: string): Promise<void> {
+  await ask(pathOf(id), { method: 'DELETE' });
+}

@@ -1,0 +1,90 @@
+// A schedule's lag and state, and the conversion of a Live script to one that reads a window. Pure.
+import type { Schedule, ScheduleSettings } from '../../api/schedules.ts';
+import { objectOf, objectsOf, textOf, type JsonObject } from '../../lib/pxl/json.ts';
+import type { Arguments, Source } from '../../lib/pxl/vis.ts';
+
+export const OUTCOMES = {
+  ok: ['ok', 'OK'],
+  incomplete: ['undet', 'Incomplete'],
+  retrying: ['alarm', 'Retrying'],
+  skipped: ['alarm', 'Skipped'],
+} as const;
+
+export function stateOf(s: Schedule) {
+  const last = s.status.runs[0];
+  if (!s.enabled) return ['pending', 'Paused'] as const;
+  return last ? OUTCOMES[last.outcome] : (['undet', 'Not run yet'] as const);
+}
+
+/** When the next window runs. */
+export const dueMs = (s: Schedule): number => s.status.next_window_ms + s.interval_ms + s.delay_ms;
+/** As in `belfry_schedule_lag_seconds`. */
+export const lagMs = (s: Schedule, nowMs: number): number =>
+  s.enabled ? Math.max(0, nowMs - dueMs(s)) : 0;
+
+/** The server withholds a script that may contain credentials. Saving such a schedule would overwrite it. */
+export const isRestricted = (s: ScheduleSettings): boolean => s.script === '<restricted>';
+
+/** Likely mistakes that the server accepts. */
+export function advice({ script, alarm }: ScheduleSettings): string[] {
+  const code = script.replace(/^\s*#.*/gm, '');
+  if (!code.trim()) return [];
+  return [
+    !/\bplugin\.start_time\b/.test(code) &&
+      'The script does not use px.plugin.start_time, so runs may skip rows or read them twice.',
+    !alarm &&
+      !/\bexport\b/.test(code) &&
+      'The script exports nothing and raises no alarm, so only its row count is kept.',
+    alarm && !/\bdisplay\b/.test(code) && 'The alarm cannot fire without px.display.',
+  ].filter((text) => text !== false);
+}
+
+const WINDOW = new Map([
+  ['start_time', 'px.plugin.start_time'],
+  ['end_time', 'px.plugin.end_time'],
+]);
+
+const stringLiteral = (text: string): string =>
+  `'${text.replace(/[\\']/g, '\\$&').replaceAll('\n', '\\n').replaceAll('\r', '\\r')}'`;
+
+/** The server converts a layout's arguments by the annotation of their parameter, so this does the same. */
+function literal(value: string, annotation: string | undefined): string {
+  if (annotation === 'bool') return /^true$/i.test(value) ? 'True' : 'False';
+  const isNumber =
+    (annotation === 'int' || annotation === 'float') && /^-?\d+(\.\d+)?$/.test(value);
+  return isNumber ? value : stringLiteral(value);
+}
+
+function annotationsOf(script: string, name: string): Map<string, string> {
+  const parameters = [...script.matchAll(/^def (\w+)\(([^)]*)\)/gm)].find(
+    (m) => m[1] === name,
+  )?.[2];
+  return new Map(
+    [...(parameters ?? '').matchAll(/(\w+)\s*:\s*([\w.]+)/g)].map((m) => [m[1]!, m[2]!]),
+  );
+}
+
+/** A schedule has no layout, so each function that the layout calls becomes a `px.display` call for the window. */
+export function scheduledScript({ script, vis }: Source, args: Arguments): string {
+  const defaults = new Map(
+    objectsOf(vis?.['variables']).map((v) => [textOf(v['name']), String(v['defaultValue'] ?? '')]),
+  );
+  const call = (entry: JsonObject): string[] => {
+    const func = objectOf(entry['func']),
+      name = textOf(func['name']),
+      annotations = annotationsOf(script, name);
+    if (!name) return [];
+    const list = objectsOf(func['args']).map((arg) => {
+      const parameter = textOf(arg['name']),
+        variable = textOf(arg['variable']),
+        value = Object.hasOwn(args, variable)
+          ? args[variable]!
+          : (defaults.get(variable) ?? String(arg['value'] ?? ''));
+      return `${parameter}=${WINDOW.get(variable) ?? literal(value, annotations.get(parameter))}`;
+    });
+    const table = textOf(entry['outputName']) || textOf(entry['name']) || name;
+    return [`px.display(${name}(${list.join(', ')}), ${stringLiteral(table)})`];
+  };
+  const calls = [...objectsOf(vis?.['globalFuncs']), ...objectsOf(vis?.['widgets'])].flatMap(call);
+  return calls.length ? `${script.trimEnd()}\n\n\n${calls.join('\n')}\n` : script;
+}

@@ -1,0 +1,172 @@
+// The drawer of a monitor: its history, the result at each location, and its heartbeat URL.
+import type { ComponentProps } from 'preact';
+import { useState } from 'preact/hooks';
+import { messageOf } from '../../api/http.ts';
+import { mayChange, session } from '../../api/session.ts';
+import { deleteMonitor, saveMonitor, type LocationResult, type Monitor } from '../../api/uptime.ts';
+import { inert } from '../../lib/logs/line.ts';
+import { ago, durationText } from '../../lib/timespec.ts';
+import { fmt, plural } from '../../lib/units.ts';
+import { Ask } from '../../parts/ask.tsx';
+import { Copyable } from '../../parts/copyable.tsx';
+import { later } from '../../parts/later.tsx';
+import { Details, Facts, Section, Status } from '../../parts/registry.tsx';
+import { Strip } from '../../parts/strip.tsx';
+import { serverNow } from '../../state/time.ts';
+import { toast } from '../../state/toast.ts';
+import { BASE, href, setParams } from '../../state/url.ts';
+import { cronExample, draftOf, settingsOf, STATES, TYPE_NAMES } from './settings.ts';
+
+export interface History {
+  /** Empty without samples. */
+  availability: string;
+  strip: ComponentProps<typeof Strip>;
+}
+
+const ALARM = 'Uptime monitor is down';
+const ResponseTimes = later(() => import('./response_times.tsx'));
+
+export function MonitorDetails({
+  monitor: m,
+  history,
+  onEdit,
+  onChanged,
+}: {
+  monitor: Monitor;
+  history: History | undefined;
+  onEdit: () => void;
+  onChanged: () => void;
+}) {
+  const [deleting, setDeleting] = useState(false),
+    { status } = m,
+    heartbeat = m.type === 'heartbeat';
+  const toggle = (): void =>
+    void saveMonitor({ ...settingsOf(draftOf(m)), enabled: !m.enabled }, m.id).then(
+      onChanged,
+      (e) => toast({ kind: 'error', text: 'The monitor could not be saved', detail: messageOf(e) }),
+    );
+  return (
+    <Details title={m.name}>
+      <div class="prow">
+        <Status of={STATES[status.state]} />
+        <span class="grow" />
+        {mayChange(session.value) && (
+          <>
+            <button type="button" class="ctl sm" onClick={onEdit}>
+              Edit
+            </button>
+            <button type="button" class="ctl sm" onClick={toggle}>
+              {m.enabled ? 'Pause' : 'Resume'}
+            </button>
+            <button type="button" class="ctl sm" onClick={() => setDeleting(true)}>
+              Delete
+            </button>
+          </>
+        )}
+      </div>
+      {history && <Strip {...history.strip} />}
+      <Facts
+        of={{
+          Reason: status.reason,
+          Availability: history?.availability,
+          Type: TYPE_NAMES[m.type],
+          Target: m.target,
+          Keyword: m.keyword,
+          'TLS verification': m.verify_tls === false && 'Disabled',
+          'Minimum validity': m.certificate_days && plural(m.certificate_days, 'day'),
+          [heartbeat ? 'Period' : 'Interval']: durationText(m.interval_ms),
+          Timeout: m.timeout_ms && durationText(m.timeout_ms),
+          'Grace period': m.grace_ms && durationText(m.grace_ms),
+          'Last ping':
+            heartbeat && (status.last_ping_ms ? ago(status.last_ping_ms, serverNow()) : 'Never'),
+        }}
+      />
+      <p class="small dim">
+        The built-in alarm{' '}
+        <a class="link" href={href('/alarms', { q: ALARM })}>
+          {ALARM}
+        </a>{' '}
+        covers this monitor. To be notified,{' '}
+        <a class="link" href={href('/alarms/notifications')}>
+          add a receiver
+        </a>
+        .
+      </p>
+      {heartbeat && <HeartbeatUrl monitor={m} />}
+      {status.locations.length > 0 && (
+        <Section title="Locations">
+          <ul class="results">
+            {status.locations.map((result) => (
+              <Location key={result.name} {...result} />
+            ))}
+          </ul>
+        </Section>
+      )}
+      {!heartbeat && (
+        <Section title="Response time">
+          <ResponseTimes monitor={m.name} />
+        </Section>
+      )}
+      {deleting && (
+        <Ask
+          title="Delete this monitor?"
+          verb="Delete monitor"
+          danger
+          onClose={() => setDeleting(false)}
+          run={async () => {
+            await deleteMonitor(m.id);
+            toast({ kind: 'ok', text: `Deleted ${inert(m.name)}` });
+            setParams({ sel: undefined }, true);
+            onChanged();
+          }}
+        >
+          <p class="dim break">
+            {heartbeat ? 'The heartbeat URL of' : 'The check'} {inert(m.name)} stops working. Its
+            metrics are kept until their retention ends.
+          </p>
+        </Ask>
+      )}
+    </Details>
+  );
+}
+
+function Location(r: LocationResult) {
+  const days = r.certificate_days,
+    notes = [
+      inert(r.reason),
+      days !== undefined &&
+        (days < 0 ? 'Certificate expired' : `Certificate expires in ${plural(days, 'day')}`),
+    ].filter(Boolean);
+  return (
+    <li>
+      <b class="cut grow">{inert(r.name)}</b>
+      {r.duration_ms !== undefined && !r.reason && fmt(r.duration_ms, 'milliseconds')}
+      {r.checked_ms !== undefined && <span class="faint">{ago(r.checked_ms, serverNow())}</span>}
+      <Status of={STATES[r.state]} />
+      {notes.length > 0 && <p>{notes.join(' · ')}</p>}
+    </li>
+  );
+}
+
+function HeartbeatUrl({ monitor: m }: { monitor: Monitor }) {
+  const url = location.origin + BASE + m.status.ping_path;
+  return (
+    <Section title="Heartbeat URL">
+      {m.status.ping_path ? (
+        <div class="step install">
+          <span class="small dim">
+            Request it when the job ends. It needs no key: keep it secret.
+          </span>
+          <Copyable what="Heartbeat URL" text={url} />
+          <span class="small dim">In a crontab, with the job’s exit code:</span>
+          <Copyable what="Crontab line" text={cronExample(url, m.interval_ms)} />
+          <span class="small faint">
+            Append /start when the job begins, or /fail to report a failure.
+          </span>
+        </div>
+      ) : (
+        <p class="small dim">Only editors and admins can see the URL.</p>
+      )}
+    </Section>
+  );
+}

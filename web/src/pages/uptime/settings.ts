@@ -1,0 +1,85 @@
+// Monitor types, and the conversion between the form and the API. Pure.
+import type { Monitor, MonitorSettings, MonitorType } from '../../api/uptime.ts';
+
+export const SERVER_LOCATION = 'server',
+  LOCATIONS_MAX = 20;
+const MINUTE_MS = 60_000,
+  HOUR_MS = 60 * MINUTE_MS,
+  DAY_MS = 24 * HOUR_MS;
+
+export const TYPE_NAMES: Record<MonitorType, string> = {
+  http: 'HTTP',
+  tcp: 'TCP',
+  ping: 'Ping',
+  certificate: 'Certificate',
+  heartbeat: 'Heartbeat',
+};
+export const STATES = {
+  down: ['alarm', 'Down'],
+  unknown: ['undet', 'Unknown'],
+  up: ['ok', 'Up'],
+  paused: ['pending', 'Paused'],
+} as const;
+
+/** The fields of all types, so that changing the type loses no input. */
+export interface Draft extends Required<MonitorSettings> {
+  /** The interval of a heartbeat, whose default differs from that of a check. */
+  period_ms: number;
+}
+
+export const draftOf = (m: MonitorSettings | null): Draft => ({
+  name: '',
+  type: 'http',
+  enabled: true,
+  target: '',
+  timeout_ms: 10_000,
+  keyword: '',
+  verify_tls: true,
+  certificate_days: 14,
+  locations: [SERVER_LOCATION],
+  grace_ms: 0,
+  ...m,
+  interval_ms: m && m.type !== 'heartbeat' ? m.interval_ms : MINUTE_MS,
+  period_ms: m?.type === 'heartbeat' ? m.interval_ms : DAY_MS,
+});
+
+/** The name of a check that was given none. It omits credentials and the query, because names become labels. */
+export const defaultName = (d: Draft): string =>
+  d.type === 'heartbeat' ? '' : d.target.trim().replace(/^(\w+:\/\/)?([^/]*@)?|\/?([?#].*)?$/g, '');
+
+/** Only the fields of the draft's type. */
+export function settingsOf(d: Draft): MonitorSettings {
+  const common = { name: d.name.trim() || defaultName(d), type: d.type, enabled: d.enabled };
+  if (d.type === 'heartbeat')
+    return { ...common, interval_ms: d.period_ms, ...(d.grace_ms ? { grace_ms: d.grace_ms } : {}) };
+  return {
+    ...common,
+    target: d.target.trim(),
+    interval_ms: d.interval_ms,
+    timeout_ms: d.timeout_ms,
+    locations: d.locations,
+    ...(d.type === 'http' ? { keyword: d.keyword, verify_tls: d.verify_tls } : {}),
+    ...(d.type === 'certificate' ? { certificate_days: d.certificate_days } : {}),
+  };
+}
+
+/** Down first. The server sorts by name. */
+export function byState(monitors: readonly Monitor[]): Monitor[] {
+  const rank = (m: Monitor): number => Object.keys(STATES).indexOf(m.status.state);
+  return [...monitors].sort((a, b) => rank(a) - rank(b));
+}
+
+/** A crontab line that runs at least once per period and reports the job's exit code. */
+export function cronExample(url: string, periodMs: number): string {
+  const minutes = Math.max(1, Math.floor(periodMs / MINUTE_MS)),
+    schedule =
+      periodMs >= 7 * DAY_MS
+        ? '0 3 * * 0'
+        : periodMs >= DAY_MS
+          ? '0 3 * * *'
+          : periodMs >= HOUR_MS
+            ? `0 */${Math.floor(periodMs / HOUR_MS)} * * *`
+            : `*/${minutes} * * * *`;
+  // cron reads an unescaped % as a line break.
+  return `${schedule.replace('*/1 ', '* ')} /path/to/job; curl -fsS --retry 5 "${url.replaceAll('%', '\\%')}/$?"`;
+}
