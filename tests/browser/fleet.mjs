@@ -12,7 +12,7 @@ import { startServer } from './server.mjs';
 import { noSideways, path, picture, text, unspoken, until, watched } from './tools.mjs';
 
 const HOSTILE = '<img src=x> "a\\b"',
-  // The leader writes the monitors' metrics every 15 seconds.
+  // The page reloads the history every 15 seconds, and the alarm is evaluated as often.
   HISTORY_WAIT_MS = 90_000,
   REJECTED = [/status of 400/];
 const EXPORT_SCRIPT = `import px
@@ -64,7 +64,7 @@ function startAgent(command, name) {
     cwd = mkdtempSync(join(tmpdir(), 'belfry-agent-')),
     child = spawn(
       process.env.BELFRY.replace(/^(?!\/)/, process.cwd() + '/'),
-      [...args, '--set', `agent.hostname=${name}`],
+      [...args, '--set', `agent.hostname=${name}`, '--set', `host.instance=${name}`],
       {
         cwd,
         stdio: 'ignore',
@@ -256,9 +256,9 @@ export const journeys = [
       await shows(page, 'form [role=alert]', /Line 3, column \d+: .*nothing/);
       await until('the mark in the editor', () => page.locator('.cm-lintRange-error').count());
       await replaceScript(page, EXPORT_SCRIPT);
-      await page.getByLabel('Interval').fill('1s');
+      await page.getByRole('textbox', { name: 'Interval' }).fill('1s');
       await page.getByLabel('Delay').fill('');
-      await page.getByLabel('Destination').selectOption('vendor');
+      await page.getByRole('combobox', { name: /^Destination/ }).selectOption('vendor');
       await button(page, 'Create').click();
       await shows(page, '.drawer .results', /OK\s+1 exported/);
       assert.equal(target.requests[0].headers['x-token'], 's3cret');
@@ -287,7 +287,7 @@ export const journeys = [
     assert.equal((await entities).status(), 200, 'the script that lists entities compiles');
     await link(page, 'Schedule this script').click();
     await shows(page, '.schedule-form', /exports nothing and raises no alarm/);
-    await page.getByLabel('Interval').fill('1s');
+    await page.getByRole('textbox', { name: 'Interval' }).fill('1s');
     await page.getByLabel('Delay').fill('');
     await button(page, 'Create').click();
     await shows(page, '.drawer .results', /OK|Incomplete/);

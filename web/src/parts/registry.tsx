@@ -114,7 +114,8 @@ export const Status = ({ of: [state, word] }: { of: readonly [State, string] }) 
 
 export function Details({ title, children }: { title: string; children: ComponentChildren }) {
   const close = (): void => setParams({ sel: undefined });
-  useKeys({ close });
+  // Escape closes an open dialog first.
+  useKeys({ close: () => (document.querySelector('dialog[open]') ? false : close()) });
   return (
     <aside class="drawer" aria-label="Details">
       <div class="sec-h drawer-h">

@@ -155,7 +155,7 @@ test('a script with a layout gets a display call for each function, with typed a
     };
   assert.equal(
     scheduledScript({ script, vis }, { who: "o'x\\" }),
-    `${script}\n\npx.display(f(start_time=px.plugin.start_time, who='o\\'x\\\\', n=7, all=True), 'shared')\n`,
+    `${script.replace(': str', '')}\n\npx.display(f(start_time=px.plugin.start_time, who='o\\'x\\\\', n=7, all=True), 'shared')\n`,
   );
   assert.match(scheduledScript({ script, vis }, { n: '1); px.export(' }), /n='1\); px\.export\('/);
   assert.equal(scheduledScript({ script, vis: null }, {}), script);

@@ -86,5 +86,10 @@ export function scheduledScript({ script, vis }: Source, args: Arguments): strin
     return [`px.display(${name}(${list.join(', ')}), ${stringLiteral(table)})`];
   };
   const calls = [...objectsOf(vis?.['globalFuncs']), ...objectsOf(vis?.['widgets'])].flatMap(call);
-  return calls.length ? `${script.trimEnd()}\n\n\n${calls.join('\n')}\n` : script;
+  if (!calls.length) return script;
+  // The window's bounds are not strings, and the compiler checks annotations.
+  const untyped = script.replace(/^def \w+\([^)]*\)/gm, (head) =>
+    head.replace(/\b(start_time|end_time)\s*:\s*str\b/g, '$1'),
+  );
+  return `${untyped.trimEnd()}\n\n\n${calls.join('\n')}\n`;
 }
