@@ -10,10 +10,13 @@
 namespace belfry::http {
 namespace {
 
+constexpr int64_t LATE_ANSWER_KEEP_MS = 60'000;
+
 /// A question to the resolver. It must outlive its answer, so one that came too late is kept aside until it is done.
 struct Question {
     std::string host;
     std::string port;
+    int64_t timed_out_ms = 0;
     addrinfo hints{};
     gaicb request{};
     gaicb* list[1] = {&request};
@@ -37,9 +40,18 @@ struct LateAnswers {
     std::mutex mutex;  // guards questions
     std::list<std::unique_ptr<Question>> questions;
 
-    void keep(std::unique_ptr<Question> question) {
+    /// The caller holds the mutex.
+    void expire(int64_t now_ms) {
+        questions.remove_if([now_ms](const auto& q) {
+            const int error = ::gai_error(&q->request);
+            return error == 0 ? now_ms - q->timed_out_ms > LATE_ANSWER_KEEP_MS : error != EAI_INPROGRESS;
+        });
+    }
+
+    void keep(std::unique_ptr<Question> question, int64_t now_ms) {
         const std::lock_guard lock(mutex);
-        questions.remove_if([](const auto& q) { return ::gai_error(&q->request) != EAI_INPROGRESS; });
+        expire(now_ms);
+        question->timed_out_ms = now_ms;
         questions.push_back(std::move(question));
     }
 };
@@ -81,7 +93,8 @@ Result<std::vector<ResolvedAddress>> resolve(Clock& clock,
     while (::gai_error(&question->request) == EAI_INPROGRESS) {
         const int64_t left_ms = deadline_monotonic_ms - clock.monotonic_ms();
         if (left_ms <= 0) {
-            if (::gai_cancel(&question->request) != EAI_CANCELED) late_answers().keep(std::move(question));
+            if (::gai_cancel(&question->request) != EAI_CANCELED)
+                late_answers().keep(std::move(question), clock.monotonic_ms());
             return make_error(Code::timeout, "{}: DNS lookup timed out", host);
         }
         timespec wait{};
@@ -92,6 +105,17 @@ Result<std::vector<ResolvedAddress>> resolve(Clock& clock,
     if (const int error = ::gai_error(&question->request); error != 0)
         return make_error(Code::unavailable, "{}: {}", host, ::gai_strerror(error));
     return addresses_of(question->request.ar_result);
+}
+
+std::vector<ResolvedAddress> late_addresses(Clock& clock, const std::string& host, int port) {
+    LateAnswers& late = late_answers();
+    const std::lock_guard lock(late.mutex);
+    late.expire(clock.monotonic_ms());
+    const addrinfo* newest = nullptr;
+    for (const auto& question : late.questions)
+        if (question->host == host && question->port == std::to_string(port) && ::gai_error(&question->request) == 0)
+            newest = question->request.ar_result;
+    return addresses_of(newest);
 }
 
 }  // namespace belfry::http

@@ -23,4 +23,7 @@ struct ResolvedAddress {
                                                            int port,
                                                            int64_t deadline_monotonic_ms);
 
+/// The result of the newest `resolve` that timed out in the last minute and has succeeded since; empty if there is none.
+[[nodiscard]] std::vector<ResolvedAddress> late_addresses(Clock& clock, const std::string& host, int port);
+
 }  // namespace belfry::http

@@ -5,9 +5,12 @@ import contextlib
 import ctypes
 import glob
 import os
+import socket
+import struct
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 
 from alarms_test import ALARMS, DEFINITIONS, call, until
@@ -47,15 +50,45 @@ class HostedNode(Server):
 
     def connection(self, timeout=30):
         connection = super().connection(timeout)
+        self.in_namespace(connection.connect)
+        return connection
 
-        def connect():
+    def in_namespace(self, function):
+        def enter_and_call():
             with open(self.namespace) as namespace:
                 check(ctypes.CDLL(None).setns(namespace.fileno(), 0) == 0, "cannot enter the network namespace")
-            connection.connect()
+            return function()
 
         with concurrent.futures.ThreadPoolExecutor(1) as thread:
-            thread.submit(connect).result()
-        return connection
+            return thread.submit(enter_and_call).result()
+
+
+@contextlib.contextmanager
+def name_server(node, ip, records):
+    """A DNS server on a node's loopback interface. Without records, it never responds."""
+    stop = threading.Event()
+
+    def serve():
+        while not stop.is_set():
+            with contextlib.suppress(socket.timeout):
+                query, client = listener.recvfrom(512)
+                end = query.index(0, 12)
+                found = records.get(query[13 : 13 + query[12]].decode()) if query[end + 2] == 1 else None  # type A
+                answer = struct.pack(">HHHIH", 0xC00C, 1, 1, 1, 4) + socket.inet_aton(found) if found else b""
+                header = query[:2] + struct.pack(">5H", 0x8180, 1, bool(answer), 0, 0)
+                if records:
+                    listener.sendto(header + query[12 : end + 5] + answer, client)
+
+    with node.in_namespace(lambda: socket.socket(socket.AF_INET, socket.SOCK_DGRAM)) as listener:
+        listener.bind((ip, 53))
+        listener.settimeout(0.1)
+        thread = threading.Thread(target=serve)
+        thread.start()
+        try:
+            yield
+        finally:
+            stop.set()
+            thread.join()
 
 
 def test_nodes_with_one_command_line_follow_their_dns_names():
@@ -101,6 +134,30 @@ def test_nodes_with_one_command_line_follow_their_dns_names():
         start_at({third: 33})
         for node in cluster.nodes:
             wait("it has all samples", lambda: all(has(node, name) for name in ("created", "one_moves", "all_moved")))
+
+
+def test_nodes_connect_while_the_first_name_server_is_down():
+    cluster = Cluster(0)
+    secret, resolv_conf = f"{cluster.dir}/secret", f"{cluster.dir}/resolv.conf"
+    flags = ["--listen", "0.0.0.0:2353", "--cluster-secret-file", secret]
+    flags += ["--join", ",".join(f"{name}:2353" for name in NAMES[:2])]
+    cluster.nodes = [HostedNode(*flags, env=QUIET, data=f"{cluster.dir}/{name}") for name in NAMES[:2]]
+    for path, text in ((secret, "s" * 32), (resolv_conf, "nameserver 127.0.0.2\nnameserver 127.0.0.1\n")):
+        with open(path, "w") as f:
+            f.write(text)
+    with contextlib.ExitStack() as cleanup:
+        cleanup.enter_context(mounted("--bind", resolv_conf, "/etc/resolv.conf"))
+        hosts = Hosts()
+        cleanup.callback(hosts.remove)
+        for host, node in enumerate(cluster.nodes, 1):
+            node.move_to(hosts, host)
+            cleanup.enter_context(name_server(node, "127.0.0.2", {}))  # delays every lookup by five seconds
+            cleanup.enter_context(name_server(node, "127.0.0.1", {"a": address(1), "b": address(2)}))
+        cleanup.push(cluster)
+        start_together(cluster.nodes)
+        wait_writable(cluster.nodes)
+        write(cluster.nodes[1], "joined")
+        wait("the first node has the sample", lambda: has(cluster.nodes[0], "joined"))
 
 
 def test_a_leader_behind_an_mtu_black_hole_is_replaced():

@@ -16,6 +16,16 @@ bool is_dns_name(std::string_view host) {
     });
 }
 
+/// Lookups can be slower than the timeout for days, for example while the first name server is down. A retry then uses the
+/// result of an earlier attempt. A longer timeout would delay the other nodes' lookups and the shutdown.
+Result<std::vector<http::ResolvedAddress>> look_up(Clock& clock, const net::Address& address) {
+    auto found = http::resolve(clock, address.host, address.port, clock.monotonic_ms() + DNS_TIMEOUT_MS);
+    if (found.ok() || found.error().code != Code::timeout) return found;
+    std::vector<http::ResolvedAddress> late = http::late_addresses(clock, address.host, address.port);
+    if (late.empty()) return found;
+    return late;
+}
+
 }  // namespace
 
 Result<net::Address> parse_node_address(std::string_view text) {
@@ -28,7 +38,7 @@ Result<net::Address> parse_node_address(std::string_view text) {
 }
 
 Result<std::vector<net::Address>> resolve_node_address(Clock& clock, const net::Address& address) {
-    const auto found = TRY(http::resolve(clock, address.host, address.port, clock.monotonic_ms() + DNS_TIMEOUT_MS));
+    const auto found = TRY(look_up(clock, address));
     std::vector<net::Address> out;
     out.reserve(found.size());
     for (const http::ResolvedAddress& one : found)
