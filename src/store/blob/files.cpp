@@ -13,6 +13,33 @@ bool is_any(std::string_view) {
     return true;
 }
 
+bool is_after(std::string_view record, int64_t time_ms) {
+    const auto blob = codec::read_blob_record(record);
+    return blob && blob->time_ms > time_ms;
+}
+
+std::set<std::string> files_with_version_after(const BlobView& seen, std::string_view id, int64_t time_ms) {
+    std::set<std::string> names;
+    for (const FileEntry& entry : seen.manifest.files)
+        if (entry.max_ms > time_ms) names.insert(entry.name);
+    for (const auto& file : seen.select(names)) {
+        const auto record = file->find(id);
+        if (!record || !*record || !is_after(**record, time_ms)) names.erase(file->name());
+    }
+    return names;
+}
+
+/// The live head is left out, because a new version replaces the one in it.
+bool is_flushing_version_after(const BlobView& seen, std::string_view id, int64_t time_ms) {
+    for (size_t i = 0; i + 1 < seen.epochs.size(); ++i) {
+        const BlobHead& head = *seen.epochs[i];
+        const std::shared_lock lock(head.mutex);
+        const auto at = head.blobs.find(id);
+        if (at != head.blobs.end() && is_after(*at->second, time_ms)) return true;
+    }
+    return false;
+}
+
 }  // namespace
 
 // Without blobs only the offset is saved, and sooner, so that the WAL retains no spans for this store.
@@ -67,6 +94,22 @@ Status BlobStoreImpl::rewrite(bool all) {
         if (file.bytes < std::min(SMALL_FILE_BYTES, part_bytes_max())) days[file.first_day].insert(file.name);
     for (const auto& [day, names] : days)
         if (names.size() >= (all ? 2 : SMALL_FILES_MAX)) TRY(merge_files(names, is_any, "merge"));
+    return {};
+}
+
+// The new version is still in the WAL, so a crash only means that this is done once more.
+Status BlobStoreImpl::drop_versions_after(std::string_view id, int64_t time_ms) {
+    const std::shared_ptr<const BlobView> seen = shelf_.view();
+    if (!is_flushing_version_after(*seen, id, time_ms) && files_with_version_after(*seen, id, time_ms).empty())
+        return {};
+    const std::lock_guard lock(compaction_mutex_);
+    TRY(seal());
+    const auto is_kept = [&](std::string_view record) {
+        const auto blob = codec::read_blob_record(record);
+        return !blob || blob->time_ms <= time_ms || blob_id(blob->tenant, blob->key) != id;
+    };
+    for (const std::string& name : files_with_version_after(*shelf_.view(), id, time_ms))
+        TRY(merge_files({name}, is_kept, "erase"));
     return {};
 }
 

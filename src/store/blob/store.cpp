@@ -35,6 +35,7 @@ Status BlobStoreImpl::apply(std::string_view record, uint64_t offset) {
     if (offset < applied_offset()) return {};
     const codec::BlobRecord blob = TRY(codec::read_blob_record(record));
     const std::string id = blob_id(blob.tenant, blob.key);
+    TRY(drop_versions_after(id, blob.time_ms));
     auto bytes = std::make_shared<const std::string>(record);
     const auto lock = TRY(begin_write());
     BlobHead& head = *live_;

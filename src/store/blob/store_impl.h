@@ -57,6 +57,8 @@ class BlobStoreImpl final : public Lifecycle<BlobStore, BlobView, BlobHead> {
     [[nodiscard]] Status merge_files(const std::set<std::string>& names,
                                      const BlobFile::Wanted& wanted,
                                      std::string_view work);
+    /// Versions in files are ordered by time, so one from before the clock was set back would hide its replacement.
+    [[nodiscard]] Status drop_versions_after(std::string_view id, int64_t time_ms);
     [[nodiscard]] Result<FileEntry> write_file(const BlobRecords& records, uint64_t seq);
 };
 

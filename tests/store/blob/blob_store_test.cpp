@@ -85,6 +85,26 @@ TEST_CASE("the blob that came last under a key counts, wherever the others are")
     CHECK(f.files() == 1);
 }
 
+TEST_CASE("a blob replaces one that was stored before the clock was set back") {
+    Fixture f;
+    f.put("a", "oldest");
+    REQUIRE(f.store->seal().ok());
+    f.clock.jump_ms(120'000);
+    f.put("a", "old", 7);
+    f.put("b", "kept", 7);
+    REQUIRE(f.store->seal().ok());
+    f.clock.jump_ms(-180'000);
+    f.put("a", "new", 8);
+    for (int round = 0; round < 3; ++round) {
+        CHECK(f.get("a") == "new");
+        CHECK(f.get("b") == "kept");
+        CHECK(f.of_trace(7) == Keys{"b"});
+        CHECK(f.of_trace(8) == Keys{"a"});
+        REQUIRE((round == 0 ? f.store->seal() : f.store->compact()).ok());
+        f.reopen();
+    }
+}
+
 TEST_CASE("small files of a day become one, and an old blob stays old in it") {
     Fixture f;
     f.config.seal_interval_ms = 1'000;
