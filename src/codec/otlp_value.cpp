@@ -118,13 +118,17 @@ std::string_view list_of(const AttributeValue& value) {
     return inner;
 }
 
-void append_json_at(JsonWriter& json, const AttributeValue& value, int depth) {
+std::string base64_of(std::string_view bytes, const BytesFilter& filter) {
+    return filter ? encode_base64(filter(bytes)) : encode_base64(bytes);
+}
+
+void append_json_at(JsonWriter& json, const AttributeValue& value, int depth, const BytesFilter& filter) {
     switch (value.kind) {
         case ValueKind::text: json.string(value.text); return;
         case ValueKind::boolean: json.boolean(value.boolean); return;
         case ValueKind::integer: json.integer(value.integer); return;
         case ValueKind::real: json.number(value.real); return;
-        case ValueKind::bytes: json.string(encode_base64(value.text)); return;
+        case ValueKind::bytes: json.string(base64_of(value.text, filter)); return;
         case ValueKind::none: json.null(); return;
         case ValueKind::array:
         case ValueKind::map: break;
@@ -138,7 +142,7 @@ void append_json_at(JsonWriter& json, const AttributeValue& value, int depth) {
     ValueWalk walk(value);
     while (walk.next()) {
         if (map) json.key(walk.element().key);
-        append_json_at(json, walk.element().value, depth + 1);
+        append_json_at(json, walk.element().value, depth + 1, filter);
     }
     map ? json.end_object() : json.end_array();
 }
@@ -212,7 +216,7 @@ bool ValueWalk::next() {
 }
 
 void append_json(JsonWriter& json, const AttributeValue& value) {
-    append_json_at(json, value, 0);
+    append_json_at(json, value, 0, {});
 }
 
 std::string to_json(const AttributeValue& value) {
@@ -222,15 +226,24 @@ std::string to_json(const AttributeValue& value) {
 }
 
 void append_text(std::string& out, const AttributeValue& value) {
+    append_text(out, value, {});
+}
+
+void append_text(std::string& out, const AttributeValue& value, const BytesFilter& filter) {
     switch (value.kind) {
         case ValueKind::none: break;
         case ValueKind::text: out += value.text; break;
         case ValueKind::boolean: out += value.boolean ? "true" : "false"; break;
         case ValueKind::integer: out += std::to_string(value.integer); break;
         case ValueKind::real: append_double(out, value.real); break;
-        case ValueKind::bytes: out += encode_base64(value.text); break;
+        case ValueKind::bytes: out += base64_of(value.text, filter); break;
         case ValueKind::array:
-        case ValueKind::map: out += to_json(value); break;
+        case ValueKind::map: {
+            JsonWriter json;
+            append_json_at(json, value, 0, filter);
+            out += json.take();
+            break;
+        }
     }
 }
 

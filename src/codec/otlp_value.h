@@ -5,6 +5,7 @@
 #include "codec/protobuf.h"
 #include "model/span.h"
 
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -55,5 +56,8 @@ void append_json(JsonWriter& json, const model::AttributeValue& value);
 
 /// As people read it: text as it is, numbers and booleans in their shortest form, the others as in JSON.
 void append_text(std::string& out, const model::AttributeValue& value);
+/// The same, but bytes at any depth pass through `filter` before they are encoded in base64.
+using BytesFilter = std::function<std::string(std::string_view)>;
+void append_text(std::string& out, const model::AttributeValue& value, const BytesFilter& filter);
 
 }  // namespace belfry::codec

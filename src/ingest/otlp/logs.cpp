@@ -55,8 +55,18 @@ Error torn() {
 
 class Decoder {
   public:
-    explicit Decoder(LineBuilder& to) : to_(to) {}
+    /// Bytes are stored in base64, where the redaction of lines cannot find secrets, so they pass through `redact` first.
+    explicit Decoder(LineBuilder& to, codec::BytesFilter redact = {}) : to_(to), redact_(std::move(redact)) {}
 
+    Status decode(std::string_view message) {
+        codec::ProtoReader request(message);
+        while (request.next())
+            if (request.field() == 1) TRY(resource_logs(request.bytes()));
+        if (!request.ok()) return torn();
+        return {};
+    }
+
+  private:
     Status resource_logs(std::string_view message) {
         std::vector<model::Label> stream;
         common_.clear();
@@ -79,11 +89,10 @@ class Decoder {
         return {};
     }
 
-  private:
     std::string_view text_of(const model::AttributeValue& value) {
         if (value.kind == model::ValueKind::text) return value.text;
         std::string out;
-        codec::append_text(out, value);
+        codec::append_text(out, value, redact_);
         return to_.keep(std::move(out));
     }
 
@@ -173,6 +182,7 @@ class Decoder {
     }
 
     LineBuilder& to_;
+    const codec::BytesFilter redact_;
     std::vector<model::Label> common_;  // of all lines of the resource and scope
     std::vector<model::Label> labels_;
 };
@@ -186,7 +196,8 @@ struct Receiver {
         lines.detect_retries(LineBuilder::Retries::by_timestamps);
         for (const RecordTime& record : record_times(request))  // at most one
             lines.set_default_time(record.time_ms);
-        if (const Status decoded = decode_logs(lines.keep(std::string(message)), lines); !decoded)
+        Decoder decoder(lines, [this](std::string_view bytes) { return sink.redact(bytes); });
+        if (const Status decoded = decoder.decode(lines.keep(std::string(message))); !decoded)
             return refuse_export(decoded.error(), "malformed", stats);
         const Result<LineOutcome> written = sink.write(std::move(lines));
         if (!written) return refuse_export(written.error(), refusal_reason(written.error()), stats);
@@ -201,12 +212,7 @@ struct Receiver {
 }  // namespace
 
 Status decode_logs(std::string_view message, LineBuilder& to) {
-    Decoder decoder(to);
-    codec::ProtoReader request(message);
-    while (request.next())
-        if (request.field() == 1) TRY(decoder.resource_logs(request.bytes()));
-    if (!request.ok()) return torn();
-    return {};
+    return Decoder(to).decode(message);
 }
 
 void register_log_routes(http::Router& router,

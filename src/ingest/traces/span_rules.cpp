@@ -292,6 +292,21 @@ class SpanRules::Run {
         changed_ = true;
     }
 
+    /// The value as redacted text, if it contains a secret. Nested bytes are redacted before base64 hides their content.
+    [[nodiscard]] std::optional<std::string> scrub_as_text(const Attribute& attribute) const {
+        bool has_secret_bytes = false;
+        const auto scrub_bytes = [&](std::string_view bytes) {
+            const std::optional<std::string> clean_bytes = rules_.scrub(bytes, attribute.key);
+            has_secret_bytes |= clean_bytes.has_value();
+            return clean_bytes.value_or(std::string(bytes));
+        };
+        std::string text;
+        codec::append_text(text, attribute.value, std::cref(scrub_bytes));
+        if (auto clean = rules_.scrub(text, attribute.key)) return clean;
+        if (has_secret_bytes) return text;
+        return std::nullopt;
+    }
+
     void scrub(Rows rows, const Place& place) {
         for (uint32_t i = 0; i < rows.count; ++i) {
             Attribute& attribute = batch_.attributes[rows.begin + i];
@@ -307,9 +322,8 @@ class SpanRules::Run {
             if (value.kind == ValueKind::real) continue;
             // numbers, lists and maps with a secret become texts
             const bool as_it_is = value.kind == ValueKind::text || value.kind == ValueKind::bytes;
-            std::string text;
-            if (!as_it_is) codec::append_text(text, value);
-            std::optional<std::string> clean = rules_.scrub(as_it_is ? value.text : text, attribute.key);
+            std::optional<std::string> clean =
+                as_it_is ? rules_.scrub(value.text, attribute.key) : scrub_as_text(attribute);
             if (!clean) continue;
             value = {.kind = as_it_is ? value.kind : ValueKind::text, .text = texts_.emplace_back(std::move(*clean))};
             found(place, attribute.key);
