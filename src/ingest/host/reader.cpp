@@ -18,6 +18,12 @@ constexpr std::string_view PSEUDO_TYPES[] = {
 constexpr std::string_view NETWORK_TYPES[] = {"nfs", "nfs4",      "cifs",   "smb3",  "smbfs", "ceph", "9p",
                                               "afs", "glusterfs", "lustre", "ncpfs", "gfs2",  "ocfs2"};
 constexpr std::string_view LEFT_OUT_TREES[] = {"/dev", "/proc", "/sys"};
+
+/// In a container, even the host's /proc/net describes the container's network namespace. The host's is that of PID 1.
+std::string network_file(const std::string& root, std::string_view name) {
+    const bool of_init = !root.empty() && ::access((root + "/proc/1/net/dev").c_str(), R_OK) == 0;
+    return fmt::format("{}/proc/{}net/{}", root, of_init ? "1/" : "", name);
+}
 // Themselves they may be disks of their own, and those fill up first; what lies below belongs to containers.
 constexpr std::string_view LEFT_OUT_BELOW[] = {"/run/credentials", "/var/lib/docker", "/var/lib/containers/storage"};
 
@@ -85,18 +91,18 @@ HostReader::HostReader(std::string root)
       memory_(root_ + "/proc/meminfo"),
       load_(root_ + "/proc/loadavg"),
       disks_(root_ + "/proc/diskstats"),
-      network_(root_ + "/proc/net/dev"),
+      network_(network_file(root_, "dev")),
       cpu_pressure_(root_ + "/proc/pressure/cpu"),
       io_pressure_(root_ + "/proc/pressure/io"),
       memory_pressure_(root_ + "/proc/pressure/memory"),
-      snmp_(root_ + "/proc/net/snmp"),
+      snmp_(network_file(root_, "snmp")),
       own_stat_(root_ + "/proc/self/stat"),
       mounts_(root_ + "/proc/1/mounts"),
       own_mounts_(root_ + "/proc/self/mounts"),
-      netstat_(root_ + "/proc/net/netstat"),
-      snmp6_(root_ + "/proc/net/snmp6"),
-      sockstat_(root_ + "/proc/net/sockstat"),
-      sockstat6_(root_ + "/proc/net/sockstat6"),
+      netstat_(network_file(root_, "netstat")),
+      snmp6_(network_file(root_, "snmp6")),
+      sockstat_(network_file(root_, "sockstat")),
+      sockstat6_(network_file(root_, "sockstat6")),
       vmstat_(root_ + "/proc/vmstat"),
       file_nr_(root_ + "/proc/sys/fs/file-nr"),
       entropy_(root_ + "/proc/sys/kernel/random/entropy_avail"),

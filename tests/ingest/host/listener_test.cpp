@@ -176,6 +176,17 @@ TEST_CASE("the live page shows rates, shares and gaps") {
     CHECK(std::isnan(f.live(f.collector->live().view(0), "network_in", 2)));
 }
 
+TEST_CASE("in a container, network metrics are those of the host's namespace") {
+    Fixture f;
+    std::filesystem::create_directories(f.directory.file("proc/1/net"));
+    f.write("/proc/1/net/dev", "bond7: 42 1 0 0 0 0 0 0 5 1 0 0 0 0 0 0\n");
+    HostCollector(f.clock, HostConfig{.root = f.directory.path()}, f.recorder.sink(), f.stats, [] {
+        return 0UL;
+    }).tick();
+    CHECK(std::ranges::any_of(f.recorder.rows,
+                              [](const auto& row) { return row.series.find("bond7") != std::string::npos; }));
+}
+
 TEST_CASE("processes are ranked by what they used since the scan before") {
     Fixture f;
     f.collector->tick();
