@@ -13,6 +13,8 @@ struct AuthConfig {
     bool loopback_ingests = true;  // programs on this machine write telemetry without a key
     /// Programs that pass on what others send: what comes from them does not come from this machine.
     std::vector<std::string> proxy_programs = http::known_proxy_programs();
+    std::string admin_key_file;
+    std::string ingest_key_file;
 };
 
 }  // namespace belfry::api

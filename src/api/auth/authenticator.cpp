@@ -65,6 +65,12 @@ Result<http::Identity> Authenticator::use_key(std::string_view key, http::Identi
         identity.user = "local";
         return identity;
     }
+    if (const std::optional<catalog::Scope> scope = key_files_.scope_of(key)) {
+        identity.role = role_of(*scope);
+        identity.tenant_bound = *scope != catalog::Scope::admin;
+        identity.user = identity.tenant_bound ? "key:ingest-file" : "key:admin-file";
+        return identity;
+    }
     const auto snapshot = catalog_.snapshot();
     const catalog::ApiKey* found = snapshot->find_key(key);
     const int64_t now_ms = clock_.now_ms();

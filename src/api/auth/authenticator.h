@@ -1,6 +1,7 @@
 #pragma once
 
 #include "api/auth/auth_config.h"
+#include "api/auth/key_files.h"
 #include "api/auth/local_access.h"
 #include "api/identity/service.h"
 #include "base/clock.h"
@@ -43,6 +44,7 @@ class Authenticator final : public http::Authenticator {
     [[nodiscard]] bool csrf_fits(const http::Request& request, const http::Identity& identity) override;
 
     [[nodiscard]] const AuthConfig& config() const { return config_; }
+    [[nodiscard]] Status reload_key_files() { return key_files_.reload(config_); }
     [[nodiscard]] bool off() const { return config_.mode == "off"; }
     /// Of this data directory: two servers of one machine share a browser's cookies, which know no ports.
     [[nodiscard]] const std::string& cookie_name() const { return cookie_name_; }
@@ -68,6 +70,7 @@ class Authenticator final : public http::Authenticator {
     const LocalAccess& local_;     // outlives this
     IdentityService* identities_;  // outlives this
     const std::string cookie_name_;
+    KeyFiles key_files_;
 };
 
 /// The key a request presents: nothing when it presents none; an error when it presents something that is no key.

@@ -17,6 +17,10 @@ Keys<AuthConfig> auth_keys() {
                    "Allow local clients to write telemetry without a key."),
         list_key("auth.proxy_programs", "programs", &AuthConfig::proxy_programs,
                  "Process names (as shown by ps) of local reverse proxies; their requests require a key."),
+        text_key("auth.admin_key_file", "path", Shown::yes, &AuthConfig::admin_key_file,
+                 "File with admin keys of at least 32 characters, one per line. Reloaded when it changes."),
+        text_key("auth.ingest_key_file", "path", Shown::yes, &AuthConfig::ingest_key_file,
+                 "File with ingest keys for the default tenant, in the same format as auth.admin_key_file."),
     };
 }
 

@@ -59,6 +59,8 @@ void CatalogComponent::stop() {
 }
 
 bool CatalogComponent::has_keys() const {
+    const api::AuthConfig& auth = shared_.config.auth;
+    if (!auth.admin_key_file.empty() || !auth.ingest_key_file.empty()) return true;
     const auto known = catalog_->snapshot();
     return !known->keys.empty() || !known->documents(catalog::ACCOUNT)->empty();
 }

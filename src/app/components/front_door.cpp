@@ -143,6 +143,8 @@ std::string FrontDoorComponent::local_url() const {
 std::string FrontDoorComponent::login_link() const {
     std::string link = local_url() + "/";
     if (identity_.authenticator().off()) return link;
+    // With provisioned keys, nobody needs a link in the log, which agents may collect for users without admin rights.
+    if (!shared_.config.auth.admin_key_file.empty()) return link;
     const Result<std::string> token = catalog_.sessions().make_login_token(std::string(ADMIN));
     if (token.ok()) return link + "#t=" + *token;
     if (shared_.cluster != nullptr && may_pass(token.error().code)) return link;  // another node leads

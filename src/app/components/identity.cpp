@@ -1,6 +1,7 @@
 #include "app/components/identity.h"
 
 #include "api/identity/routes.h"
+#include "base/log.h"
 
 namespace belfry::app {
 
@@ -16,7 +17,14 @@ Status IdentityComponent::open() {
                                                                                   .keystone = keystone_.get()});
     authenticator_ = std::make_unique<api::Authenticator>(config.auth, shared_.clock, catalog_.catalog(),
                                                           catalog_.sessions(), local_, service_.get());
-    return {};
+    return authenticator_->reload_key_files();
+}
+
+void IdentityComponent::every_second() {
+    const Status reloaded = authenticator_->reload_key_files();
+    const std::string error = reloaded.ok() ? "" : reloaded.error().message;
+    if (std::exchange(key_file_error_, error) != error && !error.empty())
+        log_warn("auth", "cannot reload a key file; its previous keys stay valid", {{"error", error}});
 }
 
 void IdentityComponent::add_routes(http::Router& router) {

@@ -26,6 +26,7 @@ class IdentityComponent final : public Component {
 
     [[nodiscard]] Status open() override;
     void add_routes(http::Router& router) override;
+    void every_second() override;
     void stop() override { stop_asking(); }
 
   private:
@@ -36,6 +37,7 @@ class IdentityComponent final : public Component {
     std::unique_ptr<api::Keystone> keystone_;  // null without identity.keystone_url
     std::unique_ptr<api::IdentityService> service_;
     std::unique_ptr<api::Authenticator> authenticator_;
+    std::string key_file_error_;  // the last one that was logged
 };
 
 }  // namespace belfry::app

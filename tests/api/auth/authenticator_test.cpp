@@ -1,6 +1,7 @@
 #include "api/auth/authenticator.h"
 
 #include "api/auth/exposure.h"
+#include "base/file.h"
 #include "catalog/changes.h"
 #include "support/loop_change_log.h"
 #include "support/temp_dir.h"
@@ -205,4 +206,29 @@ TEST_CASE("nothing is opened to other machines by accident") {
     CHECK(allowed({.listeners = {open}, .has_keys = true}));
     CHECK(allowed({.listeners = {open}, .allow_open = true}));
     CHECK(allowed({.listeners = {tls}}));
+}
+
+TEST_CASE("keys from files have their file's scope and can be rotated") {
+    const tests::TempDir secrets;
+    const auto write = [&](const std::string& name, const std::string& text) {
+        REQUIRE(write_file_atomically(real_file_system(), secrets.file(name), text).ok());
+    };
+    Fixture f({.admin_key_file = secrets.file("admin"), .ingest_key_file = secrets.file("ingest")});
+    const auto use = [&](char letter) {
+        return f.auth->authenticate(request({{"x-api-key", std::string(32, letter)}}));
+    };
+    CHECK_FALSE(f.auth->reload_key_files().ok());
+    write("admin", std::string(32, 'a'));
+    write("ingest", std::string(32, 'b') + "\r\n\n" + std::string(32, 'c') + "\n");
+    REQUIRE(f.auth->reload_key_files().ok());
+    CHECK(use('a').value().role == http::Role::admin);
+    CHECK(use('b').value().role == http::Role::ingest);
+    CHECK(use('c').value().tenant_bound);
+    CHECK(use('c').value().tenant == "default");
+    CHECK_FALSE(use('d').ok());
+    write("admin", "short");
+    write("ingest", std::string(32, 'c'));
+    CHECK_FALSE(f.auth->reload_key_files().ok());
+    CHECK(use('a').ok());
+    CHECK_FALSE(use('b').ok());
 }
