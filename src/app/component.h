@@ -11,6 +11,7 @@
 #include "ingest/receiver_stats.h"
 #include "raft/leadership.h"
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -20,6 +21,10 @@ class TopicConsumer;
 
 namespace belfry::cluster {
 struct ClusterNode;
+}
+
+namespace belfry::ingest::kubernetes {
+class NodePods;
 }
 
 namespace belfry::app {
@@ -35,6 +40,7 @@ struct Shared {
     api::ServerFacts& server;                       // its addresses are known once the front door listens
     cluster::Leadership& leadership;                // whether this node leads its cluster; alone it always does
     const cluster::ClusterNode* cluster = nullptr;  // null: this server is alone
+    std::shared_ptr<ingest::kubernetes::NodePods> node_pods;  // see `node_pod_source`
 };
 
 /// A consumer of a topic, for the replay, for snapshots and for the status page.

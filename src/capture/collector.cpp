@@ -36,12 +36,14 @@ Collector::~Collector() {
 }
 
 ProcessRegistryOptions Collector::registry_options() {
-    return {.node_name = parts_.node_name,
+    return {.paths = {.root = parts_.host_root},
+            .node_name = parts_.node_name,
             .asid = node_asid({}, parts_.node_name),
             .retention_ms = parts_.config.retention_ms,
             .in_scope = [this](uint32_t pid) { return parts_.scope.contains(pid); },
             .redact = parts_.config.redact ? [this](std::string_view text) { return redactor_.redact(text); }
-                                           : CommandLineRedactor()};
+                                           : CommandLineRedactor(),
+            .pods = parts_.pods};
 }
 
 TrackerCallbacks Collector::tracker_callbacks() {

@@ -29,6 +29,8 @@ class Collector final : private EventSink {
         std::string node_name;
         ingest::MetricSink metrics;
         std::function<std::vector<std::string>()> instrumented_services;  // those that have recently sent spans
+        std::string host_root;
+        ingest::kubernetes::PodSource pods;
     };
 
     explicit Collector(Parts parts);

@@ -1,9 +1,12 @@
 """Kubernetes discovery against a mock API server: pagination, expired watches, and configurations that cannot work."""
 import json
 import queue
+import tempfile
 import urllib.parse
 
-from harness import check
+from capture_rig import CaptureServer, in_namespace
+from capture_test import curl, shop
+from harness import BINARY, check
 from kubernetes_rig import pod, targets, until
 from scrape_test import Exporter, Scraping
 
@@ -82,3 +85,32 @@ def test_an_unusable_entry_is_reported_and_other_jobs_are_scraped():
             s.up("static")
             shown = lambda: s.server.request("GET", "/api/v1/belfry/scrape")[1].decode()
             until("both errors", lambda: "role must be node" in shown() and "absent.yml" in shown())
+
+
+@in_namespace
+def test_captured_requests_have_the_context_of_their_pod():
+    uid, container = "0f3c1a2b-1111-2222-3333-444455556666", "a" * 64
+    pods, services = MockPods(1), MockPods(0)
+    pods.pods[0]["metadata"]["uid"] = uid
+    pods.pods[0]["status"]["containerStatuses"] = [{"name": "side", "containerID": f"containerd://{container}"}]
+    with Exporter({"/api/v1/pods": pods, "/api/v1/services": services}) as api, tempfile.TemporaryDirectory() as files:
+        contexts = [{"name": "c", "context": {"cluster": "k"}}]
+        clusters = [{"name": "k", "cluster": {"server": f"http://127.0.0.1:{api.port}"}}]
+        with open(f"{files}/kubeconfig", "w") as f:
+            json.dump({"current-context": "c", "contexts": contexts, "clusters": clusters}, f)
+        with open(f"{files}/cgroup", "w") as f:
+            f.write(f"0::/kubepods/burstable/pod{uid}/{container}\n")
+        with shop() as process:
+            server = CaptureServer("host.kubernetes_node=n1", f"scrape.kubeconfig={files}/kubeconfig")
+            # Only the server sees the process in that cgroup.
+            script = f'mount --bind {files}/cgroup /proc/{process.pid}/cgroup && exec "$@"'
+            server.launcher = ["unshare", "--mount", "sh", "-c", script, "sh", BINARY]
+            with server:
+                curl("http://127.0.0.1:8080/")
+                columns = "".join(f"df.{key} = df.ctx['{key}']\n" for key in ("pod", "container", "node", "service"))
+                query = f"import px\ndf = px.DataFrame('http_events')\n{columns}px.display(df[df.container == 'side'])"
+                context = lambda: [(r["pod"], r["node"], r["service"]) for r in server.pxl(script=query)["output"]]
+                until("the pod", lambda: context() == [("default/p0", "n1", "default/p0")])
+                spec = {"selector": {"app.kubernetes.io/name": "shop"}}
+                services.send("ADDED", {"metadata": {"namespace": "default", "name": "shop"}, "spec": spec})
+                until("the Service", lambda: context() == [("default/p0", "n1", "default/shop")])

@@ -1,6 +1,7 @@
 #include "app/components/capture.h"
 
 #include "api/pixie/capture_status.h"
+#include "app/kubernetes_node.h"
 #include "app/memory.h"
 #include "base/log.h"
 #include "capture/collector.h"
@@ -38,14 +39,17 @@ Status CaptureComponent::open() {
     if (!config_.enabled) return {};
     capture::Scope scope = TRY(capture::Scope::resolve(config_.scope));
     tracepoints_ = std::make_unique<pxtrace::Registry>(scope, shared_.clock, config_.redact);
-    collector_ = std::make_unique<capture::Collector>(
-        capture::Collector::Parts{.config = config_,
-                                  .clock = shared_.clock,
-                                  .rows = store_,
-                                  .scope = std::move(scope),
-                                  .node_name = shared_.server.node,
-                                  .metrics = metrics_.sink("capture"),
-                                  .instrumented_services = [this] { return instrumented_services(); }});
+    const ingest::host::HostConfig& host = shared_.config.host;
+    collector_ = std::make_unique<capture::Collector>(capture::Collector::Parts{
+        .config = config_,
+        .clock = shared_.clock,
+        .rows = store_,
+        .scope = std::move(scope),
+        .node_name = host.kubernetes_node.empty() ? shared_.server.node : host.kubernetes_node,
+        .metrics = metrics_.sink("capture"),
+        .instrumented_services = [this] { return instrumented_services(); },
+        .host_root = host.root,
+        .pods = node_pod_source(shared_)});
     return {};
 }
 

@@ -1,6 +1,8 @@
 #include "app/components/log_sources.h"
 
+#include "app/kubernetes_node.h"
 #include "base/log.h"
+#include "ingest/kubernetes/node_pods.h"
 
 namespace belfry::app {
 
@@ -23,7 +25,8 @@ Status LogSourceComponent::open() {
                                                                   .positions = *positions_,
                                                                   .stats = shared_.receivers.add("files", "Files", ""),
                                                                   .host = host,
-                                                                  .journal_is_read = journal_ != nullptr}));
+                                                                  .journal_is_read = journal_ != nullptr,
+                                                                  .pods = node_pod_source(shared_)}));
     return {};
 }
 
@@ -38,6 +41,11 @@ void LogSourceComponent::begin_reading() {
     if (journal_) journal_->start();
     files_->start();
     reads_ = true;
+}
+
+void LogSourceComponent::add_status(api::StatusFacts& out) const {
+    if (const std::string error = shared_.node_pods ? shared_.node_pods->error() : ""; !error.empty())
+        out.problems.push_back({.sentence = fmt::format("Kubernetes metadata is not being updated: {}", error)});
 }
 
 void LogSourceComponent::stop() {

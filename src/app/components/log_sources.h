@@ -32,6 +32,7 @@ class LogSourceComponent final : public Component {
     void every_second() override {
         if (reads_) positions_->keep_up();
     }
+    void add_status(api::StatusFacts& out) const override;
     void stop() override;
 
   private:

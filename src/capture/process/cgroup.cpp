@@ -46,6 +46,21 @@ std::optional<CgroupOwner> container_at(std::string_view path) {
     return std::nullopt;
 }
 
+/// The last `podUID` in a path. The systemd driver writes `_` for `-`, and a static pod's UID has neither.
+std::string pod_uid_in(std::string_view path) {
+    constexpr std::string_view MARK = "pod";
+    constexpr size_t UID_DIGITS = 32;
+    constexpr size_t UID_DASHES = 4;
+    std::string uid;
+    for (size_t mark = path.find(MARK); mark != std::string_view::npos; mark = path.find(MARK)) {
+        path.remove_prefix(mark + MARK.size());
+        const std::string_view candidate = path.substr(0, path.find_first_not_of("0123456789abcdef-_"));
+        if (candidate.size() == UID_DIGITS || candidate.size() == UID_DIGITS + UID_DASHES) uid = candidate;
+    }
+    std::replace(uid.begin(), uid.end(), '_', '-');
+    return uid;
+}
+
 uint64_t inode_at(const std::string& path) {
     struct stat status {};
     return ::stat(path.c_str(), &status) == 0 ? status.st_ino : 0;
@@ -64,6 +79,7 @@ CgroupOwner parse_cgroup_path(std::string_view path) {
         // A user's service manager contains unrelated programs.
         if (part.ends_with(".service") && !part.starts_with("user@")) out.unit = part;
     }
+    if (!out.container_id.empty()) out.pod_uid = pod_uid_in(path);
     return out;
 }
 

@@ -13,6 +13,7 @@ struct CgroupOwner {
     std::string unit;          // "nginx.service"; empty in a container, a login session or another scope
     std::string runtime;       // "docker", "podman", "containerd" or "crio"; empty outside a container
     std::string container_id;  // 64 hexadecimal digits
+    std::string pod_uid;       // of the Kubernetes pod that the container belongs to
 };
 
 [[nodiscard]] CgroupOwner parse_cgroup_path(std::string_view path);

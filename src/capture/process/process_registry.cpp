@@ -19,7 +19,9 @@ constexpr size_t DNS_NAME_BYTES_MAX = 255;  // RFC 1035, section 2.3.4
 
 bool same_identity(const table::Process& known, const ProcessIdentity& identity) {
     return known.name == identity.name && known.command_line == identity.command_line &&
-           known.workload->pod_id == identity.workload.pod_id;
+           known.workload->pod_id == identity.workload.pod_id &&
+           known.workload->container_name == identity.workload.container_name &&
+           known.workload->service_name == identity.workload.service_name;
 }
 
 }  // namespace
@@ -28,7 +30,7 @@ ProcessRegistry::ProcessRegistry(const Clock& clock, table::RowSink& sink, Proce
     : clock_(clock),
       sink_(sink),
       options_(std::move(options)),
-      resolver_(clock, options_.paths, options_.node_name, options_.redact),
+      resolver_(clock, options_.paths, options_.node_name, options_.redact, options_.pods),
       processes_(options_.bytes_max) {}
 
 void ProcessRegistry::on_event(const ProcessEvent& event) {
@@ -78,7 +80,9 @@ void ProcessRegistry::on_dns_answer(std::string_view address, std::string_view n
 }
 
 std::vector<RunningProcess> ProcessRegistry::scan() {
-    const bool refresh = clock_.monotonic_ns() >= next_refresh_ns_;
+    // A process can start before the API server reports its container.
+    const auto pods = options_.pods ? options_.pods() : nullptr;
+    const bool refresh = std::exchange(scanned_pods_, pods) != pods || clock_.monotonic_ns() >= next_refresh_ns_;
     if (refresh) {
         next_refresh_ns_ = clock_.monotonic_ns() + METADATA_REFRESH_INTERVAL_NS;
         namespace_addresses_.clear();

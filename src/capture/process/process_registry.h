@@ -29,6 +29,7 @@ struct ProcessRegistryOptions {
     uint64_t bytes_max = 16ULL << 20;            // up to about 48,000 processes
     std::function<bool(uint32_t pid)> in_scope;  // for `scan`; if empty, no process is in scope
     CommandLineRedactor redact;                  // called by one thread at a time
+    ingest::kubernetes::PodSource pods;
 };
 
 /// An in-scope process that a scan found.
@@ -80,6 +81,7 @@ class ProcessRegistry {
     const ProcessRegistryOptions options_;
     int64_t next_refresh_ns_ = INT64_MIN;                               // of `scan`; monotonic
     std::map<uint64_t, std::vector<std::string>> namespace_addresses_;  // of `scan`
+    std::shared_ptr<const ingest::kubernetes::PodIndex> scanned_pods_;  // of `scan`
 
     // Held while one process is read from /proc, and until the result is stored. Queries never take it.
     std::mutex resolver_mutex_;  // guards resolver_; taken before mutex_

@@ -54,11 +54,16 @@ int64_t read_boot_time_ns(const HostPaths& paths) {
 
 }  // namespace
 
-ProcessResolver::ProcessResolver(const Clock& clock, HostPaths paths, std::string node_name, CommandLineRedactor redact)
+ProcessResolver::ProcessResolver(const Clock& clock,
+                                 HostPaths paths,
+                                 std::string node_name,
+                                 CommandLineRedactor redact,
+                                 ingest::kubernetes::PodSource pods)
     : clock_(clock),
       paths_(std::move(paths)),
       node_name_(std::move(node_name)),
       redact_(std::move(redact)),
+      pods_(std::move(pods)),
       boot_ns_(read_boot_time_ns(paths_)),
       cgroups_(paths_.cgroup) {}
 
@@ -121,10 +126,25 @@ table::Workload ProcessResolver::workload_of(const table::Uint128& upid,
     out.service_id = stable_workload_id("service", "", out.service_name);
     // Scripts group and join by container, so a workload outside a container is its own.
     out.container_id = owner.container_id.empty() ? out.pod_id : owner.container_id;
+    add_pod_context(owner, out);
     out.start_ns = clock_.now_ns();
     if (boot_ns_ != 0 && upid.low < static_cast<uint64_t>(std::max<int64_t>(out.start_ns - boot_ns_, 0) / PROC_TICK_NS))
         out.start_ns = boot_ns_ + static_cast<int64_t>(upid.low) * PROC_TICK_NS;
     return out;
+}
+
+void ProcessResolver::add_pod_context(const CgroupOwner& owner, table::Workload& out) const {
+    const auto pods = pods_ && !owner.pod_uid.empty() ? pods_() : nullptr;
+    if (!pods || !pods->contains(owner.pod_uid)) return;
+    const ingest::kubernetes::PodContext& pod = pods->at(owner.pod_uid);
+    out.namespace_name = pod.name_space;
+    out.pod_id = pod.uid;
+    out.pod_name = pod.name_space + "/" + pod.name;
+    out.service_name = pod.name_space + "/" + (pod.service.empty() ? pod.workload : pod.service);
+    out.service_id = stable_workload_id("service", "", out.service_name);
+    out.unit = pod.workload_kind + "/" + pod.workload;
+    if (const auto found = pod.containers.find(owner.container_id); found != pod.containers.end())
+        out.container_name = found->second;
 }
 
 const std::string& ProcessResolver::container_name(const CgroupOwner& owner) {

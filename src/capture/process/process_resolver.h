@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "capture/process/cgroup.h"
 #include "capture/process/host_files.h"
+#include "ingest/kubernetes/pod_index.h"
 #include "table/metadata.h"
 
 #include <cstdint>
@@ -27,7 +28,11 @@ struct ProcessIdentity {
 class ProcessResolver {
   public:
     /// An empty `redact` keeps command lines as they are.
-    ProcessResolver(const Clock& clock, HostPaths paths, std::string node_name, CommandLineRedactor redact);
+    ProcessResolver(const Clock& clock,
+                    HostPaths paths,
+                    std::string node_name,
+                    CommandLineRedactor redact,
+                    ingest::kubernetes::PodSource pods = {});
 
     /// From /proc. Nothing if the process is gone or its PID has been reused. `cgroup_id` is 0 if it is unknown.
     [[nodiscard]] std::optional<ProcessIdentity> read(const table::Uint128& upid, uint64_t cgroup_id);
@@ -41,12 +46,14 @@ class ProcessResolver {
     [[nodiscard]] table::Workload workload_of(const table::Uint128& upid,
                                               const CgroupOwner& owner,
                                               std::string_view program);
+    void add_pod_context(const CgroupOwner& owner, table::Workload& out) const;
     [[nodiscard]] const std::string& container_name(const CgroupOwner& owner);
 
     const Clock& clock_;  // outlives this
     const HostPaths paths_;
     const std::string node_name_;
     const CommandLineRedactor redact_;
+    const ingest::kubernetes::PodSource pods_;
     const int64_t boot_ns_;
     CgroupIndex cgroups_;
     std::unordered_map<std::string, std::string> container_names_;  // a cache, by ID

@@ -44,12 +44,14 @@ void ProcessTable::put_exited(const table::Uint128& upid, ProcessIdentity identi
 }
 
 ProcessTable::Group& ProcessTable::join(table::Workload workload) {
-    Group& group = groups_[workload.pod_id];
+    Group& group = groups_[{workload.pod_id, workload.container_id}];
     if (!group.workload) {
         group.bytes = estimated_bytes(workload);
         bytes_ += group.bytes;
         group.workload = std::make_shared<const table::Workload>(std::move(workload));
-    } else if (workload.start_ns < group.workload->start_ns) {
+    } else if (workload.start_ns < group.workload->start_ns || workload.service_name != group.workload->service_name ||
+               workload.container_name != group.workload->container_name) {
+        workload.start_ns = std::min(workload.start_ns, group.workload->start_ns);
         workload.ip = group.workload->ip;
         group.workload = std::make_shared<const table::Workload>(std::move(workload));
     }
@@ -83,7 +85,7 @@ void ProcessTable::remove(table::Uint128 upid) {
         queue_of(entry).erase({entry.exit_ns, upid});
     if (--group.members == 0) {
         bytes_ -= group.bytes;
-        groups_.erase(groups_.find(group.workload->pod_id));
+        groups_.erase(groups_.find({group.workload->pod_id, group.workload->container_id}));
     }
     bytes_ -= estimated_bytes(*entry.process);
     entries_.erase(upid);
@@ -105,9 +107,12 @@ void ProcessTable::expire(int64_t before_ns) {
 }
 
 void ProcessTable::set_addresses(const std::string& pod_id, const std::vector<std::string>& addresses, bool exclusive) {
-    const auto found = groups_.find(pod_id);
-    if (found == groups_.end()) return;
-    Group& group = found->second;
+    for (auto entry = groups_.lower_bound({pod_id, ""}); entry != groups_.end() && entry->first.first == pod_id;
+         ++entry)
+        set_addresses(entry->second, addresses, exclusive);
+}
+
+void ProcessTable::set_addresses(Group& group, const std::vector<std::string>& addresses, bool exclusive) {
     if (!addresses.empty() && group.workload->ip != addresses[0]) {
         table::Workload changed = *group.workload;
         changed.ip = addresses[0];
@@ -164,7 +169,7 @@ void ProcessTable::publish(table::Metadata& out) {
     const auto active_until = [](const table::Workload& workload) {
         return workload.stop_ns == 0 ? INT64_MAX : workload.stop_ns;
     };
-    for (const auto& [pod_id, group] : groups_) {
+    for (const auto& [ids, group] : groups_) {
         out.workloads.push_back(group.workload);
         for (const std::string& address : group.exclusive_addresses) {
             std::shared_ptr<const table::Workload>& owner = out.by_address[address];

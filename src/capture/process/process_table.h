@@ -63,6 +63,7 @@ class ProcessTable {
 
     [[nodiscard]] Group& join(table::Workload workload);
     [[nodiscard]] ExitQueue& queue_of(const Entry& entry);
+    void set_addresses(Group& group, const std::vector<std::string>& addresses, bool exclusive);
     void remove(table::Uint128 upid);
     void enforce_limit(const table::Uint128& newest);
     static void refresh(Group& group);
@@ -70,7 +71,7 @@ class ProcessTable {
 
     const uint64_t bytes_max_;
     std::unordered_map<table::Uint128, Entry, table::Uint128Hash> entries_;
-    std::map<std::string, Group> groups_;  // by pod ID
+    std::map<std::pair<std::string, std::string>, Group> groups_;  // by pod ID and container ID
     ExitQueue short_lived_;
     ExitQueue long_lived_;
     uint64_t bytes_ = 0;

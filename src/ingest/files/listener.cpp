@@ -1,4 +1,5 @@
 #include "ingest/files/listener.h"
+#include "ingest/files/container_path.h"
 
 #include "ingest/files/rotation_links.h"
 #include "ingest/files/stats.h"
@@ -65,6 +66,7 @@ void FileFollower::run() {
 }
 
 bool FileFollower::waits(FollowedFile& file) {
+    if (parts_.pods && !parts_.pods() && parse_pod_log_path(file.path())) return true;
     const auto has_backlog = [&files = tracker_.open_files()](const FileId& id) {
         const auto other = files.find(id);
         return other != files.end() && other->second->has_backlog();
@@ -123,6 +125,17 @@ std::string FileFollower::complete_record(std::string_view tail, FollowedFile& s
     return both.substr(0, cutter.position());
 }
 
+std::string FileFollower::service_name(const FollowedFile& file) const {
+    const std::string& path = file.path();
+    if (file.service != service_of(path)) return file.service;
+    if (std::string container = docker_container_of(path); !container.empty()) return container;
+    const std::optional<PodLogPath> log = parse_pod_log_path(path);
+    if (const auto pods = log && parts_.pods ? parts_.pods() : nullptr; log && pods)
+        for (const auto& [uid, pod] : *pods)
+            if (pod.name == log->pod && pod.name_space == log->name_space) return pod.workload;
+    return file.service;
+}
+
 bool FileFollower::take(FollowedFile& file, FollowedFile* successor, int64_t now_ms, LineBuilder& to) {
     if (waits(file)) return false;
     Result<FollowedFile::Piece> piece = file.read(now_ms);
@@ -133,7 +146,7 @@ bool FileFollower::take(FollowedFile& file, FollowedFile* successor, int64_t now
     if (piece->is_old) time_ns = file.last_time_ns > 0 ? file.last_time_ns : file.changed_ms() * MS_NS;
     FileMapper mapper({.path = file.path(),
                        .host = parts_.host,
-                       .service = file.service,
+                       .service = service_name(file),
                        .time_ns = time_ns,
                        .written_ns = piece->is_old ? std::min(file.changed_ms() * MS_NS, to.now_ns()) : 0,
                        .is_syslog = is_syslog_file(file, bytes, clock_, to.now_ns()),

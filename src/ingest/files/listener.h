@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "ingest/files/file_tracker.h"
 #include "ingest/files/map.h"
+#include "ingest/kubernetes/pod_index.h"
 #include "ingest/logs/source_positions.h"
 #include "ingest/receiver_stats.h"
 
@@ -26,6 +27,7 @@ class FileFollower {
         ReceiverStats& stats;
         std::string host;              // label of all lines
         bool journal_is_read = false;  // which has what syslog writes to its usual files
+        kubernetes::PodSource pods;
     };
     /// All parts outlive this. `invalid` for a wrong pattern.
     [[nodiscard]] static Result<std::unique_ptr<FileFollower>> open(const FilesConfig& config, const Parts& parts);
@@ -52,6 +54,8 @@ class FileFollower {
     };
     /// For the files before it, or for another one that is decompressed: each takes up to 70 MiB.
     [[nodiscard]] bool waits(FollowedFile& file);
+    /// The configured service; otherwise that of the file's workload, container or path.
+    [[nodiscard]] std::string service_name(const FollowedFile& file) const;
     /// False when nothing was taken. `successor` may be null; see `RotationLinks`.
     bool take(FollowedFile& file, FollowedFile* successor, int64_t now_ms, LineBuilder& to);
     /// Completes the record in `tail` by taking the start of `successor`. Empty if it is still incomplete.

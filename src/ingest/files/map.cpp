@@ -2,6 +2,7 @@
 
 #include "base/number.h"
 #include "ingest/files/container_line.h"
+#include "ingest/files/container_path.h"
 #include "ingest/logs/level.h"
 
 namespace belfry::ingest::files {
@@ -108,6 +109,20 @@ FileMapper::FileMapper(const Source& source, LineClock& clock, LineBuilder& to)
     // a service that the record names counts more than "job"
     fields_.assumed = {{"filename", source.path}, {"host", source.host}, {"job", source.service}};
     fields_.origin = time_ns_ == 0 ? RecordFields::Origin::live : RecordFields::Origin::backlog;
+    const std::optional<PodLogPath> pod = parse_pod_log_path(path_);
+    if (!pod) return;
+    pod_labels_ = {{"namespace", pod->name_space}, {"pod", pod->pod}, {"container", pod->container}};
+    for (const model::Label& label : pod_labels_)
+        fields_.assumed.emplace_back(label.name, label.value);
+    // Without this label, the container's name would count more than "job".
+    if (service_ != pod->container) fields_.assumed.emplace_back("service_name", service_);
+}
+
+void FileMapper::begin_stream(std::string_view host, std::string_view service) {
+    std::vector<model::Label> labels = {{"filename", path_}, {"host", host}, {"service_name", service}};
+    labels.insert(labels.end(), pod_labels_.begin(), pod_labels_.end());
+    json_.leave_stream();
+    to_.begin_inferred_stream(std::move(labels));
 }
 
 bool FileMapper::is_too_old(int64_t time_ns) const {
@@ -122,9 +137,7 @@ bool FileMapper::is_plausible(const FoundTime& found) const {
 }
 
 void FileMapper::begin_plain_stream() {
-    if (std::exchange(is_plain_, true)) return;
-    json_.leave_stream();
-    to_.begin_inferred_stream({{"filename", path_}, {"host", host_}, {"service_name", service_}});
+    if (!std::exchange(is_plain_, true)) begin_stream(host_, service_);
 }
 
 bool FileMapper::add_json(const JsonView& record, int64_t time_ns) {
@@ -145,8 +158,7 @@ bool FileMapper::add_syslog(std::string_view text) {
     const int64_t time_ns = to_.takes(*message.time_ns) ? *message.time_ns : 0;
     if (time_ns != 0) last_time_ns_ = time_ns;
     is_plain_ = false;
-    json_.leave_stream();
-    to_.begin_inferred_stream({{"filename", path_}, {"host", message.host}, {"service_name", message.app}});
+    begin_stream(message.host, message.app);
     to_.add(time_ns, message.text);
     to_.add_label("pid", message.process);
     return true;

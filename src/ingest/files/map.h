@@ -43,12 +43,14 @@ class FileMapper {
     /// False when it is none.
     bool add_syslog(std::string_view text);
     void begin_plain_stream();
+    void begin_stream(std::string_view host, std::string_view service);
 
     LineClock& clock_;
     LineBuilder& to_;
     const std::string_view path_;
     const std::string_view host_;
     const std::string_view service_;
+    std::vector<model::Label> pod_labels_;  // empty for other files
     const int64_t time_ns_;
     const int64_t written_ns_;
     const bool is_syslog_;

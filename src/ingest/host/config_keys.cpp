@@ -17,6 +17,9 @@ Keys<HostConfig> host_keys() {
                      "Interval between stored host samples. The live page shows one sample per second from memory."),
         count_key("host.processes_top", "processes", {0, 100}, &HostConfig::processes_top,
                   "Number of top processes, by CPU and by memory, to show and store."),
+        text_key("host.kubernetes_node", "name", Shown::yes, &HostConfig::kubernetes_node,
+                 "Name of this host's Kubernetes node. If set, pod logs and captured data get metadata from the API "
+                 "server, through scrape.kubeconfig or the pod's service account."),
     };
 }
 

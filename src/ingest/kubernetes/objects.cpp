@@ -67,7 +67,8 @@ Service read_service(const JsonView& spec, const JsonView& status) {
     Service service{.type = text_at(spec, "type"),
                     .cluster_ip = text_at(spec, "clusterIP"),
                     .external_name = text_at(spec, "externalName"),
-                    .ports = read_ports(spec.get("ports"), "port")};
+                    .ports = read_ports(spec.get("ports"), "port"),
+                    .selector = pairs_of(spec.get("selector"))};
     if (service.type != "LoadBalancer") return service;
     for (const JsonView& ingress : elements_of(status.get("loadBalancer").get("ingress")))
         if (const std::string ip = text_at(ingress, "ip"); !ip.empty())
@@ -172,6 +173,8 @@ Resource resource_of(Kind kind) {
         case Kind::config_map: return {"/api/v1", "configmaps"};
         case Kind::service_monitor: return {"/apis/monitoring.coreos.com/v1", "servicemonitors"};
         case Kind::pod_monitor: return {"/apis/monitoring.coreos.com/v1", "podmonitors"};
+        case Kind::volume_claim: return {"/api/v1", "persistentvolumeclaims"};
+        case Kind::belfry_cluster: return {"/apis/belfry.internal/v1alpha1", "belfryclusters"};
     }
     return {};
 }
@@ -206,7 +209,8 @@ Object read_object(Kind kind, const JsonView& json) {
                   .name_space = text_at(metadata, "namespace"),
                   .uid = text_at(metadata, "uid"),
                   .labels = pairs_of(metadata.get("labels")),
-                  .annotations = pairs_of(metadata.get("annotations"))};
+                  .annotations = pairs_of(metadata.get("annotations")),
+                  .deleting = metadata.has("deletionTimestamp")};
     for (auto& [name, value] : object.annotations)
         if (name == LAST_APPLIED) std::string().swap(value);
     for (const JsonView& owner : elements_of(metadata.get("ownerReferences"))) {
@@ -225,6 +229,8 @@ Object read_object(Kind kind, const JsonView& json) {
         case Kind::ingress: object.detail = read_ingress(spec); break;
         case Kind::secret: object.detail = read_secret(json); break;
         case Kind::config_map: object.detail = Data{.entries = pairs_of(json.get("data"))}; break;
+        case Kind::volume_claim: object.detail = Spec{.json = status.dump()}; break;
+        case Kind::belfry_cluster:
         case Kind::service_monitor:
         case Kind::pod_monitor: object.detail = Spec{.json = spec.dump()}; break;
         case Kind::replica_set:

@@ -25,6 +25,8 @@ enum class Kind {
     config_map,
     service_monitor,
     pod_monitor,
+    volume_claim,
+    belfry_cluster,
 };
 
 /// Where the API server serves a kind.
@@ -70,6 +72,7 @@ struct Pod {
 struct Service {
     std::string type, cluster_ip, external_name, load_balancer_ip;
     std::vector<Port> ports;
+    Pairs selector;
     bool operator==(const Service&) const = default;
 };
 
@@ -110,7 +113,7 @@ struct Data {
     bool operator==(const Data&) const = default;
 };
 
-/// A custom resource's `spec`.
+/// A custom resource's `spec`, or the `status` of a volume claim.
 struct Spec {
     std::string json;
     bool operator==(const Spec&) const = default;
@@ -121,6 +124,7 @@ struct Object {
     std::string name, name_space, uid;
     std::string controller_kind, controller_name;
     Pairs labels, annotations;
+    bool deleting = false;
     std::variant<std::monostate, Node, Pod, Service, Endpoints, Ingress, Data, Spec> detail;
     bool operator==(const Object&) const = default;
 };

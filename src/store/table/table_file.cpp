@@ -60,12 +60,12 @@ std::string encode_sealed_batch(const SealedBatch& batch) {
 }
 
 std::string encode_persisted_processes(const std::vector<PersistedProcess>& processes) {
-    std::map<std::string_view, size_t> indexes;  // by pod ID
+    std::map<std::string, size_t> indexes;  // by pod ID and container ID
     std::string workloads;
     std::string entries;
     for (const PersistedProcess& entry : processes) {
         const table::Workload& workload = *entry.process->workload;
-        const auto [index, added] = indexes.try_emplace(workload.pod_id, indexes.size());
+        const auto [index, added] = indexes.try_emplace(workload.pod_id + workload.container_id, indexes.size());
         if (added) {
             for (const auto field : WORKLOAD_STRINGS)
                 put_sized(workloads, workload.*field);

@@ -85,6 +85,50 @@ TEST_CASE("containers get their names from the files of their runtime") {
     CHECK(workload_in(registry, third).service_name == "containerd/cart");
 }
 
+TEST_CASE("the cgroups of both kubelet drivers name the pod") {
+    const std::string id(64, 'a');
+    const std::string uid = "0f3c1a2b-1111-2222-3333-444455556666";
+    const std::string slice = "kubepods-burstable-pod0f3c1a2b_1111_2222_3333_444455556666.slice";
+    CHECK(parse_cgroup_path("/../../" + slice + "/crio-" + id + ".scope").pod_uid == uid);
+    CHECK(parse_cgroup_path("/system.slice/" + slice + ":cri-containerd:" + id).pod_uid == uid);
+    CHECK(parse_cgroup_path("/docker/" + id + "/kubepods/pod" + uid + "/" + id).pod_uid == uid);
+    CHECK(parse_cgroup_path("/kubepods/pod" + std::string(32, 'f') + "/" + id).pod_uid == std::string(32, 'f'));
+    CHECK(parse_cgroup_path("/machine.slice/libpod-" + id + ".scope").pod_uid.empty());
+}
+
+TEST_CASE("the containers of a pod get its context as soon as the API server reports it") {
+    const std::string uid(32, 'f');
+    const std::string web(64, 'a');
+    const std::string proxy(64, 'b');
+    ProcTree host;
+    std::shared_ptr<const ingest::kubernetes::PodIndex> pods;
+    ProcessRegistryOptions options = host.options();
+    options.pods = [&] { return pods; };
+    ProcessRegistry registry(host.clock, host.tables, options);
+    const table::Uint128 first = host.add({.pid = 10, .name = "a", .cgroup = "/kubepods/pod" + uid + "/" + web});
+    const table::Uint128 second = host.add({.pid = 11, .name = "b", .cgroup = "/kubepods/pod" + uid + "/" + proxy});
+    registry.scan();
+    CHECK(workload_in(registry, first).namespace_name == "containerd");
+
+    ingest::kubernetes::PodContext pod{uid, "shop", "cart-1", "Deployment", "cart"};
+    const auto report = [&] {
+        pods = std::make_shared<const ingest::kubernetes::PodIndex>(ingest::kubernetes::PodIndex{{uid, pod}});
+        registry.scan();
+    };
+    report();
+    CHECK(workload_in(registry, first).pod_name == "shop/cart-1");
+    CHECK(workload_in(registry, first).service_name == "shop/cart");
+    CHECK(workload_in(registry, first).unit == "Deployment/cart");
+    pod.service = "checkout";
+    pod.containers = {{web, "web"}, {proxy, "proxy"}};
+    report();
+    CHECK(workload_in(registry, first).container_name == "web");
+    CHECK(workload_in(registry, second).container_name == "proxy");
+    CHECK(workload_in(registry, second).service_name == "shop/checkout");
+    CHECK(workload_in(registry, second).pod_id == uid);
+    CHECK(registry.snapshot()->workloads.size() == 2);
+}
+
 TEST_CASE("interpreters outside a unit are grouped by their script") {
     const std::vector<std::pair<std::string, std::string>> cases = {
         {"/usr/bin/python3.11|-u|-W|ignore|/srv/shop.py|8000", "host/shop.py"},
