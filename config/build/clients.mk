@@ -101,13 +101,13 @@ kafka-oracle: release $(SDKS)/kafka/.installed
 kafka-applications: release $(SDKS)/kafka/.installed
 	@$(KAFKA_APPLICATIONS)
 
-## test-kubernetes: service discovery against a real Kubernetes API server, compared with Prometheus (as root; needs micromamba)
+## test-kubernetes: service discovery, the Helm chart and the operator against a real Kubernetes control plane (as root; needs micromamba)
 .PHONY: test-kubernetes
 KUBERNETES := build/kubernetes
-$(KUBERNETES)/bin/kube-apiserver:
-	@micromamba create -q -y -p $(KUBERNETES) -c conda-forge kubernetes-server=1.34 etcd prometheus=2.34 >/dev/null
-test-kubernetes: release test-deps $(KUBERNETES)/bin/kube-apiserver
-	@BELFRY=build/release/belfry BELFRY_KUBERNETES=$(KUBERNETES) python3 tests/e2e/run.py kubernetes_cluster_test
+$(KUBERNETES)/bin/helm:
+	@micromamba create -q -y -p $(KUBERNETES) -c conda-forge kubernetes-server=1.34 kubernetes-helm=4 etcd prometheus=2.34 >/dev/null
+test-kubernetes: release test-deps $(KUBERNETES)/bin/helm
+	@BELFRY=build/release/belfry BELFRY_KUBERNETES=$(KUBERNETES) TEST_JOBS=1 python3 tests/e2e/run.py kubernetes_cluster_test kubernetes_chart_test
 
 ## test-s3: the S3 client, backups and archives against SeaweedFS, in a network namespace (as root); BUILD=release tests the release
 .PHONY: test-s3

@@ -37,6 +37,7 @@ struct FlagTree {
     void add_check_rules();
     void add_agent();
     void add_backups();
+    void add_operator();
     void add_restore();
     void add_verify();
 

@@ -19,6 +19,7 @@ FlagTree::FlagTree() {
     add_users();
     add_agent();
     add_agents();
+    add_operator();
     add_alarms();
     add_notify();
     add_queue();
@@ -136,6 +137,20 @@ void FlagTree::add_check_rules() {
     sub->add_option("--set", settings, "Set a configuration key, such as rules.rules_max=50000; may be repeated")
         ->type_name("KEY=VALUE");
     sub->add_flag("--json", line.json, "Print JSON output");
+}
+
+void FlagTree::add_operator() {
+    CLI::App* sub = command(app, "operator", Command::kubernetes_operator,
+                            "Run the Kubernetes operator, which upgrades, scales and repairs a cluster");
+    sub->add_option("NAME", line.resource_name, "The BelfryCluster in the namespace of the pod or kubeconfig context")
+        ->required();
+    sub->add_option("--key-file", line.key_file, "File whose first line is an admin key of the servers")
+        ->type_name("FILE")
+        ->required();
+    sub->add_option("--ca-file", line.ca_file, "CA certificates of the servers (PEM); enables HTTPS")
+        ->type_name("FILE");
+    sub->add_option("--kubeconfig", line.kubeconfig, "Kubeconfig file; default: the pod's service account")
+        ->type_name("FILE");
 }
 
 void FlagTree::add_verify() {

@@ -27,6 +27,7 @@ enum class Command {
     agent,
     agents_list,
     agents_retire,
+    kubernetes_operator,
     alarms_list,
     alarms_show,
     alarms_ack,
@@ -126,6 +127,11 @@ struct CommandLine {
 
     std::string to;     // agent
     std::string agent;  // agents retire: a name or an ID
+
+    // operator
+    std::string resource_name;
+    std::string kubeconfig;
+    std::string key_file;
 
     // user
     std::string user_name;

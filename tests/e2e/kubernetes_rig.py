@@ -14,6 +14,7 @@ from harness import check
 PROGRAMS = os.path.join(os.environ.get("BELFRY_KUBERNETES", "build/kubernetes"), "bin")
 CLONE_NEWNET = 0x40000000
 POD_IP = "10.1.0.7"
+GATEWAY = "10.2.0.1"  # of the bridge that connects the pods; the API server listens here
 
 
 def until(what, condition, seconds=90):
@@ -38,17 +39,23 @@ def pod(name, ip, port=8080):
 
 
 class ApiServer:
-    url = "https://127.0.0.1:6443"
+    url = f"https://{GATEWAY}:6443"
 
     def __enter__(self):
         check(ctypes.CDLL(None).unshare(CLONE_NEWNET) == 0, "a private network namespace needs root")
         subprocess.run(f"ip link set lo up && ip address add {POD_IP}/32 dev lo", shell=True, check=True)
+        bridge = f"ip link add pods type bridge && ip address add {GATEWAY}/16 dev pods && ip link set pods up"
+        subprocess.run(bridge, shell=True, check=True)
         self.stack = contextlib.ExitStack()
         self.directory = self.stack.enter_context(tempfile.TemporaryDirectory())
         subprocess.run(["openssl", "genrsa", "-out", "sa.key", "2048"], cwd=self.directory, capture_output=True)
         self.write("tokens.csv", "admin-token,admin,1,system:masters\nweak-token,weak,2\n")
-        self.spawn("etcd", "--data-dir=etcd", "--unsafe-no-fsync")
-        self.start()
+        try:
+            self.spawn("etcd", "--data-dir=etcd", "--unsafe-no-fsync")
+            self.start()
+        except BaseException:
+            self.stack.close()
+            raise
         return self
 
     def __exit__(self, *_):
@@ -68,7 +75,7 @@ class ApiServer:
         return process
 
     def start(self):
-        flags = """--etcd-servers=http://127.0.0.1:2379 --bind-address=127.0.0.1 --advertise-address=127.0.0.1
+        flags = f"""--etcd-servers=http://127.0.0.1:2379 --bind-address={GATEWAY} --advertise-address={GATEWAY}
             --endpoint-reconciler-type=none --cert-dir=certs --token-auth-file=tokens.csv --authorization-mode=RBAC
             --service-cluster-ip-range=10.96.0.0/24 --service-account-issuer=belfry-test
             --service-account-key-file=sa.key --service-account-signing-key-file=sa.key
@@ -84,7 +91,7 @@ class ApiServer:
         context = ssl.create_default_context(cafile=f"{self.directory}/certs/apiserver.crt")
         kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
         headers = {"Authorization": "Bearer admin-token", "Content-Type": kind}
-        with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", 6443, context=context)) as connection:
+        with contextlib.closing(http.client.HTTPSConnection(GATEWAY, 6443, context=context)) as connection:
             connection.request(method, path, body and json.dumps(body), headers)
             response = connection.getresponse()
             return response.status, response.read()
@@ -92,6 +99,7 @@ class ApiServer:
     def call(self, method, path, body=None):
         status, text = self.request(method, path, body)
         check(status < 300, f"{method} {path}: {status} {text[:400]}")
+        return json.loads(text)
 
     def create(self, path, body):
         self.call("POST", path, body)

@@ -19,7 +19,13 @@ LONG = (
 )  # started first, so that they do not end last
 BUILDS = ("package_test",)  # needs what `make package-test` builds
 # Slow, so they run only by name: `make runbook-test` and `make test-kubernetes`.
-BY_NAME = ("cluster_upgrade_test", "cluster_hosts_test", "cluster_outage_test", "kubernetes_cluster_test")
+BY_NAME = (
+    "cluster_upgrade_test",
+    "cluster_hosts_test",
+    "cluster_outage_test",
+    "kubernetes_cluster_test",
+    "kubernetes_chart_test",
+)
 # What `--any-node` leaves out: modules and tests that are not about what a server answers.
 ONE_SERVER = {
     "cluster_test": "starts clusters itself",

@@ -94,6 +94,7 @@ int run_cli(const std::vector<std::string>& arguments, const Serve& serve) {
         case config::Command::restore: return print(restore_command(line, stdin));
         case config::Command::verify: return print(verify_command(line, stdin));
         case config::Command::agent: return print(agent_command(line));
+        case config::Command::kubernetes_operator: return print(operator_command(line));
         case config::Command::cluster_dissolve: return print(cluster_dissolve_command(line));
         case config::Command::version: return print(version_command(line));
         case config::Command::completion:

@@ -58,6 +58,8 @@ namespace belfry::app {
 [[nodiscard]] Outcome agents_retire_command(const config::CommandLine& line, const Remote& remote);
 /// Runs until a signal ends it.
 [[nodiscard]] Outcome agent_command(const config::CommandLine& line);
+/// Runs until a signal ends it.
+[[nodiscard]] Outcome operator_command(const config::CommandLine& line);
 [[nodiscard]] Outcome cluster_status_command(const config::CommandLine& line, const Remote& remote);
 [[nodiscard]] Outcome cluster_remove_command(const config::CommandLine& line, const Remote& remote);
 [[nodiscard]] Outcome cluster_move_leader_command(const config::CommandLine& line, const Remote& remote);

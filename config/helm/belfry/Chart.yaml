@@ -1,0 +1,7 @@
+apiVersion: v2
+name: belfry
+description: Self-hosted metrics, logs, traces and alerting, with an agent on every node
+type: application
+version: 0.1.0
+appVersion: 0.1.0
+kubeVersion: ">=1.29.0-0"

@@ -1,0 +1,77 @@
+{{- /* Takes (list $ COMPONENT NAMESPACE RULES). Without a namespace, the rules apply to the whole cluster. */}}
+{{- define "belfry.grant" }}
+{{- $root := first . }}
+{{- $namespace := index . 2 }}
+{{- $account := printf "%s-%s" (include "belfry.name" $root) (index . 1) }}
+{{- $kind := ternary "ClusterRole" "Role" (empty $namespace) }}
+{{- $name := printf "%s:%s" $root.Release.Namespace $account }}
+{{- $metadata := merge (dict "name" $name) (ternary dict (dict "namespace" $namespace) (empty $namespace)) }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: {{ $kind }}
+metadata: {{ toJson $metadata }}
+rules: {{- last . | nindent 2 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: {{ $kind }}Binding
+metadata: {{ toJson $metadata }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: {{ $kind }}, name: {{ $name | quote }}}
+subjects:
+  - {kind: ServiceAccount, name: {{ $account }}, namespace: {{ $root.Release.Namespace | quote }}}
+{{- end }}
+
+{{- define "belfry.serverRules" -}}
+- {apiGroups: [""], resources: [nodes, namespaces, pods, services, endpoints], verbs: [list, watch]}
+- {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list, watch]}
+- {apiGroups: [networking.k8s.io], resources: [ingresses], verbs: [list, watch]}
+- {apiGroups: [apps], resources: [replicasets], verbs: [list, watch]}
+- {apiGroups: [batch], resources: [jobs], verbs: [list, watch]}
+{{- if .Values.scrape.kubelet }}
+- {apiGroups: [""], resources: [nodes/metrics], verbs: [get]}
+{{- end }}
+{{- if .Values.scrape.monitors }}
+- {apiGroups: [monitoring.coreos.com], resources: [servicemonitors, podmonitors], verbs: [list, watch]}
+{{- end }}
+{{- end }}
+
+{{- define "belfry.monitorSecretRules" -}}
+- {apiGroups: [""], resources: [secrets, configmaps], verbs: [list, watch]}
+{{- end }}
+
+{{- define "belfry.agentRules" -}}
+- {apiGroups: [""], resources: [pods{{ if .Values.capture.enabled }}, services{{ end }}], verbs: [list, watch]}
+{{- end }}
+
+{{- define "belfry.operatorRules" -}}
+{{- $name := include "belfry.name" . }}
+{{- $pods := list }}
+{{- $claims := list }}
+{{- range $ordinal := until 5 }}
+{{- $pods = append $pods (printf "%s-%d" $name $ordinal) }}
+{{- $claims = append $claims (printf "data-%s-%d" $name $ordinal) }}
+{{- end -}}
+- {apiGroups: [belfry.internal], resources: [belfryclusters], resourceNames: [{{ $name }}], verbs: [get, list, watch]}
+- {apiGroups: [belfry.internal], resources: [belfryclusters/status], resourceNames: [{{ $name }}], verbs: [patch]}
+- {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ $name }}], verbs: [get, create, patch]}
+- {apiGroups: [apps], resources: [daemonsets], resourceNames: [{{ $name }}-agent], verbs: [get, create, patch, delete]}
+- {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [{{ $name }}-operator], verbs: [get, create, update]}
+- {apiGroups: [""], resources: [pods, persistentvolumeclaims], verbs: [list, watch]}
+- {apiGroups: [""], resources: [pods], resourceNames: {{ toJson $pods }}, verbs: [get, delete]}
+- {apiGroups: [""], resources: [persistentvolumeclaims], resourceNames: {{ toJson $claims }}, verbs: [get, delete]}
+{{- end }}
+
+{{- range $component, $enabled := dict "server" true "agent" .Values.agent.enabled "operator" .Values.operator.enabled }}
+{{- if $enabled }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ include "belfry.name" $ }}-{{ $component }}
+  labels: {{- include "belfry.labels" (list $ $component) | nindent 4 }}
+{{- $namespace := ternary $.Release.Namespace "" (eq $component "operator") }}
+{{- include "belfry.grant" (list $ $component $namespace (include (printf "belfry.%sRules" $component) $)) }}
+{{- end }}
+{{- end }}
+{{- range $namespace := .Values.scrape.monitorSecretNamespaces }}
+{{- include "belfry.grant" (list $ "server" (required "empty namespace in monitorSecretNamespaces" $namespace) (include "belfry.monitorSecretRules" $)) }}
+{{- end }}
