@@ -5,7 +5,6 @@
 #include "app/components/cluster.h"
 #include "app/components/known_time.h"
 #include "app/greeting.h"
-#include "app/managed_agent.h"
 #include "app/memory.h"
 #include "app/node_name.h"
 #include "base/corruption.h"
@@ -57,9 +56,7 @@ struct App::Running {
           clock(machine, read_known_time(real_file_system(), data), kernel_clock_synchronised),
           receivers(clock),
           server{.version = std::string(VERSION),
-                 .node = cluster                       ? cluster->file.name
-                         : loaded.config.agent.managed ? agent_name(loaded.config)
-                                                       : node_name(),
+                 .node = cluster ? cluster->file.name : node_name(),
                  .address = loaded.config.server.listen,
                  .start_ms = clock.now_ms(),
                  .config = config_rows(loaded)} {}

@@ -8,7 +8,8 @@
 namespace belfry::app {
 
 std::string agent_name(const config::Config& config) {
-    return config.agent.hostname.empty() ? node_name() : config.agent.hostname;
+    if (!config.agent.hostname.empty()) return config.agent.hostname;
+    return config.host.instance.empty() ? node_name() : config.host.instance;
 }
 
 Result<std::unique_ptr<ManagedAgent>> ManagedAgent::start(const config::Config& config, const Options& options) {

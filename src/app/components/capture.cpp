@@ -2,6 +2,7 @@
 
 #include "api/pixie/capture_status.h"
 #include "app/kubernetes_node.h"
+#include "app/managed_agent.h"
 #include "app/memory.h"
 #include "base/log.h"
 #include "capture/collector.h"
@@ -17,6 +18,12 @@ constexpr int64_t MAINTENANCE_MS = 500;
 constexpr int64_t RECENT_SPANS_NS = 300'000'000'000;
 // Evicted batches and closed connections leave free pages in the heap, which count against the memory budget.
 constexpr uint64_t HEAP_TRIM_GROWTH_BYTES = 8ULL << 20;
+
+std::string captured_node_name(const Shared& shared) {
+    const config::Config& config = shared.config;
+    if (!config.host.kubernetes_node.empty()) return config.host.kubernetes_node;
+    return config.agent.managed && shared.cluster == nullptr ? agent_name(config) : shared.server.node;
+}
 
 void warn_if_failed(const Status& written) {
     if (!written.ok()) log_warn("capture", "could not write captured tables", {{"error", written.error().message}});
@@ -40,16 +47,16 @@ Status CaptureComponent::open() {
     capture::Scope scope = TRY(capture::Scope::resolve(config_.scope));
     tracepoints_ = std::make_unique<pxtrace::Registry>(scope, shared_.clock, config_.redact);
     const ingest::host::HostConfig& host = shared_.config.host;
-    collector_ = std::make_unique<capture::Collector>(capture::Collector::Parts{
-        .config = config_,
-        .clock = shared_.clock,
-        .rows = store_,
-        .scope = std::move(scope),
-        .node_name = host.kubernetes_node.empty() ? shared_.server.node : host.kubernetes_node,
-        .metrics = metrics_.sink("capture"),
-        .instrumented_services = [this] { return instrumented_services(); },
-        .host_root = host.root,
-        .pods = node_pod_source(shared_)});
+    collector_ = std::make_unique<capture::Collector>(
+        capture::Collector::Parts{.config = config_,
+                                  .clock = shared_.clock,
+                                  .rows = store_,
+                                  .scope = std::move(scope),
+                                  .node_name = captured_node_name(shared_),
+                                  .metrics = metrics_.sink("capture"),
+                                  .instrumented_services = [this] { return instrumented_services(); },
+                                  .host_root = host.root,
+                                  .pods = node_pod_source(shared_)});
     return {};
 }
 
@@ -112,8 +119,9 @@ std::vector<std::shared_ptr<const pxl::TableSource>> CaptureComponent::tables() 
 
 std::shared_ptr<const table::Metadata> CaptureComponent::metadata() const {
     if (collector_) return collector_->processes().snapshot();
+    const std::string name = captured_node_name(shared_);
     return std::make_shared<const table::Metadata>(
-        table::Metadata{.asid = capture::node_asid({}, shared_.server.node), .host_name = shared_.server.node});
+        table::Metadata{.asid = capture::node_asid({}, name), .host_name = name});
 }
 
 std::vector<fleet::ProbeStatus> CaptureComponent::probes() const {
