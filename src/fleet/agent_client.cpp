@@ -37,7 +37,7 @@ std::string AgentClient::problem() const {
     return heartbeat_problem_.empty() ? channel_problem_ : heartbeat_problem_;
 }
 
-void AgentClient::report(std::string& problem, std::string_view what, std::string error) {
+void AgentClient::report(std::string& problem, std::string_view what, const std::string& error) {
     if (stopping_.wait(0)) return;
     const bool fails = !error.empty();
     std::unique_lock lock(mutex_);
@@ -45,7 +45,7 @@ void AgentClient::report(std::string& problem, std::string_view what, std::strin
         !std::exchange(problem, fails ? fmt::format("the {} fails: {}", what, error) : "").empty();
     lock.unlock();
     if (fails && !failed_before)
-        log_warn("fleet", "cannot reach the server; retrying", {{"for", what}, {"error", std::move(error)}});
+        log_warn("fleet", "cannot reach the server; retrying", {{"for", what}, {"error", error}});
     if (!fails && failed_before) log_info("fleet", "reconnected to the server", {{"for", what}});
 }
 

@@ -52,7 +52,7 @@ class AgentClient {
     /// Returns when the channel fails.
     [[nodiscard]] Status serve_channel();
     /// Logs when `problem` begins or ends.
-    void report(std::string& problem, std::string_view what, std::string error);
+    void report(std::string& problem, std::string_view what, const std::string& error);
 
     const Parts parts_;
     const int64_t started_ms_;

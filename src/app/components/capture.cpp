@@ -46,7 +46,6 @@ Status CaptureComponent::open() {
     if (!config_.enabled) return {};
     capture::Scope scope = TRY(capture::Scope::resolve(config_.scope));
     tracepoints_ = std::make_unique<pxtrace::Registry>(scope, shared_.clock, config_.redact);
-    const ingest::host::HostConfig& host = shared_.config.host;
     collector_ = std::make_unique<capture::Collector>(
         capture::Collector::Parts{.config = config_,
                                   .clock = shared_.clock,
@@ -55,7 +54,7 @@ Status CaptureComponent::open() {
                                   .node_name = captured_node_name(shared_),
                                   .metrics = metrics_.sink("capture"),
                                   .instrumented_services = [this] { return instrumented_services(); },
-                                  .host_root = host.root,
+                                  .host_root = shared_.config.host.root,
                                   .pods = node_pod_source(shared_)});
     return {};
 }

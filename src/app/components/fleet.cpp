@@ -36,7 +36,7 @@ void FleetComponent::add_routes(http::Router& router) {
 }
 
 bool FleetComponent::has_documents(std::string_view kind) const {
-    return uses_.catalog.catalog().snapshot()->documents(kind)->size() > 0;
+    return !uses_.catalog.catalog().snapshot()->documents(kind)->empty();
 }
 
 void FleetComponent::every_second() {

@@ -235,7 +235,11 @@ TEST_CASE("the merging node can look up the metadata of every node") {
 }
 
 TEST_CASE("seeded random scripts return the same rows from a fleet as from one node") {
-    static const std::vector<std::string> STEPS = {
+    const std::string join =
+        "df = df.merge(df.groupby('key').agg(n=('value', px.count)), how='inner', left_on='key', right_on='key', "
+        "suffixes=['', '_x'])\n"
+        "df.value = df.value + df.n\ndf = df[['key', 'upid', 'remote_addr', 'value']]";
+    const std::vector<std::string> steps = {
         "df = df[df.value > 300]",
         "df = df[df.key != '' and df.value < 900]",
         "df = df[px.ip_to_pod_id(df.remote_addr) != '' or df.value < 100]",
@@ -246,9 +250,7 @@ TEST_CASE("seeded random scripts return the same rows from a fleet as from one n
         "df = df.append(df[df.value % 2 == 0])",
         "df = df.groupby(['key', 'upid', 'remote_addr']).agg(value=('value', px.sum))",
         "df = df.sort(['value', 'key', 'remote_addr', 'upid']).head(60)",
-        "df = df.merge(df.groupby('key').agg(n=('value', px.count)), how='inner', left_on='key', right_on='key', "
-        "suffixes=['', '_x'])\n"
-        "df.value = df.value + df.n\ndf = df[['key', 'upid', 'remote_addr', 'value']]"};
+        join};
     static const std::vector<std::string> ENDS = {
         "", "df = df.agg(n=('value', px.count), low=('value', px.min))",
         "df = df.groupby('key').agg(mean=('value', px.mean), top=('value', px.max), q=('value', px.quantiles))"};
@@ -256,8 +258,8 @@ TEST_CASE("seeded random scripts return the same rows from a fleet as from one n
     for (int round = 0; round < 100; ++round) {
         std::string code =
             "df.key = df.req_path\ndf.value = df.latency\ndf = df[['key', 'upid', 'remote_addr', 'value']]\n";
-        for (auto steps = fleet.random() % 6; steps > 0; --steps)
-            code += STEPS[fleet.random() % STEPS.size()] + "\n";
+        for (auto left = fleet.random() % 6; left > 0; --left)
+            code += steps[fleet.random() % steps.size()] + "\n";
         check_same(fleet, script_body(code + ENDS[fleet.random() % ENDS.size()]));
     }
 }
