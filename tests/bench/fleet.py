@@ -65,7 +65,7 @@ async def serve_channel(connection):
         payload = await reader.readexactly(size if size < 126 else struct.unpack(">H", await reader.readexactly(2))[0])
         if opcode & 15 == 9:
             send(10, payload)
-        elif payload[0] == 1:
+        elif opcode & 15 == 2 and payload[0] == 1:
             call = payload[1 : 2 + next(i for i, byte in enumerate(payload[1:]) if byte < 128)]
             send(2, b"\x03" + call + response)
             send(2, b"\x04" + call)
