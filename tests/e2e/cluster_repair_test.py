@@ -174,3 +174,26 @@ def test_a_node_that_cannot_open_its_files_resyncs():
             wait_logged(third, logged)
             wait(f"{name}: the sample is back", lambda: has(third, "before"))
         wait_members(cluster, [1, 2, 4])
+
+
+def test_a_node_is_healthy_after_a_resync_at_startup_replaced_corrupt_topics():
+    with Cluster(3) as cluster:
+        first, _, third = cluster.nodes
+        for value in ("corrupted record", "second", "third"):  # damage in the last write would look like a torn write
+            body = json.dumps({"value": value})
+            path = "/api/v1/belfry/queue/topics/a/records"
+            wait("the record is accepted", lambda: first.request("POST", path, body)[0] == 200)
+
+        def find(text):
+            for segment in glob.glob(f"{third.data}/topics/*.seg"):
+                with open(segment, "rb") as f:
+                    if (offset := f.read().find(text)) >= 0:
+                        return segment, offset
+            return None
+
+        wait("the records are replicated", lambda: find(b"third"))
+        third.kill()
+        flip(*find(b"corrupted record"))
+        third.start(START_S)
+        wait_logged(third, "replaced the stores")
+        wait("it is healthy", lambda: status_of(third)[0] == 0)

@@ -95,7 +95,8 @@ void TopicJournalComponent::add_status(api::StatusFacts& out) const {
         detail += "; rejecting producers: " + reason;
         out.problems.push_back({true, fmt::format("Topics reject all producers: {}.", reason)});
     }
-    if (journal::bad_blocks.value() > 0)
+    // A cluster node skips no records, and the counter outlives a resync at startup.
+    if (shared_.cluster == nullptr && journal::bad_blocks.value() > 0)
         out.problems.push_back(
             {true,
              "Reads have skipped corrupt records of topics or the write-ahead log; the server log names the files."});
