@@ -1,6 +1,7 @@
 """The agent registry and uptime monitors, with real agents."""
 import http.server
 import json
+import os
 import shlex
 import signal
 import socket
@@ -39,7 +40,9 @@ def test_the_generated_command_registers_an_agent_that_can_fall_silent_and_be_re
         key = new_key(server, "ingest")
         query = urllib.parse.urlencode({"url": f"http://127.0.0.1:{server.port}", "site": "fra-1"})
         command = server.request("GET", f"{AGENTS}/install?{query}", headers=server.admin())[1].decode()
-        command = command.replace("bf_i_...", key["key"]).replace(" belfry ", f" {shlex.quote(BINARY)} ")
+        command = command.replace("bf_i_...", key["key"]).replace(
+            " belfry ", f" {shlex.quote(os.path.abspath(BINARY))} "
+        )
         words = ["env", *(f"{k}={v}" for k, v in NO_PORTS.items()), "BELFRY_AGENT__HOSTNAME=edge"]
         words += shlex.split(command.replace("127.0.0.1:2353 ", "127.0.0.1:0 "))
         with subprocess.Popen(words, cwd=directory, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as agent:
