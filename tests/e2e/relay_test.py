@@ -161,7 +161,7 @@ def test_status_of_an_agent_reports_rejected_and_discarded_data():
 
     destination = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Destination)
     threading.Thread(target=destination.serve_forever, daemon=True).start()
-    with Agent(destination.server_port, env=QUIET, "--set", "agent.managed=false") as agent:
+    with Agent(destination.server_port, "--set", "agent.managed=false", env=QUIET) as agent:
 
         def reports(code, text):
             done = subprocess.run([BINARY, "status", "--data", agent.data], capture_output=True, text=True, timeout=30)
