@@ -7,7 +7,16 @@
 
 namespace belfry::app {
 
-/// Writes gauges as samples, and ends the series that have disappeared with a staleness marker. One thread at a time.
+using GaugeValues = std::map<std::string, double>;  // by encoded labels
+
+/// A sample of each current series, and a staleness marker for each previous one that has disappeared. The batch points into
+/// the arguments.
+[[nodiscard]] ingest::WireBatch gauge_batch(const std::string& tenant,
+                                            const GaugeValues& current,
+                                            const GaugeValues& previous,
+                                            int64_t now_ms);
+
+/// Writes the gauges of all tenants, and remembers which series exist. One thread at a time.
 class GaugeWriter {
   public:
     explicit GaugeWriter(ingest::MetricSink sink) : sink_(std::move(sink)) {}

@@ -1,6 +1,7 @@
 #include "fleet/agent_client.h"
 
 #include "base/backoff.h"
+#include "base/jitter.h"
 #include "base/log.h"
 #include "fleet/channel_message.h"
 #include "fleet/task_runner.h"

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "base/clock.h"
-#include "fleet/event_flag.h"
+#include "base/event_flag.h"
 #include "fleet/heartbeat.h"
 #include "fleet/monitor.h"
 #include "fleet/server_access.h"

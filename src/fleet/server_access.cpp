@@ -4,8 +4,6 @@
 #include "fleet/heartbeat.h"
 #include "fleet/json_fields.h"
 
-#include <random>
-
 namespace belfry::fleet {
 
 Result<http::FetchRequest> ServerAccess::request(std::string_view target) const {
@@ -22,11 +20,6 @@ Error rejection_of(const http::FetchResponse& response) {
     const Result<JsonView> body = JsonView::parse(response.body);
     const std::string message = body.ok() ? shortened(body->string_or("error", ""), MESSAGE_BYTES_MAX) : "";
     return make_error(Code::unavailable, "HTTP {}{}{}", response.status, message.empty() ? "" : ": ", message);
-}
-
-int64_t with_jitter(int64_t pause_ms) {
-    std::random_device random;
-    return std::uniform_int_distribution<int64_t>(pause_ms / 2, pause_ms)(random);
 }
 
 }  // namespace belfry::fleet

@@ -2,7 +2,6 @@
 
 #include "http/fetch.h"
 
-#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -22,7 +21,5 @@ struct ServerAccess {
 
 /// The status of a response, with the server's message.
 [[nodiscard]] Error rejection_of(const http::FetchResponse& response);
-/// From half of `pause_ms` to all of it, so that agents do not reconnect at the same moment.
-[[nodiscard]] int64_t with_jitter(int64_t pause_ms);
 
 }  // namespace belfry::fleet

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "base/bounded_queue.h"
-#include "fleet/event_flag.h"
+#include "base/event_flag.h"
 #include "fleet/task.h"
 
 #include <condition_variable>

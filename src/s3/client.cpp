@@ -1,6 +1,6 @@
 #include "s3/client.h"
 
-#include "base/hash.h"
+#include "base/jitter.h"
 #include "base/number.h"
 #include "s3/diagnosis.h"
 #include "s3/digest.h"
@@ -14,11 +14,6 @@ namespace {
 constexpr uint64_t BLOCK_BYTES = 256 << 10;       // of a request body, read and sent at a time
 constexpr uint64_t RESPONSE_BYTES_MAX = 8 << 20;  // 1,000 keys of 1,024 bytes, percent-encoded, take 3 MiB
 constexpr int64_t CONNECT_TIMEOUT_MS = 10'000;
-
-/// Between half and all of `ms`, so that throttled clients do not retry in step.
-int64_t with_jitter(int64_t ms) {
-    return ms - static_cast<int64_t>(hash64(random_hex(8)) % static_cast<uint64_t>(ms / 2 + 1));
-}
 
 bool is_error_document(std::string_view body) {
     const Result<XmlElement> root = parse_xml(body);

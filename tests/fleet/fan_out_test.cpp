@@ -98,7 +98,7 @@ TEST_CASE("a task ends early when a channel closes or its responses exceed the q
 }
 
 TEST_CASE("an agent splits a long response into chunks, and cancels a task that waits to send") {
-    const fleet::EventFlag has_output;
+    const EventFlag has_output;
     std::promise<Status> endless;
     const fleet::TaskHandler handler = [&](const fleet::NodeTask& task, const fleet::ResponseWriter& write) {
         Status sent = write(std::string(100'000, task.addition[0]));

@@ -4,6 +4,7 @@
 #include "query/pxl/executor.h"
 #include "query/pxl/metadata_codec.h"
 #include "query/pxl/plan_codec.h"
+#include "query/pxl/source_wrapper.h"
 
 #include <deque>
 
@@ -11,25 +12,20 @@ namespace belfry::pixie {
 namespace {
 
 /// Continues one scan where the previous round ended, and records where this one ends.
-class ResumedSource final : public pxl::TableSource {
+class ResumedSource final : public pxl::SourceWrapper {
   public:
     ResumedSource(std::shared_ptr<const pxl::TableSource> source, uint64_t& cursor)
-        : source_(std::move(source)), cursor_(cursor) {}
-
-    [[nodiscard]] std::string_view name() const override { return source_->name(); }
-    [[nodiscard]] std::string_view description() const override { return source_->description(); }
-    [[nodiscard]] const table::Relation& relation() const override { return source_->relation(); }
-    [[nodiscard]] std::optional<int64_t> complete_since_ns() const override { return source_->complete_since_ns(); }
+        : SourceWrapper(std::move(source)), cursor_(cursor) {}
 
     [[nodiscard]] Result<uint64_t> scan(const pxl::ScanRequest& request,
                                         query::Context& context,
                                         const pxl::BatchConsumer& consume) const override {
-        return cursor_ = TRY(source_->scan(resumed(request), context, consume));
+        return cursor_ = TRY(wrapped().scan(resumed(request), context, consume));
     }
     [[nodiscard]] Result<uint64_t> scan_lazily(const pxl::ScanRequest& request,
                                                query::Context& context,
                                                const pxl::LazyBatchConsumer& consume) const override {
-        return cursor_ = TRY(source_->scan_lazily(resumed(request), context, consume));
+        return cursor_ = TRY(wrapped().scan_lazily(resumed(request), context, consume));
     }
 
   private:
@@ -38,7 +34,6 @@ class ResumedSource final : public pxl::TableSource {
         return request;
     }
 
-    const std::shared_ptr<const pxl::TableSource> source_;
     uint64_t& cursor_;  // outlives this
 };
 

@@ -1,6 +1,7 @@
 #include "api/pixie/visibility.h"
 
 #include "http/permission.h"
+#include "query/pxl/source_wrapper.h"
 #include "table/schemas.h"
 
 namespace belfry::pixie {
@@ -68,14 +69,9 @@ table::ColumnPtr without_query_strings(const table::ColumnPtr& paths) {
 
 /// Hides the payload columns and the query strings of a table. Payload columns are never read, and neither is used as a
 /// hint, so a script cannot test a guess.
-class RestrictedTable final : public pxl::TableSource {
+class RestrictedTable final : public pxl::SourceWrapper {
   public:
-    explicit RestrictedTable(std::shared_ptr<const pxl::TableSource> source) : source_(std::move(source)) {}
-
-    [[nodiscard]] std::string_view name() const override { return source_->name(); }
-    [[nodiscard]] std::string_view description() const override { return source_->description(); }
-    [[nodiscard]] const table::Relation& relation() const override { return source_->relation(); }
-    [[nodiscard]] std::optional<int64_t> complete_since_ns() const override { return source_->complete_since_ns(); }
+    using SourceWrapper::SourceWrapper;
 
     [[nodiscard]] Result<uint64_t> scan(const pxl::ScanRequest& request,
                                         query::Context& context,
@@ -86,7 +82,7 @@ class RestrictedTable final : public pxl::TableSource {
         std::erase_if(permitted.hints, [&](const pxl::EqualityHint& hint) {
             return fields[hint.column].payload || has_query_strings(fields[hint.column]);
         });
-        return source_->scan(permitted, context, [&](table::Batch batch) {
+        return wrapped().scan(permitted, context, [&](table::Batch batch) {
             table::Batch out{.rows = batch.rows};
             size_t next = 0;
             for (const size_t column : request.columns) {
@@ -101,9 +97,6 @@ class RestrictedTable final : public pxl::TableSource {
             return consume(std::move(out));
         });
     }
-
-  private:
-    const std::shared_ptr<const pxl::TableSource> source_;
 };
 
 Tables empty_captured_tables() {

@@ -1,6 +1,7 @@
 // `belfry agent`: this host and its checks, reported elsewhere, without a server.
 #include "app/agent_checks.h"
 #include "app/cli/commands.h"
+#include "app/cli/stop_signals.h"
 #include "app/managed_agent.h"
 #include "app/node_name.h"
 #include "base/log.h"
@@ -61,13 +62,7 @@ Result<std::unique_ptr<ManagedAgent>> start_managed(const config::CommandLine& l
 }  // namespace
 
 Outcome agent_command(const config::CommandLine& line) {
-    // before any thread is made, so that all of them leave these to sigwait
-    sigset_t signals;
-    sigemptyset(&signals);
-    sigaddset(&signals, SIGINT);
-    sigaddset(&signals, SIGTERM);
-    pthread_sigmask(SIG_BLOCK, &signals, nullptr);
-    std::signal(SIGPIPE, SIG_IGN);
+    const sigset_t signals = block_stop_signals();
     auto loaded =
         config::load({.file = line.config_file, .environment = config::process_environment(), .flags = line.overrides});
     if (!loaded.ok()) return failed(loaded.error());

@@ -1,5 +1,6 @@
 // `belfry operator`: the control loop for one BelfryCluster.
 #include "app/cli/commands.h"
+#include "app/cli/stop_signals.h"
 #include "app/node_name.h"
 #include "app/operator/reconciler.h"
 #include "base/log.h"
@@ -35,13 +36,7 @@ ingest::kubernetes::InformerList watch_cluster(Clock& clock,
 }  // namespace
 
 Outcome operator_command(const config::CommandLine& line) {
-    // Blocked before the first thread starts, so that only `sigtimedwait` receives them.
-    sigset_t signals;
-    sigemptyset(&signals);
-    sigaddset(&signals, SIGINT);
-    sigaddset(&signals, SIGTERM);
-    pthread_sigmask(SIG_BLOCK, &signals, nullptr);
-    std::signal(SIGPIPE, SIG_IGN);
+    const sigset_t signals = block_stop_signals();
 
     Clock& clock = system_clock();
     const ingest::scrape::KubernetesAccess access{.kubeconfig_file = line.kubeconfig};

@@ -78,15 +78,13 @@ KafkaSamples sample_tenant(const kafka::Broker& broker,
     return out;
 }
 
-/// The encoded labels of the series that an earlier process or leader has written and not marked as stale.
-Result<std::set<std::string>> stored_series(const store::MetricStore& store,
-                                            const std::string& tenant,
-                                            int64_t now_ms) {
+/// The series that an earlier process or leader has written and not marked as stale.
+Result<GaugeValues> stored_series(const store::MetricStore& store, const std::string& tenant, int64_t now_ms) {
     const auto equal = [](std::string_view name, std::string_view value) {
         return model::Matcher::make(model::Matcher::Op::equal, std::string(name), std::string(value)).value();
     };
     const model::TimeRange range{now_ms - LOOKBACK_MS, now_ms};
-    std::set<std::string> out;
+    GaugeValues out;
     model::SampleColumns newest;
     store::ReadCounts counts;
     for (const KafkaFamily& family : FAMILIES) {
@@ -95,7 +93,8 @@ Result<std::set<std::string>> stored_series(const store::MetricStore& store,
         const auto selection = TRY(store.select(tenant, matchers, range, 0));
         for (size_t i = 0; i < selection->series().size(); ++i) {
             TRY(selection->read_newest(i, range, false, newest, counts));
-            if (!newest.empty() && !model::is_stale(newest.values.back())) out.emplace(selection->series()[i].bytes());
+            if (!newest.empty() && !model::is_stale(newest.values.back()))
+                out.emplace(selection->series()[i].bytes(), newest.values.back());
         }
     }
     return out;
@@ -117,24 +116,11 @@ Status KafkaMetrics::write_tenant(const std::string& tenant) {
     if (!broker_.leads()) return {};  // a failover may have cleared the state meanwhile
     const int64_t now_ms = broker_.clock().now_ms();
     const bool is_first = !written_.contains(tenant);
-    std::set<std::string>& written = written_[tenant];
+    GaugeValues& written = written_[tenant];
     // If the store cannot be read, the series of deleted groups and topics end with the lookback period.
     if (is_first)
         if (auto stored = stored_series(store_, tenant, now_ms); stored.ok()) written = *std::move(stored);
-    ingest::WireBatch batch;
-    batch.decoder = &ingest::canonical_label_decoder();
-    batch.tenant = tenant;
-    std::set<std::string> current;
-    for (const auto& [labels, value] : samples.values()) {
-        batch.add_series(labels);
-        batch.add_sample(now_ms, value);
-        current.insert(current.end(), labels);
-    }
-    for (const std::string& labels : written) {
-        if (current.contains(labels)) continue;
-        batch.add_series(labels);
-        batch.add_sample(now_ms, model::stale_nan());
-    }
+    ingest::WireBatch batch = gauge_batch(tenant, samples.values(), written, now_ms);
     if (batch.series.empty()) return {};
     if (is_first || written.empty())
         for (const KafkaFamily& family : FAMILIES)
@@ -144,7 +130,7 @@ Status KafkaMetrics::write_tenant(const std::string& tenant) {
                                       .unit = "",
                                       .help = std::string(family.help)});
     TRY(sink_(batch));
-    written = std::move(current);
+    written = samples.values();
     return {};
 }
 

@@ -1,13 +1,13 @@
 #pragma once
 
 #include "api/queue/subscribers.h"
+#include "app/gauge_writer.h"
 #include "ingest/metric_sink.h"
 #include "kafka/broker.h"
 #include "kafka/groups.h"
 #include "store/metric/metric_store.h"
 
 #include <map>
-#include <set>
 #include <string>
 
 namespace belfry::app {
@@ -35,7 +35,7 @@ class KafkaMetrics {
     api::Subscribers& subscribers_;
     const store::MetricStore& store_;
     const ingest::MetricSink sink_;
-    std::map<std::string, std::set<std::string>> written_;  // by tenant: the encoded labels of the last samples
+    std::map<std::string, GaugeValues> written_;  // by tenant: the last samples
 };
 
 }  // namespace belfry::app

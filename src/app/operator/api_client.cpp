@@ -1,6 +1,6 @@
 #include "app/operator/api_client.h"
 
-#include <ctime>
+#include "base/time.h"
 
 namespace belfry::reconcile {
 
@@ -44,11 +44,8 @@ Status ApiClient::remove(const std::string& path, const JsonView& object) const 
 }
 
 std::string utc_seconds(int64_t time_ms) {
-    const std::time_t seconds = time_ms / 1000;
-    std::tm parts{};
-    ::gmtime_r(&seconds, &parts);
-    char text[32];
-    return {text, std::strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%S", &parts)};
+    const DateTime at = date_time_at(time_ms);
+    return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}", at.year, at.month, at.day, at.hour, at.minute, at.second);
 }
 
 }  // namespace belfry::reconcile

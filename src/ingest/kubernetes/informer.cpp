@@ -2,11 +2,7 @@
 
 #include "base/backoff.h"
 #include "base/counter.h"
-#include "base/hash.h"
-
-#include <poll.h>
-#include <sys/eventfd.h>
-#include <unistd.h>
+#include "base/jitter.h"
 
 namespace belfry::ingest::kubernetes {
 namespace {
@@ -18,18 +14,16 @@ CounterFamily watch_outcomes{"belfry_kubernetes_watches_total",
 }  // namespace
 
 Informer::Informer(Clock& clock, const Cluster& cluster, Query query)
-    : clock_(clock), kind_(query.kind), cache_(std::move(query)), cancel_fd_(::eventfd(0, EFD_CLOEXEC)) {
-    if (cancel_fd_ < 0)
+    : clock_(clock), kind_(query.kind), cache_(std::move(query)) {
+    if (stopping_.fd() < 0)
         start_error_ = errno_error("start a watch", errno).message;
     else
-        thread_ = std::thread([this, transport = cluster.connect(cancel_fd_)] { run(transport); });
+        thread_ = std::thread([this, transport = cluster.connect(stopping_.fd())] { run(transport); });
 }
 
 Informer::~Informer() {
-    if (cancel_fd_ < 0) return;
-    ::eventfd_write(cancel_fd_, 1);
-    thread_.join();
-    ::close(cancel_fd_);
+    stopping_.raise();
+    if (thread_.joinable()) thread_.join();
 }
 
 ListWatch::State Informer::state() const {
@@ -37,31 +31,21 @@ ListWatch::State Informer::state() const {
 }
 
 void Informer::run(const Transport& transport) {
-    const auto random_below = [&](int64_t bound) {
-        const uint64_t noise = hash64(fmt::format("{} {}", cancel_fd_, clock_.monotonic_ns()));
-        return static_cast<int64_t>(noise % static_cast<uint64_t>(bound));
-    };
     Backoff backoff(PAUSE_MS_MIN, PAUSE_MS_MAX);
     int64_t pause_ms = 0;
-    while (pause(pause_ms)) {
+    while (!stopping_.wait(pause_ms)) {
         const int64_t start_ms = clock_.monotonic_ms();
-        const Status status = cache_.step(transport, WATCH_S_MIN + random_below(WATCH_S_MAX - WATCH_S_MIN));
-        if (!pause(0)) return;
+        const Status status = cache_.step(transport, random_between(WATCH_S_MIN, WATCH_S_MAX - 1));
+        if (stopping_.wait(0)) return;
         watch_outcomes.at({std::string(resource_of(kind_).name), status.ok() ? "ok" : "failed"}).add();
         const int64_t now_ms = clock_.monotonic_ms();
         if (status.ok()) {
             backoff.succeeded();
             pause_ms = std::max<int64_t>(0, start_ms + PAUSE_MS_MIN - now_ms);
         } else {
-            const int64_t full_ms = backoff.failed(now_ms, {});
-            pause_ms = std::max(full_ms - random_below(full_ms / 2), cache_.retry_after_ms());
+            pause_ms = std::max(with_jitter(backoff.failed(now_ms, {})), cache_.retry_after_ms());
         }
     }
-}
-
-bool Informer::pause(int64_t ms) const {
-    pollfd cancel{.fd = cancel_fd_, .events = POLLIN, .revents = 0};
-    return ::poll(&cancel, 1, static_cast<int>(ms)) <= 0;
 }
 
 std::shared_ptr<const Informer> Informers::share(const Cluster& cluster, const Query& query) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/clock.h"
+#include "base/event_flag.h"
 #include "ingest/kubernetes/list_watch.h"
 
 #include <functional>
@@ -39,13 +40,11 @@ class Informer {
 
   private:
     void run(const Transport& transport);
-    /// False if the informer is being destroyed.
-    [[nodiscard]] bool pause(int64_t ms) const;
 
     Clock& clock_;
     const Kind kind_;
     ListWatch cache_;
-    int cancel_fd_ = -1;
+    const EventFlag stopping_;
     std::string start_error_;
     std::thread thread_;
 };

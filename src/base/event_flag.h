@@ -8,7 +8,7 @@
 
 #include <cstdint>
 
-namespace belfry::fleet {
+namespace belfry {
 
 /// A flag whose descriptor is readable while it is raised, so that it can interrupt a wait for a socket. Any thread.
 class EventFlag {
@@ -37,4 +37,4 @@ class EventFlag {
     const int fd_;
 };
 
-}  // namespace belfry::fleet
+}  // namespace belfry
