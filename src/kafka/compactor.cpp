@@ -31,16 +31,16 @@ Status each_batch(const Partition& partition,
                   uint64_t to,
                   const std::function<Result<bool>(const queue::Record&)>& visit) {
     while (from < to) {
-        const std::vector<queue::RecordPtr> batches = TRY(partition.read(from, READ_BYTES));
-        if (batches.empty()) return {};
-        for (const queue::RecordPtr& batch : batches) {
+        const std::optional<ReadBatches> found = TRY(partition.read_with_aborted(from, READ_BYTES));
+        if (!found) {
+            from = std::max(from, partition.begin());
+            continue;
+        }
+        if (found->batches.empty()) return {};
+        for (const queue::RecordPtr& batch : found->batches) {
             if (batch->offset >= to) return {};
             from = batch->next_offset();
-            const BatchHeader header = read_batch_header(batch->payload);
-            bool counts = !header.is_control();
-            if (counts && header.is_transactional())
-                for (const AbortedRange& range : partition.aborted(batch->offset, from))
-                    counts &= range.producer_id != header.producer_id;
+            const bool counts = !read_batch_header(batch->payload).is_control() && !found->is_aborted(*batch);
             if (counts && !TRY(visit(*batch))) return {};
         }
     }

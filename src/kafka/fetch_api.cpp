@@ -34,6 +34,7 @@ struct Wanted {
     uint64_t end = 0;
     uint64_t stable_end = 0;
     std::vector<queue::RecordPtr> records;
+    std::vector<AbortedRange> aborted;  // as of the time when `records` were read
 };
 
 /// Stands for offsets without records, such as those that compaction removed, so that the consumer's position passes them.
@@ -106,13 +107,14 @@ bool read_all(std::vector<Wanted>& wanted, uint64_t bytes_min, uint64_t bytes_ma
         }
         const bool is_enough = bytes > 0 && bytes >= bytes_min && (is_full || discarded > bytes / 2);
         if (offset >= readable || bytes >= bytes_max || is_enough) continue;
-        auto found = w.partition->read(offset, std::min(w.bytes_max, bytes_max - bytes));
-        if (!found.ok()) {
-            w.fault = Fault::storage_error;
+        auto found = w.partition->read_with_aborted(offset, std::min(w.bytes_max, bytes_max - bytes));
+        if (!found.ok() || !found->has_value()) {
+            w.fault = found.ok() ? Fault::offset_out_of_range : Fault::storage_error;
             fails = true;
             continue;
         }
-        w.records = *std::move(found);
+        w.records = std::move((*found)->batches);
+        w.aborted = std::move((*found)->aborted);
         cover_gap(w.records, offset, readable, mode);
         // the first batch is sent whatever its size, or a reader with small limits would never come past it
         uint64_t taken = 0;
@@ -152,7 +154,9 @@ void put_records(const Wanted& w, ResponseWriter& out) {
 }
 
 void put_aborted(const Wanted& w, ResponseWriter& out) {
-    const auto ranges = w.partition->aborted(w.records.front()->offset, w.records.back()->next_offset());
+    std::vector<AbortedRange> ranges = w.aborted;
+    std::erase_if(ranges, [&](const AbortedRange& range) { return range.first >= w.records.back()->next_offset(); });
+    std::ranges::sort(ranges, {}, &AbortedRange::last);  // as Kafka lists them
     out.begin_list(ranges.size());
     for (const AbortedRange& range : ranges) {
         out.i64(range.producer_id).i64(static_cast<int64_t>(range.first));

@@ -41,6 +41,10 @@ bool has_valid_timestamps(std::string_view batch, const TimestampRules& rules, i
     return read.ok() && valid;
 }
 
+std::pair<int64_t, uint64_t> abort_order(const AbortedRange& range) {
+    return {range.producer_id, range.last};
+}
+
 Fault fault_of(const Error& error) {
     if (error.code == Code::too_large) return Fault::message_too_large;
     return may_pass(error.code) ? Fault::not_enough_replicas : Fault::storage_error;
@@ -59,6 +63,13 @@ void Sent::wait() {
     // another node may have it, and lead soon
     if (at.error().code == Code::unavailable) fault = Fault::not_enough_replicas_after_append;
     reason = at.error().message;
+}
+
+bool ReadBatches::is_aborted(const queue::Record& batch) const {
+    const BatchHeader header = read_batch_header(batch.payload);
+    if (!header.is_transactional()) return false;
+    const auto range = std::ranges::lower_bound(aborted, std::pair(header.producer_id, batch.offset), {}, abort_order);
+    return range != aborted.end() && range->producer_id == header.producer_id && range->first < batch.next_offset();
 }
 
 Partition::Partition(queue::Queue& queue,
@@ -106,6 +117,18 @@ Result<std::vector<queue::RecordPtr>> Partition::read(uint64_t offset, uint64_t 
     }
     if (out.empty() && known_end > offset) rebuild_abort_markers(offset, known_end, nullptr, out);
     return out;
+}
+
+Result<std::optional<ReadBatches>> Partition::read_with_aborted(uint64_t offset, uint64_t bytes) const {
+    while (true) {
+        const auto file = compacted_->file();
+        ReadBatches out{.batches = TRY(read(offset, bytes)), .aborted = {}};
+        if (!out.batches.empty()) out.aborted = aborted(out.batches.front()->offset, out.batches.back()->next_offset());
+        if (offset < begin()) return std::optional<ReadBatches>();
+        if (compacted_->file() != file) continue;
+        std::ranges::sort(out.aborted, {}, abort_order);
+        return std::optional(std::move(out));
+    }
 }
 
 void Partition::rebuild_abort_markers(uint64_t from,

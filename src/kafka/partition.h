@@ -44,6 +44,14 @@ struct LogSlot {
     uint64_t base = 0;  // the queue's offset of offset 0; records below it belong to deleted topics
 };
 
+/// Batches, and the aborted transactions among them as of the same moment.
+struct ReadBatches {
+    std::vector<queue::RecordPtr> batches;
+    std::vector<AbortedRange> aborted;  // sorted by producer, then by offset
+
+    [[nodiscard]] bool is_aborted(const queue::Record& batch) const;
+};
+
 /// The records of one partition of a topic, and who numbers his batches in it. Any thread.
 class Partition {
   public:
@@ -82,6 +90,9 @@ class Partition {
     [[nodiscard]] journal::PartitionId slot_id() const { return slot_id_; }
     /// Batches from the one that has `offset` on. A corrupt abort marker is rebuilt, because clients rely on it.
     [[nodiscard]] Result<std::vector<queue::RecordPtr>> read(uint64_t offset, uint64_t bytes) const;
+    /// The same for readers of committed records. Compaction and retention discard the list of aborted transactions, so a later
+    /// call of `aborted` may miss some. Nothing if `offset` is below the start offset by now.
+    [[nodiscard]] Result<std::optional<ReadBatches>> read_with_aborted(uint64_t offset, uint64_t bytes) const;
     /// Where its records are, for those who wait for more.
     [[nodiscard]] const queue::Queue& queue() const { return queue_; }
     [[nodiscard]] bool is_retired() const { return retired_; }

@@ -29,18 +29,20 @@ Result<uint64_t> read_records(const Partition& partition,
     uint64_t at = std::max(wanted.from, partition.begin());
     const uint64_t end = std::min(wanted.to, wanted.only_committed ? partition.stable_end() : partition.end());
     while (at < end) {
-        const std::vector<queue::RecordPtr> batches = TRY(partition.read(at, READ_BYTES));
-        if (batches.empty()) return end;
-        for (const queue::RecordPtr& batch : batches) {
+        const std::optional<ReadBatches> found = TRY(partition.read_with_aborted(at, READ_BYTES));
+        if (!found) {
+            at = std::max(at, partition.begin());
+            continue;
+        }
+        if (found->batches.empty()) return end;
+        for (const queue::RecordPtr& batch : found->batches) {
             if (batch->offset >= end) return end;
             const BatchHeader header = read_batch_header(batch->payload);
             // Some clients leave the newest timestamp unset, and such batches were stored uncorrected.
             const bool is_earlier =
                 header.newest_timestamp_ms < wanted.from_ms && header.newest_timestamp_ms >= header.base_timestamp_ms;
-            bool left_out = header.is_control() || is_earlier;
-            if (wanted.only_committed && header.is_transactional())
-                for (const AbortedRange& range : partition.aborted(batch->offset, batch->next_offset()))
-                    left_out |= range.producer_id == header.producer_id;
+            const bool left_out =
+                header.is_control() || is_earlier || (wanted.only_committed && found->is_aborted(*batch));
             if (!left_out) {
                 bool stopped = false;
                 const Status read = each_record(batch->payload, static_cast<int64_t>(batch->offset), BATCH_BYTES_MAX,

@@ -26,18 +26,24 @@ bool may_skip_markers(const Partition& partition, uint64_t wanted, const queue::
 
 Result<queue::RecordPtr> BatchCursor::peek(const Partition& partition) {
     if (!ahead_ || ahead_->back()->next_offset() <= offset_) {
-        ahead_ = nullptr;
+        release();
         offset_ = std::max(offset_, partition.begin());
         const uint64_t end = partition.end();
         if (offset_ >= end) return queue::RecordPtr();
+        std::shared_ptr<const CompactedFile> file = partition.compacted().file();
         std::vector<queue::RecordPtr> batches = TRY(partition.read(offset_, READ_AHEAD_BYTES));
         if (batches.empty() || batches.back()->next_offset() <= offset_) {
             offset_ = end;  // compaction has removed the rest
             return queue::RecordPtr();
         }
         ahead_ = std::make_shared<const std::vector<queue::RecordPtr>>(std::move(batches));
+        file_ = std::move(file);
     }
     return *std::ranges::upper_bound(*ahead_, offset_, {}, [](const auto& batch) { return batch->next_offset(); });
+}
+
+bool BatchCursor::is_outdated(const Partition& partition) const {
+    return offset_ < partition.begin() || partition.compacted().file() != file_;
 }
 
 TransactionReader::TransactionReader(BatchCursor cursor, const queue::Record& first, bool may_be_truncated)
@@ -94,6 +100,7 @@ bool TransactionReader::begins_next_transaction(const Partition& partition, cons
 }
 
 bool TransactionReader::was_aborted(const Partition& partition) const {
+    if (is_known_aborted_) return true;
     return header_.is_transactional() &&
            std::ranges::any_of(partition.aborted(first_, first_ + 1),
                                [&](const AbortedRange& range) { return range.producer_id == header_.producer_id; });
@@ -151,7 +158,13 @@ Result<std::optional<TransactionReader>> TransactionScan::find(const Partition& 
         const BatchHeader header = read_batch_header(found_->payload);
         bool is_first = !header.is_control() && found_->offset >= from_;
         if (is_first && header.is_transactional()) is_first = !TRY(continues(partition, *found_));
-        if (is_first) return std::optional(TransactionReader(cursor_, *found_, may_follow_deleted(partition, *found_)));
+        if (is_first) {
+            TransactionReader reader(cursor_, *found_, may_follow_deleted(partition, *found_));
+            reader.note_abort(partition);
+            if (!cursor_.is_outdated(partition)) return std::optional(std::move(reader));
+            cursor_.release();  // the abort may already be forgotten
+            continue;
+        }
         budget_bytes -= static_cast<int64_t>(found_->payload.size());
         pass();
     }

@@ -24,11 +24,17 @@ class BatchCursor {
     void skip(const queue::Record& batch) { offset_ = batch.next_offset(); }
     [[nodiscard]] uint64_t offset() const { return offset_; }
     /// Frees what was read ahead.
-    void release() { ahead_ = nullptr; }
+    void release() {
+        ahead_ = nullptr;
+        file_ = nullptr;
+    }
+    /// Whether compaction or retention has changed the partition at the position since `peek` read it.
+    [[nodiscard]] bool is_outdated(const Partition& partition) const;
 
   private:
     uint64_t offset_;
     std::shared_ptr<const std::vector<queue::RecordPtr>> ahead_;
+    std::shared_ptr<const CompactedFile> file_;  // before `ahead_` was read
 };
 
 /// The batches of one transaction.
@@ -51,6 +57,8 @@ class TransactionReader {
     [[nodiscard]] bool may_be_truncated() const { return may_be_truncated_; }
     /// For a transaction below the last stable offset, without reading to its marker.
     [[nodiscard]] bool was_aborted(const Partition& partition) const;
+    /// Remembers an abort, which the partition forgets when compaction or retention removes the transaction.
+    void note_abort(const Partition& partition) { is_known_aborted_ = was_aborted(partition); }
     void release() { cursor_.release(); }
 
   private:
@@ -64,6 +72,7 @@ class TransactionReader {
     int64_t time_ms_;
     State state_ = State::open;
     bool may_be_truncated_;
+    bool is_known_aborted_ = false;
     bool has_gap_ = false;  // a corrupt batch was skipped
 };
 
