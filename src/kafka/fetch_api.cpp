@@ -82,8 +82,9 @@ void cover_gap(std::vector<queue::RecordPtr>& records, uint64_t offset, uint64_t
 /// Reads what is there; true when there is enough to answer.
 bool read_all(std::vector<Wanted>& wanted, uint64_t bytes_min, uint64_t bytes_max, FetchMode mode) {
     uint64_t bytes = 0;
-    uint64_t discarded = 0;  // read, but past a limit
-    bool is_full = false;    // a batch did not fit into the response
+    uint64_t discarded = 0;    // read, but past a limit
+    bool is_full = false;      // a batch did not fit into the response
+    bool has_backlog = false;  // readable records are left over, so waiting for `bytes_min` only delays the consumer
     // who also reads others waits for their news: clients ask again at once
     bool fails = std::ranges::none_of(wanted, [](const Wanted& w) { return w.partition != nullptr; });
     for (Wanted& w : wanted) {
@@ -105,8 +106,11 @@ bool read_all(std::vector<Wanted>& wanted, uint64_t bytes_min, uint64_t bytes_ma
             fails = true;
             continue;
         }
-        const bool is_enough = bytes > 0 && bytes >= bytes_min && (is_full || discarded > bytes / 2);
-        if (offset >= readable || bytes >= bytes_max || is_enough) continue;
+        if (offset >= readable) continue;
+        if (bytes >= bytes_max || (bytes > 0 && (is_full || discarded > bytes / 2))) {
+            has_backlog = true;
+            continue;
+        }
         auto found = w.partition->read_with_aborted(offset, std::min(w.bytes_max, bytes_max - bytes));
         if (!found.ok() || !found->has_value()) {
             w.fault = found.ok() ? Fault::offset_out_of_range : Fault::storage_error;
@@ -129,8 +133,9 @@ bool read_all(std::vector<Wanted>& wanted, uint64_t bytes_min, uint64_t bytes_ma
             discarded += w.records[i]->payload.size();
         w.records.resize(count);
         bytes += taken;
+        has_backlog = has_backlog || count == 0 || w.records.back()->next_offset() < readable;
     }
-    return fails || bytes >= bytes_min;
+    return fails || has_backlog || bytes >= bytes_min;
 }
 
 uint64_t record_bytes(const std::vector<Wanted>& wanted) {

@@ -131,3 +131,24 @@ TEST_CASE("aborted records stay hidden if they are compacted or deleted during a
         }
     }
 }
+
+// The clock stands still, so a fetch that waits never returns.
+TEST_CASE("a fetch with a backlog does not wait for a minimum size that whole batches cannot reach") {
+    Fetches f;
+    for (const char letter : {'a', 'b', 'c'})
+        f.write(std::string(2'000, letter), true);
+    const auto fetched_bytes = [&](FetchRequest request) {
+        request.wait_ms = 60'000;
+        auto response = std::async(std::launch::async, [&] { return f.fetch(request); });
+        if (response.wait_for(std::chrono::seconds(30)) == std::future_status::timeout) {
+            FAIL_CHECK("the fetch waits");
+            f.service.stop.request_stop();
+        }
+        return response.get().batches.size();
+    };
+    CHECK(fetched_bytes({.bytes_min = 10'000, .partition_bytes_max = 10'000}) > 8'000);
+    CHECK(fetched_bytes({.bytes_min = 10'000, .bytes_max = 10'000}) > 8'000);
+    f.compact();  // a read stops at the end of the compacted records
+    f.write(std::string(2'000, 'd'), true);
+    CHECK(fetched_bytes({.bytes_min = 15'000}) > 12'000);
+}
