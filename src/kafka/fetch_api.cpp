@@ -38,11 +38,12 @@ struct Wanted {
 };
 
 /// Stands for offsets without records, such as those that compaction removed, so that the consumer's position passes them.
-/// librdkafka reports that position only after a record or a marker, so clients that know markers get one.
-queue::RecordPtr gap_batch(uint64_t from, uint64_t to, bool as_marker) {
+/// librdkafka reports that position only after a record or a marker, so clients that know markers get one. The batch has only
+/// the gap's last offset, because Sarama 1.43 resumes after an empty batch's first offset.
+queue::RecordPtr gap_batch(uint64_t to, bool as_marker) {
     auto out = std::make_shared<queue::Record>();
-    out->offset = as_marker ? to - 1 : from;
-    out->record_count = static_cast<uint32_t>(std::min<uint64_t>(to - out->offset, INT32_MAX));
+    out->offset = to - 1;
+    out->record_count = 1;
     out->payload_storage =
         as_marker ? make_marker(0, 0, true, NO_TIMESTAMP) : make_empty_batch(out->record_count, NO_TIMESTAMP);
     out->payload = out->payload_storage;
@@ -52,7 +53,7 @@ queue::RecordPtr gap_batch(uint64_t from, uint64_t to, bool as_marker) {
 /// kafka-go rewinds to offset 1 after a response that has only empty batches, and delivers markers as records. It passes a
 /// gap if the batch starts with a record below the fetch offset, which every client skips.
 queue::RecordPtr placeholder_batch(uint64_t from, uint64_t to) {
-    if (from == 0) return gap_batch(from, to, false);
+    if (from == 0) return gap_batch(to, false);
     auto out = std::make_shared<queue::Record>();
     out->offset = from - 1;
     out->record_count = static_cast<uint32_t>(std::min<uint64_t>(to - out->offset, INT32_MAX));
@@ -76,7 +77,7 @@ void cover_gap(std::vector<queue::RecordPtr>& records, uint64_t offset, uint64_t
     }
     if (!records.empty() && records.front()->offset < readable) return;
     records = {mode.needs_placeholders ? placeholder_batch(offset, readable)
-                                       : gap_batch(offset, readable, mode.only_committed)};
+                                       : gap_batch(readable, mode.only_committed)};
 }
 
 /// Reads what is there; true when there is enough to answer.
@@ -215,7 +216,10 @@ void answer_fetch(Service& service, Call& call) {
 
     const uint64_t most = std::min<uint64_t>(static_cast<uint64_t>(std::max(bytes_max, 1)), ANSWER_BYTES_MAX);
     const int64_t until_ms = service.broker.clock().monotonic_ms() + wait_ms;
-    const FetchMode mode{.only_committed = only_committed, .needs_placeholders = call.version == KAFKA_GO_VERSION};
+    // Sarama can use the same version, but passes a placeholder at one offset per fetch. Its two size limits differ.
+    const bool is_kafka_go = call.version == KAFKA_GO_VERSION && wanted.size() == 1 &&
+                             wanted.front().bytes_max == static_cast<uint64_t>(bytes_max);
+    const FetchMode mode{.only_committed = only_committed, .needs_placeholders = is_kafka_go};
     const auto read = [&] {
         const uint64_t allowed = call.records_memory.reserve(service.fetch_memory, most);
         const auto least = static_cast<uint64_t>(std::max(bytes_min, 0));

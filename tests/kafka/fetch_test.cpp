@@ -152,3 +152,23 @@ TEST_CASE("a fetch with a backlog does not wait for a minimum size that whole ba
     f.write(std::string(2'000, 'd'), true);
     CHECK(fetched_bytes({.bytes_min = 15'000}) > 12'000);
 }
+
+TEST_CASE("Sarama and kafka-go pass a trailing gap in one fetch") {
+    Fetches f;
+    f.write("kept", true);
+    for (int i = 0; i < 4; ++i)
+        f.write("aborted", false);
+    f.compact();
+    const auto at_offset = [](std::string batch, int64_t offset) {
+        set_batch_place(batch.data(), offset, BATCH_EPOCH);
+        return batch;
+    };
+    for (const int16_t version : {int16_t{4}, int16_t{10}}) {
+        CAPTURE(version);
+        CHECK(f.fetch({.version = version, .offset = 1, .only_committed = false}).batches ==
+              at_offset(make_empty_batch(1, -1), 9));
+        CHECK(f.fetch({.version = version, .offset = 1}).batches == at_offset(make_marker(0, 0, true, -1), 9));
+    }
+    const FetchRequest of_kafka_go{.version = 10, .offset = 1, .bytes_max = 1'000, .partition_bytes_max = 1'000};
+    CHECK(f.fetch(of_kafka_go).batches == at_offset(make_placeholder_batch(10, -1), 0));
+}

@@ -329,8 +329,8 @@ TEST_CASE("a fetch reaches the end of a compacted partition whose last batches w
     std::string marker = make_marker(0, 0, true, -1);
     set_batch_place(marker.data(), 3, BATCH_EPOCH);
     CHECK(fetch(1).ends_with(marker));
-    std::string gap = make_empty_batch(3, -1);
-    set_batch_place(gap.data(), 1, BATCH_EPOCH);
+    std::string gap = make_empty_batch(1, -1);
+    set_batch_place(gap.data(), 3, BATCH_EPOCH);
     if (p.end() == 4) CHECK(fetch(0).ends_with(gap));  // else it gets the open transaction's batch
 }
 
