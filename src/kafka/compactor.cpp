@@ -80,7 +80,6 @@ std::string Compactor::path_of(PartitionKey key) const {
 Result<std::unique_ptr<Compactor>> Compactor::open(Parts parts) {
     Broker& broker = parts.broker;
     std::unique_ptr<Compactor> out(new Compactor(std::move(parts)));
-    std::vector<PartitionKey> obsolete;
     for (const std::string& name : TRY(out->files_.list(out->directory_))) {
         if (!name.starts_with(COMPACTED_PREFIX) || name.ends_with(".tmp")) continue;
         PartitionKey key;
@@ -91,11 +90,11 @@ Result<std::unique_ptr<Compactor>> Compactor::open(Parts parts) {
         if (!topic || !number) continue;
         key = {static_cast<uint32_t>(*topic), static_cast<uint32_t>(*number)};
         if (broker.was_removed(key.topic))
-            obsolete.push_back(key);
+            out->obsolete_.insert(key);
         else
             TRY(out->load(key, *(out->places_[key] = broker.compacted_place(key))).context("read {}", name));
     }
-    TRY(out->remove_files(obsolete));
+    TRY(out->settle_files());
     for (const TopicPtr& topic : broker.all_topics())
         if (topic->info.is_compacted()) TRY(out->keep(*topic));
     return out;
@@ -114,10 +113,13 @@ Status Compactor::save_inventory() const {
     return names.empty() && !files_.exists(path) ? Status() : journal::write_inventory(files_, path, names);
 }
 
-Status Compactor::remove_files(const std::vector<PartitionKey>& keys) const {
+Status Compactor::settle_files() {
+    if (!has_unlisted_files_ && obsolete_.empty()) return {};
     TRY(save_inventory());
-    for (const PartitionKey key : keys)
+    has_unlisted_files_ = false;
+    for (const PartitionKey key : obsolete_)
         if (files_.exists(path_of(key))) TRY(files_.remove(path_of(key)));
+    obsolete_.clear();
     return {};
 }
 
@@ -148,40 +150,40 @@ Status Compactor::run_once(bool all) {
         const bool compacts = topic->info.is_compacted();
         if (compacts) TRY(keep(*topic));
         for (uint32_t i = 0; i < topic->partitions.size() && !stopping_; ++i) {
-            Status done = drop_deleted_records(*topic, i);
-            if (done.ok()) done = compacts ? look_at(*topic, i, all) : expire(*topic, i);
+            drop_deleted_records(*topic, i);
+            if (!compacts) expire(*topic, i);
+            const Status done = compacts ? look_at(*topic, i, all) : Status();
             // the others are compacted nevertheless
             if (!done.ok()) out = Error(done.error()).context("topic {}, partition {}", topic->info.name, i);
         }
     }
+    TRY(settle_files());
     return out;
 }
 
 void Compactor::drop_removed() {
-    std::vector<PartitionKey> obsolete;
     std::erase_if(places_, [&](const auto& one) {
         if (!broker_.was_removed(one.first.topic)) return false;
         one.second->set_keeper(nullptr);
         broker_.forget_compacted(one.first);
         deduplicated_.erase(one.first);
         oldest_tombstone_ms_.erase(one.first);
-        obsolete.push_back(one.first);
+        obsolete_.insert(one.first);
         return true;
     });
-    if (!obsolete.empty()) (void)remove_files(obsolete).ok();  // else the next start does
-    resume_retention(broker_);                                 // it stops when somebody who kept records goes
+    (void)settle_files().ok();  // first, because compaction may need the space; retried after the pass
+    resume_retention(broker_);  // it stops when somebody who kept records goes
 }
 
-Status Compactor::drop_deleted_records(const Topic& topic, uint32_t number) {
+void Compactor::drop_deleted_records(const Topic& topic, uint32_t number) {
     Partition& partition = *topic.partitions[number];
     const uint64_t begin = partition.begin();
     if (const auto file = partition.compacted().file()) {
-        if (begin < file->end()) return {};
+        if (begin < file->end()) return;
         partition.compacted().set_file(nullptr);
-        TRY(remove_files({{topic.info.id, number}}));
+        obsolete_.insert({topic.info.id, number});
     }
     if (const auto keeper = partition.compacted().keeper()) keeper->stored_up_to(partition.log_offset(begin));
-    return {};
 }
 
 Status Compactor::keep(const Topic& topic) {
@@ -238,7 +240,7 @@ Result<int64_t> Compactor::oldest_tombstone_ms(PartitionKey key, const Compacted
     return oldest_tombstone_ms_[key] = oldest_ms;
 }
 
-Status Compactor::expire(const Topic& topic, uint32_t number) {
+void Compactor::expire(const Topic& topic, uint32_t number) {
     const PartitionKey key{topic.info.id, number};
     if (const auto place = places_.find(key); place != places_.end() && place->second->keeper()) {
         place->second->set_keeper(nullptr);
@@ -247,9 +249,9 @@ Status Compactor::expire(const Topic& topic, uint32_t number) {
     const auto file = topic.partitions[number]->compacted().file();
     if (file) topic.partitions[number]->release_below(file->end());
     const int64_t kept_ms = keep_ms(topic.info, broker_.config());
-    if (!file || kept_ms == INT64_MAX || file->newest_ms() >= broker_.clock().settled_ms() - kept_ms) return {};
+    if (!file || kept_ms == INT64_MAX || file->newest_ms() >= broker_.clock().settled_ms() - kept_ms) return;
     topic.partitions[number]->compacted().set_file(nullptr);
-    return remove_files({key});
+    obsolete_.insert(key);
 }
 
 Status Compactor::compact(const Topic& topic, PartitionKey key, Partition& partition, uint64_t to) {
@@ -327,11 +329,13 @@ Status Compactor::compact(const Topic& topic, PartitionKey key, Partition& parti
         return true;
     }));
     TRY(writer->finish(begin, end));
+    obsolete_.erase(key);  // the new file has replaced it
     compactions.add();
     deduplicated_.insert(key);
     oldest_tombstone_ms_[key] = tombstone_ms;
     TRY(load(key, partition.compacted()));
-    return before ? Status() : save_inventory();
+    has_unlisted_files_ = has_unlisted_files_ || !before;
+    return {};
 }
 
 }  // namespace belfry::kafka

@@ -51,10 +51,10 @@ class Compactor {
     [[nodiscard]] Status load(PartitionKey key, CompactedPlace& place) const;
     /// Lists the files of `places_` (journal/inventory.h).
     [[nodiscard]] Status save_inventory() const;
-    /// These files must not be in `places_`.
-    [[nodiscard]] Status remove_files(const std::vector<PartitionKey>& keys) const;
+    /// Saves the inventory if it is outdated, then deletes the files of `obsolete_`. Once per pass, because the inventory lists all files.
+    [[nodiscard]] Status settle_files();
     /// Frees what lies below the start offset: uncompacted records, and the compacted file if all of it does.
-    [[nodiscard]] Status drop_deleted_records(const Topic& topic, uint32_t number);
+    void drop_deleted_records(const Topic& topic, uint32_t number);
     /// Nothing of it leaves the log before it is compacted.
     [[nodiscard]] Status keep(const Topic& topic);
     [[nodiscard]] Status look_at(const Topic& topic, uint32_t number, bool all);
@@ -62,7 +62,7 @@ class Compactor {
     /// INT64_MAX if the file has none. Reads the file once after a start.
     [[nodiscard]] Result<int64_t> oldest_tombstone_ms(PartitionKey key, const CompactedFile& file);
     /// Of a topic that is not compacted any more: what was goes when all of it is too old.
-    [[nodiscard]] Status expire(const Topic& topic, uint32_t number);
+    void expire(const Topic& topic, uint32_t number);
     void drop_removed();
 
     Broker& broker_;
@@ -70,10 +70,12 @@ class Compactor {
     const std::string directory_;
     const int64_t log_kept_ms_;
     const OnCorruption on_corruption_;
-    std::mutex mutex_;                                                // one pass at a time; guards the next three
+    std::mutex mutex_;                                                // one pass at a time; guards the next five
     std::map<PartitionKey, std::shared_ptr<CompactedPlace>> places_;  // those that have had a keeper or a file
     std::set<PartitionKey> deduplicated_;  // their file was written by `compact` since the start
     std::map<PartitionKey, int64_t> oldest_tombstone_ms_;
+    std::set<PartitionKey> obsolete_;  // their file is no longer in `places_`, but still on disk
+    bool has_unlisted_files_ = true;
     std::atomic<bool> stopping_{false};
     std::thread thread_;
 };

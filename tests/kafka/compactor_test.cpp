@@ -503,3 +503,34 @@ TEST_CASE("a compacted file is deleted when the start offset has passed its reco
         CHECK(c.read(5) == Lines{"5 f=1"});
     }
 }
+
+TEST_CASE("a pass saves the inventory once, however many files it creates or deletes") {
+    constexpr uint32_t PARTITIONS = 5;
+    Compacted c;
+    const TopicInfo info{
+        .tenant = "default", .name = "b", .partitions = PARTITIONS, .settings = {{"cleanup.policy", "compact"}}};
+    const TopicPtr topic = c.b.broker->make_topic(info).value();
+    int saves = 0;
+    tests::WatchedFiles files([&](std::string_view change, const std::string& path) -> Status {
+        if (change == "rename" && path.ends_with(journal::COMPACTED_INVENTORY)) ++saves;
+        return {};
+    });
+    c.compactor.reset();
+    c.open(files);
+    const std::string batch = make_batch({{.key = "k", .value = "v", .headers = {}}});
+    const auto put = [&](Partition& to) { to.append(batch, read_batch_header(batch), c.b.clock.now_ms()).wait(); };
+    for (const auto& partition : topic->partitions)
+        put(*partition);
+    CHECK(c.compactor->run_once(true).ok());
+    CHECK(saves == 1);
+
+    for (const auto& partition : topic->partitions)
+        partition->set_begin(1);
+    put(*topic->partitions[0]);  // the same pass drops this partition's file and writes a new one
+    CHECK(c.compactor->run_once(true).ok());
+    CHECK(saves == 2);
+    for (uint32_t i = 0; i < PARTITIONS; ++i)
+        CHECK(files.exists(c.dir.file(fmt::format("compacted-{}-{}", topic->info.id, i))) == (i == 0));
+    CHECK(journal::missing_files(files, c.dir.path()).empty());
+    c.compactor.reset();  // `files` goes first
+}
