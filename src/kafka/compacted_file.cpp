@@ -147,6 +147,11 @@ Result<std::unique_ptr<CompactedWriter>> CompactedWriter::open(FileSystem& files
     return out;
 }
 
+CompactedWriter::~CompactedWriter() {
+    if (const std::string temporary = path_ + ".tmp"; files_.exists(temporary))
+        (void)files_.remove(temporary).ok();  // else the next start does
+}
+
 Status CompactedWriter::write_out() {
     TRY(write_all(*file_, buffer_, written_));
     written_ += buffer_.size();

@@ -87,7 +87,13 @@ class CompactedFile {
 class CompactedWriter {
   public:
     [[nodiscard]] static Result<std::unique_ptr<CompactedWriter>> open(FileSystem& files, std::string path);
+    /// Deletes an unfinished file.
+    ~CompactedWriter();
+    CompactedWriter(const CompactedWriter&) = delete;
+    CompactedWriter& operator=(const CompactedWriter&) = delete;
+
     [[nodiscard]] Status add(const CompactedBatch& batch, uint64_t records);
+    [[nodiscard]] uint64_t bytes() const { return written_ + buffer_.size(); }
     /// It replaces the one before, durably.
     [[nodiscard]] Status finish(uint64_t begin, uint64_t end);
 

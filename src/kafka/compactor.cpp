@@ -16,6 +16,7 @@ namespace belfry::kafka {
 namespace {
 
 constexpr int64_t PAUSE_MS = 15'000;  // between two looks
+constexpr int64_t NO_ROOM_BACKOFF_MS = 3'600'000;
 constexpr uint64_t READ_BYTES = 4ULL << 20;
 constexpr size_t BATCH_BYTES_MAX = 256UL << 20;  // out of its compression
 
@@ -45,6 +46,11 @@ Status each_batch(const Partition& partition,
         }
     }
     return {};
+}
+
+Error no_room(uint64_t room_bytes) {
+    return make_error(Code::try_again, "not enough disk space: the compacted records need more than {} bytes",
+                      room_bytes);
 }
 
 Result<bool> has_tombstone(const CompactedBatch& batch) {
@@ -133,10 +139,18 @@ void Compactor::start() {
             has_retention = has_retention || resume_retention(broker_);
             if (left_ms > 0) continue;
             left_ms = PAUSE_MS;
-            if (const Status done = run_once(false); !done.ok() && !stopping_)
-                log_warn("kafka", "topic compaction failed; retrying", {{"error", done.error().message}});
+            const Status done = run_once(false);
+            if (stopping_) break;
+            if (!done.ok()) log_warn("kafka", "topic compaction failed; retrying", {{"error", done.error().message}});
+            const std::lock_guard lock(error_mutex_);
+            last_error_ = done.ok() ? "" : done.error().message;
         }
     });
+}
+
+std::string Compactor::last_error() const {
+    const std::lock_guard lock(error_mutex_);
+    return last_error_;
 }
 
 Status Compactor::run_once(bool all) {
@@ -168,6 +182,7 @@ void Compactor::drop_removed() {
         broker_.forget_compacted(one.first);
         deduplicated_.erase(one.first);
         oldest_tombstone_ms_.erase(one.first);
+        backoffs_.erase(one.first);
         obsolete_.insert(one.first);
         return true;
     });
@@ -254,7 +269,24 @@ void Compactor::expire(const Topic& topic, uint32_t number) {
     obsolete_.insert(key);
 }
 
+// The new file's size is unknown until it is written. It must not fill the disk, which would stop all ingestion. If the disk is
+// already full, compaction may use half of what is left, because it may be the only way to free space.
+Result<uint64_t> Compactor::room_for(PartitionKey key) {
+    const DiskSpace disk = TRY(files_.space(directory_));
+    const auto by_ratio = static_cast<uint64_t>(static_cast<double>(disk.total_bytes) * (1 - disk_full_ratio_));
+    const uint64_t spare = disk.free_bytes - std::min(disk.free_bytes, std::max(by_ratio, disk_reserve_bytes_));
+    const uint64_t room = spare == 0 ? disk.free_bytes / 2 : spare - std::min(disk_reserve_bytes_, spare / 2);
+    if (const auto known = backoffs_.find(key); known != backoffs_.end()) {
+        const Backoff& backoff = known->second;
+        const bool has_more_room = room > backoff.room_bytes + backoff.room_bytes / 4;
+        if (!has_more_room && broker_.clock().monotonic_ms() < backoff.until_ms) return no_room(backoff.room_bytes);
+        backoffs_.erase(known);
+    }
+    return room;
+}
+
 Status Compactor::compact(const Topic& topic, PartitionKey key, Partition& partition, uint64_t to) {
+    const uint64_t room_bytes = TRY(room_for(key));
     const std::shared_ptr<const CompactedFile> before = partition.compacted().file();
     const uint64_t begin = partition.begin();
     const uint64_t from = std::max(begin, before ? before->end() : 0);
@@ -302,6 +334,10 @@ Status Compactor::compact(const Topic& topic, PartitionKey key, Partition& parti
                 return stays;
             }));
         if (left.records == 0) return {};
+        if (writer->bytes() + left.bytes.size() > room_bytes) {
+            backoffs_[key] = {room_bytes, broker_.clock().monotonic_ms() + NO_ROOM_BACKOFF_MS};
+            return no_room(room_bytes);
+        }
         CompactedBatch kept = batch;
         kept.bytes = left.bytes;
         return writer->add(kept, left.records);

@@ -534,3 +534,44 @@ TEST_CASE("a pass saves the inventory once, however many files it creates or del
     CHECK(journal::missing_files(files, c.dir.path()).empty());
     c.compactor.reset();  // `files` goes first
 }
+
+TEST_CASE("a compaction that does not fit leaves the reserve and no file, and is retried when there is more space") {
+    constexpr uint64_t RESERVE_BYTES = 1 << 20;
+    Compacted c;
+    int attempts = 0;
+    bool fails_writes = false;
+    tests::WatchedFiles files([&](std::string_view change, const std::string& path) -> Status {
+        if (change == "open" && path.ends_with("-0.tmp")) ++attempts;
+        if (change == "torn" && fails_writes) return make_error(Code::try_again, "no space left");
+        return {};
+    });
+    c.compactor.reset();
+    c.compactor =
+        Compactor::open(
+            {.broker = *c.b.broker, .files = files, .directory = c.dir.path(), .disk_reserve_bytes = RESERVE_BYTES})
+            .value();
+    const std::string value(30'000, 'x');
+    for (const Text key : {"a", "b", "c", "d"})
+        c.put({{key, value}});
+    const auto fails_cleanly = [&] {
+        return !c.compactor->run_once(true).ok() && files.list(c.dir.path()).value().empty();
+    };
+
+    files.free_bytes = RESERVE_BYTES + 100'000;
+    CHECK(fails_cleanly());
+    CHECK(fails_cleanly());
+    CHECK(attempts == 1);
+    c.b.clock.advance_ms(3'600'000);
+    CHECK(fails_cleanly());
+    CHECK(attempts == 2);
+    files.free_bytes = 4 * RESERVE_BYTES;
+    fails_writes = true;  // another program has taken the space
+    CHECK(fails_cleanly());
+    CHECK(attempts == 3);
+    fails_writes = false;
+    files.free_bytes = RESERVE_BYTES / 2;  // writes are rejected anyway
+    CHECK(c.compactor->run_once(true).ok());
+    CHECK(c.partition().compacted().file());
+    CHECK(c.read().size() == 4);
+    c.compactor.reset();  // `files` goes first
+}

@@ -84,6 +84,8 @@ Status KafkaComponent::open() {
 
 Status KafkaComponent::open_compactor() {
     kafka::Compactor::Parts parts{.broker = *broker_, .files = shared_.files, .directory = shared_.data.topics()};
+    parts.disk_full_ratio = shared_.config.queue.disk_full_ratio;
+    parts.disk_reserve_bytes = shared_.config.queue.disk_reserve_bytes;
     if (shared_.cluster != nullptr) parts.on_corruption = OnCorruption::fail;
     auto opened = kafka::Compactor::open(std::move(parts));
     // the others have all that was in it
@@ -249,6 +251,8 @@ void KafkaComponent::add_status(api::StatusFacts& out) const {
         out.problems.push_back({false,
                                 "New consumer groups and transactional IDs are rejected, because the existing ones "
                                 "have reached their size limit. Delete unused consumer groups."});
+    if (!compaction_error_.empty())
+        out.problems.push_back({false, fmt::format("Topic compaction is failing: {}.", compaction_error_)});
     if (skipped_.total > 0) out.refusals.push_back(skipped_);
     for (const auto& [bridge, problem] : bridge_problems_)
         if (!problem.empty()) out.problems.push_back({false, problem});
@@ -274,6 +278,10 @@ void KafkaComponent::every_second() {
     is_state_full_ = broker_->is_state_full();
     if (tenant_size_) tenant_size_->tick();
     check_source_topics();
+    if (compactor_) {
+        const std::lock_guard lock(bridge_status_mutex_);
+        compaction_error_ = compactor_->last_error();
+    }
     groups_->tick();
     // It is retried every second, and the status already reports a full disk or a full state.
     (void)groups_->save_rosters([this](const kafka::GroupKey& key, const std::string& roster) {

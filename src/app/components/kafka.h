@@ -94,8 +94,9 @@ class KafkaComponent final : public Component {
     std::atomic<bool> is_state_full_{false};
     const http::Router* router_ = nullptr;
     const ingest::kafka::RecordIntake::Send send_ = [this](const http::Request& request) { return take_in(request); };
-    mutable std::mutex bridge_status_mutex_;  // guards the next three
+    mutable std::mutex bridge_status_mutex_;  // guards the next four
     std::vector<std::string> missing_sources_;
+    std::string compaction_error_;
     std::map<const void*, std::string> bridge_problems_;  // by configuration entry
     api::RefusalFacts skipped_{.receiver = "kafka.send", .reason = "rejected"};
     // On a single node they last from before retention starts until after it has stopped, so a restart drops no backlog.
