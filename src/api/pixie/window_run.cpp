@@ -15,7 +15,7 @@ namespace {
 /// Counts a script's rows and exports instead of encoding them.
 class RunRecorder final : public ResultEncoder {
   public:
-    explicit RunRecorder(ScheduleRun& run) : run_(run) {}
+    RunRecorder(ScheduleRun& run, int64_t from_ns) : run_(run), from_ns_(from_ns) {}
 
     std::string begin(const std::vector<pxl::PlanOutput>& outputs) override {
         outputs_ = &outputs;
@@ -38,9 +38,14 @@ class RunRecorder final : public ResultEncoder {
         return {};
     }
     std::string summary(const RunSummary& done) override {
-        run_.outcome = done.incomplete.empty() && done.warnings.empty() ? "ok" : "incomplete";
+        const bool begins_late = done.complete_since_ns > from_ns_;
+        run_.outcome = done.incomplete.empty() && done.warnings.empty() && !begins_late ? "ok" : "incomplete";
         for (const std::string& warning : done.warnings)
             note(warning);
+        if (begins_late && done.warnings.empty())
+            note(
+                "a node has no captured rows for the start of this window; a restart loses them without "
+                "capture.persist");
         return {};
     }
     std::string failure(const Error& /*error*/) override { return {}; }
@@ -53,6 +58,7 @@ class RunRecorder final : public ResultEncoder {
     }
 
     ScheduleRun& run_;  // outlives this
+    const int64_t from_ns_;
     const std::vector<pxl::PlanOutput>* outputs_ = nullptr;
 };
 
@@ -70,7 +76,8 @@ Result<ScheduleRun> run_window(const PxlParts& parts, const Schedule& schedule, 
     ScheduleRun out;
     http::Response response;
     std::optional<pxl::SourcePosition> position;
-    Status ran = run_script(parts, request, run, std::make_unique<RunRecorder>(out), response, position);
+    Status ran =
+        run_script(parts, request, run, std::make_unique<RunRecorder>(out, run.window->from_ns), response, position);
     if (position) return make_error(Code::unavailable, "line {}: {}", position->line, ran.error().message);
     TRY(std::move(ran));
     for (bool has_more = static_cast<bool>(response.more); has_more;)

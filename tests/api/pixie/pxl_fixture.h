@@ -25,12 +25,13 @@ class RequestTable final : public pxl::TableSource {
         double share = 0.5;
     };
     std::vector<Row> rows;
+    int64_t since_ns = 42;
     mutable pxl::ScanRequest last_scan;
 
     [[nodiscard]] std::string_view name() const override { return "http_events"; }
     [[nodiscard]] std::string_view description() const override { return "Requests"; }
     [[nodiscard]] const table::Relation& relation() const override { return relation_; }
-    [[nodiscard]] std::optional<int64_t> complete_since_ns() const override { return 42; }
+    [[nodiscard]] std::optional<int64_t> complete_since_ns() const override { return since_ns; }
     [[nodiscard]] Result<uint64_t> scan(const pxl::ScanRequest& request,
                                         query::Context&,
                                         const pxl::BatchConsumer& consume) const override {

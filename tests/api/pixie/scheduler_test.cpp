@@ -154,6 +154,16 @@ TEST_CASE("a window waits for a missing agent unless that is known to be silent,
     CHECK(f.progress().runs.back().outcome == "incomplete");
 }
 
+TEST_CASE("a window during which a node restarted its capture is incomplete") {
+    SchedulerFixture f;
+    REQUIRE(f.save(EXPORT_SCRIPT).status == 201);
+    f.requests->since_ns = f.clock.now_ns() + 1;
+    f.run_after(22'000);
+    CHECK(f.progress().runs.at(1).outcome == "incomplete");
+    CHECK(f.progress().runs.at(1).message.find("capture.persist") != std::string::npos);
+    CHECK(f.progress().runs.at(0).outcome == "ok");
+}
+
 TEST_CASE("windows beyond the retention of captured rows are skipped in one step, and paused ones are not run") {
     SchedulerFixture f;
     REQUIRE(f.save(EXPORT_SCRIPT).status == 201);
