@@ -3,6 +3,7 @@
 #include "app/node_name.h"
 #include "base/log.h"
 #include "base/version.h"
+#include "http/trust.h"
 #include "ingest/host/proc_file.h"
 
 namespace belfry::app {
@@ -10,6 +11,14 @@ namespace belfry::app {
 std::string agent_name(const config::Config& config) {
     if (!config.agent.hostname.empty()) return config.agent.hostname;
     return config.host.instance.empty() ? node_name() : config.host.instance;
+}
+
+Status pin_server(const config::Config& config, std::string_view url) {
+    if (config.agent.server_pins.empty()) return {};
+    const Result<http::Url> server = http::parse_url(url);
+    if (!server.ok() || server->scheme != "https")
+        return make_error(Code::invalid, "agent.server_pins requires an https:// URL in --to or forward.to");
+    return http::set_pins(server->authority(), config.agent.server_pins).context("agent.server_pins");
 }
 
 Result<std::unique_ptr<ManagedAgent>> ManagedAgent::start(const config::Config& config, const Options& options) {

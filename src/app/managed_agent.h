@@ -12,6 +12,8 @@ namespace belfry::app {
 
 /// The name under which an agent registers.
 [[nodiscard]] std::string agent_name(const config::Config& config);
+/// Applies `agent.server_pins` to all connections to `url`. Call it before the first one.
+[[nodiscard]] Status pin_server(const config::Config& config, std::string_view url);
 
 /// What both forms of `belfry agent` do for their server: heartbeats, uptime monitors and scripts.
 class ManagedAgent {

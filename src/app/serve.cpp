@@ -1,5 +1,6 @@
 #include "app/app.h"
 #include "app/cli/config_check.h"
+#include "app/managed_agent.h"
 #include "base/hide_passwords.h"
 #include "base/log.h"
 #include "cluster/startup.h"
@@ -69,6 +70,10 @@ int serve(const config::Loaded& loaded) {
     set_log_level(level_of(loaded.config.server.log_level));
     set_log_json(loaded.config.server.log_format == "json");
     http::set_ca_file(loaded.config.server.ca_file);
+    if (const Status pinned = pin_server(loaded.config, loaded.config.forward.to); !pinned.ok()) {
+        fmt::print(stderr, "belfry: {}\n", pinned.error().message);
+        return 2;
+    }
     for (const std::string& warning : retention_warnings(loaded.config))
         log_warn("app", "a retention rule has no effect", {{"reason", warning}});
     // Blocked before any thread exists, so that only sigwait below gets them.

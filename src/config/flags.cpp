@@ -212,6 +212,10 @@ void FlagTree::add_agent() {
              "Also accept telemetry on this address, in every protocol the server supports, and forward it");
     key_flag(sub, "--data", "server.data", "DIR", "With --listen: directory that buffers data until it is forwarded");
     sub->add_option_function<std::string>(
+           "--pin", [this](const std::string& pins) { settings.push_back("agent.server_pins=" + pins); },
+           "Accept this public key from the server, such as that of a self-signed certificate; comma-separated")
+        ->type_name("sha256:HEX");
+    sub->add_option_function<std::string>(
            "--site", [this](const std::string& site) { settings.push_back("agent.site=" + site); },
            "Location of this agent, as shown in the agent registry")
         ->type_name("NAME");

@@ -4,6 +4,7 @@
 #include "fleet/routes.h"
 #include "http/permission.h"
 #include "http/route_table.h"
+#include "http/trust.h"
 #include "table/types.h"
 
 namespace belfry::fleet {
@@ -12,6 +13,7 @@ namespace {
 struct AgentApi {
     Registry& registry;
     const MonitorBook& monitors;
+    std::string self_signed_file;
 };
 
 http::Response open_channel(Hub* hub, const http::Request& request) {
@@ -63,12 +65,14 @@ Result<http::Response> delete_agent(const AgentApi& api, const http::Request& re
     return http::empty_response();
 }
 
-Result<http::Response> get_install_text(const AgentApi& /*api*/, const http::Request& request) {
-    const InstallOptions options{.url = request.query.get("url").value_or(""),
-                                 .site = request.query.get("site").value_or(""),
-                                 .image = request.query.get("image").value_or(""),
-                                 .capture = request.query.get("capture") == "true",
-                                 .monitors = request.query.get("monitors") == "true"};
+Result<http::Response> get_install_text(const AgentApi& api, const http::Request& request) {
+    const InstallOptions options{
+        .url = request.query.get("url").value_or(""),
+        .site = request.query.get("site").value_or(""),
+        .image = request.query.get("image").value_or(""),
+        .pin = api.self_signed_file.empty() ? "" : http::public_key_pin_in(api.self_signed_file),
+        .capture = request.query.get("capture") == "true",
+        .monitors = request.query.get("monitors") == "true"};
     std::string text = TRY(install_text(request.query.get("format").value_or("command"), options));
     return http::Response{.content_type = "text/plain; charset=utf-8", .body = std::move(text)};
 }
@@ -79,7 +83,10 @@ void add_channel_route(http::Router& router, Hub& hub) {
     http::add_routes<Hub*>(router, &hub, {{"GET", std::string(CHANNEL_PATH), http::Access::ingest, open_channel}});
 }
 
-void add_agent_routes(http::Router& router, Registry& registry, const MonitorBook& monitors) {
+void add_agent_routes(http::Router& router,
+                      Registry& registry,
+                      const MonitorBook& monitors,
+                      std::string self_signed_file) {
     using http::Access;
     const std::string root(AGENTS_PATH);
     const http::RouteTable<AgentApi> rows = {
@@ -88,7 +95,7 @@ void add_agent_routes(http::Router& router, Registry& registry, const MonitorBoo
         {"POST", std::string(HEARTBEAT_PATH), Access::ingest, post_heartbeat},
         {"DELETE", root + "/:id", Access::change, delete_agent},
     };
-    http::add_routes(router, AgentApi{registry, monitors}, rows, {.plain_body = true});
+    http::add_routes(router, AgentApi{registry, monitors, std::move(self_signed_file)}, rows, {.plain_body = true});
 }
 
 }  // namespace belfry::fleet

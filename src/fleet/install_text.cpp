@@ -16,7 +16,9 @@ constexpr std::string_view UNIT_TEMPLATE =
 [Unit]
 Description=Belfry agent
 Wants=network-online.target
-After=network-online.target
+After=network-online.target belfry.service
+# The package's own server would use the same ports.
+Conflicts=belfry.service
 
 [Service]
 EnvironmentFile=/etc/belfry-agent.env
@@ -34,9 +36,6 @@ RestartSec=5
 [Install]
 WantedBy=multi-user.target
 )";
-
-constexpr std::string_view CAPTURE_CAPABILITIES =
-    "AmbientCapabilities=CAP_BPF CAP_PERFMON CAP_SYS_PTRACE CAP_DAC_READ_SEARCH CAP_SYSLOG\n";
 
 constexpr std::string_view MANIFEST_TEMPLATE = R"(apiVersion: v1
 kind: Secret
@@ -94,6 +93,7 @@ Status check_plain(std::string_view name, std::string_view value) {
 std::vector<std::string> agent_arguments(const InstallOptions& options, std::string_view data) {
     std::vector<std::string> out = {"agent",          "--to",   options.url,      "--listen",
                                     "127.0.0.1:2353", "--data", std::string(data)};
+    if (!options.pin.empty() && options.url.starts_with("https://")) out.insert(out.end(), {"--pin", options.pin});
     if (!options.site.empty()) out.insert(out.end(), {"--site", options.site});
     if (options.capture) out.emplace_back("--capture");
     if (options.monitors) out.emplace_back("--monitors");
@@ -109,6 +109,14 @@ std::string command_line(const std::vector<std::string>& arguments) {
     return out;
 }
 
+std::string unit_capabilities(const InstallOptions& options) {
+    std::string out;
+    if (options.capture)
+        out += "AmbientCapabilities=CAP_BPF CAP_PERFMON CAP_SYS_PTRACE CAP_DAC_READ_SEARCH CAP_SYSLOG\n";
+    if (options.monitors) out += "AmbientCapabilities=CAP_NET_RAW\n";
+    return out;
+}
+
 std::string manifest(const InstallOptions& options) {
     JsonWriter arguments;
     arguments.begin_array();
@@ -117,10 +125,12 @@ std::string manifest(const InstallOptions& options) {
     for (const std::string_view setting :
          {"host.root=/host", "host.instance=$(NODE_NAME)", "agent.hostname=$(NODE_NAME)"})
         arguments.string("--set").string(setting);
+    std::string capabilities = "DAC_READ_SEARCH";
+    if (options.capture) capabilities += ", BPF, PERFMON, SYS_PTRACE, SYSLOG";
+    if (options.monitors) capabilities += ", NET_RAW";
     return fmt::format(MANIFEST_TEMPLATE, KEY_PLACEHOLDER, options.capture,
                        options.image.empty() ? fmt::format("belfry:{}", VERSION) : options.image,
-                       arguments.end_array().text(),
-                       options.capture ? "DAC_READ_SEARCH, BPF, PERFMON, SYS_PTRACE, SYSLOG" : "DAC_READ_SEARCH");
+                       arguments.end_array().text(), capabilities);
 }
 
 }  // namespace
@@ -136,7 +146,7 @@ Result<std::string> install_text(std::string_view format, const InstallOptions& 
     if (format == "systemd")
         return fmt::format("# Write BELFRY_KEY={} to /etc/belfry-agent.env, with mode 600.\n", KEY_PLACEHOLDER) +
                fmt::format(UNIT_TEMPLATE, command_line(agent_arguments(options, "/var/lib/belfry-agent")),
-                           options.capture ? CAPTURE_CAPABILITIES : "");
+                           unit_capabilities(options));
     if (format == "kubernetes") return manifest(options);
     return make_error(Code::invalid, "the parameter format must be command, systemd or kubernetes");
 }

@@ -11,6 +11,7 @@ struct InstallOptions {
     std::string url;  // of the server, as the agent reaches it
     std::string site;
     std::string image;  // for Kubernetes; empty: `belfry` with this version's tag
+    std::string pin;    // of the server's self-signed certificate
     bool capture = false;
     bool monitors = false;
 };

@@ -17,7 +17,9 @@ constexpr int64_t MONITOR_DAY_MS = 86'400'000;
 
 /// Adds the scheme that people omit, and rejects what a check could not use.
 Result<std::string> checked_target(Monitor::Type type, std::string target) {
-    const bool has_scheme = target.find("://") != std::string::npos;
+    const size_t scheme_end = target.find("://");
+    const bool has_scheme = scheme_end != std::string::npos && scheme_end < target.find_first_of("/?#");
+    if (has_scheme) target.replace(0, scheme_end, lower(target.substr(0, scheme_end)));
     const bool is_url = type == Monitor::Type::http || type == Monitor::Type::certificate;
     if (is_url) target.resize(std::min(target.find('#'), target.size()));
     if (is_url && !has_scheme) target = "https://" + target;
@@ -73,6 +75,7 @@ Result<Monitor> read_settings(const JsonView& json) {
     if (!out.keyword.empty() && out.type != Monitor::Type::http)
         return make_error(Code::invalid, "\"keyword\" applies only to HTTP monitors");
     out.verify_tls = TRY(flag_field(json, "verify_tls", true));
+    out.follow_redirects = TRY(flag_field(json, "follow_redirects", true));
     out.certificate_days = TRY(number_field(json, "certificate_days", {14, 0, 365}));
     out.locations = TRY(read_locations(json.get("locations")));
     return out;
@@ -95,8 +98,9 @@ void Monitor::write_settings(JsonWriter& json) const {
         return;
     }
     json.field("target", target).field("timeout_ms", timeout_ms);
-    if (type == Type::http) json.field("keyword", keyword).field("verify_tls", verify_tls);
+    if (type == Type::http) json.field("keyword", keyword).field("follow_redirects", follow_redirects);
     if (type == Type::certificate) json.field("certificate_days", certificate_days);
+    if (type == Type::http || type == Type::certificate) json.field("verify_tls", verify_tls);
     json.key("locations").begin_array();
     for (const std::string& location : locations)
         json.string(location);
@@ -112,7 +116,7 @@ Result<Monitor> Monitor::from_request(std::string_view body) {
     // The last two let a client send back what it has read.
     return read_settings(
         TRY(parse_object(body, {"name", "type", "enabled", "target", "interval_ms", "timeout_ms", "grace_ms", "keyword",
-                                "verify_tls", "certificate_days", "locations", "id", "status"})));
+                                "verify_tls", "follow_redirects", "certificate_days", "locations", "id", "status"})));
 }
 
 Result<Monitor> Monitor::from_assignment(const JsonView& json) {

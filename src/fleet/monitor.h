@@ -32,6 +32,7 @@ struct Monitor {
     int64_t grace_ms = 0;
     std::string keyword;  // that an HTTP response must contain
     bool verify_tls = true;
+    bool follow_redirects = true;
     int64_t certificate_days = 0;        // down if the certificate expires sooner
     std::vector<std::string> locations;  // agent names, or `SERVER_LOCATION`
 

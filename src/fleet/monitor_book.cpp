@@ -38,7 +38,9 @@ void judge_locations(MonitorStatus& status) {
     for (const LocationStatus& location : status.locations) {
         voters += location.result.up ? 1U : 0U;
         down += location.result.up == false ? 1U : 0U;
-        if (status.reason.empty() || location.result.up == false) status.reason = location.result.error;
+        if (!status.reason.empty() && location.result.up != false) continue;
+        const bool names_location = !location.has_result && status.locations.size() > 1;
+        status.reason = (names_location ? location.location + ": " : "") + location.result.error;
     }
     if (voters > 0) status.up = 2 * down <= voters;
 }
@@ -60,7 +62,14 @@ Result<std::string> MonitorBook::save(Monitor monitor, std::string_view by) {
             return make_error(Code::exhausted, "there are already {} monitors, which is the limit", count);
         monitor.id = catalog::random_text(MONITOR_ID_LETTERS);
     } else {
-        monitor.token = TRY(monitors_.find(monitor.tenant, monitor.id)).token;
+        const Monitor before = TRY(monitors_.find(monitor.tenant, monitor.id));
+        monitor.token = before.token;
+        // A resumed monitor starts over, because its job was not expected to run during the pause.
+        if ((monitor.enabled && !before.enabled) || monitor.type != before.type) {
+            forget_outage(monitor.id);
+            if (pings_.find(monitor.tenant, monitor.id).ok())
+                TRY(parts_.changes.remove_document(PingRecord::KIND, monitor.id, monitor.tenant, by));
+        }
     }
     if (monitor.type != Monitor::Type::heartbeat)
         monitor.token.clear();
@@ -79,7 +88,9 @@ Result<std::string> MonitorBook::save(Monitor monitor, std::string_view by) {
 Status MonitorBook::remove(const std::string& tenant, const std::string& id, std::string_view by) {
     const std::lock_guard lock(write_mutex_);
     if (pings_.find(tenant, id).ok()) TRY(parts_.changes.remove_document(PingRecord::KIND, id, tenant, by));
-    return parts_.changes.remove_document(Monitor::KIND, id, tenant, by);
+    TRY(parts_.changes.remove_document(Monitor::KIND, id, tenant, by));
+    forget_outage(id);
+    return {};
 }
 
 Status MonitorBook::ping(std::string_view token, PingKind kind) {
@@ -137,6 +148,23 @@ void MonitorBook::judge_heartbeat(MonitorStatus& status) const {
         status.up = status.reason.empty();
 }
 
+void MonitorBook::hold_outage(MonitorStatus& status) const {
+    const std::lock_guard lock(outages_mutex_);
+    if (status.up == false) {
+        outages_.insert(status.monitor.id);
+    } else if (status.up) {
+        outages_.erase(status.monitor.id);
+    } else if (outages_.contains(status.monitor.id)) {
+        status.up = false;
+        status.reason = "down at its last check; " + status.reason;
+    }
+}
+
+void MonitorBook::forget_outage(const std::string& id) {
+    const std::lock_guard lock(outages_mutex_);
+    outages_.erase(id);
+}
+
 std::vector<MonitorStatus> MonitorBook::statuses(std::optional<std::string_view> tenant) const {
     const auto all = monitors_.all();
     if (all->empty()) return {};
@@ -170,6 +198,7 @@ std::vector<MonitorStatus> MonitorBook::statuses(std::optional<std::string_view>
                 status.locations.push_back({location, {.error = missing_result_reason(agents, monitor, location)}});
         }
         judge_locations(status);
+        hold_outage(status);
     }
     std::sort(out.begin(), out.end(),
               [](const MonitorStatus& a, const MonitorStatus& b) { return a.monitor.name < b.monitor.name; });
@@ -182,6 +211,8 @@ void MonitorBook::add_gauges(Gauges& out) const {
         if (status.up)
             out.set(monitor.tenant, "belfry_monitor_up", {{"monitor", monitor.name}, {"type", monitor.type_name()}},
                     *status.up ? 1 : 0);
+        if (!status.up && !status.locations.empty())
+            out.set(monitor.tenant, "belfry_monitor_unknown", {{"monitor", monitor.name}}, 1);
         for (const LocationStatus& location : status.locations) {
             const CheckResult& result = location.result;
             const std::vector<model::Label> labels = {{"monitor", monitor.name}, {"location", location.location}};

@@ -6,6 +6,7 @@
 #include <functional>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -66,11 +67,16 @@ class MonitorBook {
 
   private:
     void judge_heartbeat(MonitorStatus& status) const;
+    /// Only a successful check ends an outage, so an edit or a silent agent does not resolve the alarm.
+    void hold_outage(MonitorStatus& status) const;
+    void forget_outage(const std::string& id);
 
     const Parts parts_;
     const ParsedDocuments<Monitor> monitors_;
     const ParsedDocuments<PingRecord> pings_;
     std::mutex write_mutex_;  // held from reading a document to writing it
+    mutable std::mutex outages_mutex_;
+    mutable std::set<std::string> outages_;  // the IDs of the monitors whose last verdict was down
 };
 
 }  // namespace belfry::fleet

@@ -104,7 +104,10 @@ AgentView Registry::view_of(const RegisteredAgent& agent) const {
     if (last == received_.end()) {
         const bool is_overdue = now_ms - started_ms_ > parts_.config.silent_after_ms;
         out.state = agent.is_silent || is_overdue ? AgentState::silent : AgentState::unknown;
-        out.heartbeat_age_ms = std::max<int64_t>(parts_.clock.now_ms() - agent.seen_ms, 0);
+        // The catalog has the last heartbeat only of a silent agent. The others were healthy under the previous leader.
+        if (!agent.is_silent)
+            out.agent.seen_ms = std::max(agent.seen_ms, parts_.clock.now_ms() - (now_ms - started_ms_));
+        out.heartbeat_age_ms = std::max<int64_t>(parts_.clock.now_ms() - out.agent.seen_ms, 0);
         return out;
     }
     out.heartbeat = last->second.heartbeat;
@@ -148,7 +151,10 @@ Status Registry::maintain() {
         for (auto view = first; view != end; ++view) {
             // An earlier write may have taken long enough for the agent to return.
             if (view->state != AgentState::silent || view_of(view->agent).state != AgentState::silent) continue;
-            if (std::any_of(first, end, [&](const AgentView& other) { return replaces(other, *view); })) {
+            const int64_t limit_ms = parts_.config.retire_after_ms;
+            const bool has_expired = limit_ms > 0 && parts_.clock.settled_ms() - view->agent.seen_ms > limit_ms;
+            if (has_expired ||
+                std::any_of(first, end, [&](const AgentView& other) { return replaces(other, *view); })) {
                 TRY(retire(view->agent.tenant, view->agent.facts.id, REGISTRY_AUTHOR));
                 ++writes;
             } else if (!view->agent.is_silent &&

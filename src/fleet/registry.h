@@ -58,7 +58,7 @@ class Registry {
     [[nodiscard]] std::vector<AgentView> list(std::optional<std::string_view> tenant) const;
     /// `conflict` while the agent is healthy, because its next heartbeat would register it again.
     [[nodiscard]] Status retire(const std::string& tenant, std::string_view id, std::string_view by);
-    /// Records which agents have fallen silent, and removes those that a reinstalled host has replaced.
+    /// Records which agents have fallen silent, and retires those that have expired or that a reinstalled host has replaced.
     [[nodiscard]] Status maintain();
     void add_gauges(Gauges& out) const;
     [[nodiscard]] const FleetConfig& config() const { return parts_.config; }

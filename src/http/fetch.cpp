@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "http/chunked.h"
 #include "http/resolve.h"
+#include "http/trust.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -59,6 +60,14 @@ Result<FetchResponse> parse_head(std::string_view head, bool* http_1_0) {
         out.headers.emplace_back(std::move(name), std::move(plain));
     }
     return out;
+}
+
+/// A certificate that a trusted CA has issued for this server needs no pin.
+Status check_pins(SSL* ssl, const std::vector<std::string>& pins) {
+    const std::string shown = public_key_pin(SSL_get0_peer_certificate(ssl));
+    if (shown.empty()) return make_error(Code::unavailable, "the server sent no certificate");
+    if (SSL_get_verify_result(ssl) == X509_V_OK || std::find(pins.begin(), pins.end(), shown) != pins.end()) return {};
+    return make_error(Code::unavailable, "the server's public key ({}) is not in agent.server_pins", shown);
 }
 
 }  // namespace
@@ -152,9 +161,12 @@ Status FetchConnection::start_tls(int64_t deadline_ms) {
         SSL_ctrl(ssl_, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, const_cast<char*>(name.c_str()));
         SSL_set1_host(ssl_, name.c_str());
     }
+    // With pins, the certificate is judged after the handshake, which proves possession of its key.
+    const std::vector<std::string> pins = options.skip_verify ? std::vector<std::string>() : pins_of(url_.authority());
+    if (!pins.empty()) SSL_set_verify(ssl_, SSL_VERIFY_NONE, nullptr);
     while (true) {
         const int done = SSL_connect(ssl_);
-        if (done == 1) return {};
+        if (done == 1) return pins.empty() ? Status() : check_pins(ssl_, pins).context("{}: TLS", url_.authority());
         const int why = SSL_get_error(ssl_, done);
         if (why == SSL_ERROR_WANT_READ || why == SSL_ERROR_WANT_WRITE) {
             if (Status ready = wait(why == SSL_ERROR_WANT_READ ? POLLIN : POLLOUT, deadline_ms); !ready.ok())

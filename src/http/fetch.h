@@ -27,7 +27,8 @@ struct TlsOptions {
     std::string key_file, key_text;
     std::string server_name;  // in place of the URL's host
     bool skip_verify = false;
-    int min_version = 0;  // 10, 11, 12, 13; 0: 12
+    bool adds_system_cas = false;  // to those of server.ca_file, which otherwise replace them
+    int min_version = 0;           // 10, 11, 12, 13; 0: 12
     int max_version = 0;
 };
 

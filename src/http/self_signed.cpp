@@ -131,10 +131,13 @@ Status write_file(const std::string& path, mode_t mode, Write write) {
 Result<TlsServer::Files> self_signed(const std::string& directory, Clock& clock) {
     const TlsServer::Files files{.certificate = directory + "/certificate.pem", .key = directory + "/key.pem"};
     const int64_t now_s = clock.now_ms() / 1'000;
-    if (is_intact(files.key) && is_intact(files.certificate) && is_good_for_a_while(files.certificate, now_s))
-        return files;
+    const bool has_key = is_intact(files.key);
+    if (has_key && is_intact(files.certificate) && is_good_for_a_while(files.certificate, now_s)) return files;
     if (::mkdir(directory.c_str(), 0700) != 0 && errno != EEXIST) return errno_error("create " + directory, errno);
-    const PrivateKey key(EVP_EC_gen("P-256"));
+    // Agents pin the key, so a renewal keeps it.
+    const Bio stored(has_key ? BIO_new_file(files.key.c_str(), "r") : nullptr);
+    PrivateKey key(stored ? PEM_read_bio_PrivateKey(stored.get(), nullptr, nullptr, nullptr) : nullptr);
+    if (!key) key.reset(EVP_EC_gen("P-256"));
     if (!key) return tls_error("generate a key");
     const Certificate certificate = TRY(make_certificate(key.get(), now_s));
     TRY(write_file(files.key, 0600, [&](BIO* out) {

@@ -34,7 +34,7 @@ Status trust(SSL_CTX* context, const TlsOptions& options) {
             return tls_error("ca_file " + options.ca_file);
         return {};
     }
-    return options.skip_verify ? Status() : trust_machine(context);
+    return options.skip_verify ? Status() : trust_machine(context, options.adds_system_cas);
 }
 
 Status show_certificate(SSL_CTX* context, const TlsOptions& options) {

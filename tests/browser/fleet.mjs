@@ -336,7 +336,7 @@ export const journeys = [
     async (mock, browser) => {
       const { page, done } = await signedIn(browser, mock);
       await page.goto(mock.base + '/agents');
-      await shows(page, '.head', /1.?000 agents, 1 silent, 1 failing to forward, 1 outdated/);
+      await shows(page, '.head', /1.?000 agents, 1 silent, 1 failing, 1 outdated/);
       assert.equal(await rows(page, 'Agents').count(), 200);
       assert.match(await rows(page, 'Agents').first().innerText(), /edge-5\s+Silent/);
       await page.getByRole('radio', { name: 'Needs attention' }).click();

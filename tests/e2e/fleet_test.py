@@ -117,7 +117,8 @@ def test_monitors_run_on_the_server_and_on_agents_that_allow_it_and_raise_an_ala
             {"name": "closed", "type": "tcp", "target": f"127.0.0.1:{closed.getsockname()[1]}"},
             {"name": "untrusted", "type": "http", "target": own},
             {"name": "unverified", "type": "http", "target": own, "verify_tls": False},
-            {"name": "certificate", "type": "certificate", "target": own},
+            {"name": "certificate", "type": "certificate", "target": own, "verify_tls": False},
+            {"name": "invalid", "type": "certificate", "target": own},
             {"name": "ping", "type": "ping", "target": "127.0.0.1"},
         ):
             call(server, "POST", MONITORS, {**monitor, "interval_ms": 1000}, 201)
@@ -130,6 +131,7 @@ def test_monitors_run_on_the_server_and_on_agents_that_allow_it_and_raise_an_ala
             )
             check("agent.monitors" in statuses(server)["shop"]["locations"][2]["reason"], statuses(server))
             expected = {"open": "up", "closed": "down", "untrusted": "down", "unverified": "up", "certificate": "up"}
+            expected["invalid"] = "down"
             until(expected, lambda: all(statuses(server)[name]["state"] == want for name, want in expected.items()))
             ping = statuses(server)["ping"]
             check(ping["state"] == "up" or "not permitted" in ping["reason"], ping)
@@ -140,7 +142,7 @@ def test_monitors_run_on_the_server_and_on_agents_that_allow_it_and_raise_an_ala
             shop.page = b"sold out"
             until("the shop is down", lambda: statuses(server)["shop"]["state"] == "down")
             check(statuses(server)["shop"]["reason"] == 'the response does not contain "5 (net)"', statuses(server))
-            until("three alarms fire", lambda: len(firing(server, "Uptime monitor is down")) == 3, 60)
+            until("four alarms fire", lambda: len(firing(server, "Uptime monitor is down")) == 4, 60)
     shop.shutdown()
 
 

@@ -89,6 +89,53 @@ TEST_CASE("a heartbeat monitor follows its job's pings, also across a failover")
     CHECK(f.definitions->snapshot()->documents(fleet::PingRecord::KIND)->size() == 0);
 }
 
+TEST_CASE("only a successful check ends an outage") {
+    FleetFixture f;
+    const JsonView monitor = create(f, R"({"name":"shop","type":"tcp","target":"shop:1","locations":["a"]})");
+    const auto report = [&, revision = f.clock.now_ms()](bool up) {
+        fleet::Heartbeat heartbeat = FleetFixture::heartbeat_of("a");
+        heartbeat.checks = {{.monitor = monitor.string_or("id", ""), .revision = revision, .up = up}};
+        f.beat(heartbeat);
+    };
+    CHECK(f.gauges("belfry_monitor_unknown") == std::vector{1.0});
+    report(false);
+    CHECK(f.gauges("belfry_monitor_unknown").empty());
+    f.clock.advance_ms(60'001);
+    CHECK(f.gauges("belfry_monitor_up") == std::vector{0.0});
+    SUBCASE("recovery") {
+        report(true);
+        CHECK(state(f) == "up");
+        f.clock.advance_ms(60'001);
+        CHECK(state(f) == "unknown");
+    }
+    SUBCASE("edit") {
+        CHECK(f.call("PUT", MONITORS + "/" + monitor.string_or("id", ""), monitor.dump()).status == 200);
+        CHECK(state(f) == "down");
+    }
+}
+
+TEST_CASE("a resumed heartbeat monitor waits for its next ping") {
+    FleetFixture f;
+    const std::string settings = R"({"name":"backup","type":"heartbeat","interval_ms":60000,"grace_ms":10000)";
+    const JsonView monitor = create(f, settings + "}");
+    const std::string path = MONITORS + "/" + monitor.string_or("id", "");
+    f.call("GET", monitor.get("status").string_or("ping_path", ""));
+    f.call("PUT", path, settings + R"(,"enabled":false})");
+    f.clock.advance_ms(3'600'000);
+    f.call("PUT", path, settings + "}");
+    CHECK(state(f) == "unknown");
+    CHECK(f.gauges("belfry_monitor_unknown").empty());
+    f.clock.advance_ms(70'001);
+    CHECK(state(f) == "down");
+}
+
+TEST_CASE("a target's scheme is optional and case-insensitive") {
+    FleetFixture f;
+    CHECK(create(f, R"({"name":"a","type":"http","target":"Http://a/B"})").string_or("target", "") == "http://a/B");
+    CHECK(create(f, R"({"name":"b","type":"http","target":"a/?to=http://b"})").string_or("target", "") ==
+          "https://a/?to=http://b");
+}
+
 TEST_CASE("an invalid monitor is rejected with the field at fault") {
     FleetFixture f;
     for (const auto& [fields, fault] : {std::pair{R"("type":"dns")", "type"},

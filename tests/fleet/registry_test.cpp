@@ -44,6 +44,24 @@ TEST_CASE("a silent agent stays silent across a failover, and a healthy one gets
     CHECK(states(f) == "dead=healthy live=silent ");
 }
 
+TEST_CASE("an agent is retired a week after its last heartbeat, not counting the server's own downtime") {
+    FleetFixture f;
+    const int64_t week_ms = f.registry->config().retire_after_ms;
+    f.beat(FleetFixture::heartbeat_of("gone"));
+    f.clock.advance_ms(2 * week_ms);
+    f.take_over();
+    f.clock.advance_ms(60'001);
+    REQUIRE(f.registry->maintain().ok());
+    CHECK(f.registry->list("default").at(0).heartbeat_age_ms == 60'001);
+    f.take_over();
+    f.clock.advance_ms(week_ms - 60'001);
+    REQUIRE(f.registry->maintain().ok());
+    CHECK(states(f) == "gone=silent ");
+    f.clock.advance_ms(1);
+    REQUIRE(f.registry->maintain().ok());
+    CHECK(states(f).empty());
+}
+
 TEST_CASE("only a silent agent of one's own tenant can be retired") {
     FleetFixture f;
     const fleet::Heartbeat heartbeat = FleetFixture::heartbeat_of("edge");
@@ -115,6 +133,10 @@ TEST_CASE("install texts reject input that a shell would interpret") {
         CHECK(fleet::install_text(format, {.url = "https://a", .monitors = true}).value().find("--monitors") !=
               std::string::npos);
         CHECK_FALSE(fleet::install_text(format, {.url = "https://a/$(id)"}).ok());
+        CHECK(fleet::install_text(format, {.url = "https://a", .pin = "sha256:0"}).value().find("--pin") !=
+              std::string::npos);
+        CHECK(fleet::install_text(format, {.url = "http://a", .pin = "sha256:0"}).value().find("--pin") ==
+              std::string::npos);
         CHECK_FALSE(fleet::install_text(format, {.url = "https://a", .site = "x\ny"}).ok());
     }
 }

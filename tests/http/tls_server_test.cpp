@@ -1,5 +1,7 @@
 #include "http/tls_server.h"
 
+#include "http/trust.h"
+
 #include "base/corruption.h"
 #include "base/file.h"
 #include "http/client.h"
@@ -161,9 +163,12 @@ TEST_CASE("a certificate that is made here is kept until it ends, and its key is
     clock.advance_ms(700 * 86'400'000LL);
     REQUIRE(http::self_signed(dir.file("tls"), clock).ok());
     CHECK(*http::fingerprint(files->certificate) == *print);
+    const std::string pin = http::public_key_pin_in(files->certificate);
+    CHECK(pin.size() == 71);
     clock.advance_ms(100 * 86'400'000LL);
     REQUIRE(http::self_signed(dir.file("tls"), clock).ok());
     CHECK(*http::fingerprint(files->certificate) != *print);
+    CHECK(http::public_key_pin_in(files->certificate) == pin);
 }
 
 TEST_CASE("a wrong pair of files is refused with the name of the file") {

@@ -67,6 +67,7 @@ Outcome agent_command(const config::CommandLine& line) {
         config::load({.file = line.config_file, .environment = config::process_environment(), .flags = line.overrides});
     if (!loaded.ok()) return failed(loaded.error());
     if (line.ca_file.empty()) http::set_ca_file(loaded->config.server.ca_file);
+    if (const Status pinned = pin_server(loaded->config, line.to); !pinned.ok()) return failed(pinned.error());
     AgentConfig agent = loaded->config.agent;
     agent.system_metrics = true;
     const auto to = sender_config(line, agent);

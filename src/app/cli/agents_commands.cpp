@@ -38,7 +38,7 @@ Outcome agents_list_command(const config::CommandLine& line, const Remote& remot
                         plural(agent.int_or("backlog_records", 0), "record"), capture_summary(agent.get("probes")),
                         agent.string_or("id", "")});
         if (const std::string problem = agent.string_or("problem", ""); !problem.empty())
-            problems += fmt::format("{} cannot forward: {}\n", name, problem);
+            problems += fmt::format("{}: {}\n", name, problem);
     }
     return {.out = format_table(rows) + problems};
 }

@@ -30,7 +30,9 @@ FleetComponent::FleetComponent(Shared& shared, Uses uses)
       gauges_(uses.metrics.sink("fleet")) {}
 
 void FleetComponent::add_routes(http::Router& router) {
-    fleet::add_agent_routes(router, registry_, monitors_);
+    const bool is_self_signed = shared_.config.server.tls_certificate == "self-signed";
+    fleet::add_agent_routes(router, registry_, monitors_,
+                            is_self_signed ? shared_.data.certificates() + "/certificate.pem" : "");
     fleet::add_monitor_routes(router, monitors_, shared_.clock);
     pixie::add_schedule_routes(router, scheduler_);
 }

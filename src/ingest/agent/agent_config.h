@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 namespace belfry::ingest::agent {
 
@@ -16,6 +17,7 @@ struct AgentConfig {
     uint64_t batch_max = 1'000;             // metrics it sends at once
     std::string hostname;                   // dimension of everything; "" is this machine's name
     bool managed = false;                   // it registers with the server in forward.to
+    std::vector<std::string> server_pins;
     std::string site;
     bool scripts = true;
     bool payloads = true;

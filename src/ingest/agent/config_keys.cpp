@@ -28,6 +28,9 @@ Keys<AgentConfig> agent_keys() {
         switch_key(
             "agent.managed", &AgentConfig::managed,
             "Register as an agent with the server in forward.to and send it heartbeats. belfry agent enables this."),
+        list_key("agent.server_pins", "sha256:HEX", &AgentConfig::server_pins,
+                 "Public keys that this agent accepts from its server, even if the certificate is self-signed or for "
+                 "another address."),
         text_key("agent.site", "name", Shown::yes, &AgentConfig::site,
                  "Location of this agent, such as a data center, as shown in the agent registry."),
         switch_key("agent.scripts", &AgentConfig::scripts,

@@ -1,15 +1,21 @@
 // Checks of what speaks HTTP: http_check, prometheus, cert_check.
+#include "base/ascii.h"
 #include "base/base64.h"
 #include "base/hide_passwords.h"
+#include "base/version.h"
 #include "codec/exposition.h"
 #include "http/fetch.h"
+#include "http/redirect.h"
 #include "ingest/agent/check.h"
 #include "model/pattern.h"
+
+#include <algorithm>
 
 namespace belfry::ingest::agent {
 namespace {
 
 constexpr uint64_t BODY_BYTES_MAX = 64ULL << 20;
+constexpr uint64_t CHECKED_BYTES_MAX = 4ULL << 20;
 constexpr int64_t DAY_MS = 86'400'000;
 
 struct Target {
@@ -27,8 +33,15 @@ Result<Target> make_target(const Fields& fields, std::string_view name, http::Tl
     // parse_url leaves out the last '/', which may mean something here
     if (text.substr(0, query).ends_with('/') && !out.path.ends_with('/')) out.path += '/';
     if (query != std::string::npos) out.path += text.substr(query);
-    if (out.url.scheme == "https") out.tls = std::make_shared<http::TlsClient>(std::move(tls));
+    tls.adds_system_cas = true;  // an agent's CA file is for its server
+    out.tls = std::make_shared<http::TlsClient>(std::move(tls));
     return out;
+}
+
+void add_default_header(http::FetchRequest& request, std::string_view name, std::string_view value) {
+    if (std::none_of(request.headers.begin(), request.headers.end(),
+                     [&](const auto& header) { return equals_ignoring_case(header.first, name); }))
+        request.headers.emplace_back(name, value);
 }
 
 class HttpCheck final : public Check {
@@ -38,13 +51,7 @@ class HttpCheck final : public Check {
 
     Status run(Measurements& out) override {
         const int64_t start_ns = clock_.monotonic_ns();
-        http::FetchConnection connection(clock_, target_.url, target_.tls);
-        http::FetchRequest request;
-        request.target = target_.path;
-        request.headers = headers;
-        request.timeout_ms = request.connect_timeout_ms = timeout_ms;
-        request.body_bytes_max = BODY_BYTES_MAX;
-        const auto response = connection.send(request);
+        const auto response = fetch();
         const double took_s = static_cast<double>(clock_.monotonic_ns() - start_ns) / 1e9;
         const int64_t now_ms = clock_.now_ms();
         std::string error;
@@ -63,8 +70,50 @@ class HttpCheck final : public Check {
     std::optional<model::Pattern> pattern;
     int64_t timeout_ms = 0;
     bool response_time = false;
+    bool follows_redirects = false;
 
   private:
+    /// Keeps the body only for `pattern`, and stops a download after `CHECKED_BYTES_MAX`.
+    Result<http::FetchResponse> exchange(const http::Url& server,
+                                         http::FetchRequest request,
+                                         int64_t deadline_ms) const {
+        http::FetchResponse seen;
+        uint64_t received_bytes = 0;
+        request.timeout_ms = request.connect_timeout_ms = deadline_ms - clock_.monotonic_ms();
+        request.check_head = [&](const http::FetchResponse& head) {
+            seen = head;
+            return Status();
+        };
+        request.receive = [&](std::string_view part) {
+            if (pattern) seen.body += part;
+            received_bytes += part.size();
+            return received_bytes < (pattern ? BODY_BYTES_MAX : CHECKED_BYTES_MAX) &&
+                   clock_.monotonic_ms() < deadline_ms;
+        };
+        Result<http::FetchResponse> response = http::FetchConnection(clock_, server, target_.tls).send(request);
+        if (seen.status == 0) return response;
+        if (clock_.monotonic_ms() >= deadline_ms) return make_error(Code::timeout, "timed out reading the response");
+        if (response.ok() || received_bytes >= (pattern ? BODY_BYTES_MAX : CHECKED_BYTES_MAX)) return seen;
+        return response;
+    }
+
+    Result<http::FetchResponse> fetch() const {
+        const int64_t deadline_ms = clock_.monotonic_ms() + timeout_ms;
+        http::Redirect at{target_.url, target_.path};
+        for (int redirects = 0; redirects <= http::REDIRECTS_MAX; ++redirects) {
+            http::FetchRequest request{.target = at.target, .body_bytes_max = BODY_BYTES_MAX};
+            // The configured headers can hold credentials.
+            if (at.server.scheme == target_.url.scheme && at.server.authority() == target_.url.authority())
+                request.headers = headers;
+            add_default_header(request, "User-Agent", fmt::format("Belfry/{}", VERSION));
+            add_default_header(request, "Accept", "*/*");
+            Result<http::FetchResponse> response = exchange(at.server, std::move(request), deadline_ms);
+            if (!response.ok() || !follows_redirects || !http::is_redirect(*response)) return response;
+            at = TRY(http::resolve_redirect(at.server, at.target, response->header("location")));
+        }
+        return make_error(Code::unavailable, "more than {} redirects", http::REDIRECTS_MAX);
+    }
+
     Clock& clock_;  // outlives this
     const Target target_;
     Dimensions dimensions_;
@@ -139,9 +188,18 @@ class CertCheck final : public Check {
         const int64_t end_ms = TRY(connection.certificate_end_ms(timeout_ms_));
         const int64_t left_ms = end_ms - clock_.now_ms();
         const int64_t days = (left_ms >= 0 ? left_ms : left_ms - DAY_MS + 1) / DAY_MS;
-        out.push_back({"https.cert_expire_days", dimensions_, static_cast<double>(days), clock_.now_ms(), {}});
+        std::string error;
+        if (verifying) {
+            const auto verified = http::FetchConnection(clock_, target_.url, verifying).certificate_end_ms(timeout_ms_);
+            if (!verified.ok()) error = verified.error().message;
+        }
+        out.push_back(
+            {"https.cert_expire_days", dimensions_, static_cast<double>(days), clock_.now_ms(), std::move(error)});
         return {};
     }
+
+    /// For a second handshake, because the expiry of an invalid certificate is reported too. Null: no verification.
+    std::shared_ptr<http::TlsClient> verifying;
 
   private:
     Clock& clock_;  // outlives this
@@ -162,6 +220,7 @@ Result<std::unique_ptr<Check>> make_http_check(const Fields& fields) {
         std::make_unique<HttpCheck>(fields.context().clock, std::move(target), TRY(fields.dimensions({{"url", url}})));
     out->timeout_ms = TRY(fields.timeout_ms("timeout", 10'000));
     out->response_time = TRY(fields.flag("collect_response_time", false));
+    out->follows_redirects = TRY(fields.flag("follow_redirects", false));
     for (auto& [name, value] : TRY(fields.map("headers"))) {
         if ((name + value).find_first_of("\r\n") != std::string::npos)
             return fields.wrong("headers", "must not contain line breaks");
@@ -198,9 +257,13 @@ Result<std::unique_ptr<Check>> make_cert_check(const Fields& fields) {
     Target target = TRY(make_target(fields, "url", {.skip_verify = true}));
     if (target.url.scheme != "https") return fields.wrong("url", "must begin with https://");
     const std::string url = hide_url_passwords(TRY(fields.needed("url")));
-    return std::unique_ptr<Check>(std::make_unique<CertCheck>(fields.context().clock, std::move(target),
-                                                              TRY(fields.dimensions({{"url", url}})),
-                                                              TRY(fields.timeout_ms("timeout", 10'000))));
+    Dimensions dimensions = TRY(fields.dimensions({{"url", url}}));
+    const int64_t timeout_ms = TRY(fields.timeout_ms("timeout", 10'000));
+    auto out =
+        std::make_unique<CertCheck>(fields.context().clock, std::move(target), std::move(dimensions), timeout_ms);
+    if (!TRY(fields.flag("disable_ssl_validation", true)))
+        out->verifying = std::make_shared<http::TlsClient>(http::TlsOptions{.adds_system_cas = true});
+    return std::unique_ptr<Check>(std::move(out));
 }
 
 }  // namespace belfry::ingest::agent

@@ -44,7 +44,8 @@ Result<CheckInstance> instance_of(const Monitor& monitor) {
     } else {
         out.plugin = monitor.type == Monitor::Type::http ? "http_check" : "cert_check";
         json.field("url", monitor.target).field("disable_ssl_validation", !monitor.verify_tls);
-        json.field("match_pattern", literal_pattern(monitor.keyword));
+        json.field("match_pattern", literal_pattern(monitor.keyword))
+            .field("follow_redirects", monitor.follow_redirects);
     }
     out.fields = TRY(parse_yaml_document(json.end_object().text()));
     return out;

@@ -47,6 +47,15 @@ std::string echo_request(uint16_t number) {
     return out;
 }
 
+/// A raw socket receives every ICMP packet from the host, with its IP header. A datagram socket replaces the identifier.
+bool is_echo_reply(std::string_view packet, int socket_type, std::string_view request) {
+    constexpr size_t SEQUENCE_OFFSET = 6;
+    if (socket_type == SOCK_RAW && !packet.empty())
+        packet.remove_prefix(std::min(packet.size(), size_t{4} * (static_cast<uint8_t>(packet[0]) & 15U)));
+    return packet.size() >= request.size() && packet[0] == 0 &&
+           packet.substr(SEQUENCE_OFFSET, 2) == request.substr(SEQUENCE_OFFSET, 2);
+}
+
 class HostAlive final : public Check {
   public:
     enum class Test { ssh, tcp, ping };
@@ -76,13 +85,20 @@ class HostAlive final : public Check {
     Result<std::string> ping() {
         // the first needs the group in net.ipv4.ping_group_range, the second CAP_NET_RAW
         for (const int type : {SOCK_DGRAM, SOCK_RAW}) {
-            const auto answer = probe_datagram(
-                clock_, {.host = probe_.host, .timeout_ms = probe_.timeout_ms, .type = type, .protocol = IPPROTO_ICMP},
-                echo_request(++number_));
-            if (answer.ok()) return std::string();
-            if (errno != EACCES && errno != EPERM && errno != EPROTONOSUPPORT) return answer.error().message;
+            if (!may_use_icmp(type)) continue;
+            const std::string request = echo_request(++number_);
+            const auto is_reply = [&](std::string_view packet) { return is_echo_reply(packet, type, request); };
+            const auto answer = probe_datagram(clock_,
+                                               {.host = probe_.host,
+                                                .timeout_ms = probe_.timeout_ms,
+                                                .type = type,
+                                                .protocol = IPPROTO_ICMP,
+                                                .is_response = is_reply},
+                                               request);
+            return answer.ok() ? std::string() : answer.error().message;
         }
-        return make_error(Code::unavailable, "ICMP is not permitted here; use alive_test: ssh or tcp");
+        return make_error(Code::unavailable,
+                          "ICMP is not permitted here: it needs CAP_NET_RAW or net.ipv4.ping_group_range");
     }
 
     Clock& clock_;  // outlives this

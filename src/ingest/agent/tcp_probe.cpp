@@ -78,6 +78,11 @@ Result<std::string> probe_tcp(Clock& clock, const TcpProbe& probe) {
     return last;
 }
 
+bool may_use_icmp(int socket_type) {
+    const Socket socket(AF_INET, socket_type, IPPROTO_ICMP);
+    return socket.fd >= 0 || (errno != EACCES && errno != EPERM && errno != EPROTONOSUPPORT);
+}
+
 Result<DatagramAnswer> probe_datagram(Clock& clock, const DatagramProbe& probe, const std::string& bytes) {
     const int64_t deadline_ms = clock.monotonic_ms() + probe.timeout_ms;
     const auto addresses = TRY(http::resolve(clock, probe.host, probe.port, deadline_ms));
@@ -92,12 +97,14 @@ Result<DatagramAnswer> probe_datagram(Clock& clock, const DatagramProbe& probe, 
     out.sent_ns = clock.now_ns();
     if (::send(socket.fd, bytes.data(), bytes.size(), 0) != static_cast<ssize_t>(bytes.size()))
         return errno_error("send", errno);
-    TRY(wait(clock, socket.fd, POLLIN, deadline_ms));
-    out.bytes.resize(1024);
-    const ssize_t n = ::recv(socket.fd, out.bytes.data(), out.bytes.size(), 0);
-    out.received_ns = clock.now_ns();
-    if (n < 0) return errno_error("receive", errno);
-    out.bytes.resize(static_cast<size_t>(n));
+    do {
+        TRY(wait(clock, socket.fd, POLLIN, deadline_ms));
+        out.bytes.resize(1024);
+        const ssize_t n = ::recv(socket.fd, out.bytes.data(), out.bytes.size(), 0);
+        out.received_ns = clock.now_ns();
+        if (n < 0) return errno_error("receive", errno);
+        out.bytes.resize(static_cast<size_t>(n));
+    } while (probe.is_response && !probe.is_response(out.bytes));
     return out;
 }
 

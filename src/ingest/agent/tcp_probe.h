@@ -4,7 +4,9 @@
 #include "base/result.h"
 
 #include <cstdint>
+#include <functional>
 #include <string>
+#include <string_view>
 
 namespace belfry::ingest::agent {
 
@@ -26,6 +28,8 @@ struct DatagramProbe {
     int64_t timeout_ms = 0;
     int type = 0;      // SOCK_DGRAM, SOCK_RAW
     int protocol = 0;  // 0, IPPROTO_ICMP
+    /// Other datagrams are skipped. Unset: the first one is the response.
+    std::function<bool(std::string_view)> is_response;
 };
 struct DatagramAnswer {
     std::string bytes;
@@ -33,5 +37,7 @@ struct DatagramAnswer {
     int64_t received_ns = 0;
 };
 [[nodiscard]] Result<DatagramAnswer> probe_datagram(Clock& clock, const DatagramProbe& probe, const std::string& bytes);
+/// False if this process is not permitted to open an ICMP socket of this type.
+[[nodiscard]] bool may_use_icmp(int socket_type);
 
 }  // namespace belfry::ingest::agent

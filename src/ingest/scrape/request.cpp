@@ -4,6 +4,7 @@
 #include "base/file.h"
 #include "base/number.h"
 #include "base/version.h"
+#include "http/redirect.h"
 #include "ingest/scrape/scraper.h"
 #include "ingest/scrape/stats.h"
 
@@ -13,7 +14,6 @@ namespace belfry::ingest::scrape {
 namespace {
 
 constexpr uint64_t SECRET_BYTES_MAX = 64 << 10;
-constexpr int REDIRECTS_MAX = 10;
 
 Result<std::string> secret_of(const std::string& text, const std::string& file) {
     if (file.empty()) return text;
@@ -23,27 +23,6 @@ Result<std::string> secret_of(const std::string& text, const std::string& file) 
     if (secret.find_first_of("\r\n") != std::string::npos)
         return make_error(Code::invalid, "{} must contain a single line", file);
     return secret;
-}
-
-/// Where a redirect leads, seen from where we are.
-Result<std::pair<http::Url, std::string>> redirected(const http::Url& from,
-                                                     std::string_view target,
-                                                     std::string_view location) {
-    if (location.find("://") == std::string_view::npos) {
-        std::string path(location);
-        if (location.starts_with("//")) return make_error(Code::invalid, "unsupported redirect to {}", location);
-        if (!location.starts_with('/')) {
-            const std::string_view base = target.substr(0, target.find('?'));
-            path = std::string(base.substr(0, base.rfind('/') + 1)) + path;
-        }
-        return std::pair(from, path.substr(0, path.find('#')));
-    }
-    const size_t host = location.find("://") + 3;
-    const size_t path = std::min(location.find_first_of("/?#", host), location.size());
-    http::Url url = TRY(http::parse_url(location.substr(0, path)));
-    std::string rest(location.substr(path, location.find('#') - path));
-    if (!rest.starts_with('/')) rest.insert(0, "/");
-    return std::pair(std::move(url), std::move(rest));
 }
 
 }  // namespace
@@ -74,13 +53,10 @@ Result<http::FetchResponse> Scraper::ask(Clock& clock,
     std::unique_ptr<http::FetchConnection> elsewhere;
     for (int redirects = 0;; redirects++) {
         Result<http::FetchResponse> answer = to->send(request);
-        if (!answer.ok() || !access.follow_redirects) return answer;
-        const int status = answer->status;
-        if (status != 301 && status != 302 && status != 303 && status != 307 && status != 308) return answer;
-        const std::string location(answer->header("location"));
-        if (location.empty()) return answer;
-        if (redirects == REDIRECTS_MAX) return make_error(Code::unavailable, "more than {} redirects", REDIRECTS_MAX);
-        auto [url, target] = TRY(redirected(to->url(), request.target, location));
+        if (!answer.ok() || !access.follow_redirects || !http::is_redirect(*answer)) return answer;
+        if (redirects == http::REDIRECTS_MAX)
+            return make_error(Code::unavailable, "more than {} redirects", http::REDIRECTS_MAX);
+        auto [url, target] = TRY(http::resolve_redirect(to->url(), request.target, answer->header("location")));
         request.target = std::move(target);
         request.timeout_ms = deadline_ms - clock.monotonic_ms();
         request.connect_timeout_ms = request.timeout_ms;

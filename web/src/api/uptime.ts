@@ -14,6 +14,7 @@ export interface MonitorSettings {
   timeout_ms?: number;
   keyword?: string;
   verify_tls?: boolean;
+  follow_redirects?: boolean;
   certificate_days?: number;
   locations?: string[];
   grace_ms?: number;

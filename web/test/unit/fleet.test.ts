@@ -30,7 +30,7 @@ test('agents that need attention come first, and the rest in natural order', () 
     byUrgency(agents).map((a) => a.name),
     ['unreachable', 'stuck', 'old', 'web-9', 'web-10'],
   );
-  assert.equal(summary(agents), '5 agents, 1 silent, 1 failing to forward, 2 outdated');
+  assert.equal(summary(agents), '5 agents, 1 silent, 1 failing, 2 outdated');
   assert.equal(summary([agent('a')]), '1 agent');
 });
 test('probes are counted only where there are any', () => {
@@ -83,10 +83,16 @@ test('history joins equal buckets, marks partial outages and leaves gaps empty',
 test('editing a monitor keeps its settings, and another type drops those that do not apply', () => {
   const common = { name: 'shop', enabled: false, interval_ms: 5000 },
     check = { ...common, target: 'shop:443', timeout_ms: 900, locations: ['edge-1'] },
-    http: MonitorSettings = { ...check, type: 'http', keyword: 'ok', verify_tls: false },
+    http: MonitorSettings = {
+      ...check,
+      type: 'http',
+      keyword: 'ok',
+      verify_tls: false,
+      follow_redirects: false,
+    },
     all: MonitorSettings[] = [
       http,
-      { ...check, type: 'certificate', certificate_days: 0 },
+      { ...check, type: 'certificate', certificate_days: 0, verify_tls: false },
       { ...common, type: 'heartbeat', grace_ms: 2000 },
     ];
   for (const m of all) assert.deepEqual(settingsOf(draftOf(m)), m);

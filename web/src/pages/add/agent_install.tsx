@@ -21,7 +21,7 @@ const FORMATS = [
   ['kubernetes', 'Kubernetes manifest'],
 ] as const;
 const INSTRUCTIONS = {
-  command: 'Install Belfry on the host, then run:',
+  command: 'Install Belfry on the host, stop the package’s belfry service, then run:',
   systemd: 'Install Belfry on the host, then follow the comments in this unit:',
   kubernetes: 'Apply this manifest with kubectl apply -f. It runs one agent on every node:',
 };

@@ -57,7 +57,7 @@ const COLUMNS: readonly Column<Agent>[] = [
   { title: 'Last heartbeat', class: 'num', cell: heartbeat },
   { title: 'Backlog', class: 'num', cell: backlog },
   { title: 'Probes', cell: probeSummary },
-  { title: 'Forwarding error', class: 'rest c-warn', cell: (a) => inert(a.problem) },
+  { title: 'Error', class: 'rest c-warn', cell: (a) => inert(a.problem) },
   {
     title: 'Host',
     class: 'hide-s',
@@ -184,7 +184,7 @@ function AgentDetails({
       )}
       <Facts
         of={{
-          'Forwarding error': a.problem,
+          Error: a.problem,
           'Last heartbeat': heartbeat(a),
           Backlog: backlog(a) || (running && 'None'),
           Site: a.site,

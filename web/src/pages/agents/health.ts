@@ -18,7 +18,7 @@ export function summary(agents: readonly Agent[]): string {
   return (
     plural(agents.length, 'agent') +
     count('silent', (a) => a.state === 'silent') +
-    count('failing to forward', (a) => a.state === 'healthy' && a.problem) +
+    count('failing', (a) => a.state === 'healthy' && a.problem) +
     count('outdated', (a) => a.outdated)
   );
 }

@@ -125,10 +125,18 @@ export function MonitorForm({
                 <Fld label="Keyword">
                   {input('keyword', 'optional text that the body must contain')}
                 </Fld>
-                <Check checked={d.verify_tls} onChange={(verify_tls) => set({ verify_tls })}>
-                  Verify the TLS certificate
+                <Check
+                  checked={d.follow_redirects}
+                  onChange={(follow_redirects) => set({ follow_redirects })}
+                >
+                  Follow redirects
                 </Check>
               </div>
+            )}
+            {(d.type === 'http' || d.type === 'certificate') && (
+              <Check checked={d.verify_tls} onChange={(verify_tls) => set({ verify_tls })}>
+                Verify the TLS certificate
+              </Check>
             )}
             {d.type === 'certificate' && (
               <Fld label="Minimum validity in days">

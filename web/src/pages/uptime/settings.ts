@@ -35,6 +35,7 @@ export const draftOf = (m: MonitorSettings | null): Draft => ({
   timeout_ms: 10_000,
   keyword: '',
   verify_tls: true,
+  follow_redirects: true,
   certificate_days: 14,
   locations: [SERVER_LOCATION],
   grace_ms: 0,
@@ -58,8 +59,12 @@ export function settingsOf(d: Draft): MonitorSettings {
     interval_ms: d.interval_ms,
     timeout_ms: d.timeout_ms,
     locations: d.locations,
-    ...(d.type === 'http' ? { keyword: d.keyword, verify_tls: d.verify_tls } : {}),
-    ...(d.type === 'certificate' ? { certificate_days: d.certificate_days } : {}),
+    ...(d.type === 'http'
+      ? { keyword: d.keyword, verify_tls: d.verify_tls, follow_redirects: d.follow_redirects }
+      : {}),
+    ...(d.type === 'certificate'
+      ? { certificate_days: d.certificate_days, verify_tls: d.verify_tls }
+      : {}),
   };
 }
 
