@@ -80,6 +80,8 @@ Result<int64_t> AgentClient::send_heartbeat(http::FetchConnection& connection) {
     request.body_bytes_max = TASK_BYTES_MAX;
     const http::FetchResponse response = TRY(connection.send(request));
     if (response.status / 100 == 4) is_registered_ = false;
+    // Nobody could change or stop the monitors of an agent that is locked out.
+    if (response.status == 401 || response.status == 403 || response.status == 409) parts_.assign({});
     // An older server has no registry, but accepts this agent's telemetry.
     if (response.status == 404 || response.status == 405) return BACKOFF_MS_MAX;
     if (response.status != 200) return rejection_of(response);

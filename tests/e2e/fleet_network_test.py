@@ -113,6 +113,15 @@ def test_a_pinned_agent_reaches_a_self_signed_server_at_any_address_and_trusts_n
         check(sorted(agents(server)) == ["edge", "full"], agents(server))
 
 
+def test_an_agent_stops_its_monitors_when_its_key_is_revoked():
+    with Server(*FAST) as server, serving(Site) as port:
+        key = new_key(server, "ingest")
+        with plain_agent(f"http://127.0.0.1:{server.port}", key, "edge", "--monitors") as agent:
+            expect_states(server, 20 * [("up", {"type": "tcp", "target": f"127.0.0.1:{port}", "locations": ["edge"]})])
+            call(server, "DELETE", "/api/v1/belfry/keys/" + key["id"], want=204)
+            until("the monitors' threads end", lambda: len(os.listdir(f"/proc/{agent.pid}/task")) < 20, 60)
+
+
 @in_namespace
 def test_the_registry_shows_that_a_proxy_blocks_the_script_channel():
     class Proxy(http.server.BaseHTTPRequestHandler):
