@@ -162,6 +162,10 @@ Status DistributedRun::accept(fleet::NodeResponse response,
     scanned_.bytes_scanned += trailer.bytes_scanned;
     scanned_.complete_since_ns = std::max(scanned_.complete_since_ns, trailer.complete_since_ns);
     if (!response.id.empty()) summary.bytes_transferred += node.bytes.size();
+    if (!response.id.empty() && trailer.complete_since_ns && trailer.clock_ns < summary.earliest_clock_ns) {
+        summary.earliest_node = node.name;
+        summary.earliest_clock_ns = trailer.clock_ns;
+    }
     for (const std::string& warning : trailer.warnings)
         warn_about_node(context, node.name, warning);
     return {};

@@ -50,6 +50,7 @@ std::string FragmentTrailer::encode() const {
         put_sized(out, warning);
     put_sized(out, cursors);
     put_sized(out, metadata);
+    put_zigzag(out, clock_ns);
     return out;
 }
 
@@ -64,6 +65,7 @@ Result<FragmentTrailer> FragmentTrailer::decode(std::string_view bytes) {
         out.warnings.emplace_back(TRY(in.text()));
     out.cursors = TRY(in.text());
     out.metadata = TRY(in.text());
+    if (!in.done()) out.clock_ns = TRY(in.signed_number());
     return out;
 }
 

@@ -28,8 +28,9 @@ struct FragmentTrailer {
     uint64_t bytes_scanned = 0;
     std::optional<int64_t> complete_since_ns;
     std::vector<std::string> warnings;
-    std::string cursors;   // the node gets them back in the next round
-    std::string metadata;  // from `pxl::encode_metadata`
+    std::string cursors;           // the node gets them back in the next round
+    std::string metadata;          // from `pxl::encode_metadata`
+    int64_t clock_ns = INT64_MAX;  // the node's time before its scans
 
     [[nodiscard]] std::string encode() const;
     [[nodiscard]] static Result<FragmentTrailer> decode(std::string_view bytes);

@@ -118,6 +118,7 @@ Status run_fragments(const FragmentRequest& request,
 
     const pxl::ExecutionStats& stats = execution.stats();
     FragmentTrailer trailer{stats.rows_scanned, stats.bytes_scanned, stats.complete_since_ns};
+    trailer.clock_ns = environment.now_ns;
     if (warnings != nullptr) trailer.warnings = warnings->finish();
     put_zigzag(trailer.cursors, environment.started_ns);
     for (const uint64_t position : positions)

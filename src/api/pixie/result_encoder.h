@@ -28,6 +28,9 @@ struct RunSummary {
     std::vector<std::string> warnings;
     std::vector<std::string> incomplete;  // the nodes whose rows are missing
     bool misses_live_node = false;        // one of them is not known to be silent
+    // Of the other nodes that capture, the one whose clock is furthest behind.
+    std::string earliest_node;
+    int64_t earliest_clock_ns = INT64_MAX;
 };
 
 /// A wire format for the result of one script. Each method returns the next bytes. The client receives `begin` first, then

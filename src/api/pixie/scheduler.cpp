@@ -46,6 +46,18 @@ ScheduleProgress Scheduler::progress_of(const Schedule& schedule) const {
     return out;
 }
 
+bool Scheduler::has_room_for(const Slot& slot) const {
+    size_t to_receiver = 0;
+    size_t retries = 0;
+    for (const auto& [id, other] : slots_) {
+        if (!other.is_running) continue;
+        if (slot.is_retry && other.is_retry && other.receiver == slot.receiver) return false;
+        to_receiver += other.receiver == slot.receiver ? 1U : 0U;
+        retries += other.is_retry ? 1U : 0U;
+    }
+    return to_receiver < THREADS - 1 && (!slot.is_retry || retries < THREADS - 1);
+}
+
 std::optional<Schedule> Scheduler::claim_due() {
     const auto all = schedules_.all();
     const std::lock_guard lock(mutex_);
@@ -55,11 +67,13 @@ std::optional<Schedule> Scheduler::claim_due() {
         Slot& slot = slots_[schedule.id];
         if (slot.is_running || !schedule.enabled) continue;
         if (slot.revision != schedule.revision)
-            slot = {.revision = schedule.revision, .next_ms = progress_of(schedule).next_ms};
+            slot = {.revision = schedule.revision,
+                    .next_ms = progress_of(schedule).next_ms,
+                    .receiver = Destination::document_id(schedule.tenant, schedule.destination)};
         const int64_t at_ms = due_ms(schedule, slot.next_ms);
         // Ordered by the last run, so that one schedule's catch-up does not starve the others.
         const int64_t turn_ms = std::max(at_ms, std::min(slot.ran_ms, parts_.clock.now_ms()));
-        if (turn_ms >= oldest_ms || !slot.backoff.due(parts_.clock.monotonic_ms())) continue;
+        if (turn_ms >= oldest_ms || !slot.backoff.due(parts_.clock.monotonic_ms()) || !has_room_for(slot)) continue;
         oldest = &schedule;
         oldest_ms = turn_ms;
     }
@@ -86,7 +100,8 @@ bool Scheduler::run_next() {
     slot->second.is_running = false;
     slot->second.ran_ms = parts_.clock.now_ms();
     slot->second.next_ms = saved.ok() ? progress.next_ms : from_ms;
-    if (saved.ok() && has_advanced)
+    slot->second.is_retry = !saved.ok() || !has_advanced;
+    if (!slot->second.is_retry)
         slot->second.backoff.succeeded();
     else
         slot->second.backoff.failed(parts_.clock.monotonic_ms(), {});

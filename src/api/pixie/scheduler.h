@@ -40,6 +40,7 @@ class Scheduler {
     [[nodiscard]] ScheduleProgress progress_of(const Schedule& schedule) const;
     void add_gauges(fleet::Gauges& out) const;
 
+    static constexpr size_t THREADS = 4;                      // that call `run_next`
     static constexpr size_t SCHEDULES_MAX = 200;              // per tenant
     static constexpr int64_t NODE_WAIT_MS = 120'000;          // a window is retried this long for a missing node
     static constexpr int64_t CATCH_UP_MS = 24 * 3'600'000LL;  // captured rows are never older
@@ -51,8 +52,12 @@ class Scheduler {
         int64_t next_ms = 0;  // as in the checkpoint
         int64_t ran_ms = 0;
         bool is_running = false;
+        bool is_retry = false;
+        std::string receiver;  // the tenant and the destination
         Backoff backoff{1'000, 60'000};
     };
+    /// Keeps threads free while a destination hangs. The caller holds `mutex_`.
+    [[nodiscard]] bool has_room_for(const Slot& slot) const;
     [[nodiscard]] std::optional<Schedule> claim_due();
     /// Runs the next window, and updates `progress`.
     void attempt(const Schedule& schedule, ScheduleProgress& progress) const;

@@ -36,6 +36,7 @@ class ScriptRun {
           may_export_(run.may_export),
           may_trace_(run.may_trace),
           requires_live_nodes_(run.requires_live_nodes),
+          settled_ns_(run.settled_ns),
           encoder_(std::move(encoder)) {}
 
     /// Runs the first round.
@@ -62,6 +63,7 @@ class ScriptRun {
     const bool may_export_;
     const bool may_trace_;
     const bool requires_live_nodes_;
+    const int64_t settled_ns_;
     const std::unique_ptr<ResultEncoder> encoder_;
     std::vector<pxl::PlanOutput> tables_;  // as the client sees them
     std::unique_ptr<Round> round_;
@@ -125,6 +127,13 @@ Status ScriptRun::execute(pxl::Environment visible) {
     if (requires_live_nodes_ && summary_.misses_live_node)
         return make_error(Code::unavailable, "waiting for {} of the nodes, such as {}", summary_.incomplete.size(),
                           summary_.incomplete.front());
+    if (summary_.earliest_clock_ns < settled_ns_) {
+        const std::string problem =
+            fmt::format("the clock of {} is {} seconds behind", summary_.earliest_node,
+                        (parts_.clock.now_ns() - std::max<int64_t>(summary_.earliest_clock_ns, 0)) / 1'000'000'000);
+        if (requires_live_nodes_) return Error(Code::unavailable, problem);
+        if (request_.warnings) (void)request_.warnings->add(problem);
+    }
     ResultBuffer& results = round_->results.emplace(tables_, *encoder_, round_->context);
     ExportSink exports(parts_, request_, execution_->plan().outputs, round_->context, results);
     TRY(execution_->run(visible, round_->context, exports));

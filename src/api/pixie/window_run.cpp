@@ -72,7 +72,8 @@ Result<ScheduleRun> run_window(const PxlParts& parts, const Schedule& schedule, 
                          .may_trace = false,
                          .window = pxl::RunWindow{ns_of_ms(window.from_ms), ns_of_ms(window.to_ms)},
                          .destination = window.destination,
-                         .requires_live_nodes = window.requires_live_nodes};
+                         .requires_live_nodes = window.requires_live_nodes,
+                         .settled_ns = ns_of_ms(window.to_ms + schedule.delay_ms / 2)};
     ScheduleRun out;
     http::Response response;
     std::optional<pxl::SourcePosition> position;

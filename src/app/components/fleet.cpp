@@ -11,7 +11,6 @@ namespace {
 constexpr int64_t FLEET_TICK_MS = 500;
 constexpr int64_t PUBLISH_MS_MAX = 15'000;
 constexpr int64_t SCHEDULE_POLL_MS = 200;
-constexpr size_t SCHEDULE_THREADS = 4;
 
 constexpr std::pair<std::string_view, alarm::Watches> WATCHED_KINDS[] = {
     {fleet::RegisteredAgent::KIND, alarm::Watches::agents},
@@ -45,7 +44,7 @@ void FleetComponent::every_second() {
     if (!ticks_ && std::any_of(std::begin(WATCHED_KINDS), std::end(WATCHED_KINDS),
                                [&](const auto& watched) { return has_documents(watched.first); }))
         ticks_.emplace("fleet", FLEET_TICK_MS, [this] { tick(); });
-    while (schedule_threads_.size() < SCHEDULE_THREADS && has_documents(pixie::Schedule::KIND))
+    while (schedule_threads_.size() < pixie::Scheduler::THREADS && has_documents(pixie::Schedule::KIND))
         schedule_threads_.emplace_back("pxl-schedule", SCHEDULE_POLL_MS, [this] {
             while (scheduler_.run_next()) {
             }

@@ -1,5 +1,6 @@
 #include "api/pixie/scheduler.h"
 
+#include "api/pixie/fragment_messages.h"
 #include "api/pixie/pxl_fixture.h"
 #include "codec/compress.h"
 
@@ -23,6 +24,7 @@ struct SchedulerFixture : tests::PxlFixture {
     std::vector<Delivery> deliveries;
     std::string authorization;
     int status = 200;
+    std::function<void()> during_export;
     std::vector<fleet::NodeResponse> missing;
     std::optional<pixie::Scheduler> scheduler;
     std::string id;
@@ -43,6 +45,7 @@ struct SchedulerFixture : tests::PxlFixture {
                               .captured_tables = [this] { return pixie::Tables{requests}; },
                               .metadata = [this] { return metadata; }};
         parts.fetch = [this](const http::Url&, const http::FetchRequest& request, const http::Identity&) {
+            if (during_export) during_export();
             authorization = request.headers.at(0).second;
             if (status == 200)
                 deliveries.push_back({requests->last_scan.from_ns, requests->last_scan.to_ns,
@@ -162,6 +165,52 @@ TEST_CASE("a window during which a node restarted its capture is incomplete") {
     CHECK(f.progress().runs.at(1).outcome == "incomplete");
     CHECK(f.progress().runs.at(1).message.find("capture.persist") != std::string::npos);
     CHECK(f.progress().runs.at(0).outcome == "ok");
+}
+
+TEST_CASE("a window waits for a node whose clock is behind, and not forever") {
+    SchedulerFixture f;
+    const auto set_clock = [&](int64_t ms) {
+        const pixie::FragmentTrailer trailer{.complete_since_ns = 1, .clock_ns = (tests::PXL_NOW_MS + ms) * 1'000'000};
+        f.missing = {
+            {.id = "a", .name = "edge", .body = pixie::ResponseFrame::encode(pixie::TRAILER_TAG, trailer.encode())}};
+    };
+    REQUIRE(f.save(EXPORT_SCRIPT).status == 201);
+    set_clock(-18'000);
+    f.run_after(12'000);
+    CHECK(f.deliveries.empty());
+    CHECK(f.progress().runs.at(0).message == "the clock of edge is 30 seconds behind");
+    SUBCASE("it passes the window's end") {
+        set_clock(11'000);
+        f.run_after(1'000);
+        CHECK(f.progress().runs.back().outcome == "ok");
+    }
+    SUBCASE("overdue") {
+        f.run_after(pixie::Scheduler::NODE_WAIT_MS);
+        CHECK(f.progress().runs.back().outcome == "incomplete");
+    }
+    CHECK(f.deliveries.size() == 1);
+}
+
+TEST_CASE("a destination that hangs does not occupy all threads") {
+    SchedulerFixture f;
+    for (int i = 0; i < 10; ++i)
+        REQUIRE(f.send("POST", "/api/v1/pxl/schedules",
+                       fmt::format(R"({{"name":"{}","destination":"vendor","script":{}}})", i,
+                                   JsonWriter().string(EXPORT_SCRIPT).take()))
+                    .status == 201);
+    size_t waiting = 0;
+    size_t peak = 0;
+    f.status = 503;
+    f.during_export = [&] {
+        peak = std::max(peak, ++waiting);
+        f.scheduler->run_next();  // as another thread
+        --waiting;
+    };
+    f.run_after(70'000);
+    CHECK(peak == pixie::Scheduler::THREADS - 1);
+    peak = 0;
+    f.run_after(1'000);
+    CHECK(peak == 1);
 }
 
 TEST_CASE("windows beyond the retention of captured rows are skipped in one step, and paused ones are not run") {
