@@ -23,9 +23,12 @@ constexpr FormText FORMS[] = {
     {R"re((\\{3}"NAME\\{3}"\s*:\s*\\{3}")(?:[^"\\]|\\{4}(?:\\{3}"|\\{4}|[^"\\]))+)re", "$1[token]"},
     {R"re(("NAME"\s*:\s*)\{(?:QUOTED|[^{}"]|\{(?:QUOTED|[^{}"])*\})+\})re", R"($1"[token]")"},
     {R"re(("NAME"\s*:\s*\[\]string\{)[^}]+)re", R"($1"[token]")"},  // Go
+    {R"re((\\"NAME\\"\s*:\s*\[\]string\{)[^}]+)re", "$1[token]"},
     {R"re(("NAME"\s*:\s*)(?:-?[0-9][\w.+-]*|\[[^\]]+\]))re", R"($1"[token]")"},
     {R"re(((?:'NAME'\s*(?::|=>)|\(b?'NAME',)\s*[bu]?')(?:[^'\\]|\\.)+)re", "$1[token]"},
     {R"re(('NAME'\s*(?::|=>)\s*")(?:[^"\\]|\\.)+)re", "$1[token]"},
+    // Objects as Node.js, Python, Ruby, Go and PHP print them
+    {R"re(((?:\bNAME|'NAME'|"NAME")(?: *=> *| ?: *|=))(?:\[\s*STRING(?:\s*,\s*STRING)*,?\s*\]|OBJECT))re", "$1[token]"},
     {R"re(('NAME'\s*:\s*)\[[^\]]+\])re", "$1'[token]'"},
     // Name-value pairs. A lone ["password","email"] is more likely a list of field names.
     {R"re((PAIR"NAME"\s*,\s*(?:\[\s*)?b?")(?:[^"\\]|\\.)+)re", "$1[token]"},
@@ -38,14 +41,26 @@ constexpr FormText FORMS[] = {
     {R"re((STATEMENT\\?"?\s*[:=]\s*\\?"(?:[^"]*?(?:\\n|; ?))??REDIS)UNMASKED(?:[^"\\]|\\.)*)re", "$1[token]"},
     {R"re((STATEMENT'?\s*[:=]\s*'(?:[^']*?(?:\\n|; ?))??REDIS)UNMASKED(?:[^'\\]|\\.)*)re", "$1[token]"},
     {R"re((\\x22NAME\\x22\s*:\s*\\x22)(?:\\x5C\\x..|\\x(?:[^2].|2[^2])|[^"\\])+)re", "$1[token]"},  // nginx's escapes
-    {R"re(((?:WORDS|BARE)=\\")[^\s"\\>](?:[^"\\]|\\\\(?:\\["\\]|[^"\\]))*)re", "$1[token]"},  // logfmt within JSON
-    {R"re((cookie ?: ?)(?:="\w[^"]*"|[^\s"'\\]|\\[^"']| )+)re", "$1[token]"},
+    {R"re(((?:(?:WORDS|BARE)[=:]|WORDS(?:: | ?=> ?))\\")[^\s"\\>](?:[^"\\]|\\\\(?:\\["\\]|[^"\\]))*)re",
+     "$1[token]"},                                                           // logfmt within JSON
+    {R"re((\bauth\\?["']?: ?\\?["'][^\s:"'\\]*:)[^"'\\]+)re", "$1[token]"},  // Node.js's user:password
+    {R"re((\bCookie\([^()]*?\bvalue=)STRING)re", "$1[token]"},
+    // Before the previous header's value can absorb the escaped line ending and the name
+    {R"re((\\r\\+nNAME: )[^\s"'\\\[][^\r\n"'\\]*)re", "$1[token]"},
+    {R"re(([{,]\s*token: +)STRING)re", "$1[token]"},
+    {R"re((ENTRY')(?:[^'\\]|\\.)+)re", "$1[token]"},
+    {R"re((ENTRY")(?:[^"\\]|\\.)+)re", "$1[token]"},
+    {R"re((ENTRY)[^\s"',}\\]+)re", "$1[token]"},
+    {R"re((\["NAME"(?::[^\]\s]+)?\]=>\s*string\([0-9]+\) ")[^\r\n]+")re", R"($1[token]")"},
+    {R"re((cookie ?: *)(?:="\w[^"]*"|[^\s"'`\\\[]|\[(?:[^t"'\\]|t[\w.-]*=)|\\[^"'])(?:="\w[^"]*"|[^\s"'\\]|\\[^"']| )*)re",
+     "$1[token]"},
     {R"re((authorization ?: ?)[a-z][\w-]* +(?:PARAMETER(?:, *PARAMETER)*|[^\s"',\\\]]+))re", "$1[token]"},
-    {R"re(((?:[\w.-]*WORDSCOLOR(?:\]? *=> *| ?:[ \t]*| += +|\]?=)|BARECOLOR=)COLOR)VALUE)re", "$1[token]"},
+    {R"re(((?:[\w.-]*WORDSCOLOR(?:\]? *=> *| ?:[ \t]*| += +|\]?=)|BARECOLOR(?: *=> *|=))COLOR)VALUE)re", "$1[token]"},
     {R"re((WORDS= +)[^\s="']+(\s|$))re", "$1[token]$2"},  // not logfmt's empty value before the next field
-    {R"re(((?m:^) *token: +)VALUE)re", "$1[token]"},      // YAML, but not "Unexpected token: }"
+    {R"re(((?m:^) *:?token: +)VALUE)re", "$1[token]"},    // YAML, but not "Unexpected token: }"
     // YAML, objects and Go's structs, but not "first pass: done" or a test's "PASS: name"
     {R"re(((?:(?:(?m:^)[ -]*|[{,] *)(?-i:pass): +|\b(?-i:[Pp]ass):|[:\[]pass\]? *=> *)COLOR)VALUE)re", "$1[token]"},
+    {R"re(([ {\[]token:)VALUE)re", "$1[token]"},  // Go's structs and maps
     {R"re((\btoken: +)[\w.~+/=-]{20,})re", "$1[token]"},
     {R"re((--(?:[\w-]*WORDS|token|pass) +)(?:"[^"]*"|'[^']*'|[^\s"'-][^\s"']*))re", "$1[token]"},
     {R"re((\b(?:password|identified(?: with \w+)? by) +')(?:[^']|'')+)re", "$1[token]"},  // SQL
@@ -70,14 +85,19 @@ constexpr FormText FORMS[] = {
 constexpr std::string_view NAME = R"((?:[\w.-]*WORDS|token|\bpass|(?-i:[Pp]wd)))";
 /// The `m` that ends a color sequence is no word boundary for `\b`.
 constexpr std::string_view BARE = R"((?:\b|\[[0-9;]*m)(?:token|pass))";
-constexpr std::string_view VALUE =
-    R"re((?:(?:basic|bearer|digest|token|apikey) +)?)re"
-    R"re((?:QUOTED|\w+\(QUOTED\)|b?'(?:[^'\\]|\\.)*'|UNQUOTED(?:\[[^\]"\n]*\]|[^\s"'&,;\\]|\\[^\s"'])*))re";
+constexpr std::string_view VALUE = R"re((?:(?:basic|bearer|digest|token|apikey) +)?)re"
+                                   R"re((?:STRING|\w+\(STRING\)|UNQUOTED(?:\[[^\]"\n]*\]|[^\s"'&,;\\]|\\[^\s"'])*))re";
 /// The start of an unquoted value that is not an SQL placeholder: `?` or `$1`, possibly before `)`, `]` or a `::` cast.
 constexpr std::string_view UNQUOTED =
     R"re((?:\[[^\]"\n]*\]|[^\s"'&,;\\$?]|\\[^\s"'])re"
     R"re(|[$?](?:[0-9]{4}|[0-9]*(?:[)\]]*[^\s"'&,;\\)\]0-9:]|[)\]]+[0-9:]|:[^\s"'&,;\\:]))))re";
 constexpr std::string_view QUOTED = R"re("(?:[^"\\]|\\.)*")re";
+constexpr std::string_view STRING = R"re((?:QUOTED|b?'(?:[^'\\]|\\.)*'|`[^`]*`))re";
+/// Up to two levels deep, with at least one string. Node.js prints the class first.
+constexpr std::string_view OBJECT =
+    R"re((?:\[Object: null prototype\] )?\{(?:[^{}"'`]*(?:STRING|\{(?:STRING|[^{}"'`])*\}))+[^{}"'`]*\})re";
+/// A name-value pair outside JSON, up to its value.
+constexpr std::string_view ENTRY = R"re(\b(?:name|key)'? ?[:=] *['"]?NAME['"]?[,\s]+'?value'? ?[:=] *)re";
 constexpr std::string_view PARAMETER = R"re([\w-]+=(?:"\w[^"]*"|[^\s"',\\]+))re";
 constexpr std::string_view COLOR = R"((?:(?:\x1b|\\u001b)\[[0-9;]*m)*)";
 /// The start of a pair in a list of pairs: [[...], [...]], [(...), (...)] or Elixir's [{...}, {...}].
@@ -95,7 +115,7 @@ constexpr std::string_view UNMASKED = R"re((?:;|[? ]*(?:[^?;\s\["'\\]|\\[^n"]|\[
 constexpr std::string_view REDIS_CREDENTIALS = R"re(((?:^ *|\n|; ?)REDIS)(?:\\?["']|UNMASKED)[^\r\n]*)re";
 constexpr std::string_view HINT =
     R"(WORDS|BARE["'\\=>:\x1b]|[<:]token\s|\bpass\b|\bpwd|[?&;-]sig(?:nature)?=|://[^/\s@]*@|@(?:tcp|unix)\(|identified )"
-    R"(|hooks[./]|telegram\.org/|;jsessionid=|\bcurl[ "]|\bmysql\w* |\bsshpass )"
+    R"(|\bauth\\?["']?:|hooks[./]|telegram\.org/|;jsessionid=|\bcurl[ "]|\bmysql\w* |\bsshpass )"
     R"(|STATEMENT.*(?:auth2?|requirepass|setuser) )";
 
 /// Anchored at the end, so RE2 reads the text backwards. The groups hold what precedes the secret.
@@ -114,9 +134,10 @@ constexpr std::string_view TRUNCATED =
 Result<model::Pattern> make_pattern(std::string_view regex) {
     std::string out = "(?is)" + std::string(regex);
     constexpr std::pair<std::string_view, std::string_view> MEANINGS[] = {
-        {"NAME", NAME},          {"VALUE", VALUE},         {"PARAMETER", PARAMETER}, {"COLOR", COLOR},
-        {"PAIR", PAIR},          {"STATEMENT", STATEMENT}, {"REDIS", REDIS},         {"UNMASKED", UNMASKED},
-        {"WORDS", SECRET_WORDS}, {"UNQUOTED", UNQUOTED},   {"QUOTED", QUOTED},       {"BARE", BARE}};
+        {"OBJECT", OBJECT},       {"ENTRY", ENTRY},         {"NAME", NAME},         {"VALUE", VALUE},
+        {"STRING", STRING},       {"PARAMETER", PARAMETER}, {"COLOR", COLOR},       {"PAIR", PAIR},
+        {"STATEMENT", STATEMENT}, {"REDIS", REDIS},         {"UNMASKED", UNMASKED}, {"WORDS", SECRET_WORDS},
+        {"UNQUOTED", UNQUOTED},   {"QUOTED", QUOTED},       {"BARE", BARE}};
     for (const auto& [word, meaning] : MEANINGS)
         for (size_t at = out.find(word); at != std::string::npos; at = out.find(word, at + meaning.size()))
             out.replace(at, word.size(), meaning);

@@ -101,9 +101,9 @@ Result<SpanRules> SpanRules::make(SpanRulesConfig config, CounterFamily* redacti
         if (kind == "mail") TRY(add(MAIL, "mail"));
         if (kind == "token") {
             TRY(add(TOKEN, "token"));
-            out.secret_names_ = TRY(model::Pattern::make(
-                fmt::format(R"((?i)(?:^token|^pass|(?:^|[_.])(?-i:[Pp]wd)|\bcookies\.[^.]+|{}\]?)(?:[_.][0-9]+)?$)",
-                            SECRET_WORDS)));
+            out.secret_names_ = TRY(model::Pattern::make(fmt::format(
+                R"((?i)(?:^token|^pass|(?:^|[_.])(?-i:[Pp]wd)|\bcookies\.[^.]+|options[_.]auth|{}\]?)(?:[_.][0-9]+)?$)",
+                SECRET_WORDS)));
             out.named_ = TRY(NamedSecrets::make());
         }
     }

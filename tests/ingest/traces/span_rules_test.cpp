@@ -307,6 +307,31 @@ TEST_CASE("secrets in flat header lists, nested objects and client commands are 
         {R"({\\\"password\\\":\\\"a\\\\\\\"b\\\"})", R"({\\\"password\\\":\\\"[token]\\\"})"},
         {R"(Login { password: Some("a b") })", "Login { password: [token] }"},
         {"Login(password=b'a b', n=1)", "Login(password=[token], n=1)"},
+        {"{ cookie: 'sid=a; b=c', n: 1 }", "{ cookie: [token], n: 1 }"},
+        {R"(Request { cookie: "sid=a" })", "Request { cookie: [token] }"},
+        {"{ password: `it's \"a\"` }", "{ password: [token] }"},
+        {"{ id: 1, token: 'a' }", "{ id: 1, token: [token] }"},
+        {"{ token: [ 'a', 'b' ] }", "{ token: [token] }"},
+        {"{\n  cookie: [\n    'a',\n    \"b\"\n  ]\n}", "{\n  cookie: [token]\n}"},
+        {"{ cookies: [Object: null prototype] { sid: 'a' }, n: 1 }", "{ cookies: [token], n: 1 }"},
+        {"{'cookies': {'sid': 'a'}, 'n': 1}", "{'cookies': '[token]', 'n': 1}"},
+        {"password=SecretStr('a b') n=1", "password=[token] n=1"},
+        {"{Name:DB_PASSWORD,Value:a,ValueFrom:nil,}", "{Name:DB_PASSWORD,Value:[token],ValueFrom:nil,}"},
+        {"- name: API_TOKEN\n  value: a\n", "- name: API_TOKEN\n  value: [token]\n"},
+        {"{'name': 'password', 'value': 'a'}", "{'name': 'password', 'value': '[token]'}"},
+        {"[\"password\"]=>\n  string(1) \"a\"\n}", "[\"password\"]=>\n  string(1) \"[token]\"\n}"},
+        {"{ auth: 'ann:kiwi' }", "{ auth: 'ann:[token]' }"},
+        {R"({"auth":"ann:kiwi"})", R"({"auth":"ann:[token]"})"},
+        {"Cookie(version=0, name='sid', value='a', port=None)",
+         "Cookie(version=0, name='sid', value=[token], port=None)"},
+        {R"(\\r\\nAuthorization: Bearer a\\r\\nX-Api-Key: b)", R"(\\r\\nAuthorization: [token] [token])"},
+        {R"({:token=>"a", "cookie"=>["b"]})", R"({:token=>[token], "cookie"=>[token]})"},
+        {":token: a\n", ":token: [token]\n"},
+        {R"(m="C{Password:\"a\", Token:\"b\"}")", R"(m="C{Password:\"[token]\", Token:\"[token]\"}")"},
+        {R"(m="Login { password: \"a b\" }")", R"(m="Login { password: \"[token]\" }")"},
+        {R"(Header{\"Cookie\":[]string{\"a\", \"b\"}})", R"(Header{\"Cookie\":[]string{[token]}})"},
+        {"{User:ann Token:a Age:1}", "{User:ann Token:[token] Age:1}"},
+        {"map[token:[a b] n:[1]]", "map[token:[token] n:[1]]"},
         {"/cart;jsessionid=A1?b=c", "/cart;jsessionid=[token]?b=c"},
         {"curl -s -u ann:kiwi localhost", "curl -s -u ann:[token] localhost"},
         {R"(["curl","--user","ann:kiwi"])", R"(["curl","--user","ann:[token]"])"},
@@ -322,7 +347,8 @@ TEST_CASE("secrets in flat header lists, nested objects and client commands are 
     for (const std::string_view text : {R"(["db-secret","tls-secret"])", R"(["host","port","password","user"])",
                                         R"(["Cookie",""])", "mysql -p shop", "curl -u ann localhost:80"})
         CHECK(rules.scrub(text).value_or("unchanged") == "unchanged");
-    for (const char* name : {"headers.cookie.0", "request.cookies.sid", "Ocp-Apim-Subscription-Key"})
+    for (const char* name :
+         {"headers.cookie.0", "request.cookies.sid", "Ocp-Apim-Subscription-Key", "request._options.auth"})
         CHECK(rules.names_secret(name));
 }
 
