@@ -12,7 +12,7 @@ Keys<LogConfig> log_keys() {
             "logs.line_bytes_max", {1'024, 16 * MIB}, &LogConfig::line_bytes_max,
             "Maximum length of a log line. Longer lines are truncated and counted in belfry_ingest_lines_cut_total."),
         count_key("logs.labels_max", "labels", {1, 1'000}, &LogConfig::labels_max,
-                  "Maximum number of labels per log stream. Lines with more are rejected. Values that differ from line "
+                  "Maximum number of labels per log stream. Further labels become fields. Values that differ from line "
                   "to line should not be stream labels."),
         bytes_key("logs.label_bytes_max", {16, 64 * 1'024}, &LogConfig::label_bytes_max,
                   "Maximum length of a stream label value."),

@@ -32,7 +32,7 @@ Status begin_stream(std::string_view text, LineBuilder& to) {
         if (std::any_of(unescaped.begin(), unescaped.end(),
                         [&](const std::string& own) { return own.data() == label.value.data(); }))
             label.value = to.keep(std::string(label.value));
-    to.begin_stream(std::move(labels));
+    to.begin_inferred_stream(std::move(labels));
     return {};
 }
 
@@ -126,7 +126,7 @@ Status take_stream(const JsonView& stream, LineBuilder& to) {
     for (const std::string& name : source.keys())
         if (const JsonView value = source.get(name); !value.is_null())
             labels.push_back({to.keep(name), to.keep(text_of(value))});
-    to.begin_stream(std::move(labels));
+    to.begin_inferred_stream(std::move(labels));
     Status first_error;
     for (size_t i = 0; i < values.size(); ++i) {
         const JsonView value = values.at(i);

@@ -77,6 +77,13 @@ const Protocol PROTOCOLS[] = {
          const std::string body = "{\"index\":{}}\n" + json_record(event);
          CHECK(ingest::elasticsearch::decode_bulk(body, "", ingest::RecordFields::usual(), to).ok());
      }},
+    {"Loki", true,
+     [](const Event& event, ingest::LineBuilder& to) {
+         const std::string body =
+             fmt::format(R"({{"streams":[{{"stream":{{"host":"{}"}},"values":[["{}","hello"]]}}]}})", event.host,
+                         event.time_s * SECOND_NS);
+         CHECK(ingest::loki::decode_json(to.keep(body), to).ok());
+     }},
     {"tailed JSON", false, [](const Event& event, ingest::LineBuilder& to) { add_tailed(json_record(event), to); }},
     {"tailed syslog", false, [](const Event& event, ingest::LineBuilder& to) { add_tailed(syslog_line(event), to); }},
     {"syslog", false,
