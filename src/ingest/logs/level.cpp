@@ -123,8 +123,10 @@ std::string_view level_of_prefix(std::string_view text) {
         if (text.starts_with("fail")) return "error";
         return text.starts_with("trce") ? "trace" : level_of_word(text.substr(0, 4));
     }
-    if (text[5] == ' ' && text[8] == ':' && std::all_of(text.begin() + 1, text.begin() + 5, is_digit))
-        return level_of_letter(text[0]);
+    for (const size_t end : {size_t{5}, size_t{9}})  // glog adds the year
+        if (text.size() > end + 3 && text[end] == ' ' && text[end + 3] == ':' &&
+            std::ranges::all_of(text.substr(1, end - 1), is_digit))
+            return level_of_letter(text[0]);
     if (text[0] == '[' && text[2] == ']') return level_of_letter(text[1]);
     if (text[1] == '/' && text.find("): ") != std::string_view::npos) return level_of_letter(text[0]);
     return {};

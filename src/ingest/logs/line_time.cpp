@@ -148,17 +148,21 @@ class Reader {
         if (!minutes(out)) return false;
         if (next() == ':' && at_ + 1 < text_.size() && is_digit(text_[at_ + 1]) && !(take(':') && seconds(out)))
             return false;
+        meridiem(out);
+        return true;
+    }
+    /// ` AM` or ` PM`, if it follows.
+    void meridiem(Written& out) {
         const std::string_view rest = text_.substr(at_);
         const size_t blank = rest.starts_with("\u202f") ? 3 : rest.starts_with(' ') ? 1 : 0;  // Java 20 has the first
         const std::string_view half = rest.substr(std::min(blank, rest.size()), 2);
         const bool is_half = (half == "AM" || half == "PM" || half == "am" || half == "pm") &&
                              (rest.size() == blank + 2 || !is_letter(rest[blank + 2]));
-        if (!is_half || out.at.hour < 1 || out.at.hour > 12) return true;
+        if (!is_half || out.at.hour < 1 || out.at.hour > 12) return;
         at_ += blank + 2;
         out.at.hour = out.at.hour % 12 + (half[0] == 'P' || half[0] == 'p' ? 12 : 0);
-        return true;
     }
-    /// `Z`, `+01:00`, ` +0100`, `+01`, ` UTC`, ` EST`: what is no zone stays.
+    /// `Z`, `+01:00`, ` +0100`, `+01`, ` UTC`, ` GMT+0200`, ` EST`: what is no zone stays.
     void zone(Written& out) {
         const size_t begin = at_;
         const bool is_detached = take(' ');
@@ -166,7 +170,7 @@ class Reader {
         for (const std::string_view name : {"UTC", "GMT", "Z"})
             if (rest.starts_with(name) && (rest.size() == name.size() || !is_letter(rest[name.size()]))) {
                 at_ += name.size();
-                out.offset_s = 0;
+                out.offset_s = name == "Z" ? 0 : offset_after_name().value_or(0);
                 return;
             }
         if (rest.size() >= 3 && (rest[2] == 'T' || rest[2] == 'S' || rest[2] == 'D' || rest[2] == 'K'))
@@ -193,6 +197,25 @@ class Reader {
     }
 
   private:
+    /// The `+0200`, `+02:00` or `+2` that follows `GMT` or `UTC`, in seconds.
+    std::optional<int64_t> offset_after_name() {
+        Reader in = *this;
+        const int64_t sign = in.next() == '-' ? -1 : 1;
+        int64_t hours = 0;
+        int64_t rest = 0;
+        if ((!in.take('+') && !in.take('-')) || !in.number(1, 4, hours)) return std::nullopt;
+        if (in.at_ - at_ > 3) {
+            rest = hours % 100;
+            hours /= 100;
+        } else if (Reader after = in; after.take(':') && after.number(2, 2, rest)) {
+            in = after;
+        } else {
+            rest = 0;
+        }
+        if (hours > 18 || rest >= 60 || is_letter(in.next())) return std::nullopt;
+        *this = in;
+        return sign * (hours * 3'600 + rest * 60);
+    }
     /// Whether the number before is a quantity: `+12 users`, `-10%`, `+12.5`. PostgreSQL writes the zone `+03 [pid]`.
     [[nodiscard]] bool at_unit() const {
         if (next() != ' ') return is_letter(next()) || next() == '%' || next() == '.';
@@ -201,7 +224,11 @@ class Reader {
     bool minutes(Written& out) { return number(1, 2, out.at.hour) && take(':') && number(2, 2, out.at.minute); }
     bool seconds(Written& out) {
         if (!number(2, 2, out.at.second)) return false;
-        if ((next() == '.' || next() == ',') && at_ + 1 < text_.size() && is_digit(text_[at_ + 1])) {
+        int64_t ms = 0;
+        if (Reader in = *this; in.take(':') && in.number(3, 3, ms) && in.next() != ':') {  // `22:13:01:123`
+            out.fraction_ns = ms * MS_NS;
+            *this = in;
+        } else if ((next() == '.' || next() == ',') && at_ + 1 < text_.size() && is_digit(text_[at_ + 1])) {
             ++at_;
             for (int64_t unit = SECOND_NS / 10; is_digit(next()); unit /= 10)
                 out.fraction_ns += (text_[at_++] - '0') * unit;
@@ -274,15 +301,16 @@ bool read_digits_only(Reader& in, size_t digits, Written& out) {
     return true;
 }
 
-/// `I1223 22:13:01.123456`, as Kubernetes' programs have it.
+/// `I1223 22:13:01.123456`, as klog writes it, or glog's `I20261223 22:13:01.123456`.
 bool read_klog(Reader& in, Written& out) {
     constexpr std::string_view LEVELS = "IWEF";
     int64_t date = 0;
-    if (LEVELS.find(in.next()) == std::string_view::npos || !in.take(in.next()) || !in.number(4, 4, date)) return false;
+    if (LEVELS.find(in.next()) == std::string_view::npos || !in.take(in.next()) || !in.number(4, 8, date)) return false;
     if (!in.take(' ')) return false;
-    out.at.month = date / 100;
+    out.at.year = date / 10'000;
+    out.at.month = date / 100 % 100;
     out.at.day = date % 100;
-    out.has_year = false;
+    out.has_year = out.at.year != 0;
     return in.clock(out);
 }
 
@@ -300,6 +328,7 @@ bool read_month_first(Reader& in, Written& out) {
     }
     in = before;
     if (!in.clock(out)) return false;
+    in.meridiem(out);
     const Reader behind = in;
     out.has_year = in.take(' ') && in.number(4, 4, out.at.year) && out.at.year >= YEAR_MIN && out.at.year <= YEAR_MAX &&
                    !is_letter(in.next()) && in.next() != ':' && in.next() != '.';

@@ -34,6 +34,7 @@ const RecordFields::Names TIMES = {"_time",
                                    "asctime",
                                    "timemillis",
                                    "instant.epochsecond",
+                                   "record.time.timestamp",
                                    "__realtime_timestamp"};
 const RecordFields::Names SOURCES = {
     "service.name",
@@ -220,7 +221,10 @@ int64_t RecordReader::take_time() {
     for (const std::string& name : fields_.time)
         for (auto& [key, value] : members_) {
             if (key.size() != name.size() || value.empty() || !equals_ignoring_case(key, name)) continue;
-            const std::optional<int64_t> time_ns = record_time_ns(value);
+            std::optional<int64_t> time_ns = record_time_ns(value);
+            if (!time_ns)  // the formats of text logs, such as nginx's time_local
+                if (const auto said = LineClock(Zone{}).read(value, to_.now_ns()); said && said->has_zone)
+                    time_ns = said->ns;
             if (!time_ns || !is_plausible(name, value, *time_ns)) continue;
             value.clear();
             if (name != "instant.epochsecond") return *time_ns;
@@ -253,6 +257,9 @@ void RecordReader::add_level(const JsonView& record) {
             to_.add_priority(priority, syslog::severity_name(priority));
         } else if (name == "s" && !record.get("t").get("$date").is_null()) {
             to_.add_label(model::LEVEL_LABEL, level_of_value(std::string_view(value).substr(0, 1)));  // D1 to D5 too
+        } else if (name == "error_severity" || name == "record.level.name") {  // PostgreSQL, loguru
+            const std::string_view level = value == "LOG" || value == "SUCCESS" ? "info" : level_of_word(value);
+            if (!level.empty()) to_.add_label(model::LEVEL_LABEL, level);
         }
     }
 }

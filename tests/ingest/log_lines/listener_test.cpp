@@ -241,20 +241,25 @@ TEST_CASE("ignored fields are removed from a record without a message, and from 
 TEST_CASE("timestamps of Python, Log4j and journalctl records are read") {
     for (const std::string time :
          {R"("instant":{"epochSecond":1795348790,"nanoOfSecond":500000000})", R"("time":1795348790500.0)",
-          R"("__REALTIME_TIMESTAMP":"1795348790500000")", R"("asctime":"2026-11-22 11:59:50,500Z")"}) {
+          R"("time":"22/Nov/2026:13:59:50.5 +0200")", R"("time":"2026-11-22 12:59:50.5 +0100 CET")",
+          R"("record":{"time":{"timestamp":1795348790.5}})", R"("__REALTIME_TIMESTAMP":"1795348790500000")",
+          R"("asctime":"2026-11-22 11:59:50,500Z")"}) {
         Fixture f;
         f.post("/insert/jsonline", R"({"msg":"a",)" + time + "}");
         CHECK_MESSAGE(f.recorded.lines.at(0).time_ns == 1'795'348'790'500'000'000, time);
     }
 }
 
-TEST_CASE("levels of journalctl and MongoDB records are read") {
+TEST_CASE("levels of journalctl, MongoDB, PostgreSQL and loguru records are read") {
     const std::pair<std::string, std::string> cases[] = {
         {R"({"MESSAGE":"a","PRIORITY":"3"})", "error"},
         {R"({"MESSAGE":"level=warn a","PRIORITY":"6"})", "warn"},
         {R"({"msg":"a","priority":3})", ""},
         {R"({"t":{"$date":"2026-11-22T11:59:50.500+00:00"},"s":"E","msg":"a"})", "error"},
         {R"({"t":{"$date":"2026-11-22T11:59:50.500+00:00"},"s":"D2","msg":"a"})", "debug"},
+        {R"({"error_severity":"LOG","message":"statement: select error from t"})", "info"},
+        {R"({"error_severity":"ERROR","message":"division by zero"})", "error"},
+        {R"({"text":"a","record":{"level":{"name":"WARNING"}}})", "warn"},
         {R"({"s":"E","msg":"a"})", ""}};
     for (const auto& [record, level] : cases) {
         Fixture f;

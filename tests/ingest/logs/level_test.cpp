@@ -28,6 +28,7 @@ TEST_CASE("a line tells its level") {
         {"\x1b[2m10:00:00\x1b[0m \x1b[1;31mERROR\x1b[0m no stock", "error"},
         {"31mERROR", ""},
         {"E0314 09:15:07.123456 1 sync.go:41] pod does not start", "error"},
+        {"W20260314 09:15:07.123456 1 sync.cc:41] read error", "warn"},
         {R"({"level":50,"msg":"database is away"})", "error"},
         {"fail: Shop.Cart[0] payment declined", "error"},
         {"daemon.err dnsmasq[1]: no", "error"},
