@@ -145,18 +145,32 @@ Result<Condition> read_lines_condition(std::string_view text) {
     return out;
 }
 
-/// Whether the expression is empty while all is well, as `count(up == 0)` and `absent(up)` are.
+/// Whether the outermost operation drops series that still have data, as `topk(3, x)` and `x > 1` do.
+bool selects_series(const promql::Expr& expr) {
+    const promql::Expr& e = promql::unwrap(expr);
+    if (const auto* aggregate = promql::try_as<promql::Aggregate>(e))
+        return aggregate->op == promql::AggregateOp::topk || aggregate->op == promql::AggregateOp::bottomk;
+    const auto* binary = promql::try_as<promql::Binary>(e);
+    return binary && ((promql::is_comparison(binary->op) && !binary->return_bool) || binary->op == BinaryOp::unless ||
+                      binary->op == BinaryOp::and_);
+}
+
+/// Whether the expression is empty while all is well, as `count(up == 0)`, `absent(up)` and `{"log.error"}` are.
 bool filters_series(const promql::Expr& expr) {
     const promql::Expr& e = promql::unwrap(expr);
+    if (selects_series(e)) return true;
+    if (const auto* matrix = promql::try_as<promql::MatrixSelector>(e)) return filters_series(*matrix->selector);
+    if (const auto* selector = promql::try_as<promql::VectorSelector>(e))
+        return std::ranges::any_of(selector->matchers, [](const model::Matcher& one) {
+            return one.name() == "__name__" && (one.value() == "log.error" || one.value() == "log.warn");
+        });
     if (const auto* aggregate = promql::try_as<promql::Aggregate>(e)) return filters_series(*aggregate->expr);
     if (const auto* subquery = promql::try_as<promql::Subquery>(e)) return filters_series(*subquery->expr);
     if (const auto* call = promql::try_as<promql::Call>(e))
         return std::string_view(call->function->name).starts_with("absent") ||
                std::any_of(call->args.begin(), call->args.end(), [](const auto& arg) { return filters_series(*arg); });
     const auto* binary = promql::try_as<promql::Binary>(e);
-    if (!binary) return false;
-    const bool filters = (promql::is_comparison(binary->op) && !binary->return_bool) || binary->op == BinaryOp::unless;
-    return filters || filters_series(*binary->lhs) || filters_series(*binary->rhs);
+    return binary && (filters_series(*binary->lhs) || filters_series(*binary->rhs));
 }
 
 /// Whether a missing series means a value of 0: a count or rate of lines or bytes, but no ratio or unwrapped value.
@@ -199,6 +213,7 @@ catalog::NoData default_no_data(std::string_view text, catalog::AlarmLanguage la
     if (is_logql)
         return zero_fires && counts_lines(*std::get<logql::SeriesPtr>(condition->lines->root)) ? NoData::alarm
                                                                                                : NoData::ok;
+    if (!condition->spans && condition->split && selects_series(*condition->value)) return NoData::ok;
     const bool is_sparse = condition->spans || (condition->split && filters_series(*condition->value));
     return is_sparse && !zero_fires ? NoData::ok : NoData::undetermined;
 }

@@ -64,6 +64,9 @@ TEST_CASE("by default an alarm resolves when a filter matches nothing, and fires
     for (const char* text :
          {"count(up == 0) > 2", "absent(up) == 1", "count_over_time((x > 1)[5m:]) > 3", "count(a unless b) > 0"})
         CHECK_MESSAGE(default_no_data(text, AlarmLanguage::promql) == NoData::ok, text);
+    for (const char* text : {"topk(3, x) > 90", "100 * topk(3, x) > 90", "bottomk(1, x) < 5", "x > 1 < 10",
+                             "(x and y) < 1", R"(sum(sum_over_time({"log.error"}[5m])) > 10)"})
+        CHECK_MESSAGE(default_no_data(text, AlarmLanguage::promql) == NoData::ok, text);
     for (const char* text : {"count(up == 1) < 2", "sum(up == bool 0) > 2", "rate(x[5m]) > 1"})
         CHECK_MESSAGE(default_no_data(text, AlarmLanguage::promql) == NoData::undetermined, text);
     for (const char* text : {"sum(count_over_time({}[5m])) < 1", "rate({}[5m]) == 0"})

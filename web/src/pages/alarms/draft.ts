@@ -36,9 +36,11 @@ export function draftOf(d: Definition): Draft {
 
 /** Without matching logs or spans an alarm is OK, unless it watches for too few. The same holds for PromQL that filters. */
 export function defaultNoData(d: Draft): Draft['no_data'] {
-  const text = d.expression.replace(/".*?"|\{.*?\}|= *bool/g, ''),
+  // Like absent(), log.error and log.warn have no samples while all is well.
+  const text = d.expression.replace(/\{"log\./, 'absent{"').replace(/".*?"|\{.*?\}|= *bool/g, ''),
     zeroFires = /(<=?\s*[\d.]+\w*|==\s*0)\s*$/.test(text);
   if (d.language === 'logql') return zeroFires && !/unwrap|\)\s*\//.test(text) ? 'alarm' : 'ok';
+  if (/^(top|bottom)k\b|>=? *[\d.]+ *</.test(text)) return 'ok';
   return !zeroFires && (asksNumbers(d.expression) || /absent|unless|[<>=].*\).*[<>=]/.test(text))
     ? 'ok'
     : 'undetermined';
