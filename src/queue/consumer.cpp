@@ -134,8 +134,11 @@ void Consumer::stored_up_to(uint64_t offset) {
         if (state_->options.policy != ConsumerPolicy::may_lag) {
             state_->flush_wanted = false;
             m.stored_moved = true;
-            m.tidy_wanted = true;
-            tidy = true;
+            // The same applies to the compactor, which saves thousands of partitions in a row.
+            const bool is_compactor =
+                !m.config.own_topics && state_->options.saves_cheaply && m.keep_ms_of(m.partitions[state_->place]) > 0;
+            tidy = !is_compactor;
+            m.tidy_wanted = m.tidy_wanted || tidy;
         }
     }
     if (tidy) m.work.notify_one();

@@ -2,6 +2,8 @@
 #include "queue/impl.h"
 #include "queue/stats.h"
 
+#include <unordered_map>
+
 namespace belfry::queue {
 
 namespace {
@@ -115,24 +117,30 @@ bool Queue::Impl::is_kept(const LogPart& part, uint64_t newer_bytes, Cheap cheap
 /// Asks consumers to flush whose stores keep too much of the log alive.
 void Queue::Impl::mark_flushes(const std::vector<LogPart>& parts) {
     const std::lock_guard lock(mutex);
-    std::vector<bool> waits;  // for those that save cheaply, and for nobody else
+    struct Held {
+        uint64_t bytes = 0;
+        uint64_t alone_bytes = 0;  // in parts that only consumers that save cheaply still need
+    };
+    std::unordered_map<const ConsumerState*, Held> by_consumer;
     uint64_t newer_bytes = bytes_of(parts);
     for (const LogPart& part : parts) {
-        waits.push_back(!is_kept(part, newer_bytes, Cheap::are_asked));
+        const bool waits = !is_kept(part, newer_bytes, Cheap::are_asked);
         newer_bytes -= part.used_bytes;
+        for (const auto& [id, end] : part.end_offsets) {
+            const auto at = places.find(id);
+            if (at == places.end()) continue;
+            for (const auto& consumer : partitions[at->second].consumers) {
+                if (end <= consumer->stored) continue;
+                Held& held = by_consumer[consumer.get()];
+                held.bytes += part.used_bytes;
+                if (waits) held.alone_bytes += part.used_bytes;
+            }
+        }
     }
     for (PartitionState& partition : partitions) {
         for (const auto& consumer : partition.consumers) {
             if (consumer->options.policy == ConsumerPolicy::may_lag) continue;  // it has nothing to flush
-            uint64_t held = 0;
-            uint64_t held_alone = 0;
-            for (size_t i = 0; i < parts.size(); ++i) {
-                const auto end = std::ranges::find(parts[i].end_offsets, partition.id,
-                                                   &std::pair<journal::PartitionId, uint64_t>::first);
-                if (end == parts[i].end_offsets.end() || end->second <= consumer->stored) continue;
-                held += parts[i].used_bytes;
-                if (waits[i]) held_alone += parts[i].used_bytes;
-            }
+            const auto [held, held_alone] = by_consumer[consumer.get()];
             const bool alone = consumer->options.saves_cheaply && held_alone > config.trim_bytes;
             if (alone || held > config.unstored_bytes_max ||
                 (disk_guard != DiskGuard::ok && is_own(partition) && held > config.trim_bytes)) {
