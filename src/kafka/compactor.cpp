@@ -340,6 +340,7 @@ Status Compactor::compact(const Topic& topic, PartitionKey key, Partition& parti
         }
         CompactedBatch kept = batch;
         kept.bytes = left.bytes;
+        kept.offsets = left.offsets;
         return writer->add(kept, left.records);
     };
     if (before) {

@@ -244,10 +244,12 @@ Result<FilteredBatch> filter_batch(std::string_view batch,
         header.newest_timestamp_ms = std::max(header.newest_timestamp_ms, record.timestamp_ms);
         put_record(body, one, record, header.base_timestamp_ms, record.offset - base_offset);
         ++out.records;
+        out.offsets = static_cast<uint32_t>(record.offset - base_offset + 1);
         return true;
     }));
     if (out.records == 0) return out;
-    if (out.records == before.record_count && before.producer_id < 0) {
+    if (out.records == before.record_count && out.offsets == get_be32(batch.data() + 23) + 1 &&
+        before.producer_id < 0) {
         out.bytes = batch.substr(0, before.size);
         return out;
     }
@@ -256,7 +258,7 @@ Result<FilteredBatch> filter_batch(std::string_view batch,
         header.attributes |= 1;
         body = codec::compress(codec::Coding::gzip, body);
     }
-    out.bytes = finish_batch(header, get_be32(batch.data() + 23) + 1, body);
+    out.bytes = finish_batch(header, out.offsets, body);
     return out;
 }
 

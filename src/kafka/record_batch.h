@@ -95,10 +95,12 @@ struct BatchProducer {
 [[nodiscard]] std::string make_batch(const std::vector<BatchRecord>& records, const BatchProducer& producer = {});
 
 /// The same batch with those records only for which `keep` is true, at their offsets; "" when none is left. It belongs to no
-/// producer and no transaction any more.
+/// producer and no transaction any more. It ends at its last record, because Sarama passes removed offsets at the end of a batch
+/// at one per fetch.
 struct FilteredBatch {
     std::string bytes;
     uint32_t records = 0;
+    uint32_t offsets = 0;
 };
 [[nodiscard]] Result<FilteredBatch> filter_batch(std::string_view batch,
                                                  int64_t base_offset,

@@ -172,3 +172,22 @@ TEST_CASE("Sarama and kafka-go pass a trailing gap in one fetch") {
     const FetchRequest of_kafka_go{.version = 10, .offset = 1, .bytes_max = 1'000, .partition_bytes_max = 1'000};
     CHECK(f.fetch(of_kafka_go).batches == at_offset(make_placeholder_batch(10, -1), 0));
 }
+
+TEST_CASE("a compacted batch ends at its last record, so that the removed offsets after it are a gap") {
+    Fetches f;
+    const auto put = [&](const std::vector<BatchRecord>& records) {
+        const std::string batch = make_batch(records);
+        f.partition.append(batch, read_batch_header(batch), f.b.clock.now_ms()).wait();
+    };
+    put({{.key = "kept", .value = "1", .headers = {}},
+         {.key = "x", .value = std::nullopt, .headers = {}},
+         {.key = "y", .value = std::nullopt, .headers = {}}});
+    f.compact();
+    f.b.clock.advance_ms(2 * 86'400'000);  // the tombstones expire
+    f.compact();
+    constexpr size_t LAST_OFFSET_DELTA_AT = 23;
+    CHECK(RequestReader(f.fetch({}).batches.substr(LAST_OFFSET_DELTA_AT), false).i32() == 0);
+    std::string gap = make_empty_batch(1, -1);
+    set_batch_place(gap.data(), 2, BATCH_EPOCH);
+    CHECK(f.fetch({.offset = 1, .only_committed = false}).batches == gap);
+}
