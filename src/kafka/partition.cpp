@@ -122,7 +122,8 @@ Result<std::vector<queue::RecordPtr>> Partition::read(uint64_t offset, uint64_t 
 Result<std::optional<ReadBatches>> Partition::read_with_aborted(uint64_t offset, uint64_t bytes) const {
     while (true) {
         const auto file = compacted_->file();
-        ReadBatches out{.batches = TRY(read(offset, bytes)), .aborted = {}};
+        ReadBatches out;
+        out.batches = TRY(read(offset, bytes));
         if (!out.batches.empty()) out.aborted = aborted(out.batches.front()->offset, out.batches.back()->next_offset());
         if (offset < begin()) return std::optional<ReadBatches>();
         if (compacted_->file() != file) continue;

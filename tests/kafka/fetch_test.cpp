@@ -183,7 +183,7 @@ TEST_CASE("a compacted batch ends at its last record, so that the removed offset
          {.key = "x", .value = std::nullopt, .headers = {}},
          {.key = "y", .value = std::nullopt, .headers = {}}});
     f.compact();
-    f.b.clock.advance_ms(2 * 86'400'000);  // the tombstones expire
+    f.b.clock.advance_ms(2 * 86'400'000LL);  // the tombstones expire
     f.compact();
     constexpr size_t LAST_OFFSET_DELTA_AT = 23;
     CHECK(RequestReader(f.fetch({}).batches.substr(LAST_OFFSET_DELTA_AT), false).i32() == 0);
