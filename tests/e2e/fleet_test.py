@@ -146,6 +146,23 @@ def test_monitors_run_on_the_server_and_on_agents_that_allow_it_and_raise_an_ala
     shop.shutdown()
 
 
+def test_a_monitor_raises_its_alarm_only_in_its_own_tenant():
+    with Server(*FAST, *ALARMING) as server, socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        shop, other = (bearer(new_key(server, "read", tenant)) for tenant in ("shop", "default"))
+        monitor = {"name": "db", "type": "tcp", "target": f"127.0.0.1:{closed.getsockname()[1]}", "interval_ms": 1000}
+        status, body, _ = server.request(
+            "POST", MONITORS, json.dumps(monitor), {**server.admin(), "X-Scope-OrgID": "shop"}
+        )
+        check(status == 201, body)
+        sees = (
+            lambda reader: b"Uptime monitor is down"
+            in server.request("GET", ALARMS + "?state=ALARM", headers=reader)[1]
+        )
+        until("the alarm fires", lambda: sees(shop) or sees(other), 120)
+        check(sees(shop) and not sees(other), "the alarm is in the wrong tenant")
+
+
 def test_a_heartbeat_url_needs_no_key_works_on_a_follower_and_survives_a_failover():
     with Cluster(3, *FAST) as cluster:
         leader = cluster.leader()

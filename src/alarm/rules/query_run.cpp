@@ -301,6 +301,7 @@ std::string QueryRun::reason_of(const Entry& entry) const {
 model::Alarm QueryRun::alarm_of(const std::string& id, const Entry& entry, int64_t at_ms) {
     model::Alarm out;
     out.id = id;
+    out.tenant = definition_->tenant;
     out.source = model::AlarmSource::query;
     out.definition_id = definition_->id;
     out.name = definition_->name;
