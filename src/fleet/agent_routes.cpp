@@ -54,7 +54,13 @@ http::Response get_agents(const AgentApi& api, const http::Request& request) {
         json.field("address", view.agent.address).field("registered_ms", view.agent.registered_ms);
         json.field("started_ms", last.started_ms).field("heartbeat_age_ms", view.heartbeat_age_ms);
         json.field("backlog_records", last.backlog_records).field("backlog_age_ms", last.backlog_age_ms);
-        write_probes(json.field("problem", last.problem).key("probes"), last.probes);
+        const std::string problem = view.duplicate_address.empty()
+                                        ? last.problem
+                                        : fmt::format(
+                                              "the agent at {} is rejected, because it has the same name and machine "
+                                              "ID; set host.instance on one",
+                                              view.duplicate_address);
+        write_probes(json.field("problem", problem).key("probes"), last.probes);
         json.end_object();
     }
     return http::json_response(json.end_array().end_object().take());

@@ -81,18 +81,23 @@ Status Registry::receive(const std::string& tenant, Heartbeat heartbeat, const s
         const std::lock_guard lock(mutex_);
         const auto last = received_.find(key);
         if (last != received_.end() && last->second.heartbeat->started_ms > heartbeat.started_ms &&
-            now_ms - last->second.at_ms <= parts_.config.silent_after_ms)
+            now_ms - last->second.at_ms <= parts_.config.silent_after_ms) {
+            last->second.duplicate_address = address;
+            last->second.duplicate_at_ms = now_ms;
             return make_error(Code::conflict,
                               "another agent at {} has the same name and machine ID; set agent.hostname",
                               last->second.address);
+        }
     }
     const Result<RegisteredAgent> known = agents_.find(tenant, key);
     if (!known.ok()) TRY(check_capacity(tenant));
     if (!known.ok() || known->is_silent || known->facts != heartbeat.agent)
         TRY(save({.tenant = tenant, .facts = heartbeat.agent, .seen_ms = parts_.clock.now_ms(), .address = address}));
-    Received latest{std::make_shared<const Heartbeat>(std::move(heartbeat)), now_ms, address};
     const std::lock_guard lock(mutex_);
-    received_[key] = std::move(latest);
+    Received& latest = received_[key];
+    latest.heartbeat = std::make_shared<const Heartbeat>(std::move(heartbeat));
+    latest.at_ms = now_ms;
+    latest.address = address;
     return {};
 }
 
@@ -115,6 +120,8 @@ AgentView Registry::view_of(const RegisteredAgent& agent) const {
     out.state = out.heartbeat_age_ms > parts_.config.silent_after_ms ? AgentState::silent : AgentState::healthy;
     out.agent.seen_ms = parts_.clock.now_ms() - out.heartbeat_age_ms;
     out.agent.address = last->second.address;
+    if (now_ms - last->second.duplicate_at_ms <= parts_.config.silent_after_ms)
+        out.duplicate_address = last->second.duplicate_address;
     return out;
 }
 

@@ -37,6 +37,7 @@ struct AgentView {
     AgentState state = AgentState::unknown;
     std::shared_ptr<const Heartbeat> heartbeat;  // null if this leader has received none
     int64_t heartbeat_age_ms = 0;
+    std::string duplicate_address;  // of another running agent with this ID, which is rejected
 };
 
 /// Tracks the heartbeats of agents. Only the leader has one. Any thread.
@@ -68,6 +69,8 @@ class Registry {
         std::shared_ptr<const Heartbeat> heartbeat;
         int64_t at_ms = 0;  // monotonic
         std::string address;
+        std::string duplicate_address;
+        int64_t duplicate_at_ms = 0;  // monotonic
     };
     [[nodiscard]] AgentView view_of(const RegisteredAgent& agent) const;
     [[nodiscard]] Status check_capacity(const std::string& tenant) const;

@@ -103,8 +103,14 @@ TEST_CASE("the older of two processes with one ID is rejected until the newer fa
     newer.started_ms = 5;
     CHECK(f.beat(newer).status == 200);
     CHECK(f.beat(older).status == 409);
+    const auto is_reported = [&] {
+        return f.call("GET", "/api/v1/belfry/agents").body.find("192.0.2.1 is rejected") != std::string::npos;
+    };
+    f.beat(newer);
+    CHECK(is_reported());
     f.clock.advance_ms(60'001);
     CHECK(f.beat(older).status == 200);
+    CHECK_FALSE(is_reported());
 }
 
 TEST_CASE("the limit of agents is per tenant, and invalid heartbeats name their fault") {
