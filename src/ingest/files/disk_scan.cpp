@@ -78,7 +78,8 @@ void add_origins(std::string_view stem, std::string_view extension, std::vector<
         const bool is_date = is_date_mark(mark);
         const size_t punctuation = mark.find_first_not_of(MARK_CHARACTERS);
         if (punctuation == 0 || (punctuation != std::string_view::npos && !is_date)) continue;
-        if (!has_separator && !is_date && !extension.empty()) continue;  // app2.log is another log
+        if (!has_separator && DIGITS.find(base.back()) != std::string_view::npos && !is_date && !extension.empty())
+            continue;  // app12.log is not from app1.log
         const bool follows_name = extension.empty() && has_separator && (mark[0] == '.' || base.find('.') < cut);
         const char scheme = is_date || follows_name ? '\0' : has_separator ? mark[0] : '0';
         out.push_back({std::string(base).append(extension), scheme});
@@ -113,13 +114,22 @@ std::string name_of(const std::string& path) {
     return path.substr(path.rfind('/') + 1);
 }
 
-/// The paths that a log may have had if only its rotated file is left. None if the name fits a known log, even in another
-/// directory: the file may have been moved from there after it was read.
-std::vector<std::string> vanished_logs_of(const std::string& rotated, const std::set<std::string>& log_names) {
+struct KnownLogs {
+    std::set<std::string> names;
+    std::set<std::string> paths;
+    std::set<std::string> directories;
+};
+
+/// The paths that a log may have had if only its rotated file is left. None if it belongs to a known log, or is in an archive:
+/// a directory without logs, to which the file may have been moved after it was read.
+std::vector<std::string> vanished_logs_of(const std::string& rotated, const KnownLogs& known) {
+    const bool is_archive = !known.directories.contains(parent_dir(rotated));
     std::vector<std::string> out;
     for (const RotationOrigin& origin : rotation_origins(name_of(rotated))) {
-        if (log_names.contains(origin.log)) return {};
-        if (origin.ambiguous_scheme == 0) out.push_back(rotated.substr(0, rotated.rfind('/') + 1) + origin.log);
+        if (is_archive && known.names.contains(origin.log)) return {};
+        if (origin.ambiguous_scheme != 0) continue;
+        out.push_back(rotated.substr(0, rotated.rfind('/') + 1) + origin.log);
+        if (known.paths.contains(out.back())) return {};
     }
     return out;
 }
@@ -162,12 +172,19 @@ DiskScan::DiskScan(const std::vector<Pattern>& patterns,
                    const std::vector<std::string>& rotated_directories)
     : left_out_(std::move(left_out)) {
     std::map<std::string, LogsByName> directories;
+    std::map<std::string, std::vector<std::string>> expanded;  // rotated directories, by pattern
     const auto add_log = [&](const std::string& path, const Log& log) {
         std::string target = target_of(path);
         logs.emplace(path, log);
         directories[parent_dir(target)].emplace(name_of(target), path);
-        for (const std::string& other : rotated_directories)
-            directories[std::filesystem::path(parent_dir(target)) / other].emplace(name_of(target), path);
+        for (const std::string& other : rotated_directories) {
+            const auto [matches, is_new] = expanded.try_emplace(std::filesystem::path(parent_dir(target)) / other);
+            if (is_new)
+                matches->second = other.find_first_of("*?[") == std::string::npos ? std::vector{matches->first}
+                                                                                  : expand_glob(matches->first);
+            for (const std::string& directory : matches->second)
+                directories[directory].emplace(name_of(target), path);
+        }
         return target;
     };
     for (const FoundFile& found : find_files(patterns, left_out_)) {
@@ -183,16 +200,19 @@ DiskScan::DiskScan(const std::vector<Pattern>& patterns,
     for (const std::string& path : former_logs)
         if (!logs.contains(path))
             if (const Pattern* const pattern = pattern_of(patterns, left_out_, path)) add_log(path, {pattern, {}});
-    std::set<std::string> log_names;
+    KnownLogs known;
     for (const auto& [directory, logs_by_name] : directories)
-        for (const auto& [name, path] : logs_by_name)
-            log_names.insert(name);
+        for (const auto& [name, path] : logs_by_name) {
+            known.names.insert(name);
+            known.paths.insert(directory + "/" + name);
+            known.directories.insert(parent_dir(path));
+        }
     for (const std::string& rotated : find_suffixed_files(patterns)) {
         if (logs.contains(rotated)) continue;
-        for (const std::string& path : vanished_logs_of(rotated, log_names)) {
+        for (const std::string& path : vanished_logs_of(rotated, known)) {
             const Pattern* const pattern = pattern_of(patterns, left_out_, path);
             if (pattern == nullptr) continue;
-            if (!logs.contains(path)) add_log(path, {pattern, {}});
+            if (!logs.contains(path)) add_log(path, {.pattern = pattern, .is_inferred = true});
             break;
         }
     }

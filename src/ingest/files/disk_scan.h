@@ -34,7 +34,8 @@ class DiskScan {
     };
     struct Log {
         const Pattern* pattern = nullptr;
-        std::optional<FileId> current;  // the file that has the log's path
+        std::optional<FileId> current{};  // the file that has the log's path
+        bool is_inferred = false;         // known only from the name of a rotated file
     };
 
     /// `former_logs` are paths that were tailed before; their rotated files count even if the path is gone.

@@ -139,6 +139,8 @@ class FileTracker::Reconciler {
     void verify(const File& seen);
     void detach_short_positions();
     void collect_missing();
+    void defer_concurrent_copies(std::vector<const File*>& untracked);
+    void add_origins_by_content(File& seen);
     /// Updates where a tracked file is, and which log it belongs to.
     void locate(const File& seen, Tracked& tracked, FilePosition& position);
     void track(const File& seen, FollowedFile& file, const std::string& log);

@@ -49,15 +49,6 @@ bool matches_path(const std::string& pattern, const std::string& path) {
     return true;
 }
 
-std::vector<std::string> expand_glob(const std::string& pattern) {
-    glob_t found{};
-    std::vector<std::string> out;
-    if (::glob(pattern.c_str(), GLOB_NOSORT, nullptr, &found) == 0)
-        out.assign(found.gl_pathv, found.gl_pathv + found.gl_pathc);
-    ::globfree(&found);
-    return out;
-}
-
 /// `directory` is empty or ends with a slash. Skips hidden names, as glob does, and links to directories, which can loop.
 void add_matches_below(const std::string& directory, const std::string& pattern, std::vector<std::string>& out) {
     std::error_code error;
@@ -90,6 +81,15 @@ bool is_left_out(const LeftOut& left_out, const Pattern& pattern, const std::str
 }
 
 }  // namespace
+
+std::vector<std::string> expand_glob(const std::string& pattern) {
+    glob_t found{};
+    std::vector<std::string> out;
+    if (::glob(pattern.c_str(), GLOB_NOSORT, nullptr, &found) == 0)
+        out.assign(found.gl_pathv, found.gl_pathv + found.gl_pathc);
+    ::globfree(&found);
+    return out;
+}
 
 Result<std::vector<Pattern>> read_patterns(const FilesConfig& config) {
     std::vector<Pattern> out;

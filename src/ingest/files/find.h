@@ -36,6 +36,8 @@ struct LeftOut {
 [[nodiscard]] const Pattern* pattern_of(const std::vector<Pattern>& patterns,
                                         const LeftOut& left_out,
                                         const std::string& path);
+/// The existing paths that match, in no order.
+[[nodiscard]] std::vector<std::string> expand_glob(const std::string& pattern);
 [[nodiscard]] bool is_excepted(const std::vector<std::string>& except, const std::string& path);
 
 }  // namespace belfry::ingest::files

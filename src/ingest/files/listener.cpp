@@ -104,8 +104,11 @@ bool FileFollower::work() {
         ++at;
     }
     next_ = at == files.end() ? FileId{} : at->first;
+    // compressed files are read one at a time, so the next one may be waiting
+    const bool has_unpacked = std::ranges::any_of(taken_, [](const Taken& one) { return one.file->is_compressed(); });
     if (!taken_.empty()) write(std::move(lines));
-    return (bytes >= FollowedFile::PIECE_BYTES / 2 || (bytes > 0 && tracker_.has_waiting())) && !is_waiting_;
+    return (bytes >= FollowedFile::PIECE_BYTES / 2 || has_unpacked || (bytes > 0 && tracker_.has_waiting())) &&
+           !is_waiting_;
 }
 
 std::string FileFollower::complete_record(std::string_view tail, FollowedFile& successor, int64_t now_ms) {

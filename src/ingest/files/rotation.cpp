@@ -7,6 +7,7 @@ namespace belfry::ingest::files {
 namespace {
 
 constexpr int64_t MTIME_SLACK_MS = 2'000;  // compressors and file systems round modification times
+constexpr char BY_CONTENT = 'c';           // in place of a naming scheme: the name does not lead to the log
 
 template <typename Files>
 std::set<std::string> logs_of(const Files& tracked) {
@@ -42,6 +43,9 @@ int64_t FileTracker::Reconciler::run() {
     }
     detach_short_positions();
     collect_missing();
+    defer_concurrent_copies(untracked);
+    for (const File* const seen : untracked)
+        add_origins_by_content(disk_.files.at(seen->look.id));
     // Several files can start alike. An orphan's copy is the first one that was rotated since the last scan, or else the
     // last one before it.
     const auto likelihood = [this](const File* seen) {
@@ -134,7 +138,8 @@ void FileTracker::Reconciler::locate(const File& seen, Tracked& tracked, FilePos
     const auto origin = std::find_if(seen.origins.begin(), seen.origins.end(),
                                      [&](const RotationOrigin& one) { return one.log == position.path; });
     if (origin != seen.origins.end()) {
-        if (origin->ambiguous_scheme != 0) logs_[origin->log].schemes += origin->ambiguous_scheme;
+        if (origin->ambiguous_scheme != 0 && origin->ambiguous_scheme != BY_CONTENT)
+            logs_[origin->log].schemes += origin->ambiguous_scheme;
     } else if (seen.is_listed()) {
         position.path = seen.path;
     } else if (!seen.origins.empty()) {
@@ -225,6 +230,55 @@ void FileTracker::Reconciler::collect_missing() {
         tracker_.forget(id);
 }
 
+/// A scan is not atomic: it can list a file and later its compressed or copied version. That version is left to the next scan,
+/// in which it adopts the position.
+void FileTracker::Reconciler::defer_concurrent_copies(std::vector<const File*>& untracked) {
+    if (std::ranges::all_of(untracked, [this](const File* seen) { return is_old(*seen); })) return;
+    std::vector<const FilePosition*> rotated;
+    for (const auto& [id, tracked] : tracker_.tracked_) {
+        const auto seen = disk_.files.find(id);
+        if (seen == disk_.files.end() || !tracked.position.can_be_adopted()) continue;
+        if (CompressedText::has_name(seen->second.location)) continue;
+        const Result<FileLook> look = look_at(seen->second.location);
+        if (!look.ok() || look->id != id || look->size < tracked.position.offset) rotated.push_back(&tracked.position);
+    }
+    if (rotated.empty()) return;
+    std::erase_if(untracked, [&](const File* seen) {
+        if (is_old(*seen) || (!seen->is_listed() && seen->origins.empty())) return false;
+        const std::unique_ptr<FollowedFile> file =
+            open(*seen, seen->is_listed() ? seen->path : seen->origins.front().log);
+        if (file == nullptr) return false;
+        const bool is_copy =
+            std::ranges::any_of(rotated, [&](const FilePosition* one) { return file->begins_with(*one); });
+        if (is_copy) hold_watermark(*seen);
+        return is_copy;
+    });
+}
+
+/// Rotation can choose an unrelated name, as from `latest.log` to `2026-12-24-1.log.gz`.
+void FileTracker::Reconciler::add_origins_by_content(File& seen) {
+    const auto has_current_file = [this](const RotationOrigin& one) {
+        return one.ambiguous_scheme == 0 && disk_.logs.at(one.log).current;
+    };
+    if (seen.is_listed() || seen.origins.empty() || is_old(seen) || std::ranges::any_of(seen.origins, has_current_file))
+        return;
+    const std::unique_ptr<FollowedFile> file = open(seen, seen.origins.front().log);
+    if (file == nullptr) return;
+    const FilePosition fingerprint = file->fingerprint();
+    const auto starts_alike = [&](const FileId& id) {
+        const FilePosition& position = tracker_.tracked_.at(id).position;
+        if (!position.can_be_adopted()) return false;
+        return position.begin_bytes == fingerprint.begin_bytes ? position.begin_hash == fingerprint.begin_hash
+                                                               : file->begins_with(position);
+    };
+    for (const auto& [log, state] : logs_) {
+        if (std::ranges::none_of(state.orphans, starts_alike) && std::ranges::none_of(state.unlinked, starts_alike))
+            continue;
+        if (disk_.logs.contains(log) && std::ranges::count(seen.origins, log, &RotationOrigin::log) == 0)
+            seen.origins.push_back({log, BY_CONTENT});
+    }
+}
+
 void FileTracker::Reconciler::track(const File& seen, FollowedFile& file, const std::string& log) {
     Tracked& tracked = tracker_.tracked_[seen.look.id];
     FilePosition position = file.position();
@@ -239,7 +293,7 @@ void FileTracker::Reconciler::track(const File& seen, FollowedFile& file, const 
 bool FileTracker::Reconciler::adopt(const File& seen, bool is_exact) {
     std::vector<const std::string*> logs;
     for (const RotationOrigin& origin : seen.origins)
-        logs.push_back(&origin.log);
+        if (is_exact || origin.ambiguous_scheme != BY_CONTENT) logs.push_back(&origin.log);
     if (seen.is_listed()) logs.push_back(&seen.path);
     for (const std::string* const log : logs) {
         const auto state = logs_.find(*log);
@@ -310,9 +364,13 @@ bool FileTracker::Reconciler::is_pending_copy(const File& seen, FollowedFile& fi
 }
 
 void FileTracker::Reconciler::add_new(const File& seen) {
-    const auto origin = std::find_if(seen.origins.begin(), seen.origins.end(), [this](const RotationOrigin& one) {
+    const auto is_certain = [this](const RotationOrigin& one) {
         return one.ambiguous_scheme == 0 || logs_[one.log].schemes.find(one.ambiguous_scheme) != std::string::npos;
+    };
+    auto origin = std::ranges::find_if(seen.origins, [&](const RotationOrigin& one) {
+        return is_certain(one) && !disk_.logs.at(one.log).is_inferred;
     });
+    if (origin == seen.origins.end()) origin = std::ranges::find_if(seen.origins, is_certain);
     if (!seen.is_listed() && (origin == seen.origins.end() || is_forgettable(seen))) return;
     // `*.log` also matches `app-20261224.log`, whose lines belong to `app.log`
     const bool is_rotated =

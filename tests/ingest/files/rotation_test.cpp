@@ -4,6 +4,8 @@
 
 #include <doctest/doctest.h>
 
+#include <thread>
+
 using namespace belfry;
 
 TEST_CASE("rotated files with a backup extension, a date prefix, a TAI64N name or a counter from 0 are read once") {
@@ -159,4 +161,95 @@ TEST_CASE("a log that was created during a restart is read completely, and a new
     f.append("app.txt", "last\n");
     f.read_all();
     CHECK(f.joined() == "one 2020-01-01 00:00:05 wrong two three last ");
+}
+
+TEST_CASE("numbered files that were written and compressed during a restart are read once") {
+    // the file before the restart, its later name, a file that was never seen, and the current file
+    const std::array<std::string, 4> schemes[] = {
+        {"app.log", "app2.log.gz", "app1.log.gz", "app.log"},
+        {"latest.log", "2026-11-22-1.log.gz", "2026-11-22-2.log.gz", "latest.log"},
+        {"app_server.log", "app-2026-11-22-1.log.gz", "app-2026-11-22-2.log.gz", "app_server.log"},
+        {"app.log", "app-22-Nov-1.log.gz", "app-22-Nov-2.log.gz", "app.log"},
+        {"app-1.log", "app-1.log.gz", "app-2.log.gz", "app-3.log"},
+        {"app.log", "app.log.gz", "app1.log.gz", "app2.log"},
+        {"app-2026-11-22.log", "app-2026-11-22.log.gz", "app-2026-11-22.1.log.gz", "app-2026-11-22.2.log"},
+        {"app_2026-11-22_01.log", "app_2026-11-22_01.log.gz", "app_2026-11-22_02.log.gz", "app_2026-11-22_03.log"}};
+    for (const auto& scheme : schemes) {
+        CAPTURE(scheme[2]);
+        tests::TailedFiles f;
+        std::filesystem::create_directory(f.directory.file("other"));
+        f.config.paths = {f.directory.file("**/*.log")};
+        for (const char* name : {"other/app.log", "other/app1.log"})
+            f.append(name, "");
+        f.append(scheme[0], "one\n");
+        f.kill();
+        f.read_all();
+        f.kill();
+        f.append(scheme[0], "two\n");
+        f.rotate(scheme[0], scheme[1], 2);
+        f.append("x", "three\n");
+        f.rotate("x", scheme[2], 1);
+        f.append(scheme[3], "four\n");
+        f.read_all();
+        f.kill();
+        f.read_all();
+        CHECK(f.sorted() == tests::TailedFiles::Texts{"four", "one", "three", "two"});
+    }
+}
+
+TEST_CASE("a log that is compressed under an unrelated name while it is tailed is read once") {
+    tests::TailedFiles f;
+    f.append("latest.log", "one\n");
+    f.read_all();
+    f.append("latest.log", "two\n");
+    f.rotate("latest.log", "2026-11-22-1.log.gz", 0);
+    f.append("latest.log", "three\n");
+    for (int i = 0; i < 60; ++i)  // until the positions have expired
+        f.read_all();
+    CHECK(f.sorted() == tests::TailedFiles::Texts{"one", "three", "two"});
+}
+
+TEST_CASE("rotated directories can be patterns") {
+    tests::TailedFiles f;
+    f.config.rotated_directories = {"20*"};
+    f.append("app.log", "one\n");
+    f.kill();
+    f.read_all();
+    f.kill();
+    f.append("app.log", "two\n");
+    std::filesystem::create_directory(f.directory.file("2026-11"));
+    f.rotate("app.log", "2026-11/app-11-22-2026-1.log.gz", 1);
+    f.append("app.log", "three\n");
+    f.read_all();
+    CHECK(f.joined() == "one two three ");
+}
+
+TEST_CASE("files that are compressed during a scan are read once") {
+    constexpr size_t FILES = 150;
+    tests::TailedFiles f;
+    const auto name_of = [](size_t i) { return fmt::format("job{}x.log", i); };
+    for (size_t i = 0; i < FILES; ++i)
+        f.append(name_of(i), name_of(i) + "\n");
+    f.read_all();
+    std::thread rotator([&] {
+        for (size_t i = 0; i < FILES; ++i)
+            f.rotate(name_of(i), name_of(i) + ".1.gz", 0);
+    });
+    f.follower->work();
+    rotator.join();
+    for (int i = 0; i < 4; ++i)
+        f.read_all();
+    CHECK(f.texts().size() == FILES);
+}
+
+TEST_CASE("a backlog of compressed files is read without pauses") {
+    tests::TailedFiles f;
+    f.read_all();
+    for (const std::string name : {"a", "b", "c"}) {
+        f.append("x", name + "\n");
+        f.rotate("x", name + ".log.gz", 10);
+    }
+    while (f.follower->work()) {
+    }
+    CHECK(f.sorted() == tests::TailedFiles::Texts{"a", "b", "c"});
 }
