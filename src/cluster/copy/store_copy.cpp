@@ -14,6 +14,14 @@ bool is_file_name(std::string_view name) {
            name.find('\0') == std::string_view::npos && std::count(name.begin(), name.end(), '/') <= 1;
 }
 
+std::string hash_of_range(std::string_view bytes) {
+    const Hash128 hash = hash128(bytes);
+    std::string out;
+    put_le(out, hash.low);
+    put_le(out, hash.high);
+    return out;
+}
+
 }  // namespace
 
 std::string encode_offer(const CopyOffer& offer) {
@@ -40,6 +48,7 @@ std::string encode_range(const CopyRange& range) {
     put_sized(out, range.file);
     put_varint(out, range.offset);
     put_varint(out, range.bytes);
+    if (range.wants_hash) put_varint(out, 1);
     return out;
 }
 
@@ -48,11 +57,13 @@ Result<CopyRange> decode_range(std::string_view bytes) {
     std::string_view copy;
     std::string_view file;
     CopyRange out;
+    uint64_t wants_hash = 0;
     if (!reader.sized(&copy) || !reader.sized(&file) || !reader.varint(&out.offset) || !reader.varint(&out.bytes) ||
-        !reader.done())
+        (!reader.done() && !reader.varint(&wants_hash)) || wants_hash > 1 || !reader.done())
         return make_error(Code::corrupt, "cannot decode a range request for a store copy");
     out.copy = copy;
     out.file = file;
+    out.wants_hash = wants_hash == 1;
     return out;
 }
 
@@ -99,6 +110,7 @@ Result<std::string> CopySource::read(std::string_view bytes) {
         TRY(parts_.files.open(fmt::format("{}/{}/{}", parts_.snapshots, range.copy, range.file), OpenMode::read));
     std::string out(range.bytes, '\0');
     out.resize(TRY(file->pread(out.data(), out.size(), range.offset)));
+    if (range.wants_hash) return hash_of_range(out);
     return out;
 }
 
@@ -194,37 +206,39 @@ Status CopyTarget::fetch(const std::string& copy, const Read& read, const Option
     return {};
 }
 
-/// What is there already, of this copy or an earlier one, is read again and counts when it fits.
+/// A range from an earlier attempt is kept only if the source has the same hash for it. The file's checksum cannot decide that:
+/// all files of one size that end in their own CRC-32C, such as two versions of a manifest, have the same CRC-32C.
 Status CopyTarget::fetch_file(const std::string& copy, const Wanted& wanted, const Read& read) {
-    const uint64_t before = progress_.bytes;
     const auto file = TRY(files_.open(directory_ + "/" + wanted.name, OpenMode::create));
-    for (const bool again : {false, true}) {
-        if (again || TRY(file->size()) > wanted.bytes) TRY(file->truncate(0));
-        const uint64_t there = TRY(file->size());
-        progress_.bytes = before;
-        uint32_t crc = 0;
-        for (uint64_t offset = 0; offset < wanted.bytes;) {
-            const bool is_there = offset < there;
-            const uint64_t count = std::min((is_there ? there : wanted.bytes) - offset, CopySource::RANGE_BYTES_MAX);
-            std::string part;
-            if (is_there) {
-                part.resize(count);
-                TRY(read_exactly(*file, part.data(), count, offset));
-            } else {
-                part = TRY(read({.copy = copy, .file = wanted.name, .offset = offset, .bytes = count}));
-                if (part.size() != count) return make_error(Code::corrupt, "{} of {} bytes", part.size(), count);
-                TRY(write_all(*file, part, offset));
-            }
-            crc = crc32c(part, crc);
-            offset += count;
-            progress_.bytes += count;
-            if (on_progress_) on_progress_(progress_);
+    if (TRY(file->size()) > wanted.bytes) TRY(file->truncate(0));
+    const uint64_t present_bytes = TRY(file->size());
+    uint32_t crc = 0;
+    for (uint64_t offset = 0; offset < wanted.bytes;) {
+        const bool is_present = offset < present_bytes;
+        const uint64_t count =
+            std::min((is_present ? present_bytes : wanted.bytes) - offset, CopySource::RANGE_BYTES_MAX);
+        CopyRange range{.copy = copy, .file = wanted.name, .offset = offset, .bytes = count, .wants_hash = true};
+        std::string part;
+        bool is_current = false;
+        if (is_present) {
+            part.resize(count);
+            TRY(read_exactly(*file, part.data(), count, offset));
+            const Result<std::string> hash = read(range);
+            is_current = hash.ok() && *hash == hash_of_range(part);
         }
-        if (crc == wanted.crc) return file->sync_data();
-        // a part from before a crash, or of an earlier copy: once more from the beginning
-        if (there == 0) break;
+        if (!is_current) {
+            range.wants_hash = false;
+            part = TRY(read(range));
+            if (part.size() != count) return make_error(Code::corrupt, "{} of {} bytes", part.size(), count);
+            TRY(write_all(*file, part, offset));
+        }
+        crc = crc32c(part, crc);
+        offset += count;
+        progress_.bytes += count;
+        if (on_progress_) on_progress_(progress_);
     }
-    return make_error(Code::corrupt, "checksum mismatch in the store copy");
+    if (crc != wanted.crc) return make_error(Code::corrupt, "checksum mismatch in the store copy");
+    return file->sync_data();
 }
 
 Status CopyTarget::remove_others(const std::vector<Wanted>& wanted) {

@@ -17,7 +17,7 @@
 namespace belfry::cluster {
 
 // How a node gets the stores of another: the other one makes a snapshot (in the form of a backup, with `checksums`), and
-// its files are fetched by ranges. After a break, also after a new snapshot was made, what is there already is kept.
+// its files are fetched by ranges. After a break, also after a new snapshot was made, the ranges that are unchanged are kept.
 
 /// What `copy_begin` answers.
 struct CopyOffer {
@@ -35,6 +35,7 @@ struct CopyRange {
     std::string file;  // relative, as `checksums` names it
     uint64_t offset = 0;
     uint64_t bytes = 0;
+    bool wants_hash = false;  // instead of the bytes; earlier releases reject such a request
     friend bool operator==(const CopyRange&, const CopyRange&) = default;
 };
 [[nodiscard]] std::string encode_range(const CopyRange& range);

@@ -1,6 +1,7 @@
 #include "cluster/copy/store_copy.h"
 
 #include "app/backup/archive.h"
+#include "store/shelf/manifest.h"
 #include "support/temp_dir.h"
 
 #include <doctest/doctest.h>
@@ -83,6 +84,30 @@ TEST_CASE("a copy is fetched, and after a break only what is missing") {
     CHECK(real_file_system().exists(to.file("in/empty")));
     CHECK(!real_file_system().exists(to.file("in/metrics/old.mdb")));
     CHECK(line.bytes < from.big.size() + 10'000);
+}
+
+TEST_CASE("a resumed copy replaces an outdated file that has the same size and CRC-32C") {
+    bool source_has_hashes = true;
+    SUBCASE("from this release") {}
+    SUBCASE("from an earlier release") {
+        source_has_hashes = false;
+    }
+    Source from;
+    const tests::TempDir to;
+    const CopyTarget::Read read = [&](const CopyRange& range) -> Result<std::string> {
+        if (range.wants_hash && !source_has_hashes) return make_error(Code::corrupt, "cannot decode a range request");
+        return from.source.read(encode_range(range));
+    };
+    for (const uint64_t covered_offset : {46U, 52U}) {
+        const CopyOffer offer = decode_offer(from.source.begin(7).value()).value();
+        store::Manifest manifest;
+        manifest.covered_offset = covered_offset;
+        const std::string directory = from.dir.file(offer.name);
+        REQUIRE(write_file_atomically(real_file_system(), directory + "/metrics/manifest", manifest.encode()).ok());
+        REQUIRE(add_to_checksums(real_file_system(), directory, "metrics/manifest").ok());
+        REQUIRE(CopyTarget(real_file_system(), to.file("in")).fetch(offer.name, read).ok());
+        CHECK(read_file(real_file_system(), to.file("in/metrics/manifest"), 1 << 20).value() == manifest.encode());
+    }
 }
 
 TEST_CASE("a log that grows too long is kept for copies no more") {
