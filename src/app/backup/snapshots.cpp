@@ -6,9 +6,10 @@
 namespace belfry::app {
 namespace {
 
-// Prefixes of a snapshot that is being made, and of one that a backup reads; `make` never uses them.
+// Prefixes of a snapshot that is being made, and of those that a backup or another node reads; `make` never uses them.
 constexpr std::string_view UNFINISHED = ".making-";
 constexpr std::string_view FOR_BACKUP = ".backup-";
+constexpr std::string_view FOR_NODE = ".copy-";
 
 bool is_snapshot_name(std::string_view name) {
     return !name.empty() && name.size() <= 64 && std::all_of(name.begin(), name.end(), [](char c) {
@@ -21,7 +22,7 @@ bool is_snapshot_name(std::string_view name) {
 Status Snapshots::clean() {
     if (!parts_.files.exists(parts_.directory)) return {};
     for (const std::string& name : TRY(parts_.files.list(parts_.directory))) {
-        if (!name.starts_with(UNFINISHED) && !name.starts_with(FOR_BACKUP)) continue;
+        if (!name.starts_with(UNFINISHED) && !name.starts_with(FOR_BACKUP) && !name.starts_with(FOR_NODE)) continue;
         log_info("app", "removing an incomplete snapshot", {{"name", name}});
         TRY(remove_tree(parts_.files, parts_.directory + "/" + name));
     }
@@ -64,9 +65,9 @@ Result<std::unique_ptr<ArchiveSource>> Snapshots::open_source(const std::string&
                                            std::move(corrupt_files));
 }
 
-Result<std::string> Snapshots::make(bool with_head, bool for_restore) {
+Result<std::string> Snapshots::create(bool with_head, bool for_restore) {
     const std::lock_guard lock(mutex_);
-    const std::string name = new_name();
+    const std::string name = std::string(for_restore ? std::string_view() : FOR_NODE) + new_name();
     const std::string making = parts_.directory + "/" + std::string(UNFINISHED) + name;
     auto work = [&]() -> Status {
         TRY(copy_to(making, with_head, for_restore));
@@ -106,6 +107,10 @@ Status Snapshots::remove(const std::string& name) {
     const std::string path = parts_.directory + "/" + name;
     if (!is_snapshot_name(name) || !parts_.files.exists(path)) return make_error(Code::not_found, "no such snapshot");
     return remove_tree(parts_.files, path);
+}
+
+Status Snapshots::remove_copy(const std::string& name) {
+    return remove_tree(parts_.files, parts_.directory + "/" + name);
 }
 
 Result<std::function<Result<bool>(std::string& out)>> Snapshots::stream() {

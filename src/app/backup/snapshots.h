@@ -35,19 +35,23 @@ class Snapshots {
 
     explicit Snapshots(Parts parts) : parts_(std::move(parts)) {}
 
-    /// Removes the unfinished snapshots of an earlier process. Call it at the start.
+    /// Removes the unfinished and temporary snapshots of an earlier process. Call it at the start.
     [[nodiscard]] Status clean();
-    /// Makes a snapshot and gives its name. Without `with_head` it lacks what is only in memory. Only one that is
-    /// `for_restore` has the files of this node; any other may be given to another node.
-    [[nodiscard]] Result<std::string> make(bool with_head, bool for_restore = false);
+    /// Makes a snapshot and gives its name. Without `with_head` it lacks what is only in memory.
+    [[nodiscard]] Result<std::string> make(bool with_head) { return create(with_head, true); }
     [[nodiscard]] Result<std::vector<Entry>> list() const;
     [[nodiscard]] Status remove(const std::string& name);
+
+    /// A temporary snapshot for another node, without the files of this node. `list` and `remove` ignore it.
+    [[nodiscard]] Result<std::string> make_copy() { return create(true, false); }
+    [[nodiscard]] Status remove_copy(const std::string& name);
 
     /// A backup as a tar stream: call the function until it returns false. Its snapshot is removed with its last copy.
     [[nodiscard]] Result<std::function<Result<bool>(std::string& out)>> stream();
 
   private:
     [[nodiscard]] std::string new_name();
+    [[nodiscard]] Result<std::string> create(bool with_head, bool for_restore);
     [[nodiscard]] Status copy_to(const std::string& directory, bool with_head, bool for_restore) const;
     /// Verifies the files outside the stores; the source verifies the others.
     [[nodiscard]] Result<std::unique_ptr<ArchiveSource>> open_source(const std::string& directory,

@@ -18,7 +18,7 @@ class StoreKeeper final : public api::StoreControl {
 
     Status erase(std::string_view tenant, const model::Matchers& matchers, model::TimeRange range) override;
     void clean_tombstones() override { metrics_.clean_tombstones(); }
-    Result<std::string> make_snapshot(bool with_head) override { return snapshots_.make(with_head, true); }
+    Result<std::string> make_snapshot(bool with_head) override { return snapshots_.make(with_head); }
     Result<std::vector<api::SnapshotEntry>> snapshots() override;
     Status remove_snapshot(const std::string& name) override { return snapshots_.remove(name); }
     Result<http::BodyParts> backup() override;

@@ -27,8 +27,8 @@ cluster::LocalServer NodesComponent::local_server() const {
                             visit(reader.consumer, reader.answers_wait);
                     });
                 },
-            .make_snapshot = [this] { return uses_.backups.snapshots().make(true); },
-            .remove_snapshot = [this](const std::string& name) { return uses_.backups.snapshots().remove(name); },
+            .make_snapshot = [this] { return uses_.backups.snapshots().make_copy(); },
+            .remove_snapshot = [this](const std::string& name) { return uses_.backups.snapshots().remove_copy(name); },
             .copy_alarm_windows = [this](const std::string& path) { return uses_.threshold.copy_windows(path); },
             .copy_read_marks = [this](const std::string& path) { return uses_.sources.copy_marks(path); },
             .is_tailing = [this] { return uses_.sources.reads(); },
