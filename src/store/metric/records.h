@@ -22,7 +22,8 @@ void absorb(model::SampleRecord& into, const model::SampleRecord& other);
 void make_records(const model::SampleColumns& samples, int64_t span_ms, model::SampleRecords& out);
 /// Records (and samples among them) into those of a coarser span that is a multiple. In place.
 void coarsen(model::SampleRecords& records, int64_t span_ms);
-/// Adds samples that came later to records of this span.
+/// Adds samples that came later to records of this span. Samples that repeat a window's first or last timestamp mark a repeated
+/// write, which does not count twice.
 void absorb_samples(model::SampleRecords& records, int64_t span_ms, const model::SampleColumns& samples);
 /// A sample a record: its last one, and the stale marker behind it.
 void append_last_samples(const model::SampleRecords& records, model::SampleColumns& out);

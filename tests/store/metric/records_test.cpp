@@ -57,6 +57,40 @@ TEST_CASE("a record says count, sum, extremes, ends, what a counter lost, and th
     CHECK(out[0] == SampleRecord{60 * M, 60 * M, 6, 58, 1, 21, 5, 1, M, 8 * M, 30, 0});
 }
 
+TEST_CASE("samples that are written again after downsampling count once") {
+    const auto range = [](int64_t from, int64_t to, double factor = 1) {
+        model::SampleColumns out;
+        for (int64_t minute = from; minute <= to; minute++) {
+            out.times_ms.push_back(minute * M);
+            out.values.push_back(factor * static_cast<double>(minute));
+        }
+        return out;
+    };
+    const auto records_of = [](const model::SampleColumns& samples) {
+        SampleRecords out;
+        store::make_records(samples, 5 * M, out);
+        return out;
+    };
+    for (int64_t from = 1; from <= 19; from++) {
+        for (int64_t to = std::max<int64_t>(from, 2); to <= 20; to++) {
+            const bool is_inside_a_window = (from - 1) / 5 == (to - 1) / 5 && from % 5 != 1 && to % 5 != 0;
+            if (is_inside_a_window) continue;  // indistinguishable from new samples
+            CAPTURE(from);
+            CAPTURE(to);
+            SampleRecords records = records_of(range(3, 18));
+            store::absorb_samples(records, 5 * M, range(from, to));
+            CHECK(records == records_of(range(std::min<int64_t>(from, 3), std::max<int64_t>(to, 18))));
+        }
+    }
+    SampleRecords corrected = records_of(range(1, 10));
+    store::absorb_samples(corrected, 5 * M, range(1, 10, 2));
+    CHECK(corrected == records_of(range(1, 10, 2)));
+
+    SampleRecords with_gap = records_of(columns({{M, 1}, {5 * M, 5}}));
+    store::absorb_samples(with_gap, 5 * M, range(2, 4));
+    CHECK(with_gap == records_of(range(1, 5)));
+}
+
 TEST_CASE("a record counts what was before a new start time, by the rule that rate() has") {
     const auto lost = [](std::vector<int64_t> starts) {
         model::SampleColumns samples = columns({{M, 5}, {2 * M, 9}, {3 * M, 12}});
