@@ -197,3 +197,28 @@ def test_a_node_is_healthy_after_a_resync_at_startup_replaced_corrupt_topics():
         third.start(START_S)
         wait_logged(third, "replaced the stores")
         wait("it is healthy", lambda: status_of(third)[0] == 0)
+
+
+def test_clean_tombstones_reaches_every_node():
+    with Cluster(3) as cluster:
+        fill(cluster.leader())
+        wait_complete(cluster.nodes)
+        leader = cluster.leader()
+        follower, absent = (node for node in cluster.nodes if node is not leader)
+
+        def tombstones(node):
+            limits = json.loads(node.request("GET", "/api/v1/belfry/status")[1])["limits"]
+            return next(limit["used"] for limit in limits if limit["key"] == "metric.tombstones_max")
+
+        def post(node, path):
+            status = node.request("POST", "/api/v1/admin/tsdb/" + path, "", node.admin())[0]
+            check(status in (200, 204), f"{path}: HTTP {status}")
+
+        for node in cluster.nodes:
+            post(node, "compact")
+        post(follower, "delete_series?match[]=m&start=1")
+        wait("every node has the tombstone", lambda: all(tombstones(node) == 1 for node in cluster.nodes))
+        absent.kill()
+        post(follower, "clean_tombstones")
+        absent.start(START_S)
+        wait("no node has a tombstone", lambda: all(tombstones(node) == 0 for node in cluster.nodes))

@@ -20,7 +20,7 @@ Answer delete_series(StoreControl& control, const http::Request& request) {
 }
 
 Answer clean_tombstones(StoreControl& control, const http::Request&) {
-    control.clean_tombstones();
+    TRY(control.clean_tombstones());
     return http::empty_response();
 }
 

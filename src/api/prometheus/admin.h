@@ -27,7 +27,7 @@ class StoreControl {
                                        const model::Matchers& matchers,
                                        model::TimeRange range) = 0;
     /// Begins to give the space of what was erased back; the status page shows how far it is.
-    virtual void clean_tombstones() = 0;
+    [[nodiscard]] virtual Status clean_tombstones() = 0;
     /// The name of a new snapshot.
     [[nodiscard]] virtual Result<std::string> make_snapshot(bool with_head) = 0;
     [[nodiscard]] virtual Result<std::vector<SnapshotEntry>> snapshots() = 0;

@@ -1,5 +1,7 @@
 #include "app/backup/store_keeper.h"
 
+#include "store/metric/manifest.h"
+
 namespace belfry::app {
 
 Status StoreKeeper::erase(std::string_view tenant, const model::Matchers& matchers, model::TimeRange range) {
@@ -10,6 +12,11 @@ Status StoreKeeper::erase(std::string_view tenant, const model::Matchers& matche
                           tombstones_max_);
     }
     return erase_(tenant, matchers, range);
+}
+
+Status StoreKeeper::clean_tombstones() {
+    const model::MetricDeletion& request = store::cleanup_request();
+    return erase_(request.tenant, request.matchers, request.range);
 }
 
 Result<std::vector<api::SnapshotEntry>> StoreKeeper::snapshots() {

@@ -17,7 +17,7 @@ class StoreKeeper final : public api::StoreControl {
         : metrics_(metrics), snapshots_(snapshots), erase_(std::move(erase)), tombstones_max_(tombstones_max) {}
 
     Status erase(std::string_view tenant, const model::Matchers& matchers, model::TimeRange range) override;
-    void clean_tombstones() override { metrics_.clean_tombstones(); }
+    Status clean_tombstones() override;
     Result<std::string> make_snapshot(bool with_head) override { return snapshots_.make(with_head); }
     Result<std::vector<api::SnapshotEntry>> snapshots() override;
     Status remove_snapshot(const std::string& name) override { return snapshots_.remove(name); }

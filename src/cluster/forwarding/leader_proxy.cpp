@@ -15,8 +15,10 @@ constexpr int64_t TAKEOVER_MS = 3'000;  // an election and the start of the lead
 
 /// Work on this node's own files and connections, whatever its route asks for.
 constexpr std::string_view OF_THE_NODE[] = {
-    "/api/v1/admin/tsdb/snapshot",    "/api/v1/admin/tsdb/compact",    "/api/v1/admin/tsdb/clean_tombstones",
-    "/api/v1/belfry/snapshots/:name", "/api/v1/belfry/agents/channel",
+    "/api/v1/admin/tsdb/snapshot",
+    "/api/v1/admin/tsdb/compact",
+    "/api/v1/belfry/snapshots/:name",
+    "/api/v1/belfry/agents/channel",
 };
 
 /// Reads that tell of what was written, too: who was refused, and why.

@@ -16,6 +16,14 @@ constexpr std::string_view FAMILY_SUFFIXES[] = {"_bucket", "_sum", "_count", "_t
 }  // namespace
 
 Status MetricStoreImpl::erase(const model::MetricBatch& batch) {
+    if (batch.deletions.size() == 1 && batch.deletions.front() == cleanup_request()) {
+        const std::lock_guard view_lock(flush_mutex_);  // a running compaction must not hold up the WAL consumer
+        MetricView requested = *shelf_.view();
+        if (requested.manifest.tombstones.empty()) return {};
+        requested.manifest.add_tombstone(cleanup_request());
+        clean_tombstones();
+        return shelf_.publish(std::move(requested));
+    }
     const std::lock_guard lock(compaction_mutex_);
     std::unique_lock flush_lock(flush_mutex_);
     TRY(flush());

@@ -8,6 +8,14 @@
 
 namespace belfry::store {
 
+const model::MetricDeletion& cleanup_request() {
+    static const model::MetricDeletion REQUEST{
+        .tenant = std::string(model::DEFAULT_TENANT),
+        .matchers = {model::Matcher::make(model::Matcher::Op::equal, "__belfry_clean_tombstones__", "1").value()},
+        .range = {-2, -1}};
+    return REQUEST;
+}
+
 std::string MetricManifest::encode() const {
     std::string out;
     put_varint(out, tombstones.size());
@@ -33,9 +41,15 @@ void MetricManifest::add_tombstone(const model::MetricDeletion& what) {
 
 void MetricManifest::drop_spent_tombstones() {
     std::erase_if(tombstones, [&](const Tombstone& t) {
-        return std::none_of(files.begin(), files.end(),
-                            [&](const FileEntry& f) { return f.kind != FileKind::series && t.applies_to(f); });
+        return t.what != cleanup_request() && std::none_of(files.begin(), files.end(), [&](const FileEntry& f) {
+                   return f.kind != FileKind::series && t.applies_to(f);
+               });
     });
+    if (!tombstones.empty() && tombstones.front().what == cleanup_request()) tombstones.erase(tombstones.begin());
+}
+
+bool MetricManifest::has_cleanup_request() const {
+    return std::ranges::any_of(tombstones, [](const Tombstone& t) { return t.what == cleanup_request(); });
 }
 
 Result<MetricManifest> MetricManifest::decode(std::string_view bytes) {

@@ -18,6 +18,7 @@ Status MetricStoreImpl::recover_with_series() {
     const std::lock_guard lock(index_.mutex());
     TRY(recover());
     const std::shared_ptr<const MetricView> v = shelf_.view();
+    clean_wanted_ = v->manifest.has_cleanup_request();
     index_.reserve_head_ids(v->manifest.next_head_id);
     // If the file that defined a series is lost, a new series must not take its slot and with it its samples.
     for (const auto& seal : v->seals)

@@ -40,7 +40,7 @@ MetricStoreStatus MetricStoreImpl::status() const {
     out.applied_samples = applied_samples_.load();
     out.out_of_order_samples = out_of_order_samples_.load();
     out.dropped_samples = dropped_samples_.load();
-    out.tombstones = v->manifest.tombstones.size();
+    out.tombstones = v->manifest.tombstones.size() - (v->manifest.has_cleanup_request() ? 1 : 0);
     for (const FileEntry& file : out.files)
         out.stored_samples += file.items;
     return out;

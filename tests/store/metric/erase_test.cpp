@@ -1,3 +1,4 @@
+#include "store/metric/manifest.h"
 #include "store/metric/metric_store.h"
 #include "support/temp_dir.h"
 
@@ -286,4 +287,28 @@ TEST_CASE("a snapshot keeps what is erased after it") {
     };
     CHECK(lines_of(without) == Lines{"up{demo=\"true\"}: 1@0", "up{job=\"real\"}: 1@0"});
     CHECK(lines_of(with) == Lines{"up{demo=\"true\"}: 1@0 2@1000", "up{job=\"real\"}: 1@0"});
+}
+
+TEST_CASE("a cleanup request removes the earlier tombstones, also after a restart") {
+    Fixture f;
+    f.write({{1, {{"__name__", "m"}, {"job", "a"}}}, {2, {{"__name__", "m"}, {"job", "b"}}}}, NOW - 3 * DAY, 1);
+    REQUIRE(f.store->compact().ok());
+    f.erase("job", "a");
+    f.log.emplace_back().deletions.push_back(store::cleanup_request());
+    f.replay();
+    CHECK(f.store->status().tombstones == 1);
+    REQUIRE(f.store->seal().ok());  // the WAL does not repeat the request
+    f.reopen();
+    const auto maintain = [&] {
+        for (int turn = 0; turn < 3; ++turn)
+            REQUIRE(f.store->maintain().ok());
+    };
+    maintain();
+    CHECK(f.store->status().tombstones == 0);
+    CHECK(f.all().size() == 1);
+
+    f.erase("job", "b");
+    f.reopen();
+    maintain();
+    CHECK(f.store->status().tombstones == 1);
 }
