@@ -353,6 +353,34 @@ TEST_CASE("erased ranges give their space back on demand, records that lie in th
     CHECK(f.store->status().stored_samples < samples);
 }
 
+TEST_CASE("deleted samples of a downsampled day disappear at once") {
+    int64_t keep_raw_ms = 0;
+    model::TimeRange range{START + HOUR, START + 2 * HOUR};  // all samples of a window, but not its end
+    SUBCASE("without raw samples") {}
+    SUBCASE("with raw samples") {
+        keep_raw_ms = 30 * DAY;
+        range = {START + 70 * MINUTE, START + 80 * MINUTE};
+    }
+    Fixture f({{{}, 2 * DAY, HOUR, keep_raw_ms}});
+    std::vector<model::Sample> samples;
+    for (int64_t t = START + 1; t < START + 3 * HOUR; t += MINUTE)
+        samples.push_back({t, range.contains(t) ? 1e9 : 1});
+    f.write(GAUGE, samples);
+    f.clock.advance_ms(5 * DAY);
+    f.write(OTHER, {{f.clock.now_ms(), 1}});
+    f.compact();
+    f.log.emplace_back().deletions.push_back({"default", match("job", "a").matchers, range});
+    f.replay();
+    const auto remaining = std::ranges::count(samples, 1.0, &model::Sample::value);
+    for (int cleaned = 0; cleaned < 2; cleaned++) {
+        const query::MetricStoreSource stored(*f.store);
+        const promql::QueryResult got = f.ask(stored, "sum_over_time(g[1d])", {START + DAY, START + DAY, HOUR});
+        CHECK(got.series.at(0).samples.values.at(0) == static_cast<double>(remaining));
+        f.store->clean_tombstones();
+        f.compact();
+    }
+}
+
 TEST_CASE("a process that ends at any step of the rewriting loses nothing and doubles nothing") {
     Fixture f({{{}, 2 * DAY, 5 * MINUTE, 0}});
     f.config.downsample_rules.clear();

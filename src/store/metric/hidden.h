@@ -1,5 +1,6 @@
 #pragma once
 
+#include "model/sample_record.h"
 #include "store/metric/id_set.h"
 #include "store/metric/keep_rules.h"
 #include "store/metric/manifest.h"
@@ -21,6 +22,17 @@ struct HiddenRange {
 [[nodiscard]] inline bool is_erased(std::span<const HiddenRange> erased, uint64_t seq, int64_t time_ms) {
     return std::any_of(erased.begin(), erased.end(),
                        [&](const HiddenRange& gone) { return seq < gone.below_seq && gone.range.contains(time_ms); });
+}
+
+/// Part of a record cannot be erased, so this holds only if one range covers all of its samples.
+[[nodiscard]] inline bool is_erased(std::span<const HiddenRange> erased,
+                                    uint64_t seq,
+                                    const model::SampleRecord& record) {
+    const int64_t first_ms = record.count > 0 ? record.first_ms : record.gone_ms;
+    const int64_t last_ms = record.count > 0 ? record.last_ms : record.gone_ms;
+    return std::any_of(erased.begin(), erased.end(), [&](const HiddenRange& gone) {
+        return seq < gone.below_seq && gone.range.contains(first_ms) && gone.range.contains(last_ms);
+    });
 }
 
 /// What files hold but readers must not see: erased samples, and those older than their retention rule. Folds leave

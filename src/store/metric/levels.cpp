@@ -15,6 +15,13 @@ bool has_histograms(const model::SampleColumns& samples) {
                        [](const auto& h) { return h != nullptr; });
 }
 
+/// Records still count the erased samples at the edges of a deletion, so raw samples are preferred there.
+bool overlaps(std::span<const HiddenRange> erased, model::TimeRange days) {
+    return std::any_of(erased.begin(), erased.end(), [&](const HiddenRange& gone) {
+        return gone.range.from_ms < days.to_ms && gone.range.to_ms > days.from_ms;
+    });
+}
+
 }  // namespace
 
 bool StoreSelection::has_records(size_t i) const {
@@ -82,13 +89,7 @@ Status StoreSelection::read_level(const PartRef& ref,
     const Status done = reader->read_records(ref.id, span_ms, range, out, counts);
     give_back(ref.part, std::move(reader));
     TRY(Status(done));
-    // records that are erased as a whole; of the others nothing can be taken away
-    std::erase_if(out, [&](const model::SampleRecord& r) {
-        return std::any_of(erased.begin(), erased.end(), [&](const HiddenRange& gone) {
-            return meta.seq < gone.below_seq && gone.range.from_ms <= r.end_ms - span_ms + 1 &&
-                   gone.range.to_ms > r.end_ms;
-        });
-    });
+    std::erase_if(out, [&](const model::SampleRecord& r) { return is_erased(erased, meta.seq, r); });
     return {};
 }
 
@@ -113,7 +114,8 @@ Status StoreSelection::read_with_records(size_t i,
     for (const Levels& levels : levels_of(i)) {
         bool fits = false;
         const PartRef* ref = choose(levels, fits);
-        const bool by_records = levels.is_replaced() || (fits && levels.later.empty());
+        const bool by_records =
+            levels.is_replaced() || (fits && levels.later.empty() && !overlaps(erased, levels.days));
         model::SampleColumns samples;
         if (by_records) {
             model::SampleRecords records;
@@ -161,7 +163,8 @@ Result<bool> StoreSelection::read_records(size_t i,
         }
         bool fits = false;
         const PartRef* ref = choose(levels, fits);
-        const bool by_records = levels.is_replaced() || (fits && levels.later.empty() && late.empty());
+        const bool by_records =
+            levels.is_replaced() || (fits && levels.later.empty() && late.empty() && !overlaps(erased, levels.days));
         if (!by_records) {
             TRY(read_received(levels.received, erased, range, samples, counts));
             TRY(read_received(levels.later, erased, range, samples, counts));

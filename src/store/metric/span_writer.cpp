@@ -67,12 +67,8 @@ Result<SpanSeries> SpanReader::read(model::TimeRange range) {
         if (span_ms != 0) {
             if (span_ms != records_ms) continue;
             TRY(s.reader->read_records(s.at, span_ms, range, out.records, counts));
-            std::erase_if(out.records, [&](const model::SampleRecord& r) {
-                return std::any_of(erased_.begin(), erased_.end(), [&](const HiddenRange& gone) {
-                    return s.part->meta.seq < gone.below_seq && gone.range.from_ms <= r.end_ms - r.span_ms + 1 &&
-                           gone.range.to_ms > r.end_ms;
-                });
-            });
+            std::erase_if(out.records,
+                          [&](const model::SampleRecord& r) { return is_erased(erased_, s.part->meta.seq, r); });
             continue;
         }
         out.is_whole = out.is_whole || s.part->meta.seq < records_seq;
