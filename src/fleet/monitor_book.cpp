@@ -64,10 +64,12 @@ Result<std::string> MonitorBook::save(Monitor monitor, std::string_view by) {
     } else {
         const Monitor before = TRY(monitors_.find(monitor.tenant, monitor.id));
         monitor.token = before.token;
-        // A resumed monitor starts over, because its job was not expected to run during the pause.
+        // The job was not expected to run during a pause, so a resumed monitor does not start out as down.
         if ((monitor.enabled && !before.enabled) || monitor.type != before.type) {
             forget_outage(monitor.id);
-            if (pings_.find(monitor.tenant, monitor.id).ok())
+            MonitorStatus resumed{.monitor = monitor};
+            judge_heartbeat(resumed);
+            if (resumed.up != true && pings_.find(monitor.tenant, monitor.id).ok())
                 TRY(parts_.changes.remove_document(PingRecord::KIND, monitor.id, monitor.tenant, by));
         }
     }
