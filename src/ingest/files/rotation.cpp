@@ -271,12 +271,22 @@ void FileTracker::Reconciler::add_origins_by_content(File& seen) {
         return position.begin_bytes == fingerprint.begin_bytes ? position.begin_hash == fingerprint.begin_hash
                                                                : file->begins_with(position);
     };
-    for (const auto& [log, state] : logs_) {
-        if (std::ranges::none_of(state.orphans, starts_alike) && std::ranges::none_of(state.unlinked, starts_alike))
-            continue;
+    const auto add = [&](const std::string& log) {
         if (disk_.logs.contains(log) && std::ranges::count(seen.origins, log, &RotationOrigin::log) == 0)
             seen.origins.push_back({log, BY_CONTENT});
-    }
+    };
+    // Several logs can start with the same banner, so only the furthest matching position counts.
+    const FilePosition* furthest = nullptr;
+    for (const auto& [log, state] : logs_)
+        for (const FileId& id : state.orphans) {
+            const FilePosition& position = tracker_.tracked_.at(id).position;
+            if ((furthest == nullptr || position.offset > furthest->offset) && starts_alike(id) &&
+                file->resume(position))
+                furthest = &position;
+        }
+    if (furthest != nullptr) add(furthest->path);
+    for (const auto& [log, state] : logs_)
+        if (std::ranges::any_of(state.unlinked, starts_alike)) add(log);
 }
 
 void FileTracker::Reconciler::track(const File& seen, FollowedFile& file, const std::string& log) {

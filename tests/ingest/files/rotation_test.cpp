@@ -253,3 +253,19 @@ TEST_CASE("a backlog of compressed files is read without pauses") {
     }
     CHECK(f.sorted() == tests::TailedFiles::Texts{"a", "b", "c"});
 }
+
+TEST_CASE("of several logs with the same banner, a renamed archive resumes the one that was read furthest") {
+    const std::string banner = std::string(300, '#') + "\n";
+    tests::TailedFiles f;
+    f.append("a.log", banner);
+    f.append("latest.log", banner + "one\n");
+    f.read_all();
+    f.kill();
+    f.append("latest.log", "two\n");
+    f.rotate("latest.log", "2026-11-22-1.log.gz", 0);
+    std::filesystem::remove(f.directory.file("a.log"));
+    f.read_all();
+    tests::TailedFiles::Texts found = f.sorted();
+    std::erase_if(found, [](const std::string& text) { return text[0] == '#'; });
+    CHECK(found == tests::TailedFiles::Texts{"one", "two"});
+}
