@@ -27,6 +27,8 @@ constexpr FormText FORMS[] = {
     {R"re(("NAME"\s*:\s*)(?:-?[0-9][\w.+-]*|\[[^\]]+\]))re", R"($1"[token]")"},
     {R"re(((?:'NAME'\s*(?::|=>)|\(b?'NAME',)\s*[bu]?')(?:[^'\\]|\\.)+)re", "$1[token]"},
     {R"re(('NAME'\s*(?::|=>)\s*")(?:[^"\\]|\\.)+)re", "$1[token]"},
+    // Python's tuples, and long strings that pprint has wrapped
+    {R"re(('NAME'\s*:\s*)(?:\((?:\s*STRING,?)+\s*\)|STRING(?:\n +STRING)+))re", "$1'[token]'"},
     // Objects as Node.js, Python, Ruby, Go and PHP print them
     {R"re(((?:\bNAME|'NAME'|"NAME")(?: *=> *| ?: *|=))(?:\[\s*STRING(?:\s*,\s*STRING)*,?\s*\]|OBJECT))re", "$1[token]"},
     {R"re(('NAME'\s*:\s*)\[[^\]]+\])re", "$1'[token]'"},

@@ -332,6 +332,8 @@ TEST_CASE("secrets in flat header lists, nested objects and client commands are 
         {R"(Header{\"Cookie\":[]string{\"a\", \"b\"}})", R"(Header{\"Cookie\":[]string{[token]}})"},
         {"{User:ann Token:a Age:1}", "{User:ann Token:[token] Age:1}"},
         {"map[token:[a b] n:[1]]", "map[token:[token] n:[1]]"},
+        {"{'password': ('a', 'b'), 'n': 1}", "{'password': '[token]', 'n': 1}"},
+        {"{'secret': 'a '\n           'b',\n 'n': 1}", "{'secret': '[token]',\n 'n': 1}"},
         {"/cart;jsessionid=A1?b=c", "/cart;jsessionid=[token]?b=c"},
         {"curl -s -u ann:kiwi localhost", "curl -s -u ann:[token] localhost"},
         {R"(["curl","--user","ann:kiwi"])", R"(["curl","--user","ann:[token]"])"},
