@@ -29,13 +29,12 @@ std::set<std::string> files_with_version_after(const BlobView& seen, std::string
     return names;
 }
 
-/// The live head is left out, because a new version replaces the one in it.
-bool is_flushing_version_after(const BlobView& seen, std::string_view id, int64_t time_ms) {
-    for (size_t i = 0; i + 1 < seen.epochs.size(); ++i) {
-        const BlobHead& head = *seen.epochs[i];
-        const std::shared_lock lock(head.mutex);
-        const auto at = head.blobs.find(id);
-        if (at != head.blobs.end() && is_after(*at->second, time_ms)) return true;
+/// The live head counts too, because a flush may freeze it before the new version is added.
+bool has_unflushed_version_after(const BlobView& seen, std::string_view id, int64_t time_ms) {
+    for (const auto& head : seen.epochs) {
+        const std::shared_lock lock(head->mutex);
+        const auto at = head->blobs.find(id);
+        if (at != head->blobs.end() && is_after(*at->second, time_ms)) return true;
     }
     return false;
 }
@@ -100,7 +99,7 @@ Status BlobStoreImpl::rewrite(bool all) {
 // The new version is still in the WAL, so a crash only means that this is done once more.
 Status BlobStoreImpl::drop_versions_after(std::string_view id, int64_t time_ms) {
     const std::shared_ptr<const BlobView> seen = shelf_.view();
-    if (!is_flushing_version_after(*seen, id, time_ms) && files_with_version_after(*seen, id, time_ms).empty())
+    if (!has_unflushed_version_after(*seen, id, time_ms) && files_with_version_after(*seen, id, time_ms).empty())
         return {};
     const std::lock_guard lock(compaction_mutex_);
     TRY(seal());

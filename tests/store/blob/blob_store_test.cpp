@@ -4,6 +4,8 @@
 
 #include <doctest/doctest.h>
 
+#include <thread>
+
 using namespace belfry;
 using belfry::tests::TempDir;
 
@@ -102,6 +104,22 @@ TEST_CASE("a blob replaces one that was stored before the clock was set back") {
         CHECK(f.of_trace(8) == Keys{"a"});
         REQUIRE((round == 0 ? f.store->seal() : f.store->compact()).ok());
         f.reopen();
+    }
+}
+
+TEST_CASE("a replacement after the clock was set back survives a concurrent flush") {
+    Fixture f;
+    const std::jthread flusher([&](const std::stop_token& stop) {
+        while (!stop.stop_requested())
+            CHECK(f.store->seal().ok());
+    });
+    for (int round = 0; round < 20; ++round) {
+        const std::string key = std::to_string(round);
+        f.put(key, "old");
+        f.clock.jump_ms(-60'000);
+        f.put(key, "new");
+        REQUIRE(f.store->seal().ok());
+        CHECK(f.get(key) == "new");
     }
 }
 
