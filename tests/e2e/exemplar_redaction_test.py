@@ -1,4 +1,5 @@
 """Secrets in exemplar labels are redacted before they reach the disk, for every protocol that carries exemplars."""
+import base64
 import json
 import pathlib
 import time
@@ -36,9 +37,9 @@ def remote_write_2(server, name, now_ms):
     post(server, "/api/v1/write", body, content_type, **{"Content-Encoding": "snappy"})
 
 
-def otlp(server, name, now_ms):
+def otlp(server, name, now_ms, attributes=None):
     point = {"timeUnixNano": str(now_ms * 10**6), "asDouble": 1}
-    attributes = [{"key": key, "value": {"stringValue": SENT[key]}} for key in ("url", "user")]
+    attributes = attributes or [{"key": key, "value": {"stringValue": SENT[key]}} for key in ("url", "user")]
     exemplar = {**point, "traceId": IDS["trace_id"], "spanId": IDS["span_id"], "filteredAttributes": attributes}
     metric = {"name": name, "gauge": {"dataPoints": [{**point, "exemplars": [exemplar]}]}}
     body = json.dumps({"resourceMetrics": [{"scopeMetrics": [{"metrics": [metric]}]}]})
@@ -67,6 +68,14 @@ def test_exemplar_labels_are_redacted_in_every_protocol():
             for name in ("remote_write_1", "remote_write_2", "otlp", "scraped_total"):
                 found = stored_labels(server, name)
                 check(found == STORED, f"{name}: {found}")
+
+            raw = {"bytesValue": base64.b64encode(SENT["url"].encode()).decode()}
+            otlp(server, "raw", now_ms, [{"key": "raw", "value": raw}])
+            found = base64.b64decode(stored_labels(server, "raw")["raw"]).decode()
+            check(found == STORED["url"], f"a value of type bytes: {found}")
+            otlp(server, "named", now_ms, [{"key": SENT["user"], "value": {"stringValue": "1"}}])
+            found = stored_labels(server, "named")
+            check(found == {**IDS, "key_mail_": "1"}, f"an attribute name: {found}")
 
             metas = {"text": {"password": SECRET}, "number": {"card": 5555555555554444}}
             for name, meta in metas.items():

@@ -25,14 +25,19 @@ Scratch& scratch() {
 
 }  // namespace
 
-MetricsReceiver::MetricsReceiver(
-    Clock& clock, const OtlpConfig& config, MetricSink sink, ReceiverStats& stats, codec::DecompressLimits limits)
+MetricsReceiver::MetricsReceiver(Clock& clock,
+                                 const OtlpConfig& config,
+                                 MetricSink sink,
+                                 ReceiverStats& stats,
+                                 codec::DecompressLimits limits,
+                                 codec::BytesFilter redact)
     : clock_(clock),
       config_(config),
       labels_(config.translation),
       sink_(std::move(sink)),
       stats_(stats),
       limits_(limits),
+      redact_(std::move(redact)),
       deltas_(clock, config.delta_streams_max, config.delta_idle_ms) {}
 
 ExportOutcome MetricsReceiver::take(std::string_view message, const http::Request& request, size_t wire_bytes) {
@@ -41,8 +46,12 @@ ExportOutcome MetricsReceiver::take(std::string_view message, const http::Reques
     MappedCounts counts;
     DeltaStreams::Transaction deltas(deltas_);
     const int64_t now_ms = clock_.now_ms();
-    const MetricsMapper::Parts parts{
-        .config = config_, .labels = labels_, .seen = seen_, .starts = starts_, .series_bytes_max = limits_.bytes_max};
+    const MetricsMapper::Parts parts{.config = config_,
+                                     .labels = labels_,
+                                     .seen = seen_,
+                                     .starts = starts_,
+                                     .series_bytes_max = limits_.bytes_max,
+                                     .redact = redact_};
     if (Status status =
             own.mapper.map(message, request.identity.tenant, now_ms, parts, deltas, deltas_, own.batch, counts);
         !status) {

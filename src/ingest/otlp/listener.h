@@ -19,8 +19,12 @@ namespace belfry::ingest::otlp {
 /// Takes metrics of OTLP, whichever way they come. Any thread.
 class MetricsReceiver {
   public:
-    MetricsReceiver(
-        Clock& clock, const OtlpConfig& config, MetricSink sink, ReceiverStats& stats, codec::DecompressLimits limits);
+    MetricsReceiver(Clock& clock,
+                    const OtlpConfig& config,
+                    MetricSink sink,
+                    ReceiverStats& stats,
+                    codec::DecompressLimits limits,
+                    codec::BytesFilter redact = {});
 
     /// An ExportMetricsServiceRequest in its protobuf form; `wire_bytes` is what it took on the wire.
     [[nodiscard]] ExportOutcome take(std::string_view message, const http::Request& request, size_t wire_bytes);
@@ -37,6 +41,7 @@ class MetricsReceiver {
     MetricSink sink_;
     ReceiverStats& stats_;  // outlives this
     const codec::DecompressLimits limits_;
+    const codec::BytesFilter redact_;
     SeenMetadata seen_;
     StartTimes starts_;
     DeltaStreams deltas_;

@@ -413,8 +413,9 @@ void MetricsMapper::add_exemplars(Context& c, const Point&) {
         for (const std::string_view attribute : exemplar.attributes) {
             const auto pair = read_key_value(attribute);
             std::string value;
-            if (!pair.ok() || !append_value(value, pair->value).ok()) continue;
-            const std::string name = label_name(pair->key, c.parts.config.translation);
+            if (!pair.ok() || !append_value(value, pair->value, c.parts.redact).ok()) continue;
+            const std::string key = c.parts.redact ? c.parts.redact(pair->key) : std::string(pair->key);
+            const std::string name = label_name(key, c.parts.config.translation);
             bytes += name.size() + value.size();
             if (bytes > EXEMPLAR_LABEL_BYTES_MAX || name.empty()) break;
             labels.set(name, value);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "codec/otlp_value.h"
 #include "ingest/metric/wire_batch.h"
 #include "ingest/otlp/decode.h"
 #include "ingest/otlp/delta.h"
@@ -88,6 +89,8 @@ class MetricsMapper {
         const SeenMetadata& seen;
         StartTimes& starts;
         uint64_t series_bytes_max;  // of the series' bytes of one request
+        /// For the attribute names and bytes values of exemplars, whose conversion to labels would hide a secret. May be empty.
+        codec::BytesFilter redact;
     };
     /// `invalid` when malformed, `too_large` past a limit, `unavailable` when another request has the same delta
     /// streams under way: then nothing of the request is to be stored.

@@ -1,6 +1,5 @@
 #include "ingest/otlp/value.h"
 
-#include "codec/otlp_value.h"
 #include "codec/protobuf.h"
 
 namespace belfry::ingest::otlp {
@@ -18,10 +17,10 @@ Result<KeyValue> read_key_value(std::string_view message) {
     return out;
 }
 
-Status append_value(std::string& out, std::string_view any_value) {
+Status append_value(std::string& out, std::string_view any_value, const codec::BytesFilter& filter) {
     model::AttributeValue value;
     TRY(codec::read_value(any_value, value));
-    codec::append_text(out, value);
+    codec::append_text(out, value, filter);
     return {};
 }
 

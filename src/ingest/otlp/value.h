@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "codec/otlp_value.h"
 
 #include <cstdint>
 #include <string>
@@ -21,7 +22,7 @@ struct KeyValue {
 [[nodiscard]] Result<KeyValue> read_key_value(std::string_view message);
 
 /// Appends the value as text: strings as they are, numbers and booleans in their shortest form, bytes in base64, arrays
-/// and maps as JSON.
-[[nodiscard]] Status append_value(std::string& out, std::string_view any_value);
+/// and maps as JSON. Bytes pass through `filter` first.
+[[nodiscard]] Status append_value(std::string& out, std::string_view any_value, const codec::BytesFilter& filter = {});
 
 }  // namespace belfry::ingest::otlp
