@@ -37,6 +37,11 @@ std::vector<std::string> allowed_files(const std::string& pattern, const std::ve
     return out;
 }
 
+void log_warnings(const std::string& path, const std::vector<std::string>& warnings) {
+    for (const std::string& warning : warnings)
+        log_warn("notify", "ignoring a routing setting", {{"file", path}, {"setting", warning}});
+}
+
 }  // namespace
 
 Result<std::vector<TextFile>> read_templates(std::string_view yaml,
@@ -65,7 +70,7 @@ Result<std::vector<TextFile>> read_templates(std::string_view yaml,
     return out;
 }
 
-Result<catalog::Document> RoutingFile::read() const {
+Result<catalog::Document> RoutingFile::read(std::vector<std::string>& warnings) const {
     const size_t slash = parts_.path.rfind('/');
     RoutingSource source;
     source.directory = slash == std::string::npos ? "." : slash == 0 ? "/" : parts_.path.substr(0, slash);
@@ -74,6 +79,7 @@ Result<catalog::Document> RoutingFile::read() const {
     source.templates = TRY(read_templates(source.yaml, source.directory, nullptr, missing));
     const RoutingPtr routing = TRY(parse_routing(source, parts_.engine.config()));
     TRY(parts_.engine.catalog_view().check_receivers(TENANT, *routing));
+    warnings = routing->warnings;
     return routing_document(TENANT, source);
 }
 
@@ -89,17 +95,21 @@ Status RoutingFile::save(const catalog::Document& document) {
 
 Status RoutingFile::load() {
     const std::lock_guard lock(mutex_);
-    const auto document = read();
+    std::vector<std::string> warnings;
+    const auto document = read(warnings);
     seen_ = document.ok() ? document->json : document.error().message;
+    log_warnings(parts_.path, warnings);
     if (!document.ok()) return Status(document.error()).context("{}", parts_.path);
     return save(*document);
 }
 
 void RoutingFile::load_if_changed() {
     const std::lock_guard lock(mutex_);
-    const auto document = read();
+    std::vector<std::string> warnings;
+    const auto document = read(warnings);
     std::string now = document.ok() ? document->json : document.error().message;
     if (now == seen_) return;
+    log_warnings(parts_.path, warnings);
     const Status done = document.ok() ? save(*document) : Status(document.error());
     if (!done.ok())
         log_error("notify", "invalid routing configuration; keeping the previous one",

@@ -34,7 +34,7 @@ class RoutingFile {
     void load_if_changed();
 
   private:
-    [[nodiscard]] Result<catalog::Document> read() const;
+    [[nodiscard]] Result<catalog::Document> read(std::vector<std::string>& warnings) const;
     [[nodiscard]] Status save(const catalog::Document& document);
     const Parts parts_;
     std::mutex mutex_;  // guards seen_; held over a load
