@@ -42,6 +42,8 @@ std::string tag_condition(std::string_view key, std::string_view value) {
     if (key == "span.kind" && std::find(std::begin(KINDS), std::end(KINDS), value) != std::end(KINDS))
         return fmt::format("kind = {}", value);
     std::string attribute = equals("." + quoted(key), value);
+    if (value.starts_with('[') || value.starts_with('{'))
+        return fmt::format("({} || json(.{}) = {})", attribute, quoted(key), quoted(value));
     if (key == "otel.status_code" && (value == "OK" || value == "ERROR"))
         return fmt::format("(status = {} || {})", value == "OK" ? "ok" : "error", attribute);
     for (const auto& [tag, intrinsic] : INTRINSICS)

@@ -15,6 +15,9 @@ def attribute(key, value):
     return {"key": key, "value": {kind: str(value) if kind == "intValue" else value}}
 
 
+SIZES = {"key": "sizes", "value": {"arrayValue": {"values": [{"stringValue": "S"}, {"intValue": "2"}]}}}
+
+
 def span(number, parent, name, start_ns, duration_ms, **more):
     out = {
         "traceId": TRACE,
@@ -42,7 +45,7 @@ def send_shop(server):
                 "shop",
                 [
                     span(2, 1, "pay", start_ns, 50, kind=3, status=status, attributes=[attribute("http.status", 500)]),
-                    span(3, 1, "list", start_ns, 5, kind=2, attributes=[attribute("cached", True)]),
+                    span(3, 1, "list", start_ns, 5, kind=2, attributes=[attribute("cached", True), SIZES]),
                 ],
             ),
         ]
@@ -75,7 +78,7 @@ def check_tempo(server, start_ns):
         "tags",
     )
     scopes = {one["name"]: one["tags"] for one in ask(server, "/tempo/api/v2/search/tags")["scopes"]}
-    same(sorted(scopes["span"]), ["cached", "http.status"], "tags of spans")
+    same(sorted(scopes["span"]), ["cached", "http.status", "sizes"], "tags of spans")
     values = ask(server, "/tempo/api/v2/search/tag/span.http.status/values", q="{ status = error }")["tagValues"]
     same(values, [{"type": "int", "value": "500"}], "typed values")
 
@@ -112,6 +115,9 @@ def check_jaeger(server, start_ns):
     )
     found = ask(server, "/jaeger/api/traces", service="shop", tags='{"http.status":"500"}', lookback="1h")["data"]
     same([one["traceID"] for one in found], [TRACE], "search")
+    (shown,) = [tag["value"] for one in found[0]["spans"] for tag in one["tags"] if tag["key"] == "sizes"]
+    found = ask(server, "/jaeger/api/traces", service="shop", tags=json.dumps({"sizes": shown}), lookback="1h")["data"]
+    same([one["traceID"] for one in found], [TRACE], "search for an array as it is displayed")
     # by the traces, or already by the service graph, which counts what servers answered
     (edge,) = ask(server, "/jaeger/api/dependencies", endTs=int(time.time() * 1000), lookback=3_600_000)["data"]
     same((edge["parent"], edge["child"], edge["callCount"] > 0), ("web", "shop", True), "dependencies")
