@@ -82,13 +82,16 @@ void ProcessRegistry::on_dns_answer(std::string_view address, std::string_view n
 std::vector<RunningProcess> ProcessRegistry::scan() {
     // A process can start before the API server reports its container.
     const auto pods = options_.pods ? options_.pods() : nullptr;
-    const bool refresh = std::exchange(scanned_pods_, pods) != pods || clock_.monotonic_ns() >= next_refresh_ns_;
+    const bool has_new_pods = std::exchange(scanned_pods_, pods) != pods;
+    const bool refresh = has_new_pods || clock_.monotonic_ns() >= next_refresh_ns_;
     if (refresh) {
         next_refresh_ns_ = clock_.monotonic_ns() + METADATA_REFRESH_INTERVAL_NS;
         namespace_addresses_.clear();
         std::vector<std::string> networks = interface_networks();
+        ServicesByAddress services = pods ? services_of(*pods) : ServicesByAddress();
         const std::lock_guard lock(mutex_);
-        if (networks != networks_) snapshot_.reset();
+        if (has_new_pods || networks != networks_) snapshot_.reset();
+        services_ = std::move(services);
         networks_ = std::move(networks);
     }
     // Taken before the listing, so that a process that starts during the scan does not count as missing.
@@ -178,6 +181,8 @@ std::shared_ptr<const table::Metadata> ProcessRegistry::snapshot() const {
     table::Metadata next{
         .asid = options_.asid, .host_name = options_.node_name, .cidrs = networks_, .host_names = host_names_};
     processes_.publish(next);
+    for (const auto& [address, service] : services_)
+        if (next.by_address.emplace(address, service).second) next.workloads.push_back(service);
     previous = std::exchange(snapshot_, std::make_shared<const table::Metadata>(std::move(next)));
     snapshot_version_ = processes_.version();
     return snapshot_;

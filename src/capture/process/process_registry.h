@@ -90,6 +90,7 @@ class ProcessRegistry {
     mutable std::mutex mutex_;  // guards everything below
     mutable ProcessTable processes_;
     std::vector<std::string> networks_;
+    ServicesByAddress services_;
     std::map<std::string, std::string, std::less<>> host_names_;
     std::deque<std::string> host_name_order_;                  // addresses, oldest first
     mutable std::shared_ptr<const table::Metadata> snapshot_;  // null after a change outside `processes_`

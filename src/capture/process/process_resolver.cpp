@@ -54,6 +54,20 @@ int64_t read_boot_time_ns(const HostPaths& paths) {
 
 }  // namespace
 
+ServicesByAddress services_of(const ingest::kubernetes::PodIndex& pods) {
+    ServicesByAddress out;
+    for (const auto& [uid, pod] : pods) {
+        for (const auto& [address, service] : pod.cluster_ips) {
+            const std::string name = pod.name_space + "/" + service;
+            out[address] = std::make_shared<const table::Workload>(
+                table::Workload{.service_id = stable_workload_id("service", "", name),
+                                .service_name = name,
+                                .namespace_name = pod.name_space});
+        }
+    }
+    return out;
+}
+
 ProcessResolver::ProcessResolver(const Clock& clock,
                                  HostPaths paths,
                                  std::string node_name,

@@ -24,6 +24,10 @@ struct ProcessIdentity {
     table::Workload workload;  // `start_ns` is the start of this process; `ip` and `stop_ns` are not set
 };
 
+using ServicesByAddress = std::map<std::string, std::shared_ptr<const table::Workload>, std::less<>>;
+/// The Services of these pods by cluster IP, as workloads without a pod.
+[[nodiscard]] ServicesByAddress services_of(const ingest::kubernetes::PodIndex& pods);
+
 /// Determines the name, command line and workload of a process. One thread at a time.
 class ProcessResolver {
   public:

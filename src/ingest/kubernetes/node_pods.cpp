@@ -38,8 +38,9 @@ void find_service(const Object& pod, const Objects& services, PodContext& out) {
     for (auto entry = services.lower_bound(object_key(pod.name_space, ""));
          entry != services.end() && entry->second->name_space == pod.name_space; ++entry) {
         const Object& service = *entry->second;
-        const Pairs& selector = std::get<Service>(service.detail).selector;
-        if (selector.empty() || !std::ranges::all_of(selector, pod_has)) continue;
+        const auto& spec = std::get<Service>(service.detail);
+        if (spec.selector.empty() || !std::ranges::all_of(spec.selector, pod_has)) continue;
+        if (!spec.cluster_ip.empty() && spec.cluster_ip != "None") out.cluster_ips[spec.cluster_ip] = service.name;
         if (out.service.empty() || service.name == out.workload) out.service = service.name;
     }
 }

@@ -10,9 +10,10 @@ namespace belfry::ingest::kubernetes {
 /// What logs and captured rows are labeled with.
 struct PodContext {
     std::string uid, name_space, name;
-    std::string workload_kind, workload;            // the top-level controller, or the pod itself
-    std::string service;                            // empty if no Service selects the pod
-    std::map<std::string, std::string> containers;  // names by ID, without the runtime's prefix
+    std::string workload_kind, workload;             // the top-level controller, or the pod itself
+    std::string service;                             // empty if no Service selects the pod
+    std::map<std::string, std::string> containers;   // names by ID, without the runtime's prefix
+    std::map<std::string, std::string> cluster_ips;  // the names of all Services that select the pod, by address
     bool operator==(const PodContext&) const = default;
 };
 

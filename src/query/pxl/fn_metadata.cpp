@@ -36,7 +36,29 @@ struct WorkloadProperty {
     Semantic semantic = Semantic::none;
     std::string Workload::*text = nullptr;
     int64_t Workload::*time = nullptr;
+    std::string (*derived)(const Workload&) = nullptr;  // replaces `text` in Kubernetes
 };
+
+/// A pod's unit is its workload, as in "Deployment/cart". The name of a systemd unit has no slash.
+bool is_in_kubernetes(const Workload& workload) {
+    return workload.unit.find('/') != std::string::npos;
+}
+
+/// "<namespace>/<name>" if the pod's workload is of this kind.
+std::string controller_name(const Workload& pod, std::string_view kind) {
+    const size_t slash = pod.unit.find('/');
+    return std::string_view(pod.unit).substr(0, slash) == kind ? pod.namespace_name + pod.unit.substr(slash) : "";
+}
+
+std::string deployment_of(const Workload& pod) {
+    return controller_name(pod, "Deployment");
+}
+
+/// A ReplicaSet names its pods after itself.
+std::string replica_set_of(const Workload& pod) {
+    if (deployment_of(pod).empty()) return controller_name(pod, "ReplicaSet");
+    return pod.pod_name.substr(0, pod.pod_name.rfind('-'));
+}
 
 constexpr WorkloadProperty PROPERTIES[] = {
     {"pod_id", Semantic::none, &Workload::pod_id},
@@ -51,10 +73,10 @@ constexpr WorkloadProperty PROPERTIES[] = {
     {"container_name", Semantic::container_name, &Workload::container_name},
     {"unit", Semantic::none, &Workload::unit},
     // Outside Kubernetes, a service is its own deployment and replica set.
-    {"deployment_id", Semantic::none, &Workload::service_id},
-    {"deployment_name", Semantic::none, &Workload::service_name},
-    {"replicaset_id", Semantic::none, &Workload::service_id},
-    {"replicaset_name", Semantic::none, &Workload::service_name},
+    {"deployment_id", Semantic::none, &Workload::service_id, nullptr, deployment_of},
+    {"deployment_name", Semantic::none, &Workload::service_name, nullptr, deployment_of},
+    {"replicaset_id", Semantic::none, &Workload::service_id, nullptr, replica_set_of},
+    {"replicaset_name", Semantic::none, &Workload::service_name, nullptr, replica_set_of},
     {"start_time", Semantic::none, nullptr, &Workload::start_ns},
     {"stop_time", Semantic::none, nullptr, &Workload::stop_ns},
     {"status", Semantic::pod_status},
@@ -104,6 +126,8 @@ Status look_up_property(const Call& call, size_t key, const WorkloadProperty& pr
     for (const Workload* workload : find_workloads(call, key)) {
         if (property.time != nullptr)
             out.integers.push_back(workload != nullptr ? workload->*property.time : 0);
+        else if (property.derived != nullptr && workload != nullptr && is_in_kubernetes(*workload))
+            out.strings.push_back(property.derived(*workload));
         else if (property.text != nullptr)
             out.strings.push_back(workload != nullptr ? std::string_view(workload->*property.text) : "");
         else

@@ -61,6 +61,11 @@ Result<std::vector<WorkloadPtr>> decode_workloads(WireFields& in) {
     return out;
 }
 
+/// Every node that runs a pod of a Service reports its cluster IP.
+bool is_same_service(const Workload& a, const Workload& b) {
+    return a.pod_id.empty() && b.pod_id.empty() && a.service_id == b.service_id;
+}
+
 }  // namespace
 
 void encode_metadata(const Environment& environment,
@@ -114,10 +119,11 @@ Status MetadataMerger::add(WireFields& in) {
     for (size_t left = TRY(in.count()); left > 0; --left) {
         const std::string address(TRY(in.text()));
         const WorkloadPtr& workload = workloads[TRY(in.index(workloads.size()))];
+        const auto known = merged_.by_address.find(address);
         if (seen_addresses_.insert(address).second)
             merged_.by_address.emplace(address, workload);
-        else
-            merged_.by_address.erase(address);
+        else if (known != merged_.by_address.end() && !is_same_service(*known->second, *workload))
+            merged_.by_address.erase(known);
     }
     for (size_t left = TRY(in.count()); left > 0; --left) {
         const std::string address(TRY(in.text()));

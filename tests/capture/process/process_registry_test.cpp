@@ -127,6 +127,10 @@ TEST_CASE("the containers of a pod get its context as soon as the API server rep
     CHECK(workload_in(registry, second).service_name == "shop/checkout");
     CHECK(workload_in(registry, second).pod_id == uid);
     CHECK(registry.snapshot()->workloads.size() == 2);
+    pod.cluster_ips = {{"10.96.0.7", "checkout"}};
+    report();
+    CHECK(registry.snapshot()->by_address.at("10.96.0.7")->service_id == workload_in(registry, first).service_id);
+    CHECK(registry.snapshot()->by_address.at("10.96.0.7")->pod_id.empty());
 }
 
 TEST_CASE("interpreters outside a unit are grouped by their script") {

@@ -68,10 +68,11 @@ TEST_CASE("a pod gets its containers and a Service of its own namespace") {
          "annotations":{"kubernetes.io/config.mirror":"hash"}}}])");
     const Objects services = tests::kubernetes_objects(Kind::service, R"([
         {"metadata":{"namespace":"sho","name":"no-selector"}},
-        {"metadata":{"namespace":"shop","name":"all"},"spec":{"selector":{"app":"cart"}}},
-        {"metadata":{"namespace":"shop","name":"cart"},"spec":{"selector":{"app":"cart"}}}])");
+        {"metadata":{"namespace":"shop","name":"all"},"spec":{"clusterIP":"10.96.0.7","selector":{"app":"cart"}}},
+        {"metadata":{"namespace":"shop","name":"cart"},"spec":{"clusterIP":"None","selector":{"app":"cart"}}}])");
     const PodIndex index = index_pods(pods, services);
     CHECK(index.at("u").service == "cart");
+    CHECK(index.at("u").cluster_ips == std::map<std::string, std::string>{{"10.96.0.7", "all"}});
     CHECK(index.at("u").containers.at("abc") == "web");
     CHECK(index.at("hash").uid == "api");
     CHECK(index.at("hash").service.empty());

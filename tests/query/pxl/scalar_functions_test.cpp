@@ -25,7 +25,11 @@ Environment make_environment() {
     metadata->asid = 7;
     metadata->cidrs = {"127.0.0.1/8", "10.1.0.5/16"};
     metadata->processes[NGINX] = std::make_shared<table::Process>(table::Process{"nginx", "nginx -g", workload});
-    metadata->workloads = {workload};
+    const auto pod = [](const std::string& name, const std::string& unit) {
+        return std::make_shared<table::Workload>(table::Workload{
+            .pod_name = "shop/" + name, .service_name = "shop/front", .namespace_name = "shop", .unit = unit});
+    };
+    metadata->workloads = {workload, pod("cart-5d4-x7k2p", "Deployment/cart"), pod("db-0", "StatefulSet/db")};
     metadata->by_address["10.1.0.9"] = workload;
     metadata->host_names["192.0.2.1"] = "example.test";
     return {.metadata = metadata};
@@ -155,4 +159,12 @@ TEST_CASE("metadata functions find a workload by any of its keys") {
     CHECK(call("pod_name_to_start_time", {"system/nginx"}) == "42");
     CHECK(call("pod_name_to_status", {"system/nginx"}).starts_with(R"({"phase":"Running")"));
     CHECK(call("container_id_to_pod_name", {""}).empty());
+}
+
+TEST_CASE("only a Deployment's pods have a deployment, except outside Kubernetes") {
+    CHECK(call("pod_name_to_deployment_name", {"shop/cart-5d4-x7k2p"}) == "shop/cart");
+    CHECK(call("pod_name_to_replicaset_name", {"shop/cart-5d4-x7k2p"}) == "shop/cart-5d4");
+    CHECK(call("pod_name_to_deployment_name", {"shop/db-0"}).empty());
+    CHECK(call("pod_name_to_replicaset_name", {"shop/db-0"}).empty());
+    CHECK(call("upid_to_deployment_name", {NGINX}) == "system/web");
 }
