@@ -22,8 +22,10 @@ Error malformed_relay() {
     return make_error(Code::corrupt, "malformed message from another cluster node");
 }
 
-std::string encode_task(const Task& task) {
+/// `number` identifies the task for its cancellation.
+std::string encode_task(std::string_view number, const Task& task) {
     std::string out;
+    put_sized(out, number);
     put_sized(out, task.tenant);
     put_sized(out, task.body);
     put_zigzag(out, task.timeout_ms);
@@ -35,8 +37,7 @@ std::string encode_task(const Task& task) {
     return out;
 }
 
-Result<Task> decode_task(std::string_view bytes) {
-    ByteReader in(bytes);
+Result<Task> decode_task(ByteReader& in) {
     std::string_view first;
     std::string_view second;
     uint64_t includes_servers = 0;
@@ -72,14 +73,22 @@ Result<std::vector<NodeResponse>> decode_node_responses(std::string_view bytes) 
     return out;
 }
 
-/// A task that is on its way to one other cluster node. Destroying it stops waiting.
+/// A task that is on its way to one other cluster node. Destroying it cancels the task.
 class RelayCall {
   public:
-    RelayCall(cluster::Links& links, const cluster::LinkState& peer, const std::string& request, int64_t timeout_ms)
+    RelayCall(cluster::Links& links,
+              const cluster::LinkState& peer,
+              const std::string& number,
+              const std::string& request,
+              int64_t timeout_ms)
         : id_(server_id(peer.node)),
           name_(peer.greeting.name.empty() ? id_ : peer.greeting.name),
-          response_(std::async(std::launch::async, [this, &links, &request, node = peer.node, timeout_ms] {
-              return links.call(node, cluster::Call::fan_out, request, timeout_ms + RELAY_GRACE_MS, &abandoned_);
+          response_(std::async(std::launch::async, [this, &links, &number, &request, node = peer.node, timeout_ms] {
+              auto response =
+                  links.call(node, cluster::Call::fan_out, request, timeout_ms + RELAY_GRACE_MS, &abandoned_);
+              // Nobody waits for this call. If it is lost, the task stops at its timeout.
+              if (!response.ok() && abandoned_) (void)links.call(node, cluster::Call::fan_out_cancel, number, 0);
+              return response;
           })) {}
     ~RelayCall() { abandoned_ = true; }
     RelayCall(const RelayCall&) = delete;
@@ -112,22 +121,30 @@ class RelayCall {
 
 }  // namespace
 
-FanOut::FanOut(Parts parts) : parts_(std::move(parts)), agents_(parts_.catalog) {
+FanOut::FanOut(Parts parts)
+    : parts_(std::move(parts)),
+      agents_(parts_.catalog),
+      next_task_number_(static_cast<uint64_t>(parts_.clock.now_ns())) {
     if (parts_.links == nullptr) return;
-    parts_.links->rpc_server().set_handler(
-        cluster::Call::fan_out, [this](cluster::NodeId /*from*/, const std::string& request) -> Result<std::string> {
-            const bool is_admitted = relays_.fetch_add(1) < RELAYS_MAX;
-            Result<std::string> out =
-                make_error(Code::try_again, "it is already running {} scripts for other nodes", RELAYS_MAX);
-            if (is_admitted) out = relay(request);
-            relays_.fetch_sub(1);
-            return out;
-        });
+    cluster::RpcServer& rpc = parts_.links->rpc_server();
+    rpc.set_handler(cluster::Call::fan_out,
+                    [this](cluster::NodeId from, const std::string& request) { return relay(from, request); });
+    rpc.set_handler(cluster::Call::fan_out_cancel, [this](cluster::NodeId from, const std::string& number) {
+        cancel_relay(from, number);
+        return Result<std::string>(std::string());
+    });
 }
 
 FanOut::~FanOut() {
-    *stopping_ = true;
-    if (parts_.links != nullptr) parts_.links->rpc_server().set_handler(cluster::Call::fan_out, nullptr);
+    if (parts_.links == nullptr) return;
+    {
+        const std::lock_guard lock(mutex_);
+        is_stopping_ = true;
+        for (const auto& [key, cancelled] : relays_)
+            *cancelled = true;
+    }
+    for (const cluster::Call call : {cluster::Call::fan_out, cluster::Call::fan_out_cancel})
+        parts_.links->rpc_server().set_handler(call, nullptr);
 }
 
 bool FanOut::reaches_other_nodes(std::string_view tenant, bool includes_servers) const {
@@ -138,16 +155,40 @@ bool FanOut::reaches_other_nodes(std::string_view tenant, bool includes_servers)
     });
 }
 
-Result<std::string> FanOut::relay(std::string_view request) {
-    const Task task = TRY(decode_task(request));
-    query::Budget budget(parts_.limits, parts_.clock, stopping_);
+Result<std::string> FanOut::relay(cluster::NodeId from, std::string_view request) {
+    ByteReader in(request);
+    std::string_view number;
+    if (!in.sized(&number)) return malformed_relay();
+    const Task task = TRY(decode_task(in));
+    const std::pair key(from, std::string(number));
+    const auto cancelled = std::make_shared<std::atomic<bool>>(false);
+    {
+        const std::lock_guard lock(mutex_);
+        if (is_stopping_) return make_error(Code::unavailable, "it is shutting down");
+        if (relays_.size() >= RELAYS_MAX)
+            return make_error(Code::try_again, "it is already running {} scripts for other nodes", RELAYS_MAX);
+        relays_[key] = cancelled;
+    }
+    Result<std::string> out = run_relayed(task, cancelled);
+    const std::lock_guard lock(mutex_);
+    relays_.erase(key);
+    return out;
+}
+
+void FanOut::cancel_relay(cluster::NodeId from, std::string_view number) {
+    const std::lock_guard lock(mutex_);
+    if (const auto found = relays_.find({from, std::string(number)}); found != relays_.end()) *found->second = true;
+}
+
+Result<std::string> FanOut::run_relayed(const Task& task, const CancelFlag& cancelled) const {
+    query::Budget budget(parts_.limits, parts_.clock, cancelled);
     Hub::Call call(parts_.hub, task, parts_.clock);
     std::string out;
     if (task.includes_servers) {
         NodeResponse own{.id = server_id(parts_.links->self())};
         const auto addition = task.by_node.find(own.id);
         const NodeTask here{task.body, addition == task.by_node.end() ? "" : addition->second, task.timeout_ms,
-                            stopping_};
+                            cancelled};
         Status ran = parts_.handler(here, [&](std::string_view bytes) {
             own.body->append(bytes);
             return budget.charge_memory(bytes.size());
@@ -182,12 +223,13 @@ Result<std::vector<NodeResponse>> FanOut::gather(const Task& task,
                                                  query::Budget& budget,
                                                  const std::function<Status()>& meanwhile) const {
     Hub::Call call(parts_.hub, task, parts_.clock);
-    const std::string request = parts_.links != nullptr ? encode_task(task) : "";
+    const std::string number = std::to_string(next_task_number_++);
+    const std::string request = parts_.links != nullptr ? encode_task(number, task) : "";
     std::vector<std::unique_ptr<RelayCall>> relays;
     if (parts_.links != nullptr)
         for (const cluster::LinkState& peer : parts_.links->states())
             if (peer.node <= cluster::Links::ASKED - cluster::Links::ASKED_COUNT)
-                relays.push_back(std::make_unique<RelayCall>(*parts_.links, peer, request, task.timeout_ms));
+                relays.push_back(std::make_unique<RelayCall>(*parts_.links, peer, number, request, task.timeout_ms));
     TRY(meanwhile());
     std::vector<NodeResponse> agents = TRY(call.wait(budget));
     std::vector<NodeResponse> out;

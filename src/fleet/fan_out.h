@@ -6,6 +6,8 @@
 
 #include <atomic>
 #include <functional>
+#include <map>
+#include <mutex>
 #include <vector>
 
 namespace belfry::fleet {
@@ -39,13 +41,20 @@ class FanOut {
     static constexpr uint32_t RELAYS_MAX = 8;
 
   private:
-    [[nodiscard]] Result<std::string> relay(std::string_view request);
+    using CancelFlag = std::shared_ptr<std::atomic<bool>>;
+
+    [[nodiscard]] Result<std::string> relay(cluster::NodeId from, std::string_view request);
+    [[nodiscard]] Result<std::string> run_relayed(const Task& task, const CancelFlag& cancelled) const;
+    void cancel_relay(cluster::NodeId from, std::string_view number);
     void add_agents(const Task& task, std::vector<NodeResponse> received, std::vector<NodeResponse>& out) const;
 
     const Parts parts_;
     const ParsedDocuments<RegisteredAgent> agents_;
-    std::atomic<uint32_t> relays_{0};
-    const std::shared_ptr<std::atomic<bool>> stopping_ = std::make_shared<std::atomic<bool>>(false);
+    mutable std::atomic<uint64_t> next_task_number_;
+
+    std::mutex mutex_;                                                      // guards both below
+    std::map<std::pair<cluster::NodeId, std::string>, CancelFlag> relays_;  // by sender and task number
+    bool is_stopping_ = false;
 };
 
 }  // namespace belfry::fleet

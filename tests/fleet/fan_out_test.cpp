@@ -3,6 +3,7 @@
 #include "fleet/channel_message.h"
 #include "fleet/fleet_fixture.h"
 #include "fleet/task_runner.h"
+#include "support/cluster_links.h"
 
 #include <future>
 
@@ -95,6 +96,32 @@ TEST_CASE("a task ends early when a channel closes or its responses exceed the q
               },
               1'000) == "exhausted");
     CHECK(f.gather([&] { socket = f.connect("edge"); }) == "edge!its connection closed during the query;");
+}
+
+TEST_CASE("a task that its sender abandons is canceled on the other cluster nodes") {
+    FanOutFixture f;
+    tests::LinkedNode one({.cluster = "c", .node = 1, .name = "n1", .version = "1"});
+    tests::LinkedNode two({.cluster = "c", .node = 2, .name = "n2", .version = "1"});
+    one.links().set_peers({{2, two.address()}});
+    REQUIRE(tests::eventually([&] { return one.is_linked_to(2); }));
+    std::promise<void> started;
+    std::promise<bool> canceled;
+    const fleet::TaskHandler endless = [&](const fleet::NodeTask& task, const fleet::ResponseWriter&) {
+        started.set_value();
+        canceled.set_value(tests::eventually([&] { return task.cancelled->load(); }));
+        return Status();
+    };
+    const fleet::FanOut relay({f.clock, *f.definitions, f.hub, &two.links(), {}, endless});
+    const fleet::FanOut sender({f.clock, *f.definitions, f.hub, &one.links()});
+    query::Budget budget({}, f.clock);
+    CHECK_FALSE(sender
+                    .gather({.tenant = "default", .timeout_ms = 600'000, .includes_servers = true}, budget,
+                            [&] {
+                                started.get_future().wait();
+                                return Status(Error(Code::unavailable, "the client has disconnected"));
+                            })
+                    .ok());
+    CHECK(canceled.get_future().get());
 }
 
 TEST_CASE("an agent splits a long response into chunks, and cancels a task that waits to send") {
