@@ -100,3 +100,8 @@ $(OUT)/bench-%: $(OUT)/tests/bench/%_bench.o $(OBJECTS) $(OUT)/web.o | $(RDKAFKA
 .PHONY: bench-fleet
 bench-fleet: release
 	@BELFRY=build/release/belfry python3 tests/bench/fleet.py
+
+## bench-shards: CPU time per sample, log line and span on a single node, and on three and six sharded nodes
+.PHONY: bench-shards
+bench-shards: release
+	@BELFRY=build/release/belfry python3 -B tests/bench/shards.py

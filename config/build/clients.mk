@@ -117,3 +117,8 @@ $(SEAWEEDFS):
 test-s3: $(BUILD) $(SEAWEEDFS)
 	@$(MAKE) unit M=s3
 	@BELFRY=$(BIN) python3 tests/e2e/s3_seaweedfs.py "$(abspath $(SEAWEEDFS))" $(OUT)/unit-tests-s3
+
+## test-shards: sharded mode on Apache Kafka and SeaweedFS, in a network namespace (as root)
+.PHONY: test-shards
+test-shards: release $(SEAWEEDFS) $(SDKS)/kafka/.installed
+	@BELFRY=build/release/belfry python3 tests/e2e/shards_kafka.py "$(abspath $(SEAWEEDFS))" $(SDKS)/kafka

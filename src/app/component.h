@@ -12,6 +12,7 @@
 #include "raft/leadership.h"
 
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,10 @@ struct ClusterNode;
 
 namespace belfry::ingest::kubernetes {
 class NodePods;
+}
+
+namespace belfry::shard {
+class ShardedMetrics;
 }
 
 namespace belfry::app {
@@ -41,6 +46,8 @@ struct Shared {
     cluster::Leadership& leadership;                // whether this node leads its cluster; alone it always does
     const cluster::ClusterNode* cluster = nullptr;  // null: this server is alone
     std::shared_ptr<ingest::kubernetes::NodePods> node_pods;  // see `node_pod_source`
+    const shard::ShardedMetrics* sharded_metrics = nullptr;   // null without shards
+    std::set<const http::Route*> unproxied_routes;            // write routes that any node of a cluster serves
 };
 
 /// A consumer of a topic, for the replay, for snapshots and for the status page.

@@ -1,5 +1,7 @@
 #include "app/metric_admin.h"
 
+#include "shard/metric_source.h"
+
 namespace belfry::app {
 namespace {
 
@@ -32,7 +34,11 @@ std::vector<model::MetricMetadata> StoreMetricAdmin::metadata(std::string_view t
     return store_.metadata(tenant, name, limit);
 }
 
-api::MetricList StoreMetricAdmin::metrics(std::string_view tenant, std::string_view prefix, size_t limit) const {
+Result<api::MetricList> StoreMetricAdmin::metrics(query::Context& context,
+                                                  std::string_view prefix,
+                                                  size_t limit) const {
+    if (shards_ != nullptr) return shards_->list(context, prefix, limit);
+    const std::string& tenant = context.tenant();
     api::MetricList out;
     out.total_series = store_.cardinality(tenant, 1).series;
     for (store::MetricName& m : store_.metrics(tenant, prefix, limit)) {

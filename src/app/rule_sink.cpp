@@ -2,9 +2,9 @@
 
 namespace belfry::app {
 
-alarm::SampleSink rule_sink(ingest::MetricWriter& writer, std::string_view receiver) {
-    return [&writer, receiver](std::string_view tenant,
-                               std::span<const alarm::RuleSample> samples) -> Result<alarm::SinkOutcome> {
+alarm::SampleSink rule_sink(datapath::Metrics& metrics, std::string_view receiver) {
+    return [&metrics, receiver](std::string_view tenant,
+                                std::span<const alarm::RuleSample> samples) -> Result<alarm::SinkOutcome> {
         ingest::WireBatch batch;
         batch.decoder = &ingest::canonical_label_decoder();
         batch.tenant = tenant;
@@ -15,7 +15,7 @@ alarm::SampleSink rule_sink(ingest::MetricWriter& writer, std::string_view recei
             else
                 batch.add_sample(sample.time_ms, sample.value);
         }
-        const ingest::WriteOutcome outcome = TRY(writer.write(batch, receiver));
+        const ingest::WriteOutcome outcome = TRY(metrics.write(batch, receiver));
         return alarm::SinkOutcome{
             .refused = outcome.rejected_samples,
             .first_message =

@@ -16,6 +16,12 @@ bool Warnings::add(std::string warning) {
     return true;
 }
 
+std::vector<std::string> Warnings::peek() {
+    const std::lock_guard lock(mutex_);
+    return {warnings_.begin(),
+            std::next(warnings_.begin(), static_cast<ptrdiff_t>(std::min(warnings_.size(), LISTED_MAX)))};
+}
+
 std::vector<std::string> Warnings::finish() {
     const std::lock_guard lock(mutex_);
     is_finished_ = true;

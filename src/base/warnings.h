@@ -12,6 +12,8 @@ class Warnings {
   public:
     /// Equal warnings are kept once. False: the response has begun and can no longer carry it.
     [[nodiscard]] bool add(std::string warning);
+    /// The first ten so far.
+    [[nodiscard]] std::vector<std::string> peek();
     /// Ends the collection. Sorted; beyond ten, the last one says how many more there are.
     [[nodiscard]] std::vector<std::string> finish();
 

@@ -142,6 +142,13 @@ void FlagTree::add_agents() {
     add_client_flags(retire);
 }
 
+void FlagTree::add_shards() {
+    CLI::App* shards = app.add_subcommand("shards", "Inspect the shards of a server in sharded mode");
+    shards->require_subcommand(1);
+    add_client_flags(
+        command(*shards, "status", Command::shards_status, "Show each shard's owner, lag and last checkpoint"));
+}
+
 void FlagTree::add_alarms() {
     CLI::App* alarms = app.add_subcommand("alarms", "List, acknowledge, mute and test alarms");
     alarms->require_subcommand(1);

@@ -42,6 +42,7 @@
 #include "notify/notify_config.h"
 #include "query/budget.h"
 #include "queue/queue.h"
+#include "shard/config/shard_config.h"
 #include "store/blob/blob_store_config.h"
 #include "store/log/log_store_config.h"
 #include "store/metric/metric_store_config.h"
@@ -98,6 +99,7 @@ struct Config {
     cluster::ClusterConfig cluster;
     capture::CaptureConfig capture;
     fleet::FleetConfig fleet;
+    shard::ShardConfig shards;
 };
 
 }  // namespace belfry::config

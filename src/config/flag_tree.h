@@ -52,6 +52,7 @@ struct FlagTree {
     void add_keys();
     void add_users();
     void add_agents();
+    void add_shards();
     void add_alarms();
     void add_notify();
     void add_queue();

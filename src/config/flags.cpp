@@ -19,6 +19,7 @@ FlagTree::FlagTree() {
     add_users();
     add_agent();
     add_agents();
+    add_shards();
     add_operator();
     add_alarms();
     add_notify();

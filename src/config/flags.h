@@ -27,6 +27,7 @@ enum class Command {
     agent,
     agents_list,
     agents_retire,
+    shards_status,
     kubernetes_operator,
     alarms_list,
     alarms_show,

@@ -39,6 +39,7 @@
 #include "notify/config_keys.h"
 #include "query/config_keys.h"
 #include "queue/config_keys.h"
+#include "shard/config/config_keys.h"
 #include "store/blob/config_keys.h"
 #include "store/log/config_keys.h"
 #include "store/metric/config_keys.h"
@@ -82,6 +83,7 @@ std::vector<Key> make_keys() {
     add(all, &Config::self, ingest::self::self_keys());
     add(all, &Config::agent, ingest::agent::agent_keys());
     add(all, &Config::fleet, fleet::fleet_keys());
+    add(all, &Config::shards, shard::shard_keys());
     add(all, &Config::transform, alarm::transform_keys());
     add(all, &Config::graphite, ingest::graphite::graphite_keys());
     add(all, &Config::statsd, ingest::statsd::statsd_keys());

@@ -24,6 +24,7 @@ Result<store::Store*> Blobs::open_store(const std::string& directory) {
     store_ = TRY(
         store::BlobStore::open(with.files, with.clock, {.directory = directory, .config = config, .crash_point = {}})
             .context("open the blob store"));
+    source_ = query::blob_source_of(*store_, [this] { settle(); });
     return store_.get();
 }
 

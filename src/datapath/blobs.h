@@ -2,6 +2,7 @@
 
 #include "datapath/store_component.h"
 #include "ingest/haystack/blob_writer.h"
+#include "query/blob_source.h"
 #include "store/blob/blob_store.h"
 
 #include <memory>
@@ -16,6 +17,12 @@ class Blobs final : public StoreComponent {
 
     [[nodiscard]] const store::BlobStore& store() const { return *store_; }
     [[nodiscard]] const ingest::haystack::BlobWriter& writer() const { return *writer_; }
+    [[nodiscard]] const query::BlobSource& source() const { return source_; }
+    /// Writes to the shards and reads from them instead. Before the first use.
+    void redirect(ingest::RecordWriter::Redirect to, query::BlobSource from) {
+        writer_->records().set_redirect(std::move(to));
+        source_ = std::move(from);
+    }
 
     /// Most records of its topic are spans, and the store merges its small files.
     [[nodiscard]] bool saves_cheaply() const override { return true; }
@@ -27,6 +34,7 @@ class Blobs final : public StoreComponent {
 
     std::unique_ptr<ingest::haystack::BlobWriter> writer_;
     std::unique_ptr<store::BlobStore> store_;
+    query::BlobSource source_;
 };
 
 }  // namespace belfry::datapath

@@ -3,12 +3,19 @@
 #include "datapath/wal_status.h"
 
 namespace belfry::datapath {
+namespace {
+
+ingest::MetricSink derived_sink(const Environment& with, const ingest::MetricSink& sink) {
+    return with.wrap_derived_sink ? with.wrap_derived_sink(sink) : sink;
+}
+
+}  // namespace
 
 DataPath::DataPath(const Environment& with, std::unique_ptr<queue::Queue> wal, store::MetricStoreConfig metric_store)
     : wal_(std::move(wal)),
       metrics_(with, *wal_, std::move(metric_store)),
       traces_(with, *wal_),
-      logs_(with, *wal_, metrics_.sink("logs")),
+      logs_(with, *wal_, derived_sink(with, metrics_.sink("logs"))),
       blobs_(with, *wal_) {}
 
 DataPath::~DataPath() {
@@ -28,7 +35,8 @@ Result<std::unique_ptr<DataPath>> DataPath::open(const Environment& with,
 Status DataPath::open_span_metrics(const Environment& with) {
     constexpr uint64_t SPAN_METRIC_WRITERS = 32;
     // Every node counts, and the leader writes.
-    const auto sink = [&leadership = with.leadership, write = metrics_.sink("trend")](const ingest::WireBatch& batch) {
+    const auto sink = [&leadership = with.leadership,
+                       write = derived_sink(with, metrics_.sink("trend"))](const ingest::WireBatch& batch) {
         return leadership.leads_now() ? write(batch) : Result<ingest::WriteOutcome>(ingest::WriteOutcome());
     };
     span_metrics_ = TRY(trend::TrendRunner::open({.queue = *wal_,

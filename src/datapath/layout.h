@@ -84,6 +84,7 @@ inline constexpr Entry CONFIG_FILES{.name = "config_files", .scope = Scope::rebu
 inline constexpr Entry DEMO_RULES{.name = "demo_rules.yml", .scope = Scope::rebuilt};
 inline constexpr Entry INCOMING_COPY{.name = "incoming", .scope = Scope::rebuilt};
 inline constexpr Entry REPAIR_COPY{.name = "repair", .scope = Scope::rebuilt};
+inline constexpr Entry SHARDS{.name = "shards", .scope = Scope::rebuilt};
 inline constexpr Entry CHECKSUMS{.name = "checksums", .scope = Scope::rebuilt};
 inline constexpr Entry CORRUPT_FILES{.name = "corrupt-files.txt", .scope = Scope::rebuilt};
 }  // namespace entry
@@ -119,6 +120,7 @@ inline constexpr Entry ENTRIES[] = {entry::WAL,
                                     entry::DEMO_RULES,
                                     entry::INCOMING_COPY,
                                     entry::REPAIR_COPY,
+                                    entry::SHARDS,
                                     entry::CHECKSUMS,
                                     entry::CORRUPT_FILES};
 
@@ -158,6 +160,7 @@ class Layout {
     [[nodiscard]] std::string transform_position() const { return path_of(entry::TRANSFORM_POSITION); }
     [[nodiscard]] std::string captured_tables() const { return path_of(entry::CAPTURED_TABLES); }
     [[nodiscard]] std::string snapshots() const { return path_of(entry::SNAPSHOTS); }
+    [[nodiscard]] std::string shards() const { return path_of(entry::SHARDS); }
     [[nodiscard]] std::string config_files() const { return path_of(entry::CONFIG_FILES); }
     [[nodiscard]] std::string demo_rules() const { return path_of(entry::DEMO_RULES); }
     [[nodiscard]] std::string node_file() const { return path_of(entry::NODE_FILE); }

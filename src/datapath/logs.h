@@ -22,7 +22,14 @@ class Logs final : public StoreComponent {
     Logs(const Logs&) = delete;
     Logs& operator=(const Logs&) = delete;
 
-    [[nodiscard]] const query::LogSource& source() const { return *source_; }
+    [[nodiscard]] const query::LogSource& source() const { return shards_ != nullptr ? *shards_ : *source_; }
+    /// This store alone, despite a redirect.
+    [[nodiscard]] const query::LogSource& own_source() const { return *source_; }
+    /// Writes to the shards and reads from them instead. Before the first use; `from` outlives the last.
+    void redirect(ingest::RecordWriter::Redirect to, const query::LogSource& from) {
+        writer_->records().set_redirect(std::move(to));
+        shards_ = &from;
+    }
     [[nodiscard]] ingest::LogWriter& writer() { return *writer_; }
     [[nodiscard]] loki::Tails& tails() { return *tails_; }
     /// Writes the counts of new lines as samples. Call it about once a second.
@@ -44,6 +51,7 @@ class Logs final : public StoreComponent {
     std::unique_ptr<ingest::LogWriter> writer_;
     std::unique_ptr<store::LogStore> store_;
     std::unique_ptr<query::LogStoreSource> source_;
+    const query::LogSource* shards_ = nullptr;
 };
 
 }  // namespace belfry::datapath

@@ -65,14 +65,19 @@ std::optional<ingest::WireBatch> Metrics::redacted(const ingest::WireBatch& batc
 
 Result<ingest::WriteOutcome> Metrics::write(const ingest::WireBatch& batch, std::string_view receiver) {
     const std::optional<ingest::WireBatch> clean = redacted(batch);
+    if (redirect_.write) return redirect_.write(clean ? *clean : batch, receiver);
     return writer_->write(clean ? *clean : batch, receiver);
+}
+
+Result<ingest::WriteOutcome> Metrics::write_replicated(const ingest::WireBatch& batch, std::string_view receiver) {
+    return !forward_ || environment().leadership.leads() ? writer_->write(batch, receiver) : forward_(batch, receiver);
 }
 
 ingest::MetricSink Metrics::sink(std::string_view receiver) {
     return [this, receiver](const ingest::WireBatch& batch) {
-        if (!forward_ || environment().leadership.leads()) return write(batch, receiver);
+        if (redirect_.write) return write(batch, receiver);
         const std::optional<ingest::WireBatch> clean = redacted(batch);
-        return forward_(clean ? *clean : batch, receiver);
+        return write_replicated(clean ? *clean : batch, receiver);
     };
 }
 
@@ -104,7 +109,9 @@ void Metrics::seed_dictionary() {
 }
 
 Status Metrics::erase(std::string_view tenant, const model::Matchers& matchers, model::TimeRange range) {
-    return wait_for_deletion(TRY(writer_->erase(tenant, matchers, range)));
+    const uint64_t offset = TRY(writer_->erase(tenant, matchers, range));  // first, because it validates the request
+    if (redirect_.erase) TRY(redirect_.erase({std::string(tenant), matchers, range}));
+    return wait_for_deletion(offset);
 }
 
 void Metrics::add_status(api::StatusFacts& out) const {

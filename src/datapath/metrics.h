@@ -26,13 +26,22 @@ class Metrics final : public StoreComponent {
     /// Does not redact exemplars. Data from outside goes through `write` or a `sink`.
     [[nodiscard]] ingest::MetricWriter& writer() { return *writer_; }
     [[nodiscard]] const ingest::Dictionary& dictionary() const { return *dictionary_; }
-    /// Redacts exemplars and writes the batch on this node.
+    /// Redacts exemplars and writes the batch on this node, or to the shards.
     [[nodiscard]] Result<ingest::WriteOutcome> write(const ingest::WireBatch& batch, std::string_view receiver);
     /// Takes the batches of one receiver; its ID must be a string literal.
     [[nodiscard]] ingest::MetricSink sink(std::string_view receiver);
     using Forward = std::function<Result<ingest::WriteOutcome>(const ingest::WireBatch&, std::string_view receiver)>;
     /// Where the sinks send samples while another node leads. Before the first sample.
     void set_forward(Forward forward) { forward_ = std::move(forward); }
+    /// Writes to this cluster's WAL, whichever node leads and despite a redirect. Does not redact exemplars.
+    [[nodiscard]] Result<ingest::WriteOutcome> write_replicated(const ingest::WireBatch& batch,
+                                                                std::string_view receiver);
+    struct Redirect {
+        Forward write;
+        std::function<Status(const model::MetricDeletion&)> erase;  // in addition to this store's
+    };
+    /// Sends samples to the shards instead. Before the first sample.
+    void redirect(Redirect to) { redirect_ = std::move(to); }
     /// Gives the dictionary every series of the store. After the replay, and before the first sample.
     void seed_dictionary();
 
@@ -60,6 +69,7 @@ class Metrics final : public StoreComponent {
     std::unique_ptr<ingest::MetricWriter> writer_;
     std::shared_ptr<const ingest::LineSecrets> secrets_;  // null: redaction is disabled
     Forward forward_;
+    Redirect redirect_;
 };
 
 }  // namespace belfry::datapath

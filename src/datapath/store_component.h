@@ -7,6 +7,7 @@
 #include "consumer/topic_consumer.h"
 #include "datapath/layout.h"
 #include "datapath/scrub_schedule.h"
+#include "ingest/metric_sink.h"
 #include "raft/leadership.h"
 #include "store/shelf/store.h"
 
@@ -23,6 +24,8 @@ struct Environment {
     const config::Config& config;
     const Layout& data;
     const cluster::Leadership& leadership;
+    /// Wraps the sinks of span metrics and log counts. May be empty.
+    std::function<ingest::MetricSink(const ingest::MetricSink&)> wrap_derived_sink;
 };
 
 /// A store and the consumer that builds it from a topic of the WAL: startup, maintenance, scrubbing, status, snapshots and

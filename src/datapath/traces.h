@@ -14,7 +14,14 @@ class Traces final : public StoreComponent {
   public:
     Traces(const Environment& with, queue::Queue& queue);
 
-    [[nodiscard]] const query::TraceSource& source() const { return *source_; }
+    [[nodiscard]] const query::TraceSource& source() const { return shards_ != nullptr ? *shards_ : *source_; }
+    /// This store alone, despite a redirect.
+    [[nodiscard]] const query::TraceSource& own_source() const { return *source_; }
+    /// Writes to the shards and reads from them instead. Before the first use; `from` outlives the last.
+    void redirect(ingest::RecordWriter::Redirect to, const query::TraceSource& from) {
+        writer_->records().set_redirect(std::move(to));
+        shards_ = &from;
+    }
     [[nodiscard]] ingest::SpanWriter& writer() { return *writer_; }
     /// For all ingestion protocols.
     [[nodiscard]] ingest::SpanSink sink() {
@@ -33,6 +40,7 @@ class Traces final : public StoreComponent {
     std::unique_ptr<ingest::SpanWriter> writer_;
     std::unique_ptr<store::TraceStore> store_;
     std::unique_ptr<query::TraceStoreSource> source_;
+    const query::TraceSource* shards_ = nullptr;
 };
 
 }  // namespace belfry::datapath

@@ -16,6 +16,8 @@ using NodeId = uint32_t;
 enum class Channel : uint8_t {
     own_log,      // raft of Belfry's own topics
     user_topics,  // raft of users' topics
+    shard_reports,
+    shard_reads,
 };
 
 /// Carries messages between the nodes of a cluster. Functions may be called on any thread.

@@ -24,7 +24,7 @@ struct EmptyMetricAdmin final : MetricAdmin {
     std::vector<model::MetricMetadata> metadata(std::string_view, std::string_view, size_t) const override {
         return {};
     }
-    MetricList metrics(std::string_view, std::string_view, size_t) const override { return {}; }
+    Result<MetricList> metrics(query::Context&, std::string_view, size_t) const override { return MetricList(); }
     Status compact() override { return {}; }
     bool ready() const override { return true; }
 };

@@ -38,6 +38,10 @@ def signature(method, path, query, headers, region):
     return key.hex()
 
 
+def etag(content):
+    return f'"{hashlib.md5(content).hexdigest()}"'
+
+
 class Rejection(Exception):
     """Status, error code, and optionally more XML."""
 
@@ -82,6 +86,17 @@ class Handler(http.server.BaseHTTPRequestHandler):
             xml += f"<NextContinuationToken>{keys[PAGE_KEYS - 1].encode().hex()}</NextContinuationToken>"
         return 200, {}, f"<ListBucketResult>{xml}</ListBucketResult>".encode()
 
+    def store(self, key, body):
+        with self.server.write_lock:
+            old = self.server.objects.get(key)
+            exists = self.headers["If-None-Match"] and old is not None
+            differs = self.headers["If-Match"] and (old is None or etag(old) != self.headers["If-Match"])
+            if (exists or differs) and self.server.checks_conditions:
+                raise Rejection(412, "PreconditionFailed")
+            self.server.modified_s[key] = time.time() + self.server.clock_ahead_s
+            self.server.metadata[key] = {k: v for k, v in self.headers.items() if k.lower().startswith("x-amz-meta-")}
+            self.server.objects[key] = body
+
     def perform(self, key, query, body):
         objects = self.server.objects
         if "list-type" in query:
@@ -92,12 +107,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if self.command == "PUT":
             if hashlib.sha256(body).hexdigest() != self.headers["x-amz-content-sha256"]:
                 raise Rejection(400, "XAmzContentSHA256Mismatch")
-            self.server.modified_s[key] = time.time() + self.server.clock_ahead_s
-            objects[key] = body
+            self.store(key, body)
         if key not in objects:
             raise Rejection(404, "NoSuchKey")
         content = objects[key]
-        headers = {"ETag": f'"{hashlib.md5(content).hexdigest()}"'}
+        headers = {"ETag": etag(content), **self.server.metadata.get(key, {})}
         if self.command == "PUT":
             return 200, headers, b""
         if not self.headers["Range"]:
@@ -139,11 +153,12 @@ class Handler(http.server.BaseHTTPRequestHandler):
         for name, value in {**headers, "Content-Length": len(content)}.items():
             self.send_header(name, value)
         self.end_headers()
-        self.wfile.write(content[: len(content) // 2] if fault == "break" else content)
+        if self.command != "HEAD":
+            self.wfile.write(content[: len(content) // 2] if fault == "break" else content)
         if fault == "break":
             self.hang_up()
 
-    do_PUT = do_DELETE = do_GET
+    do_PUT = do_HEAD = do_DELETE = do_GET
 
 
 class FakeBucket(http.server.ThreadingHTTPServer):
@@ -154,9 +169,12 @@ class FakeBucket(http.server.ThreadingHTTPServer):
     "break"          the connection closes in the middle of the request's or the response's body
     """
 
+    request_queue_size = 128
+
     def __init__(self, certificate=None, key=None):
         super().__init__(("127.0.0.1", 0), Handler)
         self.objects, self.modified_s, self.clock_ahead_s, self.token = {}, {}, 0, TOKEN
+        self.metadata, self.write_lock, self.checks_conditions = {}, threading.Lock(), True
         self.fault = lambda method, key: None
         if certificate:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)

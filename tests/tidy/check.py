@@ -15,9 +15,11 @@ import tempfile
 ROOMS = [
     ["main.cpp"],
     ["app"],
+    ["shard"],
     ["cluster"],
     ["datapath"],
     ["config"],
+    ["shard/config"],
     ["capture"],  # eBPF probes, protocol parsers and process metadata
     ["trend"],  # a consumer that writes samples by the way in
     ["api", "ingest"],

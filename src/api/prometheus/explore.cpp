@@ -12,7 +12,8 @@ namespace belfry::api {
 
 PrometheusApi::Answer PrometheusApi::explore_metrics(const http::Request& request) const {
     const size_t limit = TRY(limit_param(request));
-    const MetricList list = admin_.metrics(request.identity.tenant, request.param("prefix").value_or(""), limit);
+    query::Context context = query_context(request, options_.limits, clock_);
+    const MetricList list = TRY(admin_.metrics(context, request.param("prefix").value_or(""), limit));
     JsonWriter json;
     json.begin_object().field("total_series", list.total_series).key("metrics").begin_array();
     for (const auto& metric : list.metrics) {

@@ -2,6 +2,7 @@
 
 #include "base/result.h"
 #include "model/metric_batch.h"
+#include "query/context.h"
 
 #include <cstdint>
 #include <string>
@@ -53,7 +54,9 @@ class MetricAdmin {
                                                                       std::string_view name,
                                                                       size_t limit) const = 0;
     /// By name; limit 0: all.
-    [[nodiscard]] virtual MetricList metrics(std::string_view tenant, std::string_view prefix, size_t limit) const = 0;
+    [[nodiscard]] virtual Result<MetricList> metrics(query::Context& context,
+                                                     std::string_view prefix,
+                                                     size_t limit) const = 0;
     /// Seals and folds now, and returns when it is done.
     [[nodiscard]] virtual Status compact() = 0;
     /// False while old records are replayed.

@@ -56,6 +56,7 @@ namespace belfry::app {
 [[nodiscard]] Outcome px_live_command(const config::CommandLine& line, const Remote& remote);
 [[nodiscard]] Outcome agents_list_command(const config::CommandLine& line, const Remote& remote);
 [[nodiscard]] Outcome agents_retire_command(const config::CommandLine& line, const Remote& remote);
+[[nodiscard]] Outcome shards_status_command(const config::CommandLine& line, const Remote& remote);
 /// Runs until a signal ends it.
 [[nodiscard]] Outcome agent_command(const config::CommandLine& line);
 /// Runs until a signal ends it.

@@ -24,6 +24,7 @@
 #include "app/components/own_pages.h"
 #include "app/components/pxl.h"
 #include "app/components/receivers.h"
+#include "app/components/shards.h"
 #include "app/components/socket_receivers.h"
 #include "app/components/topic_journal.h"
 #include "app/components/trace_apis.h"
@@ -47,8 +48,9 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     auto& logs = data_path.logs();
     auto& blobs = data_path.blobs();
     auto& topics = *TRY(all.open<TopicJournalComponent>(shared));
-    TRY(all.open<BlobApiComponent>(shared, blobs, traces));
     auto& catalog = *TRY(all.open<CatalogComponent>(shared, wal));
+    TRY(all.open<ShardComponent>(shared, router, data_path, catalog));
+    TRY(all.open<BlobApiComponent>(shared, blobs, traces));
     auto& alarms = *TRY(all.open<AlarmComponent>(shared, wal, catalog));
 
     TRY(all.open_at_leader<AlarmKeeperComponent>(shared, catalog, alarms));
@@ -70,7 +72,10 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     TRY(all.open_at_leader<TransformComponent>(shared, TransformComponent::Uses{metrics, catalog, queries, files}));
 
     // receivers on the HTTP port, and what Belfry collects itself
-    TRY(all.open_at_leader<ReceiverComponent>(shared, traces, logs, metrics));
+    using Receivers = ReceiverComponent::Part;
+    const bool is_sharded = shared.config.shards.is_enabled();
+    if (is_sharded) TRY(all.open<ReceiverComponent>(shared, data_path, Receivers::stateless));
+    TRY(all.open_at_leader<ReceiverComponent>(shared, data_path, is_sharded ? Receivers::stateful : Receivers::all));
     auto& collectors = *TRY(all.open<CollectorComponent>(shared, metrics));
     auto& capture = *TRY(all.open<CaptureComponent>(shared, metrics, traces));
     auto& sources = *TRY(all.open<LogSourceComponent>(shared, wal, logs));

@@ -13,7 +13,7 @@ Status AnomalyComponent::open() {
                             .config = shared_.config.anomaly,
                             .limits = queries_.own_limits(),
                             .wall_ms_max = shared_.config.rules.wall_ms_max,
-                            .write = rule_sink(metrics_.writer(), "rules")},
+                            .write = rule_sink(metrics_, "rules")},
         schedule_.schedule(), [this] { return catalog_.catalog().snapshot()->documents(catalog::ANOMALY_MONITOR); });
     schedule_.each_second([this](int64_t) { book_->sync(); });
     return {};

@@ -2,7 +2,6 @@
 
 #include "api/haystack/blobs.h"
 #include "ingest/haystack/blobs.h"
-#include "query/blob_source.h"
 
 namespace belfry::app {
 
@@ -20,7 +19,7 @@ void BlobApiComponent::add_routes(http::Router& router) {
         shared_.config.blob_store.blob_bytes_max);
     api::add_blob_routes(
         router, {.traces = {.source = traces_.source(), .clock = shared_.clock, .limits = shared_.config.query},
-                 .blobs = query::blob_source_of(blobs_.store(), [this] { blobs_.settle(); })});
+                 .blobs = blobs_.source()});
 }
 
 }  // namespace belfry::app

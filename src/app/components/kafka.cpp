@@ -97,10 +97,12 @@ Status KafkaComponent::open_compactor() {
 
 void KafkaComponent::add_own_topics() {
     datapath::Metrics& metrics = uses_.metrics;
-    api::add_own_topics(
-        *broker_, {.log = uses_.wal,
-                   .labels_of = [&metrics](auto ids, const auto& visit) { metrics.store().head_labels(ids, visit); },
-                   .wait_applied = [&metrics](uint64_t offset) { metrics.wait_applied(offset); }});
+    if (!shared_.config.shards.is_enabled())  // the WAL would have only a part of the telemetry
+        api::add_own_topics(
+            *broker_,
+            {.log = uses_.wal,
+             .labels_of = [&metrics](auto ids, const auto& visit) { metrics.store().head_labels(ids, visit); },
+             .wait_applied = [&metrics](uint64_t offset) { metrics.wait_applied(offset); }});
     consumer::AlarmTopicStage::add_topic(*broker_);
 }
 

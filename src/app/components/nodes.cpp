@@ -68,7 +68,10 @@ http::Authenticator& NodesComponent::authenticator(http::Authenticator& inner) {
 }
 
 void NodesComponent::forward_to_leader(http::Router& router) {
-    if (node_) router.wrap_handlers([this](const http::Route& route) { return node_->proxy().wrap(route); });
+    if (!node_) return;
+    router.wrap_handlers([this](const http::Route& route) {
+        return shared_.unproxied_routes.contains(&route) ? route.handler : node_->proxy().wrap(route);
+    });
 }
 
 void NodesComponent::serve_forwarded(const http::Router& router) {

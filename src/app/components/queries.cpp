@@ -4,6 +4,7 @@
 #include "api/loki/deletions.h"
 #include "api/loki/loki_api.h"
 #include "base/number.h"
+#include "shard/metric_source.h"
 
 namespace belfry::app {
 
@@ -13,10 +14,17 @@ Status QueryComponent::open() {
     const auto settle = [this] { metrics_.settle(); };
     workers_ = std::make_unique<query::Workers>(cores - 1);
     stored_ = std::make_unique<query::MetricStoreSource>(metrics_.store());
-    source_ = std::make_unique<CurrentSource>(*stored_, settle);
-    exemplars_ = std::make_unique<query::MetricStoreExemplars>(metrics_.store(), settle);
+    current_ = std::make_unique<CurrentSource>(*stored_, settle);
+    stored_exemplars_ = std::make_unique<query::MetricStoreExemplars>(metrics_.store(), settle);
+    source_ = current_.get();
+    exemplars_ = stored_exemplars_.get();
+    if (shared_.sharded_metrics != nullptr) {
+        source_ = shared_.sharded_metrics;
+        exemplars_ = shared_.sharded_metrics;
+    }
     engine_ = std::make_unique<promql::Engine>(*source_, *workers_);
-    admin_ = std::make_unique<StoreMetricAdmin>(metrics_.store(), shared_.readiness, [this] { metrics_.catch_up(); });
+    admin_ = std::make_unique<StoreMetricAdmin>(
+        metrics_.store(), shared_.readiness, [this] { metrics_.catch_up(); }, shared_.sharded_metrics);
     std::map<std::string, std::string> flags;
     for (const api::ConfigRow& row : shared_.server.config)
         flags.emplace(row.key, row.value);
@@ -27,7 +35,7 @@ Status QueryComponent::open() {
                                     .version = shared_.server.version,
                                     .retention = format_duration_ms(config.metric_store.retention_ms),
                                     .flags = std::move(flags),
-                                    .exemplars = exemplars_.get()});
+                                    .exemplars = exemplars_});
     model::Labels external = TRY(api::parse_external_labels(config.bulk.external_labels));
     bulk_ = std::make_unique<api::BulkApi>(
         *source_, *admin_, shared_.clock,

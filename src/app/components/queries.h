@@ -26,7 +26,7 @@ class QueryComponent final : public Component {
     [[nodiscard]] query::Workers& workers() { return *workers_; }
     /// Its answers include all that was acknowledged before the query.
     [[nodiscard]] const query::MetricSource& source() const { return *source_; }
-    [[nodiscard]] const query::MetricStoreExemplars& exemplars() const { return *exemplars_; }
+    [[nodiscard]] const query::ExemplarSource& exemplars() const { return *exemplars_; }
     [[nodiscard]] const promql::Engine& engine() const { return *engine_; }
     [[nodiscard]] const query::LogSource& lines() const { return logs_.source(); }
     /// Limits of queries that Belfry runs itself. Their memory is counted separately, so that large queries of users do
@@ -44,8 +44,10 @@ class QueryComponent final : public Component {
     CatalogComponent& catalog_;
     std::unique_ptr<query::Workers> workers_;
     std::unique_ptr<query::MetricStoreSource> stored_;
-    std::unique_ptr<CurrentSource> source_;
-    std::unique_ptr<query::MetricStoreExemplars> exemplars_;
+    std::unique_ptr<CurrentSource> current_;
+    std::unique_ptr<query::MetricStoreExemplars> stored_exemplars_;
+    const query::MetricSource* source_ = nullptr;  // these two are the above, or the shards
+    const query::ExemplarSource* exemplars_ = nullptr;
     std::unique_ptr<promql::Engine> engine_;
     std::unique_ptr<StoreMetricAdmin> admin_;
     std::unique_ptr<api::PrometheusApi> prometheus_;

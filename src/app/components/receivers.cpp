@@ -82,15 +82,21 @@ constexpr Protocol PROTOCOLS[] = {
 }  // namespace
 
 Status ReceiverComponent::open() {
-    for (const Protocol& protocol : PROTOCOLS)
-        stats_.push_back(&shared_.receivers.add(protocol.id, protocol.title, shared_.config.server.listen));
+    for (const Protocol& protocol : PROTOCOLS) {
+        const bool is_stateful = std::string_view(protocol.id) == "otlp";  // it sums up delta streams
+        const bool is_here = part_ == Part::all || is_stateful == (part_ == Part::stateful);
+        stats_.push_back(is_here ? &shared_.receivers.add(protocol.id, protocol.title, shared_.config.server.listen)
+                                 : nullptr);
+    }
     return {};
 }
 
 void ReceiverComponent::add_routes(http::Router& router) {
-    ingest::xray::register_sampling(router, shared_.config.xray.sampling_ratio);
+    const size_t first_route = router.routes().size();
+    if (part_ != Part::stateful) ingest::xray::register_sampling(router, shared_.config.xray.sampling_ratio);
     const http::HttpConfig& http = shared_.config.http;
-    for (size_t i = 0; i < std::size(PROTOCOLS); i++)
+    for (size_t i = 0; i < std::size(PROTOCOLS); i++) {
+        if (stats_[i] == nullptr) continue;
         PROTOCOLS[i].add_routes(
             {.router = router,
              .clock = shared_.clock,
@@ -100,6 +106,9 @@ void ReceiverComponent::add_routes(http::Router& router) {
              .lines = logs_.writer(),
              .stats = *stats_[i],
              .unpacked = {.bytes_max = http.decoded_bytes_max, .ratio_max = http.decoded_ratio_max}});
+    }
+    for (size_t i = first_route; part_ == Part::stateless && i < router.routes().size(); ++i)
+        shared_.unproxied_routes.insert(&router.routes()[i]);
 }
 
 }  // namespace belfry::app

@@ -1,9 +1,7 @@
 #pragma once
 
 #include "app/component.h"
-#include "datapath/logs.h"
-#include "datapath/metrics.h"
-#include "datapath/traces.h"
+#include "datapath/data_path.h"
 #include "ingest/traces/writer.h"
 
 #include <vector>
@@ -13,8 +11,10 @@ namespace belfry::app {
 /// Protocols that bring samples, spans and lines by HTTP: a row each in receivers.cpp.
 class ReceiverComponent final : public Component {
   public:
-    ReceiverComponent(Shared& shared, datapath::Traces& traces, datapath::Logs& logs, datapath::Metrics& metrics)
-        : shared_(shared), traces_(traces), logs_(logs), metrics_(metrics) {}
+    /// With shards, the protocols that keep no state between requests run on every node, and the others on the leader.
+    enum class Part { all, stateless, stateful };
+    ReceiverComponent(Shared& shared, datapath::DataPath& path, Part part)
+        : shared_(shared), traces_(path.traces()), logs_(path.logs()), metrics_(path.metrics()), part_(part) {}
 
     [[nodiscard]] Status open() override;
     void add_routes(http::Router& router) override;
@@ -24,7 +24,8 @@ class ReceiverComponent final : public Component {
     datapath::Traces& traces_;
     datapath::Logs& logs_;
     datapath::Metrics& metrics_;
-    std::vector<ingest::ReceiverStats*> stats_;  // of each protocol
+    const Part part_;
+    std::vector<ingest::ReceiverStats*> stats_;  // of each protocol; null if it is in the other part
 };
 
 }  // namespace belfry::app

@@ -58,7 +58,7 @@ Status RuleComponent::open() {
             .clock = shared_.clock,
             .config = shared_.config.rules,
             .limits = queries_.own_limits(),
-            .write = rule_sink(metrics_.writer(), "rules"),
+            .write = rule_sink(metrics_, "rules"),
             .changed = [this](const std::vector<alarm::Transition>& all) { alarms_->changed(all); },
             .settled = [this](
                            const std::string& tenant, const alarm::RuleGroup& group,

@@ -20,7 +20,7 @@ Status TransformComponent::open() {
         .clock = shared_.clock,
         .source = queries_.source(),
         .limits = queries_.own_limits(),
-        .write = rule_sink(metrics_.writer(), "transform"),
+        .write = rule_sink(metrics_, "transform"),
         .tenants =
             [this] {
                 std::vector<std::string> out = {std::string(model::DEFAULT_TENANT)};

@@ -5,8 +5,12 @@
 namespace belfry::cluster {
 
 ingest::MetricSink with_node_label(ingest::MetricSink sink, std::string node) {
-    return [sink = std::move(sink),
-            node = std::move(node)](const ingest::WireBatch& batch) -> Result<ingest::WriteOutcome> {
+    return with_label(std::move(sink), NODE_LABEL, std::move(node));
+}
+
+ingest::MetricSink with_label(ingest::MetricSink sink, std::string_view name, std::string value) {
+    return [sink = std::move(sink), name,
+            value = std::move(value)](const ingest::WireBatch& batch) -> Result<ingest::WriteOutcome> {
         ingest::WireBatch labeled = batch;
         labeled.decoder = &ingest::canonical_label_decoder();
         std::deque<std::string> wires;
@@ -14,7 +18,7 @@ ingest::MetricSink with_node_label(ingest::MetricSink sink, std::string node) {
             std::vector<model::Label> labels;
             std::vector<std::string> arena;
             TRY(batch.decoder->decode(series.wire, labels, arena));
-            labels.push_back({NODE_LABEL, node});
+            labels.push_back({name, value});
             series.wire = wires.emplace_back(model::Labels::from(std::move(labels)).bytes());
         }
         return sink(labeled);

@@ -41,11 +41,11 @@ Status BlobWriter::redact(model::Blob& blob) const {
 
 Status BlobWriter::write(std::string_view tenant, model::Blob blob) const {
     TRY(check(blob));
-    TRY(queue_.accepting());
+    TRY(records_.accepting());
     if (secrets_.is_enabled()) TRY(redact(blob));
     blob.time_ms = clock_.now_ms();
-    const queue::Ticket ticket = TRY(queue_.append(queue::Topic::spans, codec::encode_blob_record(tenant, blob)));
-    TRY(ticket.wait());
+    TRY(records_.write(
+        {.topic = static_cast<uint32_t>(queue::Topic::spans), .payload = codec::encode_blob_record(tenant, blob)}));
     return {};
 }
 

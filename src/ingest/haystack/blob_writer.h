@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/result.h"
 #include "ingest/haystack/body_secrets.h"
+#include "ingest/record_writer.h"
 #include "model/blob.h"
 #include "queue/queue.h"
 
@@ -20,18 +21,19 @@ class BlobWriter {
     static constexpr size_t METADATA_BYTES_MAX = 16 << 10;
 
     BlobWriter(Clock& clock, queue::Queue& queue, uint64_t content_bytes_max, BodySecrets secrets)
-        : clock_(clock), queue_(queue), content_bytes_max_(content_bytes_max), secrets_(std::move(secrets)) {}
+        : clock_(clock), records_(queue), content_bytes_max_(content_bytes_max), secrets_(std::move(secrets)) {}
 
     /// `too_large` and `invalid` for what is never taken, `try_again` and `unavailable` for what may be later.
     [[nodiscard]] Status write(std::string_view tenant, model::Blob blob) const;
+    [[nodiscard]] RecordWriter& records() { return records_; }
 
   private:
     [[nodiscard]] Status check(const model::Blob& blob) const;
     /// Searches the decompressed body as UTF-8. A body without secrets keeps its bytes.
     [[nodiscard]] Status redact(model::Blob& blob) const;
 
-    Clock& clock_;         // outlives this
-    queue::Queue& queue_;  // outlives this
+    Clock& clock_;  // outlives this
+    mutable RecordWriter records_;
     const uint64_t content_bytes_max_;
     const BodySecrets secrets_;
 };

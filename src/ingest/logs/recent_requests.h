@@ -21,6 +21,9 @@ namespace belfry::ingest {
 ///
 ///     u8 0 | varint bytes | (u64 low, u64 high)...
 [[nodiscard]] std::string encode_request_mark(std::span<const Hash128> keys);
+[[nodiscard]] inline bool is_request_mark(std::string_view mark) {
+    return mark.starts_with('\0');
+}
 
 /// Recognizes the retry of a request that is already stored. The keys come from the WAL, so they are durable together with
 /// their lines, and every node of a cluster knows them. Any thread.

@@ -139,6 +139,13 @@ void refuse(WriteOutcome& outcome, Refusal reason, uint64_t samples, const auto&
     outcome.first_series = series();
 }
 
+void count_refusals(const WriteOutcome& outcome) {
+    exemplars_refused.add(outcome.rejected_exemplars);
+    for (size_t i = 0; i < REFUSAL_COUNT; ++i)
+        if (outcome.rejected[i] > 0)
+            samples_refused.at({std::string(to_string(static_cast<Refusal>(i)))}).add(outcome.rejected[i]);
+}
+
 /// For messages and the status page.
 std::string show_series(const WireBatch& batch, std::string_view wire) {
     constexpr size_t SHOWN_BYTES = 300;
@@ -647,12 +654,41 @@ Result<WriteOutcome> MetricWriter::write(const WireBatch& batch, std::string_vie
     if (auto wrong_clock = check_clock(batch, outcome)) return *std::move(wrong_clock);
     histograms_accepted.add(outcome.accepted_histograms);
     exemplars_accepted.add(outcome.accepted_exemplars);
-    exemplars_refused.add(outcome.rejected_exemplars);
     samples_accepted.add(outcome.accepted_samples);
-    for (size_t i = 0; i < REFUSAL_COUNT; ++i)
-        if (outcome.rejected[i] > 0)
-            samples_refused.at({std::string(to_string(static_cast<Refusal>(i)))}).add(outcome.rejected[i]);
+    count_refusals(outcome);
     return outcome;
+}
+
+Result<ValidRows> MetricWriter::validate(const WireBatch& batch) const {
+    constexpr uint64_t NO_SEEDS[2] = {};
+    ValidRows out{.samples = std::vector<bool>(batch.samples.size())};
+    WriteOutcome& outcome = out.outcome;
+    Scratch s{.oldest_ms = clock_.settled_ms() - config_.retention_ms,
+              .newest_ms = clock_.now_ms() + config_.future_ms_max,
+              .last_row = batch.series.size()};
+    check_histograms(batch, config_, s, outcome);
+    check_exemplars(batch, s, outcome);
+    hash_rows(batch, NO_SEEDS, s, outcome);
+    decode_rows(batch, config_, s, outcome);
+    for (const Scratch::Fresh& fresh : s.fresh) {
+        s.labels.clear();
+        s.arena.clear();
+        TRY(batch.decoder->decode(batch.series[fresh.row].wire, s.labels, s.arena));
+        out.series.push_back({fresh.row, model::Labels::from(s.labels), fresh.hash.low});
+        for (size_t k = samples_begin(batch, fresh.row); k < batch.series[fresh.row].samples_end; ++k) {
+            out.samples[k] = s.takes(batch, k);
+            outcome.accepted_samples += out.samples[k];
+        }
+    }
+    for (const uint32_t row : batch.histogram_rows)
+        outcome.accepted_histograms += out.samples[row];
+    for (const uint32_t place : s.exemplars)
+        if (!s.rows[batch.exemplar_rows[place]].refused) out.exemplars.push_back(place);
+    outcome.accepted_exemplars = out.exemplars.size();
+    outcome.accepted_metadata = batch.metadata.size();
+    if (auto wrong_clock = check_clock(batch, outcome)) return *std::move(wrong_clock);
+    count_refusals(outcome);
+    return out;
 }
 
 }  // namespace belfry::ingest

@@ -60,6 +60,19 @@ struct WriteOutcome {
     uint64_t offset = 0;  // of the record in topic `metrics`; read-your-write waits for offset + 1 to be applied
 };
 
+/// The parts of a batch that pass validation.
+struct ValidRows {
+    struct Series {
+        uint32_t row = 0;
+        model::Labels labels;  // as sent, without the tenant
+        uint64_t hash = 0;     // of the tenant and the normalized labels
+    };
+    std::vector<Series> series;
+    std::vector<bool> samples;        // by row; only meaningful for those series
+    std::vector<uint32_t> exemplars;  // of those series, ascending
+    WriteOutcome outcome;
+};
+
 /// The one way of samples into the log: resolves series, validates, appends one record, waits until it is durable. Good
 /// rows of a batch are kept when others are refused. Any thread.
 class MetricWriter {
@@ -69,6 +82,9 @@ class MetricWriter {
     /// An error means that nothing of the batch was taken: `try_again` and `unavailable` (503), `invalid` (400).
     /// `receiver`: its id, for the counts of who makes new series.
     [[nodiscard]] Result<WriteOutcome> write(const WireBatch& batch, std::string_view receiver = {});
+
+    /// The checks of `write` that need no dictionary, for a batch that another node stores. Series limits are not among them.
+    [[nodiscard]] Result<ValidRows> validate(const WireBatch& batch) const;
 
     /// Erases all samples accepted before, of the tenant's series that all matchers accept (at least one matcher). Durable
     /// when it returns, with the record's offset; done when the metric store has applied it.

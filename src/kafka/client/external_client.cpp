@@ -74,6 +74,10 @@ void set_metadata(rd_kafka_topic_partition_t& offset, std::string_view text) {
 }
 
 Result<std::string> topic_id_of(rd_kafka_t* client, const char* topic) {
+    return TRY(describe_topic(client, topic)).id;
+}
+
+Result<TopicDescription> describe_topic(rd_kafka_t* client, const char* topic) {
     const EventQueue replies(rd_kafka_queue_new(client));
     rd_kafka_TopicCollection_t* const topics = rd_kafka_TopicCollection_of_topic_names(&topic, 1);
     rd_kafka_DescribeTopics(client, topics, nullptr, replies.get());
@@ -86,14 +90,15 @@ Result<std::string> topic_id_of(rd_kafka_t* client, const char* topic) {
     size_t count = 0;
     const auto** found =
         rd_kafka_DescribeTopics_result_topics(rd_kafka_event_DescribeTopics_result(reply.get()), &count);
-    if (count != 1) return std::string();
+    if (count != 1) return TopicDescription();
     if (const rd_kafka_error_t* const error = rd_kafka_TopicDescription_error(found[0])) {
         const bool is_missing = rd_kafka_error_code(error) == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART;
         return make_error(is_missing ? Code::not_found : Code::try_again, "{}", rd_kafka_error_string(error));
     }
     const rd_kafka_Uuid_t* const id = rd_kafka_TopicDescription_topic_id(found[0]);
     const bool is_zero = rd_kafka_Uuid_most_significant_bits(id) == 0 && rd_kafka_Uuid_least_significant_bits(id) == 0;
-    return std::string(is_zero ? "" : rd_kafka_Uuid_base64str(id));
+    (void)rd_kafka_TopicDescription_partitions(found[0], &count);
+    return TopicDescription{is_zero ? "" : rd_kafka_Uuid_base64str(id), count};
 }
 
 }  // namespace belfry::kafka

@@ -63,7 +63,12 @@ class HandshakeError {
 /// Sets the metadata that is committed with an offset.
 void set_metadata(rd_kafka_topic_partition_t& offset, std::string_view text);
 
-/// Empty if the broker has no topic IDs. `not_found`: the topic does not exist.
+struct TopicDescription {
+    std::string id;  // empty if the broker has no topic IDs
+    size_t partition_count = 0;
+};
+/// `not_found`: the topic does not exist.
+[[nodiscard]] Result<TopicDescription> describe_topic(rd_kafka_t* client, const char* topic);
 [[nodiscard]] Result<std::string> topic_id_of(rd_kafka_t* client, const char* topic);
 
 }  // namespace belfry::kafka

@@ -1,4 +1,5 @@
 #include "query/promql/exec.h"
+#include "query/promql/pushdown.h"
 #include "query/vector/aggregate.h"
 #include "query/vector/binary.h"
 
@@ -21,6 +22,7 @@ Result<RowsPtr> input(Exec& exec, const Aggregate& node, const Grid& grid) {
 }  // namespace
 
 Result<RowsPtr> eval_aggregate(Exec& exec, const Aggregate& node, const Grid& grid) {
+    if (RowsPtr combined = TRY(eval_pushed_down(exec, node, grid))) return combined;
     const query::Aggregation what{.op = node.op,
                                   .by = {.labels = node.grouping, .without = node.without},
                                   .at = node.expr->at,

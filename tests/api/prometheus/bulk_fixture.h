@@ -22,7 +22,9 @@ class MetadataAdmin : public MetricAdmin {
                                                               size_t) const override {
         return rows;
     }
-    [[nodiscard]] MetricList metrics(std::string_view, std::string_view, size_t) const override { return {}; }
+    [[nodiscard]] Result<MetricList> metrics(query::Context&, std::string_view, size_t) const override {
+        return MetricList();
+    }
     [[nodiscard]] Status compact() override { return {}; }
     [[nodiscard]] bool ready() const override { return true; }
 };

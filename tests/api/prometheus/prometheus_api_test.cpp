@@ -27,8 +27,8 @@ class FakeAdmin : public MetricAdmin {
         if (!name.empty()) std::erase_if(all, [&](const auto& m) { return m.name != name; });
         return all;
     }
-    [[nodiscard]] MetricList metrics(std::string_view, std::string_view, size_t) const override {
-        return {7, {{"up", model::MetricType::gauge, "", "Is it up?", 3}}};
+    [[nodiscard]] Result<MetricList> metrics(query::Context&, std::string_view, size_t) const override {
+        return MetricList{7, {{"up", model::MetricType::gauge, "", "Is it up?", 3}}};
     }
     [[nodiscard]] Status compact() override {
         ++compactions;

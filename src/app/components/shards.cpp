@@ -1,0 +1,66 @@
+#include "app/components/shards.h"
+
+#include "app/components/cluster.h"
+#include "app/keep_rules.h"
+#include "shard/routes.h"
+#include "shard/shard_node.h"
+
+namespace belfry::app {
+
+ShardComponent::ShardComponent(Shared& shared,
+                               http::Router& router,
+                               datapath::DataPath& local,
+                               CatalogComponent& catalog)
+    : shared_(shared), router_(router), local_(local), catalog_(catalog) {}
+
+ShardComponent::~ShardComponent() = default;
+
+Status ShardComponent::open() {
+    if (!shared_.config.shards.is_enabled()) return {};
+    store::MetricStoreConfig metric_store = TRY(with_keep_rules(shared_.config.metric_store));
+    const bool is_clustered = shared_.cluster != nullptr;
+    node_ = TRY(shard::ShardNode::open(
+        {.files = shared_.files,
+         .clock = shared_.clock,
+         .config = shared_.config,
+         .metric_store = std::move(metric_store),
+         .directory = shared_.data.shards(),
+         .name = is_clustered ? shared_.cluster->file.name : shared_.server.node,
+         .installation = is_clustered ? shared_.cluster->file.cluster : catalog_.catalog().instance_id(),
+         .local = local_,
+         .catalog = catalog_.catalog(),
+         .links = is_clustered ? &node_context(shared_).links() : nullptr}));
+    shared_.sharded_metrics = &node_->metrics();
+    return {};
+}
+
+void ShardComponent::add_routes(http::Router& router) {
+    shard::add_shard_routes(router, node_.get(), shared_.clock);
+}
+
+Status ShardComponent::listen() {
+    if (node_) shard::reject_unsharded_routes(router_);
+    return {};
+}
+
+void ShardComponent::start() {
+    if (!node_) return;
+    constexpr int64_t TICK_MS = shard::ShardDirectory::REPORT_MS;
+    node_->tick_topic();  // so that a node that is ready accepts writes
+    topic_check_.emplace("shard-topic", TICK_MS, [this] { node_->tick_topic(); });
+    threads_.emplace_back("shard-report", TICK_MS, [this] { node_->tick_report(); });
+    threads_.emplace_back("shard-maintain", TICK_MS, [this] { node_->tick_maintenance(); });
+    threads_.emplace_back("shard-counts", 2 * TICK_MS, [this] { node_->tick_log_counts(); });
+}
+
+void ShardComponent::add_status(api::StatusFacts& out) const {
+    if (node_) shard::add_shard_status(*node_, out);
+}
+
+void ShardComponent::stop() {
+    topic_check_.reset();
+    if (node_) node_->stop();  // first, because it cancels compactions
+    threads_.clear();
+}
+
+}  // namespace belfry::app

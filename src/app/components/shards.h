@@ -1,0 +1,43 @@
+#pragma once
+
+#include "app/component.h"
+#include "app/components/catalog.h"
+#include "app/periodic.h"
+#include "datapath/data_path.h"
+
+#include <list>
+#include <memory>
+#include <optional>
+
+namespace belfry::shard {
+class ShardNode;
+}
+
+namespace belfry::app {
+
+/// Sharded mode, if it is configured, and the threads that it needs.
+class ShardComponent final : public Component {
+  public:
+    ShardComponent(Shared& shared, http::Router& router, datapath::DataPath& local, CatalogComponent& catalog);
+    ~ShardComponent() override;
+    ShardComponent(const ShardComponent&) = delete;
+    ShardComponent& operator=(const ShardComponent&) = delete;
+
+    [[nodiscard]] Status open() override;
+    void add_routes(http::Router& router) override;
+    [[nodiscard]] Status listen() override;
+    void start() override;
+    void add_status(api::StatusFacts& out) const override;
+    void stop() override;
+
+  private:
+    Shared& shared_;
+    http::Router& router_;
+    datapath::DataPath& local_;
+    CatalogComponent& catalog_;
+    std::unique_ptr<shard::ShardNode> node_;  // null without shards
+    std::optional<Periodic> topic_check_;
+    std::list<Periodic> threads_;
+};
+
+}  // namespace belfry::app

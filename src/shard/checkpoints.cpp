@@ -1,0 +1,186 @@
+#include "shard/checkpoints.h"
+
+#include "base/file_copy.h"
+#include "base/number.h"
+#include "datapath/snapshot_files.h"
+#include "s3/digest.h"
+#include "shard/stats.h"
+
+#include <sys/stat.h>
+#include <set>
+
+namespace belfry::shard {
+namespace {
+
+constexpr uint64_t STATE_BYTES_MAX = 64ULL << 20;  // a file takes about 200 bytes
+
+/// Equal for two hard links of a file that has not changed.
+Result<std::string> file_identity(const std::string& path) {
+    struct stat found {};
+    if (::stat(path.c_str(), &found) != 0) return errno_error(path, errno);
+    return fmt::format("{} {} {}.{}", found.st_ino, found.st_size, found.st_mtim.tv_sec, found.st_mtim.tv_nsec);
+}
+
+Result<std::string> sha256_of_file(FileSystem& files, const std::string& path) {
+    constexpr uint64_t PART_BYTES = 1 << 20;
+    const auto file = TRY(files.open(path, OpenMode::read));
+    const uint64_t size = TRY(file->size());
+    s3::Sha256 digest;
+    std::string part;
+    for (uint64_t offset = 0; offset < size; offset += part.size()) {
+        part.resize(std::min(PART_BYTES, size - offset));
+        TRY(read_exactly(*file, part.data(), part.size(), offset));
+        digest.add(part);
+    }
+    return digest.finish_hex();
+}
+
+}  // namespace
+
+Checkpoints::Checkpoints(Parts parts) : parts_(std::move(parts)), prefix_(fmt::format("shards/{}/", parts_.shard)) {}
+
+Status Checkpoints::check_conditional_writes() {
+    const std::string key = prefix_ + "probe";
+    TRY(parts_.bucket.put(key, "Belfry tests conditional writes on this object.\n"));
+    for (const s3::PutOptions& condition :
+         {s3::PutOptions{.if_absent = true}, s3::PutOptions{.if_match = "\"00000000000000000000000000000000\""}}) {
+        Result<std::string> written = parts_.bucket.put(key, "This write should have been rejected.\n", condition);
+        if (written.ok())
+            return make_error(Code::invalid, "the server ignores {}, so it cannot fence a shard's previous owner",
+                              condition.if_absent ? "If-None-Match" : "If-Match");
+        if (written.error().code != Code::conflict) return written.take_error();
+    }
+    return {};
+}
+
+Result<ShardState> Checkpoints::read_state() {
+    Result<s3::Object> object = parts_.bucket.read(prefix_ + "state", STATE_BYTES_MAX);
+    if (!object.ok()) return object.take_error();
+    ShardState state =
+        TRY(ShardState::decode(object->content).context("{}", parts_.bucket.options().url_of(prefix_ + "state")));
+    // Taking over another owner's ETag would defeat the fence.
+    if (state_.epoch == 0 || state.epoch == state_.epoch) etag_ = object->etag;
+    return state;
+}
+
+Status Checkpoints::write_state(ShardState next) {
+    next.writes = writes_;
+    etag_ = TRY(parts_.bucket.put(prefix_ + "state", next.encode(),
+                                  {.content_type = "application/json", .if_match = etag_, .if_absent = etag_.empty()}));
+    state_ = std::move(next);
+    return {};
+}
+
+Status Checkpoints::claim(const Claim& claim) {
+    TRY(check_conditional_writes());
+    Result<ShardState> found = read_state();
+    if (!found.ok() && found.error().code != Code::not_found) return found.take_error();
+    ShardState next =
+        found.ok() ? *std::move(found) : ShardState{.topic_id = claim.topic_id, .shard_count = claim.shard_count};
+    if (next.shard_count != claim.shard_count)
+        return make_error(Code::invalid, "it holds {} shards, but shards.count is {}", next.shard_count,
+                          claim.shard_count);
+    if (next.topic_id != claim.topic_id) {
+        if (!claim.accepts_new_topic)
+            return make_error(Code::invalid,
+                              "its checkpoint belongs to another Kafka topic; if the topic was created again, set "
+                              "shards.accept_data_loss");
+        next.topic_id = claim.topic_id;
+        next.offset = 0;
+    }
+    ++next.epoch;
+    next.owner = claim.owner;
+    writes_ = next.writes + 1;
+    Status written = write_state(std::move(next));
+    if (written.ok() || written.error().code != Code::conflict) return written;
+    return make_error(Code::try_again, "another node has just written the shard's state");
+}
+
+Status Checkpoints::download(const ShardState::File& file, const std::string& path) {
+    TRY(datapath::remove_tree(parts_.files, path));  // it may be linked to a file that is still being read
+    TRY(parts_.files.make_dirs(parent_dir(path)));
+    const auto out = TRY(parts_.files.open(path, OpenMode::create_empty));
+    uint64_t bytes = 0;
+    s3::Sha256 digest;
+    TRY(parts_.bucket.get(prefix_ + file.key, {}, [&](std::string_view part) {
+        digest.add(part);
+        shard_downloaded_bytes_total.add(part.size());
+        return write_all(*out, part, std::exchange(bytes, bytes + part.size()));
+    }));
+    if (digest.finish_hex() == file.sha256) return {};
+    return make_error(Code::damaged, "{} is corrupt: checksum mismatch",
+                      parts_.bucket.options().url_of(prefix_ + file.key));
+}
+
+// Nothing is synced, because every restore verifies the local copy.
+Status Checkpoints::restore(const std::string& target) {
+    TRY(parts_.files.make_dirs(target));
+    for (const ShardState::File& file : state_.files) {
+        const std::string path = fmt::format("{}/{}", parts_.directory, file.name);
+        const Result<std::string> local = sha256_of_file(parts_.files, path);
+        if (!local.ok() || *local != file.sha256) TRY(download(file, path));
+        const std::string restored = fmt::format("{}/{}", target, file.name);
+        TRY(parts_.files.make_dirs(parent_dir(restored)));
+        TRY(link_or_copy(parts_.files, path, restored));
+        uploaded_[file.name] = {TRY(file_identity(restored)), file};
+    }
+    return {};
+}
+
+Result<ShardState::File> Checkpoints::upload(const std::string& snapshot, const std::string& name) {
+    const std::string path = fmt::format("{}/{}", snapshot, name);
+    const std::string identity = TRY(file_identity(path));
+    const auto known = uploaded_.find(name);
+    if (known != uploaded_.end() && known->second.identity == identity) return known->second.file;
+    const auto content = TRY(parts_.files.open(path, OpenMode::read));
+    ShardState::File file{name, fmt::format("{}/{}/{}", state_.epoch, writes_, name)};
+    file.bytes = TRY(content->size());
+    file.sha256 = TRY(sha256_of_file(parts_.files, path));
+    TRY(parts_.bucket.put_file(prefix_ + file.key, *content));
+    shard_uploaded_bytes_total.add(file.bytes);
+    uploaded_[name] = {identity, file};
+    return file;
+}
+
+Status Checkpoints::publish(const std::string& snapshot, int64_t offset, int64_t now_ms) {
+    ++writes_;
+    ShardState next = state_;
+    next.offset = offset;
+    next.checkpoint_ms = now_ms;
+    next.files.clear();
+    const std::vector<std::string> names = TRY(datapath::files_below(parts_.files, snapshot));
+    for (const std::string& name : names)
+        next.files.push_back(TRY(upload(snapshot, name)));
+    Status written = write_state(next);
+    if (!written.ok() && written.error().code == Code::conflict) {
+        // An earlier write of this owner may have succeeded although it seemed to fail.
+        const ShardState current = TRY(read_state());
+        if (current.epoch != state_.epoch) return make_error(Code::conflict, "{} has claimed the shard", current.owner);
+        written = write_state(std::move(next));
+    }
+    TRY(std::move(written));
+    shard_checkpoints_total.add();
+    const std::set<std::string> kept(names.begin(), names.end());
+    std::erase_if(uploaded_, [&](const auto& entry) { return !kept.contains(entry.first); });
+    TRY(datapath::remove_tree(parts_.files, parts_.directory));
+    return parts_.files.rename(snapshot, parts_.directory);
+}
+
+// Safe even if this owner has been replaced meanwhile: its successors start from the state that it has just published, and
+// write only below later epochs.
+Status Checkpoints::remove_unreferenced() {
+    std::set<std::string> referenced;
+    for (const ShardState::File& file : state_.files)
+        referenced.insert(prefix_ + file.key);
+    std::vector<std::string> unreferenced;
+    TRY(parts_.bucket.list(prefix_, [&](const s3::ListedObject& object) {
+        const std::string_view key = std::string_view(object.key).substr(prefix_.size());
+        const std::optional<uint64_t> epoch = parse_uint(key.substr(0, key.find('/')));
+        if (epoch && *epoch <= state_.epoch && !referenced.contains(object.key)) unreferenced.push_back(object.key);
+    }));
+    for (const std::string& key : unreferenced)
+        TRY(parts_.bucket.remove(key));
+    return {};
+}
+
+}  // namespace belfry::shard

@@ -1,0 +1,61 @@
+#pragma once
+
+#include "base/file.h"
+#include "s3/client.h"
+#include "shard/shard_state.h"
+
+#include <map>
+
+namespace belfry::shard {
+
+/// One shard's files in the bucket, for one term of ownership. Conditional writes of its state fence earlier owners. A local
+/// copy of the last checkpoint, made of hard links, saves downloads after a restart. One thread.
+class Checkpoints {
+  public:
+    /// The references outlive this.
+    struct Parts {
+        s3::Client& bucket;
+        FileSystem& files;
+        uint32_t shard = 0;
+        std::string directory;  // for the local copy
+    };
+    struct Claim {
+        std::string owner;
+        std::string topic_id;
+        uint32_t shard_count = 0;
+        bool accepts_new_topic = false;
+    };
+    explicit Checkpoints(Parts parts);
+
+    /// Takes the shard from its previous owner. It first verifies that the bucket enforces conditions.
+    [[nodiscard]] Status claim(const Claim& claim);
+    /// Puts the files of the claimed checkpoint into a new directory.
+    [[nodiscard]] Status restore(const std::string& target);
+    /// Uploads the new files of a snapshot and makes it the checkpoint. On success, the directory is consumed. `conflict`:
+    /// another node has claimed the shard.
+    [[nodiscard]] Status publish(const std::string& snapshot, int64_t offset, int64_t now_ms);
+    /// Deletes the objects that no checkpoint can refer to any more. Only directly after a successful `publish`.
+    [[nodiscard]] Status remove_unreferenced();
+
+    [[nodiscard]] const ShardState& state() const { return state_; }
+
+  private:
+    struct Uploaded {
+        std::string identity;  // of the local file
+        ShardState::File file;
+    };
+    [[nodiscard]] Status check_conditional_writes();
+    [[nodiscard]] Result<ShardState> read_state();
+    [[nodiscard]] Status write_state(ShardState next);
+    [[nodiscard]] Status download(const ShardState::File& file, const std::string& path);
+    [[nodiscard]] Result<ShardState::File> upload(const std::string& snapshot, const std::string& name);
+
+    const Parts parts_;
+    const std::string prefix_;
+    ShardState state_;
+    std::string etag_;                          // empty while the object does not exist
+    uint64_t writes_ = 0;                       // including attempts
+    std::map<std::string, Uploaded> uploaded_;  // by name
+};
+
+}  // namespace belfry::shard

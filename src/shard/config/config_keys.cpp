@@ -1,0 +1,42 @@
+#include "shard/config/config_keys.h"
+
+#include "shard/config/shard_config.h"
+
+namespace belfry::shard {
+
+schema::Keys<ShardConfig> shard_keys() {
+    using schema::Shown;
+    using schema::text_key;
+    return {
+        text_key("shards.brokers", "host:port,...", Shown::yes, &ShardConfig::brokers,
+                 "Kafka brokers that replicate incoming telemetry. Together with shards.bucket, enables sharded mode."),
+        text_key("shards.properties", "path", Shown::yes, &ShardConfig::properties,
+                 "File with librdkafka properties, such as TLS and SASL settings."),
+        text_key("shards.topic", "name", Shown::yes, &ShardConfig::topic,
+                 "Name of the Kafka topic and of its consumer group. A missing topic is created."),
+        schema::count_key("shards.count", "shards", {1, 1'024}, &ShardConfig::count,
+                          "Number of shards, and of the topic's partitions. It cannot be changed later."),
+        text_key("shards.bucket", "s3://bucket/prefix", Shown::yes, &ShardConfig::bucket,
+                 "Location of the shards' checkpoints. The server must support conditional writes."),
+        text_key("shards.endpoint", "URL", Shown::yes, &ShardConfig::endpoint,
+                 "S3 endpoint; empty uses AWS_ENDPOINT_URL or Amazon S3."),
+        text_key("shards.region", "name", Shown::yes, &ShardConfig::region, "S3 region; empty uses AWS_REGION."),
+        text_key("shards.addressing", "path | virtual", Shown::yes, &ShardConfig::addressing,
+                 "S3 addressing style; empty chooses it by the endpoint."),
+        text_key("shards.credentials_file", "path", Shown::yes, &ShardConfig::credentials_file,
+                 "AWS shared credentials file; empty uses AWS's environment variables."),
+        text_key("shards.ca_file", "path", Shown::yes, &ShardConfig::ca_file, "CA certificates for the S3 endpoint."),
+        schema::duration_key("shards.checkpoint_interval", {schema::SECOND, schema::HOUR},
+                             &ShardConfig::checkpoint_interval_ms,
+                             "Time between two checkpoints of a shard. A new owner replays Kafka from the last one."),
+        schema::bytes_key("shards.checkpoint_bytes", {schema::MIB, 64 * schema::GIB}, &ShardConfig::checkpoint_bytes,
+                          "A shard is checkpointed early after it has consumed this much."),
+        schema::duration_key("shards.session_timeout", {6 * schema::SECOND, 5 * schema::MINUTE},
+                             &ShardConfig::session_timeout_ms,
+                             "The shards of a node that is down for this long move to other nodes."),
+        schema::switch_key("shards.accept_data_loss", &ShardConfig::accept_data_loss,
+                           "Lets a shard skip records that Kafka has deleted too early, or that it cannot decode."),
+    };
+}
+
+}  // namespace belfry::shard

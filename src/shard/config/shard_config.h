@@ -1,0 +1,28 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+namespace belfry::shard {
+
+/// Sharded mode: telemetry is partitioned over a Kafka topic and stored in a bucket.
+struct ShardConfig {
+    std::string brokers;  // empty: sharded mode is off
+    std::string properties;
+    std::string topic = "belfry-shards";
+    uint32_t count = 16;
+    std::string bucket;
+    std::string endpoint;
+    std::string region;
+    std::string addressing;
+    std::string credentials_file;
+    std::string ca_file;
+    int64_t checkpoint_interval_ms = 300'000;
+    uint64_t checkpoint_bytes = 128ULL << 20;
+    int64_t session_timeout_ms = 30'000;
+    bool accept_data_loss = false;
+
+    [[nodiscard]] bool is_enabled() const { return !brokers.empty() || !bucket.empty(); }
+};
+
+}  // namespace belfry::shard

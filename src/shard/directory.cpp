@@ -1,0 +1,55 @@
+#include "shard/directory.h"
+
+#include "shard/wire.h"
+
+#include <algorithm>
+
+namespace belfry::shard {
+
+void fields(auto& wire, ShardReport& v) {
+    wire(v.shard, v.epoch, v.is_open, v.offset, v.checkpoint_offset, v.checkpoint_ms, v.stored_bytes, v.error);
+}
+
+std::string NodeReport::encode() const {
+    return to_wire(name, shards);
+}
+
+Result<NodeReport> NodeReport::decode(std::string_view bytes) {
+    NodeReport out;
+    TRY(WireReader(bytes).read(out.name, out.shards));
+    return out;
+}
+
+ShardDirectory::ShardDirectory(const Clock& clock, uint32_t count)
+    : clock_(clock), checkpoints_ms_(count, clock.now_ms()) {}
+
+void ShardDirectory::update(cluster::NodeId node, NodeReport report) {
+    const int64_t now_ms = clock_.monotonic_ms();
+    const std::lock_guard lock(mutex_);
+    for (const ShardReport& shard : report.shards)
+        if (shard.is_open && shard.shard < checkpoints_ms_.size()) checkpoints_ms_[shard.shard] = shard.checkpoint_ms;
+    nodes_[node] = {std::move(report), now_ms};
+    std::erase_if(nodes_, [&](const auto& entry) { return now_ms - entry.second.at_ms > EXPIRY_MS; });
+}
+
+std::optional<ShardDirectory::Entry> ShardDirectory::find(uint32_t shard) const {
+    const auto rank = [](const ShardReport& report) { return std::pair(report.is_open, report.epoch); };
+    const int64_t now_ms = clock_.monotonic_ms();
+    std::optional<Entry> out;
+    const std::lock_guard lock(mutex_);
+    for (const auto& [node, received] : nodes_) {
+        if (now_ms - received.at_ms > EXPIRY_MS) continue;
+        for (const ShardReport& report : received.report.shards)
+            if (report.shard == shard && (!out || rank(report) > rank(out->report)))
+                out = {node, received.report.name, report};
+    }
+    return out;
+}
+
+std::pair<uint32_t, int64_t> ShardDirectory::oldest_checkpoint() const {
+    const std::lock_guard lock(mutex_);
+    const auto oldest = std::ranges::min_element(checkpoints_ms_);
+    return {static_cast<uint32_t>(oldest - checkpoints_ms_.begin()), *oldest};
+}
+
+}  // namespace belfry::shard

@@ -1,0 +1,67 @@
+#pragma once
+
+#include "base/clock.h"
+#include "raft/transport.h"
+
+#include <map>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace belfry::shard {
+
+/// What a node says about a shard that is assigned to it.
+struct ShardReport {
+    uint32_t shard = 0;
+    uint64_t epoch = 0;  // 0 until it has been opened
+    bool is_open = false;
+    int64_t offset = 0;
+    int64_t checkpoint_offset = 0;
+    int64_t checkpoint_ms = 0;
+    uint64_t stored_bytes = 0;
+    std::string error;
+};
+
+struct NodeReport {
+    std::string name;
+    std::vector<ShardReport> shards;
+
+    [[nodiscard]] std::string encode() const;
+    [[nodiscard]] static Result<NodeReport> decode(std::string_view bytes);
+};
+
+/// Which node serves which shard, from the reports that nodes send each other. It only routes reads: an outdated entry causes
+/// a retry or an error, and never a wrong result. Any thread.
+class ShardDirectory {
+  public:
+    /// `clock` outlives this.
+    ShardDirectory(const Clock& clock, uint32_t count);
+
+    void update(cluster::NodeId node, NodeReport report);
+
+    struct Entry {
+        cluster::NodeId node = 0;
+        std::string node_name;
+        ShardReport report;
+    };
+    /// Of several nodes, one that has the shard open, with the highest epoch. Nothing if no running node is assigned to it.
+    [[nodiscard]] std::optional<Entry> find(uint32_t shard) const;
+    /// The shard whose last known checkpoint is the oldest, and its time. A shard that nobody has reported counts from startup.
+    [[nodiscard]] std::pair<uint32_t, int64_t> oldest_checkpoint() const;
+
+    static constexpr int64_t REPORT_MS = 500;
+    static constexpr int64_t EXPIRY_MS = 5'000;
+
+  private:
+    struct Received {
+        NodeReport report;
+        int64_t at_ms = 0;  // monotonic
+    };
+    const Clock& clock_;
+    mutable std::mutex mutex_;  // guards both below
+    std::map<cluster::NodeId, Received> nodes_;
+    std::vector<int64_t> checkpoints_ms_;  // by shard
+};
+
+}  // namespace belfry::shard

@@ -1,0 +1,242 @@
+#include "shard/metric_source.h"
+
+#include "query/metric_store_exemplars.h"
+#include "query/metric_store_source.h"
+#include "shard/wire_types.h"
+
+#include <algorithm>
+#include <map>
+#include <numeric>
+
+namespace belfry::shard {
+
+/// One series of one shard.
+struct SeriesPart {
+    model::Labels labels;
+    model::CoarseSamples coarse;
+    std::string samples;  // `SampleColumns`, with each time relative to the previous one
+};
+
+void fields(auto& wire, SeriesPart& v) {
+    wire(v.labels, v.coarse, v.samples);
+}
+
+void fields(auto& wire, api::MetricEntry& v) {
+    wire(v.name, v.type, v.unit, v.help, v.series);
+}
+
+namespace {
+
+bool has_lower_labels(model::LabelsView a, model::LabelsView b) {
+    return model::compare(a, b) < 0;
+}
+
+Status decode_part(const SeriesPart& part, model::SampleColumns& out) {
+    TRY(WireReader(part.samples).read(out));
+    if (!has_equal_columns(out)) return WireReader::malformed();
+    std::partial_sum(out.times_ms.begin(), out.times_ms.end(), out.times_ms.begin());
+    return {};
+}
+
+void append_sample(const model::SampleColumns& from, size_t row, model::SampleColumns& to) {
+    to.times_ms.push_back(from.times_ms[row]);
+    to.values.push_back(from.values[row]);
+    if (!from.histograms.empty() && from.histograms[row]) {
+        to.histograms.resize(to.size());
+        to.histograms.back() = from.histograms[row];
+    }
+    if (!from.start_times_ms.empty() && from.start_times_ms[row] != 0) {
+        to.start_times_ms.resize(to.size());
+        to.start_times_ms.back() = from.start_times_ms[row];
+    }
+}
+
+/// The samples of both within `range`. At equal times, `newer` wins.
+model::SampleColumns merge_samples(const model::SampleColumns& older,
+                                   const model::SampleColumns& newer,
+                                   model::TimeRange range) {
+    model::SampleColumns out;
+    for (size_t i = 0, k = 0; i < older.size() || k < newer.size();) {
+        const bool takes_newer = i == older.size() || (k < newer.size() && newer.times_ms[k] <= older.times_ms[i]);
+        if (takes_newer && i < older.size() && newer.times_ms[k] == older.times_ms[i]) ++i;
+        const model::SampleColumns& from = takes_newer ? newer : older;
+        const size_t row = takes_newer ? k++ : i++;
+        if (range.contains(from.times_ms[row])) append_sample(from, row, out);
+    }
+    if (!out.histograms.empty()) out.histograms.resize(out.size());
+    if (!out.start_times_ms.empty()) out.start_times_ms.resize(out.size());
+    return out;
+}
+
+/// A series is in one shard, and may be in the local stores as well.
+class MergedSeriesSet final : public query::SeriesSet {
+  public:
+    explicit MergedSeriesSet(std::vector<SeriesPart> parts) : parts_(std::move(parts)) {
+        std::ranges::stable_sort(parts_, has_lower_labels, &SeriesPart::labels);
+        for (size_t index = 0; index < parts_.size(); ++index)
+            if (index == 0 || parts_[index].labels != parts_[index - 1].labels)
+                series_.push_back({parts_[index].labels, static_cast<uint32_t>(index)});
+    }
+
+    [[nodiscard]] std::span<const query::SelectedSeries> series() const override { return series_; }
+
+    [[nodiscard]] Status read(size_t i,
+                              model::TimeRange range,
+                              model::SampleColumns& out,
+                              query::Budget& budget) const override {
+        const std::span<const SeriesPart> parts = parts_of(i);
+        TRY(decode_part(parts.front(), out));
+        if (!out.empty() && !(range.contains(out.times_ms.front()) && range.contains(out.times_ms.back())))
+            out = merge_samples(out, {}, range);
+        model::SampleColumns newer;
+        for (const SeriesPart& part : parts.subspan(1)) {
+            TRY(decode_part(part, newer));
+            out = merge_samples(out, newer, range);
+        }
+        return budget.charge_samples(out.size());
+    }
+
+    [[nodiscard]] model::CoarseSamples coarse(size_t i) const override {
+        model::CoarseSamples out;
+        for (const SeriesPart& part : parts_of(i))
+            if (part.coarse.span_ms != 0)
+                out = {std::max(out.until_ms, part.coarse.until_ms), std::max(out.span_ms, part.coarse.span_ms)};
+        return out;
+    }
+
+  private:
+    [[nodiscard]] std::span<const SeriesPart> parts_of(size_t i) const {
+        const size_t end = i + 1 < series_.size() ? series_[i + 1].index : parts_.size();
+        return std::span(parts_).subspan(series_[i].index, end - series_[i].index);
+    }
+
+    std::vector<SeriesPart> parts_;  // by labels; the local stores' part first
+    std::vector<query::SelectedSeries> series_;
+};
+
+template <typename T, typename Less>
+std::vector<T> first_distinct(std::vector<T> items, size_t limit, Less less) {
+    std::sort(items.begin(), items.end(), less);
+    items.erase(std::unique(items.begin(), items.end()), items.end());
+    if (limit != 0 && items.size() > limit) items.resize(limit);
+    return items;
+}
+
+Status serve_samples(const ReadCall& call, const query::MetricSource& source) {
+    model::Matchers matchers;
+    model::TimeRange range;
+    TRY(call.arguments.read(matchers, range));
+    const auto selected = TRY(source.select(call.context, matchers, range));
+    model::SampleColumns samples;
+    for (size_t i = 0; i < selected->series().size(); ++i) {
+        // The engine looks one span further for downsampled data.
+        const int64_t span_ms = selected->coarse(i).span_ms;
+        const model::TimeRange wider{std::max(range.from_ms, INT64_MIN + span_ms) - span_ms, range.to_ms};
+        TRY(selected->read(i, wider, samples, call.context));
+        std::adjacent_difference(samples.times_ms.begin(), samples.times_ms.end(), samples.times_ms.begin());
+        TRY(call.out.add(
+            SeriesPart{model::Labels(selected->series()[i].labels), selected->coarse(i), to_wire(samples)}));
+    }
+    return {};
+}
+
+Status serve_metric_list(const ReadCall& call) {
+    for (const store::MetricName& metric : call.path.metrics().store().metrics(call.context.tenant(), "", 0))
+        TRY(call.out.add(api::MetricEntry{metric.name, metric.type, metric.unit, metric.help, metric.series}));
+    return {};
+}
+
+}  // namespace
+
+Status serve_metric_read(const ReadCall& call) {
+    const store::MetricStore& store = call.path.metrics().store();
+    const query::MetricStoreSource source(store);
+    if (call.kind == ReadKind::samples) return serve_samples(call, source);
+    if (call.kind == ReadKind::partial_query) return serve_partial_query(call);
+    if (call.kind == ReadKind::metric_list) return serve_metric_list(call);
+    if (call.kind == ReadKind::exemplars) {
+        model::Matchers matchers;
+        model::TimeRange range;
+        TRY(call.arguments.read(matchers, range));
+        return call.out.add_each(TRY(query::MetricStoreExemplars(store, [] {}).query(call.context, matchers, range)));
+    }
+    query::LabelQuery labels;
+    std::string_view name;
+    TRY(call.arguments.read(labels, name));
+    if (call.kind == ReadKind::label_names) return call.out.add_each(TRY(source.label_names(call.context, labels)));
+    if (call.kind == ReadKind::series) return call.out.add_each(TRY(source.series(call.context, labels)));
+    return call.out.add_each(TRY(source.label_values(call.context, name, labels)));
+}
+
+Result<std::unique_ptr<query::SeriesSet>> ShardedMetrics::select(query::Context& context,
+                                                                 const model::Matchers& matchers,
+                                                                 model::TimeRange range) const {
+    std::vector<SeriesPart> parts =
+        TRY(reader_.collect<SeriesPart>(context, ReadKind::samples, to_wire(matchers, range)));
+    TRY(context.charge_memory(parts.size() * (sizeof(SeriesPart) + sizeof(query::SelectedSeries))));
+    std::unique_ptr<query::SeriesSet> out = std::make_unique<MergedSeriesSet>(std::move(parts));
+    TRY(context.charge_series(out->series().size()));
+    return out;
+}
+
+Result<std::vector<std::string>> ShardedMetrics::label_names(query::Context& context,
+                                                             const query::LabelQuery& labels) const {
+    auto names = TRY(reader_.collect<std::string>(context, ReadKind::label_names, to_wire(labels, std::string_view())));
+    return first_distinct(std::move(names), labels.limit, std::less<>());
+}
+
+Result<std::vector<std::string>> ShardedMetrics::label_values(query::Context& context,
+                                                              std::string_view name,
+                                                              const query::LabelQuery& labels) const {
+    auto values = TRY(reader_.collect<std::string>(context, ReadKind::label_values, to_wire(labels, name)));
+    return first_distinct(std::move(values), labels.limit, std::less<>());
+}
+
+Result<std::vector<model::Labels>> ShardedMetrics::series(query::Context& context,
+                                                          const query::LabelQuery& labels) const {
+    auto found = TRY(reader_.collect<model::Labels>(context, ReadKind::series, to_wire(labels, std::string_view())));
+    found = first_distinct(std::move(found), labels.limit, has_lower_labels);
+    TRY(context.charge_series(found.size()));
+    return found;
+}
+
+Result<std::vector<query::SeriesExemplars>> ShardedMetrics::query(query::Context& context,
+                                                                  const model::Matchers& matchers,
+                                                                  model::TimeRange range) const {
+    auto parts = TRY(reader_.collect<query::SeriesExemplars>(context, ReadKind::exemplars, to_wire(matchers, range)));
+    std::ranges::stable_sort(parts, has_lower_labels, &query::SeriesExemplars::series);
+    std::vector<query::SeriesExemplars> out;
+    for (query::SeriesExemplars& part : parts) {
+        if (out.empty() || out.back().series != part.series) {
+            out.push_back(std::move(part));
+            continue;
+        }
+        std::vector<model::Exemplar>& all = out.back().exemplars;
+        all.insert(all.end(), part.exemplars.begin(), part.exemplars.end());
+        std::ranges::stable_sort(all, {}, &model::Exemplar::time_ms);
+    }
+    return out;
+}
+
+Result<api::MetricList> ShardedMetrics::list(query::Context& context, std::string_view prefix, size_t limit) const {
+    std::map<std::string, api::MetricEntry> merged;
+    std::map<std::string, uint64_t> local_series;  // mostly copies of the shards' series
+    for (const auto& stream : TRY(reader_.open(context, ReadKind::metric_list, ""))) {
+        for (api::MetricEntry metric; TRY(stream->next(metric));) {
+            if (stream->shard() == LOCAL_STORES) local_series[metric.name] = std::exchange(metric.series, 0);
+            api::MetricEntry& known = merged[metric.name];
+            metric.series += std::exchange(known.series, known.series + metric.series);
+            if (known.type == model::MetricType::unknown && known.help.empty()) known = metric;
+        }
+    }
+    api::MetricList out;
+    for (auto& [name, metric] : merged) {
+        metric.series = std::max(metric.series, local_series[name]);
+        out.total_series += metric.series;
+        if (name.starts_with(prefix) && (limit == 0 || out.metrics.size() < limit))
+            out.metrics.push_back(std::move(metric));
+    }
+    return out;
+}
+
+}  // namespace belfry::shard

@@ -1,0 +1,41 @@
+#pragma once
+
+#include "api/prometheus/metric_admin.h"
+#include "query/exemplar_source.h"
+#include "query/metric_source.h"
+#include "query/promql/pushdown.h"
+#include "shard/reads.h"
+
+namespace belfry::shard {
+
+/// The metrics of all shards. They evaluate simple aggregations; for other queries, they send the selected samples. Any thread.
+class ShardedMetrics final : public query::MetricSource,
+                             public query::ExemplarSource,
+                             public promql::PartitionedSource {
+  public:
+    /// `reader` outlives this.
+    explicit ShardedMetrics(const ShardReader& reader) : reader_(reader) {}
+
+    [[nodiscard]] Result<std::unique_ptr<query::SeriesSet>> select(query::Context& context,
+                                                                   const model::Matchers& matchers,
+                                                                   model::TimeRange range) const override;
+    [[nodiscard]] Result<std::vector<std::string>> label_names(query::Context& context,
+                                                               const query::LabelQuery& labels) const override;
+    [[nodiscard]] Result<std::vector<std::string>> label_values(query::Context& context,
+                                                                std::string_view name,
+                                                                const query::LabelQuery& labels) const override;
+    [[nodiscard]] Result<std::vector<model::Labels>> series(query::Context& context,
+                                                            const query::LabelQuery& labels) const override;
+    [[nodiscard]] Result<std::vector<query::SeriesExemplars>> query(query::Context& context,
+                                                                    const model::Matchers& matchers,
+                                                                    model::TimeRange range) const override;
+    [[nodiscard]] Result<std::optional<promql::PartialResults>> evaluate(
+        query::Context& context, const promql::PartialQuery& partial) const override;
+    /// As `api::MetricAdmin::metrics`.
+    [[nodiscard]] Result<api::MetricList> list(query::Context& context, std::string_view prefix, size_t limit) const;
+
+  private:
+    const ShardReader& reader_;
+};
+
+}  // namespace belfry::shard

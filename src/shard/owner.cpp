@@ -1,0 +1,182 @@
+#include "shard/owner.h"
+
+#include "base/log.h"
+#include "datapath/snapshot_files.h"
+
+#include <pthread.h>
+
+namespace belfry::shard {
+namespace {
+
+constexpr int64_t OWNER_TICK_MS = 200;
+constexpr int64_t OWNER_BACKOFF_MS = 2'000;
+
+}  // namespace
+
+ShardOwner::ShardOwner(const Parts& parts, uint32_t shard)
+    : parts_(parts),
+      config_(parts.store.config.shards),
+      shard_(shard),
+      directory_(fmt::format("{}/{}", parts.directory, shard)),
+      report_{.shard = shard},
+      thread_([this] { run(); }) {}
+
+ShardOwner::~ShardOwner() {
+    aborted_.raise();
+    begin_handover();
+    thread_.join();
+}
+
+void ShardOwner::begin_handover() {
+    const std::lock_guard lock(mutex_);
+    is_leaving_ = true;
+    changed_.notify_all();
+}
+
+void ShardOwner::wait_for_handover(int64_t deadline_ms) {
+    std::unique_lock lock(mutex_);
+    changed_.wait_for(lock, std::chrono::milliseconds(deadline_ms - parts_.store.clock.monotonic_ms()),
+                      [this] { return has_ended_; });
+    aborted_.raise();
+}
+
+bool ShardOwner::pause(int64_t ms) {
+    std::unique_lock lock(mutex_);
+    return !changed_.wait_for(lock, std::chrono::milliseconds(ms), [this] { return is_leaving_; });
+}
+
+void ShardOwner::run() {
+    ::pthread_setname_np(::pthread_self(), "shard-owner");
+    for (int64_t backoff_ms = 0; pause(backoff_ms);) {
+        backoff_ms = OWNER_TICK_MS;
+        if (!is_assigned_) continue;
+        const Status owned = own();
+        if (owned.ok()) break;
+        set_error(owned.error());
+        // After a claim by another node, this one needs time to learn that the group has moved the shard.
+        backoff_ms = owned.error().code == Code::conflict ? config_.session_timeout_ms : OWNER_BACKOFF_MS;
+    }
+    const std::lock_guard lock(mutex_);
+    has_ended_ = true;
+    changed_.notify_all();
+}
+
+Status ShardOwner::own() {
+    FileSystem& files = parts_.store.files;
+    Clock& clock = parts_.store.clock;
+    const ShardTopic::Facts topic = TRY(parts_.topic.facts());
+    s3::Options options = parts_.bucket;
+    options.attempts_max = 3;  // the callers retry, and show the error meanwhile
+    s3::Transport transport = s3::connect_to(options, clock, aborted_.fd());
+    s3::Client bucket(std::move(options), clock, std::move(transport));
+    Checkpoints checkpoints({bucket, files, shard_, fmt::format("{}/{}", directory_, LOCAL_CHECKPOINT)});
+    TRY(checkpoints.claim({parts_.node_name, topic.id, config_.count, config_.accept_data_loss})
+            .context("shards.bucket"));
+    const ShardState& state = checkpoints.state();
+    // Each epoch has its own directory, because queries may still be reading the previous one.
+    const std::string data = fmt::format("{}/{}", directory_, state.epoch);
+    TRY(datapath::remove_tree(files, data));
+    if (Status restored = checkpoints.restore(data); !restored.ok()) {
+        TRY(datapath::remove_tree(files, data));
+        return std::move(restored).context("restore from shards.bucket");
+    }
+    auto store = TRY(ShardStore::open(parts_.store, shard_, data));
+    const auto consumer = std::make_shared<ShardConsumer>(ShardConsumer::Parts{config_, parts_.topic, shard_},
+                                                          std::move(store), state.offset);
+    log_info("shard", "opened a shard", {{"shard", shard_}, {"epoch", state.epoch}, {"offset", state.offset}});
+    std::unique_lock lock(mutex_);
+    consumer_ = consumer;
+    lock.unlock();
+    record(state, state.checkpoint_ms == 0 ? clock.now_ms() : state.checkpoint_ms);
+    Status served = serve(*consumer, checkpoints);
+    lock.lock();
+    consumer_ = nullptr;
+    lock.unlock();
+    consumer->stop();
+    log_info("shard", "closed a shard", {{"shard", shard_}, {"epoch", state.epoch}});
+    return served;
+}
+
+Status ShardOwner::serve(ShardConsumer& consumer, Checkpoints& checkpoints) {
+    const Clock& clock = parts_.store.clock;
+    // The checkpoint that was restored may already be old.
+    const int64_t age_ms = std::max<int64_t>(clock.now_ms() - report().checkpoint_ms, 0);
+    int64_t due_ms = clock.monotonic_ms() + config_.checkpoint_interval_ms - age_ms;
+    int64_t earliest_ms = 0;
+    uint64_t saved_bytes = 0;
+    for (bool goes_on = true; goes_on;) {
+        goes_on = pause(OWNER_TICK_MS);
+        if (aborted_.wait(0)) break;
+        // Once only, because the bucket's copy may be corrupt as well.
+        if (!has_discarded_corrupt_files_ && consumer.store().has_corrupt_files()) {
+            has_discarded_corrupt_files_ = true;
+            return make_error(Code::damaged, "a local file is corrupt; restoring the shard from the bucket");
+        }
+        const int64_t now_ms = clock.monotonic_ms();
+        const bool is_due = now_ms >= due_ms || consumer.progress().bytes - saved_bytes >= config_.checkpoint_bytes;
+        if (goes_on && (!is_due || now_ms < earliest_ms)) continue;
+        Result<uint64_t> saved = checkpoint(consumer, checkpoints).context("checkpoint to shards.bucket");
+        if (saved.ok()) {
+            saved_bytes = *saved;
+            due_ms = now_ms + config_.checkpoint_interval_ms;
+            continue;
+        }
+        if (saved.error().code == Code::conflict) return saved.take_error();
+        set_error(saved.error());
+        // Every attempt flushes the stores, so frequent ones would leave many small files.
+        earliest_ms = clock.monotonic_ms() + std::max(OWNER_BACKOFF_MS, config_.checkpoint_interval_ms / 10);
+    }
+    return {};
+}
+
+Result<uint64_t> ShardOwner::checkpoint(ShardConsumer& consumer, Checkpoints& checkpoints) {
+    const std::string snapshot = directory_ + "/snapshot";
+    const int64_t now_ms = parts_.store.clock.now_ms();
+    TRY(datapath::remove_tree(parts_.store.files, snapshot));
+    TRY(parts_.store.files.make_dirs(snapshot));
+    const ShardConsumer::Progress progress = TRY(consumer.snapshot(snapshot));
+    TRY(checkpoints.publish(snapshot, progress.offset, now_ms));
+    record(checkpoints.state(), now_ms);
+    if (!pause(0)) return progress.bytes;
+    if (const Status removed = checkpoints.remove_unreferenced(); !removed.ok())
+        log_warn("shard", "cannot delete obsolete objects; the next checkpoint will",
+                 {{"shard", shard_}, {"error", removed.error().message}});
+    return progress.bytes;
+}
+
+void ShardOwner::record(const ShardState& state, int64_t snapshot_ms) {
+    {
+        const std::lock_guard lock(mutex_);
+        report_ = {
+            .shard = shard_, .epoch = state.epoch, .checkpoint_offset = state.offset, .checkpoint_ms = snapshot_ms};
+        for (const ShardState::File& file : state.files)
+            report_.stored_bytes += file.bytes;
+    }
+    parts_.on_checkpoint(shard_, state.offset);
+}
+
+void ShardOwner::set_error(const Error& error) {
+    std::unique_lock lock(mutex_);
+    const bool is_new = std::exchange(report_.error, error.message) != error.message;
+    lock.unlock();
+    if (is_new && !aborted_.wait(0))
+        log_warn("shard", "shard operation failed; retrying", {{"shard", shard_}, {"error", error.message}});
+}
+
+std::shared_ptr<ShardConsumer> ShardOwner::consumer() const {
+    const std::lock_guard lock(mutex_);
+    return consumer_;
+}
+
+ShardReport ShardOwner::report() const {
+    const std::lock_guard lock(mutex_);
+    ShardReport out = report_;
+    if (!consumer_) return out;
+    const ShardConsumer::Progress progress = consumer_->progress();
+    out.is_open = !progress.has_failed;
+    out.offset = progress.offset;
+    if (!progress.error.empty()) out.error = progress.error;
+    return out;
+}
+
+}  // namespace belfry::shard

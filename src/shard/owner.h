@@ -1,0 +1,81 @@
+#pragma once
+
+#include "base/event_flag.h"
+#include "s3/options.h"
+#include "shard/checkpoints.h"
+#include "shard/directory.h"
+#include "shard/shard_consumer.h"
+
+#include <condition_variable>
+#include <memory>
+#include <mutex>
+#include <thread>
+
+namespace belfry::shard {
+
+/// Runs a shard while the consumer group assigns it to this node: claims it, restores it, consumes its partition and writes
+/// checkpoints. After an error, it starts over. Any thread.
+class ShardOwner {
+  public:
+    /// The references outlive this.
+    struct Parts {
+        ShardStore::Parts store;
+        const ShardTopic& topic;
+        const s3::Options& bucket;
+        std::string node_name;
+        std::string directory;  // of all shards
+        /// A shard has opened or written a checkpoint at this offset.
+        std::function<void(uint32_t shard, int64_t offset)> on_checkpoint;
+    };
+    ShardOwner(const Parts& parts, uint32_t shard);
+    /// Gives up what is under way.
+    ~ShardOwner();
+    ShardOwner(const ShardOwner&) = delete;
+    ShardOwner& operator=(const ShardOwner&) = delete;
+
+    /// While the assignment is in doubt, an open shard keeps running, but is not claimed again.
+    void set_assigned(bool is_assigned) { is_assigned_ = is_assigned; }
+    [[nodiscard]] bool is_assigned() const { return is_assigned_; }
+
+    /// Starts a last checkpoint, which saves the next owner a replay.
+    void begin_handover();
+    /// Waits for it until this monotonic time.
+    void wait_for_handover(int64_t deadline_ms);
+
+    /// Null unless the shard is open.
+    [[nodiscard]] std::shared_ptr<ShardConsumer> consumer() const;
+    [[nodiscard]] ShardReport report() const;
+
+    /// Below a shard's directory.
+    static constexpr std::string_view LOCAL_CHECKPOINT = "checkpoint";
+
+  private:
+    void run();
+    [[nodiscard]] Status own();
+    [[nodiscard]] Status serve(ShardConsumer& consumer, Checkpoints& checkpoints);
+    /// Returns how many bytes the consumer had read at the snapshot.
+    [[nodiscard]] Result<uint64_t> checkpoint(ShardConsumer& consumer, Checkpoints& checkpoints);
+    /// False if the shard is being given up.
+    bool pause(int64_t ms);
+    void record(const ShardState& state, int64_t snapshot_ms);
+    void set_error(const Error& error);
+
+    const Parts& parts_;
+    const ShardConfig& config_;
+    const uint32_t shard_;
+    const std::string directory_;
+    const EventFlag aborted_;
+    std::atomic<bool> is_assigned_{true};
+    bool has_discarded_corrupt_files_ = false;
+
+    mutable std::mutex mutex_;  // guards what follows
+    std::condition_variable changed_;
+    std::shared_ptr<ShardConsumer> consumer_;
+    ShardReport report_;
+    bool is_leaving_ = false;
+    bool has_ended_ = false;
+
+    std::thread thread_;
+};
+
+}  // namespace belfry::shard

@@ -1,0 +1,170 @@
+#pragma once
+
+#include "datapath/data_path.h"
+#include "query/context.h"
+#include "shard/directory.h"
+#include "shard/read_exchange.h"
+#include "shard/wire.h"
+
+#include <functional>
+#include <memory>
+
+namespace belfry::shard {
+
+/// The stores of the querying node's own data path. They hold what was ingested before sharding, and the replicated samples.
+inline constexpr uint32_t LOCAL_STORES = UINT32_MAX;
+
+/// Grouped by store. The numbers are part of the protocol between nodes.
+enum class ReadKind : uint8_t {
+    samples,
+    label_names,
+    label_values,
+    series,
+    exemplars,
+    metric_list,
+    partial_query,
+    lines,
+    line_extents,
+    log_volumes,
+    trace,
+    traces,
+    trace_services,
+    trace_operations,
+    trace_keys,
+    trace_values,
+    blob,
+    trace_blobs,
+};
+
+/// Collects the items of a result into pages. They start small, so that a reader that needs few items causes little work.
+class ItemWriter {
+  public:
+    /// Both outlive this. `warnings` may be null.
+    ItemWriter(const ReadExchange::Served& served, Warnings* warnings) : served_(served), warnings_(warnings) {}
+
+    template <typename... T>
+    [[nodiscard]] Status add(const T&... item) {
+        WireWriter{page_}(item...);
+        return page_.size() >= page_bytes_ ? flush() : Status();
+    }
+    template <typename T>
+    [[nodiscard]] Status add_each(const std::vector<T>& items) {
+        for (const T& item : items)
+            TRY(add(item));
+        return {};
+    }
+    [[nodiscard]] Status flush();
+
+  private:
+    const ReadExchange::Served& served_;
+    Warnings* const warnings_;
+    std::string page_;
+    size_t page_bytes_ = 8 << 10;
+};
+
+/// A read on the node that has the data.
+struct ReadCall {
+    ReadKind kind;
+    WireReader& arguments;
+    datapath::DataPath& path;
+    query::Context& context;
+    ItemWriter& out;
+    bool is_local = false;  // of `LOCAL_STORES`
+};
+// Each is next to the source that sends its calls.
+[[nodiscard]] Status serve_metric_read(const ReadCall& call);
+[[nodiscard]] Status serve_partial_query(const ReadCall& call);
+[[nodiscard]] Status serve_log_read(const ReadCall& call);
+[[nodiscard]] Status serve_trace_read(const ReadCall& call);
+
+/// Returns the data path of a shard, or `LOCAL_STORES`, once it has applied the records below `offset`.
+using FindDataPath = std::function<Result<std::shared_ptr<datapath::DataPath>>(uint32_t shard, int64_t offset)>;
+[[nodiscard]] Status serve_read(const Clock& clock,
+                                const query::BudgetLimits& limits,
+                                const FindDataPath& find,
+                                const ReadExchange::Served& served);
+
+class ShardStream;
+using ShardStreams = std::vector<std::unique_ptr<ShardStream>>;
+
+/// Starts reads for the merged sources. The references outlive it. Any thread.
+struct ShardReader {
+    const Clock& clock;
+    const ShardDirectory& directory;
+    ReadExchange& exchange;
+    cluster::NodeId self = 0;
+    uint32_t shard_count = 0;
+    /// As `ShardTopic::end_offsets`.
+    std::function<Result<std::vector<int64_t>>(int64_t since_ms)> end_offsets;
+
+    /// One stream for `LOCAL_STORES`, then one for each shard, or for `only`. They contain all that was acknowledged before the
+    /// query began. If Kafka cannot confirm that, the query gets a warning, or fails if it cannot carry one.
+    [[nodiscard]] Result<ShardStreams> open(query::Context& context,
+                                            ReadKind kind,
+                                            const std::string& arguments,
+                                            std::optional<uint32_t> only = std::nullopt) const;
+
+    /// The items of all streams, one after the other. They are charged to the query's memory, and must own their bytes.
+    template <typename T>
+    [[nodiscard]] Result<std::vector<T>> collect(query::Context& context,
+                                                 ReadKind kind,
+                                                 const std::string& arguments) const;
+
+    /// How long a query waits for a shard that has no owner.
+    static constexpr int64_t OWNER_WAIT_MS = 2'000;
+};
+
+/// The items that one shard returns. Errors name the shard. One thread.
+class ShardStream {
+  public:
+    /// Starts the read. The references outlive this.
+    ShardStream(const ShardReader& reader, query::Context& context, uint32_t shard, std::string request);
+    ~ShardStream();
+    ShardStream(const ShardStream&) = delete;
+    ShardStream& operator=(const ShardStream&) = delete;
+
+    /// False at the end. Views in the item are valid until the next call.
+    template <typename... T>
+    [[nodiscard]] Result<bool> next(T&... item) {
+        while (in_.done())
+            if (!TRY(load_page())) return false;
+        TRY(in_.read(item...));
+        return true;
+    }
+    [[nodiscard]] uint32_t shard() const { return shard_; }
+    /// From now on, the pages stay charged to the query, because the caller keeps their items.
+    void keep_charges() { keeps_charges_ = true; }
+
+  private:
+    void start();
+    [[nodiscard]] Result<bool> load_page();
+    [[nodiscard]] Result<std::optional<std::string>> receive_page();
+    [[nodiscard]] Status pass_warnings();
+
+    const ShardReader& reader_;
+    query::Context& context_;
+    const uint32_t shard_;
+    const std::string request_;
+    const int64_t retry_until_ms_;            // monotonic
+    std::optional<ReadExchange::Read> read_;  // empty while the shard has no owner
+    std::string page_;
+    WireReader in_{std::string_view()};
+    uint64_t charged_bytes_ = 0;
+    bool has_pages_ = false;
+    bool keeps_charges_ = false;
+};
+
+template <typename T>
+Result<std::vector<T>> ShardReader::collect(query::Context& context,
+                                            ReadKind kind,
+                                            const std::string& arguments) const {
+    std::vector<T> out;
+    for (const auto& stream : TRY(open(context, kind, arguments))) {
+        stream->keep_charges();
+        for (T item; TRY(stream->next(item));)
+            out.push_back(std::move(item));
+    }
+    return out;
+}
+
+}  // namespace belfry::shard

@@ -1,0 +1,46 @@
+#pragma once
+
+#include "base/result.h"
+#include "model/span.h"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace belfry::shard {
+
+// A record of the Kafka topic: u8 version | u8 kind | payload
+
+inline constexpr uint8_t SHARD_RECORD_VERSION = 1;
+
+enum class RecordKind : uint8_t {
+    samples,          // cluster/forwarding/forwarded_samples.h
+    sample_deletion,  // model::MetricDeletion, as in wire_types.h
+    spans,            // a record of the WAL topic `spans`: spans, a blob or a deletion
+    logs,             // a record of the WAL topic `logs`: lines or a deletion
+};
+
+struct RecordView {
+    RecordKind kind = RecordKind::samples;
+    std::string_view payload;
+};
+/// `corrupt` for an unknown version or kind.
+[[nodiscard]] Result<RecordView> parse_record(std::string_view bytes);
+
+/// An encoded record and its destination.
+struct Piece {
+    Piece(uint32_t to, RecordKind kind, std::string_view payload);
+    uint32_t shard;
+    std::string bytes;
+};
+using Pieces = std::vector<Piece>;
+
+/// One copy for each of `count` shards.
+[[nodiscard]] Pieces to_all_shards(uint32_t count, RecordKind kind, std::string_view payload);
+
+/// The hash functions behind these decide where stored data is, so they must never change.
+[[nodiscard]] uint32_t shard_of_key(std::string_view tenant, std::string_view key, uint32_t count);
+[[nodiscard]] uint32_t shard_of_trace(std::string_view tenant, const model::TraceId& id, uint32_t count);
+
+}  // namespace belfry::shard

@@ -1,0 +1,98 @@
+#include "shard/routes.h"
+
+#include "base/json.h"
+#include "base/plural.h"
+#include "http/route_table.h"
+#include "shard/shard_node.h"
+
+namespace belfry::shard {
+namespace {
+
+constexpr std::string_view UNSHARDED_ROUTES[] = {"/loki/api/v1/tail", "/api/v1/status/tsdb",
+                                                 "/api/v1/belfry/cardinality"};
+
+struct ShardRouteParts {
+    const ShardNode* node;
+    const Clock& clock;
+};
+
+std::string_view state_of(const ShardNode::ShardFacts& shard) {
+    if (!shard.owner) return "unassigned";
+    if (shard.owner->report.is_open) return "serving";
+    return shard.owner->report.error.empty() ? "opening" : "failed";
+}
+
+void write_shard(JsonWriter& json, const ShardNode::ShardFacts& shard, int64_t now_ms) {
+    json.field("state", state_of(shard));
+    if (!shard.owner) return;
+    const ShardReport& report = shard.owner->report;
+    json.field("node", uint64_t{shard.owner->node}).field("owner", shard.owner->node_name).field("error", report.error);
+    if (report.epoch == 0) return;
+    json.field("epoch", report.epoch).field("offset", report.offset).field("stored_bytes", report.stored_bytes);
+    json.field("checkpoint_offset", report.checkpoint_offset);
+    json.field("checkpoint_age_ms", std::max<int64_t>(now_ms - report.checkpoint_ms, 0));
+    if (shard.end_offset && report.is_open)
+        json.field("lag_records", std::max<int64_t>(*shard.end_offset - report.offset, 0));
+}
+
+Result<http::Response> get_shards(const ShardRouteParts& parts, const http::Request& /*request*/) {
+    const ShardNode::Facts facts = parts.node != nullptr ? parts.node->facts(true) : ShardNode::Facts();
+    JsonWriter json;
+    json.begin_object().field("enabled", parts.node != nullptr).field("single_replica", facts.has_single_replica);
+    json.key("problems").begin_array();
+    for (const api::ProblemFacts& problem : facts.problems)
+        json.string(problem.sentence);
+    json.end_array().key("shards").begin_array();
+    for (size_t shard = 0; shard < facts.shards.size(); ++shard) {
+        write_shard(json.begin_object().field("shard", uint64_t{shard}), facts.shards[shard], parts.clock.now_ms());
+        json.end_object();
+    }
+    return http::json_response(json.end_array().end_object().take());
+}
+
+}  // namespace
+
+void add_shard_routes(http::Router& router, const ShardNode* node, const Clock& clock) {
+    http::add_routes<ShardRouteParts>(router, {node, clock},
+                                      {{"GET", std::string(SHARDS_PATH), http::Access::change, get_shards}});
+}
+
+void reject_unsharded_routes(http::Router& router) {
+    router.wrap_handlers([](const http::Route& route) -> http::Handler {
+        const auto is_route = [&](std::string_view pattern) { return route.pattern.ends_with(pattern); };
+        if (std::ranges::none_of(UNSHARDED_ROUTES, is_route)) return route.handler;
+        return [](const http::Request& request) {
+            return http::error_response(501, "unavailable",
+                                        fmt::format("{} is not supported with [shards]", request.path));
+        };
+    });
+}
+
+void add_shard_status(const ShardNode& node, api::StatusFacts& out) {
+    const ShardNode::Facts facts = node.facts(false);
+    size_t unavailable = 0;
+    size_t failing = 0;
+    uint64_t bytes = 0;
+    for (const ShardNode::ShardFacts& shard : facts.shards) {
+        if (!shard.owner || !shard.owner->report.is_open)
+            ++unavailable;
+        else if (!shard.owner->report.error.empty())
+            ++failing;
+        if (shard.owner) bytes += shard.owner->report.stored_bytes;
+    }
+    const auto report = [&](bool is_error, const std::string& what) {
+        out.problems.push_back({is_error, what + "; see `belfry shards status`."});
+    };
+    if (unavailable > 0)
+        report(true, fmt::format("Queries fail because of {}", plural(unavailable, "unavailable shard")));
+    if (failing > 0) report(true, fmt::format("Checkpoints or ingestion are failing in {}", plural(failing, "shard")));
+    if (!facts.problems.empty()) report(facts.problems.front().is_error, "The shards' Kafka topic has a problem");
+    out.stores.push_back(
+        {.id = "shards",
+         .title = "Shards",
+         .bytes = bytes,
+         .kept = "as above",
+         .detail = fmt::format("{} in the bucket, on all nodes together", plural(facts.shards.size(), "shard"))});
+}
+
+}  // namespace belfry::shard

@@ -1,0 +1,120 @@
+#include "shard/shard_consumer.h"
+
+#include "base/log.h"
+#include "base/plural.h"
+#include "shard/partition_reader.h"
+#include "shard/stats.h"
+
+#include <pthread.h>
+
+namespace belfry::shard {
+namespace {
+
+constexpr int CONSUME_POLL_MS = 200;
+
+}  // namespace
+
+ShardConsumer::ShardConsumer(Parts parts, std::unique_ptr<ShardStore> store, int64_t offset)
+    : parts_(parts), store_(std::move(store)), progress_{.offset = offset}, thread_([this] { run(); }) {}
+
+ShardConsumer::~ShardConsumer() {
+    stop();
+}
+
+void ShardConsumer::stop() {
+    is_stopping_ = true;
+    if (thread_.joinable()) thread_.join();
+    for (datapath::StoreComponent* part : store_->path().stores())
+        part->cancel();
+}
+
+void ShardConsumer::run() {
+    ::pthread_setname_np(::pthread_self(), "shard-consumer");
+    Status consumed = consume();
+    while (!consumed.ok() && consumed.error().code == Code::not_found && parts_.config.accept_data_loss) {
+        log_error("shard", "skipping records that Kafka has deleted",
+                  {{"shard", parts_.shard}, {"from", progress().offset}});
+        if (const Result<int64_t> start = parts_.topic.start_offset(parts_.shard); start.ok()) {
+            const std::lock_guard lock(mutex_);
+            progress_.offset = *start;
+        }
+        consumed = consume();
+    }
+    if (consumed.ok()) return;
+    const std::string error =
+        consumed.error().code == Code::not_found
+            ? fmt::format(
+                  "Kafka no longer has offset {}; set shards.accept_data_loss to continue without the "
+                  "deleted records",
+                  progress().offset)
+            : fmt::format("cannot apply offset {}: {}; shards.accept_data_loss skips it", progress().offset,
+                          consumed.error().message);
+    log_error("shard", "a shard has stopped", {{"shard", parts_.shard}, {"error", error}});
+    set_error(error, true);
+}
+
+Status ShardConsumer::consume() {
+    PartitionReader reader(parts_.topic, parts_.config.topic, parts_.shard, progress().offset);
+    while (!is_stopping_) {
+        Result<kafka::ExternalMessage> message = reader.poll(CONSUME_POLL_MS);
+        if (!message.ok() && message.error().code == Code::not_found) return message.take_error();
+        if (!message.ok())  // librdkafka retries
+            log_warn("shard", "cannot fetch from Kafka", {{"shard", parts_.shard}, {"error", message.error().message}});
+        while (message.ok() && *message && !is_stopping_) {
+            Status applied = apply(**message);
+            if (applied.ok()) break;
+            if (!may_pass(applied.error().code)) return Error(Code::corrupt, applied.error().message);
+            set_error(applied.error().message);
+            std::this_thread::sleep_for(std::chrono::milliseconds(CONSUME_POLL_MS));
+        }
+    }
+    return {};
+}
+
+Status ShardConsumer::apply(const rd_kafka_message_t& message) {
+    is_pause_wanted_.wait(true);  // a mutex alone is not fair to a snapshot
+    const std::lock_guard applying(apply_mutex_);
+    if (Status applied = store_->apply({static_cast<const char*>(message.payload), message.len}); !applied.ok()) {
+        if (may_pass(applied.error().code) || !parts_.config.accept_data_loss) return applied;
+        log_error("shard", "skipping a record that cannot be applied",
+                  {{"shard", parts_.shard}, {"offset", message.offset}, {"error", applied.error().message}});
+    }
+    shard_consumed_bytes_total.add(message.len);
+    const std::lock_guard lock(mutex_);
+    progress_ = {.offset = message.offset + 1, .bytes = progress_.bytes + message.len};
+    advanced_.notify_all();
+    return {};
+}
+
+void ShardConsumer::set_error(std::string error, bool is_permanent) {
+    const std::lock_guard lock(mutex_);
+    progress_.error = std::move(error);
+    progress_.has_failed = is_permanent;
+    advanced_.notify_all();
+}
+
+ShardConsumer::Progress ShardConsumer::progress() const {
+    const std::lock_guard lock(mutex_);
+    return progress_;
+}
+
+Status ShardConsumer::wait_for(int64_t offset, int64_t timeout_ms) const {
+    std::unique_lock lock(mutex_);
+    advanced_.wait_for(lock, std::chrono::milliseconds(timeout_ms),
+                       [&] { return progress_.offset >= offset || progress_.has_failed; });
+    if (progress_.has_failed) return Error(Code::try_again, progress_.error);
+    if (progress_.offset >= offset) return {};
+    return make_error(Code::try_again, "it is {} behind{}{}", plural(offset - progress_.offset, "record"),
+                      progress_.error.empty() ? "" : ": ", progress_.error);
+}
+
+Result<ShardConsumer::Progress> ShardConsumer::snapshot(const std::string& target) {
+    is_pause_wanted_ = true;
+    const std::lock_guard applying(apply_mutex_);
+    is_pause_wanted_ = false;
+    is_pause_wanted_.notify_all();
+    TRY(store_->snapshot(target));
+    return progress();
+}
+
+}  // namespace belfry::shard

@@ -1,0 +1,62 @@
+#pragma once
+
+#include "shard/shard_store.h"
+#include "shard/topic.h"
+
+#include <condition_variable>
+#include <mutex>
+#include <thread>
+
+namespace belfry::shard {
+
+/// Applies a partition to a shard's store, on a thread of its own. Any thread.
+class ShardConsumer {
+  public:
+    /// The references outlive this.
+    struct Parts {
+        const ShardConfig& config;
+        const ShardTopic& topic;
+        uint32_t shard = 0;
+    };
+    /// `store` holds the records below `offset`.
+    ShardConsumer(Parts parts, std::unique_ptr<ShardStore> store, int64_t offset);
+    ~ShardConsumer();
+    ShardConsumer(const ShardConsumer&) = delete;
+    ShardConsumer& operator=(const ShardConsumer&) = delete;
+
+    /// Releases the partition. Reads that are running can finish. One thread.
+    void stop();
+
+    struct Progress {
+        int64_t offset = 0;       // of the next record
+        uint64_t bytes = 0;       // consumed so far
+        std::string error;        // why it does not advance
+        bool has_failed = false;  // and never will
+    };
+    [[nodiscard]] Progress progress() const;
+    /// Waits until all records below `offset` are applied. `try_again` if that takes too long.
+    [[nodiscard]] Status wait_for(int64_t offset, int64_t timeout_ms) const;
+    /// Pauses between two records, and returns where.
+    [[nodiscard]] Result<Progress> snapshot(const std::string& target);
+    [[nodiscard]] const ShardStore& store() const { return *store_; }
+
+  private:
+    void run();
+    [[nodiscard]] Status consume();
+    [[nodiscard]] Status apply(const rd_kafka_message_t& message);
+    void set_error(std::string error, bool is_permanent = false);
+
+    const Parts parts_;
+    const std::unique_ptr<ShardStore> store_;
+    std::mutex apply_mutex_;  // held while a record is applied, and during a snapshot
+
+    mutable std::mutex mutex_;  // guards progress_
+    mutable std::condition_variable advanced_;
+    Progress progress_;
+
+    std::atomic<bool> is_stopping_{false};
+    std::atomic<bool> is_pause_wanted_{false};
+    std::thread thread_;
+};
+
+}  // namespace belfry::shard

@@ -1,0 +1,304 @@
+#include "shard/shard_node.h"
+
+#include "base/log.h"
+#include "base/number.h"
+#include "datapath/snapshot_files.h"
+#include "shard/stats.h"
+
+#include <numeric>
+
+namespace belfry::shard {
+namespace {
+
+constexpr int64_t TOPIC_CHECK_INTERVAL_MS = 5'000;
+constexpr int64_t CATCH_UP_WAIT_MS = 2'000;  // of a query, for a shard to apply what was acknowledged
+
+constexpr s3::SettingNames SHARD_BUCKET_KEYS{.endpoint = "shards.endpoint",
+                                             .region = "shards.region",
+                                             .addressing = "shards.addressing",
+                                             .credentials_file = "shards.credentials_file",
+                                             .ca_file = "shards.ca_file"};
+
+Status check_shard_config(const config::Config& config) {
+    if (config.shards.brokers.empty() || config.shards.bucket.empty())
+        return make_error(Code::invalid, "sharded mode needs both shards.brokers and shards.bucket");
+    if (!config.forward.file.empty() || !config.forward.to.empty())
+        return make_error(Code::invalid, "forward.file and forward.to are not supported with [shards]");
+    for (const kafka::TopicOutlet& outlet : config.kafka.send)
+        if (outlet.from == "belfry.metrics" || outlet.from == "belfry.spans" || outlet.from == "belfry.logs")
+            return make_error(Code::invalid, "kafka.send from {} is not supported with [shards]", outlet.from);
+    return {};
+}
+
+std::vector<uint32_t> all_shards(uint32_t count) {
+    std::vector<uint32_t> out(count);
+    std::iota(out.begin(), out.end(), 0U);
+    return out;
+}
+
+store::MetricStoreConfig with_limits_of(store::MetricStoreConfig parsed, const store::MetricStoreConfig& share) {
+    parsed.head_bytes_max = share.head_bytes_max;
+    parsed.retention_bytes = share.retention_bytes;
+    return parsed;
+}
+
+/// Of an earlier process, only the copies of checkpoints are of use.
+Status remove_scratch_files(FileSystem& files, const std::string& directory) {
+    TRY(files.make_dirs(directory));
+    for (const std::string& shard : TRY(files.list(directory))) {
+        if (!parse_uint(shard)) continue;
+        for (const std::string& name : TRY(files.list(fmt::format("{}/{}", directory, shard))))
+            if (name != ShardOwner::LOCAL_CHECKPOINT)
+                TRY(datapath::remove_tree(files, fmt::format("{}/{}/{}", directory, shard, name)));
+    }
+    return {};
+}
+
+}  // namespace
+
+Result<std::unique_ptr<ShardNode>> ShardNode::open(Parts parts) {
+    const ShardConfig& config = parts.config.shards;
+    TRY(check_shard_config(parts.config));
+    const s3::Settings settings{.url = config.bucket,
+                                .endpoint = config.endpoint,
+                                .region = config.region,
+                                .addressing = config.addressing,
+                                .credentials_file = config.credentials_file,
+                                .tls = {.ca_file = config.ca_file}};
+    s3::Options bucket = TRY(s3::resolve_options(settings, SHARD_BUCKET_KEYS).context("shards.bucket"));
+    TRY(remove_scratch_files(parts.files, parts.directory));
+    auto topic = TRY(ShardTopic::open(config, parts.clock).context("shards.properties"));
+    return std::unique_ptr<ShardNode>(new ShardNode(std::move(parts), std::move(bucket), std::move(topic)));
+}
+
+ShardNode::ShardNode(Parts parts, s3::Options bucket, std::unique_ptr<ShardTopic> topic)
+    : parts_(std::move(parts)),
+      self_(parts_.links != nullptr ? parts_.links->self() : 1),
+      shard_config_(config_of_one_shard(parts_.config)),
+      shard_metric_store_(with_limits_of(parts_.metric_store, shard_config_.metric_store)),
+      bucket_(std::move(bucket)),
+      topic_(std::move(topic)),
+      directory_(parts_.clock, shard_config_.shards.count),
+      thresholds_(parts_.catalog, parts_.config.threshold.limits),
+      writer_({shard_config_.shards, parts_.clock, *topic_, directory_, thresholds_, parts_.local.metrics()}),
+      owner_parts_{.store = {parts_.files, parts_.clock, shard_config_, shard_metric_store_,
+                             [this](const ingest::WireBatch& batch) { writer_.replicate_derived(batch); }},
+                   .topic = *topic_,
+                   .bucket = bucket_,
+                   .node_name = parts_.name,
+                   .directory = parts_.directory,
+                   .on_checkpoint =
+                       [this](uint32_t shard, int64_t offset) {
+                           tick_report();
+                           const std::lock_guard lock(mutex_);
+                           if (group_) group_->commit(shard, offset);
+                       }},
+      exchange_({.clock = parts_.clock,
+                 .self = self_,
+                 .send =
+                     [this](cluster::NodeId to, std::string message) {
+                         parts_.links->send(to, cluster::Channel::shard_reads, std::move(message));
+                     },
+                 .serve =
+                     [this](const ReadExchange::Served& served) {
+                         return serve_read(parts_.clock, parts_.config.query,
+                                           std::bind_front(&ShardNode::find_data_path, this), served);
+                     }}),
+      reader_{parts_.clock,
+              directory_,
+              exchange_,
+              self_,
+              shard_config_.shards.count,
+              [this](int64_t since_ms) -> Result<std::vector<int64_t>> { return topic_->end_offsets(since_ms); }} {
+    redirect_data_path();
+    if (parts_.links == nullptr) return;
+    parts_.links->on_message(cluster::Channel::shard_reads, [this](cluster::NodeId from, const std::string& message) {
+        exchange_.receive(from, message);
+    });
+    parts_.links->on_message(cluster::Channel::shard_reports, [this](cluster::NodeId from, const std::string& message) {
+        if (Result<NodeReport> report = NodeReport::decode(message); report.ok())
+            directory_.update(from, *std::move(report));
+    });
+}
+
+ShardNode::~ShardNode() {
+    stop();
+}
+
+void ShardNode::redirect_data_path() {
+    datapath::DataPath& local = parts_.local;
+    local.metrics().redirect(
+        {.write = [this](const ingest::WireBatch& batch,
+                         std::string_view receiver) { return writer_.write(batch, receiver); },
+         .erase = [this](const model::MetricDeletion& deletion) { return writer_.erase(deletion); }});
+    const auto route = [this](queue::Append record, const ingest::RecordWriter::Appender& append_locally) {
+        return writer_.write(std::move(record), append_locally);
+    };
+    local.traces().redirect(route, traces_);
+    local.logs().redirect(route, logs_);
+    local.blobs().redirect(route, traces_.blobs());
+}
+
+void ShardNode::tick_topic() {
+    if (parts_.clock.monotonic_ms() < next_topic_check_ms_) return;
+    topic_->refresh();
+    if (!topic_->facts().ok()) return;
+    next_topic_check_ms_ = parts_.clock.monotonic_ms() + TOPIC_CHECK_INTERVAL_MS;
+    std::unique_lock lock(mutex_);
+    if (group_ && group_->has_failed()) {
+        const std::shared_ptr<ShardGroup> failed = std::move(group_);
+        join_error_ = failed->problem();
+        lock.unlock();
+        return on_assignment(ShardGroup::Change::lost, all_shards(shard_config_.shards.count));
+    }
+    if (group_) return;
+    auto joined = ShardGroup::join(shard_config_.shards, fmt::format("belfry-{}-{}", parts_.installation, self_),
+                                   std::bind_front(&ShardNode::on_assignment, this));
+    join_error_ = joined.ok() ? "" : joined.error().message;
+    if (joined.ok()) group_ = *std::move(joined);
+}
+
+// Lost shards stay open until the next assignment, so that queries work while Kafka is down. The bucket fences them.
+void ShardNode::on_assignment(ShardGroup::Change change, const std::vector<uint32_t>& shards) {
+    if (change == ShardGroup::Change::revoked) return release(shards, true);
+    const bool is_assigned = change == ShardGroup::Change::assigned;
+    std::unique_lock lock(mutex_);
+    for (const uint32_t shard : shards) {
+        if (const auto owner = owners_.find(shard); owner != owners_.end())
+            owner->second->set_assigned(is_assigned);
+        else if (is_assigned && !is_stopping_ && shard < shard_config_.shards.count)
+            owners_[shard] = std::make_unique<ShardOwner>(owner_parts_, shard);
+    }
+    if (!is_assigned) return;
+    std::vector<uint32_t> moved;
+    for (const auto& [shard, owner] : owners_)
+        if (!owner->is_assigned()) moved.push_back(shard);
+    lock.unlock();
+    release(moved, false);
+    remove_unassigned_files();
+}
+
+// The shards keep serving reads until their last checkpoint is written.
+void ShardNode::release(const std::vector<uint32_t>& shards, bool writes_checkpoints) {
+    const std::lock_guard releasing(release_mutex_);
+    std::vector<ShardOwner*> leaving;
+    std::unique_lock lock(mutex_);
+    for (const uint32_t shard : shards)
+        if (const auto found = owners_.find(shard); found != owners_.end()) leaving.push_back(found->second.get());
+    lock.unlock();
+    const int64_t deadline_ms = parts_.clock.monotonic_ms() + (writes_checkpoints ? HANDOVER_MS : 0);
+    for (ShardOwner* owner : leaving)
+        if (writes_checkpoints) owner->begin_handover();
+    for (ShardOwner* owner : leaving)
+        owner->wait_for_handover(deadline_ms);
+    Owners released;
+    lock.lock();
+    for (const uint32_t shard : shards)
+        released.insert(owners_.extract(shard));
+    lock.unlock();
+    tick_report();
+}
+
+void ShardNode::remove_unassigned_files() {
+    for (uint32_t shard = 0; shard < shard_config_.shards.count; ++shard) {
+        std::unique_lock lock(mutex_);
+        if (is_stopping_ || owners_.empty() || owners_.contains(shard)) continue;
+        lock.unlock();
+        const std::string path = fmt::format("{}/{}/{}", parts_.directory, shard, ShardOwner::LOCAL_CHECKPOINT);
+        if (const Status removed = datapath::remove_tree(parts_.files, path); !removed.ok())
+            log_warn("shard", "cannot remove the files of a shard that has moved",
+                     {{"error", removed.error().message}});
+    }
+}
+
+void ShardNode::stop() {
+    std::unique_lock lock(mutex_);
+    if (std::exchange(is_stopping_, true)) return;
+    lock.unlock();
+    release(all_shards(shard_config_.shards.count), true);
+    lock.lock();
+    std::shared_ptr<ShardGroup> group = std::move(group_);
+    lock.unlock();
+    group.reset();
+    if (parts_.links != nullptr)
+        for (const cluster::Channel channel : {cluster::Channel::shard_reads, cluster::Channel::shard_reports})
+            parts_.links->on_message(channel, nullptr);
+    exchange_.stop();
+}
+
+void ShardNode::tick_report() {
+    const std::lock_guard reporting(report_mutex_);
+    NodeReport report{.name = parts_.name};
+    {
+        const std::lock_guard lock(mutex_);
+        for (const auto& [shard, owner] : owners_)
+            report.shards.push_back(owner->report());
+    }
+    shards_owned.set(static_cast<double>(std::ranges::count(report.shards, true, &ShardReport::is_open)));
+    if (parts_.links != nullptr) {
+        const std::string message = report.encode();
+        for (const cluster::LinkState& peer : parts_.links->states())
+            if (peer.open) parts_.links->send(peer.node, cluster::Channel::shard_reports, message);
+    }
+    directory_.update(self_, std::move(report));
+    const std::vector<uint32_t> shards = all_shards(shard_config_.shards.count);
+    shards_unavailable.set(static_cast<double>(std::ranges::count_if(shards, [this](uint32_t shard) {
+        const auto owner = directory_.find(shard);
+        return !owner || !owner->report.is_open;
+    })));
+}
+
+std::vector<std::shared_ptr<ShardConsumer>> ShardNode::consumers() const {
+    std::vector<std::shared_ptr<ShardConsumer>> out;
+    const std::lock_guard lock(mutex_);
+    for (const auto& [shard, owner] : owners_)
+        if (auto consumer = owner->consumer()) out.push_back(std::move(consumer));
+    return out;
+}
+
+void ShardNode::tick_maintenance() {
+    for (const auto& consumer : consumers())
+        for (datapath::StoreComponent* store : consumer->store().path().stores())
+            store->maintain();
+}
+
+void ShardNode::tick_log_counts() {
+    for (const auto& consumer : consumers())
+        consumer->store().path().logs().write_counts();
+}
+
+Result<std::shared_ptr<datapath::DataPath>> ShardNode::find_data_path(uint32_t shard, int64_t offset) const {
+    using DataPathPtr = std::shared_ptr<datapath::DataPath>;
+    if (shard == LOCAL_STORES) return DataPathPtr(DataPathPtr(), &parts_.local);
+    if (!topic_->facts().ok()) return make_error(Code::try_again, "its Kafka topic has changed");
+    std::unique_lock lock(mutex_);
+    const auto owner = owners_.find(shard);
+    const std::shared_ptr<ShardConsumer> consumer = owner == owners_.end() ? nullptr : owner->second->consumer();
+    lock.unlock();
+    if (!consumer) return make_error(Code::unavailable, "it is moving away from {}", parts_.name);
+    TRY(consumer->wait_for(offset, CATCH_UP_WAIT_MS));
+    return DataPathPtr(consumer, &consumer->store().path());
+}
+
+ShardNode::Facts ShardNode::facts(bool with_lag) const {
+    Facts out;
+    const Result<ShardTopic::Facts> topic = topic_->facts();
+    if (const std::string problem = topic_->problem(); !problem.empty()) out.problems.push_back({true, problem});
+    {
+        const std::lock_guard lock(mutex_);
+        if (const std::string problem = group_ ? group_->problem() : join_error_; !problem.empty())
+            out.problems.push_back({false, "consumer group: " + problem});
+    }
+    if (const Status fresh = writer_.check_checkpoint_age(0.25); topic.ok() && !fresh.ok())
+        out.problems.push_back({true, fresh.error().message});
+    const auto ends =
+        with_lag && topic.ok() ? topic_->end_offsets(parts_.clock.monotonic_ms()) : std::vector<int64_t>();
+    for (uint32_t shard = 0; shard < shard_config_.shards.count; ++shard) {
+        ShardFacts& added = out.shards.emplace_back(ShardFacts{directory_.find(shard)});
+        if (ends.ok() && !ends->empty()) added.end_offset = (*ends)[shard];
+    }
+    out.has_single_replica = topic.ok() && topic->has_single_replica;
+    return out;
+}
+
+}  // namespace belfry::shard

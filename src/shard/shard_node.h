@@ -1,0 +1,105 @@
+#pragma once
+
+#include "api/belfry/status_sources.h"
+#include "cluster/links/links.h"
+#include "shard/group.h"
+#include "shard/log_source.h"
+#include "shard/metric_source.h"
+#include "shard/owner.h"
+#include "shard/trace_source.h"
+#include "shard/writer.h"
+
+#include <map>
+#include <memory>
+
+namespace belfry::shard {
+
+/// A node in sharded mode. It redirects the writes and reads of the server's data path, and runs the shards that are assigned to
+/// it. Its owner calls each `tick_*` from a thread of its own, because they may block. Any thread.
+class ShardNode {
+  public:
+    /// The references outlive the node.
+    struct Parts {
+        FileSystem& files;
+        Clock& clock;
+        const config::Config& config;
+        store::MetricStoreConfig metric_store;  // with parsed rules
+        std::string directory;
+        std::string name;
+        std::string installation;  // with the node's number, its identity in the consumer group
+        datapath::DataPath& local;
+        const catalog::Catalog& catalog;
+        cluster::Links* links = nullptr;  // null on a single node
+    };
+    /// Checks the configuration. Kafka and the bucket may be down; the status then says so.
+    [[nodiscard]] static Result<std::unique_ptr<ShardNode>> open(Parts parts);
+    ~ShardNode();
+    ShardNode(const ShardNode&) = delete;
+    ShardNode& operator=(const ShardNode&) = delete;
+
+    /// Verifies the topic, and joins the consumer group once it exists.
+    void tick_topic();
+    /// Tells the other nodes which shards this one has.
+    void tick_report();
+    /// Flushes, compacts and applies retention in one shard after the other.
+    void tick_maintenance();
+    void tick_log_counts();
+    /// Writes a last checkpoint of each shard and closes them. `tick_topic` must not be running.
+    void stop();
+
+    [[nodiscard]] const ShardedMetrics& metrics() const { return metrics_; }
+
+    struct ShardFacts {
+        std::optional<ShardDirectory::Entry> owner;
+        std::optional<int64_t> end_offset;
+    };
+    struct Facts {
+        std::vector<ShardFacts> shards;
+        std::vector<api::ProblemFacts> problems;  // may name brokers and buckets
+        bool has_single_replica = false;
+    };
+    /// `with_lag` asks Kafka for the end offsets.
+    [[nodiscard]] Facts facts(bool with_lag) const;
+
+    /// The longest wait for last checkpoints, at a shutdown or a rebalance.
+    static constexpr int64_t HANDOVER_MS = 10'000;
+
+  private:
+    using Owners = std::map<uint32_t, std::unique_ptr<ShardOwner>>;
+
+    ShardNode(Parts parts, s3::Options bucket, std::unique_ptr<ShardTopic> topic);
+    void redirect_data_path();
+    void on_assignment(ShardGroup::Change change, const std::vector<uint32_t>& shards);
+    void release(const std::vector<uint32_t>& shards, bool writes_checkpoints);
+    void remove_unassigned_files();
+    [[nodiscard]] std::vector<std::shared_ptr<ShardConsumer>> consumers() const;
+    [[nodiscard]] Result<std::shared_ptr<datapath::DataPath>> find_data_path(uint32_t shard, int64_t offset) const;
+
+    const Parts parts_;
+    const cluster::NodeId self_;
+    const config::Config shard_config_;
+    const store::MetricStoreConfig shard_metric_store_;
+    const s3::Options bucket_;
+    const std::unique_ptr<ShardTopic> topic_;
+    ShardDirectory directory_;
+    ThresholdMetrics thresholds_;
+    ShardWriter writer_;
+    const ShardOwner::Parts owner_parts_;
+    int64_t next_topic_check_ms_ = 0;  // of `tick_topic`; monotonic
+
+    std::mutex release_mutex_;  // held while owners are given up; only its holder removes them
+    std::mutex report_mutex_;   // keeps reports in order
+    mutable std::mutex mutex_;  // guards the next four; taken last
+    Owners owners_;
+    std::shared_ptr<ShardGroup> group_;
+    std::string join_error_;
+    bool is_stopping_ = false;
+
+    ReadExchange exchange_;
+    const ShardReader reader_;
+    const ShardedMetrics metrics_{reader_};
+    const ShardedLogs logs_{reader_};
+    const ShardedTraces traces_{reader_};
+};
+
+}  // namespace belfry::shard

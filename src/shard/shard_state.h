@@ -1,0 +1,36 @@
+#pragma once
+
+#include "base/result.h"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace belfry::shard {
+
+/// The object `shards/N/state` in the bucket: who owns the shard, and its last checkpoint. JSON, with a checksum.
+struct ShardState {
+    struct File {
+        std::string name;  // relative to the shard's directory
+        std::string key;   // relative to `shards/N/`: EPOCH/WRITE/NAME. It is never written twice.
+        uint64_t bytes = 0;
+        std::string sha256;  // a CRC would not do: it is the same for all files that end with their own
+        bool operator==(const File&) const = default;
+    };
+    uint64_t epoch = 0;   // each claim increments it
+    uint64_t writes = 0;  // makes every version of the object, and so its ETag, unique
+    std::string owner;
+    std::string topic_id;
+    uint32_t shard_count = 0;
+    int64_t offset = 0;  // the files hold all records below it
+    int64_t checkpoint_ms = 0;
+    std::vector<File> files;
+    bool operator==(const ShardState&) const = default;
+
+    [[nodiscard]] std::string encode() const;
+    /// `corrupt` for another format, a wrong checksum, or a name that leaves its directory.
+    [[nodiscard]] static Result<ShardState> decode(std::string_view bytes);
+};
+
+}  // namespace belfry::shard

@@ -1,0 +1,133 @@
+#include "shard/shard_store.h"
+
+#include "base/log.h"
+#include "cluster/forwarding/forwarded_samples.h"
+#include "cluster/forwarding/node_label.h"
+#include "codec/log_deletion_record.h"
+#include "codec/log_lines_record.h"
+#include "datapath/snapshot_files.h"
+#include "journal/segment_log.h"
+#include "shard/record.h"
+#include "shard/stats.h"
+#include "shard/wire_types.h"
+
+namespace belfry::shard {
+namespace {
+
+constexpr std::string_view RECENT_LOGS_FILE = "recent_logs";
+constexpr int64_t SNAPSHOT_CATCH_UP_MS = 30'000;
+
+LogLimiter rejected_samples_log;
+
+}  // namespace
+
+config::Config config_of_one_shard(config::Config config) {
+    constexpr uint64_t SHARE_BYTES_MIN = 8ULL << 20;
+    for (uint64_t* bytes :
+         {&config.metric_store.head_bytes_max, &config.trace_store.head_bytes_max, &config.log_store.head_bytes_max,
+          &config.blob_store.head_bytes_max, &config.metric_store.retention_bytes, &config.trace_store.retention_bytes,
+          &config.log_store.retention_bytes, &config.blob_store.retention_bytes, &config.queue.ring_bytes,
+          &config.queue.unstored_bytes_max})
+        *bytes = std::max(*bytes / config.shards.count, std::min(*bytes, SHARE_BYTES_MIN));
+    config.queue.gather_ms = 0;
+    config.queue.retention_ms = 0;
+    config.journal.sync_policy = journal::SyncPolicy::never;
+    config.journal.segment_bytes = 16ULL << 20;
+    config.journal.spare_segments_max = 0;
+    return config;
+}
+
+Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts, uint32_t shard, std::string directory) {
+    std::unique_ptr<ShardStore> out(new ShardStore(parts.files, std::move(directory)));
+    if (const std::string path = out->layout_.file(std::string(RECENT_LOGS_FILE)); parts.files.exists(path))
+        out->recent_logs_ = TRY(RecentPieces::decode(TRY(read_file(parts.files, path, UINT32_MAX))));
+    journal::JournalConfig journal = parts.config.journal;
+    journal.directory = out->layout_.wal();
+    auto log = TRY(journal::SegmentLog::open(parts.files, parts.clock, std::move(journal)));
+    auto wal = TRY(queue::Queue::open(std::move(log), parts.clock, parts.config.queue));
+    // Several shards count the same service, so each needs series of its own.
+    const auto label_derived = [shard, observe = parts.on_derived_samples](const ingest::MetricSink& sink) {
+        const auto write = [sink, observe](const ingest::WireBatch& batch) {
+            Result<ingest::WriteOutcome> outcome = sink(batch);
+            if (outcome.ok() && observe) observe(batch);
+            return outcome;
+        };
+        return cluster::with_label(write, SHARD_LABEL, std::to_string(shard));
+    };
+    out->path_ = TRY(datapath::DataPath::open(
+        {parts.files, parts.clock, parts.config, out->layout_, out->leadership_, label_derived}, std::move(wal),
+        parts.metric_store));
+    out->path_->wal().start_retention();
+    out->path_->start();
+    return out;
+}
+
+ShardStore::~ShardStore() {
+    path_.reset();
+    if (const Status removed = datapath::remove_tree(files_, layout_.path()); !removed.ok())
+        log_warn("shard", "cannot remove a shard's directory", {{"error", removed.error().message}});
+}
+
+Status ShardStore::append(queue::Topic topic, std::string_view payload) {
+    TRY(TRY(path_->wal().append(topic, std::string(payload))).wait());
+    return {};
+}
+
+Status ShardStore::apply_samples(std::string_view payload) {
+    cluster::ForwardedSamples samples = TRY(cluster::decode_samples(payload));
+    samples.batch.tenant = samples.tenant;
+    const ingest::WriteOutcome outcome = TRY(path_->metrics().writer().write(samples.batch, samples.receiver));
+    shard_rejected_samples_total.add(outcome.rejected_samples);
+    if (uint64_t more = 0; outcome.rejected_samples > 0 && rejected_samples_log.allow(&more))
+        log_error("shard", "rejected samples that were already acknowledged",
+                  {{"error", outcome.first_message}, {"series", outcome.first_series}, {"more", more}});
+    return {};
+}
+
+// Only a record with a mark can be told from another request with the same lines.
+Status ShardStore::apply_logs(std::string_view payload) {
+    if (codec::decode_if_log_deletion(payload)) recent_logs_.clear();
+    if (codec::mark_of_log_record(payload).empty()) return append(queue::Topic::logs, payload);
+    const Hash128 key = hash128(payload);
+    if (recent_logs_.contains(key)) return {};
+    TRY(append(queue::Topic::logs, payload));
+    recent_logs_.add(key);
+    return {};
+}
+
+Status ShardStore::apply(std::string_view record) {
+    const RecordView view = TRY(parse_record(record));
+    switch (view.kind) {
+        case RecordKind::samples: return apply_samples(view.payload);
+        case RecordKind::spans: return append(queue::Topic::spans, view.payload);
+        case RecordKind::logs: return apply_logs(view.payload);
+        case RecordKind::sample_deletion: break;
+    }
+    model::MetricDeletion deletion;
+    TRY(WireReader(view.payload).read(deletion));
+    TRY(path_->metrics().writer().erase(deletion.tenant, deletion.matchers, deletion.range));
+    return {};
+}
+
+Status ShardStore::snapshot(const std::string& target) {
+    const auto catch_up = [](const datapath::StoreComponent& store) -> Status {
+        if (store.topic_consumer().catch_up(SNAPSHOT_CATCH_UP_MS)) return {};
+        return make_error(Code::try_again, "{} has not caught up", store.name());
+    };
+    TRY(catch_up(path_->logs()));
+    path_->logs().write_counts();
+    for (const datapath::StoreComponent* store : path_->stores())
+        TRY(catch_up(*store));
+    const datapath::Layout copy(target);
+    TRY(path_->snapshot(copy, true));
+    return write_file_atomically(files_, copy.file(std::string(RECENT_LOGS_FILE)), recent_logs_.encode());
+}
+
+bool ShardStore::has_corrupt_files() const {
+    return std::ranges::any_of(path_->stores(), [](const datapath::StoreComponent* store) {
+        const store::StoreStatus status = store->store_status();
+        return status.unrepairable_files > 0 || status.quarantined_files > 0;
+    });
+}
+
+}  // namespace belfry::shard

@@ -1,0 +1,196 @@
+#include "shard/split.h"
+
+#include "cluster/forwarding/forwarded_samples.h"
+#include "codec/log_lines_record.h"
+#include "codec/otlp_spans.h"
+#include "codec/span_record.h"
+
+#include <algorithm>
+#include <map>
+
+namespace belfry::shard {
+namespace {
+
+/// The position of `row` in a sparse column.
+std::optional<size_t> find_sparse_row(const std::vector<uint32_t>& rows, size_t row) {
+    const auto found = std::lower_bound(rows.begin(), rows.end(), row);
+    return found != rows.end() && *found == row ? std::optional<size_t>(found - rows.begin()) : std::nullopt;
+}
+
+/// Adds a sample to the last series of `to`, and returns an upper bound of its encoded size.
+size_t copy_sample(const ingest::WireBatch& from, size_t row, ingest::WireBatch& to) {
+    size_t bytes = 32;
+    if (const auto histogram = find_sparse_row(from.histogram_rows, row)) {
+        to.add_histogram(from.samples[row].time_ms, from.histograms[*histogram], from.histogram_counts[*histogram]);
+        bytes += 2 * from.histograms[*histogram]->memory_bytes();
+    } else {
+        to.add_sample(from.samples[row].time_ms, from.samples[row].value);
+    }
+    if (const auto start = find_sparse_row(from.start_rows, row)) to.set_start_time(from.start_times_ms[*start]);
+    return bytes;
+}
+
+/// Collects the samples of one shard, and starts a new record whenever one is full.
+class SamplePieces {
+  public:
+    SamplePieces(uint32_t shard, std::string_view tenant, std::string_view receiver, Pieces& out)
+        : shard_(shard), tenant_(tenant), receiver_(receiver), out_(out) {}
+
+    /// The batch to add to, whose last series has these labels. Afterwards, call `grow`.
+    Result<ingest::WireBatch*> series(std::string_view labels) {
+        if (bytes_ + labels.size() > PIECE_BYTES_MAX) TRY(flush());
+        if (batch_.series.empty() || batch_.series.back().wire.data() != labels.data()) {
+            batch_.add_series(labels);
+            grow(labels.size() + 8);
+        }
+        return &batch_;
+    }
+    void grow(size_t bytes) { bytes_ += bytes; }
+
+    Status add(const model::MetricMetadata& metadata) {
+        if (bytes_ > PIECE_BYTES_MAX) TRY(flush());
+        batch_.metadata.push_back(metadata);
+        grow(metadata.name.size() + metadata.unit.size() + metadata.help.size() + 8);
+        return {};
+    }
+
+    Status flush() {
+        if (std::exchange(bytes_, 0) == 0) return {};
+        batch_.decoder = &ingest::canonical_label_decoder();
+        batch_.tenant = tenant_;
+        out_.emplace_back(shard_, RecordKind::samples, TRY(cluster::encode_samples(batch_, receiver_)));
+        batch_.clear();
+        return {};
+    }
+
+  private:
+    const uint32_t shard_;
+    const std::string_view tenant_;
+    const std::string_view receiver_;
+    Pieces& out_;
+    ingest::WireBatch batch_;
+    size_t bytes_ = 0;
+};
+
+/// Gives `out`, a copy of `all`, only these spans, and the scopes and resources that they use.
+void select_spans(const model::SpanBatch& all, std::span<const model::Span> spans, model::SpanBatch& out) {
+    std::map<uint32_t, uint32_t> scopes;
+    std::map<uint32_t, uint32_t> resources;
+    const auto renumber = [](uint32_t& index, std::map<uint32_t, uint32_t>& numbers, const auto& from, auto& to) {
+        const auto [entry, is_new] = numbers.try_emplace(index, static_cast<uint32_t>(to.size()));
+        if (is_new) to.push_back(from[index]);
+        index = entry->second;
+    };
+    out.spans.assign(spans.begin(), spans.end());
+    out.scopes.clear();
+    out.resources.clear();
+    for (model::Span& span : out.spans)
+        renumber(span.scope, scopes, all.scopes, out.scopes);
+    for (model::SpanScope& scope : out.scopes)
+        renumber(scope.resource, resources, all.resources, out.resources);
+}
+
+void add_span_pieces(std::string_view tenant,
+                     uint32_t shard,
+                     const model::SpanBatch& all,
+                     std::span<const model::Span> spans,
+                     model::SpanBatch& batch,
+                     Pieces& out) {
+    select_spans(all, spans, batch);
+    std::string message;
+    codec::encode_otlp_spans(batch, message);
+    if (message.size() <= PIECE_BYTES_MAX || spans.size() == 1) {
+        out.emplace_back(shard, RecordKind::spans, codec::encode_span_record(tenant, message));
+        return;
+    }
+    add_span_pieces(tenant, shard, all, spans.first(spans.size() / 2), batch, out);
+    add_span_pieces(tenant, shard, all, spans.subspan(spans.size() / 2), batch, out);
+}
+
+}  // namespace
+
+Result<SplitSamples> split_samples(const ingest::WireBatch& batch,
+                                   const ingest::ValidRows& valid,
+                                   std::string_view receiver,
+                                   uint32_t count,
+                                   const HasThreshold& has_threshold) {
+    SplitSamples out{.replicated = {.decoder = batch.decoder, .tenant = batch.tenant, .metadata = batch.metadata}};
+    std::vector<SamplePieces> shards;
+    shards.reserve(count);
+    for (uint32_t shard = 0; shard < count; ++shard)
+        shards.emplace_back(shard, batch.tenant, receiver, out.pieces);
+    auto exemplar = valid.exemplars.begin();
+    for (const ingest::ValidRows::Series& series : valid.series) {
+        SamplePieces& pieces = shards[series.hash % count];
+        const bool is_replicated = has_threshold(series.labels.view().metric_name());
+        if (is_replicated) out.replicated.add_series(batch.series[series.row].wire);
+        const size_t first = series.row == 0 ? 0 : batch.series[series.row - 1].samples_end;
+        for (size_t row = first; row < batch.series[series.row].samples_end; ++row) {
+            if (!valid.samples[row]) continue;
+            ingest::WireBatch* const to = TRY(pieces.series(series.labels.bytes()));
+            pieces.grow(copy_sample(batch, row, *to));
+            if (is_replicated) copy_sample(batch, row, out.replicated);
+        }
+        for (; exemplar != valid.exemplars.end() && batch.exemplar_rows[*exemplar] == series.row; ++exemplar) {
+            TRY(pieces.series(series.labels.bytes()))->add_exemplar(batch.exemplars[*exemplar]);
+            pieces.grow(batch.exemplars[*exemplar].labels.bytes().size() + 32);
+        }
+    }
+    for (SamplePieces& pieces : shards) {
+        for (const model::MetricMetadata& metadata : batch.metadata)
+            TRY(pieces.add(metadata));
+        TRY(pieces.flush());
+    }
+    return out;
+}
+
+Pieces split_spans(std::string_view tenant, const model::SpanBatch& all, uint32_t count) {
+    model::SpanBatch batch = all;
+    std::map<uint32_t, std::vector<model::Span>> by_shard;
+    for (const model::Span& span : all.spans)
+        by_shard[shard_of_trace(tenant, span.trace_id, count)].push_back(span);
+    Pieces out;
+    for (const auto& [shard, spans] : by_shard)
+        add_span_pieces(tenant, shard, all, spans, batch, out);
+    return out;
+}
+
+Pieces split_lines(const model::LogLines& lines, std::string_view mark, uint32_t count) {
+    constexpr size_t LINE_OVERHEAD_BYTES = 16;
+    std::map<uint32_t, std::vector<const model::LogLines::Stream*>> by_shard;
+    for (const model::LogLines::Stream& stream : lines.streams)
+        by_shard[shard_of_key(lines.tenant, stream.labels, count)].push_back(&stream);
+    Pieces out;
+    model::LogLines piece;
+    piece.tenant = lines.tenant;
+    size_t piece_bytes = 0;
+    const auto flush = [&](uint32_t shard) {
+        if (!piece.lines.empty()) out.emplace_back(shard, RecordKind::logs, codec::encode_log_lines(piece, mark));
+        piece.clear();
+        piece_bytes = 0;
+    };
+    for (const auto& [shard, streams] : by_shard) {
+        for (const model::LogLines::Stream* stream : streams) {
+            for (model::LogLines::Line line : lines.lines_of(*stream)) {
+                const auto metadata = lines.metadata_of(line);
+                size_t bytes = line.text.size() + LINE_OVERHEAD_BYTES;
+                for (const model::Label& label : metadata)
+                    bytes += label.name.size() + label.value.size() + 4;
+                if (piece_bytes + bytes + stream->labels.size() > PIECE_BYTES_MAX) flush(shard);
+                if (piece.streams.empty() || piece.streams.back().labels != stream->labels) {
+                    piece.streams.push_back({stream->labels, static_cast<uint32_t>(piece.lines.size()), 0});
+                    bytes += stream->labels.size() + 8;
+                }
+                line.metadata_begin = static_cast<uint32_t>(piece.metadata.size());
+                piece.metadata.insert(piece.metadata.end(), metadata.begin(), metadata.end());
+                piece.lines.push_back(line);
+                ++piece.streams.back().line_count;
+                piece_bytes += bytes;
+            }
+        }
+        flush(shard);
+    }
+    return out;
+}
+
+}  // namespace belfry::shard

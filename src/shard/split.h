@@ -1,0 +1,35 @@
+#pragma once
+
+#include "ingest/metric/writer.h"
+#include "model/log_lines.h"
+#include "model/span.h"
+#include "shard/record.h"
+
+#include <functional>
+
+namespace belfry::shard {
+
+// Splits validated telemetry into records for `count` shards.
+
+/// Below Kafka's default `max.message.bytes`. Only a single larger span or line exceeds it.
+inline constexpr size_t PIECE_BYTES_MAX = 900'000;
+
+struct SplitSamples {
+    Pieces pieces;
+    /// What the cluster's own WAL needs as well: all metadata, and the series that threshold alarms evaluate.
+    ingest::WireBatch replicated;
+};
+/// Whether a threshold alarm reads this metric of the batch's tenant.
+using HasThreshold = std::function<bool(std::string_view metric)>;
+/// By series. Metadata goes to all shards. `replicated` refers to `batch`.
+[[nodiscard]] Result<SplitSamples> split_samples(const ingest::WireBatch& batch,
+                                                 const ingest::ValidRows& valid,
+                                                 std::string_view receiver,
+                                                 uint32_t count,
+                                                 const HasThreshold& has_threshold);
+/// By trace ID.
+[[nodiscard]] Pieces split_spans(std::string_view tenant, const model::SpanBatch& all, uint32_t count);
+/// By stream. Every piece carries `mark`.
+[[nodiscard]] Pieces split_lines(const model::LogLines& lines, std::string_view mark, uint32_t count);
+
+}  // namespace belfry::shard

@@ -1,0 +1,21 @@
+#pragma once
+
+#include "base/counter.h"
+
+namespace belfry::shard {
+
+inline Gauge shards_owned("belfry_shards_owned", "Shards that this node serves.");
+inline Gauge shards_unavailable("belfry_shards_unavailable", "Shards that no node serves.");
+inline Counter shard_produced_bytes_total("belfry_shard_produced_bytes_total",
+                                          "Bytes of records that Kafka has acknowledged, before compression.");
+inline Counter shard_consumed_bytes_total("belfry_shard_consumed_bytes_total",
+                                          "Bytes of records that this node's shards have applied.");
+inline Counter shard_rejected_samples_total(
+    "belfry_shard_rejected_samples_total",
+    "Acknowledged samples that a shard has rejected, usually because of a series limit.");
+inline Counter shard_checkpoints_total("belfry_shard_checkpoints_total", "Checkpoints published by this node.");
+inline Counter shard_uploaded_bytes_total("belfry_shard_uploaded_bytes_total", "Bytes of uploaded shard files.");
+inline Counter shard_downloaded_bytes_total("belfry_shard_downloaded_bytes_total", "Bytes of downloaded shard files.");
+inline Counter shard_read_bytes_total("belfry_shard_read_bytes_total", "Bytes that queries have received from shards.");
+
+}  // namespace belfry::shard

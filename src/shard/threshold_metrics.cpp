@@ -1,0 +1,29 @@
+#include "shard/threshold_metrics.h"
+
+#include "alarm/threshold/parser.h"
+#include "catalog/alarm_definition.h"
+
+namespace belfry::shard {
+
+std::shared_ptr<const ThresholdMetrics::Names> ThresholdMetrics::of(std::string_view tenant) {
+    static const auto none = std::make_shared<const Names>();
+    const std::lock_guard lock(mutex_);
+    const auto definitions = catalog_.snapshot()->documents(catalog::ALARM_DEFINITION);
+    if (std::exchange(definitions_, definitions) != definitions) {
+        by_tenant_.clear();
+        for (const auto& [id, document] : *definitions) {
+            const auto definition = catalog::read_alarm_definition(*document);
+            if (!definition.ok() || definition->language != catalog::AlarmLanguage::monasca) continue;
+            const auto expression = alarm::parse_alarm_expression(definition->expression, limits_);
+            if (!expression.ok()) continue;  // the engine reports it
+            std::shared_ptr<Names>& names = by_tenant_[document->tenant];
+            if (!names) names = std::make_shared<Names>();
+            for (const alarm::SubExpression& comparison : expression->subs)
+                names->insert(comparison.metric);
+        }
+    }
+    const auto found = by_tenant_.find(tenant);
+    return found == by_tenant_.end() ? none : found->second;
+}
+
+}  // namespace belfry::shard

@@ -1,0 +1,242 @@
+#include "shard/topic.h"
+
+#include "base/number.h"
+#include "shard/stats.h"
+
+#include <pthread.h>
+#include <condition_variable>
+#include <span>
+
+namespace belfry::shard {
+namespace {
+
+constexpr int ADMIN_TIMEOUT_MS = 2'000;  // the longest delay of a shutdown
+constexpr int64_t END_OFFSETS_BACKOFF_MS = 2'000;
+constexpr const char* MESSAGE_BYTES_MAX = "33554432";
+
+using AdminReply = std::unique_ptr<rd_kafka_event_t, decltype(&rd_kafka_event_destroy)>;
+
+/// The records of one `produce` that Kafka has not acknowledged yet.
+struct Delivery {
+    std::mutex mutex;
+    std::condition_variable ended;
+    size_t pending = 0;
+    rd_kafka_resp_err_t error = RD_KAFKA_RESP_ERR_NO_ERROR;
+
+    void report(rd_kafka_resp_err_t result) {
+        const std::lock_guard lock(mutex);
+        if (result != RD_KAFKA_RESP_ERR_NO_ERROR) error = result;
+        if (--pending == 0) ended.notify_one();
+    }
+};
+
+/// `send` makes an admin request whose reply goes to the given queue.
+Result<AdminReply> admin_request(rd_kafka_t* client,
+                                 const std::function<void(rd_kafka_AdminOptions_t*, rd_kafka_queue_t*)>& send) {
+    const kafka::EventQueue replies(rd_kafka_queue_new(client));
+    rd_kafka_AdminOptions_t* const options = rd_kafka_AdminOptions_new(client, RD_KAFKA_ADMIN_OP_ANY);
+    (void)rd_kafka_AdminOptions_set_request_timeout(options, ADMIN_TIMEOUT_MS, nullptr, 0);
+    send(options, replies.get());
+    rd_kafka_AdminOptions_destroy(options);
+    AdminReply reply(rd_kafka_queue_poll(replies.get(), 2 * ADMIN_TIMEOUT_MS), rd_kafka_event_destroy);
+    if (!reply) return make_error(Code::unavailable, "no response");
+    if (rd_kafka_event_error(reply.get()) != RD_KAFKA_RESP_ERR_NO_ERROR)
+        return make_error(Code::unavailable, "{}", rd_kafka_event_error_string(reply.get()));
+    return reply;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<ShardTopic>> ShardTopic::open(const ShardConfig& config, const Clock& clock) {
+    std::unique_ptr<ShardTopic> out(new ShardTopic(config, clock));
+    const kafka::ExternalBroker broker{config.brokers, config.properties};
+    const auto set_callbacks = [&](rd_kafka_conf_t& conf) {
+        rd_kafka_conf_set_opaque(&conf, out.get());
+        rd_kafka_conf_set_error_cb(&conf, [](rd_kafka_t*, int code, const char* reason, void* opaque) {
+            auto& topic = *static_cast<ShardTopic*>(opaque);
+            const std::lock_guard lock(topic.mutex_);
+            topic.handshake_error_.note(code, reason);
+        });
+        rd_kafka_conf_set_dr_msg_cb(&conf, [](rd_kafka_t*, const rd_kafka_message_t* message, void*) {
+            static_cast<Delivery*>(message->_private)->report(message->err);
+        });
+    };
+    out->producer_ = TRY(kafka::open_client(RD_KAFKA_PRODUCER, broker,
+                                            {{"enable.idempotence", "true"},
+                                             {"acks", "all"},
+                                             {"allow.auto.create.topics", "false"},
+                                             {"message.timeout.ms", std::to_string(PRODUCE_TIMEOUT_MS)}},
+                                            {{"client.id", "belfry"},
+                                             {"compression.type", "lz4"},
+                                             {"linger.ms", "1"},
+                                             {"socket.nagle.disable", "true"},
+                                             {"reconnect.backoff.max.ms", "2000"},
+                                             {"message.max.bytes", MESSAGE_BYTES_MAX},
+                                             {"queue.buffering.max.kbytes", "131072"}},
+                                            set_callbacks));
+    out->consumer_ = TRY(kafka::open_client(RD_KAFKA_CONSUMER, broker,
+                                            {{"auto.offset.reset", "error"}, {"enable.auto.commit", "false"}},
+                                            {{"client.id", "belfry"},
+                                             {"check.crcs", "true"},
+                                             {"reconnect.backoff.max.ms", "2000"},
+                                             {"queued.max.messages.kbytes", "8192"},
+                                             {"fetch.queue.backoff.ms", "20"}}));
+    out->poller_ = std::thread([topic = out.get()] {
+        ::pthread_setname_np(::pthread_self(), "shard-producer");
+        while (!topic->is_stopping_) {
+            rd_kafka_poll(topic->producer_.get(), 100);
+            rd_kafka_poll(topic->consumer_.get(), 0);
+        }
+    });
+    return out;
+}
+
+ShardTopic::~ShardTopic() {
+    is_stopping_ = true;
+    if (poller_.joinable()) poller_.join();
+}
+
+Status ShardTopic::create() {
+    const AdminReply reply = TRY(admin_request(producer_.get(), [&](auto* options, auto* replies) {
+        rd_kafka_NewTopic_t* topic =
+            rd_kafka_NewTopic_new(config_.topic.c_str(), static_cast<int>(config_.count), -1, nullptr, 0);
+        (void)rd_kafka_NewTopic_set_config(topic, "cleanup.policy", "delete");
+        (void)rd_kafka_NewTopic_set_config(topic, "max.message.bytes", MESSAGE_BYTES_MAX);
+        rd_kafka_CreateTopics(producer_.get(), &topic, 1, options, replies);
+        rd_kafka_NewTopic_destroy(topic);
+    }));
+    size_t count = 0;
+    const auto** results = rd_kafka_CreateTopics_result_topics(rd_kafka_event_CreateTopics_result(reply.get()), &count);
+    const auto error = count == 1 ? rd_kafka_topic_result_error(results[0]) : RD_KAFKA_RESP_ERR__BAD_MSG;
+    if (error == RD_KAFKA_RESP_ERR_NO_ERROR || error == RD_KAFKA_RESP_ERR_TOPIC_ALREADY_EXISTS) return {};
+    return make_error(Code::unavailable, "cannot create the topic: {}", rd_kafka_err2str(error));
+}
+
+// A client without the right to read them still works.
+void ShardTopic::read_settings(Facts& out) {
+    const Result<AdminReply> reply = admin_request(producer_.get(), [&](auto* options, auto* replies) {
+        rd_kafka_ConfigResource_t* topic = rd_kafka_ConfigResource_new(RD_KAFKA_RESOURCE_TOPIC, config_.topic.c_str());
+        rd_kafka_DescribeConfigs(producer_.get(), &topic, 1, options, replies);
+        rd_kafka_ConfigResource_destroy(topic);
+    });
+    if (!reply.ok()) return;
+    size_t count = 0;
+    const auto** topics =
+        rd_kafka_DescribeConfigs_result_resources(rd_kafka_event_DescribeConfigs_result(reply->get()), &count);
+    if (count != 1) return;
+    const auto** entries = rd_kafka_ConfigResource_configs(topics[0], &count);
+    for (const rd_kafka_ConfigEntry_t* entry : std::span(entries, count)) {
+        const std::string_view name = rd_kafka_ConfigEntry_name(entry);
+        const char* const text = rd_kafka_ConfigEntry_value(entry);
+        const int64_t value = parse_int(text == nullptr ? "" : text).value_or(-1);
+        if (name == "retention.ms") out.retention_ms = value;
+        if (name == "min.insync.replicas") out.has_single_replica = value == 1;
+    }
+}
+
+Result<ShardTopic::Facts> ShardTopic::describe() {
+    const kafka::TopicDescription found = TRY(kafka::describe_topic(producer_.get(), config_.topic.c_str()));
+    if (found.partition_count != config_.count)
+        return make_error(Code::conflict, "the topic has {} partitions, but shards.count is {}", found.partition_count,
+                          config_.count);
+    Facts out{.id = found.id};
+    read_settings(out);
+    return out;
+}
+
+void ShardTopic::refresh() {
+    std::unique_lock lock(mutex_);
+    const std::optional<Facts> known = facts_;
+    lock.unlock();
+    Result<Facts> found = describe();
+    if (!found.ok() && found.error().code == Code::not_found && !known) {
+        const Status created = create();
+        found = created.ok() ? describe() : created.error();
+    }
+    if (found.ok() && known && found->id != known->id)
+        found = make_error(Code::conflict, "the topic was deleted and created again; restart Belfry");
+    lock.lock();
+    if (found.ok()) {
+        facts_ = *std::move(found);
+        problem_.reset();
+        has_changed_ = false;
+        handshake_error_.clear();
+        return;
+    }
+    has_changed_ = has_changed_ || found.error().code == Code::conflict;
+    problem_ = make_error(Code::unavailable, "Kafka topic {} (shards.topic) at {} (shards.brokers): {}", config_.topic,
+                          config_.brokers, handshake_error_.explain(found.error()));
+}
+
+Result<ShardTopic::Facts> ShardTopic::facts() const {
+    const std::lock_guard lock(mutex_);
+    if (!facts_ || has_changed_) return *problem_;
+    return *facts_;
+}
+
+std::string ShardTopic::problem() const {
+    const std::lock_guard lock(mutex_);
+    return problem_ ? problem_->message : "";
+}
+
+Status ShardTopic::produce(Pieces pieces) {
+    TRY(facts());
+    Delivery delivery;
+    delivery.pending = pieces.size();
+    uint64_t bytes = 0;
+    for (Piece& piece : pieces) {
+        bytes += piece.bytes.size();
+        const rd_kafka_resp_err_t error = rd_kafka_producev(
+            producer_.get(), RD_KAFKA_VTYPE_TOPIC, config_.topic.c_str(), RD_KAFKA_VTYPE_PARTITION,
+            static_cast<int32_t>(piece.shard), RD_KAFKA_VTYPE_VALUE, static_cast<void*>(piece.bytes.data()),
+            piece.bytes.size(), RD_KAFKA_VTYPE_OPAQUE, static_cast<void*>(&delivery), RD_KAFKA_VTYPE_END);
+        if (error != RD_KAFKA_RESP_ERR_NO_ERROR) delivery.report(error);
+    }
+    // librdkafka refers to the pieces until it has reported each, which it does within the message timeout.
+    std::unique_lock lock(delivery.mutex);
+    delivery.ended.wait(lock, [&] { return delivery.pending == 0; });
+    if (delivery.error == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE)
+        return make_error(Code::too_large, "an item exceeds max.message.bytes of the Kafka topic {}", config_.topic);
+    if (delivery.error != RD_KAFKA_RESP_ERR_NO_ERROR)
+        return make_error(Code::unavailable, "Kafka (shards.brokers) has not accepted the data: {}",
+                          rd_kafka_err2str(delivery.error));
+    shard_produced_bytes_total.add(bytes);
+    return {};
+}
+
+// On the producer's connection, because the consumer's is blocked by long polls.
+Result<std::vector<int64_t>> ShardTopic::fetch_end_offsets() {
+    const kafka::PartitionList partitions(rd_kafka_topic_partition_list_new(static_cast<int>(config_.count)));
+    for (uint32_t shard = 0; shard < config_.count; ++shard)
+        rd_kafka_topic_partition_list_add(partitions.get(), config_.topic.c_str(), static_cast<int32_t>(shard))
+            ->offset = RD_KAFKA_OFFSET_END;
+    rd_kafka_resp_err_t error = rd_kafka_offsets_for_times(producer_.get(), partitions.get(), ADMIN_TIMEOUT_MS);
+    std::vector<int64_t> out(config_.count);
+    for (const rd_kafka_topic_partition_t& found : std::span(partitions->elems, config_.count)) {
+        if (error == RD_KAFKA_RESP_ERR_NO_ERROR) error = found.err;
+        out[static_cast<size_t>(found.partition)] = found.offset;
+    }
+    if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return out;
+    return make_error(Code::unavailable, "Kafka (shards.brokers) does not report its offsets: {}",
+                      rd_kafka_err2str(error));
+}
+
+Result<int64_t> ShardTopic::start_offset(uint32_t shard) const {
+    int64_t start = 0;
+    int64_t end = 0;
+    const rd_kafka_resp_err_t error = rd_kafka_query_watermark_offsets(
+        producer_.get(), config_.topic.c_str(), static_cast<int32_t>(shard), &start, &end, ADMIN_TIMEOUT_MS);
+    if (error != RD_KAFKA_RESP_ERR_NO_ERROR) return make_error(Code::unavailable, "{}", rd_kafka_err2str(error));
+    return start;
+}
+
+Result<std::vector<int64_t>> ShardTopic::end_offsets(int64_t since_ms) {
+    const std::lock_guard lock(offsets_mutex_);
+    if (since_ms < end_offsets_valid_until_ms_) return end_offsets_;
+    const int64_t began_ms = clock_.monotonic_ms();
+    end_offsets_ = fetch_end_offsets();
+    end_offsets_valid_until_ms_ = end_offsets_.ok() ? began_ms : clock_.monotonic_ms() + END_OFFSETS_BACKOFF_MS;
+    return end_offsets_;
+}
+
+}  // namespace belfry::shard

@@ -1,0 +1,72 @@
+#pragma once
+
+#include "base/clock.h"
+#include "kafka/client/external_client.h"
+#include "shard/config/shard_config.h"
+#include "shard/record.h"
+
+#include <atomic>
+#include <memory>
+#include <mutex>
+#include <thread>
+
+namespace belfry::shard {
+
+/// The Kafka topic that has one partition per shard. Any thread.
+class ShardTopic {
+  public:
+    /// Connects in the background. The arguments outlive the result.
+    [[nodiscard]] static Result<std::unique_ptr<ShardTopic>> open(const ShardConfig& config, const Clock& clock);
+    ~ShardTopic();
+    ShardTopic(const ShardTopic&) = delete;
+    ShardTopic& operator=(const ShardTopic&) = delete;
+
+    struct Facts {
+        std::string id;                   // empty if the broker has no topic IDs
+        int64_t retention_ms = -1;        // negative: unlimited or unknown
+        bool has_single_replica = false;  // min.insync.replicas is 1
+    };
+    /// Creates the topic if it is missing, and checks that it still is the same one. Call it every few seconds; it blocks.
+    void refresh();
+    /// An error until the first successful `refresh`, and after the topic has changed.
+    [[nodiscard]] Result<Facts> facts() const;
+    /// Why the last `refresh` failed; empty if it succeeded.
+    [[nodiscard]] std::string problem() const;
+
+    /// Returns when all in-sync replicas have all pieces. After an error, some of them may have been written.
+    [[nodiscard]] Status produce(Pieces pieces);
+    /// The end offset of each partition, as of some time after `since_ms` (monotonic). Concurrent callers share a request.
+    [[nodiscard]] Result<std::vector<int64_t>> end_offsets(int64_t since_ms);
+    [[nodiscard]] Result<int64_t> start_offset(uint32_t shard) const;
+    /// The handle that `PartitionReader`s share.
+    [[nodiscard]] rd_kafka_t* consumer() const { return consumer_.get(); }
+
+    static constexpr int64_t PRODUCE_TIMEOUT_MS = 10'000;
+
+  private:
+    ShardTopic(const ShardConfig& config, const Clock& clock) : config_(config), clock_(clock) {}
+    [[nodiscard]] Result<Facts> describe();
+    [[nodiscard]] Status create();
+    void read_settings(Facts& out);
+    [[nodiscard]] Result<std::vector<int64_t>> fetch_end_offsets();
+
+    const ShardConfig& config_;
+    const Clock& clock_;
+
+    mutable std::mutex mutex_;  // guards the next four
+    std::optional<Facts> facts_;
+    std::optional<Error> problem_ = Error(Code::unavailable, "connecting to Kafka (shards.brokers)");
+    bool has_changed_ = false;
+    kafka::HandshakeError handshake_error_;
+
+    std::mutex offsets_mutex_;  // held during a request; guards the next two
+    Result<std::vector<int64_t>> end_offsets_ = std::vector<int64_t>();
+    int64_t end_offsets_valid_until_ms_ = INT64_MIN;  // for callers whose `since_ms` is earlier
+
+    kafka::ExternalClient producer_;
+    kafka::ExternalClient consumer_;
+    std::atomic<bool> is_stopping_{false};
+    std::thread poller_;
+};
+
+}  // namespace belfry::shard

@@ -1,0 +1,47 @@
+#pragma once
+
+#include "query/blob_source.h"
+#include "query/trace_source.h"
+#include "shard/reads.h"
+
+namespace belfry::shard {
+
+/// The traces and blobs of all shards. Shards apply a scan's conditions; the querying node evaluates the query. Any thread.
+class ShardedTraces final : public query::TraceSource {
+  public:
+    /// `reader` outlives this.
+    explicit ShardedTraces(const ShardReader& reader) : reader_(reader) {}
+
+    [[nodiscard]] Status find(query::Context& context, const model::TraceId& id, const Visit& visit) const override;
+    [[nodiscard]] Status scan(query::Context& context,
+                              const model::TraceScan& spans,
+                              const VisitNext& visit) const override;
+    [[nodiscard]] Result<std::vector<Seen>> services(query::Context& context,
+                                                     int64_t from_ns,
+                                                     int64_t to_ns) const override;
+    [[nodiscard]] Result<std::vector<Seen>> operations(query::Context& context,
+                                                       std::string_view service,
+                                                       int64_t from_ns,
+                                                       int64_t to_ns) const override;
+    [[nodiscard]] Result<std::vector<Seen>> keys(query::Context& context,
+                                                 model::AttributeScope scope,
+                                                 int64_t from_ns,
+                                                 int64_t to_ns) const override;
+    [[nodiscard]] Result<std::vector<Seen>> values(query::Context& context,
+                                                   model::AttributeScope scope,
+                                                   std::string_view key,
+                                                   int64_t from_ns,
+                                                   int64_t to_ns) const override;
+
+    /// Valid as long as this.
+    [[nodiscard]] query::BlobSource blobs() const;
+
+  private:
+    [[nodiscard]] Result<std::vector<Seen>> names(query::Context& context,
+                                                  ReadKind kind,
+                                                  const std::string& arguments) const;
+
+    const ShardReader& reader_;
+};
+
+}  // namespace belfry::shard

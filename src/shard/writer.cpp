@@ -1,0 +1,109 @@
+#include "shard/writer.h"
+
+#include "base/duration.h"
+#include "base/log.h"
+#include "codec/blob_record.h"
+#include "codec/log_deletion_record.h"
+#include "codec/log_lines_record.h"
+#include "codec/span_record.h"
+#include "shard/split.h"
+#include "shard/wire_types.h"
+
+namespace belfry::shard {
+namespace {
+
+LogLimiter derived_samples_log;
+
+bool is_log_record(const queue::Append& record) {
+    return record.topic == static_cast<uint32_t>(queue::Topic::logs);
+}
+
+bool is_deletion(const queue::Append& record) {
+    return is_log_record(record) ? codec::decode_if_log_deletion(record.payload).has_value()
+                                 : codec::is_span_deletion(record.payload);
+}
+
+bool is_empty(const ingest::WireBatch& batch) {
+    return batch.samples.empty() && batch.metadata.empty();
+}
+
+}  // namespace
+
+Status ShardWriter::check_checkpoint_age(double retention_ratio) const {
+    const int64_t retention_ms = TRY(parts_.topic.facts()).retention_ms;
+    const auto [shard, checkpoint_ms] = parts_.directory.oldest_checkpoint();
+    const auto age_ms = static_cast<double>(parts_.clock.now_ms() - checkpoint_ms);
+    if (retention_ms < 0 || age_ms < retention_ratio * static_cast<double>(retention_ms)) return {};
+    return make_error(Code::try_again, "shard {} has no recent checkpoint, and Kafka deletes its records after {}",
+                      shard, format_duration_ms(retention_ms));
+}
+
+Status ShardWriter::produce(Pieces pieces) {
+    if (pieces.empty()) return {};
+    TRY(check_checkpoint_age(0.5));
+    return parts_.topic.produce(std::move(pieces));
+}
+
+Result<ingest::WriteOutcome> ShardWriter::write(const ingest::WireBatch& batch, std::string_view receiver) {
+    const ingest::ValidRows valid = TRY(parts_.local_metrics.writer().validate(batch));
+    const auto names = parts_.thresholds.of(batch.tenant);
+    SplitSamples split = TRY(split_samples(batch, valid, receiver, parts_.config.count,
+                                           [&](std::string_view metric) { return names->contains(metric); }));
+    TRY(produce(std::move(split.pieces)));
+    if (!is_empty(split.replicated)) TRY(parts_.local_metrics.write_replicated(split.replicated, receiver));
+    return valid.outcome;
+}
+
+void ShardWriter::replicate_derived(const ingest::WireBatch& batch) {
+    const auto replicate = [&]() -> Status {
+        const auto names = parts_.thresholds.of(batch.tenant);
+        const auto has_threshold = [&](std::string_view metric) { return names->contains(metric); };
+        const auto is_wanted = [&](const ingest::WireBatch::Series& series) {
+            return has_threshold(model::LabelsView(series.wire).metric_name());  // labeling has made them canonical
+        };
+        if (batch.metadata.empty() && std::ranges::none_of(batch.series, is_wanted)) return {};
+        const ingest::ValidRows valid = TRY(parts_.local_metrics.writer().validate(batch));
+        const SplitSamples split = TRY(split_samples(batch, valid, "", 1, has_threshold));
+        TRY(parts_.local_metrics.write_replicated(split.replicated, "shards"));
+        return {};
+    };
+    uint64_t more = 0;
+    if (const Status replicated = replicate(); !replicated.ok() && derived_samples_log.allow(&more))
+        log_warn("shard", "threshold alarms have missed span metrics or log counts",
+                 {{"error", replicated.error().message}, {"more", more}});
+}
+
+Status ShardWriter::erase(const model::MetricDeletion& deletion) {
+    return parts_.topic.produce(to_all_shards(parts_.config.count, RecordKind::sample_deletion, to_wire(deletion)));
+}
+
+Result<Pieces> ShardWriter::pieces_of(const queue::Append& record) const {
+    const uint32_t count = parts_.config.count;
+    if (is_log_record(record)) {
+        const auto& logs = *static_cast<const codec::DecodedLogs*>(record.decoded.get());
+        return split_lines(*logs.lines, codec::mark_of_log_record(record.payload), count);
+    }
+    if (codec::is_blob_record(record.payload)) {
+        const codec::BlobRecord blob = TRY(codec::read_blob_record(record.payload));
+        return Pieces{Piece(shard_of_key(blob.tenant, blob.key, count), RecordKind::spans, record.payload)};
+    }
+    const auto& spans = *static_cast<const codec::DecodedSpans*>(record.decoded.get());
+    return split_spans(spans.tenant, spans.batch, count);
+}
+
+Result<uint64_t> ShardWriter::write(queue::Append record, const ingest::RecordWriter::Appender& append_locally) {
+    if (is_deletion(record)) {
+        const RecordKind kind = is_log_record(record) ? RecordKind::logs : RecordKind::spans;
+        TRY(parts_.topic.produce(to_all_shards(parts_.config.count, kind, record.payload)));
+        return append_locally(std::move(record));
+    }
+    INVARIANT(record.decoded || codec::is_blob_record(record.payload), "spans and lines come decoded");
+    TRY(produce(TRY(pieces_of(record))));
+    const std::string_view mark = is_log_record(record) ? codec::mark_of_log_record(record.payload) : "";
+    if (mark.empty() || ingest::is_request_mark(mark)) return uint64_t{0};
+    model::LogLines none;
+    none.tenant = static_cast<const codec::DecodedLogs*>(record.decoded.get())->lines->tenant;
+    return append_locally({.topic = record.topic, .payload = codec::encode_log_lines(none, mark)});
+}
+
+}  // namespace belfry::shard

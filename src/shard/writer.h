@@ -1,0 +1,43 @@
+#pragma once
+
+#include "datapath/metrics.h"
+#include "ingest/record_writer.h"
+#include "shard/directory.h"
+#include "shard/threshold_metrics.h"
+#include "shard/topic.h"
+
+namespace belfry::shard {
+
+/// Sends what this node ingests to the shards' topic. Any thread.
+class ShardWriter {
+  public:
+    /// All outlive this.
+    struct Parts {
+        const ShardConfig& config;
+        const Clock& clock;
+        ShardTopic& topic;
+        const ShardDirectory& directory;
+        ThresholdMetrics& thresholds;
+        datapath::Metrics& local_metrics;
+    };
+    explicit ShardWriter(Parts parts) : parts_(parts) {}
+
+    [[nodiscard]] Result<ingest::WriteOutcome> write(const ingest::WireBatch& batch, std::string_view receiver);
+    [[nodiscard]] Status erase(const model::MetricDeletion& deletion);
+    /// A record of the WAL topic `spans` or `logs`. Deletions and the read positions of tailed files also go to the cluster's own
+    /// WAL through `append_locally`, whose offset is returned; otherwise 0.
+    [[nodiscard]] Result<uint64_t> write(queue::Append record, const ingest::RecordWriter::Appender& append_locally);
+    /// Gives the threshold engine the samples that a shard has derived from spans or logs.
+    void replicate_derived(const ingest::WireBatch& batch);
+
+    /// An error while a shard has gone without a checkpoint for this fraction of the topic's retention.
+    [[nodiscard]] Status check_checkpoint_age(double retention_ratio) const;
+
+  private:
+    [[nodiscard]] Status produce(Pieces pieces);
+    [[nodiscard]] Result<Pieces> pieces_of(const queue::Append& record) const;
+
+    const Parts parts_;
+};
+
+}  // namespace belfry::shard

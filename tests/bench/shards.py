@@ -1,0 +1,87 @@
+"""`make bench-shards`: Belfry's CPU time per item on a single node, and on three and six sharded nodes.
+
+Another Belfry is the broker and a Python server is the bucket; their CPU time is not counted."""
+import concurrent.futures
+import json
+import os
+import random
+import sys
+import time
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
+
+from cluster_test import QUIET, wait  # noqa: E402
+from harness import WRITE_HEADERS, Server, check, varint, write_request  # noqa: E402
+from shards_rig import AS_JSON, make_span, own_backends, shard_status  # noqa: E402
+from trace_queries_test import attribute, resource  # noqa: E402
+
+SHARDS = 12
+CONNECTIONS = 4
+ITEMS = 2_000  # per request
+FIRST_MS = (int(time.time()) - 120) * 1000
+
+
+def sample_requests(count=1_500):
+    labels = [{"__name__": f"metric_{n % 50}", "host": f"host-{n // 50}", "job": "node"} for n in range(ITEMS)]
+    template = write_request([(one, [(FIRST_MS, n)]) for n, one in enumerate(labels)])
+    return [
+        ("/api/v1/write", template.replace(varint(FIRST_MS), varint(FIRST_MS + n)), WRITE_HEADERS) for n in range(count)
+    ]
+
+
+def line_requests(count=300):
+    rng = random.Random(1)
+
+    def stream(request, app):
+        times = (FIRST_MS * 10**6 + request * ITEMS + n for n in range(ITEMS // 50))
+        lines = [[str(t), f"level=info user={rng.getrandbits(64):x} took={t % 97}ms msg=checkout"] for t in times]
+        return {"stream": {"app": f"app-{app}"}, "values": lines}
+
+    bodies = (json.dumps({"streams": [stream(request, app) for app in range(50)]}) for request in range(count))
+    return [("/loki/api/v1/push", body, AS_JSON) for body in bodies]
+
+
+def span_requests(count=100):
+    def spans(request):
+        for n in range(ITEMS):
+            trace, attributes = 1 + (request * ITEMS + n) // 10, [attribute("http.route", f"/r{n % 20}")]
+            yield make_span(trace, 1 + n % 10, n % 10, f"op{n % 10}", FIRST_MS * 10**6 + n, 5, attributes=attributes)
+
+    bodies = (json.dumps({"resourceSpans": [resource("shop", list(spans(request)))]}) for request in range(count))
+    return [("/v1/traces", body, AS_JSON) for body in bodies]
+
+
+def measure(nodes, requests):
+    """Microseconds of CPU per item, and the busiest node's share."""
+
+    def send(index):
+        path, body, headers = requests[index]
+        status, answer, _ = nodes[index % len(nodes)].request("POST", path, body, headers)
+        check(status in (200, 204), f"{path}: HTTP {status} {answer[:200]!r}")
+
+    before = [node.cpu_s() for node in nodes]
+    with concurrent.futures.ThreadPoolExecutor(CONNECTIONS) as pool:
+        list(pool.map(send, range(len(requests))))
+    wait("no lag", lambda: all(shard.get("lag_records") == 0 for shard in shard_status(nodes[0])["shards"]))
+    time.sleep(1)
+    used = [node.cpu_s() - start for node, start in zip(nodes, before)]
+    return f"{sum(used) / (len(requests) * ITEMS) * 1e6:.2f} µs ({max(used) / sum(used):.0%})"
+
+
+def main():
+    loads = {"sample": sample_requests(), "line": line_requests(), "span": span_requests()}
+
+    def report(title, nodes):
+        print(
+            f"{title}:", ", ".join(f"{item} {measure(nodes, requests)}" for item, requests in loads.items()), flush=True
+        )
+
+    with Server(env=QUIET) as server:
+        report("single node", [server])
+    for size in (3, 6):
+        with own_backends() as backends, backends.cluster(size, count=SHARDS, checkpoint_interval="5m") as cluster:
+            report(f"{size} nodes", cluster.nodes)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,235 @@
+"""Sharded mode against Belfry's own broker and fake_bucket.py. shards_kafka.py runs the `check_` functions against real servers."""
+import os
+import random
+import shutil
+import signal
+import subprocess
+import time
+import urllib.parse
+
+import alarms_test
+import s3_test
+from cluster_test import QUIET, wait
+from harness import BINARY, Server, check
+from logs_test import lines_of
+from shards_queries import FROM_S, NOW_S, check_same_responses, send_telemetry
+from shards_rig import SHARD_COUNT, NumberedLoad, get, own_backends, shard_status, wait_for_balance, wait_for_shards
+
+
+def delete_some(node):
+    period = {"start": FROM_S + 300, "end": NOW_S - 300}
+    deletions = {
+        "/api/v1/admin/tsdb/delete_series": {"match[]": 'load{zone="z1"}', **period},
+        "/loki/api/v1/delete": {"query": '{app=~"a[1-4]"}', **period},
+    }
+    for path, params in deletions.items():
+        status, body, _ = node.request("POST", f"{path}?{urllib.parse.urlencode(params)}", headers=node.admin())
+        check(status == 204, f"{path}: HTTP {status} {body!r}")
+
+
+def restart_without_shard_files(cluster):
+    for node in cluster.nodes:
+        node.kill()
+        shutil.rmtree(os.path.join(node.data, "shards"))
+    for node in cluster.nodes:
+        node.start(wait_s=120)
+    wait_for_balance(cluster)
+
+
+def check_responses_equal_a_single_nodes(backends):
+    with backends.cluster() as cluster, Server(env=QUIET) as reference:
+        for half in (0, 1):
+            send_telemetry(cluster.nodes, half)
+            send_telemetry([reference], half)
+        check_same_responses(cluster.nodes, reference)
+        delete_some(cluster.nodes[1])
+        delete_some(reference)
+        check_same_responses(cluster.nodes[::-1], reference)
+        check(cluster.command(cluster.nodes[2], "shards", "status").count("serving") == SHARD_COUNT, "the CLI's table")
+        check(get(cluster.nodes[0], "/api/v1/status/tsdb")[0] == 501, "a route that would be incomplete")
+        wait("checkpoints", lambda: all(s["checkpoint_offset"] > 0 for s in shard_status(cluster.nodes[0])["shards"]))
+        restart_without_shard_files(cluster)
+        check_same_responses(cluster.nodes, reference)
+
+
+def check_failures_lose_and_double_nothing(backends, faults):
+    rng = random.Random(27)
+    with backends.cluster() as cluster:
+        load = NumberedLoad(cluster)
+        for fault in faults:
+            load.advance()
+            node = rng.choice(cluster.nodes)
+            node.stop() if fault == "stop" else node.kill()
+            if fault != "restart":
+                wait_for_balance(cluster)
+            load.advance()
+            node.start(wait_s=120)
+            wait_for_balance(cluster)
+        load.stop()
+        for node in cluster.nodes:
+            load.check_stored_once(node)
+        load.check_span_metrics(cluster.nodes[0])
+
+
+def check_a_frozen_owner_is_reported_and_fenced(backends):
+    with backends.cluster() as cluster:
+        leader = cluster.leader()
+        frozen = next(node for node in cluster.nodes if node is not leader)
+        load = NumberedLoad(cluster)
+        load.advance(2 * load.STREAMS)
+        load.stop()
+        total = {"name": "total", "expression": "count(temp) >= 12"}
+        absent = {
+            "name": "absent",
+            "language": "promql",
+            "expression": 'absent(numbered{part="0"})',
+            "interval_ms": 1000,
+        }
+        total, absent = (alarms_test.call(leader, "POST", alarms_test.DEFINITIONS, d, 201) for d in (total, absent))
+        for host in range(12):
+            alarms_test.put(leader, "temp", 1, host=f"h{host}")
+        wait("a threshold over all shards", lambda: list(alarms_test.state(leader, total).values()) == ["ALARM"], 120)
+
+        frozen.process.send_signal(signal.SIGSTOP)
+        errors = []
+
+        def is_complete():
+            status, body = get(leader, "/api/v1/query", query="count(numbered)")
+            if status == 200:
+                check(body["data"]["result"][0]["value"][1] == str(load.STREAMS), f"an incomplete result: {body}")
+            else:
+                check(status == 503 and "shard" in body["error"], f"HTTP {status} {body}")
+                errors.append(body)
+            return status == 200
+
+        wait("the takeover", is_complete, 120)
+        check(errors, "queries have named the missing shard")
+        check(not alarms_test.state(leader, absent), "absent() has fired")
+        frozen.process.send_signal(signal.SIGCONT)
+        wait_for_balance(cluster)
+        restart_without_shard_files(cluster)
+        load.check_stored_once(frozen)
+
+
+def test_responses_equal_a_single_nodes_also_after_losing_all_shard_files():
+    with own_backends() as backends:
+        check_responses_equal_a_single_nodes(backends)
+
+
+def test_node_failures_and_lost_s3_responses_lose_and_double_nothing():
+    with own_backends() as backends:
+        rng = random.Random(1)
+        backends.bucket.fault = lambda method, key: rng.choices([None, "lose_response", "break"], [40, 1, 1])[0]
+        check_failures_lose_and_double_nothing(backends, ["kill", "stop"])
+
+
+def test_a_frozen_owner_is_reported_and_fenced():
+    with own_backends() as backends:
+        check_a_frozen_owner_is_reported_and_fenced(backends)
+
+
+def test_data_from_before_sharding_stays_readable_and_a_restart_downloads_nothing():
+    with own_backends() as backends, Server(env=QUIET) as server, Server(env=QUIET) as reference:
+        log = os.path.join(server.own_dir, "app.log")
+        send_telemetry([server], 0)
+        server.stop()
+        server.env.update(backends.env(), BELFRY_FILES__PATHS=log)
+        server.start()
+        send_telemetry([server], 1)
+        wait_for_shards(server)
+        for half in (0, 1):
+            send_telemetry([reference], half)
+        check_same_responses([server], reference)
+        delete_some(server)
+        delete_some(reference)
+
+        def tailed():
+            return [line for _, line in lines_of(server, '{filename=~".+"}')]
+
+        for text, expected in (("first", ["first"]), ("second", ["second", "first"])):
+            with open(log, "a") as f:
+                f.write(text + "\n")
+            wait("the tailed line", lambda: text in tailed())
+            check(server.stop() == 0, server.output[-20:])
+            wait_for_shards(server.start())
+            check(server.counter("belfry_shard_downloaded_bytes_total") == 0, "local files are reused")
+            check(tailed() == expected, f"each line once: {tailed()}")
+        check_same_responses([server], reference)
+
+
+def test_a_pushed_down_aggregation_transfers_under_one_percent_of_the_samples():
+    with own_backends() as backends, Server(env=backends.env()) as server:
+        samples = [(t * 1000, t) for t in range(NOW_S - 300, NOW_S, 30)]
+        check(server.write([({"__name__": "c_total", "n": str(n)}, samples) for n in range(2000)])[0] == 204, "a write")
+        wait_for_shards(server)
+        wait("the shards catch up", lambda: get(server, "/api/v1/labels")[0] == 200)
+        results = []
+        for query in ("sum(rate(c_total[5m]))", "sum(sort(rate(c_total[5m])))"):  # `sort` prevents the pushdown
+            before = server.counter("belfry_shard_read_bytes_total")
+            value = float(server.query(query, NOW_S - 1)[0]["value"][1])
+            results.append((round(value, 6), server.counter("belfry_shard_read_bytes_total") - before))
+        (pushed, pushed_bytes), (merged, merged_bytes) = results
+        check(pushed == merged and 0 < pushed_bytes < merged_bytes / 100, results)
+
+
+def status_text(server):
+    done = subprocess.run([BINARY, "shards", "status", "--data", server.data], capture_output=True, text=True)
+    s3_test.check_no_credentials(done.stdout + done.stderr + "\n".join(server.output))
+    return done.stdout if done.returncode == 1 else ""
+
+
+def write_now(server):
+    return server.write([({"__name__": "up"}, [(time.time_ns() // 10**6, 1)])])[0]
+
+
+def test_outages_and_wrong_settings_are_reported_by_name():
+    with own_backends() as backends, Server(env=backends.env(count=1)) as server:
+
+        def restart(**variables):
+            server.stop()
+            server.env.update(backends.env(count=1), **variables)
+            server.start()
+
+        def expect(text):
+            wait(f"the status mentions {text}", lambda: text in status_text(server), 90)
+
+        wait_for_shards(server)
+        backends.bucket.fault = lambda method, key: "throttle"
+        expect("shards.bucket")
+        check(write_now(server) == 204 and server.query("up"), "ingestion and queries need no bucket")
+        backends.bucket.fault = lambda method, key: None
+        wait("a checkpoint", lambda: not status_text(server))
+
+        backends.broker.kill()
+        check(write_now(server) == 503, "writes need Kafka")
+        expect("shards.brokers")
+        status, body = get(server, "/api/v1/query", query="up")
+        check(status == 200 and "stale" in str(body.get("warnings")), f"queries warn: HTTP {status} {body}")
+        backends.broker.start()
+        wait("accepted writes", lambda: write_now(server) == 204)
+
+        restart(AWS_SECRET_ACCESS_KEY="hush-wrong")
+        expect("AWS_SECRET_ACCESS_KEY")
+        restart(BELFRY_SHARDS__COUNT="2")
+        expect("shards.count is 2")
+        check(write_now(server) == 503, "data would go to the wrong shard")
+        backends.bucket.checks_conditions = False
+        restart()
+        expect("ignores If-None-Match")
+        backends.bucket.checks_conditions = True
+        wait_for_shards(server)
+
+        broker, topic = backends.broker, f"/api/v1/belfry/queue/topics/{backends.topic}"
+        check(broker.request("POST", f"{topic}/records", '{"value": "foreign"}')[0] == 200, "another program's record")
+        expect("cannot apply offset")
+        check(get(server, "/api/v1/query", query="up")[0] == 503, "later records are not hidden silently")
+        restart(BELFRY_SHARDS__ACCEPT_DATA_LOSS="true")
+        wait("the shard skips it", lambda: get(server, "/api/v1/query", query="up")[0] == 200)
+
+        server.stop()
+        check(broker.request("DELETE", topic, headers=broker.admin())[0] == 204, "the topic is deleted")
+        restart(BELFRY_SHARDS__ACCEPT_DATA_LOSS="false")
+        expect("another Kafka topic")
+        restart(BELFRY_SHARDS__ACCEPT_DATA_LOSS="true")
+        wait_for_shards(server)
+        check(write_now(server) == 204 and len(server.query("up[1h]")[0]["values"]) >= 3, "the checkpoint is kept")

@@ -1,0 +1,140 @@
+#include "shard/checkpoints.h"
+
+#include "base/bytes.h"
+#include "base/hash.h"
+#include "support/memory_bucket.h"
+#include "support/temp_dir.h"
+
+#include <doctest/doctest.h>
+
+namespace belfry::checkpoints_test {
+namespace {
+
+using Contents = std::map<std::string, std::string>;
+
+/// One term of ownership on a node. Each file keeps its inode while its content stays, as in a store's snapshots.
+struct Term {
+    Term(tests::MemoryBucket& bucket, const tests::TempDir& disk)
+        : client(bucket.client()),
+          checkpoints({client, files, 3, disk.file("checkpoint")}),
+          snapshot(disk.file("snapshot")) {}
+
+    Status claim(const std::string& topic_id = "t") { return checkpoints.claim({"node", topic_id, 6}); }
+
+    Result<Contents> restore() {
+        TRY(checkpoints.restore(live.path()));
+        Contents out;
+        for (const std::string& name : TRY(files.list(live.path())))
+            out[name] = TRY(read_file(files, live.file(name), 1 << 20));
+        return out;
+    }
+
+    Status publish(const Contents& contents, int64_t offset) {
+        TRY(files.make_dirs(snapshot));
+        for (const std::string& name : TRY(files.list(snapshot)))
+            TRY(files.remove(snapshot + "/" + name));
+        for (const auto& [name, content] : contents) {
+            const Result<std::string> old = read_file(files, live.file(name), 1 << 20);
+            if (!old.ok() || *old != content) TRY(write_file_atomically(files, live.file(name), content));
+            TRY(files.link(live.file(name), snapshot + "/" + name));
+        }
+        return checkpoints.publish(snapshot, offset, 1);
+    }
+
+    FileSystem& files = real_file_system();
+    tests::TempDir live;
+    s3::Client client;
+    shard::Checkpoints checkpoints;
+    std::string snapshot;
+};
+
+struct TwoNodes {
+    tests::MemoryBucket bucket;
+    tests::TempDir first_disk;
+    tests::TempDir second_disk;
+    Term first{bucket, first_disk};
+    Term second{bucket, second_disk};
+
+    size_t requests(std::string_view method, std::string_view name) const {
+        return static_cast<size_t>(std::ranges::count_if(bucket.requests, [&](const std::string& request) {
+            return request.starts_with(method) && request.ends_with(name);
+        }));
+    }
+};
+
+TEST_CASE("a shard's next owner gets its last checkpoint, and each file is uploaded once") {
+    TwoNodes f;
+    REQUIRE(f.first.claim().ok());
+    REQUIRE(f.first.publish({{"manifest", "1"}, {"old", "a"}, {"part", "b"}}, 10).ok());
+    REQUIRE(f.first.publish({{"manifest", "2"}, {"part", "b"}}, 20).ok());
+    REQUIRE(f.first.checkpoints.remove_unreferenced().ok());
+    CHECK(f.bucket.count("shards/3/1/") == 2);
+    REQUIRE(f.second.claim().ok());
+    CHECK(f.second.checkpoints.state().offset == 20);
+    CHECK(f.second.restore().value() == Contents{{"manifest", "2"}, {"part", "b"}});
+    REQUIRE(f.second.publish({{"manifest", "3"}, {"part", "b"}}, 30).ok());
+    CHECK(f.requests("PUT", "/part") == 1);
+}
+
+TEST_CASE("a shard's previous owner can neither publish nor delete what its successor needs") {
+    TwoNodes f;
+    REQUIRE(f.first.claim().ok());
+    REQUIRE(f.first.publish({{"part", "a"}}, 10).ok());
+    REQUIRE(f.second.claim().ok());
+    REQUIRE(f.second.restore().ok());
+    REQUIRE(f.second.publish({{"part", "a"}, {"new", "b"}}, 20).ok());
+    REQUIRE(f.first.checkpoints.remove_unreferenced().ok());
+    for (int attempt = 0; attempt < 2; ++attempt)
+        CHECK(f.first.publish({{"new", "stale"}}, 30).error().code == Code::conflict);
+    const tests::TempDir disk;
+    Term third(f.bucket, disk);
+    REQUIRE(third.claim().ok());
+    CHECK(third.checkpoints.state().offset == 20);
+    CHECK(third.restore().value() == Contents{{"part", "a"}, {"new", "b"}});
+}
+
+TEST_CASE("an owner keeps its shard when a checkpoint succeeds although it seems to fail") {
+    TwoNodes f;
+    REQUIRE(f.first.claim().ok());
+    f.bucket.loses_response = [](const http::FetchRequest&) { return true; };
+    CHECK_FALSE(f.first.publish({}, 10).ok());
+    f.bucket.loses_response = nullptr;
+    REQUIRE(f.first.publish({{"part", "a"}}, 20).ok());
+    REQUIRE(f.second.claim().ok());
+    CHECK(f.second.checkpoints.state().offset == 20);
+}
+
+TEST_CASE("a restarted owner downloads only the files that differ, also if their CRC is equal") {
+    const auto with_crc = [](std::string text) {
+        put_le(text, crc32c(text));
+        return text;
+    };
+    TwoNodes f;
+    REQUIRE(f.first.claim().ok());
+    REQUIRE(f.first.publish({{"manifest", with_crc("1")}, {"part", "a"}}, 10).ok());
+    REQUIRE(f.second.claim().ok());
+    REQUIRE(f.second.publish({{"manifest", with_crc("2")}, {"part", "a"}}, 20).ok());
+    Term restarted(f.bucket, f.first_disk);
+    REQUIRE(restarted.claim().ok());
+    CHECK(restarted.restore().value() == Contents{{"manifest", with_crc("2")}, {"part", "a"}});
+    CHECK(f.requests("GET", "/part") == 0);
+}
+
+TEST_CASE("a corrupt object or another topic keeps a shard from opening") {
+    TwoNodes f;
+    REQUIRE(f.first.claim().ok());
+    REQUIRE(f.first.publish({{"part", "a"}}, 10).ok());
+    CHECK(f.second.claim("other").error().message.find("shards.accept_data_loss") != std::string::npos);
+    f.bucket.objects.at("shards/3/" + f.first.checkpoints.state().files.at(0).key).content = "b";
+    REQUIRE(f.second.claim().ok());
+    CHECK(f.second.restore().error().code == Code::damaged);
+    const std::string state = f.bucket.objects.at("shards/3/state").content;
+    for (size_t at = 0; at < state.find_last_of('}'); ++at) {
+        std::string flipped = state;
+        flipped[at] ^= 1;
+        CHECK_FALSE(shard::ShardState::decode(flipped).ok());
+    }
+}
+
+}  // namespace
+}  // namespace belfry::checkpoints_test

@@ -1,0 +1,121 @@
+#include "shard/split.h"
+
+#include "cluster/forwarding/forwarded_samples.h"
+#include "codec/log_lines_record.h"
+#include "codec/otlp_spans.h"
+#include "codec/span_record.h"
+#include "shard/wire_types.h"
+#include "support/random_spans.h"
+
+#include <doctest/doctest.h>
+
+#include <set>
+
+namespace belfry::split_test {
+namespace {
+
+/// Each span with its resource and scope, encoded on its own.
+void add_encoded_spans(const model::SpanBatch& batch, std::multiset<std::string>& out) {
+    for (const model::Span& span : batch.spans) {
+        model::SpanBatch one = batch;
+        one.resources = {batch.resource_of(span)};
+        one.scopes = {batch.scopes[span.scope]};
+        one.spans = {span};
+        one.scopes[0].resource = one.spans[0].scope = 0;
+        std::string message;
+        codec::encode_otlp_spans(one, message);
+        out.insert(std::move(message));
+    }
+}
+
+std::string_view payload_of(const shard::Piece& piece) {
+    CHECK(piece.bytes.size() < 1'000'000);
+    return shard::parse_record(piece.bytes).value().payload;
+}
+
+TEST_CASE("stored data keeps its shard in every version") {
+    CHECK(shard::shard_of_key("default", "cart", 1'000) == 374);
+    CHECK(shard::shard_of_trace("default", {1, 2, 3}, 1'000) == 740);
+    CHECK(hash128("labels").low == 11422211593707511729ULL);
+    CHECK(shard::parse_record("\x02\x01").error().code == Code::corrupt);
+}
+
+TEST_CASE("every span goes to the shard of its trace, and survives a read from there") {
+    for (uint64_t seed = 0; seed < 30; ++seed) {
+        CAPTURE(seed);
+        tests::RandomSpans random(seed);
+        const model::SpanBatch batch = random.batch();
+        std::multiset<std::string> sent;
+        std::multiset<std::string> received;
+        add_encoded_spans(batch, sent);
+        for (const shard::Piece& piece : shard::split_spans("t", batch, 3)) {
+            codec::DecodedSpans spans;
+            REQUIRE(codec::decode_span_record(payload_of(piece), spans).ok());
+            for (const model::Span& span : spans.batch.spans)
+                CHECK(shard::shard_of_trace(spans.tenant, span.trace_id, 3) == piece.shard);
+            const std::string page = shard::to_wire(spans.batch);
+            model::SpanBatch read;
+            REQUIRE(shard::WireReader(page).read(read).ok());
+            add_encoded_spans(read, received);
+        }
+        CHECK(sent == received);
+    }
+}
+
+TEST_CASE("a long log stream is cut into records that keep its lines, their order and the mark") {
+    const model::Labels labels{{"app", "shop"}};
+    model::LogLines lines;
+    lines.tenant = "t";
+    const std::string text(100'000, 'x');
+    for (uint32_t line = 0; line < 30; ++line) {
+        lines.lines.push_back({line, text, line, 1});
+        lines.metadata.push_back({"line", lines.texts.emplace_back(std::to_string(line))});
+    }
+    lines.streams.push_back({labels.bytes(), 0, 30});
+    const shard::Pieces pieces = shard::split_lines(lines, "mark", 5);
+    CHECK(pieces.size() == 4);
+    int64_t next = 0;
+    for (const shard::Piece& piece : pieces) {
+        CHECK(piece.shard == shard::shard_of_key("t", labels.bytes(), 5));
+        CHECK(codec::mark_of_log_record(payload_of(piece)) == "mark");
+        const auto decoded = codec::decode_log_record(payload_of(piece)).value().lines;
+        for (const model::LogLines::Line& line : decoded->lines_of(decoded->streams.at(0))) {
+            CHECK(decoded->metadata_of(line)[0].value == std::to_string(next));
+            CHECK(line.time_ns == next++);
+        }
+    }
+    CHECK(next == 30);
+}
+
+TEST_CASE("only valid samples go to the shards, and only those of threshold alarms are replicated") {
+    const model::Labels watched{{"__name__", "watched"}};
+    const model::Labels bulk{{"__name__", "bulk"}};
+    ingest::WireBatch batch{.decoder = &ingest::canonical_label_decoder(), .metadata = {{.name = "bulk"}}};
+    batch.add_series(watched.bytes());
+    batch.add_sample(1, 10);
+    batch.add_sample(2, 20);
+    batch.set_start_time(1);
+    batch.add_exemplar({2, 5, {{"trace_id", "a"}}});
+    batch.add_series(bulk.bytes());
+    constexpr int64_t BULK_SAMPLES = 70'000;
+    for (int64_t time_ms = 0; time_ms < BULK_SAMPLES; ++time_ms)
+        batch.add_sample(time_ms, 1);
+    ingest::ValidRows valid{{{0, watched, 4}, {1, bulk, 5}}, std::vector<bool>(batch.samples.size(), true), {0}};
+    valid.samples[0] = false;
+    const shard::SplitSamples split =
+        shard::split_samples(batch, valid, "test", 3, [](std::string_view name) { return name == "watched"; }).value();
+    std::vector<size_t> samples(3);
+    std::vector<size_t> extras(3);
+    for (const shard::Piece& piece : split.pieces) {
+        const ingest::WireBatch read = cluster::decode_samples(payload_of(piece)).value().batch;
+        samples[piece.shard] += read.samples.size();
+        extras[piece.shard] += read.metadata.size() + read.exemplars.size() + read.start_rows.size();
+    }
+    CHECK(samples == std::vector<size_t>{0, 1, BULK_SAMPLES});
+    CHECK(extras == std::vector<size_t>{1, 3, 1});
+    REQUIRE(split.replicated.samples.size() == 1);
+    CHECK(split.replicated.samples[0].value == 20);
+}
+
+}  // namespace
+}  // namespace belfry::split_test
