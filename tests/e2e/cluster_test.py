@@ -53,7 +53,8 @@ class Cluster:
         try:
             for node in self.nodes:
                 node.start(wait_s=60)
-            wait("all nodes vote", lambda: self.report()["voters"] == len(self.nodes))
+            voters = min(len(self.nodes), 5)  # the number of voters stays odd
+            wait("all nodes vote", lambda: self.report()["voters"] >= voters)
             wait("the first node accepts writes", lambda: self.nodes[0].request("GET", "/-/writable")[0] == 200)
         except BaseException as failure:
             self.__exit__(failure)
