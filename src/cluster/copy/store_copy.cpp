@@ -80,8 +80,12 @@ Result<std::string> CopySource::begin(NodeId to, const decltype(Parts::make)& ma
     CopyOffer offer = TRY(make(copy.hold));
     copy.name = offer.name;
     copy.read_ms = parts_.clock.monotonic_ms();
-    const std::lock_guard lock(mutex_);
-    copies_[to] = std::move(copy);
+    {
+        const std::lock_guard lock(mutex_);
+        std::swap(copies_[to], copy);
+    }
+    // A node that restarts asks again while its first snapshot is still being made.
+    if (!copy.name.empty()) parts_.remove(copy.name);
     return encode_offer(offer);
 }
 

@@ -86,6 +86,17 @@ TEST_CASE("a copy is fetched, and after a break only what is missing") {
     CHECK(line.bytes < from.big.size() + 10'000);
 }
 
+TEST_CASE("overlapping copy requests of one node leak no snapshot") {
+    Source from;
+    const auto overlapping = [&](std::shared_ptr<const void>& hold) {
+        CHECK(from.source.begin(7).ok());
+        return from.make(hold);
+    };
+    REQUIRE(from.source.begin(7, overlapping).ok());
+    from.source.end(7);
+    CHECK(from.removed == std::vector<std::string>{"copy1", "copy2"});
+}
+
 TEST_CASE("a resumed copy replaces an outdated file that has the same size and CRC-32C") {
     bool source_has_hashes = true;
     SUBCASE("from this release") {}
