@@ -1,5 +1,6 @@
 """Data directories on real disks: mount points, links, outdated files, and backups that other tools have handled."""
 import os
+import pathlib
 import shutil
 import signal
 import subprocess
@@ -44,6 +45,23 @@ def test_a_server_refuses_to_start_after_an_interrupted_restore_into_a_new_direc
         restore(f"{scratch}/a.tar", restored)
         with restored:
             check(restored.query("saved"), "the sample is gone")
+
+
+def test_overlapping_backups_to_one_path_do_not_corrupt_each_other():
+    with Server(env=QUIET) as server, Server(env=QUIET) as other, tempfile.TemporaryDirectory() as scratch:
+        for target in (f"{scratch}/a.tar", f"{scratch}/a"):
+            stale = pathlib.Path(f"{target}.making" if target.endswith(".tar") else f"{target}.making/stale")
+            stale.parent.mkdir(exist_ok=True)
+            stale.write_text("of an interrupted backup")
+            server.process.send_signal(signal.SIGSTOP)
+            with subprocess.Popen([BINARY, "backup", target, "--data", server.data]) as first:
+                try:
+                    wait("the first backup begins", lambda: not stale.exists() or not stale.read_text())
+                    second = belfry("backup", target, "--data", other.data)
+                finally:
+                    server.process.send_signal(signal.SIGCONT)
+            check(second.returncode == 1 and "in use" in second.stderr, second)
+            check(first.returncode == 0 and belfry("verify", target).returncode == 0, "the first backup is intact")
 
 
 def test_verify_and_restore_agree_on_repacked_and_incomplete_backups():

@@ -5,7 +5,9 @@
 #include "app/cli/commands.h"
 #include "app/cli/table.h"
 
+#include <sys/file.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <cstdio>
 
@@ -48,6 +50,20 @@ Result<uint64_t> fetch_to_file(const Remote& remote, bool& is_stale, std::FILE* 
     return bytes;
 }
 
+/// Opens a staging file or directory, and locks it against an overlapping run if the file system supports locks.
+Result<OpenFile> open_staging(const std::string& path, const char* mode) {
+    OpenFile file(std::fopen(path.c_str(), mode), &std::fclose);
+    if (!file) return errno_error("create " + path, errno);
+    const int fd = ::fileno(file.get());
+    const bool is_in_use = ::flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+    // The previous holder may have renamed it before it released the lock.
+    struct stat opened {};
+    struct stat named {};
+    if (is_in_use || ::fstat(fd, &opened) != 0 || ::lstat(path.c_str(), &named) != 0 || opened.st_ino != named.st_ino)
+        return make_error(Code::conflict, "{} is in use by another backup or restore", path);
+    return file;
+}
+
 /// Empty subdirectories do not count, because they may be mount points for stores.
 Status check_empty(FileSystem& files, const std::string& directory) {
     for (const std::string& name : TRY(datapath::list_content(files, directory))) {
@@ -78,8 +94,10 @@ Result<ArchiveTarget> fill(FileSystem& files,
     if (exists) TRY(check_empty(files, directory));
     const std::string making =
         exists ? fmt::format("{}/{}", directory, datapath::UNFINISHED_COPY) : directory + ".making";
-    TRY(remove_tree(files, making));
     TRY(files.make_dirs(making));
+    const OpenFile lock = TRY(open_staging(making, "re"));
+    for (const std::string& name : TRY(files.list(making)))
+        TRY(remove_tree(files, fmt::format("{}/{}", making, name)));
     ::chmod(making.c_str(), 0700);
     ArchiveTarget target(files, making);
     Status done = read(target);
@@ -135,8 +153,10 @@ Outcome write_backup(const config::CommandLine& line, const Remote& remote, std:
     if (line.file.ends_with(".tar")) {
         if (files.exists(line.file)) return failed(make_error(Code::invalid, "{} already exists", line.file));
         const std::string making = line.file + ".making";
-        OpenFile out(std::fopen(making.c_str(), "wbe"), &std::fclose);
-        if (!out) return failed(errno_error("create " + making, errno));
+        const Result<OpenFile> staging = open_staging(making, "abe");
+        if (!staging.ok()) return failed(staging.error());
+        const OpenFile& out = *staging;
+        if (::ftruncate(::fileno(out.get()), 0) != 0) return failed(errno_error("truncate " + making, errno));
         ::fchmod(::fileno(out.get()), 0600);
         auto done = fetch_to_file(remote, is_stale, out.get(), check);
         if (done.ok() && ::fsync(::fileno(out.get())) != 0) done = errno_error("write " + making, errno);
