@@ -30,14 +30,6 @@ constexpr int64_t LONG_REPLAY_MS = 1'000;  // worth a line in the log
 const std::string PART = "log";            // of `readiness`
 constexpr const char* READING = "replaying the write-ahead log";
 
-/// `serve` blocks the signals that end the process until the server runs; joining a cluster may take long before.
-bool stop_is_pending() {
-    sigset_t pending;
-    sigemptyset(&pending);
-    ::sigpending(&pending);
-    return sigismember(&pending, SIGINT) == 1 || sigismember(&pending, SIGTERM) == 1;
-}
-
 std::vector<api::ConfigRow> config_rows(const config::Loaded& loaded) {
     std::vector<api::ConfigRow> out;
     for (const config::Difference& d : config::differences(loaded))
@@ -46,6 +38,13 @@ std::vector<api::ConfigRow> config_rows(const config::Loaded& loaded) {
 }
 
 }  // namespace
+
+bool stop_is_pending() {
+    sigset_t pending;
+    sigemptyset(&pending);
+    ::sigpending(&pending);
+    return sigismember(&pending, SIGINT) == 1 || sigismember(&pending, SIGTERM) == 1;
+}
 
 /// What the components share, and the thread that starts them.
 struct App::Running {

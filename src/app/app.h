@@ -34,6 +34,9 @@ class App {
     std::unique_ptr<Running> running_;
 };
 
+/// Whether SIGINT or SIGTERM has arrived. `serve` blocks both during startup, which can take long in a cluster.
+[[nodiscard]] bool stop_is_pending();
+
 /// `belfry serve`: starts, prints, waits for SIGINT or SIGTERM, stops. Exit code 0, or 2 when it could not start.
 [[nodiscard]] int serve(const config::Loaded& loaded);
 

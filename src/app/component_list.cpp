@@ -118,7 +118,7 @@ Status ComponentList::copy_to(FileSystem& files, const SnapshotRequest& request)
 }
 
 void ComponentList::stop() {
-    if (std::exchange(stopped_, true)) return;
+    if (stopped_.exchange(true)) return;
     for (auto place = places_.rbegin(); place != places_.rend(); ++place) {
         if (place->leader)
             place->leader->close();

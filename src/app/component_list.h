@@ -62,6 +62,8 @@ class ComponentList {
     /// The files of all in `request.directory`, which is made. Any thread.
     [[nodiscard]] Status copy_to(FileSystem& files, const SnapshotRequest& request) const;
     void stop();
+    /// Whether `stop` has begun. Any thread.
+    [[nodiscard]] bool is_stopping() const { return stopped_; }
 
   private:
     struct Place {
@@ -72,7 +74,7 @@ class ComponentList {
     [[nodiscard]] Status make_for_leader();
 
     std::vector<Place> places_;
-    bool stopped_ = false;
+    std::atomic<bool> stopped_ = false;
 };
 
 }  // namespace belfry::app

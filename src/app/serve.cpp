@@ -49,10 +49,17 @@ Result<std::unique_ptr<App>> start(const config::Loaded& loaded) {
         log_warn("cluster", "found corrupt data at startup", {{"error", app.error().message}});
         app = App::start(loaded, system_clock());
     }
-    if (!app.ok())
-        fmt::print(stderr, "belfry: {}{}\n", hide_url_passwords(app.error().message),
-                   full_disk_hint(loaded.config.server.data_dir));
     return app;
+}
+
+/// Reports why the server did not start, and returns the exit code.
+int report_failed_start(const Error& error, const std::string& data_dir) {
+    if (error.code == Code::unavailable && stop_is_pending()) {
+        log_info("app", "stopping during startup", {{"reason", hide_url_passwords(error.message)}});
+        return 0;
+    }
+    fmt::print(stderr, "belfry: {}{}\n", hide_url_passwords(error.message), full_disk_hint(data_dir));
+    return 2;
 }
 
 LogLevel level_of(const std::string& name) {
@@ -81,7 +88,7 @@ int serve(const config::Loaded& loaded) {
     ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
 
     Result<std::unique_ptr<App>> app = start(loaded);
-    if (!app.ok()) return 2;
+    if (!app.ok()) return report_failed_start(app.error(), loaded.config.server.data_dir);
     for (const std::string& line : (*app)->greeting())
         fmt::print("{}\n", line);
     std::fflush(stdout);
@@ -91,7 +98,7 @@ int serve(const config::Loaded& loaded) {
         if (signal == cluster::START_AGAIN) {
             app = make_error(Code::unavailable, "stopped");  // the old one has to be gone before
             app = start(loaded);
-            if (!app.ok()) return 2;
+            if (!app.ok()) return report_failed_start(app.error(), loaded.config.server.data_dir);
             continue;
         }
         const Status done = (*app)->reload();

@@ -19,6 +19,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <future>
 #include <mutex>
 #include <thread>
 
@@ -137,6 +138,15 @@ Status ClusterStart::pause(int64_t pause_ms) const {
         std::this_thread::sleep_for(std::chrono::milliseconds(POLL_MS));
     }
     return {};
+}
+
+Result<std::string> ClusterStart::call(
+    Links& links, NodeId to, Call what, std::string_view body, int64_t timeout_ms) const {
+    std::atomic<bool> cancelled = false;
+    auto response = std::async(std::launch::async, [&] { return links.call(to, what, body, timeout_ms, &cancelled); });
+    while (response.wait_for(std::chrono::milliseconds(POLL_MS)) != std::future_status::ready)
+        cancelled = parts_.stopped();
+    return response.get();
 }
 
 Status ClusterStart::check_not_removed() const {
@@ -332,7 +342,7 @@ Status ClusterStart::join(ClusterNode& node, const std::vector<net::Address>& se
 
 Status ClusterStart::ask_to_join(Links& links, NodeId member, Greeting self, ClusterNode& node) const {
     self.clock_ms = parts_.clock.now_ms();
-    node.file = TRY(decode_node_file(TRY(links.call(member, Call::join, encode_greeting(self), CALL_MS))));
+    node.file = TRY(decode_node_file(TRY(call(links, member, Call::join, encode_greeting(self), CALL_MS))));
     TRY(write_node_file(parts_.files, parts_.data.node_file(), node.file));
     log_info("cluster", "joined", {{"cluster", node.file.cluster}, {"node", node.file.node}});
     return {};
@@ -358,7 +368,7 @@ Status ClusterStart::copy(ClusterNode& node) const {
         std::string why = "no other node is reachable";
         for (const Member& member : node.file.members) {
             if (member.node == node.file.node) continue;
-            const auto leader = links->call(member.node, Call::leader, "", CALL_MS);
+            const auto leader = call(*links, member.node, Call::leader, "", CALL_MS);
             if (!leader.ok()) {
                 why = leader.error().message;
                 continue;
@@ -389,14 +399,14 @@ Status ClusterStart::copy(ClusterNode& node) const {
 
 Status ClusterStart::refresh_members(Links& links, NodeId member, ClusterNode& node) const {
     const std::string self = encode_greeting(greeting_of(node, parts_.config));
-    node.file.members = TRY(decode_node_file(TRY(links.call(member, Call::join, self, CALL_MS)))).members;
+    node.file.members = TRY(decode_node_file(TRY(call(links, member, Call::join, self, CALL_MS)))).members;
     links.set_peers(peers_of(node.file.members, node.file.node));
     return write_node_file(parts_.files, parts_.data.node_file(), node.file);
 }
 
 Status ClusterStart::copy_from(Links& links, NodeId leader, const ClusterNode& node) const {
     log_info("cluster", "copying the stores", {{"from", leader}});
-    const CopyOffer offer = TRY(decode_offer(TRY(links.call(leader, Call::copy_begin, "", SNAPSHOT_MS))));
+    const CopyOffer offer = TRY(decode_offer(TRY(call(links, leader, Call::copy_begin, "", SNAPSHOT_MS))));
     int64_t told_ms = parts_.clock.monotonic_ms();
     CopyTarget target(parts_.files, parts_.data.incoming_copy().path(), [&](const CopyTarget::Progress& progress) {
         if (parts_.clock.monotonic_ms() - told_ms < PROGRESS_MS) return;
@@ -424,7 +434,7 @@ Status ClusterStart::copy_from(Links& links, NodeId leader, const ClusterNode& n
     const auto includes = [&](std::string_view file) { return with_topics || !file.starts_with("topics/"); };
     const auto read = [&](const CopyRange& range) -> Result<std::string> {
         if (parts_.stopped()) return make_error(Code::unavailable, "stopped");
-        return links.call(leader, Call::copy_read, encode_range(range), CALL_MS);
+        return call(links, leader, Call::copy_read, encode_range(range), CALL_MS);
     };
     for (const datapath::Entry& store : datapath::entries_of(datapath::Entry::Kind::store))
         TRY(check_copy_loses_nothing(parts_.files, data.path(), store.name, offer.name, read));
@@ -440,7 +450,7 @@ Status ClusterStart::copy_from(Links& links, NodeId leader, const ClusterNode& n
     TRY(write_file_atomically(parts_.files, key, offer.token_key));
     ::chmod(key.c_str(), 0600);
     TRY(finish_copy(parts_.files, parts_.data));
-    (void)links.call(leader, Call::copy_end, "", CALL_MS);  // else it is removed when nobody reads it
+    (void)call(links, leader, Call::copy_end, "", CALL_MS);  // else it is removed when nobody reads it
     log_info("cluster", "finished copying the stores", {{"from", leader}});
     return {};
 }

@@ -90,6 +90,9 @@ class ClusterStart {
     /// Gives a member usable logs and stores, by a resync if necessary.
     [[nodiscard]] Status recover(ClusterNode& node, bool has_just_joined) const;
     [[nodiscard]] Status rejoin_if_vote_is_lost(ClusterNode& node) const;
+    /// `Links::call`, canceled when the process is asked to stop.
+    [[nodiscard]] Result<std::string> call(
+        Links& links, NodeId to, Call what, std::string_view body, int64_t timeout_ms) const;
     [[nodiscard]] Status check_not_removed() const;
     [[nodiscard]] Status copy(ClusterNode& node) const;
     /// Asks a member for the current members, because the leader may have joined while this node was down.

@@ -21,12 +21,14 @@ ArchiveSource::ArchiveSource(FileSystem& file_system,
                              std::string directory,
                              std::vector<std::string> files,
                              int64_t time_s,
-                             std::string corrupt_files)
+                             std::string corrupt_files,
+                             ReadPace pace)
     : file_system_(file_system),
       corrupt_files_(std::move(corrupt_files)),
       directory_(std::move(directory)),
       files_(std::move(files)),
       time_s_(time_s),
+      pace_(std::move(pace)),
       checksums_(CHECKSUMS_HEADER) {
     if (!corrupt_files_.empty()) files_.emplace_back(CORRUPT_FILES);
 }
@@ -35,7 +37,7 @@ Status ArchiveSource::open_next() {
     const std::string name = files_[at_];
     const std::string path = directory_ + "/" + name;
     if (const kv::CheckValues check_values = value_check_of(name)) {
-        const kv::Findings found = TRY(kv::verify_and_repair(path, check_values, nullptr));
+        const kv::Findings found = TRY(kv::verify_and_repair(path, check_values, pace_));
         if (!found.clean()) {
             log_error("app", "copying a corrupt file", {{"file", name}, {"error", found.describe()}});
             if (corrupt_files_.empty()) files_.emplace_back(CORRUPT_FILES);
@@ -65,6 +67,7 @@ Result<bool> ArchiveSource::next(std::string& out) {
             out += TRY(tar_header({files_[at_], size_, time_s_}));
         }
         const auto count = static_cast<size_t>(std::min<uint64_t>(PART_BYTES, size_ - offset_));
+        if (pace_) TRY(pace_(count));
         const size_t begin = out.size();
         out.resize(begin + count);
         TRY(read_exactly(*file_, out.data() + begin, count, offset_).context("{}", files_[at_]));

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "app/backup/tar.h"
+#include "base/corruption.h"
 #include "base/file.h"
 #include "base/result.h"
 #include "datapath/snapshot_files.h"
@@ -34,12 +35,13 @@ using datapath::remove_tree;
 class ArchiveSource {
   public:
     /// `files` as given by `files_below`. `time_s` stands in the headers. `corrupt_files` has the lines for the files outside
-    /// the stores.
+    /// the stores. An error of `pace` ends the stream.
     ArchiveSource(FileSystem& file_system,
                   std::string directory,
                   std::vector<std::string> files,
                   int64_t time_s,
-                  std::string corrupt_files = "");
+                  std::string corrupt_files = "",
+                  ReadPace pace = {});
     /// Appends the next part; false: that was the last one.
     [[nodiscard]] Result<bool> next(std::string& out);
     /// What `checksums` holds, once all files were read.
@@ -53,6 +55,7 @@ class ArchiveSource {
     std::string directory_;
     std::vector<std::string> files_;
     int64_t time_s_;
+    ReadPace pace_;
     size_t at_ = 0;  // of files_
     std::unique_ptr<File> file_;
     uint64_t size_ = 0;

@@ -45,6 +45,7 @@ std::string Snapshots::new_name() {
 }
 
 Status Snapshots::copy_to(const std::string& directory, bool with_head, bool for_restore) const {
+    if (parts_.pace) TRY(parts_.pace(0));  // it may have waited for other snapshots
     if (for_restore && parts_.copy_node_files) TRY(parts_.copy_node_files(directory));
     return parts_.copy_to(directory, with_head);
 }
@@ -53,7 +54,7 @@ Result<std::unique_ptr<ArchiveSource>> Snapshots::open_source(const std::string&
     const datapath::Layout copy(directory);
     std::string corrupt_files;
     for (const std::string& name : TRY(datapath::checked_files(parts_.files, copy))) {
-        const std::string problem = TRY(datapath::find_corruption(parts_.files, copy, name, nullptr));
+        const std::string problem = TRY(datapath::find_corruption(parts_.files, copy, name, parts_.pace));
         if (problem.empty()) continue;
         report_corruption(parts_.data + "/" + name, problem);
         if (datapath::impact_of(name) == datapath::Impact::derived)
@@ -62,7 +63,7 @@ Result<std::unique_ptr<ArchiveSource>> Snapshots::open_source(const std::string&
             corrupt_files += fmt::format("{}: {}\n", name, problem);
     }
     return std::make_unique<ArchiveSource>(parts_.files, directory, TRY(files_below(parts_.files, directory)), time_s,
-                                           std::move(corrupt_files));
+                                           std::move(corrupt_files), parts_.pace);
 }
 
 Result<std::string> Snapshots::create(bool with_head, bool for_restore) {

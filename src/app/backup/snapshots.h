@@ -27,6 +27,8 @@ class Snapshots {
         std::function<Status(const std::string& directory, bool with_head)> copy_to;
         /// Adds the files that belong to this node alone, before `copy_to`. May be empty.
         std::function<Status(const std::string& directory)> copy_node_files;
+        /// Called while files are verified or read; its error cancels the snapshot or backup. May be empty.
+        ReadPace pace = {};
     };
     struct Entry {
         std::string name;

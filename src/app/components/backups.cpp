@@ -6,16 +6,21 @@
 namespace belfry::app {
 
 Status BackupComponent::open() {
-    snapshots_ = std::make_unique<Snapshots>(Snapshots::Parts{
-        .files = shared_.files,
-        .clock = shared_.clock,
-        .directory = shared_.data.snapshots(),
-        .data = shared_.data.path(),
-        .copy_to = [this](const std::string& directory, bool with_head) -> Status {
-            TRY(all_.copy_to(shared_.files, {.directory = directory, .with_head = with_head}));
-            return datapath::check_snapshot_is_complete(shared_.files, datapath::Layout(directory));
-        },
-        .copy_node_files = [this](const std::string& directory) { return copy_node_files(directory); }});
+    snapshots_ = std::make_unique<Snapshots>(
+        Snapshots::Parts{.files = shared_.files,
+                         .clock = shared_.clock,
+                         .directory = shared_.data.snapshots(),
+                         .data = shared_.data.path(),
+                         .copy_to = [this](const std::string& directory, bool with_head) -> Status {
+                             TRY(all_.copy_to(shared_.files, {.directory = directory, .with_head = with_head}));
+                             return datapath::check_snapshot_is_complete(shared_.files, datapath::Layout(directory));
+                         },
+                         .copy_node_files = [this](const std::string& directory) { return copy_node_files(directory); },
+                         .pace = [this](uint64_t) -> Status {
+                             if (all_.is_stopping())
+                                 return make_error(Code::unavailable, "the server is shutting down");
+                             return {};
+                         }});
     keeper_ = std::make_unique<StoreKeeper>(
         metrics_.store(), *snapshots_,
         [this](std::string_view tenant, const model::Matchers& matchers, model::TimeRange range) {
