@@ -46,8 +46,9 @@ struct Transition {
 using TransitionSink = std::function<void(const std::vector<Transition>&)>;
 
 struct RuleGroup;
-/// Called once a group, on the same thread, when the states of an earlier run are known: all that fire now, as
-/// transitions from firing to firing. Everything else of the group does not fire.
+/// Called on the same thread, when the states of an earlier run are known: all that fire now, as
+/// transitions from firing to firing. Everything else of the group does not fire. `group` omits the rules whose state is
+/// still unknown; the call is repeated when one of them is restored.
 using SettledSink =
     std::function<void(const std::string& tenant, const RuleGroup& group, const std::vector<Transition>& firing)>;
 

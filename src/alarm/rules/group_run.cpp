@@ -79,6 +79,7 @@ GroupRun::GroupRun(const RuleParts& parts, std::shared_ptr<const RuleGroup> grou
       group_(std::move(group)),
       interval_ms_(group_->interval_ms > 0 ? group_->interval_ms : parts.config.interval_ms),
       external_labels_(parse_pairs(parts.config.external_labels)),
+      started_ms_(parts.clock.now_ms()),
       gauges_(std::make_unique<Gauges>(group_->key())) {
     for (const auto& rule : group_->rules) {
         RuleRun& run = rules_.emplace_back();
@@ -86,6 +87,7 @@ GroupRun::GroupRun(const RuleParts& parts, std::shared_ptr<const RuleGroup> grou
         run.reads_anything = rule->expr && !names_read(*rule->expr, run.reads);
         if (!rule->alerting) continue;
         run.book.emplace(rule);
+        run.awaits_restore = restores;
         if (restores) rounds_to_restore_ = parts.took_over ? 1 : RESTORE_ROUNDS;
         const auto asks = [](const auto& pair) { return pair.second.find("query") != std::string::npos; };
         run.reads_anything = run.reads_anything ||
@@ -199,8 +201,7 @@ Status GroupRun::evaluate_rule(RuleRun& run,
                                    .external_url = parts_.external_url,
                                    .now_ms = at_ms};
     return run.book->update(
-        result,
-        {.at_ms = at_ms, .sample_ms = sample_ms, .limit = group_->limit, .write_samples = rounds_to_restore_ == 0},
+        result, {.at_ms = at_ms, .sample_ms = sample_ms, .limit = group_->limit, .write_samples = !run.awaits_restore},
         context, samples, changed);
 }
 
@@ -274,7 +275,7 @@ void GroupRun::flush(Pending& pending, int64_t at_ms) {
             run.last_error = failure;
             rule_failures.add();
         }
-        if (rounds_to_restore_ == 0) tell(run, at_ms, pending.entries[i].changed);
+        if (!run.awaits_restore) tell(run, at_ms, pending.entries[i].changed);
     }
     pending = {};
 }
@@ -299,6 +300,7 @@ void GroupRun::evaluate(int64_t at_ms) {
         rule_evaluations.add();
         rule_duration.observe_ns(took_ns);
         run.evaluated_ms = at_ms;
+        run.was_evaluated = done.ok();
         run.duration_s = static_cast<double>(took_ns) / 1e9;
         run.samples = entry.samples.size();
         samples_total += run.samples;
@@ -306,7 +308,7 @@ void GroupRun::evaluate(int64_t at_ms) {
             rule_failures.add();
             run.health = Health::bad;
             run.last_error = done.error().message;
-            if (rounds_to_restore_ == 0) tell(run, at_ms, entry.changed);
+            if (!run.awaits_restore) tell(run, at_ms, entry.changed);
             continue;  // its series are not ended: nobody knows whether they are
         }
         run.health = Health::good;
@@ -319,7 +321,10 @@ void GroupRun::evaluate(int64_t at_ms) {
         pending.entries.push_back(std::move(entry));
     }
     flush(pending, at_ms);
-    if (rounds_to_restore_ > 0 && --rounds_to_restore_ == 0) restore(at_ms);
+    if (rounds_to_restore_ > 0) --rounds_to_restore_;
+    for (RuleRun& run : rules_)
+        if (std::exchange(run.was_evaluated, false) && run.awaits_restore && rounds_to_restore_ == 0)
+            restore(run, at_ms);
     if (rounds_to_restore_ == 0 && !settled_) settle(at_ms);
     evaluated_ms_ = at_ms;
     duration_s_ = static_cast<double>(parts_.clock.monotonic_ns() - start_ns) / 1e9;
@@ -343,6 +348,7 @@ void GroupRun::clock_was_set(int64_t by_ms) {
 void GroupRun::take_over(GroupRun& before) {
     std::vector<bool> used(before.rules_.size());
     for (RuleRun& run : rules_) {
+        run.awaits_restore = run.book && before.rounds_to_restore_ > 0;
         for (size_t i = 0; i < before.rules_.size(); ++i) {
             RuleRun& old = before.rules_[i];
             if (used[i] || old.rule->name != run.rule->name || old.rule->labels != run.rule->labels ||
@@ -351,6 +357,7 @@ void GroupRun::take_over(GroupRun& before) {
             used[i] = true;
             run.written = old.written;
             if (run.book) run.book->take_over(*old.book);
+            run.awaits_restore = old.awaits_restore;
             run.health = old.health;
             run.last_error = old.last_error;
             run.evaluated_ms = old.evaluated_ms;
@@ -362,6 +369,7 @@ void GroupRun::take_over(GroupRun& before) {
         if (!used[i]) ended_.insert(before.rules_[i].written.begin(), before.rules_[i].written.end());
     ended_.insert(before.ended_.begin(), before.ended_.end());
     rounds_to_restore_ = before.rounds_to_restore_;
+    started_ms_ = before.started_ms_;
     evaluated_ms_ = before.evaluated_ms_;
     duration_s_ = before.duration_s_;
     missed_ = before.missed_;
@@ -388,7 +396,7 @@ Result<std::vector<StoredForState>> GroupRun::stored_states(const Rule& rule, in
         if (value.empty() || value.find("{{") != std::string::npos) continue;
         matchers.push_back(TRY(model::Matcher::make(model::Matcher::Op::equal, name, value)));
     }
-    const model::TimeRange range{.from_ms = at_ms - parts_.config.outage_ms, .to_ms = at_ms + 1};
+    const model::TimeRange range{.from_ms = std::min(started_ms_, at_ms) - parts_.config.outage_ms, .to_ms = at_ms + 1};
     const auto set = TRY(parts_.source.select(context, matchers, range));
     std::vector<StoredForState> out;
     model::SampleColumns samples;
@@ -405,43 +413,55 @@ Result<std::vector<StoredForState>> GroupRun::stored_states(const Rule& rule, in
     return out;
 }
 
-void GroupRun::restore(int64_t at_ms) {
-    for (RuleRun& run : rules_) {
-        if (!run.book) continue;
-        const Result<std::vector<StoredForState>> stored = stored_states(*run.rule, at_ms);
-        if (!stored.ok())
-            log_warn("alarm", "could not restore alert state after the restart",
-                     {{"rule", run.rule->name}, {"error", stored.error().message}});
-        std::vector<std::pair<AlertState, Alert>> changed;
-        run.book->restore(stored.ok() ? *stored : std::vector<StoredForState>(), at_ms,
-                          parts_.took_over ? 0 : parts_.config.grace_ms, changed);
-        if (stored.ok()) {
-            // series of the earlier run that do not go on are ended by the next evaluation
-            for (const StoredForState& s : *stored) {
-                model::LabelsBuilder labels(s.labels.view());
-                labels.set(model::METRIC_NAME, FOR_STATE_METRIC);
-                run.written.insert(labels.build().bytes());
-                labels.set(model::METRIC_NAME, ALERTS_METRIC);
-                for (const std::string_view state : {"pending", "firing"})
-                    if ((s.last_seen_ms - s.active_at_ms >= run.rule->for_ms) == (state == "firing"))
-                        run.written.insert(labels.set("alertstate", state).build().bytes());
-            }
+void GroupRun::restore(RuleRun& run, int64_t at_ms) {
+    run.awaits_restore = false;
+    settled_ = false;
+    Result<std::vector<StoredForState>> stored = stored_states(*run.rule, at_ms);
+    // Rules can share a name, and then find each other's stored alerts.
+    const auto belongs_to_another = [&](const StoredForState& state) {
+        const auto has_alert = [&](const RuleRun& one) {
+            return one.book && one.book->alerts().contains(state.labels.bytes());
+        };
+        return !has_alert(run) && std::ranges::any_of(rules_, has_alert);
+    };
+    if (stored.ok()) std::erase_if(*stored, belongs_to_another);
+    if (!stored.ok())
+        log_warn("alarm", "could not restore alert state after the restart",
+                 {{"rule", run.rule->name}, {"error", stored.error().message}});
+    std::vector<std::pair<AlertState, Alert>> changed;
+    run.book->restore(stored.ok() ? *stored : std::vector<StoredForState>(), at_ms,
+                      parts_.took_over ? 0 : parts_.config.grace_ms, changed);
+    if (stored.ok()) {
+        // series of the earlier run that do not go on are ended by the next evaluation
+        for (const StoredForState& s : *stored) {
+            model::LabelsBuilder labels(s.labels.view());
+            labels.set(model::METRIC_NAME, FOR_STATE_METRIC);
+            run.written.insert(labels.build().bytes());
+            labels.set(model::METRIC_NAME, ALERTS_METRIC);
+            for (const std::string_view state : {"pending", "firing"})
+                if ((s.last_seen_ms - s.active_at_ms >= run.rule->for_ms) == (state == "firing"))
+                    run.written.insert(labels.set("alertstate", state).build().bytes());
         }
-        tell(run, at_ms, changed);
     }
+    tell(run, at_ms, changed);
 }
 
 void GroupRun::settle(int64_t at_ms) {
     settled_ = true;
     if (!parts_.settled) return;
+    std::set<std::string_view> unknown;  // by name, which is all that an alarm records of its rule
+    for (const RuleRun& run : rules_)
+        if (run.awaits_restore) unknown.insert(run.rule->name);
+    RuleGroup known = *group_;
+    std::erase_if(known.rules, [&](const auto& rule) { return unknown.contains(rule->name); });
     std::vector<Transition> firing;
     for (const RuleRun& run : rules_) {
-        if (!run.book) continue;
+        if (!run.book || unknown.contains(run.rule->name)) continue;
         for (const auto& [key, alert] : run.book->alerts())
             if (alert.state == AlertState::firing)
                 firing.push_back(transition_of(run, AlertState::firing, at_ms, alert));
     }
-    parts_.settled(parts_.config.tenant, *group_, firing);
+    parts_.settled(parts_.config.tenant, known, firing);
 }
 
 void GroupRun::publish() {

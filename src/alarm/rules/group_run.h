@@ -61,7 +61,8 @@ struct RuleParts {
 /// a time, `view` by any.
 class GroupRun final : public Turn {
   public:
-    /// `restores`: the alerts of an earlier run are looked for, after the second evaluation.
+    /// `restores`: the alerts of an earlier run are looked for, after the second evaluation. A rule that fails then
+    /// keeps its alarms unchanged, and is restored after its next successful evaluation.
     GroupRun(const RuleParts& parts, std::shared_ptr<const RuleGroup> group, bool restores);
     ~GroupRun() override;
 
@@ -95,6 +96,8 @@ class GroupRun final : public Turn {
         uint64_t samples = 0;
         std::set<std::string> reads;  // metric names, when it reads certain names only
         bool reads_anything = false;
+        bool awaits_restore = false;  // the alert state from before the restart is not known yet
+        bool was_evaluated = false;   // successfully, in the current round
     };
     struct Gauges;
     struct Pending;  // samples of rules that wait for the next write
@@ -112,7 +115,7 @@ class GroupRun final : public Turn {
     [[nodiscard]] Result<promql::QueryResult> with_context(
         const std::function<Result<promql::QueryResult>(const promql::QueryOptions&, query::Context&)>& run);
     void flush(Pending& pending, int64_t at_ms);
-    void restore(int64_t at_ms);
+    void restore(RuleRun& run, int64_t at_ms);
     [[nodiscard]] Result<std::vector<StoredForState>> stored_states(const Rule& rule, int64_t at_ms);
     void tell(const RuleRun& run, int64_t at_ms, std::vector<std::pair<AlertState, Alert>>& changed);
     [[nodiscard]] Transition transition_of(const RuleRun& run, AlertState from, int64_t at_ms, Alert alert) const;
@@ -128,7 +131,8 @@ class GroupRun final : public Turn {
     std::vector<RuleRun> rules_;
     std::set<std::string> ended_;  // series of rules that are gone
     Pairs external_labels_;
-    int rounds_to_restore_ = 0;  // 0: states are known
+    int rounds_to_restore_ = 0;
+    int64_t started_ms_;  // `rules.outage` counts back from here, however long a rule fails
     int64_t evaluated_ms_ = 0;
     double duration_s_ = 0;
     uint64_t missed_ = 0;

@@ -109,6 +109,7 @@ QueryRun::QueryRun(const QueryParts& parts,
         Entry& entry = entries_[alarm->id];
         entry.shown_labels = alarm->labels;
         entry.machine.state = alarm->state;
+        entry.machine.is_unresolved = alarm->state == AlarmState::undetermined && model::rings(*alarm);
         entry.told = alarm->state;
         entry.last_value = alarm->value.value_or(0);
         entry.seen_ms = parts_.clock.now_ms();
@@ -216,6 +217,7 @@ Status QueryRun::see(int64_t at_ms) {
         entry.seen_ms = at_ms;
         entry.machine.see(!condition.split || condition.breaches(row.value) ? Seen::bad : Seen::good, at_ms, patience);
     }
+    const bool quiet = quiet_rounds_ > 0 || at_ms < quiet_until_ms_;
     std::vector<AlarmEvent> gone;
     for (auto at = entries_.begin(); at != entries_.end();) {
         Entry& entry = at->second;
@@ -226,7 +228,6 @@ Status QueryRun::see(int64_t at_ms) {
         entry.value.reset();
         entry.machine.see(condition.split ? Seen::nothing : Seen::good, at_ms, patience);
         const bool unknown_to_all = !condition.split && !entry.told && entry.machine.state != AlarmState::alarm;
-        const bool quiet = quiet_rounds_ > 0 || at_ms < quiet_until_ms_;
         const bool forget = !quiet && (expression_changed_ || at_ms - entry.seen_ms > parts_.config.forget_ms);
         if (!unknown_to_all && !forget) {
             ++at;
@@ -247,7 +248,7 @@ Status QueryRun::see(int64_t at_ms) {
             entries_.erase(id);
         }
     }
-    expression_changed_ = false;
+    if (!quiet) expression_changed_ = false;
     parts_.outbox.put(std::move(gone));
     return {};
 }

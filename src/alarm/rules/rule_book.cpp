@@ -97,6 +97,7 @@ Status RuleBook::load() {
     loaded_ = true;
     if (!view.ok) reload_failures.add();
     if (take) replace(std::move(groups));
+    if (view.ok) restores_ = false;
     if (view.ok && !view.files.empty())
         log_info("alarm", "loaded the rules", {{"files", view.files.size()}, {"rules", rules}});
     const std::lock_guard lock(mutex_);
@@ -116,11 +117,9 @@ void RuleBook::load_if_changed() {
 
 void RuleBook::replace(std::vector<RuleGroup> groups) {
     std::map<std::string, std::shared_ptr<GroupRun>> before;
-    bool first = false;
     {
         const std::lock_guard lock(mutex_);
         before = runs_;
-        first = runs_.empty() && last_load_.at_ms == 0;
     }
     std::map<std::string, std::shared_ptr<GroupRun>> now;
     for (RuleGroup& group : groups) {
@@ -131,7 +130,7 @@ void RuleBook::replace(std::vector<RuleGroup> groups) {
             before.erase(known);
             continue;
         }
-        auto run = std::make_shared<GroupRun>(parts_, std::make_shared<const RuleGroup>(std::move(group)), first);
+        auto run = std::make_shared<GroupRun>(parts_, std::make_shared<const RuleGroup>(std::move(group)), restores_);
         if (known != before.end()) {
             schedule_.remove(*known->second);
             const std::lock_guard turn(known->second->turn);

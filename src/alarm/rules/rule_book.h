@@ -67,6 +67,7 @@ class RuleBook {
     std::mutex load_mutex_;  // one load at a time; guards signature_ and loaded_
     std::string signature_;
     bool loaded_ = false;
+    bool restores_ = true;  // until all files were valid once, a new group may have alerts from before the restart
 
     mutable std::mutex mutex_;                               // guards what follows
     std::map<std::string, std::shared_ptr<GroupRun>> runs_;  // by group key

@@ -17,7 +17,7 @@ void TriState::see(Seen seen, int64_t at_ms, const Patience& patience) {
     if (seen == Seen::bad) {
         good_since_ms = 0;
         if (bad_since_ms == 0) bad_since_ms = at_ms;
-        if (at_ms - bad_since_ms >= patience.for_ms)
+        if (std::exchange(is_unresolved, false) || at_ms - bad_since_ms >= patience.for_ms)
             state = AlarmState::alarm;
         else if (state == AlarmState::undetermined)
             state = AlarmState::ok;
@@ -29,6 +29,7 @@ void TriState::see(Seen seen, int64_t at_ms, const Patience& patience) {
         if (at_ms - good_since_ms < patience.keep_firing_for_ms) return;
     }
     good_since_ms = 0;
+    is_unresolved = unknown && (is_unresolved || state == AlarmState::alarm);
     state = unknown ? AlarmState::undetermined : AlarmState::ok;
 }
 

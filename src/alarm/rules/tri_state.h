@@ -21,9 +21,10 @@ enum class Seen { nothing, good, bad };
 /// One alarm's state over time. The same for what is evaluated now and for "when would it have rung".
 struct TriState {
     model::AlarmState state = model::AlarmState::ok;
-    int64_t bad_since_ms = 0;   // 0: it is not bad
-    int64_t good_since_ms = 0;  // of an alarm that keeps firing: since when the condition is false; 0: it is true
-    /// Times ascend.
+    int64_t bad_since_ms = 0;    // 0: it is not bad
+    int64_t good_since_ms = 0;   // of an alarm that keeps firing: since when the condition is false; 0: it is true
+    bool is_unresolved = false;  // UNDETERMINED after ALARM: a breach continues the incident without a pending period
+                                 /// Times ascend.
     void see(Seen seen, int64_t at_ms, const Patience& patience);
 };
 

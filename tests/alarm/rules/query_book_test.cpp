@@ -381,6 +381,17 @@ TEST_CASE("series that are gone for long, and those of another expression, lose 
     CHECK(w.minute() == Lines{"deleted Load"});
 }
 
+TEST_CASE("an expression that is edited right after a restart loses its former alarms") {
+    World w(definition("x > 5"));
+    w.sample("a", 9);
+    w.minute();
+    w.open();
+    w.define(definition("y > 5"));
+    for (int i = 0; i < 4; ++i)
+        w.minute();
+    CHECK(w.alarms.all().empty());
+}
+
 TEST_CASE("series that come and go make room for each other") {
     World w(definition("x > 5"));
     w.config.definition_alarms_max = 2;

@@ -48,6 +48,7 @@ struct World {
                       .settled =
                           [this](const std::string&, const RuleGroup& group, const std::vector<Transition>& firing) {
                               settled.push_back(fmt::format("{} {}", group.name, firing.size()));
+                              settled_rules = group.rules.size();
                           },
                       .external_url = "http://x",
                       .lines = &logs},
@@ -79,6 +80,7 @@ struct World {
     std::unique_ptr<Schedule> schedule = std::make_unique<Schedule>(clock, 1);
     std::unique_ptr<RuleBook> book;
     std::vector<std::string> settled;
+    size_t settled_rules = 0;
     Status loaded;
     std::vector<std::string> log;
     std::vector<std::string> changes;
@@ -245,6 +247,48 @@ TEST_CASE("a restart neither rings anew nor forgets what rang or waited") {
     REQUIRE(w.take_changes() == Lines{"Down pending->firing short"});
     CHECK(minutes >= 14);
     CHECK(minutes <= 20);
+}
+
+TEST_CASE("a rule that fails or cannot be loaded after a restart resolves nothing until it is evaluated") {
+    for (const bool is_invalid : {false, true}) {
+        CAPTURE(is_invalid);
+        World w(ALERT);
+        const auto run = [&](int minutes, std::string_view down) {
+            for (int i = 0; i < minutes; ++i) {
+                for (const char* host : {"a", "b", "c"})
+                    w.sample("up", host, down.find(host) == std::string_view::npos ? 1 : 0);
+                w.minute();
+            }
+        };
+        run(6, "ab");
+        w.take_changes();
+        w.settled_rules = 0;
+        w.config.alerts_max = 2;
+        if (is_invalid) w.write("rules.yml", "groups: 7\n");
+        w.open();
+        run(is_invalid ? 5 : 90, "abc");
+        CHECK(w.take_changes().empty());
+        CHECK(w.settled_rules == 0);
+        w.write("rules.yml", ALERT);
+        REQUIRE(w.book->load().ok());
+        run(2, "a");
+        CHECK(w.take_changes() == Lines{"Down firing->inactive b"});
+        CHECK(w.settled.back() == "g 1");
+        CHECK(w.settled_rules == 1);
+    }
+}
+
+TEST_CASE("rules with the same name do not resolve each other's alerts after a restart") {
+    World w("groups:\n- name: g\n  rules:\n  - {alert: Down, expr: up == 0}\n  - {alert: Down, expr: ping == 0}\n");
+    for (const size_t changes : {2U, 0U}) {
+        for (int i = 0; i < 4; ++i) {
+            w.sample("up", "a", 0);
+            w.sample("ping", "b", 0);
+            w.minute();
+        }
+        CHECK(w.take_changes().size() == changes);
+        w.open();
+    }
 }
 
 TEST_CASE("keep_firing_for goes on across a restart") {

@@ -32,6 +32,11 @@ TEST_CASE("a ringing alarm rings on for a while when it is told to") {
     CHECK(states("bgbgg.g", {.keep_firing_for_ms = 120'000}) == "AAAAAUO");
 }
 
+TEST_CASE("a gap in the data does not resolve an alarm whose condition still holds") {
+    CHECK(states("bb..bbg", {.for_ms = 60'000}) == "OAUUAAO");
+    CHECK(states("bb.g.bb", {.for_ms = 60'000}) == "OAUOUOA");
+}
+
 TEST_CASE("each policy has its own word on missing values") {
     CHECK(states("g.b.g", {}) == "OUAUO");
     CHECK(states("g.b.g", {.no_data = catalog::NoData::keep}) == "OOAAO");
