@@ -28,6 +28,11 @@ const std::vector<std::string>& actions_of(const catalog::AlarmDefinition& defin
     return definition.alarm_actions;
 }
 
+bool is_unresolved(const model::Alarm& alarm) {
+    return model::rings(alarm) &&
+           (alarm.source == model::AlarmSource::threshold || alarm.source == model::AlarmSource::query);
+}
+
 }  // namespace
 
 Engine::Engine(Parts parts, Networks networks, std::shared_ptr<Store> store)
@@ -90,6 +95,9 @@ void Engine::start() {
         const std::lock_guard lock(mutex_);
         if (started_ || stopping_) return;
         outbox_->restore(std::exchange(waiting_, {}));
+        if (parts_.alarms)
+            for (const auto& alarm : parts_.alarms(""))
+                if (is_unresolved(*alarm)) unresolved_.emplace(alarm->id, alarm);
         restore_resends();
         started_ = true;
         room_.notify_all();
@@ -187,6 +195,38 @@ EventPtr Engine::with_start(const model::AlarmEvent& event) {
     return out;
 }
 
+void Engine::resolve_removed(const model::AlarmEvent& deletion, uint64_t offset) {
+    const auto firing = unresolved_.extract(deletion.alarm.id);
+    // As in Monasca, no action runs when a user deletes an alarm or its definition.
+    if (firing.empty() || !deletion.by.empty()) return;
+    auto event = std::make_shared<model::AlarmEvent>(deletion);
+    model::Alarm& alarm = event->alarm = *firing.mapped();
+    const auto definition = view_.definition(alarm.tenant, alarm.definition_id);
+    if (!definition || !definition->actions_enabled) return;
+    event->kind = model::AlarmEvent::Kind::transition;
+    event->old_state = std::exchange(alarm.state, model::AlarmState::ok);
+    alarm.reason = "The alarm was removed because its definition changed or its series expired";
+    alarm.value.reset();
+    alarm.state_updated_ms = alarm.updated_ms = event->at_ms;
+    for (const std::string& id : definition->ok_actions) {
+        const MethodPtr method = view_.method(alarm.tenant, id);
+        if (method && !told_.contains(Store::told_key(event->id, id))) tell(event, method, offset, Why::transition);
+    }
+}
+
+void Engine::reroute_edited(const model::AlarmEvent& change, uint64_t offset) {
+    const auto firing = unresolved_.find(change.alarm.id);
+    if (firing == unresolved_.end() || firing->second->state != change.alarm.state) return;
+    const auto event = std::make_shared<model::AlarmEvent>(change);
+    model::Alarm& alarm = event->alarm;
+    alarm.started_ms = firing->second->started_ms;
+    if (alarm.metrics.empty()) alarm.metrics = firing->second->metrics;
+    firing->second = {event, &alarm};
+    const RoutingPtr routing = view_.routing(alarm.tenant);
+    inhibition_.note(routing, alarm);
+    if (routing->has_route) (void)groups_.add(event, offset, Moment::of(parts_.clock));
+}
+
 void Engine::decide(const model::AlarmEvent& event, Hushed::Place place) {
     using Kind = model::AlarmEvent::Kind;
     if (event.kind == Kind::deleted) {
@@ -196,8 +236,10 @@ void Engine::decide(const model::AlarmEvent& event, Hushed::Place place) {
         hushed_.clear(alarm.id, place);
         groups_.forget(alarm.id);
         inhibition_.forget(alarm.tenant, alarm.id);
+        resolve_removed(event, place.offset);
         return;
     }
+    if (event.kind == Kind::changed && event.by.empty()) reroute_edited(event, place.offset);
     if (event.kind != Kind::transition) return;
     const EventPtr shared = with_start(event);
     const model::Alarm& alarm = shared->alarm;
@@ -206,9 +248,15 @@ void Engine::decide(const model::AlarmEvent& event, Hushed::Place place) {
     inhibition_.note(routing, alarm);
     repeats_.clear(alarm.id);
     hushed_.clear(alarm.id, place);
-    if (!alarm.actions_enabled) return;
-    if (event.at_ms < now.wall_ms - parts_.config.ttl_ms) {
-        transitions_skipped.add();
+    if (is_unresolved(alarm))
+        unresolved_[alarm.id] = {shared, &alarm};
+    else
+        unresolved_.erase(alarm.id);
+    if (!alarm.actions_enabled || event.at_ms < now.wall_ms - parts_.config.ttl_ms) {
+        if (alarm.actions_enabled) transitions_skipped.add();
+        // A route that announced the alarm would otherwise repeat it forever.
+        if (alarm.state == model::AlarmState::ok || !alarm.actions_enabled)
+            (void)groups_.add(shared, place.offset, now);
         return;
     }
     const auto tell_or_hush = [&](const MethodPtr& method) {
@@ -472,7 +520,7 @@ void Engine::reroute(std::string_view tenant) {
     const auto alarms = parts_.alarms(tenant);
     const std::lock_guard lock(mutex_);
     for (const auto& alarm : alarms) {
-        if (alarm->state != model::AlarmState::alarm || !alarm->actions_enabled) continue;
+        if (!model::rings(*alarm) || !alarm->actions_enabled) continue;
         model::AlarmEvent event;
         event.id = "reroute-" + alarm->id;
         event.at_ms = alarm->state_updated_ms;

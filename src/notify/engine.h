@@ -106,6 +106,10 @@ class Engine {
     Engine(Parts parts, Networks networks, std::shared_ptr<Store> store);
     void restore(Store::Restored restored);
     void decide(const model::AlarmEvent& event, Hushed::Place place);
+    /// Sends OK to the `ok_actions` of a firing alarm that its engine removed, as after an edit of the definition.
+    void resolve_removed(const model::AlarmEvent& deletion, uint64_t offset);
+    /// Routes a firing alarm again after an edit of its definition.
+    void reroute_edited(const model::AlarmEvent& change, uint64_t offset);
     /// The event with the time when its alarm began to fire.
     [[nodiscard]] EventPtr with_start(const model::AlarmEvent& event);
     enum class Why { transition, repeat, quiet_over };
@@ -144,8 +148,9 @@ class Engine {
     Hushed hushed_;
     Resends resends_;
     std::unordered_map<std::string, int64_t> ringing_;  // alarms in the eyes of receivers, and since when
-    std::unordered_set<std::string> told_;              // by Store::told_key, of records that are applied a second time
-    std::vector<Store::Waiting> waiting_;               // until `start`
+    std::unordered_map<std::string, std::shared_ptr<const model::Alarm>> unresolved_;  // firing alarms of definitions
+    std::unordered_set<std::string> told_;  // by Store::told_key, of records that are applied a second time
+    std::vector<Store::Waiting> waiting_;   // until `start`
     std::thread clock_thread_, store_thread_;
 };
 

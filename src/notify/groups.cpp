@@ -56,7 +56,9 @@ bool Groups::add(const EventPtr& event, uint64_t offset, const Moment& now) {
             groups_.at(key).alarms[alarm.id] = event;
             note_dirty(key, offset, now_ms, false);
         }
-    if (alarm.state != model::AlarmState::alarm) return true;
+    // Losing its data puts an alarm into no new group, but a change of the routes or of its definition can.
+    const bool has_lost_data = alarm.state == model::AlarmState::undetermined && event->old_state != alarm.state;
+    if (!model::rings(alarm) || has_lost_data || !alarm.actions_enabled) return true;
     const AlarmNames names(alarm);
     const RoutingPtr routing = catalog_.routing(alarm.tenant);
     for (const Route* route : routing->find(names)) {
@@ -75,6 +77,8 @@ bool Groups::add(const EventPtr& event, uint64_t offset, const Moment& now) {
                                             .receiver = route->receiver,
                                             .labels = std::move(own)})
                         .first;
+            // A replay of the write-ahead log must produce the same keys.
+            found->second.sequence = offset == Delivery::NO_OFFSET ? now.wall_ms : event->at_ms;
             schedule(key, found->second, now_ms + route->group_wait_ms);
         }
         found->second.alarms[alarm.id] = event;
@@ -109,6 +113,16 @@ bool Groups::is_acknowledged(const model::Alarm& alarm) const {
     return now && now->acknowledged.has_value();
 }
 
+bool Groups::has_moved(const model::Alarm& alarm, const Routing& routing, const std::string& key) const {
+    const auto member = groups_of_.find(alarm.id);
+    if (alarm.state != model::AlarmState::alarm || member == groups_of_.end() || member->second.size() < 2)
+        return false;
+    const AlarmNames names(alarm);
+    return std::ranges::none_of(routing.find(names), [&](const Route* route) {
+        return key_of(alarm.tenant, *route, group_labels(*route, names)) == key;
+    });
+}
+
 std::vector<GroupNotice> Groups::tell(
     const std::string& key, Group& group, const Moment& now, const IsWaiting& is_waiting, bool* muted) {
     const RoutingPtr routing = catalog_.routing(group.tenant);
@@ -131,6 +145,8 @@ std::vector<GroupNotice> Groups::tell(
             if (group.told.contains(id)) over.push_back(event);  // else resolved before anybody was notified
             continue;
         }
+        // Like silenced alarms, these are not repeated, but their resolution is sent.
+        if (!event->alarm.actions_enabled || has_moved(event->alarm, *routing, key)) continue;
         const AlarmNames names(event->alarm);
         if (!catalog_.silenced_by(group.tenant, names, now.wall_ms).empty()) continue;
         if (!inhibition_.inhibited_by(routing, event->alarm, names).empty()) continue;
@@ -249,6 +265,7 @@ void Groups::ended(
                                         .receiver = route->receiver,
                                         .labels = notice.group->labels})
                     .first;
+        found->second.sequence = now.wall_ms;
         schedule(key, found->second, now.steady_ms + route->group_interval_ms);
     }
     Group& group = found->second;

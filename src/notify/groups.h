@@ -86,7 +86,8 @@ class Groups {
         std::set<std::string> failed;            // methods of the receiver that must be sent to again
         int64_t next_ms = 0;
         std::optional<int64_t> last_told_ms;
-        int64_t sequence = 0;
+        int64_t sequence =
+            0;  // part of the idempotency key; starts at a timestamp, as later incidents reuse the group key
         bool hushed = false;  // that it is muted stands in the log already
         bool waits = false;   // it would have sent something, had the last message arrived
     };
@@ -100,6 +101,8 @@ class Groups {
     void remove(const std::string& key);
     [[nodiscard]] static const Route* route_of(const Routing& routing, std::string_view group);
     [[nodiscard]] bool is_acknowledged(const model::Alarm& alarm) const;
+    /// Whether a change of its labels or of the routes has put a firing alarm into other groups instead of this one.
+    [[nodiscard]] bool has_moved(const model::Alarm& alarm, const Routing& routing, const std::string& key) const;
     /// One for each way of the receiver that wants it. `muted`: a time interval mutes the route.
     [[nodiscard]] std::vector<GroupNotice> tell(
         const std::string& key, Group& group, const Moment& now, const IsWaiting& is_waiting, bool* muted);

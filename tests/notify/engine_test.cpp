@@ -225,6 +225,118 @@ TEST_CASE("a method with a period repeats while the alarm is in that state, and 
     }
 }
 
+TEST_CASE("a firing alarm that an edit of its definition removes is sent to ok_actions") {
+    NotifyFixture f;
+    f.method("hook");
+    f.definition({}, {"hook"});
+    f.ring();
+    model::AlarmEvent deletion;
+    deletion.kind = model::AlarmEvent::Kind::deleted;
+    deletion.id = "deletion";
+    deletion.at_ms = f.clock.now_ms();
+    deletion.alarm.id = "a1";
+    SUBCASE("while it fires") {}
+    SUBCASE("without data") {
+        f.apply(f.transition("a1", model::AlarmState::undetermined));
+    }
+    SUBCASE("after a restart") {
+        f.open();
+    }
+    SUBCASE("not again if it has resolved") {
+        f.calm();
+    }
+    SUBCASE("not if a user deletes it") {
+        deletion.by = "ann";
+    }
+    f.alarms.clear();
+    f.apply(deletion);
+    f.pass(60'000);
+    REQUIRE(f.network.seen.size() == (deletion.by.empty() ? 1U : 0U));
+    for (const auto& request : f.network.seen) {
+        CHECK(request.body.find(R"("state":"OK")") != std::string::npos);
+        CHECK(request.body.find("web-1") != std::string::npos);
+    }
+}
+
+TEST_CASE("a route stops repeating an alarm whose resolution runs no actions") {
+    NotifyFixture f;
+    f.method("team");
+    f.routing("route: {receiver: team, group_wait: 0s, group_interval: 1m, repeat_interval: 1h}");
+    f.ring();
+    f.pass(0);
+    model::AlarmEvent resolved = f.transition("a1", model::AlarmState::ok);
+    SUBCASE("actions are disabled") {
+        resolved.alarm.actions_enabled = false;
+    }
+    SUBCASE("the transition has expired") {
+        resolved.at_ms -= f.config.ttl_ms + 1;
+    }
+    f.apply(resolved);
+    for (int i = 0; i < 3; ++i)
+        f.pass(3'600'000);
+    CHECK(f.network.seen.size() == 2);
+    CHECK(f.engine->groups("default").empty());
+}
+
+TEST_CASE("routes follow edits of a firing alarm's definition") {
+    NotifyFixture f;
+    f.method("chat", "WEBHOOK", 0, {}, "http://hook/chat");
+    f.method("pager", "WEBHOOK", 0, {}, "http://hook/pager");
+    f.routing(
+        "route: {receiver: chat, group_wait: 0s, group_interval: 1m, repeat_interval: 1h, "
+        "routes: [{matchers: [severity=critical], receiver: pager}]}");
+    using Targets = std::multiset<std::string>;
+    model::AlarmEvent event = f.transition("a1", model::AlarmState::alarm);
+    const auto notified = [&](bool is_enabled, model::Severity severity) {
+        event.alarm.actions_enabled = is_enabled;
+        event.alarm.severity = severity;
+        event.at_ms = f.clock.now_ms();
+        f.apply(event);
+        f.pass(3'600'000);
+        Targets out;
+        for (const auto& request : std::exchange(f.network.seen, {}))
+            out.insert(request.target);
+        return out;
+    };
+    CHECK(notified(false, model::Severity::low).empty());
+    event.kind = model::AlarmEvent::Kind::changed;
+    CHECK(notified(true, model::Severity::low) == Targets{"/chat"});
+    CHECK(notified(true, model::Severity::critical) == Targets{"/pager"});
+    CHECK(notified(false, model::Severity::critical).empty());
+    event = f.transition("a1", model::AlarmState::ok);
+    CHECK(notified(true, model::Severity::critical) == Targets{"/chat", "/pager"});
+}
+
+TEST_CASE("new routes announce an alarm that lost its data while firing") {
+    NotifyFixture f;
+    f.method("team");
+    f.transition("never fired", model::AlarmState::undetermined, {{"host", "idle"}});
+    model::Alarm alarm = f.transition("a1", model::AlarmState::undetermined).alarm;
+    alarm.started_ms = f.clock.now_ms();
+    f.alarms["a1"] = std::make_shared<const model::Alarm>(alarm);
+    f.routing("route: {receiver: team, group_wait: 0s, group_by: [host]}");
+    f.engine->reroute("default");
+    f.pass(0);
+    CHECK(f.network.seen.size() == 1);
+}
+
+TEST_CASE("a group's later incidents have new idempotency keys") {
+    NotifyFixture f;
+    f.method("team");
+    f.routing("route: {receiver: team, group_wait: 0s, group_interval: 1m}");
+    for (int i = 0; i < 2; ++i) {
+        f.ring();
+        f.pass(60'000);
+        f.calm();
+        f.pass(60'000);
+    }
+    std::set<std::string> keys;
+    for (const auto& request : f.network.seen)
+        for (const auto& [name, value] : request.headers)
+            if (name == "Idempotency-Key") keys.insert(value);
+    CHECK(keys.size() == 4);
+}
+
 TEST_CASE("routes tell groups: after group_wait, when something is new, and when it is over") {
     NotifyFixture f;
     f.method("team");
