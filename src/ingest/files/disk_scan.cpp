@@ -1,5 +1,6 @@
 #include "ingest/files/disk_scan.h"
 
+#include "base/ascii.h"
 #include "base/file.h"
 
 #include <filesystem>
@@ -114,6 +115,15 @@ std::string name_of(const std::string& path) {
     return path.substr(path.rfind('/') + 1);
 }
 
+/// `2026-12`, `12`, `archived`, `old-logs`
+bool is_archive_directory_name(std::string_view name) {
+    constexpr std::string_view PREFIXES[] = {"archiv", "backup", "history", "old", "rotated"};
+    return name.find_first_not_of(MARK_CHARACTERS) == std::string_view::npos
+               ? !name.starts_with('.')
+               : std::ranges::any_of(
+                     PREFIXES, [text = lower(name)](std::string_view prefix) { return text.starts_with(prefix); });
+}
+
 struct KnownLogs {
     std::set<std::string> names;
     std::set<std::string> paths;
@@ -169,8 +179,9 @@ std::vector<RotationOrigin> rotation_origins(std::string_view name) {
 DiskScan::DiskScan(const std::vector<Pattern>& patterns,
                    LeftOut left_out,
                    const std::set<std::string>& former_logs,
-                   const std::vector<std::string>& rotated_directories)
-    : left_out_(std::move(left_out)) {
+                   const std::vector<std::string>& rotated_directories,
+                   int64_t archived_after_ms)
+    : left_out_(std::move(left_out)), archived_after_ms_(archived_after_ms) {
     std::map<std::string, LogsByName> directories;
     std::map<std::string, std::vector<std::string>> expanded;  // rotated directories, by pattern
     const auto add_log = [&](const std::string& path, const Log& log) {
@@ -216,21 +227,42 @@ DiskScan::DiskScan(const std::vector<Pattern>& patterns,
             break;
         }
     }
+    std::vector<std::pair<std::string, const LogsByName*>> guessed;
     for (const auto& [directory, logs_by_name] : directories)
-        add_rotated(directory, logs_by_name);
+        for (std::string& below : add_rotated(directory, logs_by_name, false))
+            guessed.emplace_back(std::move(below), &logs_by_name);
+    for (const auto& [directory, logs_by_name] : guessed)
+        add_archived(directory, *logs_by_name, 1);
 }
 
-void DiskScan::add_rotated(const std::string& directory, const LogsByName& logs_by_name) {
+void DiskScan::add_archived(const std::string& directory, const LogsByName& logs_by_name, int depth) {
+    constexpr int DEPTH_MAX = 4;        // archive/2026/12/24
+    constexpr uint64_t LEAF_LINKS = 2;  // the link count of a directory without subdirectories
+    const Result<FileLook> look = look_at(directory);
+    if (!look.ok() || look->is_regular || depth > DEPTH_MAX) return;
+    const bool is_recent = look->changed_ms > archived_after_ms_;
+    if (!is_recent && look->names == LEAF_LINKS) return;
+    const LogsByName none;
+    for (const std::string& below : add_rotated(directory, is_recent ? logs_by_name : none, true))
+        add_archived(below, logs_by_name, depth + 1);
+}
+
+std::vector<std::string> DiskScan::add_rotated(const std::string& directory,
+                                               const LogsByName& logs_by_name,
+                                               bool is_guessed) {
+    std::vector<std::string> subdirectories;
     const std::vector<std::string> names = sorted_names(directory);
     for (const std::string& name : names) {
         // both exist while the file is being compressed
         const std::string_view plain = without_compression(name);
         if (plain != name && std::binary_search(names.begin(), names.end(), plain)) continue;
         std::string location = directory + "/" + name;
+        if (is_archive_directory_name(name)) subdirectories.push_back(location);
         std::vector<RotationOrigin> candidates = rotation_origins(name);
         // a file that is tailed under its own name may be another worker's log, and is read in any case
         if (std::string first = with_counter_zero(plain); !first.empty() && !logs_by_name.contains(name))
             candidates.push_back({std::move(first), 'z'});
+        if (is_guessed) candidates.push_back({name});
         std::vector<RotationOrigin> origins;
         for (const RotationOrigin& candidate : candidates)
             for (auto [log, end] = logs_by_name.equal_range(candidate.log); log != end; ++log)
@@ -245,6 +277,12 @@ void DiskScan::add_rotated(const std::string& directory, const LogsByName& logs_
             continue;
         const Result<FileLook> look = look_at(location);
         if (!look.ok() || !look->is_regular) continue;
+        if (is_guessed) {
+            if (files.contains(look->id)) continue;
+            for (RotationOrigin& origin : origins)
+                origin.ambiguous_scheme =
+                    origin.ambiguous_scheme == 0 ? RotationOrigin::ARCHIVED : RotationOrigin::ARCHIVED_AMBIGUOUS;
+        }
         if (unsupported_extension_bytes(name) > 0) {
             if (std::any_of(origins.begin(), origins.end(),
                             [](const RotationOrigin& one) { return one.ambiguous_scheme == 0; }))
@@ -255,6 +293,7 @@ void DiskScan::add_rotated(const std::string& directory, const LogsByName& logs_
         for (RotationOrigin& origin : origins)
             if (origin.log != file.path) file.origins.push_back(std::move(origin));
     }
+    return subdirectories;
 }
 
 const std::map<FileId, std::string>& DiskScan::names_by_id(const std::string& directory) {

@@ -17,6 +17,13 @@ struct RotationOrigin {
     /// 0 if only rotation produces such names. Otherwise the name may also be another program's (`web-2.log` next to
     /// `web.log`), and this identifies the naming scheme.
     char ambiguous_scheme = 0;
+
+    /// The schemes of files in a directory that is only guessed to be an archive, by whether the name alone is ambiguous.
+    static constexpr char ARCHIVED = 'd';
+    static constexpr char ARCHIVED_AMBIGUOUS = 'D';
+    [[nodiscard]] bool is_archived() const {
+        return ambiguous_scheme == ARCHIVED || ambiguous_scheme == ARCHIVED_AMBIGUOUS;
+    }
 };
 /// The names from which rotation can produce this one: `app.log.2.gz` and `app-20261224.log` come from `app.log`.
 [[nodiscard]] std::vector<RotationOrigin> rotation_origins(std::string_view name);
@@ -39,10 +46,12 @@ class DiskScan {
     };
 
     /// `former_logs` are paths that were tailed before; their rotated files count even if the path is gone.
+    /// Archive directories below a log are searched if they were modified after `archived_after_ms`.
     DiskScan(const std::vector<Pattern>& patterns,
              LeftOut left_out,
              const std::set<std::string>& former_logs,
-             const std::vector<std::string>& rotated_directories);
+             const std::vector<std::string>& rotated_directories,
+             int64_t archived_after_ms);
 
     /// Adds a file of `log` that has left the rotation scheme, such as `app.log.old`. It is looked for at `location` and,
     /// unless `name_prefix` is empty, under the names with that prefix next to the log.
@@ -55,10 +64,13 @@ class DiskScan {
   private:
     /// The paths of logs, by the name of the file that they resolve to.
     using LogsByName = std::multimap<std::string, std::string>;
-    void add_rotated(const std::string& directory, const LogsByName& logs_by_name);
+    /// Returns the entries that are named like archive directories. `is_guessed`: so was `directory`.
+    std::vector<std::string> add_rotated(const std::string& directory, const LogsByName& logs_by_name, bool is_guessed);
+    void add_archived(const std::string& directory, const LogsByName& logs_by_name, int depth);
     [[nodiscard]] const std::map<FileId, std::string>& names_by_id(const std::string& directory);
 
     const LeftOut left_out_;
+    const int64_t archived_after_ms_;
     std::map<std::string, std::map<FileId, std::string>> names_by_id_;  // by directory
 };
 

@@ -90,7 +90,7 @@ void FileTracker::forget(const FileId& id) {
 }
 
 void FileTracker::add_orphan(const FilePosition& position, int64_t changed_ms) {
-    if (!position.can_be_adopted()) return;
+    if (position.begin_bytes == 0) return;  // a complete position is never adopted, but identifies backup copies
     const FileId id{FileId::NO_DEVICE, hash64(position.to_string())};
     record(id, position);
     tracked_[id].changed_ms = changed_ms;
@@ -99,7 +99,11 @@ void FileTracker::add_orphan(const FilePosition& position, int64_t changed_ms) {
 void FileTracker::scan(int64_t retained_from_ms) {
     if (is_first_scan_) load();
     close_finished();
-    watermark_ms_ = Reconciler(*this, retained_from_ms).run();
+    // A scan can miss a file that is being renamed. After an outage that file may be older than the lag, so the watermark
+    // passes it only when two scans agree.
+    const int64_t proposed_ms = Reconciler(*this, retained_from_ms).run();
+    if (is_first_scan_) proposed_watermark_ms_ = watermark_ms_ == 0 ? proposed_ms : watermark_ms_;
+    watermark_ms_ = std::min(proposed_ms, std::exchange(proposed_watermark_ms_, proposed_ms));
     const bool was_first = std::exchange(is_first_scan_, false);
     if (was_first || std::abs(watermark_ms_ - recorded_watermark_ms_) >= WATERMARK_LAG_MS) record_watermark();
     // after a failure `keep_up` retries and reports it

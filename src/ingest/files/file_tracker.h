@@ -109,6 +109,7 @@ class FileTracker {
     /// An untracked rotated file that was last modified before this is not read: it was read and forgotten, or predates
     /// tailing. 0 before the first scan of the first run.
     int64_t watermark_ms_ = 0;
+    int64_t proposed_watermark_ms_ = 0;  // by the last scan
     int64_t recorded_watermark_ms_ = 0;
     bool is_first_scan_ = true;
     bool has_scanned_ = false;  // since the last `open_waiting`
@@ -141,6 +142,10 @@ class FileTracker::Reconciler {
     void collect_missing();
     void defer_concurrent_copies(std::vector<const File*>& untracked);
     void add_origins_by_content(File& seen);
+    /// Notes that `log` rotates to names like this file's. False if the name does not lead to the log.
+    bool confirm_scheme(const File& seen, const std::string& log);
+    void confirm_scheme_by_unlinked(const File& seen);
+    void skip_copied_lines(FollowedFile& file, const std::string& log) const;
     /// Updates where a tracked file is, and which log it belongs to.
     void locate(const File& seen, Tracked& tracked, FilePosition& position);
     void track(const File& seen, FollowedFile& file, const std::string& log);

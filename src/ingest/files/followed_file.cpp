@@ -38,6 +38,14 @@ bool is_binary(std::string_view begin) {
     return (!has_lines || controls * 20 > begin.size() - zeros) && utf16_name(begin).empty();
 }
 
+/// Tells apart compressed files with the same header and size, by their last `count` bytes.
+uint64_t trailer_hash(int fd, uint64_t size, uint64_t count) {
+    if (count == 0 || count > size) return size;
+    std::string bytes(count, '\0');
+    const ssize_t got = ::pread(fd, bytes.data(), count, static_cast<off_t>(size - count));
+    return got == static_cast<ssize_t>(count) ? hash64(bytes, size) : size;
+}
+
 }  // namespace
 
 Result<FileLook> look_at(const std::string& path) {
@@ -218,7 +226,7 @@ bool FollowedFile::holds(const FollowedFile& copy) const {
 bool FollowedFile::resume(const FilePosition& position) {
     if (!begins_with(position)) return false;
     if (position.is_complete()) {
-        if (!unpacked_ || position.end_hash != look_.size) return false;
+        if (!unpacked_ || position.end_hash != trailer_hash(fd_, look_.size, position.end_bytes)) return false;
     } else if (position.offset > 0) {
         // the byte behind tells whether a compressed text goes on
         const uint64_t count = std::max<uint64_t>(position.end_bytes, 1);
@@ -251,8 +259,8 @@ void FollowedFile::begin_near_end(uint64_t bytes) {
 void FollowedFile::skip_all() {
     if (unpacked_) {
         position_.offset = FilePosition::COMPLETE;
-        position_.end_bytes = 0;
-        position_.end_hash = look_.size;
+        position_.end_bytes = std::min<uint64_t>(look_.size, BEGIN_BYTES);
+        position_.end_hash = trailer_hash(fd_, look_.size, position_.end_bytes);
         return;
     }
     const uint64_t count = std::min<uint64_t>(size_, BEGIN_BYTES);

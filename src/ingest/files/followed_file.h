@@ -40,7 +40,8 @@ struct FileLook {
 ///
 ///     OFFSET BEGIN_BYTES BEGIN_HASH PATH [line feed END_BYTES END_HASH]
 struct FilePosition {
-    /// The offset of a compressed file that was read completely. `end_hash` is its size on disk then.
+    /// The offset of a compressed file that was read completely. `end_hash` then covers its size and its last
+    /// `end_bytes` on disk. With 0 `end_bytes`, as earlier versions wrote it, it is the size.
     static constexpr uint64_t COMPLETE = UINT64_MAX;
 
     uint64_t offset = 0;

@@ -89,6 +89,8 @@ bool FileFollower::work() {
         scanned_ms_ = turn_ms;
         tracker_.scan(parts_.sink.begin(model::DEFAULT_TENANT).oldest_ns() / MS_NS);
     }
+    // A file that reuses the inode may wait for an older compressed file, which must not wait for it in turn.
+    if (!tracker_.open_files().contains(unpacking_)) unpacking_ = {};
     tracker_.open_waiting();
     const int64_t now_ms = parts_.clock.now_ms();
     const FileTracker::OpenFiles& files = tracker_.open_files();

@@ -29,7 +29,8 @@ FileTracker::Reconciler::Reconciler(FileTracker& tracker, int64_t retained_from_
       disk_(tracker.patterns_,
             {tracker.config_.except, tracker.parts_.journal_is_read},
             former_logs_,
-            tracker.config_.rotated_directories),
+            tracker.config_.rotated_directories,
+            tracker.watermark_ms_ - FORGET_MS),
       was_binary_(std::exchange(tracker.binary_, {})),
       was_unreadable_(std::exchange(tracker.unreadable_, {})) {}
 
@@ -57,6 +58,8 @@ int64_t FileTracker::Reconciler::run() {
     // Exact matches come first: a shorter file with the same header must not take the position of the real copy.
     for (const bool is_exact : {true, false})
         std::erase_if(untracked, [&](const File* seen) { return adopt(*seen, is_exact); });
+    for (const File* const seen : untracked)
+        confirm_scheme_by_unlinked(*seen);
     // the newest files use up files.history_bytes
     std::stable_sort(untracked.begin(), untracked.end(), [](const File* a, const File* b) {
         return std::pair(a->is_listed(), a->look.changed_ms) > std::pair(b->is_listed(), b->look.changed_ms);
@@ -134,16 +137,45 @@ void FileTracker::Reconciler::find_moved() {
     }
 }
 
+bool FileTracker::Reconciler::confirm_scheme(const File& seen, const std::string& log) {
+    const auto origin = std::ranges::find(seen.origins, log, &RotationOrigin::log);
+    if (origin == seen.origins.end()) return false;
+    if (origin->ambiguous_scheme != 0 && origin->ambiguous_scheme != BY_CONTENT)
+        logs_[log].schemes += origin->ambiguous_scheme;
+    return true;
+}
+
+/// The compressed version of an open file adopts its position only after GONE_MS. By then, the files that were rotated
+/// after it would be below the watermark.
+void FileTracker::Reconciler::confirm_scheme_by_unlinked(const File& seen) {
+    if (seen.is_listed() || is_forgettable(seen)) return;
+    for (const RotationOrigin& origin : seen.origins) {
+        const LogState& state = logs_[origin.log];
+        if (origin.ambiguous_scheme == 0 || state.unlinked.empty() ||
+            state.schemes.find(origin.ambiguous_scheme) != std::string::npos)
+            continue;
+        const std::unique_ptr<FollowedFile> file = open(seen, origin.log);
+        const auto is_original = [&](const FileId& id) {
+            const FilePosition& position = tracker_.open_.at(id)->position();
+            return position.can_be_adopted() && file->resume(position);
+        };
+        if (file != nullptr && std::ranges::any_of(state.unlinked, is_original)) confirm_scheme(seen, origin.log);
+    }
+}
+
+/// An archive directory may also receive backup copies of rotated files that were read.
+void FileTracker::Reconciler::skip_copied_lines(FollowedFile& file, const std::string& log) const {
+    for (const auto& [id, other] : tracker_.tracked_)
+        if (other.position.path == log && !other.is_listed && other.position.offset > 0 && file.resume(other.position))
+            return;
+}
+
 void FileTracker::Reconciler::locate(const File& seen, Tracked& tracked, FilePosition& position) {
-    const auto origin = std::find_if(seen.origins.begin(), seen.origins.end(),
-                                     [&](const RotationOrigin& one) { return one.log == position.path; });
-    if (origin != seen.origins.end()) {
-        if (origin->ambiguous_scheme != 0 && origin->ambiguous_scheme != BY_CONTENT)
-            logs_[origin->log].schemes += origin->ambiguous_scheme;
-    } else if (seen.is_listed()) {
-        position.path = seen.path;
-    } else if (!seen.origins.empty()) {
-        position.path = seen.origins.front().log;
+    if (!confirm_scheme(seen, position.path)) {
+        if (seen.is_listed())
+            position.path = seen.path;
+        else if (!seen.origins.empty())
+            position.path = seen.origins.front().log;
     }
     tracked.pattern = disk_.logs.at(position.path).pattern;
     tracked.location = seen.location;
@@ -169,7 +201,10 @@ void FileTracker::Reconciler::verify(const File& seen) {
     }
     if (tracked.position.is_complete() && is_forgettable(seen)) return tracker_.forget(id);
     const bool has_moved = tracked.location != seen.location;
-    if (tracked.read_look == seen.look && !has_moved && !tracked.missing_since_ms) return;
+    if (tracked.read_look == seen.look && !has_moved && !tracked.missing_since_ms) {
+        confirm_scheme(seen, tracked.position.path);
+        return;
+    }
     // The inode of an empty file may have been reused, and nothing was read that could be lost.
     const bool has_other_name = !seen.origins.empty() || (seen.is_listed() && seen.path != tracked.position.path);
     if (tracked.position.begin_bytes == 0 && has_other_name) return tracker_.forget(id);
@@ -398,6 +433,8 @@ void FileTracker::Reconciler::add_new(const File& seen) {
         file->skip_all();
     else if (seen.is_listed() && predates_tailing(seen, log))
         file->begin_near_end(history_bytes);
+    else if (is_rotated && origin->is_archived())
+        skip_copied_lines(*file, log);
     track(seen, *file, log);
 }
 

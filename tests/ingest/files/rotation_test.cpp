@@ -8,6 +8,18 @@
 
 using namespace belfry;
 
+namespace {
+
+/// Rotates app.log to a path whose directory may not exist yet.
+void archive(const tests::TailedFiles& files, const std::string& to) {
+    const std::string directory = std::filesystem::path(to).parent_path();
+    std::filesystem::create_directories(files.directory.file(directory));
+    files.rotate("app.log", to, 0);
+    files.set_age(directory, 0);
+}
+
+}  // namespace
+
 TEST_CASE("rotated files with a backup extension, a date prefix, a TAI64N name or a counter from 0 are read once") {
     const std::array<std::string, 3> schemes[] = {
         {"app.log", "app.log.2.old", "app.log.1.old"},
@@ -268,4 +280,130 @@ TEST_CASE("of several logs with the same banner, a renamed archive resumes the o
     tests::TailedFiles::Texts found = f.sorted();
     std::erase_if(found, [](const std::string& text) { return text[0] == '#'; });
     CHECK(found == tests::TailedFiles::Texts{"one", "two"});
+}
+
+TEST_CASE("files that are rotated to an archive directory or an ambiguous name are read once without configuration") {
+    const std::array<std::string, 2> schemes[] = {
+        {"app-1.log.gz", "app-2.log.gz"},
+        {"2026-10/app-10-31-2026-1.log.gz", "2026-11/app-11-22-2026-1.log.gz"},
+        {"archive/2026/11/21/app.log", "archive/2026/11/22/app.log"},
+        {"Archived/app.2026-11-22.0.log.gz", "Archived/app.2026-11-22.1.log.gz"},
+        {"old/app.log.2.gz", "old/app.log.1"}};
+    for (const auto& scheme : schemes)
+        for (const std::string pattern : {"app.log", "*.log", "**/*.log"})
+            for (const bool restarts : {false, true}) {
+                CAPTURE(scheme[0]);
+                CAPTURE(pattern);
+                CAPTURE(restarts);
+                tests::TailedFiles f;
+                f.config.paths = {f.directory.file(pattern)};
+                f.append("app.log", "one\n");
+                f.kill();
+                f.read_all();
+                if (restarts) f.kill();
+                f.append("app.log", "two\n");
+                archive(f, scheme[0]);
+                f.append("app.log", "three\n");
+                archive(f, scheme[1]);
+                f.append("app.log", "four\n");
+                for (int i = 0; i < 6; ++i)
+                    f.read_all();
+                f.kill();
+                f.read_all();
+                CHECK(f.sorted() == tests::TailedFiles::Texts{"four", "one", "three", "two"});
+            }
+}
+
+TEST_CASE("a confirmed naming scheme still applies when the file that confirmed it is idle") {
+    tests::TailedFiles f;
+    f.config.paths = {f.directory.file("app.log")};
+    f.append("app.log", "one\n");
+    f.kill();
+    f.read_all();
+    f.rotate("app.log", "app-1.log", 0);
+    for (int i = 0; i < 6; ++i)
+        f.read_all();
+    f.append("app.log", "two\n");
+    f.rotate("app.log", "app-2.log", 0);
+    f.read_all();
+    CHECK(f.joined() == "one two ");
+}
+
+TEST_CASE("unrelated files and backup copies in an archive directory are not read") {
+    tests::TailedFiles f;
+    f.append("app.log", "unrelated\n");
+    archive(f, "2026/app.log.1");
+    f.append("app.log", "one\n");
+    for (int i = 0; i < 4; ++i)
+        f.read_all();
+    archive(f, "backup/app.log.2");
+    f.append("app.log", "two\n");
+    f.rotate("app.log", "app.log.1", 0);
+    f.read_all();
+    f.append("backup/app.log.1", "two\n");
+    f.set_age("backup", 0);
+    f.read_all();
+    CHECK(f.joined() == "one two ");
+}
+
+TEST_CASE("a rotated file that the first scan after an outage misses is read") {
+    tests::TailedFiles f;
+    f.append("app.log", "one\n");
+    f.read_all();
+    f.kill();
+    f.clock.advance_ms(600'000);
+    f.append("being-renamed", "two\n");
+    f.follower->work();
+    f.rotate("being-renamed", "app.log.2", 300);
+    f.read_all();
+    CHECK(f.joined() == "one two ");
+}
+
+TEST_CASE("compressed files with the same banner and size are told apart, and their backup copies are not read") {
+    const std::string banner = std::string(300, '#') + "\n";
+    tests::TailedFiles f;
+    f.append("app.log", banner + "a\n");
+    f.read_all();
+    f.kill();
+    archive(f, "old/app.log.1.gz");
+    f.append("app.log", banner + "b\n");
+    f.rotate("app.log", "app.log.2.gz", 0);
+    f.read_all();
+    std::filesystem::copy(f.directory.file("app.log.2.gz"), f.directory.file("old/app.log.2.gz"));
+    f.set_age("old/app.log.2.gz", 0);
+    f.write("app.log.2.gz", "", std::ios::trunc);  // reuses the inode
+    f.append("app.log", banner + "c\n");
+    f.rotate("app.log", "app.log.2.gz", 0);
+    f.append("app.log", banner + "d\n");
+    archive(f, "old/app.log.3.gz");
+    f.read_all();
+    tests::TailedFiles::Texts found = f.sorted();
+    std::erase_if(found, [](const std::string& text) { return text[0] == '#'; });
+    CHECK(found == tests::TailedFiles::Texts{"a", "b", "c", "d"});
+}
+
+TEST_CASE("the position of a complete compressed file is valid with only its size") {
+    tests::TailedFiles f;
+    f.append("app.log", "one\n");
+    f.rotate("app.log", "app.log.gz", 0);
+    const auto file = ingest::files::FollowedFile::open(f.directory.file("app.log.gz"), {}).value();
+    ingest::files::FilePosition position = file->fingerprint();
+    position.offset = ingest::files::FilePosition::COMPLETE;
+    position.end_hash = file->last_look().size;
+    CHECK(file->resume(position));
+}
+
+TEST_CASE("tailing continues when the log reuses the inode of the last compressed file") {
+    tests::TailedFiles f;
+    f.read_all();
+    f.append("app.log", "one\n");
+    f.rotate("app.log", "app.log.1.gz", 0);
+    f.read_all();
+    f.append("app.log", "two\n");
+    f.rotate("app.log", "app.log.2.gz", 0);
+    f.rotate("app.log.1.gz", "app.log", 0);
+    f.write("app.log", "", std::ios::trunc);
+    f.append("app.log", "three\n");
+    f.read_all();
+    CHECK(f.joined() == "one two three ");
 }
