@@ -17,6 +17,15 @@ std::set<std::string> logs_of(const Files& tracked) {
     return out;
 }
 
+/// Compares far more than a fingerprint, which a banner can fill. False if either file cannot be read.
+bool has_other_content(const FollowedFile& file, const FollowedFile& original) {
+    constexpr uint64_t COMPARED_BYTES = 64 << 10;
+    const size_t count = std::min({COMPARED_BYTES, file.size(), original.size()});
+    const Result<std::string> a = file.bytes_at(0, count);
+    const Result<std::string> b = original.bytes_at(0, count);
+    return a.ok() && b.ok() && !a->starts_with(*b) && !b->starts_with(*a);
+}
+
 }  // namespace
 
 FileTracker::Reconciler::Reconciler(FileTracker& tracker, int64_t retained_from_ms)
@@ -391,6 +400,7 @@ bool FileTracker::Reconciler::is_pending_copy(const File& seen, FollowedFile& fi
         for (const FileId& id : logs_[origin.log].unlinked) {
             const FilePosition& position = tracker_.open_.at(id)->position();
             if (!position.can_be_adopted() || !file.begins_with(position)) continue;
+            if (has_other_content(file, *tracker_.open_.at(id))) continue;
             hold_watermark(seen);
             return true;
         }

@@ -407,3 +407,20 @@ TEST_CASE("tailing continues when the log reuses the inode of the last compresse
     f.read_all();
     CHECK(f.joined() == "one two three ");
 }
+
+TEST_CASE("a rotated file does not wait for a deleted file that only has the same banner") {
+    const std::string banner = std::string(300, '#') + "\n";
+    tests::TailedFiles f;
+    f.append("app.log", banner + "one\n");
+    f.read_all();
+    f.rotate("app.log", "app.log.2.gz", 0);
+    f.append("app.log", banner + "two\n");
+    f.rotate("app.log", "app.log.1.gz", 0);
+    f.read_all();
+    std::filesystem::remove(f.directory.file("app.log.1.gz"));
+    for (int i = 0; i < 4; ++i)
+        f.read_all();
+    tests::TailedFiles::Texts found = f.texts();
+    std::erase_if(found, [](const std::string& text) { return text[0] == '#'; });
+    CHECK(found == tests::TailedFiles::Texts{"one", "two"});
+}
