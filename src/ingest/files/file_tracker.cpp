@@ -46,6 +46,10 @@ void FileTracker::load() {
         watermark_ms_ = static_cast<int64_t>(parse_uint(text).value_or(0));
     // an earlier version did not record it
     if (watermark_ms_ == 0 && !tracked_.empty()) watermark_ms_ = parts_.clock.now_ms();
+    // Modification times are not recorded. Nothing was read later than this, so a newer file is not an earlier copy.
+    const int64_t stopped_ms = std::min(parts_.clock.now_ms(), watermark_ms_ + 2 * (WATERMARK_LAG_MS + SCAN_MS));
+    for (auto& [id, tracked] : tracked_)
+        tracked.changed_ms = stopped_ms;
 }
 
 void FileTracker::record(const std::string& source, const std::string& position) {

@@ -381,8 +381,7 @@ bool FileTracker::Reconciler::adopt(const File& seen, FollowedFile& file, const 
         // The original was written to and read after it had been copied.
         match = std::find_if(candidates.begin(), candidates.end(), [&](const FileId& id) {
             const Tracked& orphan = tracker_.tracked_.at(id);
-            return (orphan.changed_ms == 0 || seen.look.changed_ms <= orphan.changed_ms + MTIME_SLACK_MS) &&
-                   file.size() < orphan.position.offset;
+            return seen.look.changed_ms <= orphan.changed_ms + MTIME_SLACK_MS && file.size() < orphan.position.offset;
         });
         if (match != candidates.end()) file.skip_all();
     }

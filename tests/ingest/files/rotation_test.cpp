@@ -424,3 +424,22 @@ TEST_CASE("a rotated file does not wait for a deleted file that only has the sam
     std::erase_if(found, [](const std::string& text) { return text[0] == '#'; });
     CHECK(found == tests::TailedFiles::Texts{"one", "two"});
 }
+
+TEST_CASE("after a restart, a newer and shorter file with the same banner is not taken for a deleted file's copy") {
+    const std::string banner = std::string(300, '#') + "\n";
+    for (const bool is_stopped : {false, true}) {
+        tests::TailedFiles f;
+        f.append("app.log", banner + "a long line\n");
+        f.read_all();
+        f.kill();
+        std::filesystem::remove(f.directory.file("app.log"));
+        if (is_stopped)
+            f.clock.advance_ms(120'000);
+        else
+            f.read_all();
+        f.append("app.log", banner + "two\n");
+        f.rotate("app.log", "app.log.1.gz", 0);
+        f.read_all();
+        CHECK(f.texts().back() == "two");
+    }
+}
