@@ -68,7 +68,7 @@ class FileTracker {
         std::string target;                       // its real path, if a symbolic link led to it; as recorded
         const Pattern* pattern = nullptr;         // null until it was seen
         std::optional<FileLook> read_look;        // its state when it was closed with nothing left to read
-        int64_t changed_ms = 0;                   // 0 until it was seen
+        int64_t changed_ms = 0;                   // after a restart, an upper bound until it was seen
         std::optional<int64_t> missing_since_ms;  // monotonic
         int64_t opened_ms = 0;                    // monotonic
         std::optional<FileId> after;              // has the log's earlier lines

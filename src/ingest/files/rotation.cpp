@@ -378,6 +378,12 @@ bool FileTracker::Reconciler::adopt(const File& seen, FollowedFile& file, const 
     auto match = std::find_if(candidates.begin(), candidates.end(),
                               [&](const FileId& id) { return file.resume(tracker_.tracked_.at(id).position); });
     if (match == candidates.end() && !is_replacement && !is_exact) {
+        // At startup modification times are only estimates, so a banner that the current file also has is no evidence.
+        if (const std::optional<FileId>& id = disk_.logs.at(log).current;
+            id && tracker_.is_first_scan_ && !candidates.empty()) {
+            const std::unique_ptr<FollowedFile> current = open(disk_.files.at(*id), log);
+            if (current != nullptr && current->begins_with(fingerprint)) return false;
+        }
         // The original was written to and read after it had been copied.
         match = std::find_if(candidates.begin(), candidates.end(), [&](const FileId& id) {
             const Tracked& orphan = tracker_.tracked_.at(id);

@@ -443,3 +443,17 @@ TEST_CASE("after a restart, a newer and shorter file with the same banner is not
         CHECK(f.texts().back() == "two");
     }
 }
+
+TEST_CASE("a shorter file with the log's banner that is rotated during a brief restart is read") {
+    const std::string banner = std::string(300, '#') + "\n";
+    tests::TailedFiles f;
+    f.append("app.log", banner + "a long line\n");
+    f.read_all();
+    std::filesystem::remove(f.directory.file("app.log"));
+    f.kill();
+    f.append("app.log", banner + "two\n");
+    f.rotate("app.log", "app.log.1.gz", 0);
+    f.append("app.log", banner);
+    f.read_all();
+    CHECK(std::ranges::count(f.texts(), "two") == 1);
+}
