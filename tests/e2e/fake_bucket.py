@@ -171,8 +171,8 @@ class FakeBucket(http.server.ThreadingHTTPServer):
 
     request_queue_size = 128
 
-    def __init__(self, certificate=None, key=None):
-        super().__init__(("127.0.0.1", 0), Handler)
+    def __init__(self, certificate=None, key=None, host="127.0.0.1"):
+        super().__init__((host, 0), Handler)
         self.objects, self.modified_s, self.clock_ahead_s, self.token = {}, {}, 0, TOKEN
         self.metadata, self.write_lock, self.checks_conditions = {}, threading.Lock(), True
         self.fault = lambda method, key: None
@@ -180,7 +180,7 @@ class FakeBucket(http.server.ThreadingHTTPServer):
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             context.load_cert_chain(certificate, key)
             self.socket = context.wrap_socket(self.socket, server_side=True)
-        self.endpoint = f"{'https' if certificate else 'http'}://127.0.0.1:{self.server_port}"
+        self.endpoint = f"{'https' if certificate else 'http'}://{host}:{self.server_port}"
 
     def __enter__(self):
         threading.Thread(target=self.serve_forever, daemon=True).start()

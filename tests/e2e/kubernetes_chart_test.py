@@ -11,7 +11,9 @@ import time
 import urllib.parse
 
 import kubernetes_rig
-from harness import WRITE_HEADERS, check, write_request
+from cluster_test import QUIET
+from fake_bucket import BUCKET, KEY_ID, REGION, SECRET, TOKEN, FakeBucket
+from harness import WRITE_HEADERS, Server, check, write_request
 from kubernetes_kubelet import CHART, MISSING_IMAGE, Kubelet, request
 
 CORE = "/api/v1/namespaces/watch"
@@ -243,6 +245,55 @@ def test_the_operator_scales_under_restricted_pod_security():
                 release.await_state(reason)
             release.await_servers(3)
         check(len(release.kubelet.items(f"{CORE}/persistentvolumeclaims")) == 5, "a volume was deleted")
+
+
+@contextlib.contextmanager
+def shard_backends(release):
+    """A bucket and a broker that both require credentials. Yields the bucket and the chart's values."""
+    address, key = f"{kubernetes_rig.GATEWAY}:9092", os.urandom(24).hex()
+    env = {
+        **QUIET,
+        "BELFRY_KAFKA__LISTEN": address,
+        "BELFRY_AUTH__ADMIN_KEY_FILE": release.api.write("broker-key", key),
+    }
+    with FakeBucket(host=kubernetes_rig.GATEWAY) as bucket, Server(env=env):
+        aws = f"[default]\naws_access_key_id={KEY_ID}\naws_secret_access_key={SECRET}\naws_session_token={TOKEN}\n"
+        sasl = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.username=any\n"
+        sasl += f"sasl.password={key}\n"
+        for name, entries in {"s3": {"credentials": aws}, "kafka": {"kafka.properties": sasl}}.items():
+            release.api.create(f"{CORE}/secrets", {"metadata": {"name": name}, "stringData": entries})
+        values = {"enabled": "true", "brokers": f"{{{address}}}", "bucket": f"s3://{BUCKET}/chart", "count": 3}
+        values.update(endpoint=bucket.endpoint, region=REGION, s3Secret="s3", kafkaSecret="kafka")
+        yield bucket, {f"shards.{name}": value for name, value in values.items()}
+
+
+def test_a_release_becomes_sharded_and_survives_an_upgrade_and_a_lost_volume():
+    with cluster(nodes=3, pod_security="restricted") as release, shard_backends(release) as (bucket, sharded):
+        kubelet = release.kubelet
+        check("requires shards.brokers" in release.try_upgrade({"shards.enabled": "true"}).stderr, "no brokers")
+        release.upgrade({"replicas": 3, "operator.enabled": "true", "agent.enabled": "false"})
+        release.await_state("UpToDate")
+
+        def owners():
+            status, body = release.call("GET", "/api/v1/belfry/shards")
+            return {s["node"] for s in json.loads(body)["shards"] if s["state"] == "serving"} if status == 200 else ()
+
+        with no_write_is_lost(release):
+            check("stopping all servers" in release.try_upgrade(sharded).stderr, "a rolling change of the mode")
+            check(kubelet.helm("uninstall", "--namespace=watch", "belfry").returncode == 0, "uninstall failed")
+            until("all pods are gone", lambda: not kubelet.items(f"{CORE}/pods"))
+            release.upgrade({**sharded, "server.config.shards.session_timeout": "10s"})
+            until("each server owns a shard", lambda: len(owners()) == 3)
+            check("cannot be changed" in release.try_upgrade({"shards.count": 4}).stderr, "the count has changed")
+
+            release.upgrade({"image.tag": "next"})
+            leader = release.await_state("UpToDate")["leader"]
+            check(bucket.keys("chart/"), "the bucket is empty")
+            old_node = until("the members", release.members)[leader]["node"]
+            kubelet.lose_volume(leader)
+            until("the replacement", lambda: release.members().get(leader, {}).get("node", 0) > old_node)
+            release.await_servers(3)
+            until("the replacement owns a shard", lambda: len(owners()) == 3)
 
 
 def test_the_api_server_accepts_the_chart_with_every_option():

@@ -36,6 +36,20 @@ server:
   tolerations: []
   priorityClassName: ""
 
+# Sharded mode on Apache Kafka and S3. Set the other keys of [shards], such as topic, in server.config.shards.
+shards:
+  enabled: false
+  brokers: [] # [kafka-1:9092, ...]
+  bucket: "" # s3://BUCKET/PREFIX
+  # It cannot be changed after the installation.
+  count: 16
+  endpoint: "" # default: Amazon S3
+  region: ""
+  # A Secret whose entry `credentials` is an AWS shared credentials file. Mounted at /etc/belfry/s3.
+  s3Secret: ""
+  # Optional: a Secret whose entry `kafka.properties` has librdkafka's TLS and SASL properties. Mounted at /etc/belfry/kafka.
+  kafkaSecret: ""
+
 scrape:
   interval: 30s
   # Pods with the annotation prometheus.io/scrape: "true".

@@ -53,6 +53,10 @@ projected:
 {{- $scheme := ternary "HTTP" "HTTPS" (empty .Values.tlsSecret) }}
 {{- $hosts := list $name (printf "%s.%s" $name .Release.Namespace) $host (printf "%s.cluster.local" $host) }}
 {{- $hosts = append $hosts (printf "$(POD_NAME).%s" (include "belfry.nodesDomain" .)) }}
+{{- $secrets := dict "tls" .Values.tlsSecret }}
+{{- if .Values.shards.enabled }}
+{{- $secrets = merge $secrets (dict "s3" .Values.shards.s3Secret "kafka" .Values.shards.kafkaSecret) }}
+{{- end }}
 {{- include "belfry.podStart" (list . "server") }}
   terminationGracePeriodSeconds: 60
   securityContext: {{- include "belfry.unprivilegedPod" . | nindent 4 }}
@@ -98,6 +102,9 @@ projected:
         - {name: BELFRY_SCRAPE__CONFIG_FILE, value: /etc/belfry/scrape/prometheus.yml}
         - {name: BELFRY_SCRAPE__INTERVAL, value: {{ .Values.scrape.interval | quote }}}
         - {name: BELFRY_SCRAPE__KUBERNETES_MONITORS, value: {{ .Values.scrape.monitors | quote }}}
+        {{- if .Values.shards.enabled }}
+        {{- include "belfry.shardEnv" .Values.shards | nindent 8 }}
+        {{- end }}
       ports:
         - {name: http, containerPort: 2353}
         - {name: otlp-grpc, containerPort: 4317}
@@ -123,14 +130,18 @@ projected:
         - {name: data, mountPath: /var/lib/belfry}
         - {name: secrets, mountPath: /etc/belfry/secrets, readOnly: true}
         - {name: scrape, mountPath: /etc/belfry/scrape, readOnly: true}
-        {{- if .Values.tlsSecret }}
-        - {name: tls, mountPath: /etc/belfry/tls, readOnly: true}
+        {{- range $volume, $secret := $secrets }}
+        {{- if $secret }}
+        - {name: {{ $volume }}, mountPath: /etc/belfry/{{ $volume }}, readOnly: true}
+        {{- end }}
         {{- end }}
   volumes:
     - {name: secrets, secret: {secretName: {{ include "belfry.secret" . }}, defaultMode: 0440}}
     - {name: scrape, configMap: {name: {{ $name }}-scrape}}
-    {{- with .Values.tlsSecret }}
-    - {name: tls, secret: {secretName: {{ . }}, defaultMode: 0440}}
+    {{- range $volume, $secret := $secrets }}
+    {{- if $secret }}
+    - {name: {{ $volume }}, secret: {secretName: {{ $secret | quote }}, defaultMode: 0440}}
+    {{- end }}
     {{- end }}
 {{- end }}
 

@@ -3,6 +3,7 @@
 {{- if not (has (int .Values.replicas) (list 1 3 5)) }}
 {{- fail "replicas must be 1, 3 or 5" }}
 {{- end }}
+{{- include "belfry.checkShardChange" . }}
 {{- if not .Values.operator.enabled }}
 {{- if lt (int .Values.replicas) (lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "replicas" 0 | int) }}
 {{- fail "scaling down would leave voters without a pod: it needs operator.enabled" }}
