@@ -1,5 +1,6 @@
 """Kubernetes discovery against a real API server. Run by `make test-kubernetes`, as root."""
 import base64
+import concurrent.futures
 import contextlib
 import json
 import urllib.request
@@ -84,6 +85,28 @@ def test_discovery_survives_denied_access_token_rotation_and_a_restart():
             api.call("DELETE", f"{CORE}/pods/a")
             api.create(f"{CORE}/pods", pod("b", "10.1.0.2"))
             until("the new pod", lambda: addresses() == {"10.1.0.2"} and "Kubernetes discovery" not in problems(server))
+
+
+def test_discovery_follows_5000_pods():
+    with ApiServer() as api, concurrent.futures.ThreadPoolExecutor(4) as pool:
+
+        def create(first):
+            with contextlib.closing(api.connect()) as connection:
+                for number in range(first, 5000, 4):
+                    api.create(f"{CORE}/pods", pod(f"p{number}", POD_IP), connection)
+
+        list(pool.map(create, range(4)))
+        rules = [{"source_labels": ["__meta_kubernetes_pod_container_port_name"], "regex": "web", "action": "keep"}]
+        rules.append({"source_labels": ["__meta_kubernetes_pod_name"], "target_label": "pod"})
+        job = {"job_name": "pod", "scrape_interval": "1h", "relabel_configs": rules}
+        job["kubernetes_sd_configs"] = [{"role": "pod", "kubeconfig_file": api.kubeconfig("admin-token")}]
+        path = api.write("prometheus.yml", json.dumps({"scrape_configs": [job]}))
+        with Server("--set", f"scrape.config_file={path}", env=QUIET) as server:
+            names = lambda: sorted(int(target["labels"]["pod"][1:]) for target in targets(server, "pod"))
+            until("all pods", lambda: names() == list(range(5000)))
+            for number in range(50):
+                api.call("DELETE", f"{CORE}/pods/p{number}")
+            until("the deletions", lambda: names() == list(range(50, 5000)))
 
 
 def install_monitor_crd(api, kind):

@@ -87,24 +87,27 @@ class ApiServer:
         with contextlib.suppress(OSError):
             return self.request("GET", path)[0] == 200
 
-    def request(self, method, path, body=None):
+    def connect(self):
         context = ssl.create_default_context(cafile=f"{self.directory}/certs/apiserver.crt")
+        return http.client.HTTPSConnection(GATEWAY, 6443, context=context)
+
+    def request(self, method, path, body=None, connection=None):
         kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
         headers = {"Authorization": "Bearer admin-token", "Content-Type": kind}
-        with contextlib.closing(http.client.HTTPSConnection(GATEWAY, 6443, context=context)) as connection:
+        with contextlib.nullcontext(connection) if connection else contextlib.closing(self.connect()) as connection:
             connection.request(method, path, body and json.dumps(body), headers)
             response = connection.getresponse()
             return response.status, response.read()
 
-    def call(self, method, path, body=None):
-        status, text = self.request(method, path, body)
+    def call(self, method, path, body=None, connection=None):
+        status, text = self.request(method, path, body, connection)
         check(status < 300, f"{method} {path}: {status} {text[:400]}")
         return json.loads(text)
 
-    def create(self, path, body):
-        self.call("POST", path, body)
+    def create(self, path, body, connection=None):
+        self.call("POST", path, body, connection)
         if "status" in body:
-            self.call("PATCH", f"{path}/{body['metadata']['name']}/status", {"status": body["status"]})
+            self.call("PATCH", f"{path}/{body['metadata']['name']}/status", {"status": body["status"]}, connection)
 
     def kubeconfig(self, token):
         """A kubeconfig with relative paths. Its token is in the file `token`."""
