@@ -3,6 +3,7 @@
 #include "base/base64.h"
 #include "base/hide_passwords.h"
 #include "base/version.h"
+#include "codec/compress.h"
 #include "codec/exposition.h"
 #include "http/fetch.h"
 #include "http/redirect.h"
@@ -10,6 +11,7 @@
 #include "model/pattern.h"
 
 #include <algorithm>
+#include <map>
 
 namespace belfry::ingest::agent {
 namespace {
@@ -33,6 +35,8 @@ Result<Target> make_target(const Fields& fields, std::string_view name, http::Tl
     // parse_url leaves out the last '/', which may mean something here
     if (text.substr(0, query).ends_with('/') && !out.path.ends_with('/')) out.path += '/';
     if (query != std::string::npos) out.path += text.substr(query);
+    // Percent-encodes spaces and UTF-8, and removes a fragment.
+    out.path = TRY(http::resolve_redirect(out.url, "/", "//" + out.url.authority() + out.path)).target;
     tls.adds_system_cas = true;  // an agent's CA file is for its server
     out.tls = std::make_shared<http::TlsClient>(std::move(tls));
     return out;
@@ -42,6 +46,36 @@ void add_default_header(http::FetchRequest& request, std::string_view name, std:
     if (std::none_of(request.headers.begin(), request.headers.end(),
                      [&](const auto& header) { return equals_ignoring_case(header.first, name); }))
         request.headers.emplace_back(name, value);
+}
+
+/// The cookies that one origin has set during a chain of redirects. Their attributes are ignored.
+class RedirectCookies {
+  public:
+    void store(const http::FetchResponse& response) {
+        for (const auto& [name, value] : response.headers) {
+            if (name != "set-cookie") continue;
+            const std::string pair = value.substr(0, value.find_first_of(";\r\n"));
+            pairs_[pair.substr(0, pair.find('='))] = pair;
+        }
+    }
+    void add_to(http::FetchRequest& request) const {
+        std::string header;
+        for (const auto& [name, pair] : pairs_)
+            header.append(header.empty() ? "" : "; ").append(pair);
+        if (!header.empty()) add_default_header(request, "Cookie", header);
+    }
+
+  private:
+    std::map<std::string, std::string> pairs_;  // "name=value" by name
+};
+
+/// Object stores and CDNs serve precompressed pages even to clients that do not ask for them.
+bool body_matches(const model::Pattern& pattern, const http::FetchResponse& response) {
+    const auto coding = codec::coding_from_name(response.header("content-encoding")).value_or(codec::Coding::identity);
+    if (coding == codec::Coding::identity) return pattern.found_in(response.body);
+    const auto plain =
+        codec::decompress(coding, response.body, {.bytes_max = BODY_BYTES_MAX, .ratio_free_bytes = BODY_BYTES_MAX});
+    return pattern.found_in(plain.ok() ? *plain : response.body);
 }
 
 class HttpCheck final : public Check {
@@ -59,7 +93,7 @@ class HttpCheck final : public Check {
             error = fmt::format("{} is down: {}", dimensions_["url"], response.error().message);
         else if (response->status >= 400)
             error = fmt::format("{} is down: status {}", dimensions_["url"], response->status);
-        else if (pattern && !pattern->found_in(response->body))
+        else if (pattern && !body_matches(*pattern, *response))
             error = fmt::format("{} responded, but the body does not match match_pattern", dimensions_["url"]);
         if (response_time && response.ok()) out.push_back({"http_response_time", dimensions_, took_s, now_ms, {}});
         out.push_back({"http_status", dimensions_, error.empty() ? 0.0 : 1.0, now_ms, std::move(error)});
@@ -100,6 +134,7 @@ class HttpCheck final : public Check {
     Result<http::FetchResponse> fetch() const {
         const int64_t deadline_ms = clock_.monotonic_ms() + timeout_ms;
         http::Redirect at{target_.url, target_.path};
+        std::map<std::string, RedirectCookies> cookies_by_origin;
         for (int redirects = 0; redirects <= http::REDIRECTS_MAX; ++redirects) {
             http::FetchRequest request{.target = at.target, .body_bytes_max = BODY_BYTES_MAX};
             // The configured headers can hold credentials.
@@ -107,8 +142,11 @@ class HttpCheck final : public Check {
                 request.headers = headers;
             add_default_header(request, "User-Agent", fmt::format("Belfry/{}", VERSION));
             add_default_header(request, "Accept", "*/*");
+            RedirectCookies& cookies = cookies_by_origin[at.server.scheme + "://" + at.server.authority()];
+            cookies.add_to(request);
             Result<http::FetchResponse> response = exchange(at.server, std::move(request), deadline_ms);
             if (!response.ok() || !follows_redirects || !http::is_redirect(*response)) return response;
+            cookies.store(*response);
             at = TRY(http::resolve_redirect(at.server, at.target, response->header("location")));
         }
         return make_error(Code::unavailable, "more than {} redirects", http::REDIRECTS_MAX);
