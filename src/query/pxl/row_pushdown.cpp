@@ -5,6 +5,7 @@
 #include "query/pxl/term.h"
 
 #include <algorithm>
+#include <set>
 #include <unordered_map>
 #include <unordered_set>
 
@@ -31,6 +32,25 @@ ExpressionPtr call_of(std::string_view name, std::vector<ExpressionPtr> argument
                                                    .semantic = semantic,
                                                    .function = function,
                                                    .arguments = std::move(arguments)});
+}
+
+/// Whether `key`, an expression over the rows of `input`, is the result of a lookup on the node that holds the row. Any other
+/// key, such as a name from a request header, may identify a workload of another node.
+bool names_own_workload(const Expression& key, const Node& input) {
+    std::vector<std::pair<const Expression*, const Node*>> pending = {{&key, &input}};
+    std::set<std::pair<const Expression*, const Node*>> seen;
+    while (!pending.empty()) {
+        const auto [expression, node] = pending.back();
+        pending.pop_back();
+        if (!seen.emplace(expression, node).second) continue;
+        if (expression->kind == Expression::Kind::call && expression->function->lookup != Lookup::none) continue;
+        if (expression->kind != Expression::Kind::column || node->inputs.empty()) return false;
+        // Filters and unions keep the positions of their columns.
+        const auto* map = std::get_if<MapOp>(&node->op);
+        for (const NodePtr& below : node->inputs)
+            pending.emplace_back(map != nullptr ? map->columns[expression->column].get() : expression, below.get());
+    }
+    return true;
 }
 
 /// Rewrites the expressions of one operator over the relation of `PushedRows::remote`, and finds their parts that a node can
@@ -71,12 +91,18 @@ class ExpressionSplitter {
         auto call = std::make_shared<Expression>(*expression);
         for (ExpressionPtr& argument : call->arguments)
             argument = replace(argument);
-        const bool is_address = call->function->lookup == Lookup::address && call->type == Type::string &&
-                                call->semantic != table::Semantic::pod_status;
-        return is_address && is_local(call->arguments[0]) ? own_node_first(call) : call;
+        const bool is_empty_if_unknown = call->type == Type::string && call->semantic != table::Semantic::pod_status &&
+                                         call->semantic != table::Semantic::container_status;
+        return is_empty_if_unknown && may_name_other_node(*call) && is_local(call->arguments[0]) ? own_node_first(call)
+                                                                                                 : call;
     }
 
-    /// Container networks reuse addresses on every host, so the node that saw an address is asked first.
+    [[nodiscard]] bool may_name_other_node(const Expression& call) const {
+        if (call.function->lookup != Lookup::workload) return call.function->lookup == Lookup::address;
+        return reads_columns(call) && !names_own_workload(*call.arguments[0], *input_.remote);
+    }
+
+    /// Hosts reuse container addresses and unit names, so the node that holds the row is asked first.
     ExpressionPtr own_node_first(const ExpressionPtr& call) {
         const ExpressionPtr own = std::make_shared<Expression>(*call);
         facts_[own.get()] = {.expression = own};
@@ -96,7 +122,7 @@ class ExpressionSplitter {
         const Lookup lookup = expression->function != nullptr ? expression->function->lookup : Lookup::none;
         // A constant may name a workload of any node.
         const bool has_constant_key = lookup != Lookup::none && lookup != Lookup::node && !reads_columns(*expression);
-        if (lookup == Lookup::address || has_constant_key) facts.is_local = false;
+        if (has_constant_key || (lookup != Lookup::none && may_name_other_node(*expression))) facts.is_local = false;
         return facts_[expression.get()] = std::move(facts);
     }
 
