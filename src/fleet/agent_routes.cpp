@@ -4,7 +4,6 @@
 #include "fleet/routes.h"
 #include "http/permission.h"
 #include "http/route_table.h"
-#include "http/trust.h"
 #include "table/types.h"
 
 namespace belfry::fleet {
@@ -13,7 +12,7 @@ namespace {
 struct AgentApi {
     Registry& registry;
     const MonitorBook& monitors;
-    std::string self_signed_file;
+    std::function<Result<ServerPins>()> pins;
 };
 
 http::Response open_channel(Hub* hub, const http::Request& request) {
@@ -72,13 +71,12 @@ Result<http::Response> delete_agent(const AgentApi& api, const http::Request& re
 }
 
 Result<http::Response> get_install_text(const AgentApi& api, const http::Request& request) {
-    const InstallOptions options{
-        .url = request.query.get("url").value_or(""),
-        .site = request.query.get("site").value_or(""),
-        .image = request.query.get("image").value_or(""),
-        .pin = api.self_signed_file.empty() ? "" : http::public_key_pin_in(api.self_signed_file),
-        .capture = request.query.get("capture") == "true",
-        .monitors = request.query.get("monitors") == "true"};
+    InstallOptions options{.url = request.query.get("url").value_or(""),
+                           .site = request.query.get("site").value_or(""),
+                           .image = request.query.get("image").value_or(""),
+                           .capture = request.query.get("capture") == "true",
+                           .monitors = request.query.get("monitors") == "true"};
+    if (api.pins) options.pins = TRY(api.pins());
     std::string text = TRY(install_text(request.query.get("format").value_or("command"), options));
     return http::Response{.content_type = "text/plain; charset=utf-8", .body = std::move(text)};
 }
@@ -92,16 +90,16 @@ void add_channel_route(http::Router& router, Hub& hub) {
 void add_agent_routes(http::Router& router,
                       Registry& registry,
                       const MonitorBook& monitors,
-                      std::string self_signed_file) {
+                      std::function<Result<ServerPins>()> pins) {
     using http::Access;
     const std::string root(AGENTS_PATH);
     const http::RouteTable<AgentApi> rows = {
         {"GET", root, Access::read, get_agents, {.skips_query_queue = true}},
-        {"GET", root + "/install", Access::read, get_install_text, {.skips_query_queue = true}},
+        {"GET", root + "/install", Access::read, get_install_text},
         {"POST", std::string(HEARTBEAT_PATH), Access::ingest, post_heartbeat},
         {"DELETE", root + "/:id", Access::change, delete_agent},
     };
-    http::add_routes(router, AgentApi{registry, monitors, std::move(self_signed_file)}, rows, {.plain_body = true});
+    http::add_routes(router, AgentApi{registry, monitors, std::move(pins)}, rows, {.plain_body = true});
 }
 
 }  // namespace belfry::fleet

@@ -1,18 +1,20 @@
 #include "fleet/fan_out.h"
 
 #include "base/bytes.h"
-#include "fleet/stats.h"
+#include "fleet/response_tracker.h"
 
 #include <algorithm>
-#include <chrono>
 #include <future>
-#include <tuple>
 
 namespace belfry::fleet {
 namespace {
 
-constexpr int64_t RELAY_GRACE_MS = 1'000;  // a relay needs this long to report the agents that have timed out
-constexpr auto RELAY_POLL = std::chrono::milliseconds(20);
+constexpr int64_t RELAY_GRACE_MS = 1'000;        // a relay needs this long to report the agents that have timed out
+constexpr size_t RELAY_BATCH_BYTES = 256 << 10;  // small enough not to delay Raft's messages on the same link
+
+/// A relay sends full batches of chunks in calls of their own, and the rest as its response to the task.
+enum class RelayMessage : uint8_t { task, chunks };
+enum class RelayedChunk : uint8_t { failure, last, more };
 
 std::string server_id(cluster::NodeId node) {
     return fmt::format("node-{}", node);
@@ -22,10 +24,15 @@ Error malformed_relay() {
     return make_error(Code::corrupt, "malformed message from another cluster node");
 }
 
-/// `number` identifies the task for its cancellation.
-std::string encode_task(std::string_view number, const Task& task) {
-    std::string out;
+/// `number` identifies the task among those of its sender.
+std::string relay_header(RelayMessage kind, std::string_view number) {
+    std::string out(1, static_cast<char>(kind));
     put_sized(out, number);
+    return out;
+}
+
+std::string encode_task(std::string_view number, const Task& task) {
+    std::string out = relay_header(RelayMessage::task, number);
     put_sized(out, task.tenant);
     put_sized(out, task.body);
     put_zigzag(out, task.timeout_ms);
@@ -54,72 +61,98 @@ Result<Task> decode_task(ByteReader& in) {
     return out;
 }
 
-void encode_node_response(const NodeResponse& response, std::string& out) {
-    put_sized(out, response.id);
-    put_varint(out, response.body.ok() ? 1 : 0);
-    put_sized(out, response.body.ok() ? *response.body : response.body.error().message);
+void encode_relayed_chunk(const NodeResponse& chunk, std::string& out) {
+    put_sized(out, chunk.id);
+    out += static_cast<char>(!chunk.body.ok() ? RelayedChunk::failure
+                             : chunk.is_last  ? RelayedChunk::last
+                                              : RelayedChunk::more);
+    put_sized(out, chunk.body.ok() ? *chunk.body : chunk.body.error().message);
 }
 
-Result<std::vector<NodeResponse>> decode_node_responses(std::string_view bytes) {
+Result<std::vector<NodeResponse>> decode_relayed_chunks(ByteReader in) {
     std::vector<NodeResponse> out;
-    for (ByteReader in(bytes); !in.done();) {
+    while (!in.done()) {
         std::string_view id;
         std::string_view body;
-        uint64_t is_ok = 0;
-        if (!in.sized(&id) || !in.varint(&is_ok) || !in.sized(&body)) return malformed_relay();
-        out.push_back({.id = std::string(id), .body = std::string(body)});
-        if (is_ok == 0) out.back().body = Error(Code::unavailable, std::string(body));
+        RelayedChunk kind{};
+        if (!in.sized(&id) || !in.le(&kind) || !in.sized(&body)) return malformed_relay();
+        out.push_back({.id = std::string(id), .body = std::string(body), .is_last = kind != RelayedChunk::more});
+        if (kind == RelayedChunk::failure) out.back().body = Error(Code::unavailable, std::string(body));
     }
     return out;
 }
 
-/// A task that is on its way to one other cluster node. Destroying it cancels the task.
-class RelayCall {
-  public:
-    RelayCall(cluster::Links& links,
-              const cluster::LinkState& peer,
-              const std::string& number,
-              const std::string& request,
-              int64_t timeout_ms)
-        : id_(server_id(peer.node)),
-          name_(peer.greeting.name.empty() ? id_ : peer.greeting.name),
-          response_(std::async(std::launch::async, [this, &links, &number, &request, node = peer.node, timeout_ms] {
-              auto response =
-                  links.call(node, cluster::Call::fan_out, request, timeout_ms + RELAY_GRACE_MS, &abandoned_);
-              // Nobody waits for this call. If it is lost, the task stops at its timeout.
-              if (!response.ok() && abandoned_) (void)links.call(node, cluster::Call::fan_out_cancel, number, 0);
-              return response;
-          })) {}
-    ~RelayCall() { abandoned_ = true; }
-    RelayCall(const RelayCall&) = delete;
-    RelayCall& operator=(const RelayCall&) = delete;
+}  // namespace
 
-    /// Adds the node's own response to `servers`, and those of its agents to `agents`.
-    Status wait(query::Budget& budget, std::vector<NodeResponse>& servers, std::vector<NodeResponse>& agents) {
-        while (response_.wait_for(RELAY_POLL) != std::future_status::ready)
-            TRY(budget.check());
-        const Result<std::string> bytes = response_.get();
-        if (bytes.ok()) TRY(budget.charge_memory(bytes->size()));
-        Result<std::vector<NodeResponse>> responses = bytes.ok() ? decode_node_responses(*bytes) : bytes.error();
-        if (!responses.ok()) {
-            servers.push_back({.id = id_, .name = name_, .body = responses.take_error()});
-            return {};
+class FanOut::Stream final : public ResponseStream {
+  public:
+    Stream(const FanOut& fan_out, const Task& task, query::Budget& budget)
+        : fan_out_(fan_out),
+          number_(std::to_string(fan_out.next_task_number_++)),
+          chunks_(budget),
+          call_(fan_out.parts_.hub, task, fan_out.parts_.clock, chunks_) {
+        const auto agents = fan_out.agents_.all();
+        for (const RegisteredAgent& agent : *agents)
+            if (agent.tenant == task.tenant && agent.facts.runs_scripts)
+                tracker_.expect_node(
+                    {.id = agent.facts.id, .name = agent.facts.name, .is_known_silent = agent.is_silent});
+        const std::lock_guard lock(fan_out_.mutex_);
+        fan_out_.streams_[number_] = &chunks_;
+    }
+    ~Stream() override {
+        abandoned_ = true;
+        const std::lock_guard lock(fan_out_.mutex_);
+        fan_out_.streams_.erase(number_);
+    }
+    Stream(const Stream&) = delete;
+    Stream& operator=(const Stream&) = delete;
+
+    void send_to_peers(cluster::Links& links, const Task& task) {
+        request_ = encode_task(number_, task);
+        for (const cluster::LinkState& peer : links.states()) {
+            if (peer.node > cluster::Links::ASKED - cluster::Links::ASKED_COUNT) continue;
+            const std::string id = server_id(peer.node);
+            if (task.includes_servers)
+                tracker_.expect_node({.id = id, .name = peer.greeting.name.empty() ? id : peer.greeting.name},
+                                     peer.node);
+            tracker_.expect_relay(peer.node);
+            relays_.push_back(
+                std::async(std::launch::async, [this, &links, node = peer.node, timeout_ms = task.timeout_ms] {
+                    const Status relayed = call_relay(links, node, timeout_ms);
+                    chunks_.push(node, {relayed.ok() ? NodeResponse{} : NodeResponse{.body = relayed.error()}});
+                }));
         }
-        for (NodeResponse& response : *responses) {
-            response.name = name_;
-            (response.id == id_ ? servers : agents).push_back(std::move(response));
+    }
+
+    [[nodiscard]] Result<std::vector<NodeResponse>> next() override {
+        while (true) {
+            call_.poll();
+            std::vector<NodeResponse> out = tracker_.accept(TRY(chunks_.take()));
+            if (!out.empty() || tracker_.finished()) return out;
+            chunks_.wait();
         }
-        return {};
     }
 
   private:
-    const std::string id_;
-    const std::string name_;
-    std::atomic<bool> abandoned_{false};
-    std::future<Result<std::string>> response_;  // its destructor waits for the thread
-};
+    Status call_relay(cluster::Links& links, cluster::NodeId node, int64_t timeout_ms) {
+        const auto response =
+            links.call(node, cluster::Call::fan_out, request_, timeout_ms + RELAY_GRACE_MS, &abandoned_);
+        // Nobody waits for this call. If it is lost, the task stops at its timeout.
+        if (!response.ok() && abandoned_) (void)links.call(node, cluster::Call::fan_out_cancel, number_, 0);
+        if (!response.ok()) return response.error();
+        chunks_.push(node, TRY(decode_relayed_chunks(ByteReader(*response))));
+        return {};
+    }
 
-}  // namespace
+    const FanOut& fan_out_;  // outlives this
+    const std::string number_;
+    std::string request_;
+    ChunkQueue chunks_;
+    Hub::Call call_;
+    ResponseTracker tracker_;
+    std::atomic<bool> abandoned_{false};
+    std::vector<std::future<void>> relays_;  // last, because their destructors wait for the threads
+};
 
 FanOut::FanOut(Parts parts)
     : parts_(std::move(parts)),
@@ -128,7 +161,7 @@ FanOut::FanOut(Parts parts)
     if (parts_.links == nullptr) return;
     cluster::RpcServer& rpc = parts_.links->rpc_server();
     rpc.set_handler(cluster::Call::fan_out,
-                    [this](cluster::NodeId from, const std::string& request) { return relay(from, request); });
+                    [this](cluster::NodeId from, const std::string& request) { return receive(from, request); });
     rpc.set_handler(cluster::Call::fan_out_cancel, [this](cluster::NodeId from, const std::string& number) {
         cancel_relay(from, number);
         return Result<std::string>(std::string());
@@ -155,11 +188,21 @@ bool FanOut::reaches_other_nodes(std::string_view tenant, bool includes_servers)
     });
 }
 
-Result<std::string> FanOut::relay(cluster::NodeId from, std::string_view request) {
+Result<std::string> FanOut::receive(cluster::NodeId from, std::string_view request) {
     ByteReader in(request);
+    RelayMessage kind{};
     std::string_view number;
-    if (!in.sized(&number)) return malformed_relay();
-    const Task task = TRY(decode_task(in));
+    if (!in.le(&kind) || kind > RelayMessage::chunks || !in.sized(&number)) return malformed_relay();
+    if (kind == RelayMessage::task) return relay(from, number, TRY(decode_task(in)));
+    std::vector<NodeResponse> chunks = TRY(decode_relayed_chunks(in));
+    const std::lock_guard lock(mutex_);
+    const auto stream = streams_.find(number);
+    if (stream == streams_.end()) return make_error(Code::unavailable, "the query has ended");
+    stream->second->push(from, std::move(chunks));
+    return std::string();
+}
+
+Result<std::string> FanOut::relay(cluster::NodeId from, std::string_view number, const Task& task) {
     const std::pair key(from, std::string(number));
     const auto cancelled = std::make_shared<std::atomic<bool>>(false);
     {
@@ -169,7 +212,7 @@ Result<std::string> FanOut::relay(cluster::NodeId from, std::string_view request
             return make_error(Code::try_again, "it is already running {} scripts for other nodes", RELAYS_MAX);
         relays_[key] = cancelled;
     }
-    Result<std::string> out = run_relayed(task, cancelled);
+    Result<std::string> out = run_relayed(from, number, task, cancelled);
     const std::lock_guard lock(mutex_);
     relays_.erase(key);
     return out;
@@ -180,69 +223,52 @@ void FanOut::cancel_relay(cluster::NodeId from, std::string_view number) {
     if (const auto found = relays_.find({from, std::string(number)}); found != relays_.end()) *found->second = true;
 }
 
-Result<std::string> FanOut::run_relayed(const Task& task, const CancelFlag& cancelled) const {
+Result<std::string> FanOut::run_relayed(cluster::NodeId from,
+                                        std::string_view number,
+                                        const Task& task,
+                                        const CancelFlag& cancelled) const {
     query::Budget budget(parts_.limits, parts_.clock, cancelled);
-    Hub::Call call(parts_.hub, task, parts_.clock);
-    std::string out;
+    ChunkQueue chunks(budget);
+    Hub::Call call(parts_.hub, task, parts_.clock, chunks);
+    std::string batch;
+    const auto forward = [&]() -> Status {
+        const std::vector<ChunkQueue::Entry> entries = TRY(chunks.take());
+        for (const auto& [route, chunk] : entries) {
+            encode_relayed_chunk(chunk, batch);
+            // The empty chunks that list the agents must all be in the first batch.
+            if (batch.size() < RELAY_BATCH_BYTES || !chunk.body.ok() || chunk.body->empty()) continue;
+            const std::string request = relay_header(RelayMessage::chunks, number) + std::exchange(batch, {});
+            TRY(parts_.links->call(from, cluster::Call::fan_out, request, task.timeout_ms, cancelled.get()));
+        }
+        return {};
+    };
     if (task.includes_servers) {
         NodeResponse own{.id = server_id(parts_.links->self())};
         const auto addition = task.by_node.find(own.id);
         const NodeTask here{task.body, addition == task.by_node.end() ? "" : addition->second, task.timeout_ms,
                             cancelled};
+        Status forwarded;
         Status ran = parts_.handler(here, [&](std::string_view bytes) {
-            own.body->append(bytes);
-            return budget.charge_memory(bytes.size());
+            chunks.push(ChunkQueue::DIRECT, {{.id = own.id, .body = std::string(bytes), .is_last = false}});
+            if (forwarded.ok()) forwarded = forward();
+            return forwarded;
         });
+        if (!forwarded.ok()) return forwarded.error();  // a lost batch leaves gaps in the agents' responses, too
         if (!ran.ok()) own.body = std::move(ran).error();
-        encode_node_response(own, out);
+        chunks.push(ChunkQueue::DIRECT, {own});
     }
-    for (const NodeResponse& response : TRY(call.wait(budget)))
-        encode_node_response(response, out);
-    return out;
+    while (call.poll()) {
+        chunks.wait();
+        TRY(forward());
+    }
+    TRY(forward());
+    return batch;
 }
 
-void FanOut::add_agents(const Task& task, std::vector<NodeResponse> received, std::vector<NodeResponse>& out) const {
-    // An agent that has just moved to another cluster node may have been asked twice.
-    std::map<std::string, Result<std::string>> bodies;
-    for (NodeResponse& response : received)
-        if (response.body.ok() || !bodies.contains(response.id))
-            bodies.insert_or_assign(response.id, std::move(response.body));
-    const auto all = agents_.all();
-    for (const RegisteredAgent& agent : *all) {
-        if (agent.tenant != task.tenant || !agent.facts.runs_scripts) continue;
-        out.push_back({.id = agent.facts.id,
-                       .name = agent.facts.name,
-                       .body = Error(Code::unavailable, "it is not connected"),
-                       .is_known_silent = agent.is_silent});
-        if (const auto body = bodies.find(agent.facts.id); body != bodies.end())
-            out.back().body = std::move(body->second);
-    }
-}
-
-Result<std::vector<NodeResponse>> FanOut::gather(const Task& task,
-                                                 query::Budget& budget,
-                                                 const std::function<Status()>& meanwhile) const {
-    Hub::Call call(parts_.hub, task, parts_.clock);
-    const std::string number = std::to_string(next_task_number_++);
-    const std::string request = parts_.links != nullptr ? encode_task(number, task) : "";
-    std::vector<std::unique_ptr<RelayCall>> relays;
-    if (parts_.links != nullptr)
-        for (const cluster::LinkState& peer : parts_.links->states())
-            if (peer.node <= cluster::Links::ASKED - cluster::Links::ASKED_COUNT)
-                relays.push_back(std::make_unique<RelayCall>(*parts_.links, peer, number, request, task.timeout_ms));
-    TRY(meanwhile());
-    std::vector<NodeResponse> agents = TRY(call.wait(budget));
-    std::vector<NodeResponse> out;
-    for (const std::unique_ptr<RelayCall>& other : relays)
-        TRY(other->wait(budget, out, agents));
-    if (!task.includes_servers) out.clear();
-    add_agents(task, std::move(agents), out);
-    std::sort(out.begin(), out.end(), [](const NodeResponse& a, const NodeResponse& b) {
-        return std::tie(a.name, a.id) < std::tie(b.name, b.id);
-    });
-    for (const NodeResponse& response : out)
-        if (!response.body.ok()) fleet_missing_responses_total.add();
-    return out;
+std::unique_ptr<ResponseStream> FanOut::start(const Task& task, query::Budget& budget) const {
+    auto stream = std::make_unique<Stream>(*this, task, budget);
+    if (parts_.links != nullptr) stream->send_to_peers(*parts_.links, task);
+    return stream;
 }
 
 }  // namespace belfry::fleet

@@ -31,28 +31,31 @@ class FanOut {
     FanOut& operator=(const FanOut&) = delete;
 
     [[nodiscard]] bool reaches_other_nodes(std::string_view tenant, bool includes_servers) const;
-    /// One response for each node that should run the task, ordered by name; an unreachable node has an error. `meanwhile`
-    /// does this node's own share. The responses stay charged to `budget`.
-    [[nodiscard]] Result<std::vector<NodeResponse>> gather(const Task& task,
-                                                           query::Budget& budget,
-                                                           const std::function<Status()>& meanwhile) const;
+    /// Sends the task. Unread chunks are charged to `budget`. Both it and this outlive the stream.
+    [[nodiscard]] std::unique_ptr<ResponseStream> start(const Task& task, query::Budget& budget) const;
 
     /// Relayed tasks wait on the RPC threads, which also carry forwarded writes.
     static constexpr uint32_t RELAYS_MAX = 8;
 
   private:
     using CancelFlag = std::shared_ptr<std::atomic<bool>>;
+    class Stream;
 
-    [[nodiscard]] Result<std::string> relay(cluster::NodeId from, std::string_view request);
-    [[nodiscard]] Result<std::string> run_relayed(const Task& task, const CancelFlag& cancelled) const;
+    [[nodiscard]] Result<std::string> receive(cluster::NodeId from, std::string_view request);
+    [[nodiscard]] Result<std::string> relay(cluster::NodeId from, std::string_view number, const Task& task);
+    [[nodiscard]] Result<std::string> run_relayed(cluster::NodeId from,
+                                                  std::string_view number,
+                                                  const Task& task,
+                                                  const CancelFlag& cancelled) const;
     void cancel_relay(cluster::NodeId from, std::string_view number);
-    void add_agents(const Task& task, std::vector<NodeResponse> received, std::vector<NodeResponse>& out) const;
 
     const Parts parts_;
     const ParsedDocuments<RegisteredAgent> agents_;
     mutable std::atomic<uint64_t> next_task_number_;
 
-    std::mutex mutex_;                                                      // guards both below
+    mutable std::mutex mutex_;  // guards what follows
+    mutable std::map<std::string, ChunkQueue*, std::less<>>
+        streams_;  // of the tasks that this node has sent, by number
     std::map<std::pair<cluster::NodeId, std::string>, CancelFlag> relays_;  // by sender and task number
     bool is_stopping_ = false;
 };

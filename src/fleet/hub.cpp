@@ -6,17 +6,9 @@
 #include "fleet/json_fields.h"
 #include "fleet/stats.h"
 
-#include <chrono>
-#include <condition_variable>
 #include <mutex>
 
 namespace belfry::fleet {
-namespace {
-
-/// How soon a call notices a closed channel, a canceled query or an exceeded budget.
-constexpr auto HUB_POLL = std::chrono::milliseconds(20);
-
-}  // namespace
 
 struct Hub::State {
     struct Channel {
@@ -24,19 +16,16 @@ struct Hub::State {
         std::shared_ptr<http::WebSocket> socket;
     };
     struct Exchange {
-        std::shared_ptr<http::WebSocket> socket;  // null once the response has ended
-        NodeResponse response;
+        std::shared_ptr<http::WebSocket> socket;
+        std::string agent_id;
     };
     struct OpenCall {
-        std::map<uint64_t, Exchange> exchanges;  // by channel serial
-        size_t open_count = 0;
-        uint64_t uncharged_bytes = 0;
-        std::condition_variable ended;
+        ChunkQueue* chunks = nullptr;
+        std::map<uint64_t, Exchange> exchanges;  // the responses that have not ended, by channel serial
 
-        void end(Exchange& exchange, std::optional<Error> error) {
-            exchange.socket = nullptr;
-            if (error) exchange.response.body = *std::move(error);
-            if (--open_count == 0) ended.notify_one();
+        void end(uint64_t serial, Result<std::string> body) {
+            chunks->push(ChunkQueue::DIRECT, {{.id = exchanges.at(serial).agent_id, .body = std::move(body)}});
+            exchanges.erase(serial);
         }
     };
 
@@ -49,14 +38,15 @@ struct Hub::State {
         if (call == calls.end()) return;
         // An agent can respond only to what was sent over its own channel.
         const auto found = call->second.exchanges.find(serial);
-        if (found == call->second.exchanges.end() || !found->second.socket) return;
+        if (found == call->second.exchanges.end()) return;
         if (message->kind == ChannelMessage::Kind::chunk) {
-            found->second.response.body->append(message->payload);
-            call->second.uncharged_bytes += message->payload.size();
+            call->second.chunks->push(
+                ChunkQueue::DIRECT,
+                {{.id = found->second.agent_id, .body = std::string(message->payload), .is_last = false}});
         } else if (message->kind == ChannelMessage::Kind::done) {
-            call->second.end(found->second, std::nullopt);
+            call->second.end(serial, std::string());
         } else if (message->kind == ChannelMessage::Kind::failed) {
-            call->second.end(found->second, Error(Code::unavailable, shortened(message->payload, MESSAGE_BYTES_MAX)));
+            call->second.end(serial, Error(Code::unavailable, shortened(message->payload, MESSAGE_BYTES_MAX)));
         }
     }
 
@@ -93,7 +83,7 @@ void Hub::sweep() {
     fleet_channels.set(static_cast<double>(count));
 }
 
-Hub::Call::Call(const Hub& hub, const Task& task, const Clock& clock)
+Hub::Call::Call(const Hub& hub, const Task& task, const Clock& clock, ChunkQueue& chunks)
     : state_(hub.state_),
       clock_(clock),
       timeout_ms_(task.timeout_ms),
@@ -106,9 +96,11 @@ Hub::Call::Call(const Hub& hub, const Task& task, const Clock& clock)
             channels = found->second;
         std::erase_if(channels, [](const auto& entry) { return !entry.second.socket->open(); });
         State::OpenCall& call = state_->calls[id_];
-        for (const auto& [agent_id, channel] : channels)
-            call.exchanges[channel.serial] = {channel.socket, {.id = agent_id}};
-        call.open_count = channels.size();
+        call.chunks = &chunks;
+        for (const auto& [agent_id, channel] : channels) {
+            call.exchanges[channel.serial] = {channel.socket, agent_id};
+            chunks.push(ChunkQueue::DIRECT, {{.id = agent_id, .is_last = false}});
+        }
     }
     std::string common;
     put_varint(common, static_cast<uint64_t>(task.timeout_ms));
@@ -128,32 +120,26 @@ Hub::Call::~Call() {
     lock.unlock();
     const std::string cancel = ChannelMessage{.kind = ChannelMessage::Kind::cancel, .call = id_}.encode();
     for (const auto& [serial, exchange] : call.mapped().exchanges)
-        if (exchange.socket) (void)exchange.socket->send_binary(cancel);  // it also stops at its timeout
+        (void)exchange.socket->send_binary(cancel);  // it also stops at its timeout
 }
 
-Result<std::vector<NodeResponse>> Hub::Call::wait(query::Budget& budget) {
+bool Hub::Call::poll() {
+    const bool is_late = clock_.monotonic_ms() >= deadline_ms_;
     std::unique_lock lock(state_->mutex);
     State::OpenCall& call = state_->calls.at(id_);
-    while (true) {
-        TRY(budget.charge_memory(std::exchange(call.uncharged_bytes, 0)));
-        TRY(budget.check());
-        if (call.open_count == 0 || clock_.monotonic_ms() >= deadline_ms_) break;
-        call.ended.wait_for(lock, HUB_POLL);
-        for (auto& [serial, exchange] : call.exchanges)
-            if (exchange.socket && !exchange.socket->open())
-                call.end(exchange, Error(Code::unavailable, "its connection closed during the query"));
-    }
-    std::vector<NodeResponse> out;
-    for (auto& [serial, exchange] : call.exchanges) {
-        if (!exchange.socket) {
-            out.push_back(std::move(exchange.response));
-            continue;
-        }
-        out.push_back(
-            {.id = exchange.response.id,
-             .body = make_error(Code::timeout, "no complete response within {}", format_duration_ms(timeout_ms_))});
-    }
-    return out;
+    std::vector<State::Channel> failed;
+    for (const auto& [serial, exchange] : call.exchanges)
+        if (is_late || !exchange.socket->open()) failed.push_back({serial, exchange.socket});
+    for (const State::Channel& channel : failed)
+        call.end(channel.serial,
+                 channel.socket->open()
+                     ? make_error(Code::timeout, "no complete response within {}", format_duration_ms(timeout_ms_))
+                     : Error(Code::unavailable, "its connection closed during the query"));
+    const bool is_open = !call.exchanges.empty();
+    lock.unlock();
+    for (const State::Channel& channel : failed)
+        (void)channel.socket->send_binary(ChannelMessage{.kind = ChannelMessage::Kind::cancel, .call = id_}.encode());
+    return is_open;
 }
 
 }  // namespace belfry::fleet

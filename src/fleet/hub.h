@@ -1,13 +1,11 @@
 #pragma once
 
 #include "base/clock.h"
-#include "fleet/task.h"
+#include "fleet/chunk_queue.h"
 #include "http/web_socket.h"
-#include "query/budget.h"
 
 #include <memory>
 #include <string>
-#include <vector>
 
 namespace belfry::fleet {
 
@@ -31,13 +29,14 @@ class Hub {
 /// One task, sent to the connected agents of its tenant. Destroying it cancels the task where it still runs. One thread.
 class Hub::Call {
   public:
-    Call(const Hub& hub, const Task& task, const Clock& clock);
+    /// `chunks`, which outlives this, gets an empty chunk for each agent at once, and then their responses, without names.
+    Call(const Hub& hub, const Task& task, const Clock& clock, ChunkQueue& chunks);
     ~Call();
     Call(const Call&) = delete;
     Call& operator=(const Call&) = delete;
 
-    /// Waits for all agents, until the task's timeout. Received bytes are charged to `budget`. Responses have no names.
-    [[nodiscard]] Result<std::vector<NodeResponse>> wait(query::Budget& budget);
+    /// Fails the responses whose channel has closed or whose time is up. False once all responses have ended.
+    bool poll();
 
   private:
     const std::shared_ptr<State> state_;

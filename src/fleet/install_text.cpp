@@ -90,10 +90,20 @@ Status check_plain(std::string_view name, std::string_view value) {
                       name, NAME_BYTES_MAX);
 }
 
+bool uses_pins(const InstallOptions& options) {
+    return !options.pins.list.empty() && options.url.starts_with("https://");
+}
+
+std::string missing_pins_comment(const InstallOptions& options) {
+    if (!uses_pins(options) || options.pins.unreachable_nodes == 0) return "";
+    return fmt::format("# --pin lacks {} of the cluster nodes. Generate this again when all are reachable.\n",
+                       options.pins.unreachable_nodes);
+}
+
 std::vector<std::string> agent_arguments(const InstallOptions& options, std::string_view data) {
     std::vector<std::string> out = {"agent",          "--to",   options.url,      "--listen",
                                     "127.0.0.1:2353", "--data", std::string(data)};
-    if (!options.pin.empty() && options.url.starts_with("https://")) out.insert(out.end(), {"--pin", options.pin});
+    if (uses_pins(options)) out.insert(out.end(), {"--pin", options.pins.list});
     if (!options.site.empty()) out.insert(out.end(), {"--site", options.site});
     if (options.capture) out.emplace_back("--capture");
     if (options.monitors) out.emplace_back("--monitors");
@@ -140,14 +150,16 @@ Result<std::string> install_text(std::string_view format, const InstallOptions& 
     TRY(check_plain("url", options.url));
     TRY(check_plain("site", options.site));
     TRY(check_plain("image", options.image));
+    const std::string warning = missing_pins_comment(options);
     if (format == "command")
-        return fmt::format("{}BELFRY_KEY={} belfry {}\n", options.capture ? "sudo " : "", KEY_PLACEHOLDER,
-                           command_line(agent_arguments(options, "./belfry-agent")));
+        return warning + fmt::format("{}BELFRY_KEY={} belfry {}\n", options.capture ? "sudo " : "", KEY_PLACEHOLDER,
+                                     command_line(agent_arguments(options, "./belfry-agent")));
     if (format == "systemd")
-        return fmt::format("# Write BELFRY_KEY={} to /etc/belfry-agent.env, with mode 600.\n", KEY_PLACEHOLDER) +
+        return warning +
+               fmt::format("# Write BELFRY_KEY={} to /etc/belfry-agent.env, with mode 600.\n", KEY_PLACEHOLDER) +
                fmt::format(UNIT_TEMPLATE, command_line(agent_arguments(options, "/var/lib/belfry-agent")),
                            unit_capabilities(options));
-    if (format == "kubernetes") return manifest(options);
+    if (format == "kubernetes") return warning + manifest(options);
     return make_error(Code::invalid, "the parameter format must be command, systemd or kubernetes");
 }
 

@@ -7,11 +7,17 @@
 
 namespace belfry::fleet {
 
+/// The public keys of the self-signed certificates of all cluster nodes.
+struct ServerPins {
+    std::string list;  // separated by commas
+    size_t unreachable_nodes = 0;
+};
+
 struct InstallOptions {
     std::string url;  // of the server, as the agent reaches it
     std::string site;
     std::string image;  // for Kubernetes; empty: `belfry` with this version's tag
-    std::string pin;    // of the server's self-signed certificate
+    ServerPins pins;
     bool capture = false;
     bool monitors = false;
 };

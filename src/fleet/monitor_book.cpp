@@ -9,6 +9,7 @@
 namespace belfry::fleet {
 namespace {
 
+constexpr std::string_view OUTAGE_KIND = "monitor_outage";  // an empty document for each monitor that is down
 constexpr size_t MONITOR_ID_LETTERS = 16;
 constexpr size_t PING_TOKEN_LETTERS = 32;
 constexpr int64_t PING_WRITE_PAUSE_MS = 500;  // a repeated ping within this time is not written again
@@ -66,7 +67,7 @@ Result<std::string> MonitorBook::save(Monitor monitor, std::string_view by) {
         monitor.token = before.token;
         // The job was not expected to run during a pause, so a resumed monitor does not start out as down.
         if ((monitor.enabled && !before.enabled) || monitor.type != before.type) {
-            forget_outage(monitor.id);
+            TRY(forget_outage(monitor, by));
             MonitorStatus resumed{.monitor = monitor};
             judge_heartbeat(resumed);
             if (resumed.up != true && pings_.find(monitor.tenant, monitor.id).ok())
@@ -90,8 +91,8 @@ Result<std::string> MonitorBook::save(Monitor monitor, std::string_view by) {
 Status MonitorBook::remove(const std::string& tenant, const std::string& id, std::string_view by) {
     const std::lock_guard lock(write_mutex_);
     if (pings_.find(tenant, id).ok()) TRY(parts_.changes.remove_document(PingRecord::KIND, id, tenant, by));
+    if (const Result<Monitor> monitor = monitors_.find(tenant, id); monitor.ok()) TRY(forget_outage(*monitor, by));
     TRY(parts_.changes.remove_document(Monitor::KIND, id, tenant, by));
-    forget_outage(id);
     return {};
 }
 
@@ -150,21 +151,44 @@ void MonitorBook::judge_heartbeat(MonitorStatus& status) const {
         status.up = status.reason.empty();
 }
 
+bool MonitorBook::has_stored_outage(const Monitor& monitor) const {
+    return parts_.catalog.snapshot()->document(OUTAGE_KIND, monitor.id, monitor.tenant) != nullptr;
+}
+
 void MonitorBook::hold_outage(MonitorStatus& status) const {
-    const std::lock_guard lock(outages_mutex_);
-    if (status.up == false) {
-        outages_.insert(status.monitor.id);
-    } else if (status.up) {
-        outages_.erase(status.monitor.id);
-    } else if (outages_.contains(status.monitor.id)) {
+    const std::lock_guard lock(verdicts_mutex_);
+    const auto last = verdicts_.find(status.monitor.id);
+    if (status.up) {
+        verdicts_[status.monitor.id] = *status.up;
+    } else if (last != verdicts_.end() ? !last->second : has_stored_outage(status.monitor)) {
         status.up = false;
         status.reason = "down at its last check; " + status.reason;
     }
 }
 
-void MonitorBook::forget_outage(const std::string& id) {
-    const std::lock_guard lock(outages_mutex_);
-    outages_.erase(id);
+Status MonitorBook::forget_outage(const Monitor& monitor, std::string_view by) {
+    if (has_stored_outage(monitor)) TRY(parts_.changes.remove_document(OUTAGE_KIND, monitor.id, monitor.tenant, by));
+    const std::lock_guard lock(verdicts_mutex_);
+    verdicts_.erase(monitor.id);
+    return {};
+}
+
+Status MonitorBook::save_outages() {
+    for (const MonitorStatus& status : statuses(std::nullopt)) {
+        const Monitor& monitor = status.monitor;
+        const bool is_down = status.up == false && monitor.type != Monitor::Type::heartbeat;
+        if (is_down == has_stored_outage(monitor)) continue;
+        const std::lock_guard lock(write_mutex_);
+        const Result<Monitor> current = monitors_.find(monitor.tenant, monitor.id);
+        if (!current.ok() || current->revision != monitor.revision) continue;
+        const catalog::Document outage{
+            .kind = std::string(OUTAGE_KIND), .id = monitor.id, .tenant = monitor.tenant, .json = "{}"};
+        if (is_down)
+            TRY(parts_.changes.save_document(outage, "belfry"));
+        else
+            TRY(parts_.changes.remove_document(OUTAGE_KIND, monitor.id, monitor.tenant, "belfry"));
+    }
+    return {};
 }
 
 std::vector<MonitorStatus> MonitorBook::statuses(std::optional<std::string_view> tenant) const {

@@ -4,9 +4,9 @@
 #include "fleet/registry.h"
 
 #include <functional>
+#include <map>
 #include <mutex>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -64,19 +64,22 @@ class MonitorBook {
     /// Ordered by name.
     [[nodiscard]] std::vector<MonitorStatus> statuses(std::optional<std::string_view> tenant) const;
     void add_gauges(Gauges& out) const;
+    /// Stores which monitors are down, so that the next leader holds their outages.
+    [[nodiscard]] Status save_outages();
 
   private:
     void judge_heartbeat(MonitorStatus& status) const;
     /// Only a successful check ends an outage, so an edit or a silent agent does not resolve the alarm.
     void hold_outage(MonitorStatus& status) const;
-    void forget_outage(const std::string& id);
+    [[nodiscard]] bool has_stored_outage(const Monitor& monitor) const;
+    [[nodiscard]] Status forget_outage(const Monitor& monitor, std::string_view by);
 
     const Parts parts_;
     const ParsedDocuments<Monitor> monitors_;
     const ParsedDocuments<PingRecord> pings_;
     std::mutex write_mutex_;  // held from reading a document to writing it
-    mutable std::mutex outages_mutex_;
-    mutable std::set<std::string> outages_;  // the IDs of the monitors whose last verdict was down
+    mutable std::mutex verdicts_mutex_;
+    mutable std::map<std::string, bool> verdicts_;  // whether each monitor was up at its last verdict on this leader
 };
 
 }  // namespace belfry::fleet

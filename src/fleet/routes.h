@@ -1,6 +1,7 @@
 #pragma once
 
 #include "fleet/hub.h"
+#include "fleet/install_text.h"
 #include "fleet/monitor_book.h"
 #include "http/router.h"
 
@@ -12,11 +13,11 @@ inline constexpr std::string_view AGENTS_PATH = "/api/v1/belfry/agents";
 
 /// Served by every node.
 void add_channel_route(http::Router& router, Hub& hub);
-/// Served by the leader. `self_signed_file` is the server's certificate if it is self-signed, and otherwise empty.
+/// Served by the leader. `pins` may be null.
 void add_agent_routes(http::Router& router,
                       Registry& registry,
                       const MonitorBook& monitors,
-                      std::string self_signed_file = {});
+                      std::function<Result<ServerPins>()> pins = {});
 void add_monitor_routes(http::Router& router, MonitorBook& monitors, const Clock& clock);
 
 }  // namespace belfry::fleet

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "query/budget.h"
 
 #include <atomic>
 #include <cstdint>
@@ -9,6 +10,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace belfry::fleet {
 
@@ -34,12 +36,25 @@ using ResponseWriter = std::function<Status(std::string_view bytes)>;
 /// Runs a task on this node. Any thread.
 using TaskHandler = std::function<Status(const NodeTask& task, const ResponseWriter& write)>;
 
-/// A node's whole response, or why there is none.
+/// The next chunk of a node's response, or the error that ends it.
 struct NodeResponse {
     std::string id;
     std::string name;
     Result<std::string> body = std::string();
     bool is_known_silent = false;  // the registry has already marked it as silent
+    bool is_last = true;
 };
+
+/// The responses of all nodes to one task. Destroying it cancels the task where it still runs. One thread.
+class ResponseStream {
+  public:
+    virtual ~ResponseStream() = default;
+    /// Waits for more chunks, and returns none once all responses have ended. The first call returns a chunk, which may be
+    /// empty, for each node that should run the task, ordered by name.
+    [[nodiscard]] virtual Result<std::vector<NodeResponse>> next() = 0;
+};
+
+/// Waits for the whole response of each node, ordered by name. For small responses.
+[[nodiscard]] Result<std::vector<NodeResponse>> read_all(ResponseStream& stream);
 
 }  // namespace belfry::fleet

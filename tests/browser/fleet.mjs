@@ -356,7 +356,7 @@ export const journeys = [
       await dialog(page).getByLabel('edge-997').check();
 
       await page.goto(mock.base + '/live/service');
-      await shows(page, '.px-partial', /Incomplete result: no rows from edge-5/);
+      await shows(page, '.px-partial', /Incomplete result: missing rows from edge-5/);
       await page.locator('.px-args input').first().focus();
       await until('a service of an agent', () => page.locator('option[value=edge-cache]').count());
       await picture(page, 'fleet-incomplete');
@@ -367,7 +367,7 @@ export const journeys = [
       await latency.hover();
       await button(latency, 'Add to dashboard').click();
       await link(page, 'New dashboard').click();
-      await shows(page, '.board .px-partial', /no rows from edge-5/);
+      await shows(page, '.board .px-partial', /missing rows from edge-5/);
       await picture(page, 'fleet-incomplete-panel');
       await done();
     },

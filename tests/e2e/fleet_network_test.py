@@ -1,5 +1,6 @@
 """Agents and uptime monitors on real networks: redirects, private CAs, translated addresses, proxies and ICMP."""
 import contextlib
+import gzip
 import http.server
 import os
 import re
@@ -12,6 +13,7 @@ import urllib.request
 
 from alarms_test import call, until
 from capture_rig import in_namespace
+from cluster_test import Cluster
 from fleet_capture_test import make_certificate
 from fleet_rig import AGENTS, FAST, CaptureAgent, agents, ip, new_key, plain_agent
 from fleet_test import MONITORS, statuses
@@ -77,6 +79,34 @@ def test_monitors_judge_the_final_response_and_only_an_echo_reply():
         )
 
 
+def test_monitors_handle_session_cookies_precompressed_pages_and_non_ascii_urls():
+    class Portal(Site):
+        def do_GET(self):
+            has_session = self.headers["Cookie"] == "a=1; b=2"
+            is_page = self.path == "/gr%C3%BCn?q=%C3%BC" or (self.path == "/session" and has_session)
+            is_other_origin = self.headers["Host"].startswith("localhost")
+            self.send_response(200 if is_page else 403 if is_other_origin else 302)
+            targets = {"/login": "/session", "/away": f"http://localhost:{port}/session"}
+            self.send_header("Location", targets.get(self.path, "/loop"))
+            for cookie in ("a=0", "a=1; Path=/; HttpOnly", "b=2"):
+                self.send_header("Set-Cookie", cookie)
+            self.send_header("Content-Encoding", "gzip")
+            self.end_headers()
+            self.wfile.write(gzip.compress(100 * b"welcome "))
+
+    with Server() as server, serving(Portal) as port:
+        site = f"http://127.0.0.1:{port}"
+        expect_states(
+            server,
+            [
+                ("up", {"target": site + "/login", "keyword": "welcome"}),
+                ("down", {"target": site + "/login", "keyword": "goodbye"}),
+                ("down", {"target": site + "/away"}),
+                ("up", {"target": site + "/grün?q=ü#top"}),
+            ],
+        )
+
+
 @in_namespace
 def test_a_pinned_agent_reaches_a_self_signed_server_at_any_address_and_trusts_no_other():
     with contextlib.ExitStack() as stack:
@@ -111,6 +141,19 @@ def test_a_pinned_agent_reaches_a_self_signed_server_at_any_address_and_trusts_n
         cases = zip(("up", "up", "down", "down", "down"), targets)
         expect_states(server, [(state, {"target": target, "locations": ["edge"]}) for state, target in cases])
         check(sorted(agents(server)) == ["edge", "full"], agents(server))
+
+
+def test_the_generated_command_pins_every_node_of_a_self_signed_cluster():
+    with Cluster(3, *FAST, "--tls-certificate", "self-signed") as cluster:
+        leader = cluster.leader()
+        key = new_key(leader, "ingest")
+        command = lambda: leader.request("GET", f"{AGENTS}/install?url=https://b", headers=leader.admin())[1].decode()
+        complete = until("all nodes respond", lambda: re.match(r"BELFRY_KEY.* --pin (\S+)", command()))
+        for node in cluster.nodes:
+            with plain_agent(f"https://127.0.0.1:{node.port}", key, f"edge{node.port}", "--pin", complete[1]):
+                until("the agent accepts this node", lambda: f"edge{node.port}" in agents(leader), 60)
+        next(node for node in cluster.nodes if node is not leader).kill()
+        until("the warning", lambda: command().startswith("# --pin lacks 1 of the cluster nodes"))
 
 
 def test_an_agent_stops_its_monitors_when_its_key_is_revoked():

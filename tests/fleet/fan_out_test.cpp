@@ -2,6 +2,7 @@
 
 #include "fleet/channel_message.h"
 #include "fleet/fleet_fixture.h"
+#include "fleet/response_tracker.h"
 #include "fleet/task_runner.h"
 #include "support/cluster_links.h"
 
@@ -25,10 +26,9 @@ struct FanOutFixture : tests::FleetFixture {
     /// "name=body" or "name!error" for each agent.
     std::string gather(const std::function<void()>& agents, uint64_t memory_bytes_max = 1 << 20) {
         query::Budget budget({.memory_bytes_max = memory_bytes_max}, clock);
-        const auto responses = fan_out.gather({.tenant = "default", .body = "task", .timeout_ms = 5'000}, budget, [&] {
-            agents();
-            return Status();
-        });
+        const auto stream = fan_out.start({.tenant = "default", .body = "task", .timeout_ms = 5'000}, budget);
+        agents();
+        const auto responses = fleet::read_all(*stream);
         if (!responses.ok()) return std::string(to_string(responses.error().code));
         std::string out;
         for (const fleet::NodeResponse& response : *responses)
@@ -114,14 +114,68 @@ TEST_CASE("a task that its sender abandons is canceled on the other cluster node
     const fleet::FanOut relay({f.clock, *f.definitions, f.hub, &two.links(), {}, endless});
     const fleet::FanOut sender({f.clock, *f.definitions, f.hub, &one.links()});
     query::Budget budget({}, f.clock);
-    CHECK_FALSE(sender
-                    .gather({.tenant = "default", .timeout_ms = 600'000, .includes_servers = true}, budget,
-                            [&] {
-                                started.get_future().wait();
-                                return Status(Error(Code::unavailable, "the client has disconnected"));
-                            })
-                    .ok());
+    auto stream = sender.start({.tenant = "default", .timeout_ms = 600'000, .includes_servers = true}, budget);
+    started.get_future().wait();
+    stream.reset();
     CHECK(canceled.get_future().get());
+}
+
+TEST_CASE("a relay streams a response that exceeds the memory of both nodes") {
+    constexpr size_t CHUNK_BYTES = 300'000;
+    constexpr size_t TOTAL_BYTES = 10 * CHUNK_BYTES;
+    const query::BudgetLimits limits{.memory_bytes_max = 2 * CHUNK_BYTES};
+    FanOutFixture f;
+    tests::LinkedNode one({.cluster = "c", .node = 1, .name = "n1", .version = "1"});
+    tests::LinkedNode two({.cluster = "c", .node = 2, .name = "n2", .version = "1"});
+    one.links().set_peers({{2, two.address()}});
+    two.links().set_peers({{1, one.address()}});
+    REQUIRE(tests::eventually([&] { return one.is_linked_to(2) && two.is_linked_to(1); }));
+    std::atomic<size_t> read_bytes{0};
+    const fleet::TaskHandler lockstep = [&](const fleet::NodeTask&, const fleet::ResponseWriter& write) -> Status {
+        for (size_t sent = 0; sent < TOTAL_BYTES && tests::eventually([&] { return read_bytes == sent; });
+             sent += CHUNK_BYTES)
+            TRY(write(std::string(CHUNK_BYTES, 'x')));
+        return {};
+    };
+    const fleet::FanOut relay({f.clock, *f.definitions, f.hub, &two.links(), limits, lockstep});
+    const fleet::FanOut sender({f.clock, *f.definitions, f.hub, &one.links()});
+    query::Budget budget(limits, f.clock);
+    const auto stream = sender.start({.tenant = "default", .timeout_ms = 600'000, .includes_servers = true}, budget);
+    for (auto chunks = stream->next().value(); !chunks.empty(); chunks = stream->next().value())
+        for (const fleet::NodeResponse& chunk : chunks)
+            read_bytes += chunk.body.value().size();
+    CHECK(read_bytes == TOTAL_BYTES);
+}
+
+TEST_CASE("an agent that is asked through two cluster nodes has one response") {
+    fleet::ResponseTracker tracker;
+    tracker.expect_node({.id = "a"});
+    tracker.expect_relay(1);
+    tracker.expect_relay(2);
+    std::string seen;
+    const auto arrive = [&](uint32_t route, const fleet::NodeResponse& arrived) {
+        for (const fleet::NodeResponse& chunk : tracker.accept({{route, arrived}}))
+            seen += chunk.body.ok() ? *chunk.body : "!" + chunk.body.error().message;
+    };
+    arrive(1, {.id = "a", .is_last = false});
+    SUBCASE("the old channel fails before the new one is listed") {
+        arrive(1, {.id = "a", .body = Error(Code::unavailable, "closed")});
+        arrive(2, {.id = "a", .body = std::string("new")});
+        CHECK(seen == "new");
+    }
+    SUBCASE("both deliver, and the first relay fails") {
+        arrive(1, {.id = "a", .body = std::string("old"), .is_last = false});
+        arrive(2, {.id = "a", .body = std::string("new")});
+        arrive(1, {.body = Error(Code::unavailable, "lost")});
+        CHECK(seen == "old!lost");
+    }
+    SUBCASE("a batch arrives after its relay has timed out") {
+        arrive(1, {.body = Error(Code::timeout, "late")});
+        arrive(1, {.id = "a", .body = std::string("old"), .is_last = false});
+        arrive(2, {});
+        CHECK(seen == "!late");
+    }
+    CHECK(tracker.finished());
 }
 
 TEST_CASE("an agent splits a long response into chunks, and cancels a task that waits to send") {

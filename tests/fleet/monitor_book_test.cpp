@@ -108,6 +108,20 @@ TEST_CASE("only a successful check ends an outage") {
         f.clock.advance_ms(60'001);
         CHECK(state(f) == "unknown");
     }
+    SUBCASE("failover") {
+        REQUIRE(f.monitors->save_outages().ok());
+        f.take_over();
+        CHECK(state(f) == "down");
+        report(true);
+        REQUIRE(f.monitors->save_outages().ok());
+        f.take_over();
+        CHECK(state(f) == "unknown");
+    }
+    SUBCASE("deletion") {
+        REQUIRE(f.monitors->save_outages().ok());
+        CHECK(f.call("DELETE", MONITORS + "/" + monitor.string_or("id", "")).status == 204);
+        CHECK(f.definitions->snapshot()->documents("monitor_outage")->empty());
+    }
     SUBCASE("edit") {
         CHECK(f.call("PUT", MONITORS + "/" + monitor.string_or("id", ""), monitor.dump()).status == 200);
         CHECK(state(f) == "down");

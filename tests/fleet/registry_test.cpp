@@ -139,9 +139,9 @@ TEST_CASE("install texts reject input that a shell would interpret") {
         CHECK(fleet::install_text(format, {.url = "https://a", .monitors = true}).value().find("--monitors") !=
               std::string::npos);
         CHECK_FALSE(fleet::install_text(format, {.url = "https://a/$(id)"}).ok());
-        CHECK(fleet::install_text(format, {.url = "https://a", .pin = "sha256:0"}).value().find("--pin") !=
+        CHECK(fleet::install_text(format, {.url = "https://a", .pins = {"sha256:0"}}).value().find("--pin") !=
               std::string::npos);
-        CHECK(fleet::install_text(format, {.url = "http://a", .pin = "sha256:0"}).value().find("--pin") ==
+        CHECK(fleet::install_text(format, {.url = "http://a", .pins = {"sha256:0"}}).value().find("--pin") ==
               std::string::npos);
         CHECK_FALSE(fleet::install_text(format, {.url = "https://a", .site = "x\ny"}).ok());
     }

@@ -72,7 +72,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* bytes, size_t count) {
         static_cast<void>(pxl::MetadataMerger({}).add(in));
         static_cast<void>(pixie::FragmentRequest::decode(text));
         static_cast<void>(pixie::FragmentTrailer::decode(text));
-        static_cast<void>(pixie::split_frames(text));
+        for (std::string_view rest = text; pixie::take_frame(rest);) {
+        }
     }
     if (bytes[0] == 'j') {
         static_cast<void>(fleet::Monitor::from_request(text));

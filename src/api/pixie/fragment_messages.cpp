@@ -81,15 +81,12 @@ Result<std::string> ResponseFrame::content() const {
                              {.bytes_max = FRAME_BYTES_MAX, .ratio_free_bytes = FRAME_BYTES_MAX});
 }
 
-Result<std::vector<ResponseFrame>> split_frames(std::string_view response) {
-    std::vector<ResponseFrame> out;
-    for (pxl::WireFields in(response); !in.done();) {
-        ResponseFrame& frame = out.emplace_back();
-        frame.tag = TRY(in.number());
-        frame.compressed = TRY(in.text());
-    }
-    if (out.empty() || out.back().tag != TRAILER_TAG) return pxl::WireFields::malformed();
-    return out;
+std::optional<ResponseFrame> take_frame(std::string_view& bytes) {
+    ByteReader in(bytes);
+    ResponseFrame frame;
+    if (!in.varint(&frame.tag) || !in.sized(&frame.compressed)) return std::nullopt;
+    bytes.remove_prefix(bytes.size() - in.left());
+    return frame;
 }
 
 }  // namespace belfry::pixie

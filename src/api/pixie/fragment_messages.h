@@ -38,6 +38,9 @@ struct FragmentTrailer {
 
 /// A response is a sequence of compressed frames. A batch has the number of its fragment as its tag.
 inline constexpr uint64_t TRAILER_TAG = UINT32_MAX;
+/// Once a response exceeds this size, the node sends its metadata early, and the merge may begin before the trailer.
+inline constexpr size_t LARGE_RESPONSE_BYTES = 1 << 20;
+inline constexpr uint64_t METADATA_TAG = TRAILER_TAG - 1;
 
 struct ResponseFrame {
     uint64_t tag = 0;
@@ -46,7 +49,7 @@ struct ResponseFrame {
     [[nodiscard]] static std::string encode(uint64_t tag, std::string_view content);
     [[nodiscard]] Result<std::string> content() const;
 };
-/// The frames point into `response`. The last one is the trailer.
-[[nodiscard]] Result<std::vector<ResponseFrame>> split_frames(std::string_view response);
+/// Removes the first frame from `bytes`, and points into them. None if it is not complete.
+[[nodiscard]] std::optional<ResponseFrame> take_frame(std::string_view& bytes);
 
 }  // namespace belfry::pixie

@@ -87,6 +87,14 @@ class FrameSink final : public pxl::ResultSink {
     pxl::UpidSet upids_;
 };
 
+/// It is not known yet which processes the remaining rows refer to.
+std::string early_metadata_frame(const pxl::Environment& environment, pxl::MetadataNeeds needs) {
+    needs.all_processes = needs.processes;
+    std::string metadata;
+    if (needs.any()) pxl::encode_metadata(environment, needs, {}, metadata);
+    return ResponseFrame::encode(METADATA_TAG, metadata);
+}
+
 }  // namespace
 
 Status run_fragments(const FragmentRequest& request,
@@ -112,7 +120,14 @@ Status run_fragments(const FragmentRequest& request,
         plan.outputs.push_back({.node = fragments[index].node});
         tags.push_back(index);
     }
-    FrameSink sink(tags, request.needs.processes, write);
+    size_t written_bytes = 0;
+    const fleet::ResponseWriter write_rows = [&](std::string_view frame) -> Status {
+        if (written_bytes < LARGE_RESPONSE_BYTES && written_bytes + frame.size() >= LARGE_RESPONSE_BYTES)
+            TRY(write(early_metadata_frame(environment, request.needs)));
+        written_bytes += frame.size();
+        return write(frame);
+    };
+    FrameSink sink(tags, request.needs.processes, write_rows);
     pxl::Execution execution(std::move(plan));
     TRY(execution.run(environment, context, sink));
 

@@ -21,9 +21,7 @@ using Tables = std::vector<std::shared_ptr<const pxl::TableSource>>;
 /// How scripts reach the agents and the other cluster nodes; see `fleet::FanOut`. Without functions, they run on one node.
 struct FleetAccess {
     std::function<bool(const http::Identity&)> reaches_other_nodes;
-    std::function<Result<std::vector<fleet::NodeResponse>>(
-        const fleet::Task&, query::Budget&, const std::function<Status()>& meanwhile)>
-        gather;
+    std::function<std::unique_ptr<fleet::ResponseStream>(const fleet::Task&, query::Budget&)> start;
     std::function<Result<std::vector<pxl::AgentStatus>>(const http::Identity&)> agents;
     int64_t timeout_ms = 0;
 };

@@ -19,6 +19,7 @@ enum PprofField : uint8_t {
     pprof_duration_nanos = 10,
     pprof_period_type = 11,
     pprof_period = 12,
+    pprof_comment = 13,
 };
 
 // The string table starts with these.
@@ -100,6 +101,8 @@ std::string PprofBuilder::encode(const Timing& timing) const {
     profile.int64(pprof_duration_nanos, timing.to_ns - timing.from_ns);
     profile.bytes(pprof_period_type, cpu_time);
     profile.int64(pprof_period, timing.period_ns);
+    for (const uint64_t comment : comments_)
+        profile.varint(pprof_comment, comment);
     return out;
 }
 

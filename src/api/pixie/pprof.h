@@ -31,6 +31,8 @@ class PprofBuilder {
     explicit PprofBuilder(query::Budget& budget);
 
     [[nodiscard]] Status add(const Sample& sample);
+    /// pprof prints comments above its reports.
+    void add_comment(std::string_view text) { comments_.push_back(intern(text)); }
     /// Uncompressed.
     [[nodiscard]] std::string encode(const Timing& timing) const;
 
@@ -43,6 +45,7 @@ class PprofBuilder {
     std::map<std::string, uint64_t, std::less<>> string_indexes_;
     std::vector<std::string_view> strings_;  // the keys of string_indexes_
     std::vector<bool> is_frame_;
+    std::vector<uint64_t> comments_;                                         // indexes in the string table
     std::map<std::tuple<std::string, uint64_t, uint32_t>, int64_t> counts_;  // by packed locations, service and PID
 };
 

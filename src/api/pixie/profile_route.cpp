@@ -1,5 +1,6 @@
 #include "api/pixie/profile_route.h"
 
+#include "api/pixie/distributed_run.h"
 #include "api/pixie/pprof.h"
 #include "api/pixie/visibility.h"
 #include "api/query_context.h"
@@ -10,7 +11,7 @@
 #include "codec/compress.h"
 #include "http/permission.h"
 #include "http/route_table.h"
-#include "table/schemas.h"
+#include "query/pxl/compiler.h"
 
 namespace belfry::pixie {
 namespace {
@@ -49,33 +50,59 @@ Result<ProfileSelection> read_profile_selection(const http::Request& request, in
     return selection;
 }
 
-Status add_profile_samples(const pxl::Environment& visible,
+constexpr std::string_view PROFILE_SCRIPT = R"(import px
+def samples(first_ns: int, last_ns: int, service: str):
+    df = px.DataFrame('stack_traces.beta', start_time=first_ns, end_time=last_ns)
+    df.service = df.ctx['service']
+    df = df[px.contains(df.service, service)]
+    return df.groupby(['upid', 'service', 'stack_trace']).agg(count=('count', px.sum))
+)";
+
+/// Receives the result of `PROFILE_SCRIPT`.
+class ProfileSink final : public pxl::ResultSink {
+  public:
+    ProfileSink(PprofBuilder& profile, std::optional<uint64_t> pid) : profile_(profile), pid_(pid) {}
+
+    [[nodiscard]] Status rows(size_t /*output*/, const table::Batch& batch) override {
+        for (size_t row = 0; row < batch.rows; ++row) {
+            const PprofBuilder::Sample sample{.stack = batch.columns[2]->string_at(row),
+                                              .service = batch.columns[1]->string_at(row),
+                                              .pid = table::pid_of(batch.columns[0]->uint128_at(row)),
+                                              .count = batch.columns[3]->integers[row]};
+            if (pid_.value_or(sample.pid) == sample.pid) TRY(profile_.add(sample));
+        }
+        return {};
+    }
+    [[nodiscard]] Status end(size_t /*output*/, bool /*truncated*/) override { return {}; }
+
+  private:
+    PprofBuilder& profile_;  // outlives this
+    const std::optional<uint64_t> pid_;
+};
+
+Status add_profile_samples(const PxlParts& parts,
+                           const http::Identity& identity,
                            const ProfileSelection& selection,
                            query::Context& context,
                            PprofBuilder& profile) {
-    const auto add_batch = [&](const table::Batch& batch) -> Result<bool> {
-        for (size_t row = 0; row < batch.rows; ++row) {
-            const table::Uint128 upid = batch.columns[0]->uint128_at(row);
-            PprofBuilder::Sample sample{.stack = batch.columns[1]->string_at(row),
-                                        .pid = table::pid_of(upid),
-                                        .count = batch.columns[2]->integers[row]};
-            if (const auto process = visible.metadata->processes.find(upid);
-                process != visible.metadata->processes.end())
-                sample.service = process->second->workload->service_name;
-            if (selection.pid.value_or(sample.pid) == sample.pid &&
-                sample.service.find(selection.service) != std::string_view::npos)
-                TRY(profile.add(sample));
-        }
-        TRY(context.check());
-        return true;
-    };
-    const table::Schema& schema = table::schema_of(table::TableId::stack_traces);
-    pxl::ScanRequest scan{.from_ns = selection.from_ns, .to_ns = selection.to_ns};
-    for (const std::string_view name : {"upid", "stack_trace", "count"})
-        scan.columns.push_back(table::find_field(schema.relation, name).value_or(0));
-    for (const auto& source : visible.tables)
-        if (source->name() == schema.name) TRY(source->scan(scan, context, add_batch));
-    return {};
+    if (selection.from_ns == selection.to_ns) return {};
+    pxl::Environment visible = environment_for(parts, identity);
+    const pxl::Script script{.text = std::string(PROFILE_SCRIPT),
+                             .arguments = {{"first_ns", std::to_string(selection.from_ns)},
+                                           {"last_ns", std::to_string(selection.to_ns - 1)},
+                                           {"service", selection.service}},
+                             .entry_points = {{.output = "samples", .function = "samples"}}};
+    pxl::SourcePosition position;
+    pxl::Plan plan = TRY(pxl::compile(script, visible, context, position));
+    plan.rows_max = UINT64_MAX;
+    std::unique_ptr<DistributedRun> distributed;
+    RunSummary summary;
+    if (visible.is_distributed) distributed = TRY(DistributedRun::split(parts, identity, plan, context));
+    if (distributed) TRY(distributed->begin_round(Delivery::atomic, visible, context, summary));
+    for (const std::string& node : summary.incomplete)
+        profile.add_comment(fmt::format("Incomplete profile: no samples from {}", node));
+    ProfileSink sink(profile, selection.pid);
+    return pxl::Execution(std::move(plan)).run(visible, context, sink);
 }
 
 Result<http::Response> get_profile(const ProfileParts& parts, const http::Request& request) {
@@ -83,7 +110,7 @@ Result<http::Response> get_profile(const ProfileParts& parts, const http::Reques
     const ProfileSelection selection = TRY(read_profile_selection(request, parts.pxl.clock.now_ms()));
     query::Context context = api::query_context(request, parts.pxl.limits, parts.pxl.clock);
     PprofBuilder profile(context);
-    TRY(add_profile_samples(environment_for(parts.pxl, request.identity), selection, context, profile));
+    TRY(add_profile_samples(parts.pxl, request.identity, selection, context, profile));
     http::Response response;
     response.content_type = "application/octet-stream";
     response.set_header("Content-Disposition", "attachment; filename=\"cpu.pb.gz\"");

@@ -69,6 +69,7 @@ class ScriptRun {
     std::unique_ptr<Round> round_;
     std::optional<pxl::Execution> execution_;
     std::unique_ptr<DistributedRun> distributed_;  // null if the script runs on this node only
+    Delivery delivery_ = Delivery::atomic;
     std::vector<std::string> reported_incomplete_;
     std::shared_ptr<void> stream_slot_;
     std::string head_;  // not sent yet
@@ -110,6 +111,8 @@ Status ScriptRun::start(const RunRequest& run, std::optional<pxl::SourcePosition
     if (!open_streams_.empty()) stream_slot_ = TRY(take_stream_slot(parts_.open_streams));
     if (run.window) prepare_scheduled_exports(run, *plan);
     tables_ = client_tables(plan->outputs);
+    // Schedules and streams request the rows of a failed node again.
+    if (!run.window && open_streams_.empty()) delivery_ = Delivery::incremental;
     if (visible.is_distributed)
         distributed_ = TRY(DistributedRun::split(parts_, request_.identity, *plan, round_->context));
     execution_.emplace(*std::move(plan));
@@ -123,7 +126,7 @@ Status ScriptRun::start(const RunRequest& run, std::optional<pxl::SourcePosition
 
 Status ScriptRun::execute(pxl::Environment visible) {
     const int64_t began_ns = parts_.clock.monotonic_ns();
-    if (distributed_) TRY(distributed_->gather(visible, round_->context, summary_));
+    if (distributed_) TRY(distributed_->begin_round(delivery_, visible, round_->context, summary_));
     if (requires_live_nodes_ && summary_.misses_live_node)
         return make_error(Code::unavailable, "waiting for {} of the nodes, such as {}", summary_.incomplete.size(),
                           summary_.incomplete.front());
@@ -143,7 +146,7 @@ Status ScriptRun::execute(pxl::Environment visible) {
     summary_.truncated.insert(summary_.truncated.end(), results.truncated().begin(), results.truncated().end());
     summary_.execution_ns += parts_.clock.monotonic_ns() - began_ns;
     pxl::ExecutionStats stats = execution_->stats();
-    if (distributed_) distributed_->finish_round(stats);
+    if (distributed_) TRY(distributed_->finish_round(round_->context, summary_, stats));
     summary_.rows_scanned = stats.rows_scanned;
     summary_.bytes_scanned = stats.bytes_scanned;
     summary_.complete_since_ns = stats.complete_since_ns;
@@ -164,6 +167,7 @@ bool ScriptRun::read(std::string& out) {
         if (parts_.clock.monotonic_ms() < next_round_ms_) return true;
         round_ = std::make_unique<Round>(parts_, request_);
         if (const Status executed = execute(environment()); !executed.ok()) {
+            distributed_.reset();  // cancels the round on the other nodes
             abort(executed.error(), out);
             return false;
         }

@@ -29,9 +29,7 @@ FleetComponent::FleetComponent(Shared& shared, Uses uses)
       gauges_(uses.metrics.sink("fleet")) {}
 
 void FleetComponent::add_routes(http::Router& router) {
-    const bool is_self_signed = shared_.config.server.tls_certificate == "self-signed";
-    fleet::add_agent_routes(router, registry_, monitors_,
-                            is_self_signed ? shared_.data.certificates() + "/certificate.pem" : "");
+    fleet::add_agent_routes(router, registry_, monitors_, [this] { return uses_.pxl.server_pins(); });
     fleet::add_monitor_routes(router, monitors_, shared_.clock);
     pixie::add_schedule_routes(router, scheduler_);
 }
@@ -57,7 +55,7 @@ void FleetComponent::tick() {
     if (shared_.clock.monotonic_ms() < next_publish_ms_) return;
     next_publish_ms_ = shared_.clock.monotonic_ms() + std::min(shared_.config.fleet.heartbeat_ms(), PUBLISH_MS_MAX);
     Status done;
-    for (const Status& step : {publish(), registry_.maintain(), create_alarms()})
+    for (const Status& step : {publish(), monitors_.save_outages(), registry_.maintain(), create_alarms()})
         if (!step.ok()) done = step;
     if (!done.ok() && !is_failing_)
         log_warn("fleet", "cannot record the state of agents, monitors or schedules; retrying",

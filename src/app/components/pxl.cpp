@@ -8,9 +8,16 @@
 #include "cluster/startup.h"
 #include "fleet/routes.h"
 #include "http/permission.h"
+#include "http/trust.h"
 #include "notify/net_line.h"
 
 namespace belfry::app {
+namespace {
+
+constexpr std::string_view PIN_TASK = "pin";  // a script's task begins with its protocol version instead
+constexpr int64_t PIN_TIMEOUT_MS = 1'000;
+
+}  // namespace
 
 http::Response PxlComponent::call_route(const http::Request& request) const {
     const http::Route* route = router_.find(request.method, request.path).route;
@@ -23,10 +30,7 @@ pixie::FleetAccess PxlComponent::fleet_access() {
                 [this](const http::Identity& identity) {
                     return fan_out_->reaches_other_nodes(identity.tenant, http::sees_capture(identity));
                 },
-            .gather =
-                [this](const fleet::Task& task, query::Budget& budget, const std::function<Status()>& meanwhile) {
-                    return fan_out_->gather(task, budget, meanwhile);
-                },
+            .start = [this](const fleet::Task& task, query::Budget& budget) { return fan_out_->start(task, budget); },
             // Only the leader knows the heartbeats, and a follower's route asks it.
             .agents =
                 [this](const http::Identity& identity) {
@@ -63,9 +67,31 @@ pixie::PxlParts PxlComponent::make_parts() {
     };
 }
 
+std::string PxlComponent::own_pin() const {
+    if (shared_.config.server.tls_certificate != "self-signed") return "";
+    return http::public_key_pin_in(shared_.data.certificates() + "/certificate.pem");
+}
+
+Result<fleet::ServerPins> PxlComponent::server_pins() const {
+    fleet::ServerPins pins{.list = own_pin()};
+    if (pins.list.empty()) return pins;
+    query::Budget budget(shared_.config.query, shared_.clock);
+    // Without a tenant, the task reaches no agent.
+    const fleet::Task task{.body = std::string(PIN_TASK), .timeout_ms = PIN_TIMEOUT_MS, .includes_servers = true};
+    const std::vector<fleet::NodeResponse> peers = TRY(fleet::read_all(*fan_out_->start(task, budget)));
+    for (const fleet::NodeResponse& peer : peers) {
+        if (!peer.body.ok())
+            ++pins.unreachable_nodes;
+        else if (!peer.body->empty())
+            pins.list += "," + *peer.body;
+    }
+    return pins;
+}
+
 Status PxlComponent::open() {
     const auto run_here = [this, handler = pixie::fragment_handler(parts_, true)](
                               const fleet::NodeTask& task, const fleet::ResponseWriter& write) -> Status {
+        if (task.body == PIN_TASK) return write(own_pin());
         if (!is_started_) return Error(Code::unavailable, "it is starting");
         return handler(task, write);
     };

@@ -10,6 +10,7 @@
 #include "datapath/metrics.h"
 #include "datapath/traces.h"
 #include "fleet/fan_out.h"
+#include "fleet/install_text.h"
 
 #include <optional>
 
@@ -31,6 +32,8 @@ class PxlComponent final : public Component {
         : shared_(shared), router_(router), uses_(uses), parts_(make_parts()) {}
 
     [[nodiscard]] const pixie::PxlParts& parts() const { return parts_; }
+    /// Queries the other cluster nodes. Empty unless this node's certificate is self-signed.
+    [[nodiscard]] Result<fleet::ServerPins> server_pins() const;
 
     [[nodiscard]] Status open() override;
     void add_routes(http::Router& router) override;
@@ -41,6 +44,7 @@ class PxlComponent final : public Component {
   private:
     [[nodiscard]] pixie::PxlParts make_parts();
     [[nodiscard]] pixie::FleetAccess fleet_access();
+    [[nodiscard]] std::string own_pin() const;
     [[nodiscard]] http::Response call_route(const http::Request& request) const;
 
     Shared& shared_;

@@ -1,9 +1,12 @@
 // The reference for a distributed script is one node that holds all rows.
 #include "api/pixie/distributed_run.h"
 
+#include "api/pixie/profile_route.h"
 #include "api/pixie/pxl_fixture.h"
 #include "api/pixie/script_library.h"
+#include "codec/compress.h"
 #include "query/pxl/executor_fixture.h"
+#include "support/scripted_responses.h"
 #include "table/schemas.h"
 
 #include <deque>
@@ -60,8 +63,8 @@ struct TestFleet {
                 add_rows(schema, static_cast<uint32_t>(random() % (NODE_COUNT - 1)));  // the last node stays empty
         pixie::FleetAccess& access = nodes[0].parts.fleet;
         access.reaches_other_nodes = [](const http::Identity&) { return true; };
-        access.gather = [this](const fleet::Task& task, query::Budget&, const std::function<Status()>& meanwhile) {
-            return gather(task, meanwhile);
+        access.start = [this](const fleet::Task& task, query::Budget&) {
+            return std::make_unique<tests::ScriptedResponses>(gather(task));
         };
         access.timeout_ms = 10'000;
         pixie::add_pxl_routes(distributed, nodes[0].parts);
@@ -121,8 +124,7 @@ struct TestFleet {
             target->tables[static_cast<size_t>(schema.id)]->batches.push_back(batch);
     }
 
-    Result<std::vector<fleet::NodeResponse>> gather(const fleet::Task& task, const std::function<Status()>& meanwhile) {
-        TRY(meanwhile());
+    std::vector<fleet::NodeResponse> gather(const fleet::Task& task) {
         std::vector<fleet::NodeResponse> out;
         for (size_t index = 1; index < nodes.size(); ++index) {
             const TestNode& node = nodes[index];
@@ -234,6 +236,17 @@ TEST_CASE("the merging node can look up the metadata of every node") {
                                         "df.groupby('at').agg(n=('latency', px.count))")) == 0);
 }
 
+TEST_CASE("a name that is computed from a row can identify a workload of another node") {
+    const TestFleet fleet(12);
+    const std::string name = "df.name = px.select(df.latency > 500, 'shop/pod2-0', 'shop/pod3-1')\n";
+    for (const char* code :
+         {"df.found = px.pod_name_to_node_name(df.name)", "df.found = px.pod_name_to_start_time(df.name)",
+          "df.found = px.pod_id_to_service_name(px.pod_name_to_pod_id(df.name))",
+          "df = df.append(df[df.latency > 9])\ndf.found = px.pod_name_to_status(df.name)"})
+        CHECK(check_same(fleet, script_body(name + code + "\ndf = df.groupby('found').agg(n=('latency', px.count))")) >
+              0);
+}
+
 TEST_CASE("seeded random scripts return the same rows from a fleet as from one node") {
     const std::string join =
         "df = df.merge(df.groupby('key').agg(n=('value', px.count)), how='inner', left_on='key', right_on='key', "
@@ -307,6 +320,63 @@ TEST_CASE("a node whose response fails or is cut short is named, and contributes
     CHECK(result.get("tables").at(0).get("rows").dump() == R"([["node0"]])");
     CHECK(result.get("incomplete").dump() == R"(["node1","node2"])");
     CHECK(result.get("warnings").at(0).as_string() == "node1: its rows are missing: frozen");
+}
+
+/// Gives a node rows whose bodies do not compress.
+void add_large_rows(TestFleet& fleet, uint32_t node, size_t bytes) {
+    constexpr int ROWS = 8;
+    const table::Schema& schema = table::schema_of(table::TableId::http_events);
+    const size_t column = table::find_field(schema.relation, "req_body").value();
+    const table::Relation relation = {schema.relation[column]};
+    std::string body(16 << 10, ' ');
+    for (size_t added = 0; added < bytes; added += ROWS * body.size()) {
+        fleet.add_rows(schema, node, ROWS);
+        table::BatchBuilder builder(relation);
+        for (int row = 0; row < ROWS; ++row) {
+            std::generate(body.begin(), body.end(), [&] { return static_cast<char>(fleet.random()); });
+            builder.append(std::vector<table::Cell>{std::string_view(body)});
+        }
+        const table::ColumnPtr bodies = builder.take().columns[0];
+        for (TestNode* target : {&fleet.nodes[node], &fleet.whole})
+            target->tables[static_cast<size_t>(schema.id)]->batches.back().columns[column] = bodies;
+    }
+}
+
+TEST_CASE("responses that exceed the query's memory stream through the merge") {
+    TestFleet fleet(10, 3);
+    add_large_rows(fleet, 1, 4 * pixie::LARGE_RESPONSE_BYTES);
+    fleet.nodes[0].parts.limits.memory_bytes_max = 3 * pixie::LARGE_RESPONSE_BYTES;
+    http::Router limited;
+    pixie::add_pxl_routes(limited, fleet.nodes[0].parts);
+    const std::string body = script_body(
+        "df = df.merge(df.groupby('upid').agg(), how='inner', left_on='upid', right_on='upid', suffixes=['', '_x'])\n"
+        "df.pod = px.upid_to_pod_name(df.upid)\ndf.size = px.length(df.req_body + df.pod)\n"
+        "df = df.groupby('pod').agg(size=('size', px.sum))");
+    const std::string lookup = script_body(
+        "df.size = px.length(df.req_body + px.ip_to_pod_name(df.remote_addr))\n"
+        "df = df.groupby('upid').agg(size=('size', px.sum))\ndf.pod = df.ctx['pod']");
+    CHECK(check_same(fleet, body) > 0);
+    const JsonView whole = fleet.result(limited, lookup);
+    CHECK(whole.get("stats").int_or("bytes_transferred", 0) > 4'000'000);
+    CHECK(rows_of(whole, false) == rows_of(fleet.result(fleet.reference, lookup), false));
+
+    fleet.nodes[1].fault = [](fleet::NodeResponse& response) { response.body->resize(response.body->size() / 2); };
+    const JsonView partial = fleet.result(limited, lookup);
+    CHECK(partial.get("incomplete").dump() == R"(["node1"])");
+    CHECK(partial.get("warnings").dump().starts_with(R"(["node1: some of its rows are missing)"));
+}
+
+TEST_CASE("a pprof export has the samples of the agents, and names a missing one") {
+    TestFleet fleet(11, 0);
+    fleet.add_rows(table::schema_of(table::TableId::stack_traces), 1, 50);
+    fleet.nodes[2].fault = [](fleet::NodeResponse& response) { response.body = Error(Code::timeout, "frozen"); };
+    pixie::add_profile_route(fleet.distributed, fleet.nodes[0].parts, 49);
+    const http::Response response =
+        fleet.distributed.find("GET", "/api/v1/capture/profile").route->handler({.identity = fleet.base.identity});
+    REQUIRE_MESSAGE(response.status == 200, response.body);
+    const std::string profile = codec::decompress(codec::Coding::gzip, response.body).value();
+    for (const char* text : {"work", "shop/service1", "no samples from node2"})
+        CHECK(profile.find(text) != std::string::npos);
 }
 
 TEST_CASE("payloads need the user's permission and the agent's consent") {

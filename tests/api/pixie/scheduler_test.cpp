@@ -3,6 +3,7 @@
 #include "api/pixie/fragment_messages.h"
 #include "api/pixie/pxl_fixture.h"
 #include "codec/compress.h"
+#include "support/scripted_responses.h"
 
 #include <random>
 
@@ -53,9 +54,8 @@ struct SchedulerFixture : tests::PxlFixture {
             return http::FetchResponse{.status = status};
         };
         parts.fleet.reaches_other_nodes = [this](const http::Identity&) { return !missing.empty(); };
-        parts.fleet.gather = [this](const fleet::Task&, query::Budget&, const std::function<Status()>& meanwhile) {
-            REQUIRE(meanwhile().ok());
-            return missing;
+        parts.fleet.start = [this](const fleet::Task&, query::Budget&) {
+            return std::make_unique<tests::ScriptedResponses>(missing);
         };
         scheduler.emplace(parts, [] { return true; });
     }

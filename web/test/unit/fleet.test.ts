@@ -172,7 +172,7 @@ test('a partial result names its first missing nodes, with control characters ma
   assert.equal(partialText([], ['a: evicted', 'b']), '2 warnings: a: evicted');
   assert.equal(
     partialText(['\u202ea', 'b', 'c', 'd', 'e'], ['x']),
-    'Incomplete result: no rows from ‹202E›a, b, c and 2 more',
+    'Incomplete result: missing rows from ‹202E›a, b, c and 2 more',
   );
 });
 test('completion merges the entities of the server and of its agents', () => {

@@ -12,7 +12,7 @@ export function partialText(incomplete: readonly string[], warnings: readonly st
   const more = incomplete.length - NODES_NAMED;
   if (incomplete.length)
     return inert(
-      `Incomplete result: no rows from ${incomplete.slice(0, NODES_NAMED).join(', ')}` +
+      `Incomplete result: missing rows from ${incomplete.slice(0, NODES_NAMED).join(', ')}` +
         (more > 0 ? ` and ${whole(more)} more` : ''),
     );
   if (!warnings.length) return '';
