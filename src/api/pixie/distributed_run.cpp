@@ -7,6 +7,7 @@
 #include "http/permission.h"
 #include "query/pxl/plan_codec.h"
 #include "query/pxl/plan_edit.h"
+#include "query/pxl/schedule.h"
 
 #include <algorithm>
 
@@ -23,6 +24,8 @@ class FragmentSource final : public pxl::TableSource {
     [[nodiscard]] std::string_view description() const override { return ""; }
     [[nodiscard]] const table::Relation& relation() const override { return relation_; }
     [[nodiscard]] bool holds_results() const override { return true; }
+    [[nodiscard]] size_t fragment() const { return fragment_; }
+    void renumber(size_t fragment) { fragment_ = fragment; }
 
     [[nodiscard]] Result<uint64_t> scan(const pxl::ScanRequest& /*request*/,
                                         query::Context& /*context*/,
@@ -33,9 +36,29 @@ class FragmentSource final : public pxl::TableSource {
 
   private:
     const std::unique_ptr<FragmentResults>& results_;  // outlives every scan
-    const size_t fragment_;
+    size_t fragment_;
     const table::Relation relation_;
 };
+
+/// Nodes run fragments in their order. In that of the merger, the probe side of a join does not wait in memory for its build side.
+Result<std::vector<pxl::Fragment>> in_reading_order(const pxl::SplitPlan& plan,
+                                                    std::vector<std::shared_ptr<FragmentSource>> sources) {
+    const pxl::Schedule schedule = TRY(pxl::schedule_plan(plan.merger, false));
+    std::map<const pxl::TableSource*, size_t> ranks;
+    for (const size_t index : schedule.sources)
+        if (const auto* scan = std::get_if<pxl::ScanOp>(&schedule.nodes[index].node->op))
+            ranks.emplace(scan->source.get(), ranks.size());
+    for (const auto& source : sources)
+        ranks.emplace(source.get(), ranks.size());  // those that only streams read
+    std::sort(sources.begin(), sources.end(),
+              [&](const auto& a, const auto& b) { return ranks.at(a.get()) < ranks.at(b.get()); });
+    std::vector<pxl::Fragment> out;
+    for (const auto& source : sources) {
+        out.push_back(plan.fragments[source->fragment()]);
+        source->renumber(out.size() - 1);
+    }
+    return out;
+}
 
 bool reads_captured_rows(const pxl::Plan& plan) {
     const std::vector<pxl::NodePtr> nodes = pxl::topological_order(plan);
@@ -65,12 +88,14 @@ Result<std::unique_ptr<DistributedRun>> DistributedRun::split(const PxlParts& pa
                                                               query::Context& context) {
     if (!reads_captured_rows(plan)) return std::unique_ptr<DistributedRun>();
     std::unique_ptr<DistributedRun> run(new DistributedRun(parts, identity));
-    const auto sources = [&](size_t fragment, const table::Relation& relation) {
-        return std::make_shared<const FragmentSource>(run->results_, fragment, relation);
+    std::vector<std::shared_ptr<FragmentSource>> sources;
+    const auto add_source = [&](size_t fragment, const table::Relation& relation) {
+        return sources.emplace_back(std::make_shared<FragmentSource>(run->results_, fragment, relation));
     };
-    pxl::SplitPlan parted = TRY(pxl::split_plan(std::move(plan), context, sources));
+    pxl::SplitPlan parted = TRY(pxl::split_plan(std::move(plan), context, add_source));
+    run->request_.fragments = pxl::encode_fragments(TRY(in_reading_order(parted, std::move(sources))));
+    run->fragment_count_ = parted.fragments.size();
     plan = std::move(parted.merger);
-    run->request_.fragments = pxl::encode_fragments(parted.fragments);
     run->request_.needs = parted.needs;
     return run;
 }
@@ -85,7 +110,8 @@ Status DistributedRun::begin_round(Delivery delivery,
     if (request_.streams_only && !summary.incomplete.empty()) task_.timeout_ms = std::min(task_.timeout_ms, ROUND_MS);
     task_.body = request_.encode();
     delivery_ = delivery;
-    results_ = std::make_unique<FragmentResults>(parts_.fleet.start(task_, context), delivery, context);
+    results_ =
+        std::make_unique<FragmentResults>(parts_.fleet.start(task_, context), fragment_count_, delivery, context);
     const std::string own_name = environment.metadata->host_name;
     const auto write = [&](std::string_view bytes) {
         return results_->add({.name = own_name, .body = std::string(bytes), .is_last = false});

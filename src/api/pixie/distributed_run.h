@@ -42,6 +42,7 @@ class DistributedRun {
     const PxlParts& parts_;
     fleet::Task task_;
     FragmentRequest request_;
+    size_t fragment_count_ = 0;
     std::string own_cursors_;
     pxl::ExecutionStats scanned_;
     Delivery delivery_ = Delivery::atomic;

@@ -41,6 +41,8 @@ inline constexpr uint64_t TRAILER_TAG = UINT32_MAX;
 /// Once a response exceeds this size, the node sends its metadata early, and the merge may begin before the trailer.
 inline constexpr size_t LARGE_RESPONSE_BYTES = 1 << 20;
 inline constexpr uint64_t METADATA_TAG = TRAILER_TAG - 1;
+/// In a large response: the numbers of fragments that have no more batches, so that the merge can proceed to the next.
+inline constexpr uint64_t ENDED_FRAGMENTS_TAG = TRAILER_TAG - 2;
 
 struct ResponseFrame {
     uint64_t tag = 0;

@@ -34,9 +34,13 @@ Status FragmentResults::parse_frames(Node& node) const {
         if (frame->tag == TRAILER_TAG) {
             node.trailer = TRY(FragmentTrailer::decode(TRY(frame->content())));
             node.metadata = std::move(node.trailer->metadata);
-        } else if (frame->tag != METADATA_TAG) {
+        } else if (frame->tag == ENDED_FRAGMENTS_TAG) {
+            const std::string numbers = TRY(frame->content());
+            for (pxl::WireFields in(numbers); !in.done();)
+                node.has_ended_fragment[TRY(in.index(fragment_count_))] = true;
+        } else if (frame->tag < fragment_count_) {
             node.frames[frame->tag].emplace_back(frame->compressed);
-        } else if (delivery_ == Delivery::incremental) {
+        } else if (frame->tag == METADATA_TAG && delivery_ == Delivery::incremental) {
             node.metadata = TRY(frame->content());
             node.is_readable = true;
         }
@@ -51,7 +55,11 @@ Status FragmentResults::parse_frames(Node& node) const {
 
 Status FragmentResults::add(const fleet::NodeResponse& chunk) {
     const auto [entry, added] = indexes_.try_emplace(chunk.id, nodes_.size());
-    if (added) nodes_.push_back({.id = chunk.id, .name = chunk.name, .is_known_silent = chunk.is_known_silent});
+    if (added)
+        nodes_.push_back({.id = chunk.id,
+                          .name = chunk.name,
+                          .is_known_silent = chunk.is_known_silent,
+                          .has_ended_fragment = std::vector<bool>(fragment_count_)});
     Node& node = nodes_[entry->second];
     if (node.has_ended) return {};
     if (!chunk.body.ok()) {
@@ -125,10 +133,13 @@ Result<bool> FragmentResults::read_node(Node& node,
 }
 
 Status FragmentResults::read(size_t fragment, const table::Relation& relation, const pxl::BatchConsumer& consume) {
+    const auto is_done = [&](const Node& node) {
+        return node.has_ended || (node.is_readable && node.has_ended_fragment[fragment]);
+    };
     while (true) {
         for (Node& node : nodes_)
             if (node.is_readable && !TRY(read_node(node, fragment, relation, consume))) return {};
-        if (!stream_) return {};
+        if (!stream_ || std::all_of(nodes_.begin(), nodes_.end(), is_done)) return {};
         TRY(receive());
     }
 }

@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace belfry::pixie {
 
@@ -35,14 +36,18 @@ class FragmentResults {
         uint64_t held_bytes = 0;
         std::string partial_frame;
         std::map<uint64_t, std::list<std::string>> frames;  // compressed, by fragment
+        std::vector<bool> has_ended_fragment;
         std::string metadata;
         std::optional<FragmentTrailer> trailer;  // a node that has ended without one has failed
         std::string failure;
     };
 
     /// `context` outlives this.
-    FragmentResults(std::unique_ptr<fleet::ResponseStream> stream, Delivery delivery, query::Context& context)
-        : stream_(std::move(stream)), delivery_(delivery), context_(context) {}
+    FragmentResults(std::unique_ptr<fleet::ResponseStream> stream,
+                    size_t fragment_count,
+                    Delivery delivery,
+                    query::Context& context)
+        : stream_(std::move(stream)), fragment_count_(fragment_count), delivery_(delivery), context_(context) {}
 
     /// Fails only if the budget is exceeded. An invalid chunk fails its node.
     [[nodiscard]] Status add(const fleet::NodeResponse& chunk);
@@ -67,6 +72,7 @@ class FragmentResults {
     void fail(Node& node, const Error& error);
 
     std::unique_ptr<fleet::ResponseStream> stream_;  // null once it has ended
+    const size_t fragment_count_;
     const Delivery delivery_;
     query::Context& context_;
     std::deque<Node> nodes_;

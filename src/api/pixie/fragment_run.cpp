@@ -47,11 +47,49 @@ Result<std::deque<uint64_t>> decode_cursors(std::string_view bytes, int64_t star
     return out;
 }
 
+/// Adds the frames that let the merger read a large response before its trailer. The arguments outlive this.
+class FrameWriter {
+  public:
+    FrameWriter(const pxl::Environment& environment, pxl::MetadataNeeds needs, const fleet::ResponseWriter& write)
+        : environment_(environment), needs_(needs), write_(write) {
+        needs_.all_processes = needs_.processes;  // the remaining rows may refer to any process
+    }
+
+    [[nodiscard]] Status write_batches(size_t fragment, std::string_view batches) {
+        const std::string frame = ResponseFrame::encode(fragment, batches);
+        const bool was_large = is_large();
+        written_bytes_ += frame.size();
+        TRY(write_(frame));
+        if (was_large || !is_large()) return {};
+        std::string metadata;
+        if (needs_.any()) pxl::encode_metadata(environment_, needs_, {}, metadata);
+        TRY(write_(ResponseFrame::encode(METADATA_TAG, metadata)));
+        return write_ends();
+    }
+
+    [[nodiscard]] Status end_fragment(size_t fragment) {
+        put_varint(unsent_ends_, fragment);
+        return is_large() ? write_ends() : Status();
+    }
+
+  private:
+    [[nodiscard]] bool is_large() const { return written_bytes_ >= LARGE_RESPONSE_BYTES; }
+    [[nodiscard]] Status write_ends() {
+        return write_(ResponseFrame::encode(ENDED_FRAGMENTS_TAG, std::exchange(unsent_ends_, {})));
+    }
+
+    const pxl::Environment& environment_;
+    pxl::MetadataNeeds needs_;
+    const fleet::ResponseWriter& write_;
+    size_t written_bytes_ = 0;
+    std::string unsent_ends_;
+};
+
 /// Collects small batches into frames, because a selective filter leaves few rows in each.
 class FrameSink final : public pxl::ResultSink {
   public:
-    FrameSink(const std::vector<size_t>& tags, bool collects_upids, const fleet::ResponseWriter& write)
-        : tags_(tags), collects_upids_(collects_upids), write_(write), pending_(tags.size()) {}
+    FrameSink(const std::vector<size_t>& tags, bool collects_upids, FrameWriter& frames)
+        : tags_(tags), collects_upids_(collects_upids), frames_(frames), pending_(tags.size()) {}
 
     [[nodiscard]] Status rows(size_t output, const table::Batch& batch) override {
         for (const table::ColumnPtr& column : batch.columns)
@@ -62,38 +100,34 @@ class FrameSink final : public pxl::ResultSink {
             pxl::encode_batch(pxl::slice_rows(batch, first, std::min(batch.rows - first, SLICE_ROWS)), scratch_,
                               encoded_);
             put_sized(pending_[output], encoded_);
-            if (pending_[output].size() >= FRAME_BYTES) TRY(end(output, false));
+            if (pending_[output].size() >= FRAME_BYTES) TRY(flush(output));
         }
         return {};
     }
 
     [[nodiscard]] Status end(size_t output, bool /*truncated*/) override {
-        if (pending_[output].empty()) return {};
-        return write_(ResponseFrame::encode(tags_[output], std::exchange(pending_[output], {})));
+        if (!pending_[output].empty()) TRY(flush(output));
+        return frames_.end_fragment(tags_[output]);
     }
 
     [[nodiscard]] const pxl::UpidSet& upids() const { return upids_; }
 
   private:
+    [[nodiscard]] Status flush(size_t output) {
+        return frames_.write_batches(tags_[output], std::exchange(pending_[output], {}));
+    }
+
     static constexpr size_t SLICE_ROWS = 4096;
     static constexpr size_t FRAME_BYTES = 128 << 10;
 
     const std::vector<size_t>& tags_;  // by output; both references outlive this
     const bool collects_upids_;
-    const fleet::ResponseWriter& write_;
+    FrameWriter& frames_;
     std::vector<std::string> pending_;  // by output
     std::string encoded_;
     pxl::UsedEntries scratch_;
     pxl::UpidSet upids_;
 };
-
-/// It is not known yet which processes the remaining rows refer to.
-std::string early_metadata_frame(const pxl::Environment& environment, pxl::MetadataNeeds needs) {
-    needs.all_processes = needs.processes;
-    std::string metadata;
-    if (needs.any()) pxl::encode_metadata(environment, needs, {}, metadata);
-    return ResponseFrame::encode(METADATA_TAG, metadata);
-}
 
 }  // namespace
 
@@ -120,14 +154,8 @@ Status run_fragments(const FragmentRequest& request,
         plan.outputs.push_back({.node = fragments[index].node});
         tags.push_back(index);
     }
-    size_t written_bytes = 0;
-    const fleet::ResponseWriter write_rows = [&](std::string_view frame) -> Status {
-        if (written_bytes < LARGE_RESPONSE_BYTES && written_bytes + frame.size() >= LARGE_RESPONSE_BYTES)
-            TRY(write(early_metadata_frame(environment, request.needs)));
-        written_bytes += frame.size();
-        return write(frame);
-    };
-    FrameSink sink(tags, request.needs.processes, write_rows);
+    FrameWriter frames(environment, request.needs, write);
+    FrameSink sink(tags, request.needs.processes, frames);
     pxl::Execution execution(std::move(plan));
     TRY(execution.run(environment, context, sink));
 

@@ -356,6 +356,11 @@ TEST_CASE("responses that exceed the query's memory stream through the merge") {
         "df.size = px.length(df.req_body + px.ip_to_pod_name(df.remote_addr))\n"
         "df = df.groupby('upid').agg(size=('size', px.sum))\ndf.pod = df.ctx['pod']");
     CHECK(check_same(fleet, body) > 0);
+    const std::string join = script_body(
+        "other = px.DataFrame('process_stats')[['upid', 'rss_bytes']]\n"
+        "df = df.merge(other, how='left', left_on='upid', right_on='upid', suffixes=['', '_x'])\n"
+        "df.size = px.length(df.req_body) + df.rss_bytes\ndf = df.agg(size=('size', px.sum))");
+    CHECK(rows_of(fleet.result(limited, join), false) == rows_of(fleet.result(fleet.reference, join), false));
     const JsonView whole = fleet.result(limited, lookup);
     CHECK(whole.get("stats").int_or("bytes_transferred", 0) > 4'000'000);
     CHECK(rows_of(whole, false) == rows_of(fleet.result(fleet.reference, lookup), false));
