@@ -100,9 +100,12 @@ def idle_footprints(processes):
         )
 
 
-def measure(server, key, count):
+def measure(server, key, fleet):
+    count = len(fleet)
     deadline = time.monotonic() + 300
     while len(agents(server)) < count:
+        failures = [repr(agent.exception()) for agent in fleet if agent.done()]
+        check(not failures, f"{len(failures)} simulated agents have failed: {failures[:3]}")
         check(time.monotonic() < deadline, "the agents did not register")
         time.sleep(1)
     url = f"http://127.0.0.1:{server.port}"
@@ -132,7 +135,7 @@ async def main(count):
         key = new_key(server, "ingest")
         fleet = [asyncio.create_task(simulate(server.port, key["key"], n, 15 * n / count)) for n in range(count)]
         try:
-            await asyncio.to_thread(measure, server, key, count)
+            await asyncio.to_thread(measure, server, key, fleet)
         finally:
             for agent in fleet:
                 agent.cancel()
