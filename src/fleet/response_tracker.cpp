@@ -37,7 +37,9 @@ std::vector<NodeResponse> ResponseTracker::accept(std::vector<ChunkQueue::Entry>
     std::sort(out.begin(), out.end(), [](const NodeResponse& a, const NodeResponse& b) {
         return std::tie(a.name, a.id) < std::tie(b.name, b.id);
     });
-    for (auto& [route, chunk] : entries) {
+    for (ChunkQueue::Entry& entry : entries) {
+        const uint32_t route = entry.route;
+        NodeResponse& chunk = entry.chunk;
         if (ended_routes_.contains(route)) continue;
         pending_relays_.erase(route);
         if (!chunk.id.empty()) {

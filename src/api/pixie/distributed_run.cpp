@@ -5,6 +5,7 @@
 #include "fleet/heartbeat.h"
 #include "fleet/json_fields.h"
 #include "http/permission.h"
+#include "model/labels.h"
 #include "query/pxl/plan_codec.h"
 #include "query/pxl/plan_edit.h"
 #include "query/pxl/schedule.h"

@@ -99,7 +99,8 @@ struct TestFleet {
                                                        "Query", "main;work"};
         table::BatchBuilder builder(schema.relation);
         for (int i = 0; i < count; ++i) {
-            const std::string address = pod_address(random() % (NODE_COUNT + 1), random() % PODS_PER_NODE);
+            const std::string address =
+                pod_address(static_cast<uint32_t>(random() % (NODE_COUNT + 1)), random() % PODS_PER_NODE);
             std::vector<table::Cell> row;
             for (const table::Field& field : schema.relation) {
                 const auto number = static_cast<int64_t>(random() % 1000);
