@@ -279,3 +279,17 @@ def test_a_catalog_that_is_behind_the_trimmed_wal_is_refused():
         with open(f"{server.data}/catalog.sqlite", "wb") as file:
             file.write(outdated)
         check("catalog.sqlite is outdated" in refused_start(server), "it must not start without the change")
+
+
+def test_a_trace_warns_of_lost_spans_that_are_hours_from_its_other_spans():
+    with Server(env=QUIET) as server:
+        for hours in (6, 1):
+            span = {"traceId": "1" * 32, "id": f"{hours:016x}", "timestamp": (NOW_S - hours * 3600) * 10**6}
+            server.request("POST", "/api/v2/spans", json.dumps([span]), {"Content-Type": "application/json"})
+            server.stop()
+            server.start()
+        server.stop()
+        os.truncate(max(glob.glob(f"{server.data}/traces/*.mdb")), 100)
+        server.start()
+        _, body, headers = server.request("GET", "/api/v2/trace/" + "1" * 32)
+        check("warning" in headers, body)

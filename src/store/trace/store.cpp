@@ -137,10 +137,8 @@ Status TraceStoreImpl::find(std::string_view tenant,
     const ReadContext context = observed(caller);
     TraceMerge merge({v->files, v->epochs}, tenant, meter, context, &spare_blocks_);
     const model::SpanBatch& trace = *TRY(merge.find(id));
-    // Lost spans of the trace would be near those that were found. Without any, they could have been anywhere.
-    const bool is_found = !trace.spans.empty();
-    TRY(report_losses(context, v->manifest, is_found ? trace.spans.front().start_ns : INT64_MIN,
-                      is_found ? trace.spans.back().start_ns : INT64_MAX));
+    // The spans of a trace can be days apart, so any lost file may have had some.
+    TRY(context.report_losses(v->manifest, INT64_MIN, INT64_MAX));
     visit(is_expired(tenant, trace, kept_now_ms()) ? model::SpanBatch() : trace);
     return {};
 }
