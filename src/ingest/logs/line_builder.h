@@ -78,6 +78,8 @@ class LineBuilder {
     void begin_inferred_stream(std::vector<model::Label> labels);
     /// The time of the following lines that have none, in place of the time of arrival. Ignored if it would be rejected.
     void set_default_time(int64_t time_ms);
+    /// Replaces the time at which this builder was created. Call it before the first line.
+    void set_arrival_time(int64_t time_ns) { times_.now_ns = time_ns; }
     /// `time_ns` 0: now. A line that is too long is cut, and its label `original_bytes` says how long it was.
     void add(int64_t time_ns, std::string_view text);
     /// A field of the line that was added last. Its name is made one that LogQL can refer to: "http.route" becomes
@@ -140,7 +142,7 @@ class LineBuilder {
     void refuse(LineRefusal reason, std::string message, std::string_view line);
 
     const LogConfig& config_;  // outlives this
-    const Times times_;
+    Times times_;
     std::shared_ptr<model::LogLines> lines_;
     std::unordered_map<std::string_view, uint32_t> streams_;  // by labels
     std::vector<uint32_t> stream_of_;                         // each line

@@ -79,6 +79,8 @@ void LineReceiver::write() {
         refused = {};
         LineBuilder lines = sink_.begin(model::DEFAULT_TENANT);
         lines.tolerate_wrong_clocks();  // a retry for one timestamp would block every sender
+        // After a failover, a retry is deduplicated only if its record has the same bytes.
+        lines.set_arrival_time(pieces_.front().arrived_ns);
         for (Piece& piece : pieces_)
             decode(piece, lines, refused);
         return sink_.write(std::move(lines));
