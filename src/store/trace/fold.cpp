@@ -25,13 +25,13 @@ struct OpenPart {
 /// Holds the traces that tail sampling has not decided about. Unlike a part, it is compacted again as soon as they are due.
 constexpr FileKind PENDING = FileKind::late;
 
-/// Nothing when tail sampling is disabled.
-std::optional<SamplingRule> sampling_rule(const TraceStoreConfig& config, const Manifest& manifest) {
+/// Nothing when tail sampling is disabled. A sender whose clock is ahead must not end the decision wait of other traces.
+std::optional<SamplingRule> sampling_rule(const TraceStoreConfig& config, const Manifest& manifest, int64_t now_ms) {
     if (config.keep_ratio >= 1) return std::nullopt;
     int64_t newest_ms = 0;
     for (const FileEntry& file : manifest.files)
         newest_ms = std::max(newest_ms, file.max_ms);
-    return SamplingRule(config, newest_ms * MS_NS);
+    return SamplingRule(config, std::min(newest_ms, now_ms) * MS_NS);
 }
 
 /// Applies tail sampling to one tenant's traces in a compaction, which may have more spans outside its inputs.
@@ -185,7 +185,7 @@ Status TraceStoreImpl::write_parts(const TraceView& v, const Erased* erased, Com
             tenants.insert(tenant.name);
     PartWriter writer(*this, others.manifest, job, FileKind::part);
     PartWriter pending(*this, others.manifest, job, PENDING);
-    const std::optional<SamplingRule> sampling = sampling_rule(options_.config, v.manifest);
+    const std::optional<SamplingRule> sampling = sampling_rule(options_.config, v.manifest, clock_.now_ms());
     uint64_t sampled_out = 0;
     const int64_t now_ms = kept_now_ms();
     const int64_t oldest_ms = now_ms - options_.config.retention_ms;
@@ -248,7 +248,7 @@ Status TraceStoreImpl::merge_files(const std::set<std::string>& names, std::stri
 
 Status TraceStoreImpl::merge(bool everything) {
     const Manifest manifest = shelf_.view()->manifest;
-    const std::optional<SamplingRule> sampling = sampling_rule(options_.config, manifest);
+    const std::optional<SamplingRule> sampling = sampling_rule(options_.config, manifest, clock_.now_ms());
     std::vector<FileEntry> files = manifest.files;
     std::erase_if(files, [](const FileEntry& file) { return file.kind == PENDING; });
     std::set<std::string> names = files_to_fold(files, everything, part_bytes_max());

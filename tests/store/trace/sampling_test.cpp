@@ -107,6 +107,21 @@ TEST_CASE("all traces are there until the head is written to a file") {
     CHECK(count() > 50);
 }
 
+TEST_CASE("a span from the future does not end the decision wait of other traces") {
+    const tests::TempDir dir;
+    ManualClock clock(20'000);
+    const auto store = TraceStore::open(real_file_system(), clock, {dir.path(), sampling_config(), {}}).value();
+    model::SpanBatch spans = batch();
+    spans.spans[19] = spans.spans[500];
+    spans.spans.resize(20);
+    REQUIRE(store->apply("default", marked(spans, 0, 1), 0).ok());
+    REQUIRE(store->compact().ok());
+    CHECK(stored(*store).size() == 20);
+    clock.advance_ms(60'000);
+    REQUIRE(store->compact().ok());
+    CHECK(stored(*store).size() < 10);
+}
+
 TEST_CASE("a trace that is cut by a flush stays whole, whichever part has the error") {
     const tests::TempDir dir;
     ManualClock clock(static_cast<int64_t>(TRACES) * 1'000);
