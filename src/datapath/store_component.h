@@ -26,6 +26,8 @@ struct Environment {
     const cluster::Leadership& leadership;
     /// Wraps the sinks of span metrics and log counts. May be empty.
     std::function<ingest::MetricSink(const ingest::MetricSink&)> wrap_derived_sink;
+    /// Makes the compacted files a cache. May be null.
+    kv::Origin* origin = nullptr;
 };
 
 /// A store and the consumer that builds it from a topic of the WAL: startup, maintenance, scrubbing, status, snapshots and
@@ -45,6 +47,7 @@ class StoreComponent : public consumer::Stage {
 
     [[nodiscard]] const Entry& entry() const { return description_.entry; }
     [[nodiscard]] consumer::TopicConsumer& topic_consumer() const { return *consumer_; }
+    [[nodiscard]] store::Store& base_store() const { return *base_; }
     [[nodiscard]] store::StoreStatus store_status() const { return base_->store_status(); }
     /// Before a read: waits briefly until the store has applied what was acknowledged.
     void settle() const { consumer_->settle(SETTLE_MS); }

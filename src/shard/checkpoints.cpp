@@ -5,6 +5,7 @@
 #include "datapath/snapshot_files.h"
 #include "s3/digest.h"
 #include "shard/stats.h"
+#include "store/shelf/manifest.h"
 
 #include <sys/stat.h>
 #include <set>
@@ -16,6 +17,8 @@ constexpr uint64_t STATE_BYTES_MAX = 64ULL << 20;  // a file takes about 200 byt
 
 /// Equal for two hard links of a file that has not changed.
 Result<std::string> file_identity(const std::string& path) {
+    // A store never reuses a published name, while the cache changes the local file.
+    if (store::is_store_file(std::string_view(path).substr(path.rfind('/') + 1))) return std::string();
     struct stat found {};
     if (::stat(path.c_str(), &found) != 0) return errno_error(path, errno);
     return fmt::format("{} {} {}.{}", found.st_ino, found.st_size, found.st_mtim.tv_sec, found.st_mtim.tv_nsec);
@@ -35,9 +38,16 @@ Result<std::string> sha256_of_file(FileSystem& files, const std::string& path) {
     return digest.finish_hex();
 }
 
+Result<std::string> sha256_of_pages(const std::string& path) {
+    const kv::Mapping mapping = TRY(kv::Mapping::open(path));
+    s3::Sha256 digest;
+    digest.add(TRY(kv::read_footer(mapping.bytes())).page_crcs);
+    return digest.finish_hex();
+}
+
 }  // namespace
 
-Checkpoints::Checkpoints(Parts parts) : parts_(std::move(parts)), prefix_(fmt::format("shards/{}/", parts_.shard)) {}
+Checkpoints::Checkpoints(Parts parts) : parts_(std::move(parts)), prefix_(bucket_prefix(parts_.shard)) {}
 
 Status Checkpoints::check_conditional_writes() {
     const std::string key = prefix_ + "probe";
@@ -96,20 +106,38 @@ Status Checkpoints::claim(const Claim& claim) {
     return make_error(Code::try_again, "another node has just written the shard's state");
 }
 
-Status Checkpoints::download(const ShardState::File& file, const std::string& path) {
+Status Checkpoints::download(const std::string& key, std::string_view sha256, const std::string& path) {
     TRY(datapath::remove_tree(parts_.files, path));  // it may be linked to a file that is still being read
     TRY(parts_.files.make_dirs(parent_dir(path)));
     const auto out = TRY(parts_.files.open(path, OpenMode::create_empty));
     uint64_t bytes = 0;
     s3::Sha256 digest;
-    TRY(parts_.bucket.get(prefix_ + file.key, {}, [&](std::string_view part) {
+    TRY(parts_.bucket.get(prefix_ + key, {}, [&](std::string_view part) {
         digest.add(part);
         shard_downloaded_bytes_total.add(part.size());
         return write_all(*out, part, std::exchange(bytes, bytes + part.size()));
     }));
-    if (digest.finish_hex() == file.sha256) return {};
-    return make_error(Code::damaged, "{} is corrupt: checksum mismatch",
-                      parts_.bucket.options().url_of(prefix_ + file.key));
+    if (digest.finish_hex() == sha256) return {};
+    return make_error(Code::damaged, "{} is corrupt: checksum mismatch", parts_.bucket.options().url_of(prefix_ + key));
+}
+
+Status Checkpoints::update_local_copy(const ShardState::File& file, const std::string& path) {
+    const bool has_stub = !file.stub_sha256.empty();
+    const Result<std::string> local = has_stub ? sha256_of_pages(path) : sha256_of_file(parts_.files, path);
+    if (local.ok() && *local == (has_stub ? file.pages_sha256 : file.sha256)) return {};
+    if (!has_stub) return download(file.key, file.sha256, path);
+    const std::string stub = path + ".stub";
+    if (Status downloaded = download(file.stub_key(), file.stub_sha256, stub); !downloaded.ok())
+        return may_pass(downloaded.error().code) ? downloaded : download(file.key, file.sha256, path);
+    TRY(datapath::remove_tree(parts_.files, path));
+    TRY(kv::expand_stub(stub, path));
+    return parts_.files.remove(stub);
+}
+
+Status Checkpoints::relink(const std::string& name, const std::string& path) {
+    const std::string copy = fmt::format("{}/{}", parts_.directory, name);
+    TRY(datapath::remove_tree(parts_.files, copy));
+    return parts_.files.link(path, copy);
 }
 
 // Nothing is synced, because every restore verifies the local copy.
@@ -117,8 +145,7 @@ Status Checkpoints::restore(const std::string& target) {
     TRY(parts_.files.make_dirs(target));
     for (const ShardState::File& file : state_.files) {
         const std::string path = fmt::format("{}/{}", parts_.directory, file.name);
-        const Result<std::string> local = sha256_of_file(parts_.files, path);
-        if (!local.ok() || *local != file.sha256) TRY(download(file, path));
+        TRY(update_local_copy(file, path));
         const std::string restored = fmt::format("{}/{}", target, file.name);
         TRY(parts_.files.make_dirs(parent_dir(restored)));
         TRY(link_or_copy(parts_.files, path, restored));
@@ -127,22 +154,35 @@ Status Checkpoints::restore(const std::string& target) {
     return {};
 }
 
-Result<ShardState::File> Checkpoints::upload(const std::string& snapshot, const std::string& name) {
+Result<std::string> Checkpoints::put(const std::string& key, const std::string& path) {
+    const auto content = TRY(parts_.files.open(path, OpenMode::read));
+    TRY(parts_.bucket.put_file(prefix_ + key, *content));
+    shard_uploaded_bytes_total.add(TRY(content->size()));
+    return sha256_of_file(parts_.files, path);
+}
+
+Result<ShardState::File> Checkpoints::upload(const std::string& snapshot,
+                                             const std::string& name,
+                                             const CachedFiles& cached) {
     const std::string path = fmt::format("{}/{}", snapshot, name);
     const std::string identity = TRY(file_identity(path));
     const auto known = uploaded_.find(name);
     if (known != uploaded_.end() && known->second.identity == identity) return known->second.file;
-    const auto content = TRY(parts_.files.open(path, OpenMode::read));
     ShardState::File file{name, fmt::format("{}/{}/{}", state_.epoch, writes_, name)};
-    file.bytes = TRY(content->size());
-    file.sha256 = TRY(sha256_of_file(parts_.files, path));
-    TRY(parts_.bucket.put_file(prefix_ + file.key, *content));
-    shard_uploaded_bytes_total.add(file.bytes);
+    file.bytes = TRY(TRY(parts_.files.open(path, OpenMode::read))->size());
+    file.sha256 = TRY(put(file.key, path));
+    if (const auto found = cached.find(name); found != cached.end()) {
+        const std::string stub = path + ".stub";
+        TRY(found->second->write_stub(stub));
+        file.stub_sha256 = TRY(put(file.stub_key(), stub));
+        file.pages_sha256 = TRY(sha256_of_pages(path));
+        TRY(parts_.files.remove(stub));
+    }
     uploaded_[name] = {identity, file};
     return file;
 }
 
-Status Checkpoints::publish(const std::string& snapshot, int64_t offset, int64_t now_ms) {
+Status Checkpoints::publish(const std::string& snapshot, int64_t offset, int64_t now_ms, const CachedFiles& cached) {
     ++writes_;
     ShardState next = state_;
     next.offset = offset;
@@ -150,7 +190,7 @@ Status Checkpoints::publish(const std::string& snapshot, int64_t offset, int64_t
     next.files.clear();
     const std::vector<std::string> names = TRY(datapath::files_below(parts_.files, snapshot));
     for (const std::string& name : names)
-        next.files.push_back(TRY(upload(snapshot, name)));
+        next.files.push_back(TRY(upload(snapshot, name, cached)));
     Status written = write_state(next);
     if (!written.ok() && written.error().code == Code::conflict) {
         // An earlier write of this owner may have succeeded although it seemed to fail.
@@ -171,7 +211,7 @@ Status Checkpoints::publish(const std::string& snapshot, int64_t offset, int64_t
 Status Checkpoints::remove_unreferenced() {
     std::set<std::string> referenced;
     for (const ShardState::File& file : state_.files)
-        referenced.insert(prefix_ + file.key);
+        referenced.insert({prefix_ + file.key, prefix_ + file.stub_key()});
     std::vector<std::string> unreferenced;
     TRY(parts_.bucket.list(prefix_, [&](const s3::ListedObject& object) {
         const std::string_view key = std::string_view(object.key).substr(prefix_.size());

@@ -3,6 +3,7 @@
 #include "base/file.h"
 #include "s3/client.h"
 #include "shard/shard_state.h"
+#include "store/kv/cached_file.h"
 
 #include <map>
 
@@ -25,15 +26,23 @@ class Checkpoints {
         uint32_t shard_count = 0;
         bool accepts_new_topic = false;
     };
+    /// By their name in a snapshot.
+    using CachedFiles = std::map<std::string, std::shared_ptr<const kv::CachedFile>>;
+
     explicit Checkpoints(Parts parts);
 
     /// Takes the shard from its previous owner. It first verifies that the bucket enforces conditions.
     [[nodiscard]] Status claim(const Claim& claim);
-    /// Puts the files of the claimed checkpoint into a new directory.
+    /// Puts the files of the claimed checkpoint into a new directory. Of a file with a stub, only the stub is downloaded.
     [[nodiscard]] Status restore(const std::string& target);
     /// Uploads the new files of a snapshot and makes it the checkpoint. On success, the directory is consumed. `conflict`:
     /// another node has claimed the shard.
-    [[nodiscard]] Status publish(const std::string& snapshot, int64_t offset, int64_t now_ms);
+    [[nodiscard]] Status publish(const std::string& snapshot,
+                                 int64_t offset,
+                                 int64_t now_ms,
+                                 const CachedFiles& cached = {});
+    /// After an eviction, so that the local copy does not keep the previous file on the disk.
+    [[nodiscard]] Status relink(const std::string& name, const std::string& path);
     /// Deletes the objects that no checkpoint can refer to any more. Only directly after a successful `publish`.
     [[nodiscard]] Status remove_unreferenced();
 
@@ -47,8 +56,13 @@ class Checkpoints {
     [[nodiscard]] Status check_conditional_writes();
     [[nodiscard]] Result<ShardState> read_state();
     [[nodiscard]] Status write_state(ShardState next);
-    [[nodiscard]] Status download(const ShardState::File& file, const std::string& path);
-    [[nodiscard]] Result<ShardState::File> upload(const std::string& snapshot, const std::string& name);
+    [[nodiscard]] Status download(const std::string& key, std::string_view sha256, const std::string& path);
+    [[nodiscard]] Status update_local_copy(const ShardState::File& file, const std::string& path);
+    /// Returns the file's SHA-256.
+    [[nodiscard]] Result<std::string> put(const std::string& key, const std::string& path);
+    [[nodiscard]] Result<ShardState::File> upload(const std::string& snapshot,
+                                                  const std::string& name,
+                                                  const CachedFiles& cached);
 
     const Parts parts_;
     const std::string prefix_;

@@ -7,7 +7,8 @@
 namespace belfry::shard {
 
 void fields(auto& wire, ShardReport& v) {
-    wire(v.shard, v.epoch, v.is_open, v.offset, v.checkpoint_offset, v.checkpoint_ms, v.stored_bytes, v.error);
+    wire(v.shard, v.epoch, v.is_open, v.offset, v.checkpoint_offset, v.checkpoint_ms, v.stored_bytes, v.error,
+         v.cached_bytes);
 }
 
 std::string NodeReport::encode() const {

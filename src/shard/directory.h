@@ -21,6 +21,7 @@ struct ShardReport {
     int64_t checkpoint_ms = 0;
     uint64_t stored_bytes = 0;
     std::string error;
+    uint64_t cached_bytes = 0;
 };
 
 struct NodeReport {

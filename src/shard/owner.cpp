@@ -10,6 +10,7 @@ namespace {
 
 constexpr int64_t OWNER_TICK_MS = 200;
 constexpr int64_t OWNER_BACKOFF_MS = 2'000;
+constexpr int64_t CACHE_TRIM_MS = 2'000;
 
 }  // namespace
 
@@ -22,7 +23,7 @@ ShardOwner::ShardOwner(const Parts& parts, uint32_t shard)
       thread_([this] { run(); }) {}
 
 ShardOwner::~ShardOwner() {
-    aborted_.raise();
+    aborted_->raise();
     begin_handover();
     thread_.join();
 }
@@ -37,7 +38,7 @@ void ShardOwner::wait_for_handover(int64_t deadline_ms) {
     std::unique_lock lock(mutex_);
     changed_.wait_for(lock, std::chrono::milliseconds(deadline_ms - parts_.store.clock.monotonic_ms()),
                       [this] { return has_ended_; });
-    aborted_.raise();
+    aborted_->raise();
 }
 
 bool ShardOwner::pause(int64_t ms) {
@@ -67,8 +68,10 @@ Status ShardOwner::own() {
     const ShardTopic::Facts topic = TRY(parts_.topic.facts());
     s3::Options options = parts_.bucket;
     options.attempts_max = 3;  // the callers retry, and show the error meanwhile
-    s3::Transport transport = s3::connect_to(options, clock, aborted_.fd());
-    s3::Client bucket(std::move(options), clock, std::move(transport));
+    const auto connect = [options, &clock, aborted = aborted_] {
+        return s3::Client(options, clock, s3::connect_to(options, clock, aborted->fd()));
+    };
+    s3::Client bucket = connect();
     Checkpoints checkpoints({bucket, files, shard_, fmt::format("{}/{}", directory_, LOCAL_CHECKPOINT)});
     TRY(checkpoints.claim({parts_.node_name, topic.id, config_.count, config_.accept_data_loss})
             .context("shards.bucket"));
@@ -80,7 +83,11 @@ Status ShardOwner::own() {
         TRY(datapath::remove_tree(files, data));
         return std::move(restored).context("restore from shards.bucket");
     }
-    auto store = TRY(ShardStore::open(parts_.store, shard_, data));
+    // Downloads stop before the WAL would reject writes.
+    const double used_ratio_max = parts_.store.config.queue.disk_full_ratio - 0.02;
+    auto origin = std::make_unique<BucketOrigin>(BucketOrigin::Parts{files, connect, shard_, data, used_ratio_max});
+    origin->set_checkpoint(state);
+    auto store = TRY(ShardStore::open(parts_.store, shard_, data, std::move(origin)));
     const auto consumer = std::make_shared<ShardConsumer>(ShardConsumer::Parts{config_, parts_.topic, shard_},
                                                           std::move(store), state.offset);
     log_info("shard", "opened a shard", {{"shard", shard_}, {"epoch", state.epoch}, {"offset", state.offset}});
@@ -103,16 +110,22 @@ Status ShardOwner::serve(ShardConsumer& consumer, Checkpoints& checkpoints) {
     const int64_t age_ms = std::max<int64_t>(clock.now_ms() - report().checkpoint_ms, 0);
     int64_t due_ms = clock.monotonic_ms() + config_.checkpoint_interval_ms - age_ms;
     int64_t earliest_ms = 0;
+    int64_t trim_due_ms = 0;
     uint64_t saved_bytes = 0;
     for (bool goes_on = true; goes_on;) {
         goes_on = pause(OWNER_TICK_MS);
-        if (aborted_.wait(0)) break;
+        if (aborted_->wait(0)) break;
         // Once only, because the bucket's copy may be corrupt as well.
         if (!has_discarded_corrupt_files_ && consumer.store().has_corrupt_files()) {
             has_discarded_corrupt_files_ = true;
             return make_error(Code::damaged, "a local file is corrupt; restoring the shard from the bucket");
         }
         const int64_t now_ms = clock.monotonic_ms();
+        if (now_ms >= trim_due_ms) {
+            trim_due_ms = now_ms + CACHE_TRIM_MS;
+            if (const Status trimmed = trim_cache(consumer.store(), checkpoints); !trimmed.ok())
+                log_warn("shard", "cannot trim the cache", {{"shard", shard_}, {"error", trimmed.error().message}});
+        }
         const bool is_due = now_ms >= due_ms || consumer.progress().bytes - saved_bytes >= config_.checkpoint_bytes;
         if (goes_on && (!is_due || now_ms < earliest_ms)) continue;
         Result<uint64_t> saved = checkpoint(consumer, checkpoints).context("checkpoint to shards.bucket");
@@ -129,13 +142,27 @@ Status ShardOwner::serve(ShardConsumer& consumer, Checkpoints& checkpoints) {
     return {};
 }
 
+Status ShardOwner::trim_cache(const ShardStore& store, Checkpoints& checkpoints) {
+    const DiskSpace disk = TRY(parts_.store.files.space(directory_));
+    const size_t shares = std::max<size_t>(parts_.owned_count(), 1);
+    uint64_t bytes_max = (config_.cache_bytes > 0 ? config_.cache_bytes : disk.total_bytes / 2) / shares;
+    // On a disk that is running out of space, the cache gives way to everything else.
+    if (const double excess = disk.used_ratio() - parts_.store.config.queue.disk_low_ratio; excess > 0) {
+        const uint64_t excess_bytes = static_cast<uint64_t>(excess * static_cast<double>(disk.total_bytes)) / shares;
+        bytes_max = std::min(bytes_max, std::max(cached_bytes_.load(), excess_bytes) - excess_bytes);
+    }
+    cached_bytes_ = TRY(store.trim_cache(bytes_max, checkpoints));
+    return {};
+}
+
 Result<uint64_t> ShardOwner::checkpoint(ShardConsumer& consumer, Checkpoints& checkpoints) {
     const std::string snapshot = directory_ + "/snapshot";
     const int64_t now_ms = parts_.store.clock.now_ms();
     TRY(datapath::remove_tree(parts_.store.files, snapshot));
     TRY(parts_.store.files.make_dirs(snapshot));
     const ShardConsumer::Progress progress = TRY(consumer.snapshot(snapshot));
-    TRY(checkpoints.publish(snapshot, progress.offset, now_ms));
+    TRY(checkpoints.publish(snapshot, progress.offset, now_ms, consumer.store().cached_files()));
+    consumer.store().set_checkpoint(checkpoints.state());
     record(checkpoints.state(), now_ms);
     if (!pause(0)) return progress.bytes;
     if (const Status removed = checkpoints.remove_unreferenced(); !removed.ok())
@@ -159,7 +186,7 @@ void ShardOwner::set_error(const Error& error) {
     std::unique_lock lock(mutex_);
     const bool is_new = std::exchange(report_.error, error.message) != error.message;
     lock.unlock();
-    if (is_new && !aborted_.wait(0))
+    if (is_new && !aborted_->wait(0))
         log_warn("shard", "shard operation failed; retrying", {{"shard", shard_}, {"error", error.message}});
 }
 
@@ -175,6 +202,7 @@ ShardReport ShardOwner::report() const {
     const ShardConsumer::Progress progress = consumer_->progress();
     out.is_open = !progress.has_failed;
     out.offset = progress.offset;
+    out.cached_bytes = cached_bytes_;
     if (!progress.error.empty()) out.error = progress.error;
     return out;
 }

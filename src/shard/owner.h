@@ -26,6 +26,8 @@ class ShardOwner {
         std::string directory;  // of all shards
         /// A shard has opened or written a checkpoint at this offset.
         std::function<void(uint32_t shard, int64_t offset)> on_checkpoint;
+        /// How many shards share this node's cache.
+        std::function<size_t()> owned_count;
     };
     ShardOwner(const Parts& parts, uint32_t shard);
     /// Gives up what is under way.
@@ -55,6 +57,7 @@ class ShardOwner {
     [[nodiscard]] Status serve(ShardConsumer& consumer, Checkpoints& checkpoints);
     /// Returns how many bytes the consumer had read at the snapshot.
     [[nodiscard]] Result<uint64_t> checkpoint(ShardConsumer& consumer, Checkpoints& checkpoints);
+    [[nodiscard]] Status trim_cache(const ShardStore& store, Checkpoints& checkpoints);
     /// False if the shard is being given up.
     bool pause(int64_t ms);
     void record(const ShardState& state, int64_t snapshot_ms);
@@ -64,8 +67,10 @@ class ShardOwner {
     const ShardConfig& config_;
     const uint32_t shard_;
     const std::string directory_;
-    const EventFlag aborted_;
+    // Shared with reads from the bucket, which may outlast this.
+    const std::shared_ptr<const EventFlag> aborted_ = std::make_shared<EventFlag>();
     std::atomic<bool> is_assigned_{true};
+    std::atomic<uint64_t> cached_bytes_{0};
     bool has_discarded_corrupt_files_ = false;
 
     mutable std::mutex mutex_;  // guards what follows

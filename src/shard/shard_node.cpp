@@ -92,6 +92,11 @@ ShardNode::ShardNode(Parts parts, s3::Options bucket, std::unique_ptr<ShardTopic
                            tick_report();
                            const std::lock_guard lock(mutex_);
                            if (group_) group_->commit(shard, offset);
+                       },
+                   .owned_count =
+                       [this] {
+                           const std::lock_guard lock(mutex_);
+                           return owners_.size();
                        }},
       exchange_({.clock = parts_.clock,
                  .self = self_,
@@ -234,6 +239,10 @@ void ShardNode::tick_report() {
         for (const auto& [shard, owner] : owners_)
             report.shards.push_back(owner->report());
     }
+    uint64_t cached_bytes = 0;
+    for (const ShardReport& shard : report.shards)
+        cached_bytes += shard.cached_bytes;
+    shard_cache_bytes.set(static_cast<double>(cached_bytes));
     shards_owned.set(static_cast<double>(std::ranges::count(report.shards, true, &ShardReport::is_open)));
     if (parts_.links != nullptr) {
         const std::string message = report.encode();

@@ -22,7 +22,10 @@ std::string ShardState::encode() const {
     json.field("offset", offset).field("checkpoint_ms", checkpoint_ms).key("files").begin_array();
     for (const File& file : files) {
         json.begin_object().field("name", file.name).field("key", file.key);
-        json.field("bytes", file.bytes).field("sha256", file.sha256).end_object();
+        json.field("bytes", file.bytes).field("sha256", file.sha256);
+        if (!file.stub_sha256.empty())
+            json.field("stub_sha256", file.stub_sha256).field("pages_sha256", file.pages_sha256);
+        json.end_object();
     }
     return add_checksum(json.end_array().end_object().take(), TextFormat::json);
 }
@@ -47,7 +50,9 @@ Result<ShardState> ShardState::decode(std::string_view bytes) {
         out.files.push_back({.name = file.string_or("name", ""),
                              .key = file.string_or("key", ""),
                              .bytes = static_cast<uint64_t>(file.int_or("bytes", 0)),
-                             .sha256 = file.string_or("sha256", "")});
+                             .sha256 = file.string_or("sha256", ""),
+                             .stub_sha256 = file.string_or("stub_sha256", ""),
+                             .pages_sha256 = file.string_or("pages_sha256", "")});
         if (!is_contained_path(out.files.back().name) || !is_contained_path(out.files.back().key))
             return make_error(Code::corrupt, "invalid file name");
     }

@@ -15,8 +15,11 @@ struct ShardState {
         std::string name;  // relative to the shard's directory
         std::string key;   // relative to `shards/N/`: EPOCH/WRITE/NAME. It is never written twice.
         uint64_t bytes = 0;
-        std::string sha256;  // a CRC would not do: it is the same for all files that end with their own
+        std::string sha256;        // a CRC would not do: it is the same for all files that end with their own
+        std::string stub_sha256;   // of the object KEY.stub (store/kv/cached_file.h); empty if there is none
+        std::string pages_sha256;  // with a stub: of the page checksums, which identify a local copy that has holes
         bool operator==(const File&) const = default;
+        [[nodiscard]] std::string stub_key() const { return key + ".stub"; }
     };
     uint64_t epoch = 0;   // each claim increments it
     uint64_t writes = 0;  // makes every version of the object, and so its ETag, unique
@@ -32,5 +35,9 @@ struct ShardState {
     /// `corrupt` for another format, a wrong checksum, or a name that leaves its directory.
     [[nodiscard]] static Result<ShardState> decode(std::string_view bytes);
 };
+
+[[nodiscard]] inline std::string bucket_prefix(uint32_t shard) {
+    return "shards/" + std::to_string(shard) + "/";
+}
 
 }  // namespace belfry::shard

@@ -37,8 +37,12 @@ config::Config config_of_one_shard(config::Config config) {
     return config;
 }
 
-Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts, uint32_t shard, std::string directory) {
+Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts,
+                                                     uint32_t shard,
+                                                     std::string directory,
+                                                     std::unique_ptr<BucketOrigin> origin) {
     std::unique_ptr<ShardStore> out(new ShardStore(parts.files, std::move(directory)));
+    out->origin_ = std::move(origin);
     if (const std::string path = out->layout_.file(std::string(RECENT_LOGS_FILE)); parts.files.exists(path))
         out->recent_logs_ = TRY(RecentPieces::decode(TRY(read_file(parts.files, path, UINT32_MAX))));
     journal::JournalConfig journal = parts.config.journal;
@@ -55,8 +59,8 @@ Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts, uint32_
         return cluster::with_label(write, SHARD_LABEL, std::to_string(shard));
     };
     out->path_ = TRY(datapath::DataPath::open(
-        {parts.files, parts.clock, parts.config, out->layout_, out->leadership_, label_derived}, std::move(wal),
-        parts.metric_store));
+        {parts.files, parts.clock, parts.config, out->layout_, out->leadership_, label_derived, out->origin_.get()},
+        std::move(wal), parts.metric_store));
     out->path_->wal().start_retention();
     out->path_->start();
     return out;
@@ -121,6 +125,24 @@ Status ShardStore::snapshot(const std::string& target) {
     const datapath::Layout copy(target);
     TRY(path_->snapshot(copy, true));
     return write_file_atomically(files_, copy.file(std::string(RECENT_LOGS_FILE)), recent_logs_.encode());
+}
+
+Checkpoints::CachedFiles ShardStore::cached_files() const {
+    Checkpoints::CachedFiles out;
+    for (const datapath::StoreComponent* store : path_->stores())
+        for (const auto& file : store->base_store().cached_files())
+            out[name_of(file->path())] = file;
+    return out;
+}
+
+Result<uint64_t> ShardStore::trim_cache(uint64_t bytes_max, Checkpoints& checkpoints) const {
+    std::vector<store::Store*> stores;
+    for (const datapath::StoreComponent* store : path_->stores())
+        stores.push_back(&store->base_store());
+    const CacheTrim trim = shard::trim_cache(files_, stores, *origin_, bytes_max);
+    for (const std::string& path : trim.evicted_paths)
+        TRY(checkpoints.relink(name_of(path), path));
+    return trim.cached_bytes;
 }
 
 bool ShardStore::has_corrupt_files() const {

@@ -1,6 +1,8 @@
 #pragma once
 
 #include "datapath/data_path.h"
+#include "shard/checkpoints.h"
+#include "shard/file_cache.h"
 #include "shard/recent_pieces.h"
 
 #include <memory>
@@ -25,7 +27,8 @@ class ShardStore {
     /// `directory` is empty or holds a snapshot.
     [[nodiscard]] static Result<std::unique_ptr<ShardStore>> open(const Parts& parts,
                                                                   uint32_t shard,
-                                                                  std::string directory);
+                                                                  std::string directory,
+                                                                  std::unique_ptr<BucketOrigin> origin);
     ~ShardStore();
     ShardStore(const ShardStore&) = delete;
     ShardStore& operator=(const ShardStore&) = delete;
@@ -35,12 +38,19 @@ class ShardStore {
     /// Of everything that was applied. Not concurrently with `apply`.
     [[nodiscard]] Status snapshot(const std::string& target);
 
+    /// Makes the new files of a checkpoint evictable.
+    void set_checkpoint(const ShardState& state) const { origin_->set_checkpoint(state); }
+    [[nodiscard]] Checkpoints::CachedFiles cached_files() const;
+    /// Returns the size of the cache afterwards.
+    [[nodiscard]] Result<uint64_t> trim_cache(uint64_t bytes_max, Checkpoints& checkpoints) const;
+
     /// Any thread.
     [[nodiscard]] datapath::DataPath& path() const { return *path_; }
     [[nodiscard]] bool has_corrupt_files() const;
 
   private:
     ShardStore(FileSystem& files, std::string directory) : files_(files), layout_(std::move(directory)) {}
+    [[nodiscard]] std::string name_of(const std::string& path) const { return path.substr(layout_.path().size() + 1); }
     [[nodiscard]] Status apply_samples(std::string_view payload);
     [[nodiscard]] Status apply_logs(std::string_view payload);
     [[nodiscard]] Status append(queue::Topic topic, std::string_view payload);
@@ -49,6 +59,7 @@ class ShardStore {
     const datapath::Layout layout_;
     const cluster::Leadership leadership_;  // a shard has one writer, like a single node
     RecentPieces recent_logs_;
+    std::unique_ptr<BucketOrigin> origin_;
     std::unique_ptr<datapath::DataPath> path_;
 };
 

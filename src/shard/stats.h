@@ -16,6 +16,10 @@ inline Counter shard_rejected_samples_total(
 inline Counter shard_checkpoints_total("belfry_shard_checkpoints_total", "Checkpoints published by this node.");
 inline Counter shard_uploaded_bytes_total("belfry_shard_uploaded_bytes_total", "Bytes of uploaded shard files.");
 inline Counter shard_downloaded_bytes_total("belfry_shard_downloaded_bytes_total", "Bytes of downloaded shard files.");
+inline Gauge shard_cache_bytes("belfry_shard_cache_bytes", "Disk space of the compacted files of this node's shards.");
+inline Counter shard_cache_misses_total("belfry_shard_cache_misses_total",
+                                        "Range requests for data that was not on the local disk.");
+inline Counter shard_cache_evictions_total("belfry_shard_cache_evictions_total", "Files evicted from the local disk.");
 inline Counter shard_read_bytes_total("belfry_shard_read_bytes_total", "Bytes that queries have received from shards.");
 
 }  // namespace belfry::shard

@@ -31,6 +31,9 @@ schema::Keys<ShardConfig> shard_keys() {
                              "Time between two checkpoints of a shard. A new owner replays Kafka from the last one."),
         schema::bytes_key("shards.checkpoint_bytes", {schema::MIB, 64 * schema::GIB}, &ShardConfig::checkpoint_bytes,
                           "A shard is checkpointed early after it has consumed this much."),
+        schema::bytes_key("shards.cache_bytes", {0, 1ULL << 50}, &ShardConfig::cache_bytes,
+                          "Local disk space for the compacted files of this node's shards; the rest is read from the "
+                          "bucket. 0 is half of the disk."),
         schema::duration_key("shards.session_timeout", {6 * schema::SECOND, 5 * schema::MINUTE},
                              &ShardConfig::session_timeout_ms,
                              "The shards of a node that is down for this long move to other nodes."),

@@ -19,6 +19,7 @@ struct ShardConfig {
     std::string ca_file;
     int64_t checkpoint_interval_ms = 300'000;
     uint64_t checkpoint_bytes = 128ULL << 20;
+    uint64_t cache_bytes = 0;  // 0: half of the disk
     int64_t session_timeout_ms = 30'000;
     bool accept_data_loss = false;
 

@@ -43,10 +43,12 @@ void keep_newest(BlobRecords& records, std::string_view id, std::string_view rec
     if (!is_new && time_ms_of(record) >= time_ms_of(at->second)) at->second = record;
 }
 
-Result<std::shared_ptr<const BlobFile>> BlobFile::open(const std::string& directory, const std::string& name) {
+Result<std::shared_ptr<const BlobFile>> BlobFile::open(const std::string& directory,
+                                                       const std::string& name,
+                                                       kv::Origin* origin) {
     auto out = std::make_shared<BlobFile>();
     out->name_ = name;
-    out->file_ = TRY(kv::ReadFile::open(directory + "/" + name, TABLES));
+    out->file_ = TRY(kv::ReadFile::open(directory + "/" + name, TABLES, TABLES.size(), origin));
     const auto version = TRY(out->file_->get(META, VERSION_KEY));
     if (!version || version->size() != 1) return make_error(Code::damaged, "{}: bad version", name);
     if (static_cast<uint8_t>(version->front()) > BLOB_FILE_VERSION)

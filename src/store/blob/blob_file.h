@@ -40,7 +40,8 @@ void keep_newest(BlobRecords& records, std::string_view id, std::string_view rec
 class BlobFile {
   public:
     [[nodiscard]] static Result<std::shared_ptr<const BlobFile>> open(const std::string& directory,
-                                                                      const std::string& name);
+                                                                      const std::string& name,
+                                                                      kv::Origin* origin = nullptr);
 
     [[nodiscard]] const std::string& name() const { return name_; }
     [[nodiscard]] const kv::ReadFile& kv() const { return *file_; }

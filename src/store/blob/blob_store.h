@@ -28,7 +28,8 @@ class BlobStore : public Store {
     struct Options {
         std::string directory;  // created when missing
         BlobStoreConfig config;
-        CrashPoint crash_point;  // may be empty
+        CrashPoint crash_point;        // may be empty
+        kv::Origin* origin = nullptr;  // see `Store::cached_files`; outlives the store
     };
     [[nodiscard]] static Result<std::unique_ptr<BlobStore>> open(FileSystem& files, Clock& clock, Options options);
 

@@ -24,6 +24,7 @@ std::set<std::string> files_with_version_after(const BlobView& seen, std::string
         if (entry.max_ms > time_ms) names.insert(entry.name);
     for (const auto& file : seen.select(names)) {
         const auto record = file->find(id);
+        if (!record && may_pass(record.error().code)) continue;  // the rewrite reads it again
         if (!record || !*record || !is_after(**record, time_ms)) names.erase(file->name());
     }
     return names;

@@ -27,7 +27,8 @@ BlobStoreImpl::BlobStoreImpl(FileSystem& files, Clock& clock, Options options)
                  .head_bytes_max =
                      std::min(options.config.head_bytes_max, store::part_bytes_max(options.config.retention_bytes)),
                  .head_bytes_key = "blob.head_bytes_max",
-                 .check_values = check_blob_values}) {}
+                 .check_values = check_blob_values,
+                 .origin = options.origin}) {}
 
 // ---------------------------------------------------------------- writing
 

@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "store/kv/cached_file.h"
 #include "store/kv/footer.h"
 #include "store/kv/format.h"
 
@@ -41,9 +42,11 @@ Result<const char*> start_of_map(MDB_txn* txn, const std::string& path) {
 
 Result<std::shared_ptr<const ReadFile>> ReadFile::open(const std::string& path,
                                                        const std::vector<std::string>& tables,
-                                                       size_t required) {
+                                                       size_t required,
+                                                       Origin* origin) {
     std::shared_ptr<ReadFile> file(new ReadFile);
     file->path_ = path;
+    if (origin != nullptr) file->cached_ = TRY(CachedFile::open(path, *origin));
     uint64_t page_crcs_offset = 0;
     {
         const Mapping mapping = TRY(Mapping::open(path));
@@ -138,7 +141,13 @@ Result<std::optional<std::string_view>> ReadFile::get(size_t table, std::string_
     release(txn);
     if (rc == MDB_NOTFOUND) return std::optional<std::string_view>();
     if (rc != 0) return read_error("read " + path_, rc);
+    if (cached_) TRY(load(view_of(v)));
     return std::optional<std::string_view>(view_of(v));
+}
+
+// LMDB finds a large value without touching its pages.
+Status ReadFile::load(std::string_view value) const {
+    return cached_->load(static_cast<uint64_t>(value.data() - map_), value.size());
 }
 
 size_t ReadFile::seen_words() const {
@@ -203,6 +212,7 @@ Result<std::optional<ReadFile::Entry>> ReadFile::Cursor::move(int operation, std
     const int rc = mdb_cursor_get(static_cast<MDB_cursor*>(cursor_), &k, &v, static_cast<MDB_cursor_op>(operation));
     if (rc == MDB_NOTFOUND) return std::optional<Entry>();
     if (rc != 0) return read_error("read " + file_->path_, rc);
+    if (file_->cached_) TRY(file_->load(view_of(v)));
     return std::optional<Entry>(Entry{view_of(k), view_of(v)});
 }
 

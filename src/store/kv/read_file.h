@@ -13,16 +13,20 @@
 
 namespace belfry::kv {
 
+class CachedFile;
+class Origin;
+
 /// A write-once file, opened for reading. Its pages never change, so keys and values that were read stay valid as long as
 /// the object, even after the file was unlinked. Any thread.
 class ReadFile {
   public:
     /// `damaged` when the footer or an index page is; `not_found` when there is no such file; what may pass (memory,
     /// descriptors, address space) has a code of its own. Tables from place
-    /// `required` on may be missing: files that are older than they are have none.
+    /// `required` on may be missing: files that are older than they are have none. With an `origin`, the file may have holes.
     [[nodiscard]] static Result<std::shared_ptr<const ReadFile>> open(const std::string& path,
                                                                       const std::vector<std::string>& tables,
-                                                                      size_t required = SIZE_MAX);
+                                                                      size_t required = SIZE_MAX,
+                                                                      Origin* origin = nullptr);
     ~ReadFile();
     ReadFile(const ReadFile&) = delete;
     ReadFile& operator=(const ReadFile&) = delete;
@@ -76,6 +80,8 @@ class ReadFile {
     [[nodiscard]] std::string_view name() const { return std::string_view(path_).substr(path_.rfind('/') + 1); }
     [[nodiscard]] uint64_t file_bytes() const { return file_bytes_; }
     [[nodiscard]] const std::string& path() const { return path_; }
+    /// Null without an origin.
+    [[nodiscard]] const std::shared_ptr<CachedFile>& cached() const { return cached_; }
 
   private:
     static constexpr unsigned NO_TABLE = ~0U;
@@ -85,8 +91,10 @@ class ReadFile {
     void set_seen(uint64_t page) const;
     [[nodiscard]] Result<void*> acquire() const;
     void release(void* transaction) const;
+    [[nodiscard]] Status load(std::string_view value) const;
 
     std::string path_;
+    std::shared_ptr<CachedFile> cached_;
     uint64_t file_bytes_ = 0;
     void* env_ = nullptr;  // MDB_env; lmdb.h stays in read_file.cpp
     std::vector<unsigned> tables_;

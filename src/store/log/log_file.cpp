@@ -111,10 +111,12 @@ struct LogFile::LetterTable {
     std::unique_ptr<std::string> unpacked = std::make_unique<std::string>();  // does not move with this
 };
 
-Result<std::shared_ptr<const LogFile>> LogFile::open(const std::string& directory, const std::string& name) {
+Result<std::shared_ptr<const LogFile>> LogFile::open(const std::string& directory,
+                                                     const std::string& name,
+                                                     kv::Origin* origin) {
     auto out = std::make_shared<LogFile>();
     out->name_ = name;
-    out->file_ = TRY(kv::ReadFile::open(directory + "/" + name, TABLES));
+    out->file_ = TRY(kv::ReadFile::open(directory + "/" + name, TABLES, TABLES.size(), origin));
     TRY(out->read_directory().context("{}", name));
     return std::shared_ptr<const LogFile>(std::move(out));
 }

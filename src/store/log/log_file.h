@@ -62,7 +62,8 @@ class LogFile {
     };
 
     [[nodiscard]] static Result<std::shared_ptr<const LogFile>> open(const std::string& directory,
-                                                                     const std::string& name);
+                                                                     const std::string& name,
+                                                                     kv::Origin* origin = nullptr);
 
     [[nodiscard]] const std::string& name() const { return name_; }
     [[nodiscard]] const kv::ReadFile& kv() const { return *file_; }

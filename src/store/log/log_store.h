@@ -32,7 +32,8 @@ class LogStore : public Store {
     struct Options {
         std::string directory;  // created when missing
         LogStoreConfig config;
-        CrashPoint crash_point;  // may be empty
+        CrashPoint crash_point;        // may be empty
+        kv::Origin* origin = nullptr;  // see `Store::cached_files`; outlives the store
     };
     [[nodiscard]] static Result<std::unique_ptr<LogStore>> open(FileSystem& files, Clock& clock, Options options);
 

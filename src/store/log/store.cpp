@@ -30,7 +30,8 @@ LogStoreImpl::LogStoreImpl(FileSystem& files, Clock& clock, Options options)
                  .compaction_interval_ms = options.config.fold_interval_ms,
                  .head_bytes_max = options.config.head_bytes_max,
                  .head_bytes_key = "logs.head_bytes_max",
-                 .check_values = check_log_values}),
+                 .check_values = check_log_values,
+                 .origin = options.origin}),
       options_(std::move(options)) {}
 
 HeadLoad LogStoreImpl::load_of(const LogEpoch& head) const {

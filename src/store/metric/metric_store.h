@@ -120,7 +120,8 @@ class MetricStore : public Store {
     struct Options {
         std::string dir;  // created when missing
         MetricStoreConfig config;
-        CrashPoint crash_point;  // may be empty
+        CrashPoint crash_point;        // may be empty
+        kv::Origin* origin = nullptr;  // see `Store::cached_files`; outlives the store
     };
 
     /// Removes files that the manifest does not name; refuses when there are files and no manifest. A file that can be

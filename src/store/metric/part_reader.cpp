@@ -14,13 +14,14 @@ std::atomic<uint64_t> next_file_number{1};
 
 Result<std::shared_ptr<const MetricFile>> open_metric_file(const std::string& directory,
                                                            const std::string& name,
-                                                           FileKind kind) {
+                                                           FileKind kind,
+                                                           kv::Origin* origin) {
     auto out = std::make_shared<MetricFile>();
     out->name = name;
     out->number = next_file_number.fetch_add(1);
     const bool has_index = is_in_span(kind);
     out->file = TRY(kv::ReadFile::open(directory + "/" + name, has_index ? PART_TABLES : SEAL_TABLES,
-                                       has_index ? size_t{PART_EXM} : size_t{SEAL_EXM}));
+                                       has_index ? size_t{PART_EXM} : size_t{SEAL_EXM}, origin));
     const auto meta = TRY(out->file->get(META, "meta"));
     if (!meta) return make_error(Code::corrupt, "{} has no meta record", name);
     out->meta = TRY(PartMeta::decode(*meta).context("{}", name));

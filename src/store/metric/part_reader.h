@@ -27,7 +27,8 @@ struct MetricFile {
 /// `corrupt` or `not_found` when the file cannot serve. `seal`: which tables to expect.
 [[nodiscard]] Result<std::shared_ptr<const MetricFile>> open_metric_file(const std::string& directory,
                                                                          const std::string& name,
-                                                                         FileKind kind);
+                                                                         FileKind kind,
+                                                                         kv::Origin* origin = nullptr);
 
 /// A `kv::CheckValues`.
 [[nodiscard]] Status check_metric_values(const std::string& path, const kv::Pace& pace, kv::Findings& out);

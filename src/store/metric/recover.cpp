@@ -31,7 +31,7 @@ Status MetricStoreImpl::recover_with_series() {
 
 // Under the index's lock.
 Status MetricStoreImpl::recover_file(const FileEntry& entry, MetricView& next) {
-    if (is_in_span(entry.kind)) return next.open(shelf_.directory(), entry);
+    if (is_in_span(entry.kind)) return open_file(entry, next);
     std::shared_ptr<const MetricFile> file = TRY(open_metric_file(shelf_.directory(), entry.name, entry.kind));
     TRY(restore_series_table(*file->file, index_));
     TRY(read_metadata_table(*file->file, [&](model::MetricMetadata m) {

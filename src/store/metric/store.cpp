@@ -24,7 +24,8 @@ MetricStoreImpl::MetricStoreImpl(FileSystem& files, Clock& clock, Options option
                  .compaction_interval_ms = options.config.fold_interval_ms,
                  .head_bytes_max = options.config.head_bytes_max,
                  .head_bytes_key = "metric.head_bytes_max",
-                 .check_values = check_metric_values}),
+                 .check_values = check_metric_values,
+                 .origin = options.origin}),
       options_(std::move(options)),
       last_keep_ms_(clock.monotonic_ms()),
       last_apply_ms_(clock.monotonic_ms()) {}
@@ -115,8 +116,13 @@ void MetricView::leave_out(const std::set<std::string>& gone) {
     manifest.drop_spent_tombstones();
 }
 
-Status MetricView::open(const std::string& directory, const FileEntry& entry) {
-    add(entry.kind, TRY(open_metric_file(directory, entry.name, entry.kind)));
+Status MetricView::open(const std::string& directory, const FileEntry& entry, kv::Origin* origin) {
+    std::shared_ptr<const MetricFile> opened = TRY(open_metric_file(directory, entry.name, entry.kind, origin));
+    const auto known = std::ranges::find(parts, entry.name, &MetricFile::name);
+    if (known != parts.end())
+        *known = std::move(opened);
+    else
+        add(entry.kind, std::move(opened));
     return {};
 }
 

@@ -32,7 +32,7 @@ struct MetricView {
     std::vector<std::shared_ptr<const MetricFile>> seals;  // by seq
     std::vector<std::shared_ptr<const MetricFile>> parts;  // by seq, late files too
 
-    [[nodiscard]] Status open(const std::string& directory, const FileEntry& entry);
+    [[nodiscard]] Status open(const std::string& directory, const FileEntry& entry, kv::Origin* origin);
     void add(FileKind kind, std::shared_ptr<const MetricFile> file);
     void leave_out(const std::set<std::string>& gone);
     [[nodiscard]] const kv::ReadFile* find(const std::string& name) const;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "store/kv/cached_file.h"
 #include "store/kv/verify.h"
 #include "store/shelf/compaction.h"
 #include "store/shelf/corrupt_files.h"
@@ -22,6 +23,7 @@ struct LifecycleOptions {
     uint64_t head_bytes_max = 0;
     std::string head_bytes_key;  // of the configuration, for messages
     kv::CheckValues check_values = nullptr;
+    kv::Origin* origin = nullptr;
 };
 
 /// What the life cycle needs to know about a head.
@@ -65,6 +67,8 @@ class Lifecycle : public Api {
         return shelf_.record_gap();
     }
     void stop() final { housekeeping_.stop(); }
+    std::vector<std::shared_ptr<const kv::CachedFile>> cached_files() const final;
+    Result<bool> evict_file(const kv::CachedFile& file) final;
 
     /// Once, before anything else.
     [[nodiscard]] Status recover();
@@ -98,11 +102,11 @@ class Lifecycle : public Api {
     /// Rewrites parts for retention rules and deletions: all that are due, or the next one. Under compaction_mutex_.
     [[nodiscard]] virtual Status rewrite(bool all) = 0;
     /// Opens a file of the manifest at the start.
-    [[nodiscard]] virtual Status recover_file(const FileEntry& entry, View& next) {
-        return next.open(shelf_.directory(), entry);
-    }
+    [[nodiscard]] virtual Status recover_file(const FileEntry& entry, View& next) { return open_file(entry, next); }
 
     // ---- what a store uses
+
+    [[nodiscard]] Status open_file(const FileEntry& entry, View& next) const;
 
     /// Locks write_mutex_. With two full heads, waits for a flush first; `try_again` while flushes fail.
     [[nodiscard]] Result<std::unique_lock<std::mutex>> begin_write();
@@ -303,7 +307,7 @@ Status Lifecycle<Api, View, Head>::write_frozen() {
     shelf_.crash_point("seal.begin");
     const FileEntry entry = TRY(write_head(*frozen_->head, frozen_->seq, next));
     stats_.bytes_written.add(entry.bytes);
-    TRY(next.open(shelf_.directory(), entry));
+    TRY(open_file(entry, next));
     next.manifest.files.push_back(entry);
     log_debug("store", "head flushed", {{"file", entry.name}, {"items", entry.items}, {"bytes", entry.bytes}});
     return shelf_.publish(std::move(next), {}, "seal");
@@ -379,7 +383,7 @@ Status Lifecycle<Api, View, Head>::finish(const Compaction& job,
     const std::lock_guard lock(flush_mutex_);
     View next = *shelf_.view();  // with what was flushed and deleted meanwhile
     for (const FileEntry& output : job.outputs())
-        if (done) done = next.open(shelf_.directory(), output);
+        if (done) done = open_file(output, next);
     if (!done) {
         shelf_.remove(job.written_files());
         return std::move(done).context("compact {}", cycle_.folder.holds);
@@ -403,6 +407,41 @@ Status Lifecycle<Api, View, Head>::finish(const Compaction& job,
     return {};
 }
 
+// ---------------------------------------------------------------- cached files
+
+template <typename Api, typename View, typename Head>
+Status Lifecycle<Api, View, Head>::open_file(const FileEntry& entry, View& next) const {
+    kv::Origin* const origin = is_in_span(entry.kind) ? cycle_.origin : nullptr;
+    TRY(next.open(shelf_.directory(), entry, origin));
+    if (origin == nullptr) return {};
+    if (const auto& cached = next.find(entry.name)->cached()) cached->finish_opening();
+    return {};
+}
+
+template <typename Api, typename View, typename Head>
+std::vector<std::shared_ptr<const kv::CachedFile>> Lifecycle<Api, View, Head>::cached_files() const {
+    std::vector<std::shared_ptr<const kv::CachedFile>> out;
+    for (const std::shared_ptr<const View> seen = shelf_.view(); const FileEntry& entry : seen->manifest.files)
+        if (const kv::ReadFile* file = seen->find(entry.name); file != nullptr && file->cached())
+            out.push_back(file->cached());
+    return out;
+}
+
+template <typename Api, typename View, typename Head>
+Result<bool> Lifecycle<Api, View, Head>::evict_file(const kv::CachedFile& file) {
+    const std::unique_lock compaction_lock(compaction_mutex_, std::try_to_lock);
+    if (!compaction_lock) return false;
+    const std::lock_guard lock(flush_mutex_);
+    View next = *shelf_.view();
+    const FileEntry* entry = next.manifest.find(std::string_view(file.path()).substr(file.path().rfind('/') + 1));
+    if (entry == nullptr) return false;
+    TRY(file.replace_with_stub());
+    TRY(open_file(*entry, next));
+    next.find(entry->name)->cached()->mark_as_stub();
+    shelf_.swap(std::move(next));
+    return true;
+}
+
 // ---------------------------------------------------------------- corruption
 
 template <typename Api, typename View, typename Head>
@@ -420,6 +459,7 @@ ReadContext Lifecycle<Api, View, Head>::observed(const ReadContext& caller) cons
 template <typename Api, typename View, typename Head>
 Result<bool> Lifecycle<Api, View, Head>::verify_and_repair(const std::string& name) {
     const kv::Pace pace = [this](uint64_t) { return checkpoint(); };
+    if (cycle_.origin != nullptr) TRY(kv::fetch_missing_pages(shelf_.path(name), *cycle_.origin, pace));
     Result<kv::Findings> found = kv::verify_and_repair(shelf_.path(name), cycle_.check_values, pace);
     if (!found && found.error().code != Code::not_found) return std::move(found).error();
     if (!found || !found->unreadable.empty()) {

@@ -6,9 +6,15 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
+
+namespace belfry::kv {
+class CachedFile;
+class Origin;
+}  // namespace belfry::kv
 
 namespace belfry::store {
 
@@ -80,6 +86,12 @@ class Store {
     [[nodiscard]] virtual Status record_gap() = 0;
     /// Permanently cancels compaction, scrubbing and further `maintain` work. `seal` and `snapshot` still work.
     virtual void stop() = 0;
+
+    /// With an origin, the compacted files on the local disk are a cache. Without one, there are none.
+    [[nodiscard]] virtual std::vector<std::shared_ptr<const kv::CachedFile>> cached_files() const = 0;
+    /// Reduces one of them, which the origin must have, to its stub. The space is free once the running reads have ended. False
+    /// if the file is gone or a compaction is running.
+    [[nodiscard]] virtual Result<bool> evict_file(const kv::CachedFile& file) = 0;
 
     [[nodiscard]] virtual StoreStatus store_status() const = 0;
 };

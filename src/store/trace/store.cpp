@@ -56,7 +56,8 @@ TraceStoreImpl::TraceStoreImpl(FileSystem& files, Clock& clock, Options options)
                  .compaction_interval_ms = options.config.fold_interval_ms,
                  .head_bytes_max = options.config.head_bytes_max,
                  .head_bytes_key = "trace.head_bytes_max",
-                 .check_values = check_trace_values}),
+                 .check_values = check_trace_values,
+                 .origin = options.origin}),
       options_(std::move(options)) {}
 
 HeadLoad TraceStoreImpl::load_of(const SpanEpoch& head) const {

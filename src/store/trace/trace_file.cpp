@@ -72,10 +72,12 @@ bool decode(std::string_view bytes, BlockSummary& b) {
 
 // ---------------------------------------------------------------- reading
 
-Result<std::shared_ptr<const TraceFile>> TraceFile::open(const std::string& directory, const std::string& name) {
+Result<std::shared_ptr<const TraceFile>> TraceFile::open(const std::string& directory,
+                                                         const std::string& name,
+                                                         kv::Origin* origin) {
     auto out = std::make_shared<TraceFile>();
     out->name_ = name;
-    out->file_ = TRY(kv::ReadFile::open(directory + "/" + name, TABLES));
+    out->file_ = TRY(kv::ReadFile::open(directory + "/" + name, TABLES, TABLES.size(), origin));
     TRY(out->read_directory().context("{}", name));
     return std::shared_ptr<const TraceFile>(std::move(out));
 }

@@ -55,7 +55,8 @@ class TraceFile {
     };
 
     [[nodiscard]] static Result<std::shared_ptr<const TraceFile>> open(const std::string& directory,
-                                                                       const std::string& name);
+                                                                       const std::string& name,
+                                                                       kv::Origin* origin = nullptr);
 
     [[nodiscard]] const std::string& name() const { return name_; }
     [[nodiscard]] const kv::ReadFile& kv() const { return *file_; }

@@ -33,7 +33,8 @@ class TraceStore : public Store {
     struct Options {
         std::string directory;  // created when missing
         TraceStoreConfig config;
-        CrashPoint crash_point;  // may be empty
+        CrashPoint crash_point;        // may be empty
+        kv::Origin* origin = nullptr;  // see `Store::cached_files`; outlives the store
     };
     [[nodiscard]] static Result<std::unique_ptr<TraceStore>> open(FileSystem& files, Clock& clock, Options options);
 

@@ -33,7 +33,9 @@ class DiaryFile {
   public:
     static inline const std::vector<std::string> TABLES = {"lines"};
 
-    static Result<std::shared_ptr<const DiaryFile>> open(const std::string& directory, const std::string& name) {
+    static Result<std::shared_ptr<const DiaryFile>> open(const std::string& directory,
+                                                         const std::string& name,
+                                                         kv::Origin* /*origin*/) {
         auto out = std::make_shared<DiaryFile>();
         out->name_ = name;
         out->file_ = TRY(kv::ReadFile::open(directory + "/" + name, TABLES));

@@ -1,0 +1,40 @@
+#pragma once
+
+#include "s3/client.h"
+#include "shard/shard_state.h"
+#include "store/kv/cached_file.h"
+
+#include <map>
+#include <memory>
+#include <mutex>
+
+namespace belfry::shard {
+
+/// Reads the missing pages of a shard's files from the bucket. Any thread.
+class BucketOrigin final : public kv::Origin {
+  public:
+    struct Parts {
+        FileSystem& files;  // outlives this
+        std::function<s3::Client()> connect;
+        uint32_t shard = 0;
+        std::string directory;           // of the shard's stores
+        double disk_used_ratio_max = 1;  // from here on, nothing is downloaded
+    };
+    explicit BucketOrigin(Parts parts) : parts_(std::move(parts)) {}
+
+    void set_checkpoint(const ShardState& state);
+    /// Whether the checkpoint has the file at this local path.
+    [[nodiscard]] bool has(const std::string& path) const { return !key_of(path).empty(); }
+    [[nodiscard]] Result<std::string> read(const std::string& path, uint64_t offset, uint64_t bytes) override;
+
+  private:
+    [[nodiscard]] std::string key_of(const std::string& path) const;
+    [[nodiscard]] Result<std::string> download(const std::string& key, uint64_t offset, uint64_t bytes);
+
+    const Parts parts_;
+    mutable std::mutex mutex_;                 // guards both below
+    std::map<std::string, std::string> keys_;  // by local path
+    std::vector<std::unique_ptr<s3::Client>> idle_clients_;
+};
+
+}  // namespace belfry::shard

@@ -1,0 +1,86 @@
+#pragma once
+
+#include "base/file.h"
+#include "base/result.h"
+#include "store/kv/footer.h"
+#include "store/kv/verify.h"
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+namespace belfry::kv {
+
+/// Holds the complete copies of files whose local copies may have holes. Any thread.
+class Origin {
+  public:
+    virtual ~Origin() = default;
+    /// A range of the file that is at `path` locally; empty if the origin has no copy yet. Errors have transient codes, so that
+    /// no reader takes them for corruption.
+    [[nodiscard]] virtual Result<std::string> read(const std::string& path, uint64_t offset, uint64_t bytes) = 0;
+};
+
+/// The local copy of a write-once file, sparse or complete. A page is present if it matches its checksum in the footer, so holes
+/// and corrupt pages are both fetched from the origin, and nothing needs to be synced. Pages are never removed, because readers
+/// keep views of them; eviction replaces the whole file with its stub. Any thread.
+///
+/// A stub has the footer and the pages that opening the file reads. Its format is a list of: u64 offset | u64 size | bytes
+class CachedFile {
+  public:
+    /// Null for a file without page checksums. `origin` outlives the result.
+    [[nodiscard]] static Result<std::shared_ptr<CachedFile>> open(const std::string& path, Origin& origin);
+    /// Pages that are loaded from now on are not part of the stub. Before the file is shared.
+    void finish_opening();
+
+    /// Makes a range present. A page that the origin cannot correct is left to the reader's own checks.
+    [[nodiscard]] Status load(uint64_t offset, uint64_t bytes);
+
+    [[nodiscard]] Status write_stub(const std::string& target) const;
+    /// Replaces the file at `path()` with one that has only the stub's pages. This object keeps reading the previous file.
+    [[nodiscard]] Status replace_with_stub() const;
+
+    [[nodiscard]] const std::string& path() const { return path_; }
+    [[nodiscard]] uint64_t file_bytes() const { return mapping_->bytes().size(); }
+    [[nodiscard]] uint64_t stub_bytes() const { return stub_bytes_; }
+    /// Another eviction would free nothing. The disk usage cannot tell, because file systems round it up.
+    [[nodiscard]] bool is_stub() const { return is_stub_; }
+    void mark_as_stub() { is_stub_ = true; }
+    /// Greater for a file that was read more recently.
+    [[nodiscard]] uint64_t last_use() const { return last_use_.load(std::memory_order_relaxed); }
+
+  private:
+    using VisitRange = std::function<Status(uint64_t offset, std::string_view bytes)>;
+
+    CachedFile(std::string path, Origin& origin) : path_(std::move(path)), origin_(origin) {}
+    [[nodiscard]] uint64_t page_count() const { return page_crcs_.size() / sizeof(uint32_t); }
+    /// Both under `fetch_mutex_`.
+    [[nodiscard]] bool check_page(uint64_t page);
+    [[nodiscard]] Status fetch_pages(uint64_t first, uint64_t end);
+    [[nodiscard]] Status read_stub(const VisitRange& visit) const;
+
+    const std::string path_;
+    Origin& origin_;
+    std::unique_ptr<File> file_;
+    std::optional<Mapping> mapping_;
+    std::string_view page_crcs_;  // in the mapping
+    uint64_t stub_bytes_ = 0;
+    std::vector<bool> is_in_stub_;
+    bool is_opening_ = true;
+    std::vector<std::atomic<bool>> is_present_;
+    std::atomic<uint64_t> last_use_{0};
+    std::atomic<bool> is_stub_{false};
+    std::mutex fetch_mutex_;  // held during a request, so that concurrent readers share it; guards fetched_pages_
+    uint64_t fetched_pages_ = 0;
+};
+
+/// Creates a sparse file from a stub.
+[[nodiscard]] Status expand_stub(const std::string& stub, const std::string& target);
+
+/// Completes a local copy before it is verified. A missing file or a bad footer is left to the verification.
+[[nodiscard]] Status fetch_missing_pages(const std::string& path, Origin& origin, const Pace& pace);
+
+}  // namespace belfry::kv
