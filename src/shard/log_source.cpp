@@ -31,17 +31,21 @@ struct LineCursor {
 
 Status serve_lines(const ReadCall& call, const query::LogSource& source, const model::LogScan& scan) {
     auto order = model::LogOrder::any;
-    TRY(call.arguments.read(order));
+    std::string text;  // of a LogQL query, which replaces the scan's conditions
+    TRY(call.arguments.read(order, text));
     std::string labels;
     std::vector<model::Label> metadata;
     Status sent;
-    TRY(source.scan(call.context, scan, order, [&](const model::LogLine& line) {
+    const auto send = [&](const model::LogLine& line) {
         std::optional<std::string_view> changed;
         if (line.stream.bytes() != labels) changed = labels = line.stream.bytes();
         metadata.assign(line.metadata.begin(), line.metadata.end());
         sent = call.out.add(changed, line.time_ns, line.text, metadata);
         return sent.ok();
-    }));
+    };
+    const logql::LineRequest request{.from_ns = scan.from_ns, .to_ns = scan.to_ns, .order = order};
+    TRY(text.empty() ? source.scan(call.context, scan, order, send)
+                     : logql::filter_partition(source, text, request, call.context, send));
     return sent;
 }
 
@@ -130,6 +134,7 @@ class ExtentBuilder {
 }  // namespace
 
 Status serve_log_read(const ReadCall& call) {
+    if (call.kind == ReadKind::partial_range) return serve_partial_range(call);
     const query::LogSource& source = call.path.logs().own_source();
     model::LogScan scan;
     TRY(call.arguments.read(scan));
@@ -142,7 +147,22 @@ Status ShardedLogs::scan(query::Context& context,
                          const model::LogScan& lines,
                          model::LogOrder order,
                          const Visit& visit) const {
-    const ShardStreams shards = TRY(reader_.open(context, ReadKind::lines, to_wire(lines, order)));
+    return merge_lines(context, lines, "", order, visit);
+}
+
+Status ShardedLogs::filter(query::Context& context,
+                           const std::string& text,
+                           const logql::LineRequest& request,
+                           const Visit& visit) const {
+    return merge_lines(context, {.from_ns = request.from_ns, .to_ns = request.to_ns}, text, request.order, visit);
+}
+
+Status ShardedLogs::merge_lines(query::Context& context,
+                                const model::LogScan& lines,
+                                std::string_view text,
+                                model::LogOrder order,
+                                const Visit& visit) const {
+    const ShardStreams shards = TRY(reader_.open(context, ReadKind::lines, to_wire(lines, order, text)));
     std::vector<LineCursor> cursors;
     for (const auto& stream : shards)
         cursors.push_back({.stream = stream.get(), .rank = cursors.size()});

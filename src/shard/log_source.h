@@ -1,12 +1,13 @@
 #pragma once
 
 #include "query/log_source.h"
+#include "query/logql/partitions.h"
 #include "shard/reads.h"
 
 namespace belfry::shard {
 
-/// The logs of all shards. Shards apply stream selectors and line filters; the querying node runs the rest. Any thread.
-class ShardedLogs final : public query::LogSource {
+/// The logs of all shards. They run LogQL's stages and range aggregations themselves. Any thread.
+class ShardedLogs final : public query::LogSource, public logql::PartitionedSource {
   public:
     /// `reader` outlives this.
     explicit ShardedLogs(const ShardReader& reader) : reader_(reader) {}
@@ -23,7 +24,21 @@ class ShardedLogs final : public query::LogSource {
     [[nodiscard]] Result<std::vector<query::LogVolume>> volumes(query::Context& context,
                                                                 const model::LogScan& lines) const override;
 
+    [[nodiscard]] Status evaluate(query::Context& context,
+                                  const logql::PartialRange& partial,
+                                  const logql::PartialSink& sink) const override;
+    [[nodiscard]] Status filter(query::Context& context,
+                                const std::string& text,
+                                const logql::LineRequest& request,
+                                const Visit& visit) const override;
+
   private:
+    [[nodiscard]] Status merge_lines(query::Context& context,
+                                     const model::LogScan& lines,
+                                     std::string_view text,
+                                     model::LogOrder order,
+                                     const Visit& visit) const;
+
     const ShardReader& reader_;
 };
 

@@ -8,7 +8,7 @@
 namespace belfry::shard {
 
 void fields(auto& wire, promql::PartialQuery& v) {
-    wire(v.text, v.grid.start_ms, v.grid.step_ms, v.grid.count, v.lookback_ms);
+    wire(v.text, v.grid, v.lookback_ms);
 }
 
 void fields(auto& wire, query::ResultSeries& v) {

@@ -26,8 +26,10 @@ enum class ReadKind : uint8_t {
     lines,
     line_extents,
     log_volumes,
+    partial_range,
     trace,
     traces,
+    partial_series,
     trace_services,
     trace_operations,
     trace_keys,
@@ -74,6 +76,8 @@ struct ReadCall {
 // Each is next to the source that sends its calls.
 [[nodiscard]] Status serve_metric_read(const ReadCall& call);
 [[nodiscard]] Status serve_partial_query(const ReadCall& call);
+[[nodiscard]] Status serve_partial_range(const ReadCall& call);
+[[nodiscard]] Status serve_partial_series(const ReadCall& call);
 [[nodiscard]] Status serve_log_read(const ReadCall& call);
 [[nodiscard]] Status serve_trace_read(const ReadCall& call);
 

@@ -122,6 +122,7 @@ Result<size_t> visit_blobs(const ShardStreams& streams, const query::BlobSource:
 
 Status serve_trace_read(const ReadCall& call) {
     if (call.kind >= ReadKind::blob) return serve_blobs(call);
+    if (call.kind == ReadKind::partial_series) return serve_partial_series(call);
     const query::TraceSource& source = call.path.traces().own_source();
     if (call.kind >= ReadKind::trace_services) return call.out.add_each(TRY(read_names(call, source)));
     Status sent;
@@ -135,8 +136,10 @@ Status serve_trace_read(const ReadCall& call) {
         TRY(source.find(call.context, id, send));
     } else {
         model::TraceScan scan;
-        TRY(call.arguments.read(scan));
-        TRY(source.scan(call.context, scan, send));
+        std::string text;
+        TRY(call.arguments.read(scan, text));
+        TRY(text.empty() ? source.scan(call.context, scan, send)
+                         : traceql::filter_partition(source, text, scan, call.context, send));
     }
     return sent;
 }
@@ -153,7 +156,14 @@ Status ShardedTraces::find(query::Context& context, const model::TraceId& id, co
 }
 
 Status ShardedTraces::scan(query::Context& context, const model::TraceScan& spans, const VisitNext& visit) const {
-    const ShardStreams streams = TRY(reader_.open(context, ReadKind::traces, to_wire(spans)));
+    return filter(context, "", spans, visit);
+}
+
+Status ShardedTraces::filter(query::Context& context,
+                             const std::string& text,
+                             const model::TraceScan& spans,
+                             const VisitNext& visit) const {
+    const ShardStreams streams = TRY(reader_.open(context, ReadKind::traces, to_wire(spans, text)));
     std::vector<TraceCursor> cursors;
     for (const auto& stream : streams)
         cursors.push_back({stream.get()});

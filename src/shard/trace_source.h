@@ -2,12 +2,13 @@
 
 #include "query/blob_source.h"
 #include "query/trace_source.h"
+#include "query/traceql/partitions.h"
 #include "shard/reads.h"
 
 namespace belfry::shard {
 
-/// The traces and blobs of all shards. Shards apply a scan's conditions; the querying node evaluates the query. Any thread.
-class ShardedTraces final : public query::TraceSource {
+/// The traces and blobs of all shards. They evaluate TraceQL themselves. Any thread.
+class ShardedTraces final : public query::TraceSource, public traceql::PartitionedSource {
   public:
     /// `reader` outlives this.
     explicit ShardedTraces(const ShardReader& reader) : reader_(reader) {}
@@ -32,6 +33,16 @@ class ShardedTraces final : public query::TraceSource {
                                                    std::string_view key,
                                                    int64_t from_ns,
                                                    int64_t to_ns) const override;
+
+    [[nodiscard]] Status evaluate(query::Context& context,
+                                  const std::string& text,
+                                  const traceql::SeriesRequest& request,
+                                  const std::function<Status(const traceql::PartialSeries&)>& merge) const override;
+    /// Without `text`, a plain scan.
+    [[nodiscard]] Status filter(query::Context& context,
+                                const std::string& text,
+                                const model::TraceScan& spans,
+                                const VisitNext& visit) const override;
 
     /// Valid as long as this.
     [[nodiscard]] query::BlobSource blobs() const;

@@ -6,6 +6,7 @@
 #include "query/log_source.h"
 #include "query/metric_source.h"
 #include "query/trace_source.h"
+#include "query/vector/grid.h"
 #include "shard/wire.h"
 
 // The fields of the model's and the query kernel's types that travel between nodes.
@@ -33,6 +34,9 @@ void fields(auto& wire, model::Exemplar& v) {
 }
 void fields(auto& wire, query::SeriesExemplars& v) {
     wire(v.series, v.exemplars);
+}
+void fields(auto& wire, query::Grid& v) {
+    wire(v.start_ms, v.step_ms, v.count);
 }
 void fields(auto& wire, query::LabelQuery& v) {
     wire(v.range, v.selectors, v.limit);

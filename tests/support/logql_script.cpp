@@ -8,6 +8,7 @@
 #include "query/logql/series.h"
 #include "query/workers.h"
 #include "support/memory_logs.h"
+#include "support/partitioned_sources.h"
 #include "support/promql_notation.h"
 
 #include <re2/re2.h>
@@ -226,9 +227,15 @@ class Player {
         auto query = logql::parse(text);
         if (!query) return check_error(expected, query.error());
         if (!query->series()) return "a query for lines";
-        auto answer = logql::run(logs_, *query->series(), request, space);
-        if (!answer) return check_error(expected, answer.error());
-        return check(expected, *answer, request);
+        const auto run_on = [&](const query::LogSource& source) {
+            auto answer = logql::run(source, *query->series(), request, space);
+            return answer ? check(expected, *answer, request) : check_error(expected, answer.error());
+        };
+        if (std::string wrong = run_on(logs_); !wrong.empty()) return wrong;
+        for (const size_t count : {1U, 6U})
+            if (const std::string wrong = run_on(PartitionedLogs(logs_.all_lines(), count)); !wrong.empty())
+                return fmt::format("with {} partitions: {}", count, wrong);
+        return "";
     }
 
     static std::string check_error(const Expected& expected, const Error& error) {

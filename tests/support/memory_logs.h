@@ -24,6 +24,7 @@ class MemoryLogs : public query::LogSource {
 
     void add(NewLine line) { lines_.push_back(std::move(line)); }
     void clear() { lines_.clear(); }
+    [[nodiscard]] const std::vector<NewLine>& all_lines() const { return lines_; }
 
     [[nodiscard]] Status scan(query::Context& context,
                               const query::LogScan& scan,

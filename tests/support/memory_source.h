@@ -19,6 +19,7 @@ class MemorySource : public query::MetricSource {
     /// A whole new series, already in order.
     void add(const model::Labels& labels, model::SampleColumns samples);
     void clear() { series_.clear(); }
+    [[nodiscard]] const auto& all_series() const { return series_; }
 
     [[nodiscard]] Result<std::unique_ptr<query::SeriesSet>> select(query::Context& context,
                                                                    const model::Matchers& matchers,

@@ -51,6 +51,7 @@ class MemoryTraces : public query::TraceSource {
     bool uses_conditions = true;
 
     void add(NewSpan span) { traces_[span.trace].push_back(std::move(span)); }
+    [[nodiscard]] const auto& all_traces() const { return traces_; }
 
     [[nodiscard]] Status find(query::Context& context, const model::TraceId& id, const Visit& visit) const override;
     [[nodiscard]] Status scan(query::Context& context,

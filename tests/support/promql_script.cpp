@@ -5,6 +5,7 @@
 #include "query/promql/engine.h"
 #include "query/workers.h"
 #include "support/memory_source.h"
+#include "support/partitioned_sources.h"
 #include "support/promql_notation.h"
 
 #include <re2/re2.h>
@@ -226,7 +227,9 @@ class Player {
 
     Result<QueryResult> query(const std::string& expr, int64_t start, int64_t end, int64_t step) {
         query::Context context("default", {}, system_clock());
-        const promql::Engine engine(source_, workers_);
+        std::optional<PartitionedMetrics> partitioned;
+        if (options_.partitions > 0) partitioned.emplace(source_, options_.partitions);
+        const promql::Engine engine(partitioned ? *partitioned : source_, workers_);
         if (step == 0) return engine.run_instant(expr, start, {}, context);
         return engine.run_range(expr, {start, end, step}, {}, context);
     }

@@ -12,6 +12,8 @@ struct ScriptOptions {
     bool native = true;
     /// Check every instant eval once more as the middle of a range query.
     bool also_range = true;
+    /// Push aggregations down to this many partitions; 0: none.
+    size_t partitions = 0;
 };
 
 struct ScriptReport {

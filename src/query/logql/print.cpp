@@ -199,14 +199,22 @@ std::string print(const model::Matchers& streams) {
     return out += '}';
 }
 
-std::string print(const Query& query) {
+std::string print(const LineQuery& lines) {
+    std::string out = print(lines.streams);
+    append(out, lines.stages);
+    return out;
+}
+
+std::string print(const RangeAggregation& range) {
     std::string out;
-    if (const LineQuery* lines = query.lines()) {
-        out = print(lines->streams);
-        append(out, lines->stages);
-    } else {
-        append(out, *query.series());
-    }
+    append(out, range);
+    return out;
+}
+
+std::string print(const Query& query) {
+    if (const LineQuery* lines = query.lines()) return print(*lines);
+    std::string out;
+    append(out, *query.series());
     return out;
 }
 

@@ -2,6 +2,9 @@
 
 #include "query/logql/column_counter.h"
 #include "query/logql/distinct_label.h"
+#include "query/logql/parser.h"
+#include "query/logql/partitions.h"
+#include "query/logql/print.h"
 #include "query/logql/sample_predicate.h"
 #include "query/logql/unwrapped_rows.h"
 #include "query/vector/over_time.h"
@@ -59,6 +62,8 @@ class RangeRun {
         scan.run_parts = &run_parts;
         const auto predicate = TRY(FieldPredicate::make(range_.lines.stages, pipeline));
         if (predicate && predicate->decides() && hashes_series_) {
+            // Each partition could find another label, and their hashes would not agree.
+            if (partial_ != nullptr) return read_samples(source, scan, pipeline, predicate.get());
             std::string label =
                 TRY(find_distinct_label(source, scan, pipeline, range_.unwrap->label, space_.context()));
             if (predicate->identify_by(label) && TRY(has_columns(source, scan, pipeline, *predicate)))
@@ -71,7 +76,49 @@ class RangeRun {
         return read_samples(source, scan, pipeline, predicate.get());
     }
 
+    /// Rates are sent as counts or sums, so that they are rounded only once.
+    Status run_partition(const query::LogSource& source, const PartialSink& sink) {
+        partial_ = &sink;
+        RowsPtr rows = TRY(run(source));
+        if (!has_mergeable_rows()) return {};
+        const auto table = TRY(query::materialise(space_, std::move(rows)));
+        for (size_t row = 0; row < table->count(); ++row)
+            TRY(sink.add_row(table->head(row).labels.bytes(),
+                             {table->values(row), table->values(row) + windows_.grid.count}));
+        return {};
+    }
+
+    Result<RowsPtr> merge_partitions(const PartitionedSource& source, std::string text) {
+        query::GrowingRows rows(windows_.grid, sizeof(double), space_);
+        auto unwrapped = std::make_unique<UnwrappedRows>(windows_, space_);
+        const auto add_row = [&](std::string_view labels, const std::vector<double>& cells) -> Status {
+            const size_t row = TRY(rows.row_of(labels));
+            double* const values = rows.table().values(row);
+            for (size_t i = 0; i < windows_.grid.count; ++i)
+                values[i] = merge_cells(values[i], cells[i]);
+            return {};
+        };
+        const auto add_values = [&](model::LogColumns& columns) { return unwrapped->add(columns); };
+        const PartialRange partial{std::move(text), windows_.grid, outer_ ? std::optional(*outer_) : std::nullopt};
+        TRY(source.evaluate(space_.context(), partial, {add_row, add_values}));
+        if (!has_mergeable_rows()) return measured(std::move(unwrapped));
+        if (is_absent()) return absent(rows.take());
+        return per_second(rows.take());
+    }
+
   private:
+    /// Whether a series follows from the series of disjoint sets of its lines.
+    [[nodiscard]] bool has_mergeable_rows() const {
+        using enum RangeFunction;
+        const RangeFunction f = range_.function;
+        return !measures() ||
+               (!hashes_series_ && (f == rate || f == sum_over_time || f == min_over_time || f == max_over_time));
+    }
+    [[nodiscard]] double merge_cells(double a, double b) const {
+        if (query::is_absent(a) || query::is_absent(b)) return query::is_absent(a) ? b : a;
+        if (range_.function == RangeFunction::min_over_time) return std::fmin(a, b);
+        return range_.function == RangeFunction::max_over_time ? std::fmax(a, b) : a + b;
+    }
     [[nodiscard]] bool is_absent() const { return range_.function == RangeFunction::absent_over_time; }
     /// Are values put together, and not lines counted?
     [[nodiscard]] bool measures() const { return range_.unwrap && !is_absent(); }
@@ -157,6 +204,7 @@ class RangeRun {
             TRY(space_.budget().check());
             TRY(read(columns));
             if (fields != nullptr && fields->unwraps()) TRY(add_stream_labels(extent.stream, columns.group_labels));
+            if (partial_ != nullptr && !has_mergeable_rows()) return partial_->add_values(columns);
             if (measures()) return unwrapped->add(columns);
             for (size_t i = 0; i < columns.samples.size(); ++i)
                 TRY(counts.add(columns.group_labels[columns.groups[i]], time_ms_of(columns.times_ns[i]), 1,
@@ -190,26 +238,27 @@ class RangeRun {
         TRY(rows->finish());
         std::vector<std::vector<double>> params;
         if (range_.parameter) params.emplace_back(windows_.grid.count, *range_.parameter);
-        RowsPtr out = query::over_windows({.run = kernel_of(range_.function)}, std::move(rows), std::move(params), {});
-        if (range_.function != RangeFunction::rate) return out;
-        return query::map_rows(std::move(out), false,
+        return per_second(
+            query::over_windows({.run = kernel_of(range_.function)}, std::move(rows), std::move(params), {}));
+    }
+
+    /// Changes only rates.
+    [[nodiscard]] RowsPtr per_second(RowsPtr rows) const {
+        const bool is_rate = range_.function == RangeFunction::rate || range_.function == RangeFunction::bytes_rate;
+        if (!is_rate || partial_ != nullptr) return rows;
+        return query::map_rows(std::move(rows), false,
                                [seconds = seconds()](double value, size_t) { return value / seconds; });
     }
 
     Result<RowsPtr> counted(LineCounts& counts) {
-        switch (range_.function) {
-            case RangeFunction::rate: return counts.take([s = seconds()](double lines, double) { return lines / s; });
-            case RangeFunction::bytes_over_time: return counts.take([](double, double bytes) { return bytes; });
-            case RangeFunction::bytes_rate:
-                return counts.take([s = seconds()](double, double bytes) { return bytes / s; });
-            case RangeFunction::absent_over_time: return absent(counts);
-            default: return counts.take([](double lines, double) { return lines; });
-        }
+        RowsPtr rows =
+            counts.take([of_bytes = counts_bytes()](double lines, double bytes) { return of_bytes ? bytes : lines; });
+        if (is_absent() && partial_ == nullptr) return absent(rows);
+        return per_second(std::move(rows));
     }
 
     /// 1 where no line is, with the labels that the selector names.
-    Result<RowsPtr> absent(LineCounts& counts) {
-        const RowsPtr present = counts.take([](double lines, double) { return lines; });
+    Result<RowsPtr> absent(const RowsPtr& present) {
         const auto& seen = static_cast<const query::Table&>(*present);
         std::vector<model::Label> labels;
         for (const model::Matcher& matcher : range_.lines.streams)
@@ -232,7 +281,8 @@ class RangeRun {
     const query::GroupBy* const by_;     // the labels that series have; null: all
     std::vector<std::string> by_names_;  // sorted; without `without`
     SamplePredicate::Grouping grouping_;
-    uint64_t extent_label_bytes_ = 0;  // charged by `add_stream_labels`
+    const PartialSink* partial_ = nullptr;  // set in a partition
+    uint64_t extent_label_bytes_ = 0;       // charged by `add_stream_labels`
 };
 
 }  // namespace
@@ -242,7 +292,22 @@ Result<RowsPtr> range_rows(const query::LogSource& source,
                            const query::Grid& grid,
                            const OuterAggregation* outer,
                            query::Workspace& space) {
-    return RangeRun(range, grid, outer, space).run(source);
+    RangeRun run(range, grid, outer, space);
+    if (const auto* partitions = dynamic_cast<const PartitionedSource*>(&source))
+        if (std::string text = print(range); parse(text).ok())  // the canonical text can exceed a limit
+            return run.merge_partitions(*partitions, std::move(text));
+    return run.run(source);
+}
+
+Status evaluate_partition(const query::LogSource& source,
+                          const PartialRange& partial,
+                          query::Workspace& space,
+                          const PartialSink& sink) {
+    const Query parsed = TRY(parse(partial.text));
+    if (parsed.series() == nullptr || !parsed.series()->range)
+        return make_error(Code::invalid, "expected a range aggregation");
+    return RangeRun(*parsed.series()->range, partial.grid, partial.outer ? &*partial.outer : nullptr, space)
+        .run_partition(source, sink);
 }
 
 }  // namespace belfry::logql

@@ -1,8 +1,30 @@
 #include "query/logql/search.h"
 
 #include "query/logql/field_predicate.h"
+#include "query/logql/parser.h"
+#include "query/logql/partitions.h"
+#include "query/logql/print.h"
 
 namespace belfry::logql {
+namespace {
+
+Status scan_candidates(const query::LogSource& source,
+                       const LineQuery& query,
+                       const Pipeline& pipeline,
+                       const LineRequest& request,
+                       query::Context& context,
+                       const query::LogSource::Visit& visit) {
+    if (const auto* partitions = dynamic_cast<const PartitionedSource*>(&source))
+        if (const std::string text = print(query); parse(text).ok())  // the canonical text can exceed a limit
+            return partitions->filter(context, text, request, visit);
+    query::LogScan scan{.from_ns = request.from_ns, .to_ns = request.to_ns, .streams = query.streams};
+    pipeline.narrow(scan);
+    const auto predicate = TRY(FieldPredicate::make(query.stages, pipeline));
+    if (predicate && predicate->leaves_out()) scan.predicate = predicate.get();
+    return source.scan(context, scan, request.order, visit);
+}
+
+}  // namespace
 
 Status find_lines(const query::LogSource& source,
                   const LineQuery& query,
@@ -27,15 +49,11 @@ Status keep_lines(const query::LogSource& source,
     });
     const Pipeline conditions = TRY(Pipeline::make(query.stages, WantedLabels(std::vector<std::string>())));
     if (request.limit == 0) return {};
-    query::LogScan scan{.from_ns = request.from_ns, .to_ns = request.to_ns, .streams = query.streams};
-    pipeline.narrow(scan);
-    const auto predicate = TRY(FieldPredicate::make(query.stages, pipeline));
-    if (predicate && predicate->leaves_out()) scan.predicate = predicate.get();
     Entry entry;
     uint64_t found = 0;
     int64_t last_ns = 0;  // of those that were found
     Status charged;
-    TRY(source.scan(context, scan, request.order, [&](const query::LogLine& line) {
+    TRY(scan_candidates(source, query, pipeline, request, context, [&](const query::LogLine& line) {
         entry.begin(line);
         if (has_conditions) {
             if (!conditions.run(entry)) return true;
@@ -49,6 +67,26 @@ Status keep_lines(const query::LogSource& source,
         return charged.ok() && found - request.skip < request.limit;
     }));
     return charged;
+}
+
+Status filter_partition(const query::LogSource& source,
+                        const std::string& text,
+                        const LineRequest& request,
+                        query::Context& context,
+                        const query::LogSource::Visit& visit) {
+    constexpr uint64_t PROGRESS_LINES = 256;
+    const Query parsed = TRY(parse(text));
+    if (parsed.lines() == nullptr) return make_error(Code::invalid, "expected a log query");
+    const LineQuery& query = *parsed.lines();
+    const Pipeline pipeline = TRY(Pipeline::make(query.stages));
+    const Pipeline conditions = TRY(Pipeline::make(query.stages, WantedLabels(std::vector<std::string>())));
+    Entry entry;
+    uint64_t rejected = 0;
+    return scan_candidates(source, query, pipeline, request, context, [&](const query::LogLine& line) {
+        entry.begin(line);
+        const bool is_sent = conditions.run(entry) || ++rejected % PROGRESS_LINES == 0;
+        return !is_sent || visit(line);
+    });
 }
 
 }  // namespace belfry::logql

@@ -36,11 +36,13 @@ class Exemplars {
     [[nodiscard]] std::vector<std::vector<Exemplar>> by_series(const std::vector<query::ResultSeries>& series,
                                                                bool own_values) const;
 
-  private:
     struct Picked {
         model::Labels labels;
         Exemplar exemplar;
     };
+    [[nodiscard]] const std::vector<Picked>& picked() const { return picked_; }
+
+  private:
     [[nodiscard]] size_t place_of(int64_t time_ms) const;
 
     const size_t count_max_;

@@ -1,6 +1,8 @@
 #include "query/traceql/search.h"
 
 #include "query/traceql/needs.h"
+#include "query/traceql/parser.h"
+#include "query/traceql/partitions.h"
 #include "query/traceql/print.h"
 #include "query/traceql/pushdown.h"
 
@@ -24,6 +26,17 @@ void add_shown(const Stage& stage, std::vector<const Field*>& out) {
         add_shown(*inner, out);
     if (stage.left) add_shown(*stage.left, out);
     if (stage.right) add_shown(*stage.right, out);
+}
+
+Status scan_candidates(const query::TraceSource& source,
+                       const Query& query,
+                       const query::TraceScan& scan,
+                       query::Context& context,
+                       const query::TraceSource::VisitNext& visit) {
+    if (const auto* partitions = dynamic_cast<const PartitionedSource*>(&source))
+        if (const std::string text = print(query); parse(text).ok())  // the canonical text can exceed a limit
+            return partitions->filter(context, text, scan, visit);
+    return source.scan(context, scan, visit);
 }
 
 }  // namespace
@@ -52,7 +65,7 @@ Status search(const query::TraceSource& source,
                                 .needs = std::move(needs.of_spans),
                                 .one_span_meets_all = asks_for_single_spans(query)};
     Status failed;
-    TRY(source.scan(context, scan, [&](const model::SpanBatch& batch) {
+    TRY(scan_candidates(source, query, scan, context, [&](const model::SpanBatch& batch) {
         if (batch.spans.empty()) return true;
         TraceView trace(batch, &context);
         auto sets = run(query, trace, context);
@@ -65,6 +78,24 @@ Status search(const query::TraceSource& source,
         return wants_more && failed.ok();
     }));
     return failed;
+}
+
+Status filter_partition(const query::TraceSource& source,
+                        const std::string& text,
+                        const query::TraceScan& scan,
+                        query::Context& context,
+                        const query::TraceSource::VisitNext& visit) {
+    constexpr uint64_t PROGRESS_TRACES = 256;
+    const Query query = TRY(parse(text));
+    uint64_t rejected = 0;
+    return source.scan(context, scan, [&](const model::SpanBatch& batch) {
+        if (batch.spans.empty()) return true;
+        TraceView trace(batch, &context);
+        const auto sets = run(query, trace, context);  // the caller runs it again, and reports an error
+        const bool is_sent =
+            !sets.ok() || !trace.check().status().ok() || !sets->empty() || ++rejected % PROGRESS_TRACES == 0;
+        return !is_sent || visit(batch);
+    });
 }
 
 }  // namespace belfry::traceql

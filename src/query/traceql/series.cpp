@@ -3,6 +3,8 @@
 #include "query/traceql/exec.h"
 #include "query/traceql/names.h"
 #include "query/traceql/needs.h"
+#include "query/traceql/parser.h"
+#include "query/traceql/partitions.h"
 #include "query/traceql/print.h"
 #include "query/traceql/pushdown.h"
 #include "query/traceql/series_label.h"
@@ -24,6 +26,7 @@ struct Leaf {
     const Series* series = nullptr;
     std::unique_ptr<SpanRows> rows;
     [[nodiscard]] const Query& spans() const { return series->spans->spans; }
+    [[nodiscard]] MergeableRows* mergeable() const { return dynamic_cast<MergeableRows*>(rows.get()); }
 };
 
 bool same(const query::SpanCondition& a, const query::SpanCondition& b) {
@@ -47,17 +50,7 @@ class Run {
     Result<SeriesAnswer> run(const query::TraceSource& source) {
         SeriesAnswer out;
         const query::Windows& windows = request_.windows;
-        const Needs needs = all_needs();
-        const query::TraceScan scan{ns_of(windows.start_ms(0)), ns_of(windows.grid.end_ms()) + 1, common_conditions(),
-                                    needs.of_spans, needs.whole_traces};
-        Status failed;
-        TRY(source.scan(space_.context(), scan, [&](const model::SpanBatch& batch) {
-            if (batch.spans.empty()) return true;
-            out.traces += traces_of(batch);
-            failed = add(batch);
-            return failed.ok();
-        }));
-        TRY(std::move(failed));
+        out.traces = TRY(gather(source));
         const Series& root = *query_.root;
         out.series = TRY(query::answer_of(space_, TRY(rows_of(root))));
         const bool ranked =
@@ -69,7 +62,60 @@ class Run {
         return out;
     }
 
+    Result<PartialSeries> run_partition(const query::TraceSource& source) {
+        if (!std::ranges::all_of(leaves_, &Leaf::mergeable))
+            return make_error(Code::invalid, "compare() has no partial results");
+        PartialSeries out;
+        out.traces = TRY(read_spans(source));
+        for (const Leaf& leaf : leaves_)
+            out.rows.push_back(leaf.mergeable()->partial_rows());
+        out.exemplars = exemplars_.picked();
+        return out;
+    }
+
   private:
+    /// Fills the leaves, and returns the number of traces that were read.
+    Result<uint64_t> gather(const query::TraceSource& source) {
+        const auto* partitions = dynamic_cast<const PartitionedSource*>(&source);
+        if (partitions == nullptr || !std::ranges::all_of(leaves_, &Leaf::mergeable)) return read_spans(source);
+        const std::string text = print(query_);
+        if (!parse_series(text).ok()) return read_spans(source);  // the canonical text can exceed a limit
+        uint64_t traces = 0;
+        TRY(partitions->evaluate(space_.context(), text, request_, [&](const PartialSeries& partial) {
+            traces += partial.traces;
+            return merge(partial);
+        }));
+        return traces;
+    }
+
+    Status merge(const PartialSeries& partial) {
+        if (partial.rows.size() != leaves_.size())
+            return make_error(Code::corrupt, "a partial result does not match the query");
+        for (size_t leaf = 0; leaf < leaves_.size(); ++leaf)
+            for (const PartialRow& row : partial.rows[leaf])
+                TRY(leaves_[leaf].mergeable()->merge(row));
+        for (const auto& [labels, exemplar] : partial.exemplars)
+            if (exemplars_.wants(exemplar.time_ms, exemplar.trace_id)) exemplars_.add(labels, exemplar);
+        return {};
+    }
+
+    Result<uint64_t> read_spans(const query::TraceSource& source) {
+        uint64_t traces = 0;
+        const query::Windows& windows = request_.windows;
+        const Needs needs = all_needs();
+        const query::TraceScan scan{ns_of(windows.start_ms(0)), ns_of(windows.grid.end_ms()) + 1, common_conditions(),
+                                    needs.of_spans, needs.whole_traces};
+        Status failed;
+        TRY(source.scan(space_.context(), scan, [&](const model::SpanBatch& batch) {
+            if (batch.spans.empty()) return true;
+            traces += traces_of(batch);
+            failed = add(batch);
+            return failed.ok();
+        }));
+        TRY(std::move(failed));
+        return traces;
+    }
+
     void add_leaves(const Series& series) {
         if (series.spans) {
             Exemplars* const exemplars = request_.exemplars_max != 0 ? &exemplars_ : nullptr;
@@ -232,6 +278,14 @@ Result<SeriesAnswer> run(const query::TraceSource& source,
                          const SeriesRequest& request,
                          query::Workspace& space) {
     return Run(query, request, space).run(source);
+}
+
+Result<PartialSeries> evaluate_partition(const query::TraceSource& source,
+                                         const std::string& text,
+                                         const SeriesRequest& request,
+                                         query::Workspace& space) {
+    const SeriesQuery query = TRY(parse_series(text));
+    return Run(query, request, space).run_partition(source);
 }
 
 }  // namespace belfry::traceql

@@ -31,7 +31,7 @@ double bucket_of(const Value& value) {
 }
 
 /// Every function but compare().
-class MeasuredRows final : public SpanRows {
+class MeasuredRows final : public MergeableRows {
   public:
     MeasuredRows(const SpanSeries& series,
                  const query::Windows& windows,
@@ -76,7 +76,56 @@ class MeasuredRows final : public SpanRows {
         return rows_.take();
     }
 
+    [[nodiscard]] std::vector<PartialRow> partial_rows() override {
+        const query::Table& table = rows_.table();
+        const size_t count = windows_.grid.count;
+        std::vector<PartialRow> out(table.count());
+        for (size_t row = 0; row < out.size(); ++row) {
+            out[row].labels = model::Labels(table.head(row).labels);
+            for (size_t place = row * count; place < (row + 1) * count; ++place) {
+                if (has_sketches()) {
+                    sketches_[place].serialize(out[row].sketches.emplace_back());
+                    continue;
+                }
+                double& value = out[row].values.emplace_back(table.values(0)[place]);
+                if (series_.function == SpanFunction::sum_over_time && !query::is_absent(value))
+                    value += beside_[place];
+                if (averages()) out[row].weights.push_back(beside_[place]);
+            }
+        }
+        return out;
+    }
+
+    // A cell counts like one span of its value and weight.
+    [[nodiscard]] Status merge(const PartialRow& partial) override {
+        const size_t count = windows_.grid.count;
+        if (partial.sketches.size() != (has_sketches() ? count : 0) ||
+            partial.values.size() != (has_sketches() ? 0 : count) || partial.weights.size() != (averages() ? count : 0))
+            return make_error(Code::corrupt, "a partial result does not match the query");
+        const size_t first = TRY(rows_.row_of(partial.labels.bytes())) * count;
+        grow_cells();
+        for (size_t i = 0; i < partial.sketches.size(); ++i) {
+            query::QuantileSketch& sketch = sketches_[first + i];
+            const size_t bytes = sketch.memory_bytes();
+            TRY(sketch.merge(partial.sketches[i]));
+            if (sketch.memory_bytes() > bytes) TRY(space_.budget().charge_memory(sketch.memory_bytes() - bytes));
+        }
+        for (size_t i = 0; i < partial.values.size(); ++i)
+            if (const double value = partial.values[i]; !query::is_absent(value))
+                TRY(put(first + i, value, counts() ? value : averages() ? partial.weights[i] : 1));
+        return {};
+    }
+
   private:
+    void grow_cells() {
+        const size_t cells = rows_.table().count() * windows_.grid.count;
+        if (has_sketches())
+            sketches_.resize(cells);
+        else if (!counts())
+            beside_.resize(cells);
+    }
+
+    [[nodiscard]] bool averages() const { return series_.function == SpanFunction::avg_over_time; }
     [[nodiscard]] bool has_sketches() const { return series_.function == SpanFunction::quantile_over_time; }
     [[nodiscard]] bool counts() const {
         return series_.function == SpanFunction::rate || series_.function == SpanFunction::count_over_time ||
@@ -109,10 +158,7 @@ class MeasuredRows final : public SpanRows {
         }
         const size_t row = latest_row_;
         const size_t count = windows_.grid.count;
-        if (has_sketches())
-            sketches_.resize(rows_.table().count() * count);
-        else if (!counts())
-            beside_.resize(rows_.table().count() * count);
+        grow_cells();
         for (size_t i = steps.first; i < steps.end; ++i)
             TRY(put(row * count + i, value, weight));
         const model::Span& own = trace.batch().spans[span];

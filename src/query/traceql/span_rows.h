@@ -27,6 +27,21 @@ class SpanRows {
     [[nodiscard]] virtual Result<query::RowsPtr> take() = 0;
 };
 
+/// The unfinished cells of one series. Each list has an entry for every step, or is empty if the function does not need it.
+struct PartialRow {
+    model::Labels labels;
+    std::vector<double> values;
+    std::vector<double> weights;  // of an average
+    std::vector<std::string> sketches;
+};
+
+/// Rows that can be combined from those of disjoint sets of spans: of every function but compare().
+class MergeableRows : public SpanRows {
+  public:
+    [[nodiscard]] virtual std::vector<PartialRow> partial_rows() = 0;
+    [[nodiscard]] virtual Status merge(const PartialRow& partial) = 0;
+};
+
 /// All arguments outlive what it returns; `exemplars` may be null. `by_end`: see SeriesRequest.
 [[nodiscard]] std::unique_ptr<SpanRows> make_span_rows(const SpanSeries& series,
                                                        const query::Windows& windows,

@@ -7,6 +7,7 @@
 #include "store/log/log_store.h"
 #include "support/memory_logs.h"
 #include "support/mixed_lines.h"
+#include "support/partitioned_sources.h"
 #include "support/plain_logql.h"
 #include "support/random_logs.h"
 #include "support/temp_dir.h"
@@ -118,6 +119,8 @@ int compare_with_plain_answers(uint64_t seed, int queries) {
         if (random.below(6) == 0) REQUIRE((*store)->compact().ok());
     }
     const query::LogStoreSource source(**store, [] {});
+    const test::PartitionedLogs stored_partition(source);
+    const test::PartitionedLogs split_streams(all, 6);
     int found = 0;
     for (int i = 0; i < queries; ++i) {
         const std::string text = random.query();
@@ -134,6 +137,10 @@ int compare_with_plain_answers(uint64_t seed, int queries) {
         const test::LogqlAnswer expected = test::answer_plainly(all, text, times);
         const std::string difference = answer(source, *query, times).difference(expected);
         CHECK_MESSAGE(difference.empty(), fmt::format("seed {}: {}\n  {}", seed, text, difference));
+        for (const test::PartitionedLogs* partitioned : {&stored_partition, &split_streams}) {
+            const std::string pushed = answer(*partitioned, *query, times).difference(expected);
+            CHECK_MESSAGE(pushed.empty(), fmt::format("seed {}, pushed down: {}\n  {}", seed, text, pushed));
+        }
         if (!expected.is_empty()) ++found;
     }
     return found;

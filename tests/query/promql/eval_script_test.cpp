@@ -41,6 +41,17 @@ TEST_CASE("every golden PromQL script passes") {
     }
 }
 
+TEST_CASE("every golden PromQL script passes with aggregations pushed down") {
+    for (const fs::path& path : scripts_in("tests/golden/promql", "eval")) {
+        for (const size_t partitions : {1U, 6U}) {
+            const test::ScriptReport report = test::run_promql_script(file_text(path), {.partitions = partitions});
+            CHECK(report.passed > 0);
+            for (const std::string& failure : report.failures)
+                FAIL_CHECK(path.string(), " with ", partitions, " partitions: ", failure);
+        }
+    }
+}
+
 // PROMQL_TESTDATA names a folder with the public conformance scripts; PROMQL_FLOATS=1 leaves native histograms out.
 TEST_CASE("the conformance scripts pass, where they are at hand") {
     const char* dir = std::getenv("PROMQL_TESTDATA");

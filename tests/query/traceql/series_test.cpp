@@ -5,6 +5,7 @@
 #include "query/traceql/series_label.h"
 #include "query/traceql/span_weight.h"
 #include "support/memory_traces.h"
+#include "support/partitioned_sources.h"
 
 #include <doctest/doctest.h>
 
@@ -28,17 +29,24 @@ struct Fixture {
     query::Windows windows = STEPS;
     size_t exemplars_max = 0;
 
-    Result<SeriesAnswer> ask(std::string_view text) {
+    Result<SeriesAnswer> ask(std::string_view text) { return ask(traces, text); }
+    Result<SeriesAnswer> ask(const query::TraceSource& source, std::string_view text) {
         const SeriesQuery query = TRY(parse_series(text));
         query::Context context("default", limits, system_clock());
         query::Workers workers(0);
         query::Workspace space(context, workers);
-        return run(traces, query, {windows, exemplars_max}, space);
+        return run(source, query, {windows, exemplars_max}, space);
     }
 
     /// `{a=1} 5@10 6@20`, a line a series.
     std::string shown(std::string_view text) {
-        const auto answer = ask(text);
+        std::string out = shown(traces, text);
+        for (const size_t count : {1U, 6U})
+            CHECK_MESSAGE(shown(test::PartitionedTraces(traces, count), text) == out, "pushed down: ", text);
+        return out;
+    }
+    std::string shown(const query::TraceSource& source, std::string_view text) {
+        const auto answer = ask(source, text);
         if (!answer) return answer.error().message;
         std::string out;
         for (const query::ResultSeries& series : answer->series) {

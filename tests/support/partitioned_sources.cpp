@@ -1,0 +1,88 @@
+#include "support/partitioned_sources.h"
+
+#include "query/promql/engine.h"
+
+namespace belfry::test {
+namespace {
+
+/// A partition has a budget of its own.
+struct PartitionSpace {
+    explicit PartitionSpace(const query::Context& of) : context(of.tenant(), of.limits(), system_clock()) {}
+    query::Context context;
+    query::Workers workers{0};
+    query::Workspace space{context, workers};
+};
+
+}  // namespace
+
+Result<std::optional<promql::PartialResults>> PartitionedMetrics::evaluate(query::Context& context,
+                                                                           const promql::PartialQuery& partial) const {
+    std::vector<MemorySource> partitions(count_);
+    for (size_t index = 0; const auto& [labels, samples] : all_series())
+        partitions[index++ % count_].add(labels, samples);
+    promql::PartialResults out;
+    for (const MemorySource& partition : partitions) {
+        PartitionSpace own(context);
+        const query::QueryRange range{partial.grid.start_ms, partial.grid.end_ms(), partial.grid.step_ms};
+        auto result = promql::Engine(partition, own.workers)
+                          .run_range(partial.text, range, {.lookback_ms = partial.lookback_ms}, own.context);
+        if (!result.ok() || !result->warnings.empty()) return std::optional<promql::PartialResults>();
+        out.infos.insert(out.infos.end(), result->infos.begin(), result->infos.end());
+        out.by_partition.push_back(std::move(result->series));
+    }
+    return std::optional(std::move(out));
+}
+
+PartitionedLogs::PartitionedLogs(const std::vector<NewLine>& lines, size_t count) : own_(count) {
+    for (size_t index = 0; index < lines.size(); ++index)
+        own_[index % count].add(lines[index]);
+    for (const MemoryLogs& partition : own_)
+        partitions_.push_back(&partition);
+}
+
+Status PartitionedLogs::evaluate(query::Context& context,
+                                 const logql::PartialRange& partial,
+                                 const logql::PartialSink& sink) const {
+    for (const query::LogSource* partition : partitions_) {
+        PartitionSpace own(context);
+        TRY(logql::evaluate_partition(*partition, partial, own.space, sink));
+    }
+    return {};
+}
+
+Status PartitionedLogs::filter(query::Context& context,
+                               const std::string& text,
+                               const logql::LineRequest& request,
+                               const Visit& visit) const {
+    MemoryLogs merged;
+    for (const query::LogSource* partition : partitions_) {
+        TRY(logql::filter_partition(*partition, text, request, context, [&](const query::LogLine& line) {
+            NewLine copy{model::Labels(line.stream), line.time_ns, std::string(line.text)};
+            for (const model::Label& label : line.metadata)
+                copy.metadata.emplace_back(label.name, label.value);
+            merged.add(std::move(copy));
+            return true;
+        }));
+    }
+    return merged.scan(context, {.from_ns = INT64_MIN, .to_ns = INT64_MAX}, request.order, visit);
+}
+
+PartitionedTraces::PartitionedTraces(const MemoryTraces& all, size_t count) : MemoryTraces(all), partitions_(count) {
+    for (const auto& [id, spans] : all_traces())
+        for (const NewSpan& span : spans)
+            partitions_[id % count].add(span);
+}
+
+Status PartitionedTraces::evaluate(query::Context& context,
+                                   const std::string& text,
+                                   const traceql::SeriesRequest& request,
+                                   const std::function<Status(const traceql::PartialSeries&)>& merge) const {
+    for (const MemoryTraces& partition : partitions_) {
+        PartitionSpace own(context);
+        const traceql::PartialSeries partial = TRY(traceql::evaluate_partition(partition, text, request, own.space));
+        TRY(merge(partial));
+    }
+    return {};
+}
+
+}  // namespace belfry::test
