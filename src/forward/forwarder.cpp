@@ -44,6 +44,10 @@ std::unique_ptr<Outgoing> outgoing_for(const DestinationConfig& config,
     return std::make_unique<WriteRequestBuilder>(config, external, parts.names, parts.config.labels_bytes_max);
 }
 
+std::string position_path(const std::string& directory, const DestinationConfig& config) {
+    return directory + "/" + config.name + ".position";
+}
+
 LogLimiter position_log;
 LogLimiter read_log;
 
@@ -55,7 +59,7 @@ class Forwarder::Destination {
         : config(std::move(destination)),
           consumer_name("forward " + config.name),
           parts_(parts),
-          position_(parts.files, parts.dir + "/" + config.name + ".position"),
+          position_(parts.files, position_path(parts.dir, config)),
           batch_end_file_(parts.files, parts.dir + "/" + config.name + "@batch.position"),
           sender(config, parts.clock, parts.post),
           outgoing_(outgoing_for(config, parts, external)),
@@ -109,8 +113,8 @@ class Forwarder::Destination {
         if (thread_.joinable()) thread_.join();
     }
 
-    /// Before `start`.
     [[nodiscard]] uint64_t offset() const { return done_; }
+    [[nodiscard]] uint32_t topic() const { return topic_; }
 
     [[nodiscard]] uint64_t given_up() const { return consumer_->skipped(); }
 
@@ -179,7 +183,7 @@ class Forwarder::Destination {
 
     /// All that was taken is sent.
     void settle() {
-        done_ = std::max(done_, taken_);
+        done_ = std::max(offset(), taken_);
         consumer_->applied_up_to(done_);
         // equal samples and spans are dropped where they arrive, equal lines are not, and a bucket drops nothing
         const bool must_save = std::exchange(has_sent_, false) && (config.protocol == Protocol::loki || config.bucket);
@@ -238,7 +242,7 @@ class Forwarder::Destination {
     uint64_t resend_end_ = 0;                                // `batch_end_` of the previous run
     std::atomic<int64_t> report_loss_until_ms_ = INT64_MIN;  // monotonic
     uint64_t taken_ = 0;                                     // below it all records are in `outgoing_` or sent
-    uint64_t done_ = 0;                                      // below it all are sent
+    std::atomic<uint64_t> done_ = 0;                         // below it all are sent
     bool has_sent_ = false;                                  // since `settle`
     uint64_t saved_ = 0;
     uint64_t skipped_ = 0;
@@ -297,6 +301,18 @@ std::vector<DestinationStatus> Forwarder::status() const {
         out.push_back({d->consumer_name, d->config.file.empty() ? d->config.url : d->config.file, d->sender.trouble(),
                        d->given_up(), d->sender.rejection_status(), d->has_recent_loss(),
                        d->config.bucket.has_value()});
+    return out;
+}
+
+Result<std::map<uint32_t, uint64_t>> Forwarder::copy_offsets(const std::string& directory) const {
+    std::map<uint32_t, uint64_t> out;
+    for (const auto& destination : destinations_) {
+        const uint64_t offset = destination->offset();
+        TRY(parts_.files.make_dirs(directory));
+        TRY(PositionFile(parts_.files, position_path(directory, destination->config)).save(offset));
+        uint64_t& lowest = out.try_emplace(destination->topic(), offset).first->second;
+        lowest = std::min(lowest, offset);
+    }
     return out;
 }
 

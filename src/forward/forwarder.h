@@ -9,6 +9,7 @@
 #include "queue/queue.h"
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -56,6 +57,8 @@ class Forwarder {
     /// Gives up what is under way and saves the positions.
     void stop();
     [[nodiscard]] std::vector<DestinationStatus> status() const;
+    /// Writes every destination's current offset to another directory. Returns the lowest offset in each topic. Any thread.
+    [[nodiscard]] Result<std::map<uint32_t, uint64_t>> copy_offsets(const std::string& directory) const;
 
   private:
     class Destination;

@@ -14,6 +14,8 @@ bool is_own_span_metric(model::LabelsView labels) {
         "",       "__name__",        "service",      "span_name",       "span_kind", "status_code", "client",
         "server", "connection_type", "virtual_node", "metric_overflow", "late",      "le"};
     const std::string_view name = labels.get(model::METRIC_NAME);
+    // The receiver's own log counts lack the shard's label, so they would not replace these.
+    if (!labels.get("belfry_shard").empty()) return true;
     if (!name.starts_with("traces_spanmetrics_") && !name.starts_with("traces_service_graph_")) return false;
     for (const model::Label& label : labels)
         if (std::find(std::begin(OWN), std::end(OWN), label.name) == std::end(OWN)) return false;

@@ -100,6 +100,7 @@ Status ShardOwner::own() {
     consumer_ = nullptr;
     lock.unlock();
     consumer->stop();
+    consumer->store().stop_forwarding();
     log_info("shard", "closed a shard", {{"shard", shard_}, {"epoch", state.epoch}});
     return served;
 }
@@ -128,6 +129,7 @@ Status ShardOwner::serve(ShardConsumer& consumer, Checkpoints& checkpoints) {
         }
         const bool is_due = now_ms >= due_ms || consumer.progress().bytes - saved_bytes >= config_.checkpoint_bytes;
         if (goes_on && (!is_due || now_ms < earliest_ms)) continue;
+        if (!goes_on) consumer.store().stop_forwarding();
         Result<uint64_t> saved = checkpoint(consumer, checkpoints).context("checkpoint to shards.bucket");
         if (saved.ok()) {
             saved_bytes = *saved;
@@ -204,6 +206,7 @@ ShardReport ShardOwner::report() const {
     out.offset = progress.offset;
     out.cached_bytes = cached_bytes_;
     if (!progress.error.empty()) out.error = progress.error;
+    if (out.error.empty()) out.error = consumer_->store().forwarding_error();
     return out;
 }
 

@@ -85,7 +85,8 @@ void add_shard_status(const ShardNode& node, api::StatusFacts& out) {
     };
     if (unavailable > 0)
         report(true, fmt::format("Queries fail because of {}", plural(unavailable, "unavailable shard")));
-    if (failing > 0) report(true, fmt::format("Checkpoints or ingestion are failing in {}", plural(failing, "shard")));
+    if (failing > 0)
+        report(true, fmt::format("Checkpoints, ingestion or forwarding are failing in {}", plural(failing, "shard")));
     if (!facts.problems.empty()) report(facts.problems.front().is_error, "The shards' Kafka topic has a problem");
     out.stores.push_back(
         {.id = "shards",

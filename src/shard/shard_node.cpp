@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "base/number.h"
 #include "datapath/snapshot_files.h"
+#include "http/url.h"
 #include "shard/stats.h"
 
 #include <numeric>
@@ -19,11 +20,12 @@ constexpr s3::SettingNames SHARD_BUCKET_KEYS{.endpoint = "shards.endpoint",
                                              .credentials_file = "shards.credentials_file",
                                              .ca_file = "shards.ca_file"};
 
-Status check_shard_config(const config::Config& config) {
+Status check_shard_config(FileSystem& files, const config::Config& config) {
     if (config.shards.brokers.empty() || config.shards.bucket.empty())
         return make_error(Code::invalid, "sharded mode needs both shards.brokers and shards.bucket");
-    if (!config.forward.file.empty() || !config.forward.to.empty())
-        return make_error(Code::invalid, "forward.file and forward.to are not supported with [shards]");
+    if (!config.forward.file.empty())
+        (void)TRY(forward::load_destinations(files, config.forward.file).context("forward.file"));
+    if (!config.forward.to.empty()) (void)TRY(http::parse_url(config.forward.to).context("forward.to"));
     for (const kafka::TopicOutlet& outlet : config.kafka.send)
         if (outlet.from == "belfry.metrics" || outlet.from == "belfry.spans" || outlet.from == "belfry.logs")
             return make_error(Code::invalid, "kafka.send from {} is not supported with [shards]", outlet.from);
@@ -58,7 +60,7 @@ Status remove_scratch_files(FileSystem& files, const std::string& directory) {
 
 Result<std::unique_ptr<ShardNode>> ShardNode::open(Parts parts) {
     const ShardConfig& config = parts.config.shards;
-    TRY(check_shard_config(parts.config));
+    TRY(check_shard_config(parts.files, parts.config));
     const s3::Settings settings{.url = config.bucket,
                                 .endpoint = config.endpoint,
                                 .region = config.region,

@@ -1,5 +1,6 @@
 #include "shard/shard_store.h"
 
+#include "api/prometheus/bulk_api.h"
 #include "base/log.h"
 #include "cluster/forwarding/forwarded_samples.h"
 #include "cluster/forwarding/node_label.h"
@@ -7,6 +8,7 @@
 #include "codec/log_lines_record.h"
 #include "datapath/snapshot_files.h"
 #include "journal/segment_log.h"
+#include "shard/forward_backlog.h"
 #include "shard/record.h"
 #include "shard/stats.h"
 #include "shard/wire_types.h"
@@ -19,6 +21,11 @@ constexpr int64_t SNAPSHOT_CATCH_UP_MS = 30'000;
 
 LogLimiter rejected_samples_log;
 
+Status catch_up(const datapath::StoreComponent& store) {
+    if (store.topic_consumer().catch_up(SNAPSHOT_CATCH_UP_MS)) return {};
+    return make_error(Code::try_again, "{} has not caught up", store.name());
+}
+
 }  // namespace
 
 config::Config config_of_one_shard(config::Config config) {
@@ -27,7 +34,7 @@ config::Config config_of_one_shard(config::Config config) {
          {&config.metric_store.head_bytes_max, &config.trace_store.head_bytes_max, &config.log_store.head_bytes_max,
           &config.blob_store.head_bytes_max, &config.metric_store.retention_bytes, &config.trace_store.retention_bytes,
           &config.log_store.retention_bytes, &config.blob_store.retention_bytes, &config.queue.ring_bytes,
-          &config.queue.unstored_bytes_max})
+          &config.queue.unstored_bytes_max, &config.forward.keep_bytes, &config.forward.labels_bytes_max})
         *bytes = std::max(*bytes / config.shards.count, std::min(*bytes, SHARE_BYTES_MIN));
     config.queue.gather_ms = 0;
     config.queue.retention_ms = 0;
@@ -49,6 +56,7 @@ Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts,
     journal.directory = out->layout_.wal();
     auto log = TRY(journal::SegmentLog::open(parts.files, parts.clock, std::move(journal)));
     auto wal = TRY(queue::Queue::open(std::move(log), parts.clock, parts.config.queue));
+    TRY(ForwardBacklog(parts.files, *wal, out->layout_.forward()).replay());
     // Several shards count the same service, so each needs series of its own.
     const auto label_derived = [shard, observe = parts.on_derived_samples](const ingest::MetricSink& sink) {
         const auto write = [sink, observe](const ingest::WireBatch& batch) {
@@ -61,12 +69,36 @@ Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts,
     out->path_ = TRY(datapath::DataPath::open(
         {parts.files, parts.clock, parts.config, out->layout_, out->leadership_, label_derived, out->origin_.get()},
         std::move(wal), parts.metric_store));
+    TRY(out->open_forwarder(parts, shard));
+    TRY(catch_up(out->path_->metrics()));  // the backlog may end with span metrics that the snapshot lacks
     out->path_->wal().start_retention();
     out->path_->start();
+    out->forwarder_->start();
     return out;
 }
 
+Status ShardStore::open_forwarder(const Parts& parts, uint32_t shard) {
+    datapath::Metrics& metrics = path_->metrics();
+    const auto post = [shard](forward::DestinationConfig to, Clock& clock, int cancel_fd) {
+        if (!to.file.empty()) to.file += fmt::format(".shard{}", shard);
+        return forward::post_to(to, clock, cancel_fd);
+    };
+    model::Labels external = TRY(api::parse_external_labels(parts.config.bulk.external_labels));
+    forwarder_ = TRY(forward::Forwarder::open(
+        {.queue = path_->wal(),
+         .files = files_,
+         .clock = parts.clock,
+         .dir = layout_.forward(),
+         .config = parts.config.forward,
+         .external_labels = std::move(external),
+         .names = {.labels_of = [&metrics](auto ids, const auto& visit) { metrics.store().head_labels(ids, visit); },
+                   .wait_applied = [&metrics](uint64_t offset) { metrics.wait_applied(offset); }},
+         .post = post}));
+    return {};
+}
+
 ShardStore::~ShardStore() {
+    forwarder_.reset();
     path_.reset();
     if (const Status removed = datapath::remove_tree(files_, layout_.path()); !removed.ok())
         log_warn("shard", "cannot remove a shard's directory", {{"error", removed.error().message}});
@@ -114,16 +146,14 @@ Status ShardStore::apply(std::string_view record) {
 }
 
 Status ShardStore::snapshot(const std::string& target) {
-    const auto catch_up = [](const datapath::StoreComponent& store) -> Status {
-        if (store.topic_consumer().catch_up(SNAPSHOT_CATCH_UP_MS)) return {};
-        return make_error(Code::try_again, "{} has not caught up", store.name());
-    };
     TRY(catch_up(path_->logs()));
     path_->logs().write_counts();
     for (const datapath::StoreComponent* store : path_->stores())
         TRY(catch_up(*store));
     const datapath::Layout copy(target);
+    const auto forwarded = TRY(forwarder_->copy_offsets(copy.forward()));
     TRY(path_->snapshot(copy, true));
+    TRY(ForwardBacklog(files_, path_->wal(), layout_.forward()).snapshot(forwarded, copy.forward()));
     return write_file_atomically(files_, copy.file(std::string(RECENT_LOGS_FILE)), recent_logs_.encode());
 }
 
@@ -150,6 +180,15 @@ bool ShardStore::has_corrupt_files() const {
         const store::StoreStatus status = store->store_status();
         return status.unrepairable_files > 0 || status.quarantined_files > 0;
     });
+}
+
+std::string ShardStore::forwarding_error() const {
+    for (const forward::DestinationStatus& destination : forwarder_->status()) {
+        if (!destination.trouble.empty()) return fmt::format("{}: {}", destination.consumer, destination.trouble);
+        if (destination.has_recent_loss)
+            return destination.consumer + ": some data was discarded in the last hour; see the server log";
+    }
+    return "";
 }
 
 }  // namespace belfry::shard

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "datapath/data_path.h"
+#include "forward/forwarder.h"
 #include "shard/checkpoints.h"
 #include "shard/file_cache.h"
 #include "shard/recent_pieces.h"
@@ -38,6 +39,8 @@ class ShardStore {
     /// Of everything that was applied. Not concurrently with `apply`.
     [[nodiscard]] Status snapshot(const std::string& target);
 
+    /// Before the last checkpoint, so that the next owner sends nothing twice.
+    void stop_forwarding() const { forwarder_->stop(); }
     /// Makes the new files of a checkpoint evictable.
     void set_checkpoint(const ShardState& state) const { origin_->set_checkpoint(state); }
     [[nodiscard]] Checkpoints::CachedFiles cached_files() const;
@@ -47,10 +50,13 @@ class ShardStore {
     /// Any thread.
     [[nodiscard]] datapath::DataPath& path() const { return *path_; }
     [[nodiscard]] bool has_corrupt_files() const;
+    /// Empty if all destinations accept their data.
+    [[nodiscard]] std::string forwarding_error() const;
 
   private:
     ShardStore(FileSystem& files, std::string directory) : files_(files), layout_(std::move(directory)) {}
     [[nodiscard]] std::string name_of(const std::string& path) const { return path.substr(layout_.path().size() + 1); }
+    [[nodiscard]] Status open_forwarder(const Parts& parts, uint32_t shard);
     [[nodiscard]] Status apply_samples(std::string_view payload);
     [[nodiscard]] Status apply_logs(std::string_view payload);
     [[nodiscard]] Status append(queue::Topic topic, std::string_view payload);
@@ -61,6 +67,7 @@ class ShardStore {
     RecentPieces recent_logs_;
     std::unique_ptr<BucketOrigin> origin_;
     std::unique_ptr<datapath::DataPath> path_;
+    std::unique_ptr<forward::Forwarder> forwarder_;
 };
 
 /// `config` with memory and size limits divided among the shards.

@@ -44,6 +44,7 @@ Status ForwardComponent::open() {
     model::Labels external = TRY(api::parse_external_labels(shared_.config.bulk.external_labels));
     forward::ForwardConfig config = shared_.config.forward;
     config.file = files_.path("forward.file", config.file);
+    if (shared_.config.shards.is_enabled()) config = {};  // each shard forwards its own data
     forwarder_ = TRY(forward::Forwarder::open(
         {.queue = wal_,
          .files = shared_.files,
