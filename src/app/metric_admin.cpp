@@ -28,6 +28,11 @@ api::TsdbStatus StoreMetricAdmin::tsdb_status(std::string_view tenant, size_t li
             .series_by_pair = named(c.series_by_pair)};
 }
 
+Result<api::TsdbStatus> StoreMetricAdmin::tsdb_status_for(query::Context& context, size_t limit) const {
+    if (shards_ != nullptr) return shards_->tsdb_status(context, limit);
+    return tsdb_status(context.tenant(), limit);
+}
+
 std::vector<model::MetricMetadata> StoreMetricAdmin::metadata(std::string_view tenant,
                                                               std::string_view name,
                                                               size_t limit) const {
@@ -52,6 +57,7 @@ Result<api::MetricList> StoreMetricAdmin::metrics(query::Context& context,
 }
 
 Status StoreMetricAdmin::compact() {
+    if (shards_ != nullptr) TRY(shards_->compact());
     catch_up_();
     return store_.compact();
 }

@@ -24,6 +24,7 @@ class StoreMetricAdmin final : public api::MetricAdmin {
         : store_(store), readiness_(readiness), catch_up_(std::move(catch_up)), shards_(shards) {}
 
     [[nodiscard]] api::TsdbStatus tsdb_status(std::string_view tenant, size_t limit) const override;
+    [[nodiscard]] Result<api::TsdbStatus> tsdb_status_for(query::Context& context, size_t limit) const override;
     [[nodiscard]] std::vector<model::MetricMetadata> metadata(std::string_view tenant,
                                                               std::string_view name,
                                                               size_t limit) const override;

@@ -135,6 +135,7 @@ class ExtentBuilder {
 
 Status serve_log_read(const ReadCall& call) {
     if (call.kind == ReadKind::partial_range) return serve_partial_range(call);
+    if (call.kind == ReadKind::new_lines) return serve_new_lines(call);
     const query::LogSource& source = call.path.logs().own_source();
     model::LogScan scan;
     TRY(call.arguments.read(scan));

@@ -154,6 +154,9 @@ Status serve_metric_read(const ReadCall& call) {
     if (call.kind == ReadKind::samples) return serve_samples(call, source);
     if (call.kind == ReadKind::partial_query) return serve_partial_query(call);
     if (call.kind == ReadKind::metric_list) return serve_metric_list(call);
+    if (call.kind == ReadKind::label_pairs) return serve_label_pairs(call);
+    if (call.kind == ReadKind::cardinality) return serve_cardinality(call);
+    if (call.kind == ReadKind::compaction) return call.is_local() ? Status() : call.path.metrics().store().compact();
     if (call.kind == ReadKind::exemplars) {
         model::Matchers matchers;
         model::TimeRange range;
@@ -237,6 +240,12 @@ Result<api::MetricList> ShardedMetrics::list(query::Context& context, std::strin
             out.metrics.push_back(std::move(metric));
     }
     return out;
+}
+
+Status ShardedMetrics::compact() const {
+    query::Context context(model::DEFAULT_TENANT, {.wall_ms_max = 0}, reader_.clock);
+    (void)TRY(reader_.collect<std::string>(context, ReadKind::compaction, ""));
+    return {};
 }
 
 }  // namespace belfry::shard

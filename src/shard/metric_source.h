@@ -1,6 +1,7 @@
 #pragma once
 
 #include "api/prometheus/metric_admin.h"
+#include "model/cardinality.h"
 #include "query/exemplar_source.h"
 #include "query/metric_source.h"
 #include "query/promql/pushdown.h"
@@ -33,6 +34,11 @@ class ShardedMetrics final : public query::MetricSource,
         query::Context& context, const promql::PartialQuery& partial) const override;
     /// As `api::MetricAdmin::metrics`.
     [[nodiscard]] Result<api::MetricList> list(query::Context& context, std::string_view prefix, size_t limit) const;
+    /// Both count only the shards' series.
+    [[nodiscard]] Result<api::TsdbStatus> tsdb_status(query::Context& context, size_t limit) const;
+    [[nodiscard]] Result<model::CardinalityReport> cardinality(query::Context& context, size_t limit) const;
+    /// Returns when every shard has compacted its metrics.
+    [[nodiscard]] Status compact() const;
 
   private:
     const ShardReader& reader_;

@@ -62,7 +62,7 @@ Status serve_read(const Clock& clock,
     const auto warnings = header.takes_warnings ? std::make_shared<Warnings>() : nullptr;
     query::Context context(header.tenant, header.limits, clock, {served.cancelled, warnings});
     ItemWriter out(served, warnings.get());
-    const ReadCall call{header.kind, in, *path, context, out, header.shard == LOCAL_STORES};
+    const ReadCall call{header.kind, in, *path, context, out, header.shard, clock};
     TRY(header.kind < ReadKind::lines   ? serve_metric_read(call)
         : header.kind < ReadKind::trace ? serve_log_read(call)
                                         : serve_trace_read(call));

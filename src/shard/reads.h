@@ -23,10 +23,14 @@ enum class ReadKind : uint8_t {
     exemplars,
     metric_list,
     partial_query,
+    label_pairs,
+    cardinality,
+    compaction,
     lines,
     line_extents,
     log_volumes,
     partial_range,
+    new_lines,
     trace,
     traces,
     partial_series,
@@ -71,13 +75,18 @@ struct ReadCall {
     datapath::DataPath& path;
     query::Context& context;
     ItemWriter& out;
-    bool is_local = false;  // of `LOCAL_STORES`
+    uint32_t shard;
+    const Clock& clock;
+    [[nodiscard]] bool is_local() const { return shard == LOCAL_STORES; }
 };
 // Each is next to the source that sends its calls.
 [[nodiscard]] Status serve_metric_read(const ReadCall& call);
 [[nodiscard]] Status serve_partial_query(const ReadCall& call);
 [[nodiscard]] Status serve_partial_range(const ReadCall& call);
 [[nodiscard]] Status serve_partial_series(const ReadCall& call);
+[[nodiscard]] Status serve_label_pairs(const ReadCall& call);
+[[nodiscard]] Status serve_cardinality(const ReadCall& call);
+[[nodiscard]] Status serve_new_lines(const ReadCall& call);
 [[nodiscard]] Status serve_log_read(const ReadCall& call);
 [[nodiscard]] Status serve_trace_read(const ReadCall& call);
 

@@ -8,9 +8,6 @@
 namespace belfry::shard {
 namespace {
 
-constexpr std::string_view UNSHARDED_ROUTES[] = {"/loki/api/v1/tail", "/api/v1/status/tsdb",
-                                                 "/api/v1/belfry/cardinality"};
-
 struct ShardRouteParts {
     const ShardNode* node;
     const Clock& clock;
@@ -55,17 +52,6 @@ Result<http::Response> get_shards(const ShardRouteParts& parts, const http::Requ
 void add_shard_routes(http::Router& router, const ShardNode* node, const Clock& clock) {
     http::add_routes<ShardRouteParts>(router, {node, clock},
                                       {{"GET", std::string(SHARDS_PATH), http::Access::change, get_shards}});
-}
-
-void reject_unsharded_routes(http::Router& router) {
-    router.wrap_handlers([](const http::Route& route) -> http::Handler {
-        const auto is_route = [&](std::string_view pattern) { return route.pattern.ends_with(pattern); };
-        if (std::ranges::none_of(UNSHARDED_ROUTES, is_route)) return route.handler;
-        return [](const http::Request& request) {
-            return http::error_response(501, "unavailable",
-                                        fmt::format("{} is not supported with [shards]", request.path));
-        };
-    });
 }
 
 void add_shard_status(const ShardNode& node, api::StatusFacts& out) {

@@ -13,8 +13,6 @@ inline constexpr std::string_view SHARDS_PATH = "/api/v1/belfry/shards";
 
 /// `GET /api/v1/belfry/shards`. `node` is null without sharded mode; both outlive the router.
 void add_shard_routes(http::Router& router, const ShardNode* node, const Clock& clock);
-/// Makes the routes that read only the local stores respond with 501 instead of incomplete data.
-void reject_unsharded_routes(http::Router& router);
 /// For the status page, which every tenant can read.
 void add_shard_status(const ShardNode& node, api::StatusFacts& out);
 

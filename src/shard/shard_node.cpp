@@ -143,6 +143,7 @@ void ShardNode::redirect_data_path() {
     };
     local.traces().redirect(route, traces_);
     local.logs().redirect(route, logs_);
+    local.logs().tails().set_subscribe(std::bind_front(&TailFeed::subscribe, &tail_feed_));
     local.blobs().redirect(route, traces_.blobs());
 }
 
@@ -245,6 +246,8 @@ void ShardNode::tick_report() {
     for (const ShardReport& shard : report.shards)
         cached_bytes += shard.cached_bytes;
     shard_cache_bytes.set(static_cast<double>(cached_bytes));
+    shards_failing.set(static_cast<double>(
+        std::ranges::count_if(report.shards, [](const ShardReport& shard) { return !shard.error.empty(); })));
     shards_owned.set(static_cast<double>(std::ranges::count(report.shards, true, &ShardReport::is_open)));
     if (parts_.links != nullptr) {
         const std::string message = report.encode();

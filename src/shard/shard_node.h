@@ -6,6 +6,7 @@
 #include "shard/log_source.h"
 #include "shard/metric_source.h"
 #include "shard/owner.h"
+#include "shard/tail_feed.h"
 #include "shard/trace_source.h"
 #include "shard/writer.h"
 
@@ -44,6 +45,7 @@ class ShardNode {
     /// Flushes, compacts and applies retention in one shard after the other.
     void tick_maintenance();
     void tick_log_counts();
+    void tick_tails() { tail_feed_.poll(); }
     /// Writes a last checkpoint of each shard and closes them. `tick_topic` must not be running.
     void stop();
 
@@ -100,6 +102,7 @@ class ShardNode {
     const ShardedMetrics metrics_{reader_};
     const ShardedLogs logs_{reader_};
     const ShardedTraces traces_{reader_};
+    TailFeed tail_feed_{reader_, parts_.local.logs().tails()};
 };
 
 }  // namespace belfry::shard

@@ -54,6 +54,32 @@ export const journeys = [
       await narrow.done();
     },
   ),
+  mock(
+    'Nodes: each shard has its owner, lag and checkpoint',
+    { sharded: true },
+    async (w, m, browser) => {
+      const narrow = await watched(browser, m.base, { narrow: true });
+      await w.page.goto(m.login);
+      await w.page.goto(m.base + '/nodes');
+      await w.page.getByRole('region', { name: 'Shards' }).waitFor();
+      await narrow.page.context().addCookies(await w.page.context().cookies());
+      for (const [name, page] of [
+        ['dark', w.page],
+        ['390', narrow.page],
+      ]) {
+        await page.goto(m.base + '/nodes');
+        const shards = await page.getByRole('region', { name: 'Shards' }).innerText();
+        assert.match(
+          shards,
+          /2 of 3 serving[\s\S]*HTTP 503[\s\S]*tower-2[\s\S]*12 records[\s\S]*2 ?m[\s\S]*unassigned/,
+        );
+        assert.deepEqual(await unspoken(page), [], 'for a screen reader');
+        await noSideways(page, 'Shards');
+        await picture(page, 'shards-' + name);
+      }
+      await narrow.done();
+    },
+  ),
   mock('Nodes: a lost node is named with its reason', { lost: true }, async (w, m) => {
     await w.page.goto(m.base + '/nodes');
     await until('the rows', async () => (await rows(w.page).count()) === 3);

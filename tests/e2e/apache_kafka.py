@@ -9,7 +9,8 @@ SCRAM_MECHANISMS = ("SCRAM-SHA-256", "SCRAM-SHA-512")
 def start_kafka(jars, data, port, scram=None, **more):
     """One node with its data in `data`; `more` are further settings, with _ for a dot.
 
-    `scram` is (port, user, password), and adds a listener that requires SCRAM-SHA-256 or SCRAM-SHA-512.
+    `scram` is (port, user, password), and adds a listener that requires SCRAM-SHA-256 or SCRAM-SHA-512. With
+    `ssl_keystore_location`, that listener also requires TLS.
     """
     settings = {
         "process.roles": "broker,controller",
@@ -27,7 +28,8 @@ def start_kafka(jars, data, port, scram=None, **more):
     if scram:
         scram_port, user, password = scram
         settings["listeners"] += f",SASL_PLAINTEXT://127.0.0.1:{scram_port}"
-        protocols = "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT"
+        protocol = "SASL_SSL" if "ssl_keystore_location" in more else "SASL_PLAINTEXT"
+        protocols = f"CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:{protocol}"
         settings["listener.security.protocol.map"] = protocols
         settings["sasl.enabled.mechanisms"] = ",".join(SCRAM_MECHANISMS)
         for mechanism in SCRAM_MECHANISMS:

@@ -52,6 +52,8 @@ ONE_SERVER = {
     "capture_programs_test": "captured tables stay on their node",
     "pxl_api_test": "a script runs on one node, which counts its own streams",
     "shards_test": "starts clusters itself",
+    "shards_cache_test": "starts sharded servers itself",
+    "shards_outputs_test": "starts clusters itself",
     "s3_test": "kills and backs up one process",
     "released_test": "asks the program, not a server",
     "proxy_test": "a server recognizes a proxy by its process; here that is three_nodes.py",

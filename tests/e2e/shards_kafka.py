@@ -3,32 +3,101 @@
 As root: python3 shards_kafka.py WEED KAFKA_JARS [ROUNDS]"""
 import contextlib
 import itertools
+import json
+import pathlib
+import random
+import subprocess
 import sys
 import tempfile
+import time
 import traceback
 
 import parallel
+import shards_cache_test
 import shards_test
 from apache_kafka import start_kafka, wait_for
+from cluster_test import wait
+from harness import Server, check
+from logs_test import lines_of, push
 from s3_seaweedfs import seaweedfs
-from shards_rig import Backends
+from shards_rig import Backends, get, wait_for_checkpoints, wait_for_shards
 
-KAFKA_PORT = 9092  # in the network namespace that `seaweedfs` creates
+KAFKA_PORT, TLS_PORT = 9092, 9094  # in the network namespace that `seaweedfs` creates
+USER, PASSWORD = "belfry", "hush-scram"
 
 
 @contextlib.contextmanager
 def real_backends(weed, jars):
-    """Yields a function that returns backends with a new topic."""
-    with seaweedfs(weed) as bucket, tempfile.TemporaryDirectory() as directory:
+    """Yields a function that returns backends with a new topic. Their `directory` has the broker's certificate."""
+    with seaweedfs(weed) as bucket, tempfile.TemporaryDirectory() as name:
+        directory = pathlib.Path(name)
+        options = "-x509 -newkey rsa:2048 -nodes -keyout key.pem -out ca.pem -subj /CN=kafka"
+        command = ["openssl", "req", *options.split(), "-addext", "subjectAltName=IP:127.0.0.1"]
+        subprocess.run(command, cwd=directory, check=True, capture_output=True)
+        (directory / "both.pem").write_text("".join((directory / part).read_text() for part in ("key.pem", "ca.pem")))
         kafka = start_kafka(
-            jars, directory, KAFKA_PORT, group_initial_rebalance_delay_ms=0, offsets_topic_num_partitions=1
+            jars,
+            name,
+            KAFKA_PORT,
+            (TLS_PORT, USER, PASSWORD),
+            group_initial_rebalance_delay_ms=0,
+            offsets_topic_num_partitions=1,
+            ssl_keystore_type="PEM",
+            ssl_keystore_location=directory / "both.pem",
         )
+
+        def backends():
+            out = Backends(f"127.0.0.1:{KAFKA_PORT}", bucket)
+            out.directory = directory
+            return out
+
         try:
             wait_for(KAFKA_PORT, kafka)
-            yield lambda: Backends(f"127.0.0.1:{KAFKA_PORT}", bucket)
+            yield backends
         finally:
             kafka.kill()
             kafka.wait()
+
+
+def check_a_large_request_over_tls_and_scram(backends):
+    properties = backends.directory / "client.properties"
+    settings = f"security.protocol=SASL_SSL\nssl.ca.location={backends.directory}/ca.pem\n"
+    settings += f"sasl.mechanism=SCRAM-SHA-512\nsasl.username={USER}\nsasl.password={PASSWORD}"
+    properties.write_text(settings + "-wrong\n")
+    with Server(env=backends.env(brokers=f"127.0.0.1:{TLS_PORT}", properties=properties)) as server:
+        wait("the status names the setting", lambda: "shards.properties" in shards_test.status_text(server))
+        server.stop()
+        properties.write_text(settings + "\n")
+        wait_for_shards(server.start())
+        rng, now_ns = random.Random(1), time.time_ns()
+        texts = [rng.randbytes(8_170).hex() for _ in range(1_024)]
+        check(push(server, {"app": "a"}, [[str(now_ns - n), text] for n, text in enumerate(texts)])[0] == 204, "16 MiB")
+        wait_for_checkpoints(server)
+        check([line for _, line in lines_of(server, '{app="a"}')] == texts, "the lines")
+
+
+def check_changes_of_the_topic_are_reported(backends, jars):
+    def run_tool(name, *arguments):
+        command = ["java", "-cp", jars + "/*", "org.apache.kafka.tools." + name, "--bootstrap-server", backends.brokers]
+        subprocess.run([*command, *arguments], check=True, capture_output=True)
+
+    with Server(env=backends.env(count=1, checkpoint_interval="1h")) as server:
+        wait_for_shards(server)
+        check(shards_test.write_now(server) == 204, "a write")
+        server.kill()
+        offsets = backends.directory / "offsets.json"
+        offsets.write_text(json.dumps({"partitions": [{"topic": backends.topic, "partition": 0, "offset": -1}]}))
+        run_tool("DeleteRecordsCommand", "--offset-json-file", offsets)
+        server.start()
+        wait("the gap is reported", lambda: "no longer has offset 0" in shards_test.status_text(server))
+        check(get(server, "/api/v1/query", query="up")[0] == 503, "the gap is not hidden")
+        server.stop()
+        server.env["BELFRY_SHARDS__ACCEPT_DATA_LOSS"] = "true"
+        wait_for_shards(server.start())
+        check(shards_test.write_now(server) == 204 and server.query("up"), "the shard continues")
+        run_tool("TopicCommand", "--alter", "--topic", backends.topic, "--partitions", "2")
+        wait("the partitions are reported", lambda: "has 2 partitions" in shards_test.status_text(server))
+        check(shards_test.write_now(server) == 503, "writes are rejected")
 
 
 def main(weed, jars, rounds=20):
@@ -37,6 +106,9 @@ def main(weed, jars, rounds=20):
         "same responses": shards_test.check_responses_equal_a_single_nodes,
         "exactly once": lambda backends: shards_test.check_failures_lose_and_double_nothing(backends, faults),
         "fencing": shards_test.check_a_frozen_owner_is_reported_and_fenced,
+        "disk cache": shards_cache_test.check_data_beyond_the_cache_is_queried_whole,
+        "TLS and SCRAM": check_a_large_request_over_tls_and_scram,
+        "topic changes": lambda backends: check_changes_of_the_topic_are_reported(backends, jars),
     }
     failed = []
     with real_backends(weed, jars) as backends:

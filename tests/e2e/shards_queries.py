@@ -35,10 +35,19 @@ LOGQL = (
     'sum by (user) (count_over_time({app=~".+"} | logfmt | took > 50 [5m]))',
     'avg by (app) (avg_over_time({app=~".+"} | logfmt | unwrap took [5m]))',
     'quantile_over_time(0.9, {app=~".+"} | logfmt | unwrap took [5m]) by (user)',
+    'max by (user) (max_over_time({app=~".+"} | logfmt | unwrap took [5m]))',
+    'count(rate({app=~".+"} | logfmt | keep user [3m] offset 1m))',
+    'absent_over_time({app=~"a[12]"} | logfmt | took > 90 [1m])',
     '{app=~".+"} |~ "took=9." | logfmt | line_format "{{.user}}"',
     '{app=~".+"}',
 )
 TRACEQL = ("{}", "{ status = error }", '{ name = "GET /" } > { span.items > 5 }', "{ duration > 60ms } | count() > 0")
+TRACEQL_METRICS = (
+    "{} | count_over_time() by(name)",
+    "{} | quantile_over_time(duration, 0.5, 0.9) by(name)",
+    "{} | histogram_over_time(duration)",
+    "({ status = error } | rate()) / ({} | avg_over_time(span.items))",
+)
 
 
 def send_telemetry(nodes, half):
@@ -97,11 +106,8 @@ def requests():
     yield "/loki/api/v1/label/app/values", period
     for query in TRACEQL:
         yield "/tempo/api/search", {"q": query, "limit": 12, **period}
-    yield "/tempo/api/metrics/query_range", {
-        "q": "{} | count_over_time() by(name)",
-        "step": "5m",
-        **period,
-    }
+    for query in TRACEQL_METRICS:
+        yield "/tempo/api/metrics/query_range", {"q": query, "step": "5m", **period}
     yield "/tempo/api/v2/search/tag/span.items/values", period
     yield "/jaeger/api/services", {}
     for trace in (1, 2, TRACES + 1):

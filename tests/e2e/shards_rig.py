@@ -42,8 +42,8 @@ class Backends:
         return {**QUIET, **s3_test.environment(self.bucket), "AWS_PROFILE": "", **variables}
 
     @contextlib.contextmanager
-    def cluster(self, size=3, **settings):
-        with Cluster(size, env=self.env(**settings)) as cluster:
+    def cluster(self, size=3, env=None, **settings):
+        with Cluster(size, env={**self.env(**settings), **(env or {})}) as cluster:
             wait_for_balance(cluster)
             yield cluster
 
@@ -80,6 +80,16 @@ def wait_for_shards(node):
     wait("all shards", lambda: all(shard["state"] == "serving" for shard in shard_status(node)["shards"]), 120)
 
 
+def wait_for_checkpoints(node):
+    """Until the bucket has all that was acknowledged."""
+    ends = [shard["offset"] + shard["lag_records"] for shard in shard_status(node)["shards"]]
+    wait(
+        "checkpoints",
+        lambda: all(s.get("checkpoint_offset", -1) >= end for s, end in zip(shard_status(node)["shards"], ends)),
+        120,
+    )
+
+
 def get(node, path, **params):
     """(status, body); JSON is parsed."""
     status, body, _ = node.request("GET", path + "?" + urllib.parse.urlencode(params, doseq=True))
@@ -101,9 +111,9 @@ class NumberedLoad(threading.Thread):
 
     STREAMS = 12
 
-    def __init__(self, cluster):
+    def __init__(self, cluster, count=0):
         super().__init__(daemon=True)
-        self.cluster, self.count, self.ends = cluster, 0, threading.Event()
+        self.cluster, self.count, self.ends = cluster, count, threading.Event()
         self.start()
 
     def deliver(self, send):

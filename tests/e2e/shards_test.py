@@ -1,19 +1,35 @@
 """Sharded mode against Belfry's own broker and fake_bucket.py. shards_kafka.py runs the `check_` functions against real servers."""
+import glob
+import json
 import os
 import random
 import shutil
 import signal
 import subprocess
+import tempfile
 import time
 import urllib.parse
 
 import alarms_test
+import releases_test
 import s3_test
 from cluster_test import QUIET, wait
 from harness import BINARY, Server, check
-from logs_test import lines_of
-from shards_queries import FROM_S, NOW_S, check_same_responses, send_telemetry
-from shards_rig import SHARD_COUNT, NumberedLoad, get, own_backends, shard_status, wait_for_balance, wait_for_shards
+from logs_test import lines_of, push
+from shards_queries import FROM_S, NOW_S, check_same_responses, difference, send_telemetry
+from shards_rig import (
+    SHARD_COUNT,
+    Backends,
+    NumberedLoad,
+    get,
+    make_span,
+    own_backends,
+    send_spans,
+    shard_status,
+    wait_for_balance,
+    wait_for_shards,
+)
+from trace_queries_test import resource
 
 
 def delete_some(node):
@@ -46,7 +62,6 @@ def check_responses_equal_a_single_nodes(backends):
         delete_some(reference)
         check_same_responses(cluster.nodes[::-1], reference)
         check(cluster.command(cluster.nodes[2], "shards", "status").count("serving") == SHARD_COUNT, "the CLI's table")
-        check(get(cluster.nodes[0], "/api/v1/status/tsdb")[0] == 501, "a route that would be incomplete")
         wait("checkpoints", lambda: all(s["checkpoint_offset"] > 0 for s in shard_status(cluster.nodes[0])["shards"]))
         restart_without_shard_files(cluster)
         check_same_responses(cluster.nodes, reference)
@@ -157,19 +172,74 @@ def test_data_from_before_sharding_stays_readable_and_a_restart_downloads_nothin
         check_same_responses([server], reference)
 
 
-def test_a_pushed_down_aggregation_transfers_under_one_percent_of_the_samples():
+def test_a_pushed_down_aggregation_transfers_under_one_percent_of_the_data():
     with own_backends() as backends, Server(env=backends.env()) as server:
         samples = [(t * 1000, t) for t in range(NOW_S - 300, NOW_S, 30)]
-        check(server.write([({"__name__": "c_total", "n": str(n)}, samples) for n in range(2000)])[0] == 204, "a write")
+        series = [({"__name__": "c_total", "n": str(n)}, samples) for n in range(20_000)]
+        check(server.write(series)[0] == 204, "a write")
+        times_ns = [(NOW_S - 200) * 10**9 + n for n in range(1, 4_000)]
+        check(push(server, {"app": "a"}, [[str(t), f"took={t % 7}"] for t in times_ns])[0] == 204, "lines")
+        spans = [make_span(t, 1, 0, "work", t, t % 7) for t in times_ns]
+        check(send_spans(server, [resource("web", spans)])[0] == 200, "spans")
         wait_for_shards(server)
         wait("the shards catch up", lambda: get(server, "/api/v1/labels")[0] == 200)
-        results = []
-        for query in ("sum(rate(c_total[5m]))", "sum(sort(rate(c_total[5m])))"):  # `sort` prevents the pushdown
+
+        def read(path, **params):
             before = server.counter("belfry_shard_read_bytes_total")
-            value = float(server.query(query, NOW_S - 1)[0]["value"][1])
-            results.append((round(value, 6), server.counter("belfry_shard_read_bytes_total") - before))
-        (pushed, pushed_bytes), (merged, merged_bytes) = results
-        check(pushed == merged and 0 < pushed_bytes < merged_bytes / 100, results)
+            status, body = get(server, path, time=NOW_S - 1, start=NOW_S - 300, end=NOW_S, step="5m", **params)
+            check(status == 200, body)
+            return body, server.counter("belfry_shard_read_bytes_total") - before
+
+        pushed, pushed_bytes = read("/api/v1/query", query="sum(rate(c_total[5m]))")
+        merged, merged_bytes = read("/api/v1/query", query="sum(sort(rate(c_total[5m])))")  # not pushed down
+        check(not difference(pushed, merged) and 0 < pushed_bytes < merged_bytes / 100, (pushed, merged, pushed_bytes))
+        line_bytes = read("/loki/api/v1/query_range", query='{app="a"}', limit=5_000)[1]
+        for query in (
+            'sum by (took) (count_over_time({app="a"} | logfmt [5m]))',
+            '{app="a"} | regexp `=(?P<n>.)` | n > 7',
+        ):
+            check(read("/loki/api/v1/query_range", query=query)[1] < line_bytes / 100, query)
+        span_bytes = read("/tempo/api/search", q="{}", limit=5_000)[1]
+        for path, query in {
+            "metrics/query_range": "{} | quantile_over_time(duration, 0.9)",
+            "search": "{} > {}",
+        }.items():
+            check(read("/tempo/api/" + path, q=query)[1] < span_bytes / 100, query)
+
+
+def test_cardinality_reports_equal_a_single_nodes():
+    def reports(node):
+        series = [{"__name__": f"m{n % 3}", "host": f"h{n % 7}", "a=b": f"={n}"} for n in range(60)]
+        check(node.write([(labels, [(NOW_S * 1000, 1)]) for labels in series])[0] == 204, "a write")
+        wait("the series", lambda: get(node, "/api/v1/status/tsdb")[1]["data"]["headStats"]["numSeries"] == 60)
+        report = get(node, "/api/v1/belfry/cardinality")[1]
+        return {
+            "tsdb": get(node, "/api/v1/status/tsdb", limit=5),
+            "totals": [report[key] for key in ("series", "metrics_count", "labels_count", "pairs_count")],
+            "metrics": [(m["name"], m["series"], sum(m["created"])) for m in report["metrics"]],
+            "labels": [(x["name"], x["values"], x["series"], x["top"][0]["series"]) for x in report["labels"]],
+        }
+
+    with own_backends() as backends, Server(env=backends.env()) as server, Server(env=QUIET) as reference:
+        wait_for_shards(server)
+        found = difference(reports(server), reports(reference))
+        check(not found, found)
+
+
+def test_the_data_of_every_release_stays_readable_in_sharded_mode():
+    with own_backends() as backends:
+        for data in sorted(glob.glob(os.path.join(releases_test.RELEASES, "**", "data"), recursive=True)):
+            with open(os.path.join(os.path.dirname(data), "answers.json")) as f:
+                fixture = json.load(f)
+            env = Backends(backends.brokers, backends.bucket).env(count=2)
+            with tempfile.TemporaryDirectory() as directory:
+                with Server(*releases_test.FLAGS, env=env, data=shutil.copytree(data, directory + "/data")) as server:
+                    wait_for_shards(server)
+                    if "written_ms" in fixture:
+                        releases_test.check_answers(server, fixture, data)
+                    else:
+                        found = releases_test.answers(server, fixture["begin_s"], fixture["keys"])
+                        releases_test.compare(found, fixture["answers"], data)
 
 
 def status_text(server):

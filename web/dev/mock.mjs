@@ -11,7 +11,7 @@ import { mockAlarms } from './mock_alarms.mjs';
 import { mockCardinality, mockRules } from './mock_rules.mjs';
 import { mockFleet } from './mock_fleet.mjs';
 import { mockLogs } from './mock_logs.mjs';
-import { mockNodes } from './mock_nodes.mjs';
+import { mockNodes, mockShards } from './mock_nodes.mjs';
 import { mockPxl } from './mock_pxl.mjs';
 import { mockExamples, mockOperationGraph, mockServices, mockTrends } from './mock_services.mjs';
 import { mockTraces } from './mock_traces.mjs';
@@ -625,6 +625,7 @@ export function startMock(o = {}) {
     if (managed) return managed;
     if (/^\/api\/v1\/(pxl|capture)/.test(path)) return pxl(method, path, p, body);
     if (path === B + 'rules') return ok(mockRules(o, hostile));
+    if (path === B + 'shards') return { status: 200, json: mockShards(o, hostile) };
     if (path.startsWith(B + 'nodes')) return nodes(method, path.slice((B + 'nodes').length));
     if (path === B + 'cardinality') return ok(mockCardinality(o, hostile));
     if (path === B + 'host/live') {

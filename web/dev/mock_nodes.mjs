@@ -55,3 +55,23 @@ export function mockNodes(o, hostile) {
     return method === 'GET' ? { status: 200, json: report() } : { status: 204 };
   };
 }
+
+export function mockShards(o, hostile) {
+  const serving = (shard, error) => ({
+    shard,
+    state: 'serving',
+    node: shard + 1,
+    owner: hostile(`tower-${shard + 1}`, shard),
+    error,
+    lag_records: shard * 12,
+    checkpoint_age_ms: 130_000,
+    stored_bytes: 41.2e9,
+    cached_bytes: 9.6e9,
+  });
+  const shards = [
+    serving(0, ''),
+    serving(1, 'checkpoint to shards.bucket: HTTP 503'),
+    { shard: 2, state: 'unassigned' },
+  ];
+  return { enabled: !!o.sharded, problems: [], shards: o.sharded ? shards : [] };
+}

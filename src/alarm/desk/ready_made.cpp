@@ -193,6 +193,23 @@ constexpr ReadyMade TABLE[] = {
      .summary = "A Belfry cluster node had no leader for {{ $value | humanizeDuration }}",
      .what_to_do = "Without a leader, writes are rejected and alarms are not evaluated. Check the node logs for the "
                    "cause, usually lost quorum or a network partition."},
+    {.key = "shard_failing",
+     .watches = Watches::shards,
+     .name = "Shard is failing",
+     .expression = "sum(belfry_shards_failing) > 0",
+     .severity = Severity::high,
+     .for_ms = 10 * MINUTE,
+     .summary = "Shards whose checkpoints, ingestion or forwarding fail: {{ $value }}",
+     .what_to_do = "`belfry shards status` shows the error. Writes are rejected once a checkpoint is older than half "
+                   "of the Kafka topic's retention."},
+    {.key = "shard_rejected_samples",
+     .watches = Watches::shards,
+     .name = "Shard is dropping samples",
+     .expression = "sum(increase(belfry_shard_rejected_samples_total[10m])) > 0",
+     .severity = Severity::high,
+     .summary = "Shards dropped {{ $value | humanize }} acknowledged samples in the last 10 minutes",
+     .what_to_do =
+         "The Cardinality page shows which series limit was reached. Raise it, or drop the label that causes it."},
     {.key = "scrape_target_down",
      .watches = Watches::anything,
      .name = "Scrape target does not answer",

@@ -12,7 +12,7 @@ namespace belfry::alarm {
 
 /// What an alarm that comes with Belfry watches; those of what is switched off are not made.
 /// The last three are created in a tenant once it has an agent, an uptime monitor or a scheduled script.
-enum class Watches : uint8_t { host, belfry, anything, agents, monitors, schedules };
+enum class Watches : uint8_t { host, belfry, anything, shards, agents, monitors, schedules };
 
 struct ReadyMade {
     std::string_view key;  // known again by it, for ever

@@ -117,7 +117,7 @@ Result<http::Response> report(const Parts& parts, const http::Request& request) 
         limit = static_cast<size_t>(*given);
     }
     const std::string& tenant = request.identity.tenant;
-    model::CardinalityReport report = parts.source(tenant, limit);
+    model::CardinalityReport report = TRY(parts.source(tenant, limit));
     // what all tenants have together is nothing for the key of one
     if (request.identity.tenant_bound)
         std::erase_if(report.limits, [](const auto& l) { return l.key == "metric.max_series"; });

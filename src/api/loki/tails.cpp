@@ -143,6 +143,7 @@ Tails::Tails(const Clock& clock) : clock_(clock) {
 }
 
 Status Tails::add(std::shared_ptr<Tail> tail) {
+    if (subscribe_) TRY(subscribe_(tail));
     const std::lock_guard lock(mutex_);
     std::erase_if(tails_, [](const auto& one) { return !one->open(); });
     if (tails_.size() >= TAILS_MAX)
@@ -165,9 +166,13 @@ bool Tails::enqueue(const std::shared_ptr<const model::LogLines>& lines) {
 
 void Tails::put(const std::shared_ptr<const model::LogLines>& lines) {
     if (count_ == 0 || lines->lines.empty() || enqueue(lines)) return;
+    miss(lines->tenant, lines->lines.back().time_ns);
+}
+
+void Tails::miss(const std::string& tenant, int64_t time_ns) {
     const std::lock_guard lock(mutex_);
-    int64_t& time_ns = missed_[lines->tenant];
-    time_ns = std::max(time_ns, lines->lines.back().time_ns);
+    int64_t& last_ns = missed_[tenant];
+    last_ns = std::max(last_ns, time_ns);
 }
 
 void Tails::run() {

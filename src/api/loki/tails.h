@@ -10,6 +10,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -93,6 +94,11 @@ class Tails {
     [[nodiscard]] Status add(std::shared_ptr<Tail> tail);
     /// Lines that queries can see now. Any thread.
     void put(const std::shared_ptr<const model::LogLines>& lines);
+    /// Tells a tenant's clients that lines up to this time were skipped. Any thread.
+    void miss(const std::string& tenant, int64_t time_ns);
+    /// For lines that have to be fetched: `subscribe` is called with each new tail, and may reject it. Before the first tail.
+    using Subscribe = std::function<Status(const std::shared_ptr<Tail>& tail)>;
+    void set_subscribe(Subscribe subscribe) { subscribe_ = std::move(subscribe); }
     void stop();
 
     static constexpr size_t TAILS_MAX = 100;
@@ -111,6 +117,7 @@ class Tails {
     void run();
 
     const Clock& clock_;
+    Subscribe subscribe_;  // may be empty
     std::atomic<size_t> count_ = 0;
     BoundedQueue<Batch> batches_{BATCHES_MAX};
     std::atomic<size_t> queued_bytes_ = 0;

@@ -49,6 +49,10 @@ class MetricAdmin {
   public:
     virtual ~MetricAdmin() = default;
     [[nodiscard]] virtual TsdbStatus tsdb_status(std::string_view tenant, size_t limit) const = 0;
+    /// The same, for a source that can fail.
+    [[nodiscard]] virtual Result<TsdbStatus> tsdb_status_for(query::Context& context, size_t limit) const {
+        return tsdb_status(context.tenant(), limit);
+    }
     /// Of one metric, or of all when `name` is empty; limit 0: all.
     [[nodiscard]] virtual std::vector<model::MetricMetadata> metadata(std::string_view tenant,
                                                                       std::string_view name,

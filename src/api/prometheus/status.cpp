@@ -2,6 +2,7 @@
 // empty.
 #include "api/prometheus/prometheus_api.h"
 #include "api/prometheus/render.h"
+#include "api/query_context.h"
 #include "base/json.h"
 #include "base/number.h"
 #include "http/access.h"
@@ -79,7 +80,8 @@ PrometheusApi::Answer PrometheusApi::tsdb_status(const http::Request& request) c
         if (*value > TSDB_LIMIT_MAX) return make_error(Code::invalid, "limit must not exceed {}", TSDB_LIMIT_MAX);
         limit = *value;
     }
-    const TsdbStatus status = admin_.tsdb_status(request.identity.tenant, static_cast<size_t>(limit));
+    query::Context context = query_context(request, options_.limits, clock_);
+    const TsdbStatus status = TRY(admin_.tsdb_status_for(context, static_cast<size_t>(limit)));
     JsonWriter json;
     json.begin_object().key("headStats").begin_object();
     json.field("numSeries", status.series)

@@ -12,6 +12,7 @@ void AlarmKeeperComponent::ready() {
             case alarm::Watches::host: return shared_.config.host.enabled;
             case alarm::Watches::belfry: return shared_.config.self.enabled;
             case alarm::Watches::anything: return true;
+            case alarm::Watches::shards: return shared_.config.self.enabled && shared_.config.shards.is_enabled();
             case alarm::Watches::agents:
             case alarm::Watches::monitors:
             case alarm::Watches::schedules: return false;

@@ -49,7 +49,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     auto& blobs = data_path.blobs();
     auto& topics = *TRY(all.open<TopicJournalComponent>(shared));
     auto& catalog = *TRY(all.open<CatalogComponent>(shared, wal));
-    TRY(all.open<ShardComponent>(shared, router, data_path, catalog));
+    TRY(all.open<ShardComponent>(shared, data_path, catalog));
     TRY(all.open<BlobApiComponent>(shared, blobs, traces));
     auto& alarms = *TRY(all.open<AlarmComponent>(shared, wal, catalog));
 

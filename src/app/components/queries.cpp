@@ -50,9 +50,13 @@ void QueryComponent::add_routes(http::Router& router) {
     api::add_log_deletion_routes(
         router, {shared_.clock, catalog_.catalog(), catalog_.changes(),
                  [this](std::string_view tenant, const auto& deletion) { return logs_.erase(tenant, deletion); }});
-    api::add_cardinality_routes(router, shared_.clock, [this](std::string_view tenant, size_t limit) {
-        return metrics_.dictionary().cardinality(tenant, shared_.clock.now_ms(), limit);
-    });
+    api::add_cardinality_routes(router, shared_.clock,
+                                [this](std::string_view tenant, size_t limit) -> Result<model::CardinalityReport> {
+                                    if (shared_.sharded_metrics == nullptr)
+                                        return metrics_.dictionary().cardinality(tenant, shared_.clock.now_ms(), limit);
+                                    query::Context context(tenant, shared_.config.query, shared_.clock);
+                                    return shared_.sharded_metrics->cardinality(context, limit);
+                                });
 }
 
 query::BudgetLimits QueryComponent::own_limits() const {

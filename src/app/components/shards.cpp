@@ -7,11 +7,8 @@
 
 namespace belfry::app {
 
-ShardComponent::ShardComponent(Shared& shared,
-                               http::Router& router,
-                               datapath::DataPath& local,
-                               CatalogComponent& catalog)
-    : shared_(shared), router_(router), local_(local), catalog_(catalog) {}
+ShardComponent::ShardComponent(Shared& shared, datapath::DataPath& local, CatalogComponent& catalog)
+    : shared_(shared), local_(local), catalog_(catalog) {}
 
 ShardComponent::~ShardComponent() = default;
 
@@ -38,11 +35,6 @@ void ShardComponent::add_routes(http::Router& router) {
     shard::add_shard_routes(router, node_.get(), shared_.clock);
 }
 
-Status ShardComponent::listen() {
-    if (node_) shard::reject_unsharded_routes(router_);
-    return {};
-}
-
 void ShardComponent::start() {
     if (!node_) return;
     constexpr int64_t TICK_MS = shard::ShardDirectory::REPORT_MS;
@@ -51,6 +43,7 @@ void ShardComponent::start() {
     threads_.emplace_back("shard-report", TICK_MS, [this] { node_->tick_report(); });
     threads_.emplace_back("shard-maintain", TICK_MS, [this] { node_->tick_maintenance(); });
     threads_.emplace_back("shard-counts", 2 * TICK_MS, [this] { node_->tick_log_counts(); });
+    threads_.emplace_back("shard-tails", TICK_MS, [this] { node_->tick_tails(); });
 }
 
 void ShardComponent::add_status(api::StatusFacts& out) const {

@@ -18,21 +18,19 @@ namespace belfry::app {
 /// Sharded mode, if it is configured, and the threads that it needs.
 class ShardComponent final : public Component {
   public:
-    ShardComponent(Shared& shared, http::Router& router, datapath::DataPath& local, CatalogComponent& catalog);
+    ShardComponent(Shared& shared, datapath::DataPath& local, CatalogComponent& catalog);
     ~ShardComponent() override;
     ShardComponent(const ShardComponent&) = delete;
     ShardComponent& operator=(const ShardComponent&) = delete;
 
     [[nodiscard]] Status open() override;
     void add_routes(http::Router& router) override;
-    [[nodiscard]] Status listen() override;
     void start() override;
     void add_status(api::StatusFacts& out) const override;
     void stop() override;
 
   private:
     Shared& shared_;
-    http::Router& router_;
     datapath::DataPath& local_;
     CatalogComponent& catalog_;
     std::unique_ptr<shard::ShardNode> node_;  // null without shards

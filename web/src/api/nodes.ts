@@ -29,6 +29,26 @@ export interface Nodes {
   nodes: Node[];
 }
 
+export interface Shard {
+  shard: number;
+  state: 'serving' | 'opening' | 'failed' | 'unassigned';
+  node?: number;
+  owner?: string;
+  error?: string;
+  lag_records?: number;
+  checkpoint_age_ms?: number;
+  stored_bytes?: number;
+  cached_bytes?: number;
+}
+export interface ShardStatus {
+  enabled: boolean;
+  problems: string[];
+  shards: Shard[];
+}
+/** Needs admin access. */
+export const getShards = (signal?: AbortSignal): Promise<ShardStatus> =>
+  get<ShardStatus>('/api/v1/belfry/shards', signal);
+
 const N = '/api/v1/belfry/nodes';
 export const getNodes = (signal?: AbortSignal): Promise<Nodes> => get<Nodes>(N, signal);
 export const lead = async (node: number): Promise<void> => {

@@ -13,6 +13,7 @@ import { narrow } from '../../state/theme.ts';
 import { refreshMs, serverNow } from '../../state/time.ts';
 import { toast } from '../../state/toast.ts';
 import { judge } from './judge.ts';
+import { Shards } from './shards.tsx';
 
 const SECRET = '/etc/belfry/secret';
 const CLOCK_MS = 1000; // between two nodes; a node with more may not join
@@ -63,6 +64,7 @@ export default function NodesPage() {
           )
         }
       </Panel>
+      {mayChange(session.value) && <Shards />}
       {n?.cluster && <Join n={n} />}
       {asked && (
         <Change {...asked} onClose={() => setAsked(null)} onDone={() => setTurn((t) => t + 1)} />

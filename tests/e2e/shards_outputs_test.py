@@ -1,0 +1,60 @@
+"""Data that leaves a sharded cluster as it arrives: forwarding and live tails."""
+import json
+import urllib.parse
+
+from cluster_test import QUIET, wait
+from harness import Server, check
+from ports import free_port
+from releases_test import eventually
+from shards_rig import NumberedLoad, own_backends, wait_for_balance, wait_for_checkpoints
+from shards_test import restart_without_shard_files, status_text
+from web_socket import WebSocket
+
+
+def test_the_forwarding_backlog_survives_the_loss_of_all_disks():
+    address = f"127.0.0.1:{free_port()}"
+    with own_backends() as backends, Server("--listen", address, env=QUIET) as destination:
+        with backends.cluster(env={"BELFRY_FORWARD__TO": f"http://{address}"}) as cluster:
+            node = cluster.nodes[0]
+
+            def has_backlog():
+                return any("backlog" in key for key in list(backends.bucket.objects))
+
+            load = NumberedLoad(cluster)
+            load.advance(2 * load.STREAMS)
+            load.stop()
+            eventually(load.check_stored_once, destination)
+            destination.stop()
+            load = NumberedLoad(cluster, load.count)
+            for _ in range(2):
+                load.advance(load.STREAMS)
+                wait_for_checkpoints(node)
+            wait("the status reports the destination", lambda: "forward" in status_text(node))
+            load.stop()
+            check(has_backlog(), "the checkpoints hold the backlog")
+            restart_without_shard_files(cluster)
+            destination.start()
+            eventually(load.check_stored_once, destination)
+            load.check_stored_once(node)
+            for server in (destination, node):
+                load.check_span_metrics(server)
+            wait("the backlog is deleted", lambda: not has_backlog(), 120)
+
+
+def test_a_live_tail_gets_the_lines_of_all_shards_across_a_takeover():
+    path = "/loki/api/v1/tail?" + urllib.parse.urlencode({"query": '{app="numbered", part!="0"}'})
+    with own_backends() as backends, backends.cluster(checkpoint_interval="1h") as cluster:
+        with WebSocket(cluster.nodes[0].port, path, timeout=60) as tail:
+            check(tail.status == 101, f"HTTP {tail.status}")
+            load = NumberedLoad(cluster)
+            load.advance(2 * load.STREAMS)
+            cluster.nodes[1].kill()
+            wait_for_balance(cluster)
+            load.advance(load.STREAMS)
+            load.stop()
+            expected, found = [n for n in range(1, load.count + 1) if n % load.STREAMS != 0], []
+            while len(found) < len(expected):
+                frame = json.loads(tail.read())
+                check("dropped_entries" not in frame, frame)
+                found += [int(value[1]) for stream in frame["streams"] for value in stream["values"]]
+            check(sorted(found) == expected, found)

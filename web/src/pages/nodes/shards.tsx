@@ -1,0 +1,92 @@
+// The shards of a server in sharded mode: owner, consumer lag and last checkpoint.
+import { getShards, type Shard } from '../../api/nodes.ts';
+import { ago } from '../../lib/timespec.ts';
+import { fmt, plural } from '../../lib/units.ts';
+import { Glyph, type State } from '../../parts/state.tsx';
+import { usePoll } from '../../state/live.ts';
+import { narrow } from '../../state/theme.ts';
+import { refreshMs, serverNow } from '../../state/time.ts';
+
+const stateOf = (s: Shard): State =>
+  s.state === 'opening' ? 'undet' : s.state === 'serving' && !s.error ? 'ok' : 'alarm';
+const orDash = (value: number | undefined, show: (value: number) => string): string =>
+  value === undefined ? '–' : show(value);
+const size = (bytes: number): string => fmt(bytes, 'bytes_si');
+
+const COLUMNS: [title: string, show: (s: Shard) => string][] = [
+  ['Owner', (s) => orDash(s.node, (node) => `${s.owner} (node ${node})`)],
+  ['Consumer lag', (s) => orDash(s.lag_records, (n) => (n ? plural(n, 'record') : 'none'))],
+  [
+    'Last checkpoint',
+    (s) => orDash(s.checkpoint_age_ms, (ms) => ago(serverNow() - ms, serverNow())),
+  ],
+  ['In bucket', (s) => orDash(s.stored_bytes, size)],
+  ['Cached', (s) => orDash(s.cached_bytes, size)],
+];
+
+const Title = ({ s }: { s: Shard }) => (
+  <>
+    <span class="nd">
+      <Glyph s={stateOf(s)} />
+      Shard {s.shard} <span class="dim">{s.state}</span>
+    </span>
+    {s.error && <span class="blk small c-warn break">{s.error}</span>}
+  </>
+);
+
+export function Shards() {
+  const all = usePoll(getShards, Math.max(1000, refreshMs.value), false, []).value.data;
+  if (!all?.enabled) return null;
+  return (
+    <section class="panel oh" aria-labelledby="shards">
+      <header>
+        <h2 id="shards">Shards</h2>
+        <span class="sub">
+          {all.shards.filter((s) => s.state === 'serving').length} of {all.shards.length} serving
+        </span>
+      </header>
+      {all.problems.map((problem) => (
+        <p class="pbox c-warn break" key={problem}>
+          {problem}
+        </p>
+      ))}
+      {narrow.value ? (
+        <div class="cards">
+          {all.shards.map((s) => (
+            <div class="card" key={s.shard}>
+              <Title s={s} />
+              <div class="small dim">
+                {COLUMNS.map(([title, show]) => `${title}: ${show(s)}`).join(', ')}
+              </div>
+            </div>
+          ))}
+        </div>
+      ) : (
+        <table class="tbl nodes-t">
+          <thead>
+            <tr>
+              <th scope="col">Shard</th>
+              {COLUMNS.map(([title]) => (
+                <th scope="col" key={title}>
+                  {title}
+                </th>
+              ))}
+            </tr>
+          </thead>
+          <tbody>
+            {all.shards.map((s) => (
+              <tr key={s.shard}>
+                <td>
+                  <Title s={s} />
+                </td>
+                {COLUMNS.map(([title, show]) => (
+                  <td key={title}>{show(s)}</td>
+                ))}
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      )}
+    </section>
+  );
+}
