@@ -143,10 +143,14 @@ void FlagTree::add_agents() {
 }
 
 void FlagTree::add_shards() {
-    CLI::App* shards = app.add_subcommand("shards", "Inspect the shards of a server in sharded mode");
+    CLI::App* shards = app.add_subcommand("shards", "Manage the shards of a server in sharded mode");
     shards->require_subcommand(1);
     add_client_flags(
         command(*shards, "status", Command::shards_status, "Show each shard's owner, lag and last checkpoint"));
+    CLI::App* adopt = command(*shards, "adopt", Command::shards_adopt,
+                              "Upload the data from before sharding, and serve it from the bucket");
+    adopt->add_flag("--delete-local", line.remove, "Then delete it from the nodes' disks; this cannot be undone");
+    add_client_flags(adopt);
 }
 
 void FlagTree::add_alarms() {

@@ -28,6 +28,7 @@ enum class Command {
     agents_list,
     agents_retire,
     shards_status,
+    shards_adopt,
     kubernetes_operator,
     alarms_list,
     alarms_show,
@@ -116,7 +117,7 @@ struct CommandLine {
     std::vector<std::string> files;  // check-rules
 
     uint32_t node = 0;    // cluster: a node's number
-    bool remove = false;  // demo
+    bool remove = false;  // demo; shards adopt --delete-local
     bool quiet = false;   // status: the exit code only
 
     // keys

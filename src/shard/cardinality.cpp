@@ -182,7 +182,7 @@ class ReportMerger {
 }  // namespace
 
 Status serve_label_pairs(const ReadCall& call) {
-    if (call.is_local()) return {};
+    if (predates_sharding(call.shard)) return {};
     const store::Cardinality all = call.path.metrics().store().cardinality(call.context.tenant(), 0);
     TRY(call.out.add(all.series, all.min_time_ms, all.max_time_ms));
     std::set<std::string_view> names;
@@ -199,7 +199,7 @@ Status serve_label_pairs(const ReadCall& call) {
 }
 
 Status serve_cardinality(const ReadCall& call) {
-    if (call.is_local()) return {};
+    if (predates_sharding(call.shard)) return {};
     const model::CardinalityReport report =
         call.path.metrics().dictionary().cardinality(call.context.tenant(), call.clock.now_ms(), SIZE_MAX);
     TRY(call.out.add(report));

@@ -156,7 +156,8 @@ Status serve_metric_read(const ReadCall& call) {
     if (call.kind == ReadKind::metric_list) return serve_metric_list(call);
     if (call.kind == ReadKind::label_pairs) return serve_label_pairs(call);
     if (call.kind == ReadKind::cardinality) return serve_cardinality(call);
-    if (call.kind == ReadKind::compaction) return call.is_local() ? Status() : call.path.metrics().store().compact();
+    if (call.kind == ReadKind::compaction)
+        return call.shard == LOCAL_STORES ? Status() : call.path.metrics().store().compact();
     if (call.kind == ReadKind::exemplars) {
         model::Matchers matchers;
         model::TimeRange range;
@@ -226,7 +227,7 @@ Result<api::MetricList> ShardedMetrics::list(query::Context& context, std::strin
     std::map<std::string, uint64_t> local_series;  // mostly copies of the shards' series
     for (const auto& stream : TRY(reader_.open(context, ReadKind::metric_list, ""))) {
         for (api::MetricEntry metric; TRY(stream->next(metric));) {
-            if (stream->shard() == LOCAL_STORES) local_series[metric.name] = std::exchange(metric.series, 0);
+            if (predates_sharding(stream->shard())) local_series[metric.name] = std::exchange(metric.series, 0);
             api::MetricEntry& known = merged[metric.name];
             metric.series += std::exchange(known.series, known.series + metric.series);
             if (known.type == model::MetricType::unknown && known.help.empty()) known = metric;

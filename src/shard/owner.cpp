@@ -18,7 +18,7 @@ ShardOwner::ShardOwner(const Parts& parts, uint32_t shard)
     : parts_(parts),
       config_(parts.store.config.shards),
       shard_(shard),
-      directory_(fmt::format("{}/{}", parts.directory, shard)),
+      directory_(fmt::format("{}/{}", parts.directory, shard_name(shard))),
       report_{.shard = shard},
       thread_([this] { run(); }) {}
 
@@ -62,6 +62,19 @@ void ShardOwner::run() {
     changed_.notify_all();
 }
 
+Result<ShardState> ShardOwner::restore(Checkpoints& checkpoints, const std::string& target) {
+    if (shard_ == ADOPTED_SHARD) {
+        adoption_ = Adoption::find(parts_.catalog);
+        if (!adoption_) return make_error(Code::not_found, "the adoption was canceled");
+        if (!adoption_->is_uploaded(checkpoints.state())) {
+            TRY(adoption_->snapshot(parts_.store.files, parts_.local, target));
+            return ShardState{.epoch = checkpoints.state().epoch, .offset = adoption_->offset};
+        }
+    }
+    TRY(checkpoints.restore(target).context("restore from shards.bucket"));
+    return checkpoints.state();
+}
+
 Status ShardOwner::own() {
     FileSystem& files = parts_.store.files;
     Clock& clock = parts_.store.clock;
@@ -75,22 +88,24 @@ Status ShardOwner::own() {
     Checkpoints checkpoints({bucket, files, shard_, fmt::format("{}/{}", directory_, LOCAL_CHECKPOINT)});
     TRY(checkpoints.claim({parts_.node_name, topic.id, config_.count, config_.accept_data_loss})
             .context("shards.bucket"));
-    const ShardState& state = checkpoints.state();
     // Each epoch has its own directory, because queries may still be reading the previous one.
-    const std::string data = fmt::format("{}/{}", directory_, state.epoch);
+    const std::string data = fmt::format("{}/{}", directory_, checkpoints.state().epoch);
     TRY(datapath::remove_tree(files, data));
-    if (Status restored = checkpoints.restore(data); !restored.ok()) {
-        TRY(datapath::remove_tree(files, data));
-        return std::move(restored).context("restore from shards.bucket");
-    }
+    Result<ShardState> restored = restore(checkpoints, data);
+    if (!restored.ok()) TRY(datapath::remove_tree(files, data));
+    const ShardState state = TRY(std::move(restored));
     // Downloads stop before the WAL would reject writes.
     const double used_ratio_max = parts_.store.config.queue.disk_full_ratio - 0.02;
     auto origin = std::make_unique<BucketOrigin>(BucketOrigin::Parts{files, connect, shard_, data, used_ratio_max});
     origin->set_checkpoint(state);
-    auto store = TRY(ShardStore::open(parts_.store, shard_, data, std::move(origin)));
-    const auto consumer = std::make_shared<ShardConsumer>(ShardConsumer::Parts{config_, parts_.topic, shard_},
-                                                          std::move(store), state.offset);
-    log_info("shard", "opened a shard", {{"shard", shard_}, {"epoch", state.epoch}, {"offset", state.offset}});
+    auto store =
+        TRY(ShardStore::open(adoption_ ? parts_.adopted_store : parts_.store, shard_, data, std::move(origin)));
+    std::unique_ptr<ShardTopic> own_client;  // one client cannot read a partition twice
+    if (adoption_) own_client = TRY(ShardTopic::open(config_, clock));
+    const ShardConsumer::Parts source{config_, own_client ? *own_client : parts_.topic, partition_of(shard_)};
+    const auto consumer = std::make_shared<ShardConsumer>(source, std::move(store), state.offset);
+    log_info("shard", "opened a shard",
+             {{"shard", shard_name(shard_)}, {"epoch", state.epoch}, {"offset", state.offset}});
     std::unique_lock lock(mutex_);
     consumer_ = consumer;
     lock.unlock();
@@ -101,7 +116,7 @@ Status ShardOwner::own() {
     lock.unlock();
     consumer->stop();
     consumer->store().stop_forwarding();
-    log_info("shard", "closed a shard", {{"shard", shard_}, {"epoch", state.epoch}});
+    log_info("shard", "closed a shard", {{"shard", shard_name(shard_)}, {"epoch", state.epoch}});
     return served;
 }
 
@@ -110,6 +125,7 @@ Status ShardOwner::serve(ShardConsumer& consumer, Checkpoints& checkpoints) {
     // The checkpoint that was restored may already be old.
     const int64_t age_ms = std::max<int64_t>(clock.now_ms() - report().checkpoint_ms, 0);
     int64_t due_ms = clock.monotonic_ms() + config_.checkpoint_interval_ms - age_ms;
+    if (adoption_ && !adoption_->is_uploaded(checkpoints.state())) due_ms = 0;
     int64_t earliest_ms = 0;
     int64_t trim_due_ms = 0;
     uint64_t saved_bytes = 0;
@@ -117,7 +133,7 @@ Status ShardOwner::serve(ShardConsumer& consumer, Checkpoints& checkpoints) {
         goes_on = pause(OWNER_TICK_MS);
         if (aborted_->wait(0)) break;
         // Once only, because the bucket's copy may be corrupt as well.
-        if (!has_discarded_corrupt_files_ && consumer.store().has_corrupt_files()) {
+        if (!has_discarded_corrupt_files_ && has_corrupt_files(consumer.store().path())) {
             has_discarded_corrupt_files_ = true;
             return make_error(Code::damaged, "a local file is corrupt; restoring the shard from the bucket");
         }
@@ -125,7 +141,8 @@ Status ShardOwner::serve(ShardConsumer& consumer, Checkpoints& checkpoints) {
         if (now_ms >= trim_due_ms) {
             trim_due_ms = now_ms + CACHE_TRIM_MS;
             if (const Status trimmed = trim_cache(consumer.store(), checkpoints); !trimmed.ok())
-                log_warn("shard", "cannot trim the cache", {{"shard", shard_}, {"error", trimmed.error().message}});
+                log_warn("shard", "cannot trim the cache",
+                         {{"shard", shard_name(shard_)}, {"error", trimmed.error().message}});
         }
         const bool is_due = now_ms >= due_ms || consumer.progress().bytes - saved_bytes >= config_.checkpoint_bytes;
         if (goes_on && (!is_due || now_ms < earliest_ms)) continue;
@@ -163,13 +180,14 @@ Result<uint64_t> ShardOwner::checkpoint(ShardConsumer& consumer, Checkpoints& ch
     TRY(datapath::remove_tree(parts_.store.files, snapshot));
     TRY(parts_.store.files.make_dirs(snapshot));
     const ShardConsumer::Progress progress = TRY(consumer.snapshot(snapshot));
+    if (adoption_) TRY(write_file_atomically(parts_.store.files, snapshot + "/" + adoption_->marker_name(), ""));
     TRY(checkpoints.publish(snapshot, progress.offset, now_ms, consumer.store().cached_files()));
     consumer.store().set_checkpoint(checkpoints.state());
     record(checkpoints.state(), now_ms);
     if (!pause(0)) return progress.bytes;
     if (const Status removed = checkpoints.remove_unreferenced(); !removed.ok())
         log_warn("shard", "cannot delete obsolete objects; the next checkpoint will",
-                 {{"shard", shard_}, {"error", removed.error().message}});
+                 {{"shard", shard_name(shard_)}, {"error", removed.error().message}});
     return progress.bytes;
 }
 
@@ -189,7 +207,8 @@ void ShardOwner::set_error(const Error& error) {
     const bool is_new = std::exchange(report_.error, error.message) != error.message;
     lock.unlock();
     if (is_new && !aborted_->wait(0))
-        log_warn("shard", "shard operation failed; retrying", {{"shard", shard_}, {"error", error.message}});
+        log_warn("shard", "shard operation failed; retrying",
+                 {{"shard", shard_name(shard_)}, {"error", error.message}});
 }
 
 std::shared_ptr<ShardConsumer> ShardOwner::consumer() const {

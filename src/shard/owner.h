@@ -2,6 +2,7 @@
 
 #include "base/event_flag.h"
 #include "s3/options.h"
+#include "shard/adoption.h"
 #include "shard/checkpoints.h"
 #include "shard/directory.h"
 #include "shard/shard_consumer.h"
@@ -20,6 +21,9 @@ class ShardOwner {
     /// The references outlive this.
     struct Parts {
         ShardStore::Parts store;
+        ShardStore::Parts adopted_store;
+        datapath::DataPath& local;
+        const catalog::Catalog& catalog;
         const ShardTopic& topic;
         const s3::Options& bucket;
         std::string node_name;
@@ -54,6 +58,9 @@ class ShardOwner {
   private:
     void run();
     [[nodiscard]] Status own();
+    /// Fills a new directory from the claimed checkpoint or, at the start of an adoption, from the local stores. Returns the
+    /// checkpoint that it equals, which in the second case has no files.
+    [[nodiscard]] Result<ShardState> restore(Checkpoints& checkpoints, const std::string& target);
     [[nodiscard]] Status serve(ShardConsumer& consumer, Checkpoints& checkpoints);
     /// Returns how many bytes the consumer had read at the snapshot.
     [[nodiscard]] Result<uint64_t> checkpoint(ShardConsumer& consumer, Checkpoints& checkpoints);
@@ -72,6 +79,7 @@ class ShardOwner {
     std::atomic<bool> is_assigned_{true};
     std::atomic<uint64_t> cached_bytes_{0};
     bool has_discarded_corrupt_files_ = false;
+    std::optional<Adoption> adoption_;  // of the adopted shard
 
     mutable std::mutex mutex_;  // guards what follows
     std::condition_variable changed_;

@@ -41,7 +41,8 @@ Status serve_partial_query(const ReadCall& call) {
     const query::MetricStoreSource stored(call.path.metrics().store());
     const UnshardedSeriesProbe probe(call.path.metrics().store());
     query::Workers workers(0);  // the shards already run side by side
-    const promql::Engine engine(call.is_local() ? static_cast<const query::MetricSource&>(probe) : stored, workers);
+    const promql::Engine engine(predates_sharding(call.shard) ? static_cast<const query::MetricSource&>(probe) : stored,
+                                workers);
     const query::QueryRange range{partial.grid.start_ms, partial.grid.end_ms(), partial.grid.step_ms};
     Result<promql::QueryResult> result =
         engine.run_range(partial.text, range, {.lookback_ms = partial.lookback_ms}, call.context);

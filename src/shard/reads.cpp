@@ -94,7 +94,7 @@ Result<ShardStreams> ShardReader::open(query::Context& context,
         header.offset = offset;
         out.push_back(std::make_unique<ShardStream>(*this, context, shard, to_wire(header) + arguments));
     };
-    add(LOCAL_STORES, 0);
+    add(earlier_data(), (*ends)[ADOPTED_PARTITION]);
     for (uint32_t shard = 0; shard < shard_count; ++shard)
         if (only.value_or(shard) == shard) add(shard, (*ends)[shard]);
     return out;
@@ -134,7 +134,8 @@ Status ShardStream::pass_warnings() {
     std::vector<std::string> warnings;
     TRY(in_.read(warnings));
     for (const std::string& warning : warnings) {
-        const std::string text = shard_ == LOCAL_STORES ? warning : fmt::format("shard {}: {}", shard_, warning);
+        const std::string text =
+            shard_ == LOCAL_STORES ? warning : fmt::format("shard {}: {}", shard_name(shard_), warning);
         if (!context_.warnings()->add(text)) return Error(Code::damaged, text);
     }
     return {};
@@ -153,7 +154,7 @@ Result<bool> ShardStream::load_page() {
         TRY(context_.check());
         const Code code = page.error().code;
         if (shard_ == LOCAL_STORES || (code != Code::unavailable && code != Code::try_again)) return page.take_error();
-        return make_error(Code::unavailable, "shard {} is unavailable: {}", shard_, page.error().message);
+        return make_error(Code::unavailable, "shard {} is unavailable: {}", shard_name(shard_), page.error().message);
     }
     if (!*page) return false;
     has_pages_ = true;

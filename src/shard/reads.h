@@ -4,6 +4,7 @@
 #include "query/context.h"
 #include "shard/directory.h"
 #include "shard/read_exchange.h"
+#include "shard/shard_state.h"
 #include "shard/wire.h"
 
 #include <functional>
@@ -13,6 +14,11 @@ namespace belfry::shard {
 
 /// The stores of the querying node's own data path. They hold what was ingested before sharding, and the replicated samples.
 inline constexpr uint32_t LOCAL_STORES = UINT32_MAX;
+
+/// Its series, traces and streams may continue in any shard.
+[[nodiscard]] inline bool predates_sharding(uint32_t shard) {
+    return shard == LOCAL_STORES || shard == ADOPTED_SHARD;
+}
 
 /// Grouped by store. The numbers are part of the protocol between nodes.
 enum class ReadKind : uint8_t {
@@ -77,7 +83,6 @@ struct ReadCall {
     ItemWriter& out;
     uint32_t shard;
     const Clock& clock;
-    [[nodiscard]] bool is_local() const { return shard == LOCAL_STORES; }
 };
 // Each is next to the source that sends its calls.
 [[nodiscard]] Status serve_metric_read(const ReadCall& call);
@@ -109,8 +114,10 @@ struct ShardReader {
     uint32_t shard_count = 0;
     /// As `ShardTopic::end_offsets`.
     std::function<Result<std::vector<int64_t>>(int64_t since_ms)> end_offsets;
+    /// `LOCAL_STORES` or, after an adoption, `ADOPTED_SHARD`.
+    std::function<uint32_t()> earlier_data;
 
-    /// One stream for `LOCAL_STORES`, then one for each shard, or for `only`. They contain all that was acknowledged before the
+    /// One stream for `earlier_data`, then one for each shard, or for `only`. They contain all that was acknowledged before the
     /// query began. If Kafka cannot confirm that, the query gets a warning, or fails if it cannot carry one.
     [[nodiscard]] Result<ShardStreams> open(query::Context& context,
                                             ReadKind kind,

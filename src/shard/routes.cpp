@@ -1,5 +1,6 @@
 #include "shard/routes.h"
 
+#include "base/ascii.h"
 #include "base/json.h"
 #include "base/plural.h"
 #include "http/route_table.h"
@@ -9,7 +10,7 @@ namespace belfry::shard {
 namespace {
 
 struct ShardRouteParts {
-    const ShardNode* node;
+    ShardNode* node;
     const Clock& clock;
 };
 
@@ -36,6 +37,11 @@ Result<http::Response> get_shards(const ShardRouteParts& parts, const http::Requ
     const ShardNode::Facts facts = parts.node != nullptr ? parts.node->facts(true) : ShardNode::Facts();
     JsonWriter json;
     json.begin_object().field("enabled", parts.node != nullptr).field("single_replica", facts.has_single_replica);
+    if (facts.adoption) {
+        json.field("adoption", facts.adoption->stage_name()).key("adopted").begin_object();
+        write_shard(json, facts.adopted, parts.clock.now_ms());
+        json.end_object();
+    }
     json.key("problems").begin_array();
     for (const api::ProblemFacts& problem : facts.problems)
         json.string(problem.sentence);
@@ -47,15 +53,27 @@ Result<http::Response> get_shards(const ShardRouteParts& parts, const http::Requ
     return http::json_response(json.end_array().end_object().take());
 }
 
+Result<http::Response> post_adoption(const ShardRouteParts& parts, const http::Request& request) {
+    if (parts.node == nullptr)
+        return make_error(Code::invalid, "sharded mode is off; add the [shards] section and restart first");
+    const std::string deletes = lower(request.param("delete_local").value_or("false"));
+    if (deletes != "true" && deletes != "false") return make_error(Code::invalid, "delete_local must be true or false");
+    TRY(parts.node->adopt(deletes == "true"));
+    return get_shards(parts, request);
+}
+
 }  // namespace
 
-void add_shard_routes(http::Router& router, const ShardNode* node, const Clock& clock) {
-    http::add_routes<ShardRouteParts>(router, {node, clock},
-                                      {{"GET", std::string(SHARDS_PATH), http::Access::change, get_shards}});
+void add_shard_routes(http::Router& router, ShardNode* node, const Clock& clock) {
+    http::add_routes<ShardRouteParts>(
+        router, {node, clock},
+        {{"GET", std::string(SHARDS_PATH), http::Access::change, get_shards},
+         {"POST", std::string(SHARDS_PATH) + "/adopt", http::Access::change, post_adoption}});
 }
 
 void add_shard_status(const ShardNode& node, api::StatusFacts& out) {
-    const ShardNode::Facts facts = node.facts(false);
+    ShardNode::Facts facts = node.facts(false);
+    if (facts.adoption && facts.adoption->stage != Adoption::Stage::uploading) facts.shards.push_back(facts.adopted);
     size_t unavailable = 0;
     size_t failing = 0;
     uint64_t bytes = 0;

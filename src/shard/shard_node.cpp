@@ -14,6 +14,8 @@ namespace {
 constexpr int64_t TOPIC_CHECK_INTERVAL_MS = 5'000;
 constexpr int64_t CATCH_UP_WAIT_MS = 2'000;  // of a query, for a shard to apply what was acknowledged
 
+LogLimiter local_deletion_log;
+
 constexpr s3::SettingNames SHARD_BUCKET_KEYS{.endpoint = "shards.endpoint",
                                              .region = "shards.region",
                                              .addressing = "shards.addressing",
@@ -38,6 +40,11 @@ std::vector<uint32_t> all_shards(uint32_t count) {
     return out;
 }
 
+std::vector<uint32_t> with_adopted(std::vector<uint32_t> shards) {
+    shards.push_back(ADOPTED_SHARD);
+    return shards;
+}
+
 store::MetricStoreConfig with_limits_of(store::MetricStoreConfig parsed, const store::MetricStoreConfig& share) {
     parsed.head_bytes_max = share.head_bytes_max;
     parsed.retention_bytes = share.retention_bytes;
@@ -48,7 +55,7 @@ store::MetricStoreConfig with_limits_of(store::MetricStoreConfig parsed, const s
 Status remove_scratch_files(FileSystem& files, const std::string& directory) {
     TRY(files.make_dirs(directory));
     for (const std::string& shard : TRY(files.list(directory))) {
-        if (!parse_uint(shard)) continue;
+        if (!parse_uint(shard) && shard != shard_name(ADOPTED_SHARD)) continue;
         for (const std::string& name : TRY(files.list(fmt::format("{}/{}", directory, shard))))
             if (name != ShardOwner::LOCAL_CHECKPOINT)
                 TRY(datapath::remove_tree(files, fmt::format("{}/{}/{}", directory, shard, name)));
@@ -85,6 +92,9 @@ ShardNode::ShardNode(Parts parts, s3::Options bucket, std::unique_ptr<ShardTopic
       writer_({shard_config_.shards, parts_.clock, *topic_, directory_, thresholds_, parts_.local.metrics()}),
       owner_parts_{.store = {parts_.files, parts_.clock, shard_config_, shard_metric_store_,
                              [this](const ingest::WireBatch& batch) { writer_.replicate_derived(batch); }},
+                   .adopted_store = {parts_.files, parts_.clock, adopted_config_, parts_.metric_store, nullptr},
+                   .local = parts_.local,
+                   .catalog = parts_.catalog,
                    .topic = *topic_,
                    .bucket = bucket_,
                    .node_name = parts_.name,
@@ -93,7 +103,7 @@ ShardNode::ShardNode(Parts parts, s3::Options bucket, std::unique_ptr<ShardTopic
                        [this](uint32_t shard, int64_t offset) {
                            tick_report();
                            const std::lock_guard lock(mutex_);
-                           if (group_) group_->commit(shard, offset);
+                           if (group_ && shard != ADOPTED_SHARD) group_->commit(shard, offset);
                        },
                    .owned_count =
                        [this] {
@@ -116,7 +126,11 @@ ShardNode::ShardNode(Parts parts, s3::Options bucket, std::unique_ptr<ShardTopic
               exchange_,
               self_,
               shard_config_.shards.count,
-              [this](int64_t since_ms) -> Result<std::vector<int64_t>> { return topic_->end_offsets(since_ms); }} {
+              [this](int64_t since_ms) -> Result<std::vector<int64_t>> { return topic_->end_offsets(since_ms); },
+              [this] {
+                  const std::optional<Adoption> adoption = Adoption::find(parts_.catalog);
+                  return adoption && adoption->stage != Adoption::Stage::uploading ? ADOPTED_SHARD : LOCAL_STORES;
+              }} {
     redirect_data_path();
     if (parts_.links == nullptr) return;
     parts_.links->on_message(cluster::Channel::shard_reads, [this](cluster::NodeId from, const std::string& message) {
@@ -145,6 +159,8 @@ void ShardNode::redirect_data_path() {
     local.logs().redirect(route, logs_);
     local.logs().tails().set_subscribe(std::bind_front(&TailFeed::subscribe, &tail_feed_));
     local.blobs().redirect(route, traces_.blobs());
+    for (const datapath::StoreComponent* store : local.stores())
+        store->base_store().use_clock_for_retention();
 }
 
 void ShardNode::tick_topic() {
@@ -180,7 +196,7 @@ void ShardNode::on_assignment(ShardGroup::Change change, const std::vector<uint3
     if (!is_assigned) return;
     std::vector<uint32_t> moved;
     for (const auto& [shard, owner] : owners_)
-        if (!owner->is_assigned()) moved.push_back(shard);
+        if (!owner->is_assigned() && shard != ADOPTED_SHARD) moved.push_back(shard);
     lock.unlock();
     release(moved, false);
     remove_unassigned_files();
@@ -208,22 +224,26 @@ void ShardNode::release(const std::vector<uint32_t>& shards, bool writes_checkpo
 }
 
 void ShardNode::remove_unassigned_files() {
-    for (uint32_t shard = 0; shard < shard_config_.shards.count; ++shard) {
+    for (const uint32_t shard : with_adopted(all_shards(shard_config_.shards.count))) {
         std::unique_lock lock(mutex_);
-        if (is_stopping_ || owners_.empty() || owners_.contains(shard)) continue;
+        if (is_stopping_ || owners_.empty() || owners_.contains(shard) || owners_.contains(partition_of(shard)))
+            continue;
         lock.unlock();
-        const std::string path = fmt::format("{}/{}/{}", parts_.directory, shard, ShardOwner::LOCAL_CHECKPOINT);
-        if (const Status removed = datapath::remove_tree(parts_.files, path); !removed.ok())
-            log_warn("shard", "cannot remove the files of a shard that has moved",
-                     {{"error", removed.error().message}});
+        remove_checkpoint_copy(shard);
     }
+}
+
+void ShardNode::remove_checkpoint_copy(uint32_t shard) const {
+    const std::string path = fmt::format("{}/{}/{}", parts_.directory, shard_name(shard), ShardOwner::LOCAL_CHECKPOINT);
+    if (const Status removed = datapath::remove_tree(parts_.files, path); !removed.ok())
+        log_warn("shard", "cannot remove the files of a shard that has moved", {{"error", removed.error().message}});
 }
 
 void ShardNode::stop() {
     std::unique_lock lock(mutex_);
     if (std::exchange(is_stopping_, true)) return;
     lock.unlock();
-    release(all_shards(shard_config_.shards.count), true);
+    release(with_adopted(all_shards(shard_config_.shards.count)), true);
     lock.lock();
     std::shared_ptr<ShardGroup> group = std::move(group_);
     lock.unlock();
@@ -255,7 +275,8 @@ void ShardNode::tick_report() {
             if (peer.open) parts_.links->send(peer.node, cluster::Channel::shard_reports, message);
     }
     directory_.update(self_, std::move(report));
-    const std::vector<uint32_t> shards = all_shards(shard_config_.shards.count);
+    std::vector<uint32_t> shards = all_shards(shard_config_.shards.count);
+    if (reader_.earlier_data() == ADOPTED_SHARD) shards.push_back(ADOPTED_SHARD);
     shards_unavailable.set(static_cast<double>(std::ranges::count_if(shards, [this](uint32_t shard) {
         const auto owner = directory_.find(shard);
         return !owner || !owner->report.is_open;
@@ -274,6 +295,50 @@ void ShardNode::tick_maintenance() {
     for (const auto& consumer : consumers())
         for (datapath::StoreComponent* store : consumer->store().path().stores())
             store->maintain();
+    const std::optional<Adoption> adoption = Adoption::find(parts_.catalog);
+    if (!adoption || adoption->stage != Adoption::Stage::local_deleted) return;
+    uint64_t more = 0;
+    if (const Status deleted = delete_local_copies(parts_.local, parts_.clock.settled_ms());
+        !deleted.ok() && local_deletion_log.allow(&more))
+        log_warn("shard", "cannot delete the local copies of adopted data",
+                 {{"error", deleted.error().message}, {"more", more}});
+}
+
+void ShardNode::tick_adoption() {
+    const bool has_adoption = Adoption::find(parts_.catalog).has_value();
+    std::unique_lock lock(mutex_);
+    if (is_stopping_) return;
+    if (has_adoption && owners_.contains(ADOPTED_PARTITION)) {
+        const bool is_assigned = owners_.at(ADOPTED_PARTITION)->is_assigned();
+        if (owners_.contains(ADOPTED_SHARD))
+            owners_.at(ADOPTED_SHARD)->set_assigned(is_assigned);
+        else if (is_assigned)
+            owners_[ADOPTED_SHARD] = std::make_unique<ShardOwner>(owner_parts_, ADOPTED_SHARD);
+    } else if (owners_.contains(ADOPTED_SHARD)) {
+        lock.unlock();
+        release({ADOPTED_SHARD}, false);
+        remove_checkpoint_copy(ADOPTED_SHARD);
+    }
+}
+
+Status ShardNode::adopt(bool deletes_local_copies) {
+    const std::lock_guard lock(adopt_mutex_);
+    std::optional<Adoption> adoption = Adoption::find(parts_.catalog);
+    if (!adoption) {
+        (void)TRY(topic_->facts());
+        const std::vector<int64_t> ends = TRY(topic_->end_offsets(parts_.clock.monotonic_ms()));
+        return Adoption{.offset = ends[ADOPTED_PARTITION]}.save(parts_.changes);
+    }
+    const auto wanted = deletes_local_copies ? Adoption::Stage::local_deleted : Adoption::Stage::complete;
+    if (adoption->stage >= wanted) return {};
+    const std::optional<ShardDirectory::Entry> owner = directory_.find(ADOPTED_SHARD);
+    if (owner && owner->report.is_open && owner->report.error.empty() && owner->report.stored_bytes > 0) {
+        adoption->stage = wanted;
+        return adoption->save(parts_.changes);
+    }
+    if (adoption->stage == Adoption::Stage::uploading) return {};
+    return make_error(Code::try_again,
+                      "the adopted shard is not healthy, so the local copies were kept; see `belfry shards status`");
 }
 
 void ShardNode::tick_log_counts() {
@@ -311,6 +376,8 @@ ShardNode::Facts ShardNode::facts(bool with_lag) const {
         ShardFacts& added = out.shards.emplace_back(ShardFacts{directory_.find(shard)});
         if (ends.ok() && !ends->empty()) added.end_offset = (*ends)[shard];
     }
+    out.adoption = Adoption::find(parts_.catalog);
+    out.adopted = {directory_.find(ADOPTED_SHARD), out.shards[ADOPTED_PARTITION].end_offset};
     out.has_single_replica = topic.ok() && topic->has_single_replica;
     return out;
 }

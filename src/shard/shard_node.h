@@ -30,6 +30,7 @@ class ShardNode {
         std::string installation;  // with the node's number, its identity in the consumer group
         datapath::DataPath& local;
         const catalog::Catalog& catalog;
+        catalog::Changes& changes;
         cluster::Links* links = nullptr;  // null on a single node
     };
     /// Checks the configuration. Kafka and the bucket may be down; the status then says so.
@@ -45,11 +46,16 @@ class ShardNode {
     /// Flushes, compacts and applies retention in one shard after the other.
     void tick_maintenance();
     void tick_log_counts();
+    /// Keeps the adopted shard on the node that has its partition.
+    void tick_adoption();
     void tick_tails() { tail_feed_.poll(); }
     /// Writes a last checkpoint of each shard and closes them. `tick_topic` must not be running.
     void stop();
 
     [[nodiscard]] const ShardedMetrics& metrics() const { return metrics_; }
+
+    /// Starts the adoption, or completes it if its upload has ended. On the leader only.
+    [[nodiscard]] Status adopt(bool deletes_local_copies);
 
     struct ShardFacts {
         std::optional<ShardDirectory::Entry> owner;
@@ -57,6 +63,8 @@ class ShardNode {
     };
     struct Facts {
         std::vector<ShardFacts> shards;
+        std::optional<Adoption> adoption;
+        ShardFacts adopted;
         std::vector<api::ProblemFacts> problems;  // may name brokers and buckets
         bool has_single_replica = false;
     };
@@ -74,12 +82,14 @@ class ShardNode {
     void on_assignment(ShardGroup::Change change, const std::vector<uint32_t>& shards);
     void release(const std::vector<uint32_t>& shards, bool writes_checkpoints);
     void remove_unassigned_files();
+    void remove_checkpoint_copy(uint32_t shard) const;
     [[nodiscard]] std::vector<std::shared_ptr<ShardConsumer>> consumers() const;
     [[nodiscard]] Result<std::shared_ptr<datapath::DataPath>> find_data_path(uint32_t shard, int64_t offset) const;
 
     const Parts parts_;
     const cluster::NodeId self_;
     const config::Config shard_config_;
+    const config::Config adopted_config_ = config_of_adopted_shard(parts_.config);
     const store::MetricStoreConfig shard_metric_store_;
     const s3::Options bucket_;
     const std::unique_ptr<ShardTopic> topic_;
@@ -89,6 +99,7 @@ class ShardNode {
     const ShardOwner::Parts owner_parts_;
     int64_t next_topic_check_ms_ = 0;  // of `tick_topic`; monotonic
 
+    std::mutex adopt_mutex_;    // keeps the stages in order
     std::mutex release_mutex_;  // held while owners are given up; only its holder removes them
     std::mutex report_mutex_;   // keeps reports in order
     mutable std::mutex mutex_;  // guards the next four; taken last

@@ -36,8 +36,20 @@ struct ShardState {
     [[nodiscard]] static Result<ShardState> decode(std::string_view bytes);
 };
 
+/// Holds the data from before sharding. It runs next to the shard of `ADOPTED_PARTITION`, and applies only its deletions.
+inline constexpr uint32_t ADOPTED_SHARD = UINT32_MAX - 1;
+inline constexpr uint32_t ADOPTED_PARTITION = 0;
+
+[[nodiscard]] inline uint32_t partition_of(uint32_t shard) {
+    return shard == ADOPTED_SHARD ? ADOPTED_PARTITION : shard;
+}
+
+[[nodiscard]] inline std::string shard_name(uint32_t shard) {
+    return shard == ADOPTED_SHARD ? "adopted" : std::to_string(shard);
+}
+
 [[nodiscard]] inline std::string bucket_prefix(uint32_t shard) {
-    return "shards/" + std::to_string(shard) + "/";
+    return "shards/" + shard_name(shard) + "/";
 }
 
 }  // namespace belfry::shard

@@ -6,6 +6,7 @@
 #include "cluster/forwarding/node_label.h"
 #include "codec/log_deletion_record.h"
 #include "codec/log_lines_record.h"
+#include "codec/span_record.h"
 #include "datapath/snapshot_files.h"
 #include "journal/segment_log.h"
 #include "shard/forward_backlog.h"
@@ -21,12 +22,18 @@ constexpr int64_t SNAPSHOT_CATCH_UP_MS = 30'000;
 
 LogLimiter rejected_samples_log;
 
+bool deletes_data(const RecordView& record) {
+    if (record.kind == RecordKind::logs) return codec::decode_if_log_deletion(record.payload).has_value();
+    if (record.kind == RecordKind::spans) return codec::is_span_deletion(record.payload);
+    return record.kind == RecordKind::sample_deletion;
+}
+
+}  // namespace
+
 Status catch_up(const datapath::StoreComponent& store) {
     if (store.topic_consumer().catch_up(SNAPSHOT_CATCH_UP_MS)) return {};
     return make_error(Code::try_again, "{} has not caught up", store.name());
 }
-
-}  // namespace
 
 config::Config config_of_one_shard(config::Config config) {
     constexpr uint64_t SHARE_BYTES_MIN = 8ULL << 20;
@@ -44,12 +51,19 @@ config::Config config_of_one_shard(config::Config config) {
     return config;
 }
 
+config::Config config_of_adopted_shard(config::Config config) {
+    config.shards.count = 1;
+    config.forward = {};
+    return config_of_one_shard(std::move(config));
+}
+
 Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts,
                                                      uint32_t shard,
                                                      std::string directory,
                                                      std::unique_ptr<BucketOrigin> origin) {
     std::unique_ptr<ShardStore> out(new ShardStore(parts.files, std::move(directory)));
     out->origin_ = std::move(origin);
+    out->applies_only_deletions_ = shard == ADOPTED_SHARD;
     if (const std::string path = out->layout_.file(std::string(RECENT_LOGS_FILE)); parts.files.exists(path))
         out->recent_logs_ = TRY(RecentPieces::decode(TRY(read_file(parts.files, path, UINT32_MAX))));
     journal::JournalConfig journal = parts.config.journal;
@@ -64,11 +78,13 @@ Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts,
             if (outcome.ok() && observe) observe(batch);
             return outcome;
         };
-        return cluster::with_label(write, SHARD_LABEL, std::to_string(shard));
+        return cluster::with_label(write, SHARD_LABEL, shard_name(shard));
     };
     out->path_ = TRY(datapath::DataPath::open(
         {parts.files, parts.clock, parts.config, out->layout_, out->leadership_, label_derived, out->origin_.get()},
         std::move(wal), parts.metric_store));
+    for (const datapath::StoreComponent* store : out->path_->stores())
+        store->base_store().use_clock_for_retention();
     TRY(out->open_forwarder(parts, shard));
     TRY(catch_up(out->path_->metrics()));  // the backlog may end with span metrics that the snapshot lacks
     out->path_->wal().start_retention();
@@ -133,6 +149,7 @@ Status ShardStore::apply_logs(std::string_view payload) {
 
 Status ShardStore::apply(std::string_view record) {
     const RecordView view = TRY(parse_record(record));
+    if (applies_only_deletions_ && !deletes_data(view)) return {};
     switch (view.kind) {
         case RecordKind::samples: return apply_samples(view.payload);
         case RecordKind::spans: return append(queue::Topic::spans, view.payload);
@@ -175,8 +192,8 @@ Result<uint64_t> ShardStore::trim_cache(uint64_t bytes_max, Checkpoints& checkpo
     return trim.cached_bytes;
 }
 
-bool ShardStore::has_corrupt_files() const {
-    return std::ranges::any_of(path_->stores(), [](const datapath::StoreComponent* store) {
+bool has_corrupt_files(const datapath::DataPath& path) {
+    return std::ranges::any_of(path.stores(), [](const datapath::StoreComponent* store) {
         const store::StoreStatus status = store->store_status();
         return status.unrepairable_files > 0 || status.quarantined_files > 0;
     });

@@ -49,7 +49,6 @@ class ShardStore {
 
     /// Any thread.
     [[nodiscard]] datapath::DataPath& path() const { return *path_; }
-    [[nodiscard]] bool has_corrupt_files() const;
     /// Empty if all destinations accept their data.
     [[nodiscard]] std::string forwarding_error() const;
 
@@ -64,6 +63,7 @@ class ShardStore {
     FileSystem& files_;
     const datapath::Layout layout_;
     const cluster::Leadership leadership_;  // a shard has one writer, like a single node
+    bool applies_only_deletions_ = false;
     RecentPieces recent_logs_;
     std::unique_ptr<BucketOrigin> origin_;
     std::unique_ptr<datapath::DataPath> path_;
@@ -72,5 +72,11 @@ class ShardStore {
 
 /// `config` with memory and size limits divided among the shards.
 [[nodiscard]] config::Config config_of_one_shard(config::Config config);
+/// With the whole size limits, and without forwarding.
+[[nodiscard]] config::Config config_of_adopted_shard(config::Config config);
+
+/// Before a snapshot.
+[[nodiscard]] Status catch_up(const datapath::StoreComponent& store);
+[[nodiscard]] bool has_corrupt_files(const datapath::DataPath& path);
 
 }  // namespace belfry::shard

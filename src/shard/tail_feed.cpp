@@ -77,7 +77,7 @@ Status TailFeed::fetch(const std::string& tenant,
     query::Context context(tenant, {.wall_ms_max = TAIL_POLL_MS_MAX}, reader_.clock);
     Status out;
     for (const auto& stream : TRY(reader_.open(context, ReadKind::new_lines, to_wire(selectors, offsets)))) {
-        if (stream->shard() == LOCAL_STORES) continue;
+        if (predates_sharding(stream->shard())) continue;
         if (Status delivered = deliver(tenant, *stream, offsets[stream->shard()]); !delivered.ok())
             out = std::move(delivered);
     }

@@ -164,8 +164,10 @@ void ShardTopic::refresh() {
         return;
     }
     has_changed_ = has_changed_ || found.error().code == Code::conflict;
-    problem_ = make_error(Code::unavailable, "Kafka topic {} (shards.topic) at {} (shards.brokers): {}", config_.topic,
-                          config_.brokers, handshake_error_.explain(found.error()));
+    const std::string reason = handshake_error_.explain(found.error());
+    problem_ =
+        make_error(Code::unavailable, "Kafka topic {} (shards.topic) at {} (shards.brokers): {}{}", config_.topic,
+                   config_.brokers, reason, reason == found.error().message ? "" : "; check shards.properties");
 }
 
 Result<ShardTopic::Facts> ShardTopic::facts() const {

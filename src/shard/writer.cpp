@@ -94,8 +94,10 @@ Result<Pieces> ShardWriter::pieces_of(const queue::Append& record) const {
 Result<uint64_t> ShardWriter::write(queue::Append record, const ingest::RecordWriter::Appender& append_locally) {
     if (is_deletion(record)) {
         const RecordKind kind = is_log_record(record) ? RecordKind::logs : RecordKind::spans;
-        TRY(parts_.topic.produce(to_all_shards(parts_.config.count, kind, record.payload)));
-        return append_locally(std::move(record));
+        Pieces pieces = to_all_shards(parts_.config.count, kind, record.payload);
+        const uint64_t offset = TRY(append_locally(std::move(record)));  // first, so that an adoption cannot miss it
+        TRY(parts_.topic.produce(std::move(pieces)));
+        return offset;
     }
     INVARIANT(record.decoded || codec::is_blob_record(record.payload), "spans and lines come decoded");
     TRY(produce(TRY(pieces_of(record))));

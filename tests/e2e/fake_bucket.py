@@ -116,8 +116,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return 200, headers, b""
         if not self.headers["Range"]:
             return 200, headers, content
-        first = int(self.headers["Range"].removeprefix("bytes=").removesuffix("-"))
-        return 206, {**headers, "Content-Range": f"bytes {first}-{len(content) - 1}/{len(content)}"}, content[first:]
+        first, last = (int(n or len(content)) for n in self.headers["Range"].removeprefix("bytes=").split("-"))
+        end = min(last + 1, len(content))
+        return 206, {**headers, "Content-Range": f"bytes {first}-{end - 1}/{len(content)}"}, content[first:end]
 
     def hang_up(self):
         self.close_connection = True

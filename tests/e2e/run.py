@@ -52,6 +52,7 @@ ONE_SERVER = {
     "capture_programs_test": "captured tables stay on their node",
     "pxl_api_test": "a script runs on one node, which counts its own streams",
     "shards_test": "starts clusters itself",
+    "shards_adoption_test": "starts sharded servers itself",
     "shards_cache_test": "starts sharded servers itself",
     "shards_outputs_test": "starts clusters itself",
     "s3_test": "kills and backs up one process",

@@ -13,6 +13,7 @@ import time
 import traceback
 
 import parallel
+import shards_adoption_test
 import shards_cache_test
 import shards_test
 from apache_kafka import start_kafka, wait_for
@@ -107,6 +108,7 @@ def main(weed, jars, rounds=20):
         "exactly once": lambda backends: shards_test.check_failures_lose_and_double_nothing(backends, faults),
         "fencing": shards_test.check_a_frozen_owner_is_reported_and_fenced,
         "disk cache": shards_cache_test.check_data_beyond_the_cache_is_queried_whole,
+        "adoption": shards_adoption_test.check_a_cluster_moves_its_data_to_the_bucket,
         "TLS and SCRAM": check_a_large_request_over_tls_and_scram,
         "topic changes": lambda backends: check_changes_of_the_topic_are_reported(backends, jars),
     }

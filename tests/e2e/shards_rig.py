@@ -64,6 +64,12 @@ def shard_status(node):
     return json.loads(body)
 
 
+def serves_adopted_data(node):
+    status = shard_status(node)
+    owner = status.get("adopted")
+    return not owner or (owner["state"] == "serving" and owner["node"] == status["shards"][0].get("node"))
+
+
 def wait_for_balance(cluster):
     """Until every running node sees all shards served, in equal shares, and without lag."""
 
@@ -73,11 +79,14 @@ def wait_for_balance(cluster):
         is_current = all(shard["state"] == "serving" and shard.get("lag_records", 9) < 9 for shard in shards)
         return is_current and len(shares) == len(cluster.alive()) and max(shares.values()) - min(shares.values()) <= 1
 
-    wait("balanced shards", lambda: all(is_balanced(node) for node in cluster.alive()), 180)
+    wait(
+        "balanced shards", lambda: all(is_balanced(node) and serves_adopted_data(node) for node in cluster.alive()), 180
+    )
 
 
 def wait_for_shards(node):
     wait("all shards", lambda: all(shard["state"] == "serving" for shard in shard_status(node)["shards"]), 120)
+    wait("the adopted shard", lambda: serves_adopted_data(node), 120)
 
 
 def wait_for_checkpoints(node):

@@ -1,17 +1,13 @@
 """Sharded mode against Belfry's own broker and fake_bucket.py. shards_kafka.py runs the `check_` functions against real servers."""
-import glob
-import json
 import os
 import random
 import shutil
 import signal
 import subprocess
-import tempfile
 import time
 import urllib.parse
 
 import alarms_test
-import releases_test
 import s3_test
 from cluster_test import QUIET, wait
 from harness import BINARY, Server, check
@@ -19,7 +15,6 @@ from logs_test import lines_of, push
 from shards_queries import FROM_S, NOW_S, check_same_responses, difference, send_telemetry
 from shards_rig import (
     SHARD_COUNT,
-    Backends,
     NumberedLoad,
     get,
     make_span,
@@ -224,22 +219,6 @@ def test_cardinality_reports_equal_a_single_nodes():
         wait_for_shards(server)
         found = difference(reports(server), reports(reference))
         check(not found, found)
-
-
-def test_the_data_of_every_release_stays_readable_in_sharded_mode():
-    with own_backends() as backends:
-        for data in sorted(glob.glob(os.path.join(releases_test.RELEASES, "**", "data"), recursive=True)):
-            with open(os.path.join(os.path.dirname(data), "answers.json")) as f:
-                fixture = json.load(f)
-            env = Backends(backends.brokers, backends.bucket).env(count=2)
-            with tempfile.TemporaryDirectory() as directory:
-                with Server(*releases_test.FLAGS, env=env, data=shutil.copytree(data, directory + "/data")) as server:
-                    wait_for_shards(server)
-                    if "written_ms" in fixture:
-                        releases_test.check_answers(server, fixture, data)
-                    else:
-                        found = releases_test.answers(server, fixture["begin_s"], fixture["keys"])
-                        releases_test.compare(found, fixture["answers"], data)
 
 
 def status_text(server):

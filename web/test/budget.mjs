@@ -11,7 +11,7 @@ const KB = 1024;
  * `fleet` is the code that only Agents, Uptime, Schedules, the agent installer and widgets/fleet.tsx load. It is not in
  * `all` either.
  */
-const BUDGET = { initial: 150, home: 150, editor: 160, viewer: 24, fleet: 22, all: 526 };
+const BUDGET = { initial: 150, home: 150, editor: 160, viewer: 24, fleet: 22, all: 527 };
 /** What opening a page loads beyond `initial`: its own chunk and all that this imports. About a fifth is spare. */
 const PAGE_BUDGET = {
   add: 12,

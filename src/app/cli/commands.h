@@ -57,6 +57,8 @@ namespace belfry::app {
 [[nodiscard]] Outcome agents_list_command(const config::CommandLine& line, const Remote& remote);
 [[nodiscard]] Outcome agents_retire_command(const config::CommandLine& line, const Remote& remote);
 [[nodiscard]] Outcome shards_status_command(const config::CommandLine& line, const Remote& remote);
+/// Waits for the upload.
+[[nodiscard]] Outcome shards_adopt_command(const config::CommandLine& line, const Remote& remote);
 /// Runs until a signal ends it.
 [[nodiscard]] Outcome agent_command(const config::CommandLine& line);
 /// Runs until a signal ends it.

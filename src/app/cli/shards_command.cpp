@@ -1,17 +1,19 @@
-// `belfry shards status`
+// `belfry shards`
 #include "app/cli/commands.h"
 #include "app/cli/table.h"
 #include "base/byte_size.h"
 #include "base/duration.h"
 #include "shard/routes.h"
 
+#include <thread>
+
 namespace belfry::app {
 namespace {
 
-std::vector<std::string> shard_row(const JsonView& shard) {
+std::vector<std::string> shard_row(const std::string& name, const JsonView& shard) {
     const int64_t lag = shard.int_or("lag_records", -1);
     const int64_t age_ms = shard.int_or("checkpoint_age_ms", -1);
-    return {std::to_string(shard.int_or("shard", 0)),
+    return {name,
             shard.string_or("state", ""),
             shard.get("node").is_null()
                 ? "-"
@@ -32,14 +34,18 @@ Outcome shards_status_command(const config::CommandLine& line, const Remote& rem
     for (size_t i = 0; i < body->get("problems").size(); ++i)
         problems += body->get("problems").at(i).as_string().value_or("") + "\n";
     const JsonView shards = body->get("shards");
-    for (size_t i = 0; i < shards.size(); ++i) {
-        const JsonView shard = shards.at(i);
-        rows.push_back(shard_row(shard));
+    const auto add = [&](const std::string& name, const JsonView& shard) {
+        rows.push_back(shard_row(name, shard));
         is_serving = is_serving && shard.string_or("state", "") == "serving";
         if (const std::string error = shard.string_or("error", ""); !error.empty())
-            problems += fmt::format("Shard {}: {}\n", i, error);
-    }
+            problems += fmt::format("Shard {}: {}\n", name, error);
+    };
+    for (size_t i = 0; i < shards.size(); ++i)
+        add(std::to_string(i), shards.at(i));
+    if (!body->get("adopted").is_null()) add("adopted", body->get("adopted"));
     Outcome outcome{.out = format_table(rows) + problems};
+    if (body->string_or("adoption", "") == "uploading")
+        outcome.out += "The adoption is not complete. `belfry shards adopt` completes it.\n";
     if (body->bool_or("single_replica", false))
         outcome.out +=
             "The topic's min.insync.replicas is 1, so the failure of one broker can lose acknowledged data.\n";
@@ -48,6 +54,28 @@ Outcome shards_status_command(const config::CommandLine& line, const Remote& rem
     if (line.json) outcome.out = body->dump() + "\n";
     if (!is_serving || !problems.empty()) outcome.status = 1;
     return outcome;
+}
+
+Outcome shards_adopt_command(const config::CommandLine& line, const Remote& remote) {
+    constexpr int FAILED_POLLS_MAX = 20;  // the server retries, so a brief error does not end the command
+    const std::string path = fmt::format("{}/adopt?delete_local={}", shard::SHARDS_PATH, line.remove);
+    Result<JsonView> body = remote.call("POST", path, "{}");
+    const auto is_uploading = [&] { return body.ok() && body->string_or("adoption", "") == "uploading"; };
+    if (is_uploading() && !line.json) fmt::print(stderr, "Uploading the data from before sharding...\n");
+    for (int failed_polls = 0; is_uploading(); body = remote.call("POST", path, "{}")) {
+        const std::string error = body->get("adopted").string_or("error", "");
+        failed_polls = error.empty() ? 0 : failed_polls + 1;
+        if (failed_polls > FAILED_POLLS_MAX)
+            return failed(
+                make_error(Code::unavailable, "{}. The server keeps retrying; run this command again later", error));
+        std::this_thread::sleep_for(std::chrono::milliseconds(500));
+    }
+    if (!body.ok()) return failed(body.error());
+    if (line.json) return {.out = body->dump() + "\n"};
+    return {.out = fmt::format("Queries now read the data from before sharding from the bucket. {}\n",
+                               body->string_or("adoption", "") == "complete"
+                                   ? "The nodes keep their copies until you add --delete-local."
+                                   : "The nodes are deleting their copies.")};
 }
 
 }  // namespace belfry::app

@@ -2,6 +2,7 @@
 
 #include "app/components/cluster.h"
 #include "app/keep_rules.h"
+#include "base/log.h"
 #include "shard/routes.h"
 #include "shard/shard_node.h"
 
@@ -13,7 +14,13 @@ ShardComponent::ShardComponent(Shared& shared, datapath::DataPath& local, Catalo
 ShardComponent::~ShardComponent() = default;
 
 Status ShardComponent::open() {
-    if (!shared_.config.shards.is_enabled()) return {};
+    if (!shared_.config.shards.is_enabled()) {
+        const std::optional<shard::Adoption> adoption = shard::Adoption::find(catalog_.catalog());
+        if (!adoption || adoption->stage != shard::Adoption::Stage::local_deleted) return {};
+        return make_error(Code::invalid,
+                          "`belfry shards adopt --delete-local` has moved this server's data to a bucket; add the "
+                          "[shards] section again, or restore an earlier backup");
+    }
     store::MetricStoreConfig metric_store = TRY(with_keep_rules(shared_.config.metric_store));
     const bool is_clustered = shared_.cluster != nullptr;
     node_ = TRY(shard::ShardNode::open(
@@ -26,6 +33,7 @@ Status ShardComponent::open() {
          .installation = is_clustered ? shared_.cluster->file.cluster : catalog_.catalog().instance_id(),
          .local = local_,
          .catalog = catalog_.catalog(),
+         .changes = catalog_.changes(),
          .links = is_clustered ? &node_context(shared_).links() : nullptr}));
     shared_.sharded_metrics = &node_->metrics();
     return {};
@@ -44,6 +52,16 @@ void ShardComponent::start() {
     threads_.emplace_back("shard-maintain", TICK_MS, [this] { node_->tick_maintenance(); });
     threads_.emplace_back("shard-counts", 2 * TICK_MS, [this] { node_->tick_log_counts(); });
     threads_.emplace_back("shard-tails", TICK_MS, [this] { node_->tick_tails(); });
+    threads_.emplace_back("shard-adoption", TICK_MS, [this] { node_->tick_adoption(); });
+}
+
+// Without shards, new data goes to the local stores, so the adopted shard can no longer stand in for them.
+void ShardComponent::every_second() {
+    if (node_ || !shared_.leadership.leads_now()) return;
+    const std::optional<shard::Adoption> adoption = shard::Adoption::find(catalog_.catalog());
+    if (!adoption || adoption->stage == shard::Adoption::Stage::local_deleted) return;
+    if (const Status canceled = shard::Adoption::cancel(catalog_.changes()); !canceled.ok())
+        log_warn("shard", "cannot cancel the adoption; retrying", {{"error", canceled.error().message}});
 }
 
 void ShardComponent::add_status(api::StatusFacts& out) const {

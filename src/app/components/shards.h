@@ -26,6 +26,8 @@ class ShardComponent final : public Component {
     [[nodiscard]] Status open() override;
     void add_routes(http::Router& router) override;
     void start() override;
+    void lead() override { every_second(); }
+    void every_second() override;
     void add_status(api::StatusFacts& out) const override;
     void stop() override;
 

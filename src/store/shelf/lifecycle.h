@@ -69,6 +69,12 @@ class Lifecycle : public Api {
     void stop() final { housekeeping_.stop(); }
     std::vector<std::shared_ptr<const kv::CachedFile>> cached_files() const final;
     Result<bool> evict_file(const kv::CachedFile& file) final;
+    void use_clock_for_retention() final { uses_clock_for_retention_ = true; }
+    Status remove_parts_before(int64_t time_ms) final {
+        const std::lock_guard compaction_lock(compaction_mutex_);
+        const std::lock_guard flush_lock(flush_mutex_);
+        return shelf_.drop_expired({}, time_ms);
+    }
 
     /// Once, before anything else.
     [[nodiscard]] Status recover();
@@ -180,6 +186,7 @@ class Lifecycle : public Api {
     std::atomic<uint64_t> applied_offset_{0};
     std::atomic<uint64_t> next_seq_{0};
     std::atomic<uint64_t> frozen_bytes_{0};
+    std::atomic<bool> uses_clock_for_retention_{false};
 
     // under compaction_mutex_
     int64_t last_compaction_ms_;
@@ -228,6 +235,7 @@ Status Lifecycle<Api, View, Head>::maintain() {
 
 template <typename Api, typename View, typename Head>
 int64_t Lifecycle<Api, View, Head>::kept_now_ms() const {
+    if (uses_clock_for_retention_) return clock_.settled_ms();
     const std::shared_ptr<const View> seen = shelf_.view();
     int64_t newest_ms = INT64_MIN;
     for (const auto& head : seen->epochs)

@@ -92,6 +92,10 @@ class Store {
     /// Reduces one of them, which the origin must have, to its stub. The space is free once the running reads have ended. False
     /// if the file is gone or a compaction is running.
     [[nodiscard]] virtual Result<bool> evict_file(const kv::CachedFile& file) = 0;
+    /// For a store that gets only a share of the new data, or none: retention counts back from the clock, not from its newest item.
+    virtual void use_clock_for_retention() = 0;
+    /// Deletes the compacted files that end before this time, regardless of the retention.
+    [[nodiscard]] virtual Status remove_parts_before(int64_t time_ms) = 0;
 
     [[nodiscard]] virtual StoreStatus store_status() const = 0;
 };

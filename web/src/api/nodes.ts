@@ -30,7 +30,7 @@ export interface Nodes {
 }
 
 export interface Shard {
-  shard: number;
+  shard: number | 'adopted';
   state: 'serving' | 'opening' | 'failed' | 'unassigned';
   node?: number;
   owner?: string;
@@ -44,6 +44,8 @@ export interface ShardStatus {
   enabled: boolean;
   problems: string[];
   shards: Shard[];
+  /** The data from before sharding. */
+  adopted?: Omit<Shard, 'shard'>;
 }
 /** Needs admin access. */
 export const getShards = (signal?: AbortSignal): Promise<ShardStatus> =>

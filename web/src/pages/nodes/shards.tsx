@@ -37,12 +37,14 @@ const Title = ({ s }: { s: Shard }) => (
 export function Shards() {
   const all = usePoll(getShards, Math.max(1000, refreshMs.value), false, []).value.data;
   if (!all?.enabled) return null;
+  const shards = [...all.shards];
+  if (all.adopted) shards.push({ ...all.adopted, shard: 'adopted' });
   return (
     <section class="panel oh" aria-labelledby="shards">
       <header>
         <h2 id="shards">Shards</h2>
         <span class="sub">
-          {all.shards.filter((s) => s.state === 'serving').length} of {all.shards.length} serving
+          {shards.filter((s) => s.state === 'serving').length} of {shards.length} serving
         </span>
       </header>
       {all.problems.map((problem) => (
@@ -52,7 +54,7 @@ export function Shards() {
       ))}
       {narrow.value ? (
         <div class="cards">
-          {all.shards.map((s) => (
+          {shards.map((s) => (
             <div class="card" key={s.shard}>
               <Title s={s} />
               <div class="small dim">
@@ -74,7 +76,7 @@ export function Shards() {
             </tr>
           </thead>
           <tbody>
-            {all.shards.map((s) => (
+            {shards.map((s) => (
               <tr key={s.shard}>
                 <td>
                   <Title s={s} />

@@ -1,0 +1,73 @@
+#include "shard/adoption.h"
+
+#include "base/json.h"
+#include "shard/shard_store.h"
+
+namespace belfry::shard {
+namespace {
+
+constexpr std::string_view ADOPTION_DOCUMENT = "shard_adoption";  // its kind and its ID
+constexpr std::array<std::string_view, 3> ADOPTION_STAGES = {"uploading", "complete", "local_deleted"};
+constexpr int64_t THRESHOLD_SAMPLES_KEPT_MS = 2 * 86'400'000LL;
+
+}  // namespace
+
+std::optional<Adoption> Adoption::find(const catalog::Catalog& catalog) {
+    const auto definitions = catalog.snapshot();
+    const catalog::Document* document =
+        definitions->document(ADOPTION_DOCUMENT, ADOPTION_DOCUMENT, model::DEFAULT_TENANT);
+    if (document == nullptr) return std::nullopt;
+    const Result<JsonView> json = JsonView::parse(document->json);
+    INVARIANT(json.ok(), "the catalog holds JSON");
+    Adoption out{.stage = Stage::complete, .offset = json->int_or("offset", 0), .id = document->created_ms};
+    for (size_t index = 0; index < ADOPTION_STAGES.size(); ++index)
+        if (json->string_or("stage", "") == ADOPTION_STAGES[index]) out.stage = static_cast<Stage>(index);
+    return out;
+}
+
+Status Adoption::save(catalog::Changes& changes) const {
+    JsonWriter json;
+    json.begin_object().field("stage", stage_name()).field("offset", offset).end_object();
+    const std::string name(ADOPTION_DOCUMENT);
+    TRY(changes.save_document(
+        {.kind = name, .id = name, .tenant = std::string(model::DEFAULT_TENANT), .json = json.take()}, "belfry"));
+    return {};
+}
+
+Status Adoption::cancel(catalog::Changes& changes) {
+    return changes.remove_document(ADOPTION_DOCUMENT, ADOPTION_DOCUMENT, model::DEFAULT_TENANT, "belfry");
+}
+
+std::string_view Adoption::stage_name() const {
+    return ADOPTION_STAGES.at(static_cast<size_t>(stage));
+}
+
+std::string Adoption::marker_name() const {
+    return fmt::format("adoption-{}", id);
+}
+
+bool Adoption::is_uploaded(const ShardState& state) const {
+    return std::ranges::count(state.files, marker_name(), &ShardState::File::name) > 0;
+}
+
+Status Adoption::snapshot(FileSystem& files, datapath::DataPath& local, const std::string& target) const {
+    if (stage == Stage::local_deleted)
+        return make_error(Code::not_found, "shards.bucket lacks the adopted data, and the local copies were deleted");
+    if (has_corrupt_files(local))
+        return make_error(Code::damaged, "this node has corrupt or quarantined files; see `belfry status`");
+    TRY(files.make_dirs(target));
+    for (datapath::StoreComponent* store : local.stores()) {
+        TRY(catch_up(*store));
+        TRY(store->snapshot(datapath::Layout(target), true));
+    }
+    return {};
+}
+
+Status delete_local_copies(datapath::DataPath& local, int64_t now_ms) {
+    for (const datapath::StoreComponent* store : local.stores())
+        TRY(store->base_store().remove_parts_before(store == &local.metrics() ? now_ms - THRESHOLD_SAMPLES_KEPT_MS
+                                                                              : INT64_MAX));
+    return {};
+}
+
+}  // namespace belfry::shard

@@ -1,0 +1,137 @@
+"""`belfry shards adopt`. shards_kafka.py runs the `check_` function against real servers."""
+import glob
+import json
+import os
+import shutil
+import subprocess
+import tempfile
+
+import releases_test
+from cluster_test import QUIET, Cluster, wait
+from corruption_test import refused_start
+from harness import BINARY, Server, check
+from logs_test import lines_of, push
+from shards_cache_test import QUICK_COMPACTION
+from shards_queries import NOW_S, check_same_responses, send_telemetry
+from shards_rig import Backends, own_backends, shard_status, wait_for_balance, wait_for_shards
+from shards_test import delete_some, restart_without_shard_files
+
+
+def adopt(server, *flags, status=0):
+    command = [BINARY, "shards", "adopt", "--data", server.data, *flags]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=180)
+    check(done.returncode == status, done)
+    return done.stdout + done.stderr
+
+
+def restart(server, env):
+    server.stop()
+    server.env = {**{name: value for name, value in server.env.items() if "SHARDS" not in name}, **env}
+    wait_for_shards(server.start())
+
+
+def local_files(server):
+    return [path for store in ("logs", "traces") for path in glob.glob(f"{server.data}/{store}/*.mdb")]
+
+
+def write_line(server, text, days_ago=0):
+    check(push(server, {"app": "a"}, [[str((NOW_S - days_ago * 86_400) * 10**9), text]])[0] == 204, text)
+
+
+def stored_lines(server):
+    return sorted(line for _, line in lines_of(server, '{app="a"}', start=NOW_S - 6 * 86_400))
+
+
+def check_a_cluster_moves_its_data_to_the_bucket(backends):
+    with Cluster(3, env={**QUIET, **QUICK_COMPACTION}) as cluster, Server(env=QUIET) as reference:
+        send_telemetry(cluster.nodes, 0)
+        for node in cluster.nodes:
+            node.stop()
+        for node in cluster.nodes:
+            node.env.update(backends.env())
+            node.start(wait_s=120)
+        wait_for_balance(cluster)
+        send_telemetry(cluster.nodes, 1)
+        for half in (0, 1):
+            send_telemetry([reference], half)
+        follower = next(node for node in cluster.nodes if node is not cluster.leader())
+        adopt(follower)
+        check_same_responses(cluster.nodes, reference)
+        check(local_files(follower), "nothing is deleted without the flag")
+        adopt(follower, "--delete-local")
+        wait("the local copies are deleted", lambda: not any(map(local_files, cluster.nodes)), 120)
+        delete_some(follower)
+        delete_some(reference)
+        restart_without_shard_files(cluster)
+        owner = cluster.nodes[shard_status(follower)["adopted"]["node"] - 1]
+        owner.kill()
+        wait_for_balance(cluster)
+        check_same_responses(cluster.alive(), reference)
+
+
+def test_a_cluster_moves_its_data_to_the_bucket():
+    with own_backends() as backends:
+        check_a_cluster_moves_its_data_to_the_bucket(backends)
+
+
+def test_an_adoption_can_be_undone_until_the_local_copies_are_deleted():
+    with own_backends() as backends, Server(env={**QUIET, **QUICK_COMPACTION}) as server:
+        sharded = backends.env(count=1)
+        check("[shards]" in adopt(server, status=2), "the error names the section")
+        write_line(server, "1")
+        restart(server, sharded)
+        adopt(server)
+        restart(server, {})
+        write_line(server, "2")
+        restart(server, sharded)
+        check(stored_lines(server) == ["1", "2"], "the outdated upload is not used")
+
+        backends.bucket.fault = lambda method, key: "throttle" if ".mdb" in key else None
+        check("shards.bucket" in adopt(server, "--delete-local", status=1), "a failed upload names the setting")
+        server.kill()
+        check(local_files(server), "a failed upload deletes nothing")
+        backends.bucket.fault = lambda method, key: None
+        adopt(server.start(), "--delete-local")
+        wait("the local copies are deleted", lambda: not local_files(server))
+        wait_for_shards(server)
+        check(stored_lines(server) == ["1", "2"], stored_lines(server))
+        server.stop()
+        server.env = {name: value for name, value in server.env.items() if "SHARDS" not in name}
+        check("--delete-local" in refused_start(server), "it must not start without its data")
+
+
+def test_retention_empties_stores_that_get_no_new_data():
+    with own_backends() as backends, Server(env={**QUIET, **QUICK_COMPACTION}) as server:
+        write_line(server, "adopted", days_ago=5)
+        restart(server, backends.env(count=1))
+        write_line(server, "sharded", days_ago=5)
+        adopt(server)
+        check(stored_lines(server) == ["adopted", "sharded"], stored_lines(server))
+        restart(server, {**backends.env(count=1), "BELFRY_SERVER__RETENTION": "1d"})
+        wait("retention", lambda: not stored_lines(server) and not local_files(server))
+        wait("the bucket", lambda: not any("/logs/" in key and ".mdb" in key for key in list(backends.bucket.objects)))
+
+
+def check_release(server, fixture, name):
+    wait_for_shards(server)
+    if "written_ms" in fixture:
+        releases_test.check_answers(server, fixture, name)
+    else:
+        releases_test.compare(
+            releases_test.answers(server, fixture["begin_s"], fixture["keys"]), fixture["answers"], name
+        )
+
+
+def test_the_data_of_every_release_can_be_adopted():
+    with own_backends() as backends:
+        for data in sorted(glob.glob(os.path.join(releases_test.RELEASES, "**", "data"), recursive=True)):
+            with open(os.path.join(os.path.dirname(data), "answers.json")) as f:
+                fixture = json.load(f)
+            env = Backends(backends.brokers, backends.bucket).env(count=2)
+            with tempfile.TemporaryDirectory() as directory:
+                with Server(*releases_test.FLAGS, env=env, data=shutil.copytree(data, directory + "/data")) as server:
+                    check_release(server, fixture, data)
+                    adopt(server, "--delete-local")
+                    server.kill()
+                    shutil.rmtree(os.path.join(server.data, "shards"))
+                    check_release(server.start(), fixture, data)
