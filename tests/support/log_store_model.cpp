@@ -167,8 +167,10 @@ void LogStoreModel::check_counts(const store::LogStore& store, const std::string
         const Status done =
             store.measure(tenant, scan, nullptr, [&](const model::LogExtent& extent, const auto& read) -> Status {
                 model::LogColumns columns;
+                columns.groups.assign(extent.lines + 1, 0);  // callers reuse the columns of the previous extent
                 TRY(read(columns));
                 REQUIRE(columns.times_ns.size() == extent.lines);
+                REQUIRE((columns.groups.empty() || columns.groups.size() == extent.lines));
                 for (size_t i = 0; i < columns.times_ns.size(); ++i) {
                     REQUIRE((columns.times_ns[i] >= extent.begin_ns && columns.times_ns[i] <= extent.end_ns));
                     ++found[key(extent.stream, with_levels ? columns.levels[i] : "", columns.times_ns[i])];

@@ -339,6 +339,9 @@ Status read_line_columns(std::string_view bytes, const model::LogScan& wanted, m
     const Head head = TRY(read_head(reader));
     out.text_bytes.clear();
     out.levels.clear();
+    out.groups.clear();
+    out.group_labels.clear();
+    out.samples.clear();
     TRY(read_times(reader, head, out.times_ns));
     if (!wanted.with_levels && !wanted.with_text_bytes && wanted.contained.empty()) return {};
     if (!head.in_columns) {
