@@ -12,8 +12,6 @@ namespace {
 constexpr int64_t RELAY_GRACE_MS = 1'000;        // a relay needs this long to report the agents that have timed out
 constexpr size_t RELAY_BATCH_BYTES = 256 << 10;  // small enough not to delay Raft's messages on the same link
 
-/// A relay sends full batches of chunks in calls of their own, and the rest as its response to the task.
-enum class RelayMessage : uint8_t { task, chunks };
 enum class RelayedChunk : uint8_t { failure, last, more };
 
 std::string server_id(cluster::NodeId node) {
@@ -24,15 +22,13 @@ Error malformed_relay() {
     return make_error(Code::corrupt, "malformed message from another cluster node");
 }
 
-/// `number` identifies the task among those of its sender.
-std::string relay_header(RelayMessage kind, std::string_view number) {
-    std::string out(1, static_cast<char>(kind));
-    put_sized(out, number);
-    return out;
+bool has_link(const cluster::Links& links, cluster::NodeId node) {
+    return std::ranges::any_of(links.states(),
+                               [&](const cluster::LinkState& peer) { return peer.node == node && peer.open; });
 }
 
-std::string encode_task(std::string_view number, const Task& task) {
-    std::string out = relay_header(RelayMessage::task, number);
+std::string encode_task(const Task& task) {
+    std::string out;
     put_sized(out, task.tenant);
     put_sized(out, task.body);
     put_zigzag(out, task.timeout_ms);
@@ -44,7 +40,7 @@ std::string encode_task(std::string_view number, const Task& task) {
     return out;
 }
 
-Result<Task> decode_task(ByteReader& in) {
+Result<Task> decode_task(ByteReader in) {
     std::string_view first;
     std::string_view second;
     uint64_t includes_servers = 0;
@@ -87,28 +83,19 @@ Result<std::vector<NodeResponse>> decode_relayed_chunks(ByteReader in) {
 class FanOut::Stream final : public ResponseStream {
   public:
     Stream(const FanOut& fan_out, const Task& task, query::Budget& budget)
-        : fan_out_(fan_out),
-          number_(std::to_string(fan_out.next_task_number_++)),
-          chunks_(budget),
-          call_(fan_out.parts_.hub, task, fan_out.parts_.clock, chunks_) {
+        : fan_out_(fan_out), chunks_(budget), call_(fan_out.parts_.hub, task, fan_out.parts_.clock, chunks_) {
         const auto agents = fan_out.agents_.all();
         for (const RegisteredAgent& agent : *agents)
             if (agent.tenant == task.tenant && agent.facts.runs_scripts)
                 tracker_.expect_node(
                     {.id = agent.facts.id, .name = agent.facts.name, .is_known_silent = agent.is_silent});
-        const std::lock_guard lock(fan_out_.mutex_);
-        fan_out_.streams_[number_] = &chunks_;
     }
-    ~Stream() override {
-        abandoned_ = true;
-        const std::lock_guard lock(fan_out_.mutex_);
-        fan_out_.streams_.erase(number_);
-    }
+    ~Stream() override { abandoned_ = true; }
     Stream(const Stream&) = delete;
     Stream& operator=(const Stream&) = delete;
 
     void send_to_peers(cluster::Links& links, const Task& task) {
-        request_ = encode_task(number_, task);
+        request_ = encode_task(task);
         for (const cluster::LinkState& peer : links.states()) {
             if (peer.node > cluster::Links::ASKED - cluster::Links::ASKED_COUNT) continue;
             const std::string id = server_id(peer.node);
@@ -135,17 +122,20 @@ class FanOut::Stream final : public ResponseStream {
 
   private:
     Status call_relay(cluster::Links& links, cluster::NodeId node, int64_t timeout_ms) {
-        const auto response =
-            links.call(node, cluster::Call::fan_out, request_, timeout_ms + RELAY_GRACE_MS, &abandoned_);
-        // Nobody waits for this call. If it is lost, the task stops at its timeout.
-        if (!response.ok() && abandoned_) (void)links.call(node, cluster::Call::fan_out_cancel, number_, 0);
-        if (!response.ok()) return response.error();
-        chunks_.push(node, TRY(decode_relayed_chunks(ByteReader(*response))));
+        const Clock& clock = fan_out_.parts_.clock;
+        const auto check = [&, deadline_ms = clock.monotonic_ms() + timeout_ms + RELAY_GRACE_MS]() -> Status {
+            if (abandoned_) return make_error(Code::unavailable, "the query has ended");
+            if (!has_link(links, node)) return make_error(Code::unavailable, "no connection to node {}", node);
+            if (clock.monotonic_ms() < deadline_ms) return {};
+            return make_error(Code::timeout, "node {} did not respond within {} ms", node, timeout_ms);
+        };
+        cluster::ReadExchange::Read read(*fan_out_.exchange_, node, request_);
+        while (const std::optional<std::string> batch = TRY(read.next(check)))
+            chunks_.push(node, TRY(decode_relayed_chunks(ByteReader(*batch))));
         return {};
     }
 
     const FanOut& fan_out_;  // outlives this
-    const std::string number_;
     std::string request_;
     ChunkQueue chunks_;
     Hub::Call call_;
@@ -154,30 +144,20 @@ class FanOut::Stream final : public ResponseStream {
     std::vector<std::future<void>> relays_;  // last, because their destructors wait for the threads
 };
 
-FanOut::FanOut(Parts parts)
-    : parts_(std::move(parts)),
-      agents_(parts_.catalog),
-      next_task_number_(static_cast<uint64_t>(parts_.clock.now_ns())) {
+FanOut::FanOut(Parts parts) : parts_(std::move(parts)), agents_(parts_.catalog) {
     if (parts_.links == nullptr) return;
-    cluster::RpcServer& rpc = parts_.links->rpc_server();
-    rpc.set_handler(cluster::Call::fan_out,
-                    [this](cluster::NodeId from, const std::string& request) { return receive(from, request); });
-    rpc.set_handler(cluster::Call::fan_out_cancel, [this](cluster::NodeId from, const std::string& number) {
-        cancel_relay(from, number);
-        return Result<std::string>(std::string());
+    const auto send = [this](cluster::NodeId to, std::string message) {
+        parts_.links->send(to, cluster::Channel::fleet_tasks, std::move(message));
+    };
+    exchange_ = std::make_unique<cluster::ReadExchange>(cluster::ReadExchange::Parts{
+        parts_.clock, parts_.links->self(), send, std::bind_front(&FanOut::relay, this), RELAYS_MAX});
+    parts_.links->on_message(cluster::Channel::fleet_tasks, [this](cluster::NodeId from, const std::string& message) {
+        exchange_->receive(from, message);
     });
 }
 
 FanOut::~FanOut() {
-    if (parts_.links == nullptr) return;
-    {
-        const std::lock_guard lock(mutex_);
-        is_stopping_ = true;
-        for (const auto& [key, cancelled] : relays_)
-            *cancelled = true;
-    }
-    for (const cluster::Call call : {cluster::Call::fan_out, cluster::Call::fan_out_cancel})
-        parts_.links->rpc_server().set_handler(call, nullptr);
+    if (parts_.links != nullptr) parts_.links->on_message(cluster::Channel::fleet_tasks, nullptr);
 }
 
 bool FanOut::reaches_other_nodes(std::string_view tenant, bool includes_servers) const {
@@ -188,46 +168,9 @@ bool FanOut::reaches_other_nodes(std::string_view tenant, bool includes_servers)
     });
 }
 
-Result<std::string> FanOut::receive(cluster::NodeId from, std::string_view request) {
-    ByteReader in(request);
-    RelayMessage kind{};
-    std::string_view number;
-    if (!in.le(&kind) || kind > RelayMessage::chunks || !in.sized(&number)) return malformed_relay();
-    if (kind == RelayMessage::task) return relay(from, number, TRY(decode_task(in)));
-    std::vector<NodeResponse> chunks = TRY(decode_relayed_chunks(in));
-    const std::lock_guard lock(mutex_);
-    const auto stream = streams_.find(number);
-    if (stream == streams_.end()) return make_error(Code::unavailable, "the query has ended");
-    stream->second->push(from, std::move(chunks));
-    return std::string();
-}
-
-Result<std::string> FanOut::relay(cluster::NodeId from, std::string_view number, const Task& task) {
-    const std::pair key(from, std::string(number));
-    const auto cancelled = std::make_shared<std::atomic<bool>>(false);
-    {
-        const std::lock_guard lock(mutex_);
-        if (is_stopping_) return make_error(Code::unavailable, "it is shutting down");
-        if (relays_.size() >= RELAYS_MAX)
-            return make_error(Code::try_again, "it is already running {} scripts for other nodes", RELAYS_MAX);
-        relays_[key] = cancelled;
-    }
-    Result<std::string> out = run_relayed(from, number, task, cancelled);
-    const std::lock_guard lock(mutex_);
-    relays_.erase(key);
-    return out;
-}
-
-void FanOut::cancel_relay(cluster::NodeId from, std::string_view number) {
-    const std::lock_guard lock(mutex_);
-    if (const auto found = relays_.find({from, std::string(number)}); found != relays_.end()) *found->second = true;
-}
-
-Result<std::string> FanOut::run_relayed(cluster::NodeId from,
-                                        std::string_view number,
-                                        const Task& task,
-                                        const CancelFlag& cancelled) const {
-    query::Budget budget(parts_.limits, parts_.clock, cancelled);
+Status FanOut::relay(const cluster::ReadExchange::Served& served) const {
+    const Task task = TRY(decode_task(ByteReader(served.request)));
+    query::Budget budget(parts_.limits, parts_.clock, served.cancelled);
     ChunkQueue chunks(budget);
     Hub::Call call(parts_.hub, task, parts_.clock, chunks);
     std::string batch;
@@ -237,8 +180,7 @@ Result<std::string> FanOut::run_relayed(cluster::NodeId from,
             encode_relayed_chunk(chunk, batch);
             // The empty chunks that list the agents must all be in the first batch.
             if (batch.size() < RELAY_BATCH_BYTES || !chunk.body.ok() || chunk.body->empty()) continue;
-            const std::string request = relay_header(RelayMessage::chunks, number) + std::exchange(batch, {});
-            TRY(parts_.links->call(from, cluster::Call::fan_out, request, task.timeout_ms, cancelled.get()));
+            TRY(served.write(std::exchange(batch, {})));
         }
         return {};
     };
@@ -246,7 +188,7 @@ Result<std::string> FanOut::run_relayed(cluster::NodeId from,
         NodeResponse own{.id = server_id(parts_.links->self())};
         const auto addition = task.by_node.find(own.id);
         const NodeTask here{task.body, addition == task.by_node.end() ? "" : addition->second, task.timeout_ms,
-                            cancelled};
+                            served.cancelled};
         Status forwarded;
         Status ran = parts_.handler(here, [&](std::string_view bytes) {
             chunks.push(ChunkQueue::DIRECT, {{.id = own.id, .body = std::string(bytes), .is_last = false}});
@@ -262,7 +204,7 @@ Result<std::string> FanOut::run_relayed(cluster::NodeId from,
         TRY(forward());
     }
     TRY(forward());
-    return batch;
+    return served.write(std::move(batch));
 }
 
 std::unique_ptr<ResponseStream> FanOut::start(const Task& task, query::Budget& budget) const {

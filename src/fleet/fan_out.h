@@ -1,14 +1,11 @@
 #pragma once
 
 #include "cluster/links/links.h"
+#include "cluster/links/read_exchange.h"
 #include "fleet/hub.h"
 #include "fleet/registry.h"
 
-#include <atomic>
-#include <functional>
-#include <map>
-#include <mutex>
-#include <vector>
+#include <memory>
 
 namespace belfry::fleet {
 
@@ -34,30 +31,17 @@ class FanOut {
     /// Sends the task. Unread chunks are charged to `budget`. Both it and this outlive the stream.
     [[nodiscard]] std::unique_ptr<ResponseStream> start(const Task& task, query::Budget& budget) const;
 
-    /// Relayed tasks wait on the RPC threads, which also carry forwarded writes.
+    /// How many tasks of other cluster nodes may run here at once.
     static constexpr uint32_t RELAYS_MAX = 8;
 
   private:
-    using CancelFlag = std::shared_ptr<std::atomic<bool>>;
     class Stream;
 
-    [[nodiscard]] Result<std::string> receive(cluster::NodeId from, std::string_view request);
-    [[nodiscard]] Result<std::string> relay(cluster::NodeId from, std::string_view number, const Task& task);
-    [[nodiscard]] Result<std::string> run_relayed(cluster::NodeId from,
-                                                  std::string_view number,
-                                                  const Task& task,
-                                                  const CancelFlag& cancelled) const;
-    void cancel_relay(cluster::NodeId from, std::string_view number);
+    [[nodiscard]] Status relay(const cluster::ReadExchange::Served& served) const;
 
     const Parts parts_;
     const ParsedDocuments<RegisteredAgent> agents_;
-    mutable std::atomic<uint64_t> next_task_number_;
-
-    mutable std::mutex mutex_;  // guards what follows
-    mutable std::map<std::string, ChunkQueue*, std::less<>>
-        streams_;  // of the tasks that this node has sent, by number
-    std::map<std::pair<cluster::NodeId, std::string>, CancelFlag> relays_;  // by sender and task number
-    bool is_stopping_ = false;
+    std::unique_ptr<cluster::ReadExchange> exchange_;  // null on a single node
 };
 
 }  // namespace belfry::fleet

@@ -18,6 +18,7 @@ enum class Channel : uint8_t {
     user_topics,  // raft of users' topics
     shard_reports,
     shard_reads,
+    fleet_tasks,
 };
 
 /// Carries messages between the nodes of a cluster. Functions may be called on any thread.

@@ -1,9 +1,9 @@
 #pragma once
 
+#include "cluster/links/read_exchange.h"
 #include "datapath/data_path.h"
 #include "query/context.h"
 #include "shard/directory.h"
-#include "shard/read_exchange.h"
 #include "shard/shard_state.h"
 #include "shard/wire.h"
 
@@ -11,6 +11,8 @@
 #include <memory>
 
 namespace belfry::shard {
+
+using cluster::ReadExchange;
 
 /// The stores of the querying node's own data path. They hold what was ingested before sharding, and the replicated samples.
 inline constexpr uint32_t LOCAL_STORES = UINT32_MAX;

@@ -31,12 +31,10 @@ enum class Call : uint8_t {
     topics,        // a change of users' topics, for the leader to make
     record,        // of lines or spans that a node took itself, for the leader to write
     repair_begin,  // like `copy_begin`, for a node that needs only some stores; any node may serve it
-    fan_out,       // a task for the node and the agents that are connected to it
-    fan_out_cancel,
 };
-inline constexpr std::array<std::string_view, 14> CALL_NAMES = {
-    "join",   "copy_begin", "copy_read", "copy_end", "request",      "samples", "leader",
-    "status", "ends",       "topics",    "record",   "repair_begin", "fan_out", "fan_out_cancel"};
+inline constexpr std::array<std::string_view, 12> CALL_NAMES = {"join",    "copy_begin", "copy_read", "copy_end",
+                                                                "request", "samples",    "leader",    "status",
+                                                                "ends",    "topics",     "record",    "repair_begin"};
 
 /// Answers calls of other nodes on threads of its own: a handler may wait for a disk or for the log. Any thread.
 class RpcServer {

@@ -1,13 +1,13 @@
-#include "shard/read_exchange.h"
+#include "cluster/links/read_exchange.h"
 
-#include "shard/wire.h"
+#include "base/bytes.h"
 
 #include <pthread.h>
 #include <condition_variable>
 #include <deque>
 #include <thread>
 
-namespace belfry::shard {
+namespace belfry::cluster {
 namespace {
 
 constexpr auto READ_POLL = std::chrono::milliseconds(20);
@@ -25,11 +25,15 @@ enum class ReadMessage : uint8_t {
 };
 
 std::string read_message(ReadMessage kind, uint64_t id, uint64_t pages = 0, std::string_view payload = {}) {
-    return to_wire(kind, id, pages, payload);
+    std::string out(1, static_cast<char>(kind));
+    put_varint(out, id);
+    put_varint(out, pages);
+    put_sized(out, payload);
+    return out;
 }
 
 std::string end_payload(const Status& outcome) {
-    return outcome.ok() ? "" : to_wire(outcome.error().code, outcome.error().message);
+    return outcome.ok() ? "" : static_cast<char>(outcome.error().code) + outcome.error().message;
 }
 
 }  // namespace
@@ -52,15 +56,14 @@ struct ReadExchange::Inbox {
             pages.emplace_back(payload);
             ++received_pages;
         } else if (kind == ReadMessage::end) {
-            Error error = WireReader::malformed();
-            WireReader{payload}(error.code, error.message);
-            outcome = payload.empty() ? Status() : error;
+            outcome =
+                payload.empty() ? Status() : Error(static_cast<Code>(payload.front()), std::string(payload.substr(1)));
         }
         changed.notify_one();
     }
 };
 
-struct ReadExchange::Job {
+struct ReadExchange::ReadJob {
     std::string request;
     const std::shared_ptr<std::atomic<bool>> cancelled = std::make_shared<std::atomic<bool>>(false);
     std::atomic<bool> has_finished{false};
@@ -97,25 +100,26 @@ void ReadExchange::stop() {
         job->thread.join();
 }
 
-void ReadExchange::send(cluster::NodeId to, std::string message) {
+void ReadExchange::send(NodeId to, std::string message) {
     if (to == parts_.self)
         receive(to, message);
     else
         parts_.send(to, std::move(message));
 }
 
-std::shared_ptr<ReadExchange::Job> ReadExchange::find_job(const JobKey& key) {
+std::shared_ptr<ReadExchange::ReadJob> ReadExchange::find_job(const JobKey& key) {
     const std::lock_guard lock(mutex_);
     const auto found = jobs_.find(key);
     return found == jobs_.end() ? nullptr : found->second;
 }
 
-void ReadExchange::receive(cluster::NodeId from, std::string_view message) {
+void ReadExchange::receive(NodeId from, std::string_view message) {
     auto kind = ReadMessage::unknown;
     uint64_t id = 0;
     uint64_t pages = 0;
     std::string_view payload;
-    if (!WireReader(message)(kind, id, pages, payload)) return;
+    ByteReader in(message);
+    if (!in.le(&kind) || !in.varint(&id) || !in.varint(&pages) || !in.sized(&payload)) return;
     if (kind == ReadMessage::open) return start_job({from, id}, payload);
     if (kind == ReadMessage::cancel) {
         if (const auto job = find_job({from, id})) job->cancel();
@@ -143,19 +147,19 @@ void ReadExchange::start_job(const JobKey& key, std::string_view request) {
         entry.second->thread.join();
         return true;
     });
-    if (is_stopping_ || jobs_.size() >= SERVED_READS_MAX || jobs_.contains(key)) {
+    if (is_stopping_ || jobs_.size() >= parts_.served_reads_max || jobs_.contains(key)) {
         const Error busy = is_stopping_ ? Error(Code::unavailable, "its node is shutting down")
                                         : make_error(Code::try_again, "its node is serving {} reads", jobs_.size());
         lock.unlock();
         return send(key.first, read_message(ReadMessage::end, key.second, 0, end_payload(busy)));
     }
-    Job& job = *(jobs_[key] = std::make_shared<Job>());
+    ReadJob& job = *(jobs_[key] = std::make_shared<ReadJob>());
     job.request = request;
     job.thread = std::thread([this, key, &job] { run_job(key, job); });
 }
 
-void ReadExchange::run_job(const JobKey& key, Job& job) {
-    ::pthread_setname_np(::pthread_self(), "shard-read");
+void ReadExchange::run_job(const JobKey& key, ReadJob& job) {
+    ::pthread_setname_np(::pthread_self(), "served-read");
     const auto write = [&](const std::string& page) -> Status {
         std::unique_lock lock(job.mutex);
         const auto may_go_on = [&] { return job.sent_pages < job.taken_pages + WINDOW_PAGES || *job.cancelled; };
@@ -170,7 +174,7 @@ void ReadExchange::run_job(const JobKey& key, Job& job) {
     job.has_finished = true;
 }
 
-ReadExchange::Read::Read(ReadExchange& exchange, cluster::NodeId server, std::string_view request)
+ReadExchange::Read::Read(ReadExchange& exchange, NodeId server, std::string_view request)
     : exchange_(exchange), server_(server), inbox_(std::make_shared<Inbox>()) {
     std::unique_lock lock(exchange_.mutex_);
     id_ = exchange_.next_read_++;
@@ -189,7 +193,7 @@ ReadExchange::Read::~Read() {
     if (!has_ended) exchange_.send(server_, read_message(ReadMessage::cancel, id_));
 }
 
-Result<std::optional<std::string>> ReadExchange::Read::next(const query::Budget& budget) {
+Result<std::optional<std::string>> ReadExchange::Read::next(const std::function<Status()>& check) {
     const Clock& clock = exchange_.parts_.clock;
     const auto report_taken = [this] { exchange_.send(server_, read_message(ReadMessage::taken, id_, taken_pages_)); };
     int64_t heard_ms = clock.monotonic_ms();
@@ -200,12 +204,14 @@ Result<std::optional<std::string>> ReadExchange::Read::next(const query::Budget&
             TRY(Status(*inbox_->outcome));
             return std::optional<std::string>();
         }
-        TRY(budget.check());
+        lock.unlock();  // `check` may wait for the thread that delivers messages
+        TRY(check());
+        lock.lock();
         const int64_t now_ms = clock.monotonic_ms();
         if (std::exchange(seen, inbox_->received_messages) != inbox_->received_messages) heard_ms = now_ms;
         if (now_ms - heard_ms > SILENCE_MS_MAX) return make_error(Code::unavailable, "its node does not respond");
         if (now_ms - probed_ms < READ_PROBE_MS) {
-            inbox_->changed.wait_for(lock, READ_POLL);
+            inbox_->changed.wait_for(lock, READ_POLL, [this] { return !inbox_->pages.empty() || inbox_->outcome; });
             continue;
         }
         probed_ms = now_ms;
@@ -222,4 +228,4 @@ Result<std::optional<std::string>> ReadExchange::Read::next(const query::Budget&
     return page;
 }
 
-}  // namespace belfry::shard
+}  // namespace belfry::cluster

@@ -1,4 +1,4 @@
-#include "shard/read_exchange.h"
+#include "cluster/links/read_exchange.h"
 
 #include "support/http_fixture.h"
 
@@ -9,12 +9,12 @@
 namespace belfry::read_exchange_test {
 namespace {
 
-using shard::ReadExchange;
+using cluster::ReadExchange;
 
 /// Node 1 reads from node 2, which serves pages 0, 1, ... up to the number in the request.
 struct TwoExchanges {
     ManualClock clock{0};
-    query::Budget budget{{.wall_ms_max = 0}, clock};
+    std::function<Status()> no_deadline = [] { return Status(); };
     std::atomic<int> written{0};
     std::atomic<int> dropped_message{-1};  // of node 2, by its number
     std::atomic<int> sent_messages{0};
@@ -41,7 +41,7 @@ struct TwoExchanges {
         auto result = std::async(std::launch::async, [&] {
             ReadExchange::Read read(reader, 2, request);
             for (std::string out;;) {
-                const auto page = read.next(budget);
+                const auto page = read.next(no_deadline);
                 if (!page.ok()) return out + "!" + page.error().message;
                 if (!*page) return out;
                 out += **page;
@@ -53,23 +53,23 @@ struct TwoExchanges {
     }
 };
 
-TEST_CASE("a shard read delivers its pages in order") {
+TEST_CASE("a remote read delivers its pages in order") {
     CHECK(TwoExchanges().read_all("7") == "0123456");
     CHECK(TwoExchanges().read_all("0").empty());
 }
 
-TEST_CASE("a shard read waits for a slow reader, and ends when the reader has gone") {
+TEST_CASE("a remote read waits for a slow reader, and ends when the reader has gone") {
     TwoExchanges f;
     {
         ReadExchange::Read read(f.reader, 2, "1000000");
-        CHECK(read.next(f.budget).value() == "0");
+        CHECK(read.next(f.no_deadline).value() == "0");
         REQUIRE(tests::eventually([&] { return f.written == 1 + ReadExchange::WINDOW_PAGES; }));
     }
     CHECK_FALSE(f.served.get_future().get().ok());
     CHECK(f.written == 1 + ReadExchange::WINDOW_PAGES);
 }
 
-TEST_CASE("a lost message never shortens a shard read") {
+TEST_CASE("a lost message never shortens a remote read") {
     for (int lost = 0; lost < 6; ++lost) {
         TwoExchanges f;
         f.dropped_message = lost;
@@ -79,7 +79,7 @@ TEST_CASE("a lost message never shortens a shard read") {
     }
 }
 
-TEST_CASE("a shard read fails when its server is frozen or stopping") {
+TEST_CASE("a remote read fails when its server is frozen or stopping") {
     TwoExchanges f;
     f.is_frozen = true;
     CHECK(f.read_all("3") == "!its node does not respond");
