@@ -52,29 +52,52 @@ def span_requests(count=100):
 
 
 def measure(nodes, requests):
-    """Microseconds of CPU per item, and the busiest node's share."""
+    """Microseconds of CPU per item, bytes per item from Kafka, and the busiest node's shares."""
+
+    def consumed():
+        return [node.counter("belfry_shard_consumed_bytes_total") for node in nodes]
 
     def send(index):
         path, body, headers = requests[index]
         status, answer, _ = nodes[index % len(nodes)].request("POST", path, body, headers)
         check(status in (200, 204), f"{path}: HTTP {status} {answer[:200]!r}")
 
-    before = [node.cpu_s() for node in nodes]
+    before, bytes_before = [node.cpu_s() for node in nodes], consumed()
     with concurrent.futures.ThreadPoolExecutor(CONNECTIONS) as pool:
         list(pool.map(send, range(len(requests))))
     wait("no lag", lambda: all(shard.get("lag_records") == 0 for shard in shard_status(nodes[0])["shards"]))
     time.sleep(1)
     used = [node.cpu_s() - start for node, start in zip(nodes, before)]
-    return f"{sum(used) / (len(requests) * ITEMS) * 1e6:.2f} µs ({max(used) / sum(used):.0%})"
+    sizes, items = [end - start for end, start in zip(consumed(), bytes_before)], len(requests) * ITEMS
+    cpu = f"{sum(used) / items * 1e6:.2f} µs ({max(used) / sum(used):.0%})"
+    return cpu + (f", {sum(sizes) / items:.0f} B ({max(sizes) / sum(sizes):.0%})" if any(sizes) else "")
+
+
+def idle_cost(nodes, seconds=10):
+    before = sum(node.cpu_s() for node in nodes)
+    time.sleep(seconds)
+    cores = (sum(node.cpu_s() for node in nodes) - before) / seconds
+    return f"idle {cores:.1%} of a core, {sum(node.memory_mb() for node in nodes):.0f} MB"
+
+
+def query_cost(nodes, count=300):
+    """Of a small aggregation, so that the fan-out dominates."""
+    before, start = [node.cpu_s() for node in nodes], time.monotonic()
+    for _ in range(count):
+        check(nodes[0].query("count(metric_1)", FIRST_MS // 1000)[0]["value"][1] == str(ITEMS // 50), "the count")
+    latency_ms = (time.monotonic() - start) / count * 1000
+    used = [(node.cpu_s() - cpu_s) / count * 1000 for node, cpu_s in zip(nodes, before)]
+    return f"query {latency_ms:.1f} ms, {sum(used):.1f} CPU-ms ({used[0]:.1f} on the queried node)"
 
 
 def main():
     loads = {"sample": sample_requests(), "line": line_requests(), "span": span_requests()}
 
     def report(title, nodes):
-        print(
-            f"{title}:", ", ".join(f"{item} {measure(nodes, requests)}" for item, requests in loads.items()), flush=True
-        )
+        print(f"{title}: {idle_cost(nodes)}")
+        for item, requests in loads.items():
+            print(f"  {item} {measure(nodes, requests)}")
+        print(f"  {query_cost(nodes)}", flush=True)
 
     with Server(env=QUIET) as server:
         report("single node", [server])
