@@ -140,6 +140,9 @@ class FileTracker::Reconciler {
     void verify(const File& seen);
     void detach_short_positions();
     void collect_missing();
+    /// The offset of the furthest of these positions that the file resumes, or `floor` if that is greater.
+    [[nodiscard]] uint64_t furthest_match(const File& seen, const std::vector<FileId>& ids, uint64_t floor);
+    void detach_reused_inodes(std::vector<const File*>& untracked);
     void defer_concurrent_copies(std::vector<const File*>& untracked);
     void add_origins_by_content(File& seen);
     /// Notes that `log` rotates to names like this file's. False if the name does not lead to the log.

@@ -1,4 +1,5 @@
 // Matches read positions with the files on disk, which log rotation renames, compresses, copies and truncates.
+#include "base/file.h"
 #include "base/log.h"
 #include "ingest/files/file_tracker.h"
 #include "ingest/files/map.h"
@@ -53,6 +54,7 @@ int64_t FileTracker::Reconciler::run() {
     }
     detach_short_positions();
     collect_missing();
+    detach_reused_inodes(untracked);
     defer_concurrent_copies(untracked);
     for (const File* const seen : untracked)
         add_origins_by_content(disk_.files.at(seen->look.id));
@@ -217,6 +219,12 @@ void FileTracker::Reconciler::verify(const File& seen) {
     // The inode of an empty file may have been reused, and nothing was read that could be lost.
     const bool has_other_name = !seen.origins.empty() || (seen.is_listed() && seen.path != tracked.position.path);
     if (tracked.position.begin_bytes == 0 && has_other_name) return tracker_.forget(id);
+    // A rotated file of another log can have both the inode and the banner of an unread file.
+    if (tracked.position.offset == 0 && !seen.is_listed() && !seen.origins.empty() && !is_old(seen) &&
+        std::ranges::count(seen.origins, tracked.position.path, &RotationOrigin::log) == 0) {
+        tracker_.add_orphan(tracked.position, tracked.changed_ms);
+        return tracker_.forget(id);
+    }
     FilePosition position = tracked.position;
     Tracked located = tracked;
     locate(seen, located, position);
@@ -249,6 +257,10 @@ void FileTracker::Reconciler::detach_short_positions() {
 }
 
 void FileTracker::Reconciler::collect_missing() {
+    for (auto& [path, log] : logs_) {
+        log.orphans.clear();
+        log.unlinked.clear();
+    }
     std::vector<FileId> expired;
     for (auto& [id, tracked] : tracker_.tracked_) {
         if (disk_.files.contains(id)) continue;
@@ -272,6 +284,40 @@ void FileTracker::Reconciler::collect_missing() {
     }
     for (const FileId& id : expired)
         tracker_.forget(id);
+}
+
+uint64_t FileTracker::Reconciler::furthest_match(const File& seen, const std::vector<FileId>& ids, uint64_t floor) {
+    std::unique_ptr<FollowedFile> file;
+    for (const FileId& id : ids) {
+        const FilePosition& position = tracker_.tracked_.at(id).position;
+        if (!position.can_be_adopted() || position.offset <= floor) continue;
+        if (file == nullptr) file = open(seen, position.path);
+        if (file == nullptr) break;
+        if (file->resume(position)) floor = position.offset;
+    }
+    return floor;
+}
+
+/// A position that ends within a banner matches any file with that banner that reuses the inode. If such a file also matches
+/// a further position, it is the copy of that position's file.
+void FileTracker::Reconciler::detach_reused_inodes(std::vector<const File*>& untracked) {
+    const size_t detached = std::erase_if(unread_, [&](const FileId& id) {
+        const File& seen = disk_.files.at(id);
+        const Tracked& tracked = tracker_.tracked_.at(id);
+        const uint64_t offset = tracked.position.offset;
+        const auto was_read_further = [&](const RotationOrigin& origin) {
+            const LogState& state = logs_[origin.log];
+            return furthest_match(seen, state.orphans, offset) > offset ||
+                   furthest_match(seen, state.unlinked, offset) > offset;
+        };
+        // An old file would be skipped if another one adopted that position first.
+        if (is_old(seen) || std::ranges::none_of(seen.origins, was_read_further)) return false;
+        tracker_.add_orphan(tracked.position, tracked.changed_ms);
+        tracker_.forget(id);
+        untracked.push_back(&seen);
+        return true;
+    });
+    if (detached > 0) collect_missing();
 }
 
 /// A scan is not atomic: it can list a file and later its compressed or copied version. That version is left to the next scan,
@@ -309,9 +355,13 @@ void FileTracker::Reconciler::add_origins_by_content(File& seen) {
     const std::unique_ptr<FollowedFile> file = open(seen, seen.origins.front().log);
     if (file == nullptr) return;
     const FilePosition fingerprint = file->fingerprint();
+    // Instances of a program share their banner, so a file that is named after one of them stays in its directory.
+    const auto named = std::ranges::find_if(
+        seen.origins, [this](const RotationOrigin& one) { return disk_.logs.at(one.log).current.has_value(); });
+    const std::string directory = named == seen.origins.end() ? "" : parent_dir(named->log);
     const auto starts_alike = [&](const FileId& id) {
         const FilePosition& position = tracker_.tracked_.at(id).position;
-        if (!position.can_be_adopted()) return false;
+        if (!position.can_be_adopted() || (!directory.empty() && parent_dir(position.path) != directory)) return false;
         return position.begin_bytes == fingerprint.begin_bytes ? position.begin_hash == fingerprint.begin_hash
                                                                : file->begins_with(position);
     };
@@ -329,8 +379,11 @@ void FileTracker::Reconciler::add_origins_by_content(File& seen) {
                 furthest = &position;
         }
     if (furthest != nullptr) add(furthest->path);
+    const auto is_original = [&](const FileId& id) {
+        return starts_alike(id) && !has_other_content(*file, *tracker_.open_.at(id));
+    };
     for (const auto& [log, state] : logs_)
-        if (std::ranges::any_of(state.unlinked, starts_alike)) add(log);
+        if (std::ranges::any_of(state.unlinked, is_original)) add(log);
 }
 
 void FileTracker::Reconciler::track(const File& seen, FollowedFile& file, const std::string& log) {
@@ -348,6 +401,15 @@ bool FileTracker::Reconciler::adopt(const File& seen, bool is_exact) {
     std::vector<const std::string*> logs;
     for (const RotationOrigin& origin : seen.origins)
         if (is_exact || origin.ambiguous_scheme != BY_CONTENT) logs.push_back(&origin.log);
+    // The furthest position wins, because another log's may cover only a shared banner.
+    std::erase_if(logs, [this](const std::string* log) { return logs_[*log].orphans.empty(); });
+    if (is_exact && logs.size() > 1 && !is_forgettable(seen)) {
+        std::map<const std::string*, uint64_t> offsets;
+        for (const std::string* const log : logs)
+            offsets[log] = furthest_match(seen, logs_.at(*log).orphans, 0);
+        std::stable_sort(logs.begin(), logs.end(),
+                         [&](const std::string* a, const std::string* b) { return offsets.at(a) > offsets.at(b); });
+    }
     if (seen.is_listed()) logs.push_back(&seen.path);
     for (const std::string* const log : logs) {
         const auto state = logs_.find(*log);
@@ -427,8 +489,13 @@ void FileTracker::Reconciler::add_new(const File& seen) {
     const auto is_certain = [this](const RotationOrigin& one) {
         return one.ambiguous_scheme == 0 || logs_[one.log].schemes.find(one.ambiguous_scheme) != std::string::npos;
     };
+    // `app-1.log` is a former log if a scan saw it just before it was compressed, but `app-1.log.gz` is still from `app.log`.
     auto origin = std::ranges::find_if(seen.origins, [&](const RotationOrigin& one) {
-        return is_certain(one) && !disk_.logs.at(one.log).is_inferred;
+        const DiskScan::Log& log = disk_.logs.at(one.log);
+        const bool is_uncompressed_name = !log.current &&
+                                          one.log == seen.location.substr(0, seen.location.rfind('.')) &&
+                                          CompressedText::has_name(seen.location);
+        return is_certain(one) && !log.is_inferred && !is_uncompressed_name;
     });
     if (origin == seen.origins.end()) origin = std::ranges::find_if(seen.origins, is_certain);
     if (!seen.is_listed() && (origin == seen.origins.end() || is_forgettable(seen))) return;

@@ -457,3 +457,65 @@ TEST_CASE("a shorter file with the log's banner that is rotated during a brief r
     f.read_all();
     CHECK(std::ranges::count(f.texts(), "two") == 1);
 }
+
+TEST_CASE("a copy that reuses the inode of a file with the same banner is not read again") {
+    const std::string banner = std::string(300, '#') + "\n";
+    for (const std::string reused : {"other.log", "app.log.9"})
+        for (const bool is_banner_read : {false, true}) {
+            CAPTURE(reused);
+            CAPTURE(is_banner_read);
+            tests::TailedFiles f;
+            f.append("app.log", banner + "one\n");
+            f.read_all();
+            f.append(reused,
+                     banner + (is_banner_read ? "pending\n" : " pending\n"));  // the last record waits for more lines
+            f.follower->work();
+            REQUIRE(f.positions->save().ok());
+            f.kill();
+            f.append("app.log", "two\n");
+            std::filesystem::rename(f.directory.file(reused), f.directory.file("app-1.log.gz"));
+            f.write("app-1.log.gz", "", std::ios::trunc);
+            f.rotate("app.log", "app-1.log.gz", 0);
+            f.read_all();
+            CHECK(std::ranges::count(f.texts(), "one") == 1);
+            CHECK(std::ranges::count(f.texts(), "two") == 1);
+        }
+}
+
+TEST_CASE("a copy whose name leads to several logs resumes the furthest position") {
+    const std::string banner = std::string(300, '#') + "\n";
+    tests::TailedFiles f;
+    f.append("app.log", banner + "one\n");
+    f.append("app-1.log", banner);
+    f.read_all();
+    f.kill();
+    f.rotate("app.log", "app-1.log.gz", 0);
+    std::filesystem::remove(f.directory.file("app-1.log"));
+    f.read_all();
+    CHECK(std::ranges::count(f.texts(), "one") == 1);
+}
+
+TEST_CASE("a rotated file gets the labels of its own log") {
+    const std::string banner = std::string(300, '#') + "\n";
+    const std::pair<std::string, std::string> deleted_logs[] = {{"other/app.log", banner}, {"app-1.log", "zero\n"}};
+    for (const auto& deleted : deleted_logs) {
+        CAPTURE(deleted.first);
+        tests::TailedFiles f;
+        std::filesystem::create_directory(f.directory.file("other"));
+        f.config.paths = {f.directory.file("**/*.log")};
+        f.append("app.log", banner + "one\n");
+        f.append(deleted.first, deleted.second);
+        f.kill();
+        f.read_all();
+        f.kill();
+        f.rotate("app.log", "app-2.log.gz", 1);
+        f.append("app.log", banner + "two\n");
+        f.rotate("app.log", "app-1.log.gz", 0);
+        f.append("app.log", "three\n");
+        std::filesystem::remove(f.directory.file(deleted.first));
+        f.read_all();
+        CHECK(std::ranges::count(f.texts(), "two") == 1);
+        for (const auto& [labels, text] : f.lines())
+            if (text == "two") CHECK(labels.find(f.directory.file("app.log")) != std::string::npos);
+    }
+}
