@@ -325,21 +325,27 @@ void FileTracker::Reconciler::detach_reused_inodes(std::vector<const File*>& unt
 void FileTracker::Reconciler::defer_concurrent_copies(std::vector<const File*>& untracked) {
     if (std::ranges::all_of(untracked, [this](const File* seen) { return is_old(*seen); })) return;
     std::vector<const FilePosition*> rotated;
+    std::vector<const FilePosition*> unverified;  // a compressed file that was just renamed may have reused the inode
     for (const auto& [id, tracked] : tracker_.tracked_) {
         const auto seen = disk_.files.find(id);
         if (seen == disk_.files.end() || !tracked.position.can_be_adopted()) continue;
-        if (CompressedText::has_name(seen->second.location)) continue;
         const Result<FileLook> look = look_at(seen->second.location);
-        if (!look.ok() || look->id != id || look->size < tracked.position.offset) rotated.push_back(&tracked.position);
+        const bool has_moved = !look.ok() || look->id != id;
+        if (CompressedText::has_name(seen->second.location)) {
+            if (has_moved && tracked.position.offset > 0) unverified.push_back(&tracked.position);
+        } else if (has_moved || look->size < tracked.position.offset) {
+            rotated.push_back(&tracked.position);
+        }
     }
-    if (rotated.empty()) return;
+    if (rotated.empty() && unverified.empty()) return;
     std::erase_if(untracked, [&](const File* seen) {
         if (is_old(*seen) || (!seen->is_listed() && seen->origins.empty())) return false;
         const std::unique_ptr<FollowedFile> file =
             open(*seen, seen->is_listed() ? seen->path : seen->origins.front().log);
         if (file == nullptr) return false;
         const bool is_copy =
-            std::ranges::any_of(rotated, [&](const FilePosition* one) { return file->begins_with(*one); });
+            std::ranges::any_of(rotated, [&](const FilePosition* one) { return file->begins_with(*one); }) ||
+            std::ranges::any_of(unverified, [&](const FilePosition* one) { return file->resume(*one); });
         if (is_copy) hold_watermark(*seen);
         return is_copy;
     });
@@ -440,11 +446,15 @@ bool FileTracker::Reconciler::adopt(const File& seen, FollowedFile& file, const 
     auto match = std::find_if(candidates.begin(), candidates.end(),
                               [&](const FileId& id) { return file.resume(tracker_.tracked_.at(id).position); });
     if (match == candidates.end() && !is_replacement && !is_exact) {
-        // At startup modification times are only estimates, so a banner that the current file also has is no evidence.
-        if (const std::optional<FileId>& id = disk_.logs.at(log).current;
-            id && tracker_.is_first_scan_ && !candidates.empty()) {
+        // A banner that the current file also has is evidence only right after a truncation. Other positions may have been
+        // restored at startup, with modification times that are only estimates.
+        if (const std::optional<FileId>& id = disk_.logs.at(log).current; id && !candidates.empty()) {
             const std::unique_ptr<FollowedFile> current = open(disk_.files.at(*id), log);
-            if (current != nullptr && current->begins_with(fingerprint)) return false;
+            if (current != nullptr && current->begins_with(fingerprint))
+                std::erase_if(candidates, [this](const FileId& orphan) {
+                    return tracker_.is_first_scan_ || orphan.device != FileId::NO_DEVICE ||
+                           tracker_.tracked_.at(orphan).missing_since_ms != monotonic_ms_;
+                });
         }
         // The original was written to and read after it had been copied.
         match = std::find_if(candidates.begin(), candidates.end(), [&](const FileId& id) {

@@ -519,3 +519,44 @@ TEST_CASE("a rotated file gets the labels of its own log") {
             if (text == "two") CHECK(labels.find(f.directory.file("app.log")) != std::string::npos);
     }
 }
+
+TEST_CASE("a shorter file with the log's banner is read if only the second scan after a restart finds it") {
+    const std::string banner = std::string(300, '#') + "\n";
+    tests::TailedFiles f;
+    f.append("app.log", banner + "a long line\n");
+    f.read_all();
+    std::filesystem::remove(f.directory.file("app.log"));
+    f.kill();
+    f.append("app.log", banner);
+    f.append("being-renamed", banner + "two\n");
+    f.follower->work();
+    f.rotate("being-renamed", "app.log.1.gz", 0);
+    f.read_all();
+    CHECK(std::ranges::count(f.texts(), "two") == 1);
+}
+
+TEST_CASE("a copy is read once if a compressed file reuses the original's inode and is renamed during a scan") {
+    constexpr size_t FILES = 100;
+    tests::TailedFiles f;
+    const auto name_of = [](size_t i, std::string_view suffix = "") { return fmt::format("job{}x.log{}", i, suffix); };
+    for (size_t i = 0; i < FILES; ++i)
+        f.append(name_of(i), name_of(i) + "\n");
+    f.read_all();
+    f.kill();
+    for (size_t i = 0; i < FILES; ++i) {
+        f.append(name_of(i, ".9"), name_of(i) + "\n");
+        f.write(name_of(i), tests::pack_file(codec::Coding::gzip, fmt::format("next {}\n", i)), std::ios::trunc);
+        f.set_age(name_of(i), 0);
+        std::filesystem::rename(f.directory.file(name_of(i)), f.directory.file(name_of(i, ".1.gz")));
+    }
+    std::thread rotator([&] {
+        for (size_t i = 0; i < FILES; ++i) {
+            std::filesystem::rename(f.directory.file(name_of(i, ".1.gz")), f.directory.file(name_of(i, ".2.gz")));
+            std::this_thread::sleep_for(std::chrono::microseconds(200));  // spreads the renames over the scan
+        }
+    });
+    f.follower->work();
+    rotator.join();
+    f.read_all();
+    CHECK(std::ranges::count_if(f.texts(), [](const std::string& text) { return text.starts_with("job"); }) == FILES);
+}
