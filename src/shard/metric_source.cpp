@@ -3,6 +3,7 @@
 #include "query/metric_store_exemplars.h"
 #include "query/metric_store_source.h"
 #include "shard/wire_types.h"
+#include "store/metric/records.h"
 
 #include <algorithm>
 #include <map>
@@ -15,10 +16,19 @@ struct SeriesPart {
     model::Labels labels;
     model::CoarseSamples coarse;
     std::string samples;  // `SampleColumns`, with each time relative to the previous one
+    std::string records;  // `SampleRecords`; empty unless some samples are downsampled
 };
 
 void fields(auto& wire, SeriesPart& v) {
-    wire(v.labels, v.coarse, v.samples);
+    wire(v.labels, v.coarse, v.samples, v.records);
+}
+
+void fields(auto& wire, model::SampleRecord& v) {
+    wire(v.end_ms, v.span_ms, v.count, v.sum, v.min, v.max, v.first, v.last, v.first_ms, v.last_ms, v.lost, v.gone_ms);
+}
+
+void fields(auto& wire, model::SelectHints& v) {
+    wire(v.use, v.first_ms, v.step_ms, v.window_ms);
 }
 
 void fields(auto& wire, api::MetricEntry& v) {
@@ -68,6 +78,35 @@ model::SampleColumns merge_samples(const model::SampleColumns& older,
     return out;
 }
 
+/// False if the part has histograms.
+Result<bool> append_records(const SeriesPart& part, model::SampleRecords& out) {
+    if (!part.records.empty()) {
+        model::SampleRecords records;
+        TRY(WireReader(part.records).read(records));
+        out.insert(out.end(), records.begin(), records.end());
+        return true;
+    }
+    model::SampleColumns samples;
+    TRY(decode_part(part, samples));
+    for (size_t row = 0; row < samples.size(); ++row)
+        store::add_sample_record(samples.times_ms[row], samples.values[row], out);
+    return samples.histograms.empty();
+}
+
+/// Joins the halves of the window in which sharding began. A record within another one holds replicated samples.
+model::SampleRecords merge_records(model::SampleRecords all) {
+    std::ranges::sort(all, {}, [](const model::SampleRecord& r) { return std::pair(r.first_ms, -r.count); });
+    model::SampleRecords out;
+    for (const model::SampleRecord& record : all) {
+        if (!out.empty() && record.last_ms <= out.back().last_ms) continue;
+        if (!out.empty() && record.end_ms <= out.back().end_ms)
+            store::absorb(out.back(), record);
+        else
+            out.push_back(record);
+    }
+    return out;
+}
+
 /// A series is in one shard, and may be in the local stores as well.
 class MergedSeriesSet final : public query::SeriesSet {
   public:
@@ -94,6 +133,23 @@ class MergedSeriesSet final : public query::SeriesSet {
             out = merge_samples(out, newer, range);
         }
         return budget.charge_samples(out.size());
+    }
+
+    [[nodiscard]] Result<bool> read_records(size_t i,
+                                            model::TimeRange range,
+                                            model::SampleRecords& out,
+                                            query::Budget& budget) const override {
+        out.clear();
+        const std::span<const SeriesPart> parts = parts_of(i);
+        if (std::ranges::all_of(parts, [](const SeriesPart& part) { return part.records.empty(); })) return false;
+        for (const SeriesPart& part : parts)
+            if (!TRY(append_records(part, out))) return false;
+        if (parts.size() > 1) out = merge_records(std::move(out));
+        std::erase_if(out, [&](const model::SampleRecord& r) {
+            return r.end_ms < range.from_ms || r.end_ms - std::max<int64_t>(r.span_ms - 1, 0) >= range.to_ms;
+        });
+        TRY(budget.charge_samples(out.size()));
+        return true;
     }
 
     [[nodiscard]] model::CoarseSamples coarse(size_t i) const override {
@@ -125,8 +181,10 @@ std::vector<T> first_distinct(std::vector<T> items, size_t limit, Less less) {
 Status serve_samples(const ReadCall& call, const query::MetricSource& source) {
     model::Matchers matchers;
     model::TimeRange range;
-    TRY(call.arguments.read(matchers, range));
-    const auto selected = TRY(source.select(call.context, matchers, range));
+    model::SelectHints hints;
+    TRY(call.arguments.read(matchers, range, hints));
+    const auto selected = TRY(source.select_for(call.context, matchers, range, hints));
+    model::SampleRecords records;
     model::SampleColumns samples;
     for (size_t i = 0; i < selected->series().size(); ++i) {
         // The engine looks one span further for downsampled data.
@@ -134,8 +192,12 @@ Status serve_samples(const ReadCall& call, const query::MetricSource& source) {
         const model::TimeRange wider{std::max(range.from_ms, INT64_MIN + span_ms) - span_ms, range.to_ms};
         TRY(selected->read(i, wider, samples, call.context));
         std::adjacent_difference(samples.times_ms.begin(), samples.times_ms.end(), samples.times_ms.begin());
-        TRY(call.out.add(
-            SeriesPart{model::Labels(selected->series()[i].labels), selected->coarse(i), to_wire(samples)}));
+        const bool has_records =
+            hints.use != model::SelectHints::Use::newest &&
+            TRY(selected->read_records(i, range, records, call.context)) &&
+            std::ranges::any_of(records, [](const model::SampleRecord& r) { return r.span_ms > 0; });
+        TRY(call.out.add(SeriesPart{model::Labels(selected->series()[i].labels), selected->coarse(i), to_wire(samples),
+                                    has_records ? to_wire(records) : ""}));
     }
     return {};
 }
@@ -175,8 +237,15 @@ Status serve_metric_read(const ReadCall& call) {
 Result<std::unique_ptr<query::SeriesSet>> ShardedMetrics::select(query::Context& context,
                                                                  const model::Matchers& matchers,
                                                                  model::TimeRange range) const {
+    return select_for(context, matchers, range, {});
+}
+
+Result<std::unique_ptr<query::SeriesSet>> ShardedMetrics::select_for(query::Context& context,
+                                                                     const model::Matchers& matchers,
+                                                                     model::TimeRange range,
+                                                                     const model::SelectHints& hints) const {
     std::vector<SeriesPart> parts =
-        TRY(reader_.collect<SeriesPart>(context, ReadKind::samples, to_wire(matchers, range)));
+        TRY(reader_.collect<SeriesPart>(context, ReadKind::samples, to_wire(matchers, range, hints)));
     TRY(context.charge_memory(parts.size() * (sizeof(SeriesPart) + sizeof(query::SelectedSeries))));
     std::unique_ptr<query::SeriesSet> out = std::make_unique<MergedSeriesSet>(std::move(parts));
     TRY(context.charge_series(out->series().size()));

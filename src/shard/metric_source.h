@@ -20,6 +20,10 @@ class ShardedMetrics final : public query::MetricSource,
     [[nodiscard]] Result<std::unique_ptr<query::SeriesSet>> select(query::Context& context,
                                                                    const model::Matchers& matchers,
                                                                    model::TimeRange range) const override;
+    [[nodiscard]] Result<std::unique_ptr<query::SeriesSet>> select_for(query::Context& context,
+                                                                       const model::Matchers& matchers,
+                                                                       model::TimeRange range,
+                                                                       const model::SelectHints& hints) const override;
     [[nodiscard]] Result<std::vector<std::string>> label_names(query::Context& context,
                                                                const query::LabelQuery& labels) const override;
     [[nodiscard]] Result<std::vector<std::string>> label_values(query::Context& context,

@@ -12,8 +12,8 @@ from corruption_test import refused_start
 from harness import BINARY, Server, check
 from logs_test import lines_of, push
 from shards_cache_test import QUICK_COMPACTION
-from shards_queries import NOW_S, check_same_responses, send_telemetry
-from shards_rig import Backends, own_backends, shard_status, wait_for_balance, wait_for_shards
+from shards_queries import NOW_S, check_same_responses, difference, send_telemetry
+from shards_rig import Backends, get, own_backends, shard_status, wait_for_balance, wait_for_shards
 from shards_test import delete_some, restart_without_shard_files
 
 
@@ -110,6 +110,34 @@ def test_retention_empties_stores_that_get_no_new_data():
         restart(server, {**backends.env(count=1), "BELFRY_SERVER__RETENTION": "1d"})
         wait("retention", lambda: not stored_lines(server) and not local_files(server))
         wait("the bucket", lambda: not any("/logs/" in key and ".mdb" in key for key in list(backends.bucket.objects)))
+
+
+def test_downsampled_data_gives_a_single_nodes_results_across_the_migration():
+    start_s = (NOW_S // 86_400 - 5) * 86_400 + 3_600
+    samples = [((start_s + 20 * n) * 1000, n * 7 % 100) for n in range(1, 180)]
+    env = {**QUIET, **QUICK_COMPACTION, "BELFRY_METRIC__DOWNSAMPLE": '[{match = "{}", after = "2d", to = "5m"}]'}
+
+    def write(node, rows):
+        series = [({"__name__": "c_total"}, rows), ({"__name__": "up"}, [(NOW_S * 1000, 1)])]
+        check(node.write(series)[0] == 204, "a write")
+
+        def is_downsampled():
+            node.request("POST", "/api/v1/admin/tsdb/compact", headers=node.admin())
+            return len(node.query("c_total[1h]", start_s + 3_600)[0]["values"]) < 15
+
+        wait("downsampling", is_downsampled)
+
+    with own_backends() as backends, Server(env=env) as server, Server(env=env) as reference:
+        write(reference, samples)
+        write(server, samples[:97])
+        restart(server, backends.env(count=1))
+        write(server, samples[97:])
+        adopt(server)
+        functions = ("count_over_time", "max_over_time", "avg_over_time", "increase")
+        for query in ["c_total", *(f"{name}(c_total[{window}])" for name in functions for window in ("5m", "30m"))]:
+            params = {"query": query, "start": start_s, "end": start_s + 4_200, "step": 300}
+            found = difference(*(get(node, "/api/v1/query_range", **params) for node in (server, reference)))
+            check(not found, f"{query}{found}")
 
 
 def check_release(server, fixture, name):
