@@ -176,7 +176,15 @@ void ShardNode::tick_topic() {
         return on_assignment(ShardGroup::Change::lost, all_shards(shard_config_.shards.count));
     }
     if (group_) return;
-    auto joined = ShardGroup::join(shard_config_.shards, fmt::format("belfry-{}-{}", parts_.installation, self_),
+    lock.unlock();
+    const std::string prefix = fmt::format("belfry-{}-", parts_.installation);
+    const Status is_own_group = topic_->check_group_members(prefix);
+    lock.lock();
+    if (!is_own_group.ok()) {
+        join_error_ = is_own_group.error().message;
+        return;
+    }
+    auto joined = ShardGroup::join(shard_config_.shards, prefix + std::to_string(self_),
                                    std::bind_front(&ShardNode::on_assignment, this));
     join_error_ = joined.ok() ? "" : joined.error().message;
     if (joined.ok()) group_ = *std::move(joined);

@@ -134,6 +134,25 @@ void ShardTopic::read_settings(Facts& out) {
     }
 }
 
+Status ShardTopic::check_group_members(std::string_view prefix) const {
+    const AdminReply reply = TRY(admin_request(producer_.get(), [&](auto* options, auto* replies) {
+        const char* name = config_.topic.c_str();
+        rd_kafka_DescribeConsumerGroups(producer_.get(), &name, 1, options, replies);
+    }));
+    size_t count = 0;
+    const auto** groups = rd_kafka_DescribeConsumerGroups_result_groups(
+        rd_kafka_event_DescribeConsumerGroups_result(reply.get()), &count);
+    for (size_t i = 0; count == 1 && i < rd_kafka_ConsumerGroupDescription_member_count(groups[0]); ++i) {
+        const rd_kafka_MemberDescription_t* member = rd_kafka_ConsumerGroupDescription_member(groups[0], i);
+        const char* const instance = rd_kafka_MemberDescription_group_instance_id(member);
+        if (instance != nullptr && !std::string_view(instance).starts_with(prefix))
+            return make_error(Code::conflict,
+                              "a server outside this cluster, at {}, uses shards.topic; waiting until it stops",
+                              rd_kafka_MemberDescription_host(member));
+    }
+    return {};
+}
+
 Result<ShardTopic::Facts> ShardTopic::describe() {
     const kafka::TopicDescription found = TRY(kafka::describe_topic(producer_.get(), config_.topic.c_str()));
     if (found.partition_count != config_.count)

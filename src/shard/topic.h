@@ -38,6 +38,8 @@ class ShardTopic {
     /// The end offset of each partition, as of some time after `since_ms` (monotonic). Concurrent callers share a request.
     [[nodiscard]] Result<std::vector<int64_t>> end_offsets(int64_t since_ms);
     [[nodiscard]] Result<int64_t> start_offset(uint32_t shard) const;
+    /// Fails if the consumer group has a member whose instance ID lacks this prefix. Joining would take shards from it.
+    [[nodiscard]] Status check_group_members(std::string_view prefix) const;
     /// The handle that `PartitionReader`s share.
     [[nodiscard]] rd_kafka_t* consumer() const { return consumer_.get(); }
 

@@ -109,6 +109,7 @@ def main(weed, jars, rounds=20):
         "fencing": shards_test.check_a_frozen_owner_is_reported_and_fenced,
         "disk cache": shards_cache_test.check_data_beyond_the_cache_is_queried_whole,
         "adoption": shards_adoption_test.check_a_cluster_moves_its_data_to_the_bucket,
+        "restore": shards_test.check_a_restored_backup_takes_no_shards_from_its_original,
         "TLS and SCRAM": check_a_large_request_over_tls_and_scram,
         "topic changes": lambda backends: check_changes_of_the_topic_are_reported(backends, jars),
     }

@@ -231,6 +231,27 @@ def write_now(server):
     return server.write([({"__name__": "up"}, [(time.time_ns() // 10**6, 1)])])[0]
 
 
+def check_a_restored_backup_takes_no_shards_from_its_original(backends):
+    with Server(env=backends.env(count=2)) as original:
+        wait_for_shards(original)
+        check(write_now(original) == 204, "a write")
+        backup, data = (os.path.join(original.own_dir, name) for name in ("backup.tar", "restored"))
+        done = subprocess.run([BINARY, "backup", backup, "--data", original.data], capture_output=True, check=True)
+        check(b"shards.bucket" in done.stderr, "the backup says what it omits")
+        subprocess.run([BINARY, "restore", backup, "--data", data], capture_output=True, check=True)
+        with Server(env=backends.env(count=2), data=data) as restored:
+            wait("the conflict is reported", lambda: "outside this cluster" in status_text(restored))
+            check(original.query("up") and not status_text(original), "the original is unaffected")
+            original.stop()
+            wait_for_shards(restored)
+            check(restored.query("up"), "the restored server has the data")
+
+
+def test_a_restored_backup_takes_no_shards_from_its_original():
+    with own_backends() as backends:
+        check_a_restored_backup_takes_no_shards_from_its_original(backends)
+
+
 def test_outages_and_wrong_settings_are_reported_by_name():
     with own_backends() as backends, Server(env=backends.env(count=1)) as server:
 

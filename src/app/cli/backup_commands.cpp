@@ -4,6 +4,7 @@
 #include "app/cli/bucket.h"
 #include "app/cli/commands.h"
 #include "app/cli/table.h"
+#include "shard/routes.h"
 
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -194,6 +195,11 @@ Outcome backup_command(const config::CommandLine& line, const Remote& remote, st
     if (looks_compressed && real_file_system().exists(line.file + "/.") && !outcome.out.empty())
         outcome.err += fmt::format(
             "belfry: {} is a directory; to compress a backup, pipe `belfry backup -` to gzip or zstd\n", line.file);
+    if (outcome.status == 0) {
+        const Result<JsonView> shards = remote.call("GET", std::string(shard::SHARDS_PATH));
+        if (shards.ok() && shards->bool_or("enabled", false))
+            outcome.err += "belfry: the backup does not include the metrics, traces and logs in shards.bucket\n";
+    }
     if (!is_stale) return outcome;
     outcome.status = 1;
     outcome.err += "belfry: the backup may be stale: this node cannot confirm that it has all acknowledged writes\n";

@@ -2,9 +2,12 @@
 
 #include "app/components/cluster.h"
 #include "app/keep_rules.h"
+#include "base/hash.h"
 #include "base/log.h"
 #include "shard/routes.h"
 #include "shard/shard_node.h"
+
+#include <filesystem>
 
 namespace belfry::app {
 
@@ -23,18 +26,22 @@ Status ShardComponent::open() {
     }
     store::MetricStoreConfig metric_store = TRY(with_keep_rules(shared_.config.metric_store));
     const bool is_clustered = shared_.cluster != nullptr;
-    node_ = TRY(shard::ShardNode::open(
-        {.files = shared_.files,
-         .clock = shared_.clock,
-         .config = shared_.config,
-         .metric_store = std::move(metric_store),
-         .directory = shared_.data.shards(),
-         .name = is_clustered ? shared_.cluster->file.name : shared_.server.node,
-         .installation = is_clustered ? shared_.cluster->file.cluster : catalog_.catalog().instance_id(),
-         .local = local_,
-         .catalog = catalog_.catalog(),
-         .changes = catalog_.changes(),
-         .links = is_clustered ? &node_context(shared_).links() : nullptr}));
+    // A restored backup has the same instance ID, but runs elsewhere.
+    std::error_code ignored;
+    const std::string location =
+        shared_.server.node + std::filesystem::weakly_canonical(shared_.data.shards(), ignored).string();
+    const std::string single_node = fmt::format("{}{:x}", catalog_.catalog().instance_id(), hash64(location));
+    node_ = TRY(shard::ShardNode::open({.files = shared_.files,
+                                        .clock = shared_.clock,
+                                        .config = shared_.config,
+                                        .metric_store = std::move(metric_store),
+                                        .directory = shared_.data.shards(),
+                                        .name = is_clustered ? shared_.cluster->file.name : shared_.server.node,
+                                        .installation = is_clustered ? shared_.cluster->file.cluster : single_node,
+                                        .local = local_,
+                                        .catalog = catalog_.catalog(),
+                                        .changes = catalog_.changes(),
+                                        .links = is_clustered ? &node_context(shared_).links() : nullptr}));
     shared_.sharded_metrics = &node_->metrics();
     return {};
 }
