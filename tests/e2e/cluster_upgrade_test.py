@@ -10,9 +10,10 @@ import time
 
 from cluster_operations_test import START_S, wait_writable
 from cluster_test import status_of, wait
-from harness import BINARY, WRITE_HEADERS, Failure, check, write_request
+from fleet_rig import new_key
+from harness import BINARY, WRITE_HEADERS, Failure, Server, check, write_request
 from kafka_cluster_test import KafkaCluster
-from logs_test import lines_of
+from logs_test import lines_of, push
 
 API = "/api/v1/belfry/"
 JSON = {"Content-Type": "application/json"}
@@ -243,3 +244,20 @@ def test_a_rolling_upgrade_under_load_keeps_every_acknowledged_write_exactly_onc
         for writer in everyone:
             writer.stopping.set()
         cluster.__exit__(failed)
+
+
+def test_the_agents_of_the_old_release_keep_working():
+    with Server() as server:
+        flags = ["--to", f"http://127.0.0.1:{server.port}", "--key", new_key(server, "ingest")["key"]]
+        relay = Server(*flags)
+        relay.launcher, relay.command = [os.environ["BELFRY_OLD"]], "agent"
+        with relay:
+            check(relay.write([({"__name__": "relayed"}, [(START_MS, 1)])])[0] == 204, "a sample")
+            check(push(relay, {"app": "relayed"}, [[str(time.time_ns()), "line"]])[0] == 204, "a line")
+            wait("forwarding", lambda: server.query("relayed[1h]") and lines_of(server, '{app="relayed"}'))
+        command = [*relay.launcher, "agent", *flags, "--set", "agent.hostname=old-host"]
+        with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as plain:
+            try:
+                wait("host metrics", lambda: server.query('{hostname="old-host"}'), 90)
+            finally:
+                plain.kill()
