@@ -552,7 +552,7 @@ TEST_CASE("a copy is read once if a compressed file reuses the original's inode 
     std::thread rotator([&] {
         for (size_t i = 0; i < FILES; ++i) {
             std::filesystem::rename(f.directory.file(name_of(i, ".1.gz")), f.directory.file(name_of(i, ".2.gz")));
-            std::this_thread::sleep_for(std::chrono::microseconds(200));  // spreads the renames over the scan
+            (void)real_file_system().list(f.directory.path());  // spreads the renames over the scan
         }
     });
     f.follower->work();
