@@ -83,6 +83,7 @@ Status Checkpoints::write_state(ShardState next) {
 
 Status Checkpoints::claim(const Claim& claim) {
     TRY(check_conditional_writes());
+    accepts_data_loss_ = claim.accepts_data_loss;
     Result<ShardState> found = read_state();
     if (!found.ok() && found.error().code != Code::not_found) return found.take_error();
     ShardState next =
@@ -91,7 +92,7 @@ Status Checkpoints::claim(const Claim& claim) {
         return make_error(Code::invalid, "it holds {} shards, but shards.count is {}", next.shard_count,
                           claim.shard_count);
     if (next.topic_id != claim.topic_id) {
-        if (!claim.accepts_new_topic)
+        if (!claim.accepts_data_loss)
             return make_error(Code::invalid,
                               "its checkpoint belongs to another Kafka topic; if the topic was created again, set "
                               "shards.accept_data_loss");
@@ -143,7 +144,12 @@ Status Checkpoints::relink(const std::string& name, const std::string& path) {
 // Nothing is synced, because every restore verifies the local copy.
 Status Checkpoints::restore(const std::string& target) {
     TRY(parts_.files.make_dirs(target));
+    std::set<std::string> keys;
+    if (accepts_data_loss_) keys = TRY(list_keys());
     for (const ShardState::File& file : state_.files) {
+        // The store records the loss of a file that its manifest names.
+        if (accepts_data_loss_ && file.name.ends_with(".mdb") && !keys.contains(file.key) && !has_complete_copy(file))
+            continue;
         const std::string path = fmt::format("{}/{}", parts_.directory, file.name);
         TRY(update_local_copy(file, path));
         const std::string restored = fmt::format("{}/{}", target, file.name);
@@ -209,18 +215,33 @@ Status Checkpoints::publish(const std::string& snapshot, int64_t offset, int64_t
 // Safe even if this owner has been replaced meanwhile: its successors start from the state that it has just published, and
 // write only below later epochs.
 Status Checkpoints::remove_unreferenced() {
-    std::set<std::string> referenced;
-    for (const ShardState::File& file : state_.files)
-        referenced.insert({prefix_ + file.key, prefix_ + file.stub_key()});
-    std::vector<std::string> unreferenced;
-    TRY(parts_.bucket.list(prefix_, [&](const s3::ListedObject& object) {
-        const std::string_view key = std::string_view(object.key).substr(prefix_.size());
-        const std::optional<uint64_t> epoch = parse_uint(key.substr(0, key.find('/')));
-        if (epoch && *epoch <= state_.epoch && !referenced.contains(object.key)) unreferenced.push_back(object.key);
-    }));
-    for (const std::string& key : unreferenced)
-        TRY(parts_.bucket.remove(key));
-    return {};
+    std::set<std::string> keys = TRY(list_keys());
+    Status out;
+    for (const ShardState::File& file : state_.files) {
+        keys.erase(file.stub_key());
+        if (keys.erase(file.key) > 0) continue;
+        if (has_complete_copy(file))
+            TRY(put(file.key, fmt::format("{}/{}", parts_.directory, file.name)));
+        else
+            out = make_error(Code::damaged, "{} is missing; restore it, or set shards.accept_data_loss",
+                             parts_.bucket.options().url_of(prefix_ + file.key));
+    }
+    for (const std::string& key : keys)
+        if (const auto epoch = parse_uint(key.substr(0, key.find('/'))); epoch && *epoch <= state_.epoch)
+            TRY(parts_.bucket.remove(prefix_ + key));
+    return out;
+}
+
+Result<std::set<std::string>> Checkpoints::list_keys() {
+    std::set<std::string> out;
+    TRY(parts_.bucket.list(prefix_,
+                           [&](const s3::ListedObject& object) { out.insert(object.key.substr(prefix_.size())); }));
+    return out;
+}
+
+bool Checkpoints::has_complete_copy(const ShardState::File& file) const {
+    const Result<std::string> sha256 = sha256_of_file(parts_.files, fmt::format("{}/{}", parts_.directory, file.name));
+    return sha256.ok() && *sha256 == file.sha256;
 }
 
 }  // namespace belfry::shard

@@ -6,6 +6,7 @@
 #include "store/kv/cached_file.h"
 
 #include <map>
+#include <set>
 
 namespace belfry::shard {
 
@@ -24,7 +25,7 @@ class Checkpoints {
         std::string owner;
         std::string topic_id;
         uint32_t shard_count = 0;
-        bool accepts_new_topic = false;
+        bool accepts_data_loss = false;  // another topic, and missing objects
     };
     /// By their name in a snapshot.
     using CachedFiles = std::map<std::string, std::shared_ptr<const kv::CachedFile>>;
@@ -44,6 +45,7 @@ class Checkpoints {
     /// After an eviction, so that the local copy does not keep the previous file on the disk.
     [[nodiscard]] Status relink(const std::string& name, const std::string& path);
     /// Deletes the objects that no checkpoint can refer to any more. Only directly after a successful `publish`.
+    /// A missing object is uploaded again if its local copy is complete. Otherwise the result is `damaged`.
     [[nodiscard]] Status remove_unreferenced();
 
     [[nodiscard]] const ShardState& state() const { return state_; }
@@ -54,6 +56,8 @@ class Checkpoints {
         ShardState::File file;
     };
     [[nodiscard]] Status check_conditional_writes();
+    [[nodiscard]] Result<std::set<std::string>> list_keys();
+    [[nodiscard]] bool has_complete_copy(const ShardState::File& file) const;
     [[nodiscard]] Result<ShardState> read_state();
     [[nodiscard]] Status write_state(ShardState next);
     [[nodiscard]] Status download(const std::string& key, std::string_view sha256, const std::string& path);
@@ -67,6 +71,7 @@ class Checkpoints {
     const Parts parts_;
     const std::string prefix_;
     ShardState state_;
+    bool accepts_data_loss_ = false;
     std::string etag_;                          // empty while the object does not exist
     uint64_t writes_ = 0;                       // including attempts
     std::map<std::string, Uploaded> uploaded_;  // by name

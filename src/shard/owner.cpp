@@ -143,6 +143,9 @@ Status ShardOwner::serve(ShardConsumer& consumer, Checkpoints& checkpoints) {
             if (const Status trimmed = trim_cache(consumer.store(), checkpoints); !trimmed.ok())
                 log_warn("shard", "cannot trim the cache",
                          {{"shard", shard_name(shard_)}, {"error", trimmed.error().message}});
+            std::string error = consumer.store().storage_error();
+            const std::lock_guard lock(mutex_);
+            storage_error_ = std::move(error);
         }
         const bool is_due = now_ms >= due_ms || consumer.progress().bytes - saved_bytes >= config_.checkpoint_bytes;
         if (goes_on && (!is_due || now_ms < earliest_ms)) continue;
@@ -185,8 +188,13 @@ Result<uint64_t> ShardOwner::checkpoint(ShardConsumer& consumer, Checkpoints& ch
     consumer.store().set_checkpoint(checkpoints.state());
     record(checkpoints.state(), now_ms);
     if (!pause(0)) return progress.bytes;
-    if (const Status removed = checkpoints.remove_unreferenced(); !removed.ok())
-        log_warn("shard", "cannot delete obsolete objects; the next checkpoint will",
+    const Status removed = checkpoints.remove_unreferenced();
+    if (removed.ok() || removed.error().code == Code::damaged) {
+        const std::lock_guard lock(mutex_);
+        missing_object_ = removed.ok() ? "" : removed.error().message;
+    }
+    if (!removed.ok())
+        log_warn("shard", "the cleanup of the bucket has failed",
                  {{"shard", shard_name(shard_)}, {"error", removed.error().message}});
     return progress.bytes;
 }
@@ -225,6 +233,8 @@ ShardReport ShardOwner::report() const {
     out.offset = progress.offset;
     out.cached_bytes = cached_bytes_;
     if (!progress.error.empty()) out.error = progress.error;
+    if (out.error.empty()) out.error = missing_object_;
+    if (out.error.empty()) out.error = storage_error_;
     if (out.error.empty()) out.error = consumer_->store().forwarding_error();
     return out;
 }

@@ -85,6 +85,8 @@ class ShardOwner {
     std::condition_variable changed_;
     std::shared_ptr<ShardConsumer> consumer_;
     ShardReport report_;
+    std::string missing_object_;  // as of the last listing
+    std::string storage_error_;
     bool is_leaving_ = false;
     bool has_ended_ = false;
 

@@ -90,7 +90,7 @@ void add_shard_status(const ShardNode& node, api::StatusFacts& out) {
     if (unavailable > 0)
         report(true, fmt::format("Queries fail because of {}", plural(unavailable, "unavailable shard")));
     if (failing > 0)
-        report(true, fmt::format("Checkpoints, ingestion or forwarding are failing in {}", plural(failing, "shard")));
+        report(true, fmt::format("Storage, ingestion or forwarding is failing in {}", plural(failing, "shard")));
     if (!facts.problems.empty()) report(facts.problems.front().is_error, "The shards' Kafka topic has a problem");
     out.stores.push_back(
         {.id = "shards",

@@ -19,6 +19,7 @@ namespace {
 
 constexpr std::string_view RECENT_LOGS_FILE = "recent_logs";
 constexpr int64_t SNAPSHOT_CATCH_UP_MS = 30'000;
+constexpr int64_t DROP_REPORT_MS = 300'000;
 
 LogLimiter rejected_samples_log;
 
@@ -31,7 +32,13 @@ bool deletes_data(const RecordView& record) {
 }  // namespace
 
 Status catch_up(const datapath::StoreComponent& store) {
-    if (store.topic_consumer().catch_up(SNAPSHOT_CATCH_UP_MS)) return {};
+    // The shard is paused meanwhile, so it must not wait for a store that is failing.
+    consumer::TopicConsumer& consumer = store.topic_consumer();
+    consumer.settle(SNAPSHOT_CATCH_UP_MS);
+    const auto stages = consumer.status();
+    const auto failing = std::ranges::find(stages, consumer::StageState::retrying, &consumer::StageStatus::state);
+    if (failing != stages.end()) return make_error(Code::try_again, "{}: {}", failing->name, failing->error);
+    if (consumer.catch_up(SNAPSHOT_CATCH_UP_MS)) return {};
     return make_error(Code::try_again, "{} has not caught up", store.name());
 }
 
@@ -61,7 +68,7 @@ Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts,
                                                      uint32_t shard,
                                                      std::string directory,
                                                      std::unique_ptr<BucketOrigin> origin) {
-    std::unique_ptr<ShardStore> out(new ShardStore(parts.files, std::move(directory)));
+    std::unique_ptr<ShardStore> out(new ShardStore(parts, std::move(directory)));
     out->origin_ = std::move(origin);
     out->applies_only_deletions_ = shard == ADOPTED_SHARD;
     if (const std::string path = out->layout_.file(std::string(RECENT_LOGS_FILE)); parts.files.exists(path))
@@ -130,6 +137,7 @@ Status ShardStore::apply_samples(std::string_view payload) {
     samples.batch.tenant = samples.tenant;
     const ingest::WriteOutcome outcome = TRY(path_->metrics().writer().write(samples.batch, samples.receiver));
     shard_rejected_samples_total.add(outcome.rejected_samples);
+    if (outcome.rejected_samples > 0) reports_drops_until_ms_ = clock_.monotonic_ms() + DROP_REPORT_MS;
     if (uint64_t more = 0; outcome.rejected_samples > 0 && rejected_samples_log.allow(&more))
         log_error("shard", "rejected samples that were already acknowledged",
                   {{"error", outcome.first_message}, {"series", outcome.first_series}, {"more", more}});
@@ -197,6 +205,18 @@ bool has_corrupt_files(const datapath::DataPath& path) {
         const store::StoreStatus status = store->store_status();
         return status.unrepairable_files > 0 || status.quarantined_files > 0;
     });
+}
+
+std::string ShardStore::storage_error() const {
+    constexpr uint64_t TRANSIENT_FAILURES_MAX = 2;
+    if (has_corrupt_files(*path_)) return "some data is corrupt or lost in shards.bucket; see the server log";
+    for (const datapath::StoreComponent* store : path_->stores())
+        for (const store::StoreStatus status = store->store_status();
+             const store::StoreTrouble& trouble : status.troubles)
+            if (trouble.attempts > TRANSIENT_FAILURES_MAX) return trouble.error;
+    if (clock_.monotonic_ms() < reports_drops_until_ms_)
+        return "acknowledged samples were dropped in the last five minutes; see the server log";
+    return "";
 }
 
 std::string ShardStore::forwarding_error() const {

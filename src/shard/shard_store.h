@@ -49,11 +49,14 @@ class ShardStore {
 
     /// Any thread.
     [[nodiscard]] datapath::DataPath& path() const { return *path_; }
+    /// Empty unless a store has corrupt files, its maintenance keeps failing, or it has just dropped samples.
+    [[nodiscard]] std::string storage_error() const;
     /// Empty if all destinations accept their data.
     [[nodiscard]] std::string forwarding_error() const;
 
   private:
-    ShardStore(FileSystem& files, std::string directory) : files_(files), layout_(std::move(directory)) {}
+    ShardStore(const Parts& parts, std::string directory)
+        : files_(parts.files), clock_(parts.clock), layout_(std::move(directory)) {}
     [[nodiscard]] std::string name_of(const std::string& path) const { return path.substr(layout_.path().size() + 1); }
     [[nodiscard]] Status open_forwarder(const Parts& parts, uint32_t shard);
     [[nodiscard]] Status apply_samples(std::string_view payload);
@@ -61,9 +64,11 @@ class ShardStore {
     [[nodiscard]] Status append(queue::Topic topic, std::string_view payload);
 
     FileSystem& files_;
+    const Clock& clock_;
     const datapath::Layout layout_;
     const cluster::Leadership leadership_;  // a shard has one writer, like a single node
     bool applies_only_deletions_ = false;
+    std::atomic<int64_t> reports_drops_until_ms_{INT64_MIN};  // monotonic
     RecentPieces recent_logs_;
     std::unique_ptr<BucketOrigin> origin_;
     std::unique_ptr<datapath::DataPath> path_;

@@ -9,6 +9,7 @@ from harness import Server, check
 from logs_test import lines_of, push
 from shards_queries import NOW_S
 from shards_rig import get, make_span, own_backends, send_spans, shard_status, wait_for_checkpoints, wait_for_shards
+from shards_test import status_text
 from trace_queries_test import attribute, resource
 
 CACHE_BYTES = 3 << 20
@@ -99,3 +100,55 @@ def check_data_beyond_the_cache_is_queried_whole(backends):
 def test_data_beyond_the_cache_is_queried_whole():
     with own_backends() as backends:
         check_data_beyond_the_cache_is_queried_whole(backends)
+
+
+def test_missing_and_corrupt_objects_are_reported():
+    with own_backends() as backends, Server(env={**backends.env(count=1, cache_bytes=1), **QUICK_COMPACTION}) as server:
+        objects = backends.bucket.objects
+
+        def keys(kind):
+            return sorted(key for key in list(objects) if kind in key and key.endswith(".mdb"))
+
+        def read_lines():
+            params = {"query": '{app="noise"}', "start": NOW_S - DAYS * 86_400, "limit": 5_000}
+            return get(server, "/loki/api/v1/query_range", **params)
+
+        wait_for_shards(server)
+        RandomDays(server)
+        wait_for_checkpoints(server)
+        wait("compaction", lambda: not keys("/seal-"))
+        wait("eviction", lambda: 0 < shard_status(server)["shards"][0]["cached_bytes"] < 2 << 20)
+        del objects[keys("metrics/series-")[-1]]
+        wait("a complete local file is uploaded again", lambda: keys("metrics/series-"))
+
+        key = keys("logs/part-")[0]
+        intact = objects.pop(key)
+        wait("the object is named", lambda: key + " is missing" in status_text(server))
+        check(read_lines()[0] == 503, "no lines are omitted silently")
+        objects[key] = intact
+        wait("the restored object is found", lambda: not status_text(server))
+        objects[key] = intact[:100_000] + bytes(100_000) + intact[200_000:]
+        wait("the corruption is reported", lambda: read_lines() and "corrupt or lost" in status_text(server))
+
+        server.stop()
+        del objects[key]
+        server.env["BELFRY_SHARDS__ACCEPT_DATA_LOSS"] = "true"
+        server.start()
+        wait("a result with a warning", lambda: "warnings" in read_lines()[1])
+
+
+def test_a_deletion_that_waits_for_the_bucket_does_not_block_other_signals():
+    with own_backends() as backends, Server(env={**backends.env(count=1, cache_bytes=1), **QUICK_COMPACTION}) as server:
+        wait_for_shards(server)
+        server.write(
+            [({"__name__": "wide", "n": random.randbytes(20).hex()}, [(NOW_S * 1000, 1)]) for _ in range(5_000)]
+        )
+        wait("eviction", lambda: server.counter("belfry_shard_cache_evictions_total") > 0)
+        backends.bucket.fault = lambda method, key: "throttle" if method == "GET" else None
+        server.request("POST", "/api/v1/admin/tsdb/delete_series?match[]=wide", headers=server.admin())
+        wait("the cause is reported", lambda: "not cached" in status_text(server))
+        push(server, {"app": "a"}, [[str(NOW_S * 10**9), "line"]])
+        check(len(lines_of(server, '{app="a"}')) == 1, "a new line")
+        backends.bucket.fault = lambda method, key: None
+        wait("the deletion", lambda: not status_text(server))
+        check(not server.query("wide", NOW_S), "the series are deleted")

@@ -252,6 +252,14 @@ def test_a_restored_backup_takes_no_shards_from_its_original():
         check_a_restored_backup_takes_no_shards_from_its_original(backends)
 
 
+def test_dropped_samples_are_reported():
+    with own_backends() as backends:
+        with Server(env={**backends.env(count=1), "BELFRY_METRIC__MAX_SERIES_PER_METRIC": "30"}) as server:
+            wait_for_shards(server)
+            server.write([({"__name__": "wide", "n": str(n)}, [(NOW_S * 1000, 1)]) for n in range(31)])
+            wait("the status reports them", lambda: "samples were dropped" in status_text(server))
+
+
 def test_outages_and_wrong_settings_are_reported_by_name():
     with own_backends() as backends, Server(env=backends.env(count=1)) as server:
 
