@@ -1,5 +1,6 @@
 #include "cluster/startup.h"
 
+#include "base/hash.h"
 #include "base/log.h"
 #include "base/version.h"
 #include "catalog/secret.h"
@@ -73,6 +74,9 @@ Result<std::vector<net::Address>> seeds_of(const config::Config& config) {
 }
 
 Greeting greeting_of(const ClusterNode& node, const config::Config& config) {
+    const std::string_view bucket =
+        std::string_view(config.shards.bucket).substr(0, config.shards.bucket.find_last_not_of('/') + 1);
+    const uint64_t shards = hash64(fmt::format("{} {} {}", config.shards.topic, bucket, config.shards.count));
     return {.cluster = node.file.cluster,
             .node = node.file.node,
             .name = node.file.name,
@@ -81,7 +85,8 @@ Greeting greeting_of(const ClusterNode& node, const config::Config& config) {
             .shared_keys = node.configured_settings_hash,
             .formats = FORMATS,
             .kafka = kafka_address(config.kafka, node.address),
-            .transactions = kafka::TRANSACTION_VERSION};
+            .transactions = kafka::TRANSACTION_VERSION,
+            .shards = config.shards.is_enabled() ? fmt::format("{:016x}", shards) : ""};
 }
 
 journal::JournalConfig journal_of_topics(const config::Config& config, const datapath::Layout& data) {

@@ -7,14 +7,14 @@ import subprocess
 import tempfile
 
 import releases_test
-from cluster_test import QUIET, Cluster, wait
+from cluster_test import QUIET, Cluster, status_of, wait
 from corruption_test import refused_start
 from harness import BINARY, Server, check
 from logs_test import lines_of, push
 from shards_cache_test import QUICK_COMPACTION
 from shards_queries import NOW_S, check_same_responses, difference, send_telemetry
 from shards_rig import Backends, get, own_backends, shard_status, wait_for_balance, wait_for_shards
-from shards_test import delete_some, restart_without_shard_files
+from shards_test import delete_some, restart_without_shard_files, write_now
 
 
 def adopt(server, *flags, status=0):
@@ -98,6 +98,22 @@ def test_an_adoption_can_be_undone_until_the_local_copies_are_deleted():
         server.stop()
         server.env = {name: value for name, value in server.env.items() if "SHARDS" not in name}
         check("--delete-local" in refused_start(server), "it must not start without its data")
+
+
+def test_a_node_without_the_section_is_kept_out_of_the_cluster():
+    with own_backends() as backends, backends.cluster(count=3) as cluster:
+        node = cluster.nodes[2]
+        node.stop()
+        node.env = {name: value for name, value in node.env.items() if "SHARDS" not in name}
+        node.start()
+        wait("the status names the cause", lambda: "[shards]" in status_of(node, "cluster")[1])
+        check(status_of(node)[0] == 1 and write_now(node) == 503, "it accepts no data")
+        check("warnings" in get(node, "/api/v1/query", query="up")[1], "its results are marked")
+        node.stop()
+        shutil.rmtree(node.data)
+        command = [BINARY, "serve", "--data", node.data, *node.flags]
+        done = subprocess.run(command, env=node.env, capture_output=True, text=True, timeout=60)
+        check(done.returncode != 0 and "[shards]" in done.stderr, done)
 
 
 def test_retention_empties_stores_that_get_no_new_data():

@@ -55,7 +55,7 @@ std::string encode_greeting(const Greeting& greeting) {
     out.field("kafka", greeting.kafka);
     out.field("transactions", greeting.transactions);
     out.field("to", greeting.to).field("replaces", greeting.replaces).field("has_data", greeting.has_data);
-    out.field("instance", greeting.instance).field("join_list", greeting.join_list);
+    out.field("instance", greeting.instance).field("join_list", greeting.join_list).field("shards", greeting.shards);
     out.key("removed").begin_array();
     for (const NodeId node : greeting.removed)
         out.unsigned_integer(node);
@@ -90,6 +90,7 @@ Result<Greeting> decode_greeting(std::string_view text) {
                                       {"version", &Greeting::version},
                                       {"shared_keys", &Greeting::shared_keys},
                                       {"kafka", &Greeting::kafka},
+                                      {"shards", &Greeting::shards},
                                       {"instance", &Greeting::instance},
                                       {"join_list", &Greeting::join_list}}) {
         out.*field = json.string_or(name, "");

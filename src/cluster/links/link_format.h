@@ -74,6 +74,8 @@ struct Greeting {
     std::string join_list;  // a hash of `cluster.join`
     bool has_data = false;  // its data directory is not empty
     NodeId replaces = 0;    // its former ID, if it lost its vote
+
+    std::string shards;  // a hash of the topic, bucket and count in sharded mode; otherwise empty
     friend bool operator==(const Greeting&, const Greeting&) = default;
 };
 

@@ -282,6 +282,9 @@ Status Links::Impl::look_at(const Greeting& greeting) const {
         return make_error(Code::conflict, "node {} was removed from the cluster", greeting.node);
     if (greeting.node != 0 && greeting.node == self.node)
         return make_error(Code::conflict, "two nodes have the ID {}", self.node);
+    // Each side would store new data where the other does not look for it. A joining node is rejected by the leader.
+    if (!greeting.cluster.empty() && !self.cluster.empty() && greeting.shards != self.shards)
+        return make_error(Code::conflict, "nodes {} and {} have different [shards] sections", self.node, greeting.node);
     return parts.admits ? parts.admits(greeting) : Status();
 }
 
