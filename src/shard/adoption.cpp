@@ -19,7 +19,10 @@ std::optional<Adoption> Adoption::find(const catalog::Catalog& catalog) {
     if (document == nullptr) return std::nullopt;
     const Result<JsonView> json = JsonView::parse(document->json);
     INVARIANT(json.ok(), "the catalog holds JSON");
-    Adoption out{.stage = Stage::complete, .offset = json->int_or("offset", 0), .id = document->created_ms};
+    Adoption out{.stage = Stage::complete,
+                 .offset = json->int_or("offset", 0),
+                 .id = json->int_or("id", 0),
+                 .is_recovered = json->bool_or("recovered", false)};
     for (size_t index = 0; index < ADOPTION_STAGES.size(); ++index)
         if (json->string_or("stage", "") == ADOPTION_STAGES[index]) out.stage = static_cast<Stage>(index);
     return out;
@@ -27,7 +30,8 @@ std::optional<Adoption> Adoption::find(const catalog::Catalog& catalog) {
 
 Status Adoption::save(catalog::Changes& changes) const {
     JsonWriter json;
-    json.begin_object().field("stage", stage_name()).field("offset", offset).end_object();
+    json.begin_object().field("stage", stage_name()).field("offset", offset);
+    json.field("id", id).field("recovered", is_recovered).end_object();
     const std::string name(ADOPTION_DOCUMENT);
     TRY(changes.save_document(
         {.kind = name, .id = name, .tenant = std::string(model::DEFAULT_TENANT), .json = json.take()}, "belfry"));
@@ -51,8 +55,6 @@ bool Adoption::is_uploaded(const ShardState& state) const {
 }
 
 Status Adoption::snapshot(FileSystem& files, datapath::DataPath& local, const std::string& target) const {
-    if (stage == Stage::local_deleted)
-        return make_error(Code::not_found, "shards.bucket lacks the adopted data, and the local copies were deleted");
     if (has_corrupt_files(local))
         return make_error(Code::damaged, "this node has corrupt or quarantined files; see `belfry status`");
     TRY(files.make_dirs(target));

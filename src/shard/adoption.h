@@ -16,8 +16,9 @@ struct Adoption {
         local_deleted,  // the bucket has the only copy
     };
     Stage stage = Stage::uploading;
-    int64_t offset = 0;  // in `ADOPTED_PARTITION`; the local stores have all deletions below it
-    int64_t id = 0;      // differs from that of a canceled adoption
+    int64_t offset = 0;         // in `ADOPTED_PARTITION`; the local stores have all deletions below it
+    int64_t id = 0;             // differs from that of a canceled adoption
+    bool is_recovered = false;  // it was found in the bucket, so the local stores may hold other data
 
     [[nodiscard]] static std::optional<Adoption> find(const catalog::Catalog& catalog);
     /// Both on the leader only.
@@ -28,7 +29,7 @@ struct Adoption {
     /// An empty file in each checkpoint of this adoption.
     [[nodiscard]] std::string marker_name() const;
     [[nodiscard]] bool is_uploaded(const ShardState& state) const;
-    /// Links the files of the local stores into a new directory. Fails if they are damaged or deleted.
+    /// Links the files of the local stores into a new directory. Fails if they are damaged.
     [[nodiscard]] Status snapshot(FileSystem& files, datapath::DataPath& local, const std::string& target) const;
 };
 

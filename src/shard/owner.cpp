@@ -67,6 +67,10 @@ Result<ShardState> ShardOwner::restore(Checkpoints& checkpoints, const std::stri
         adoption_ = Adoption::find(parts_.catalog);
         if (!adoption_) return make_error(Code::not_found, "the adoption was canceled");
         if (!adoption_->is_uploaded(checkpoints.state())) {
+            const bool is_lost = adoption_->stage == Adoption::Stage::local_deleted || adoption_->is_recovered;
+            if (is_lost && !config_.accept_data_loss)
+                return make_error(Code::not_found,
+                                  "shards.bucket lacks the adopted data; restore it, or set shards.accept_data_loss");
             TRY(adoption_->snapshot(parts_.store.files, parts_.local, target));
             return ShardState{.epoch = checkpoints.state().epoch, .offset = adoption_->offset};
         }

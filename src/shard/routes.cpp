@@ -91,7 +91,8 @@ void add_shard_status(const ShardNode& node, api::StatusFacts& out) {
         report(true, fmt::format("Queries fail because of {}", plural(unavailable, "unavailable shard")));
     if (failing > 0)
         report(true, fmt::format("Storage, ingestion or forwarding is failing in {}", plural(failing, "shard")));
-    if (!facts.problems.empty()) report(facts.problems.front().is_error, "The shards' Kafka topic has a problem");
+    if (!facts.problems.empty())
+        report(facts.problems.front().is_error, "The shards' Kafka topic or bucket has a problem");
     out.stores.push_back(
         {.id = "shards",
          .title = "Shards",

@@ -1,9 +1,11 @@
 #include "shard/shard_node.h"
 
+#include "base/hash.h"
 #include "base/log.h"
 #include "base/number.h"
 #include "datapath/snapshot_files.h"
 #include "http/url.h"
+#include "shard/bucket_markers.h"
 #include "shard/stats.h"
 
 #include <numeric>
@@ -163,6 +165,26 @@ void ShardNode::redirect_data_path() {
         store->base_store().use_clock_for_retention();
 }
 
+// Startup and shutdown wait for its requests.
+s3::Client ShardNode::connect_to_bucket() const {
+    s3::Options options = bucket_;
+    options.attempts_max = 1;
+    options.timeout_ms = TOPIC_CHECK_INTERVAL_MS;
+    return {options, parts_.clock, s3::connect_to(options, parts_.clock, -1)};
+}
+
+Status ShardNode::check_bucket() const {
+    s3::Client bucket = connect_to_bucket();
+    TRY(claim_bucket(bucket, parts_.installation, parts_.single_node));
+    const std::optional<int64_t> final_id = TRY(read_final_adoption(bucket));
+    const std::optional<Adoption> adoption = Adoption::find(parts_.catalog);
+    if (!final_id || (adoption && adoption->id == *final_id)) return {};
+    return make_error(Code::conflict,
+                      "it has adopted data that this server does not know; run `belfry shards adopt` to serve it "
+                      "instead of the local data, or delete {} to give it up",
+                      bucket_.url_of(FINAL_ADOPTION_KEY));
+}
+
 void ShardNode::tick_topic() {
     if (parts_.clock.monotonic_ms() < next_topic_check_ms_) return;
     topic_->refresh();
@@ -177,11 +199,14 @@ void ShardNode::tick_topic() {
     }
     if (group_) return;
     lock.unlock();
-    const std::string prefix = fmt::format("belfry-{}-", parts_.installation);
-    const Status is_own_group = topic_->check_group_members(prefix);
+    // The host name tells a single node from its restored backup.
+    const std::string prefix =
+        fmt::format("belfry-{}-{:x}-", parts_.installation, parts_.links != nullptr ? 0 : hash64(parts_.name));
+    Status may_join = topic_->check_group_members(prefix);
+    if (may_join.ok()) may_join = check_bucket().context("shards.bucket");
     lock.lock();
-    if (!is_own_group.ok()) {
-        join_error_ = is_own_group.error().message;
+    if (!may_join.ok()) {
+        join_error_ = may_join.error().message;
         return;
     }
     auto joined = ShardGroup::join(shard_config_.shards, prefix + std::to_string(self_),
@@ -332,15 +357,27 @@ void ShardNode::tick_adoption() {
 Status ShardNode::adopt(bool deletes_local_copies) {
     const std::lock_guard lock(adopt_mutex_);
     std::optional<Adoption> adoption = Adoption::find(parts_.catalog);
+    s3::Client bucket = connect_to_bucket();
+    if (!adoption || !directory_.find(ADOPTED_SHARD)) {
+        const std::optional<int64_t> final_id = TRY(read_final_adoption(bucket).context("shards.bucket"));
+        if (final_id && (!adoption || adoption->id != *final_id)) {
+            adoption = {.stage = Adoption::Stage::complete, .id = *final_id, .is_recovered = true};
+            TRY(adoption->save(parts_.changes));
+        }
+    }
     if (!adoption) {
         (void)TRY(topic_->facts());
         const std::vector<int64_t> ends = TRY(topic_->end_offsets(parts_.clock.monotonic_ms()));
-        return Adoption{.offset = ends[ADOPTED_PARTITION]}.save(parts_.changes);
+        return Adoption{.offset = ends[ADOPTED_PARTITION], .id = parts_.clock.now_ms()}.save(parts_.changes);
     }
     const auto wanted = deletes_local_copies ? Adoption::Stage::local_deleted : Adoption::Stage::complete;
     if (adoption->stage >= wanted) return {};
+    if (adoption->is_recovered)
+        return make_error(Code::conflict,
+                          "the adopted shard was not made from the local data, so that stays until its retention ends");
     const std::optional<ShardDirectory::Entry> owner = directory_.find(ADOPTED_SHARD);
     if (owner && owner->report.is_open && owner->report.error.empty() && owner->report.stored_bytes > 0) {
+        if (deletes_local_copies) TRY(write_final_adoption(bucket, adoption->id).context("shards.bucket"));
         adoption->stage = wanted;
         return adoption->save(parts_.changes);
     }
@@ -374,7 +411,7 @@ ShardNode::Facts ShardNode::facts(bool with_lag) const {
     {
         const std::lock_guard lock(mutex_);
         if (const std::string problem = group_ ? group_->problem() : join_error_; !problem.empty())
-            out.problems.push_back({false, "consumer group: " + problem});
+            out.problems.push_back({false, (group_ ? "consumer group: " : "this node takes no shards: ") + problem});
     }
     if (const Status fresh = writer_.check_checkpoint_age(0.25); topic.ok() && !fresh.ok())
         out.problems.push_back({true, fresh.error().message});

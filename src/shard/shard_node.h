@@ -27,7 +27,8 @@ class ShardNode {
         store::MetricStoreConfig metric_store;  // with parsed rules
         std::string directory;
         std::string name;
-        std::string installation;  // with the node's number, its identity in the consumer group
+        std::string installation;  // the cluster's ID, or `single_node`
+        std::string single_node;   // identifies the data directory
         datapath::DataPath& local;
         const catalog::Catalog& catalog;
         catalog::Changes& changes;
@@ -79,6 +80,9 @@ class ShardNode {
 
     ShardNode(Parts parts, s3::Options bucket, std::unique_ptr<ShardTopic> topic);
     void redirect_data_path();
+    [[nodiscard]] s3::Client connect_to_bucket() const;
+    /// Before the node joins the group.
+    [[nodiscard]] Status check_bucket() const;
     void on_assignment(ShardGroup::Change change, const std::vector<uint32_t>& shards);
     void release(const std::vector<uint32_t>& shards, bool writes_checkpoints);
     void remove_unassigned_files();

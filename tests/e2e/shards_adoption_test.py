@@ -14,7 +14,7 @@ from logs_test import lines_of, push
 from shards_cache_test import QUICK_COMPACTION
 from shards_queries import NOW_S, check_same_responses, difference, send_telemetry
 from shards_rig import Backends, get, own_backends, shard_status, wait_for_balance, wait_for_shards
-from shards_test import delete_some, restart_without_shard_files, write_now
+from shards_test import delete_some, restart_without_shard_files, status_text, write_now
 
 
 def adopt(server, *flags, status=0):
@@ -98,6 +98,32 @@ def test_an_adoption_can_be_undone_until_the_local_copies_are_deleted():
         server.stop()
         server.env = {name: value for name, value in server.env.items() if "SHARDS" not in name}
         check("--delete-local" in refused_start(server), "it must not start without its data")
+
+
+def test_a_backup_from_before_the_adoption_cannot_hide_or_replace_the_adopted_data():
+    with own_backends() as backends, Server(env=QUIET) as server:
+        backup = os.path.join(server.own_dir, "backup.tar")
+        subprocess.run([BINARY, "backup", backup, "--data", server.data], capture_output=True, check=True)
+        write_line(server, "after the backup")
+        restart(server, backends.env(count=1))
+        adopt(server, "--delete-local")
+        server.stop()
+        shutil.rmtree(server.data)
+        subprocess.run([BINARY, "restore", backup, "--data", server.data], capture_output=True, check=True)
+        server.start()
+        wait("the status has the remedy", lambda: "belfry shards adopt" in status_text(server))
+        check(get(server, "/loki/api/v1/labels")[0] == 503, "no result lacks the adopted data")
+        adopt(server)
+        wait_for_shards(server)
+        check(stored_lines(server) == ["after the backup"], stored_lines(server))
+        adopt(server, "--delete-local", status=1)
+
+        server.stop()
+        server.env.update(Backends(backends.brokers, backends.bucket).env(count=1))
+        server.start()
+        wait("an empty bucket is reported", lambda: "lacks the adopted data" in status_text(server))
+        restart(server, {**server.env, "BELFRY_SHARDS__ACCEPT_DATA_LOSS": "true"})
+        check(stored_lines(server) == [], "queries work again")
 
 
 def test_a_node_without_the_section_is_kept_out_of_the_cluster():

@@ -243,6 +243,12 @@ def check_a_restored_backup_takes_no_shards_from_its_original(backends):
             wait("the conflict is reported", lambda: "outside this cluster" in status_text(restored))
             check(original.query("up") and not status_text(original), "the original is unaffected")
             original.stop()
+            wait("it does not take over by itself", lambda: "shards/installation" in status_text(restored))
+            wait_for_shards(original.start())
+            if not hasattr(backends.bucket, "objects"):
+                return
+            original.stop()
+            del backends.bucket.objects[f"{backends.topic}/shards/installation"]
             wait_for_shards(restored)
             check(restored.query("up"), "the restored server has the data")
 

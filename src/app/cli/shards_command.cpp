@@ -63,7 +63,9 @@ Outcome shards_adopt_command(const config::CommandLine& line, const Remote& remo
     const auto is_uploading = [&] { return body.ok() && body->string_or("adoption", "") == "uploading"; };
     if (is_uploading() && !line.json) fmt::print(stderr, "Uploading the data from before sharding...\n");
     for (int failed_polls = 0; is_uploading(); body = remote.call("POST", path, "{}")) {
-        const std::string error = body->get("adopted").string_or("error", "");
+        const std::string error = body->get("problems").size() > 0
+                                      ? body->get("problems").at(0).as_string().value_or("")
+                                      : body->get("adopted").string_or("error", "");
         failed_polls = error.empty() ? 0 : failed_polls + 1;
         if (failed_polls > FAILED_POLLS_MAX)
             return failed(
@@ -74,7 +76,7 @@ Outcome shards_adopt_command(const config::CommandLine& line, const Remote& remo
     if (line.json) return {.out = body->dump() + "\n"};
     return {.out = fmt::format("Queries now read the data from before sharding from the bucket. {}\n",
                                body->string_or("adoption", "") == "complete"
-                                   ? "The nodes keep their copies until you add --delete-local."
+                                   ? "The nodes keep their copies; see --delete-local."
                                    : "The nodes are deleting their copies.")};
 }
 

@@ -28,8 +28,7 @@ Status ShardComponent::open() {
     const bool is_clustered = shared_.cluster != nullptr;
     // A restored backup has the same instance ID, but runs elsewhere.
     std::error_code ignored;
-    const std::string location =
-        shared_.server.node + std::filesystem::weakly_canonical(shared_.data.shards(), ignored).string();
+    const std::string location = std::filesystem::weakly_canonical(shared_.data.path(), ignored).string();
     const std::string single_node = fmt::format("{}{:x}", catalog_.catalog().instance_id(), hash64(location));
     node_ = TRY(shard::ShardNode::open({.files = shared_.files,
                                         .clock = shared_.clock,
@@ -38,6 +37,7 @@ Status ShardComponent::open() {
                                         .directory = shared_.data.shards(),
                                         .name = is_clustered ? shared_.cluster->file.name : shared_.server.node,
                                         .installation = is_clustered ? shared_.cluster->file.cluster : single_node,
+                                        .single_node = single_node,
                                         .local = local_,
                                         .catalog = catalog_.catalog(),
                                         .changes = catalog_.changes(),

@@ -1,0 +1,38 @@
+#include "shard/bucket_markers.h"
+
+#include "base/number.h"
+
+namespace belfry::shard {
+namespace {
+
+constexpr uint64_t MARKER_BYTES_MAX = 1'024;
+
+}  // namespace
+
+Status claim_bucket(s3::Client& bucket, const std::string& installation, const std::string& previous) {
+    Result<s3::Object> found = bucket.read(INSTALLATION_KEY, MARKER_BYTES_MAX);
+    if (!found.ok() && found.error().code != Code::not_found) return found.take_error();
+    if (found.ok() && found->content == installation) return {};
+    if (found.ok() && found->content != previous)
+        return make_error(Code::conflict,
+                          "it belongs to another cluster or server; to take it over, stop that one and delete {}",
+                          bucket.options().url_of(INSTALLATION_KEY));
+    const std::string etag = found.ok() ? found->etag : "";
+    TRY(bucket.put(INSTALLATION_KEY, installation, {.if_match = etag, .if_absent = !found.ok()}));
+    return {};
+}
+
+Result<std::optional<int64_t>> read_final_adoption(s3::Client& bucket) {
+    Result<s3::Object> found = bucket.read(FINAL_ADOPTION_KEY, MARKER_BYTES_MAX);
+    if (!found.ok() && found.error().code == Code::not_found) return std::optional<int64_t>();
+    const std::optional<int64_t> id = parse_int(TRY(std::move(found)).content);
+    if (!id) return make_error(Code::corrupt, "{} is corrupt", bucket.options().url_of(FINAL_ADOPTION_KEY));
+    return id;
+}
+
+Status write_final_adoption(s3::Client& bucket, int64_t id) {
+    TRY(bucket.put(FINAL_ADOPTION_KEY, std::to_string(id)));
+    return {};
+}
+
+}  // namespace belfry::shard

@@ -1,0 +1,21 @@
+#pragma once
+
+#include "s3/client.h"
+
+#include <optional>
+
+// Objects that keep a server from using shards that its catalog does not describe. Operators override them by deleting them.
+
+namespace belfry::shard {
+
+inline constexpr const char* INSTALLATION_KEY = "shards/installation";
+inline constexpr const char* FINAL_ADOPTION_KEY = "shards/adopted/final";
+
+/// Fails if the bucket belongs to another cluster or server. `previous`: this node's identity before it created a cluster.
+[[nodiscard]] Status claim_bucket(s3::Client& bucket, const std::string& installation, const std::string& previous);
+
+/// The ID of the adoption whose local copies were deleted, which no other adoption may replace.
+[[nodiscard]] Result<std::optional<int64_t>> read_final_adoption(s3::Client& bucket);
+[[nodiscard]] Status write_final_adoption(s3::Client& bucket, int64_t id);
+
+}  // namespace belfry::shard
