@@ -7,12 +7,11 @@ namespace belfry::shard {
 namespace {
 
 constexpr std::string_view ADOPTION_DOCUMENT = "shard_adoption";  // its kind and its ID
-constexpr std::array<std::string_view, 3> ADOPTION_STAGES = {"uploading", "complete", "local_deleted"};
+constexpr std::array<std::string_view, 4> ADOPTION_STAGES = {"uploading", "complete", "local_deleted", "canceled"};
 constexpr int64_t THRESHOLD_SAMPLES_KEPT_MS = 2 * 86'400'000LL;
 
-}  // namespace
-
-std::optional<Adoption> Adoption::find(const catalog::Catalog& catalog) {
+std::optional<Adoption> read_adoption(const catalog::Catalog& catalog) {
+    using Stage = Adoption::Stage;
     const auto definitions = catalog.snapshot();
     const catalog::Document* document =
         definitions->document(ADOPTION_DOCUMENT, ADOPTION_DOCUMENT, model::DEFAULT_TENANT);
@@ -28,6 +27,18 @@ std::optional<Adoption> Adoption::find(const catalog::Catalog& catalog) {
     return out;
 }
 
+}  // namespace
+
+std::optional<Adoption> Adoption::find(const catalog::Catalog& catalog) {
+    const std::optional<Adoption> found = read_adoption(catalog);
+    return found && found->stage != Stage::canceled ? found : std::nullopt;
+}
+
+bool Adoption::is_known(const catalog::Catalog& catalog, int64_t id) {
+    const std::optional<Adoption> found = read_adoption(catalog);
+    return found && found->id == id;
+}
+
 Status Adoption::save(catalog::Changes& changes) const {
     JsonWriter json;
     json.begin_object().field("stage", stage_name()).field("offset", offset);
@@ -38,7 +49,8 @@ Status Adoption::save(catalog::Changes& changes) const {
     return {};
 }
 
-Status Adoption::cancel(catalog::Changes& changes) {
+Status Adoption::cancel(catalog::Changes& changes) const {
+    if (!is_recovered) return Adoption{.stage = Stage::canceled, .id = id}.save(changes);
     return changes.remove_document(ADOPTION_DOCUMENT, ADOPTION_DOCUMENT, model::DEFAULT_TENANT, "belfry");
 }
 

@@ -14,16 +14,19 @@ struct Adoption {
         uploading,
         complete,       // queries read the adopted shard instead of the local stores
         local_deleted,  // the bucket has the only copy
+        canceled,
     };
     Stage stage = Stage::uploading;
     int64_t offset = 0;         // in `ADOPTED_PARTITION`; the local stores have all deletions below it
     int64_t id = 0;             // differs from that of a canceled adoption
     bool is_recovered = false;  // it was found in the bucket, so the local stores may hold other data
 
+    /// Nothing if it was canceled.
     [[nodiscard]] static std::optional<Adoption> find(const catalog::Catalog& catalog);
+    [[nodiscard]] static bool is_known(const catalog::Catalog& catalog, int64_t id);
     /// Both on the leader only.
     [[nodiscard]] Status save(catalog::Changes& changes) const;
-    [[nodiscard]] static Status cancel(catalog::Changes& changes);
+    [[nodiscard]] Status cancel(catalog::Changes& changes) const;
 
     [[nodiscard]] std::string_view stage_name() const;
     /// An empty file in each checkpoint of this adoption.

@@ -18,8 +18,8 @@ Status claim_bucket(s3::Client& bucket, const std::string& installation, const s
                           "it belongs to another cluster or server; to take it over, stop that one and delete {}",
                           bucket.options().url_of(INSTALLATION_KEY));
     const std::string etag = found.ok() ? found->etag : "";
-    TRY(bucket.put(INSTALLATION_KEY, installation, {.if_match = etag, .if_absent = !found.ok()}));
-    return {};
+    const auto written = bucket.put(INSTALLATION_KEY, installation, {.if_match = etag, .if_absent = !found.ok()});
+    return written.ok() ? Status() : Error(Code::try_again, written.error().message);  // a peer may have been faster
 }
 
 Result<std::optional<int64_t>> read_final_adoption(s3::Client& bucket) {

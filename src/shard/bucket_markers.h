@@ -14,7 +14,7 @@ inline constexpr const char* FINAL_ADOPTION_KEY = "shards/adopted/final";
 /// Fails if the bucket belongs to another cluster or server. `previous`: this node's identity before it created a cluster.
 [[nodiscard]] Status claim_bucket(s3::Client& bucket, const std::string& installation, const std::string& previous);
 
-/// The ID of the adoption whose local copies were deleted, which no other adoption may replace.
+/// The ID of the completed adoption. Only a server that has canceled it may replace it.
 [[nodiscard]] Result<std::optional<int64_t>> read_final_adoption(s3::Client& bucket);
 [[nodiscard]] Status write_final_adoption(s3::Client& bucket, int64_t id);
 

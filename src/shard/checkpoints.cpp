@@ -86,6 +86,14 @@ Status Checkpoints::claim(const Claim& claim) {
     accepts_data_loss_ = claim.accepts_data_loss;
     Result<ShardState> found = read_state();
     if (!found.ok() && found.error().code != Code::not_found) return found.take_error();
+    if (!found.ok()) {
+        // An empty shard would delete these objects as unreferenced.
+        const std::set<std::string> keys = TRY(list_keys());
+        if (std::ranges::any_of(keys, [](const std::string& key) { return key.ends_with(".mdb"); }))
+            return make_error(Code::damaged,
+                              "{} is missing; restore it, or delete the shard's other objects to start empty",
+                              parts_.bucket.options().url_of(prefix_ + "state"));
+    }
     ShardState next =
         found.ok() ? *std::move(found) : ShardState{.topic_id = claim.topic_id, .shard_count = claim.shard_count};
     if (next.shard_count != claim.shard_count)
@@ -198,10 +206,14 @@ Status Checkpoints::publish(const std::string& snapshot, int64_t offset, int64_t
     for (const std::string& name : names)
         next.files.push_back(TRY(upload(snapshot, name, cached)));
     Status written = write_state(next);
-    if (!written.ok() && written.error().code == Code::conflict) {
+    if (!written.ok() && (written.error().code == Code::conflict || written.error().code == Code::not_found)) {
         // An earlier write of this owner may have succeeded although it seemed to fail.
-        const ShardState current = TRY(read_state());
-        if (current.epoch != state_.epoch) return make_error(Code::conflict, "{} has claimed the shard", current.owner);
+        Result<ShardState> current = read_state();
+        if (!current.ok() && current.error().code != Code::not_found) return current.take_error();
+        if (!current.ok())
+            etag_.clear();  // somebody has deleted it
+        else if (current->epoch != state_.epoch)
+            return make_error(Code::conflict, "{} has claimed the shard", current->owner);
         written = write_state(std::move(next));
     }
     TRY(std::move(written));

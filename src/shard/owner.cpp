@@ -151,6 +151,7 @@ Status ShardOwner::serve(ShardConsumer& consumer, Checkpoints& checkpoints) {
             const std::lock_guard lock(mutex_);
             storage_error_ = std::move(error);
         }
+        if (consumer.progress().has_failed) continue;  // the bucket stays as it is until an operator decides
         const bool is_due = now_ms >= due_ms || consumer.progress().bytes - saved_bytes >= config_.checkpoint_bytes;
         if (goes_on && (!is_due || now_ms < earliest_ms)) continue;
         if (!goes_on) consumer.store().stop_forwarding();

@@ -1,5 +1,6 @@
 #include "shard/shard_consumer.h"
 
+#include "base/hash.h"
 #include "base/log.h"
 #include "base/plural.h"
 #include "shard/partition_reader.h"
@@ -12,10 +13,18 @@ namespace {
 
 constexpr int CONSUME_POLL_MS = 200;
 
+std::string_view payload_of(const rd_kafka_message_t& message) {
+    return {static_cast<const char*>(message.payload), message.len};
+}
+
 }  // namespace
 
 ShardConsumer::ShardConsumer(Parts parts, std::unique_ptr<ShardStore> store, int64_t offset)
-    : parts_(parts), store_(std::move(store)), progress_{.offset = offset}, thread_([this] { run(); }) {}
+    : parts_(parts),
+      store_(std::move(store)),
+      // The last record is read again and compared.
+      progress_{.offset = offset > 0 && store_->last_record().offset == offset - 1 ? offset - 1 : offset},
+      thread_([this] { run(); }) {}
 
 ShardConsumer::~ShardConsumer() {
     stop();
@@ -31,13 +40,10 @@ void ShardConsumer::stop() {
 void ShardConsumer::run() {
     ::pthread_setname_np(::pthread_self(), "shard-consumer");
     Status consumed = consume();
-    while (!consumed.ok() && consumed.error().code == Code::not_found && parts_.config.accept_data_loss) {
-        log_error("shard", "skipping records that Kafka has deleted",
-                  {{"shard", parts_.shard}, {"from", progress().offset}});
-        if (const Result<int64_t> start = parts_.topic.start_offset(parts_.shard); start.ok()) {
-            const std::lock_guard lock(mutex_);
-            progress_.offset = *start;
-        }
+    while (!consumed.ok() && consumed.error().code == Code::not_found) {
+        const Status sought = seek_past_gap();
+        if (!sought.ok() && sought.error().code == Code::not_found) break;
+        if (!sought.ok()) std::this_thread::sleep_for(std::chrono::milliseconds(CONSUME_POLL_MS));
         consumed = consume();
     }
     if (consumed.ok()) return;
@@ -45,12 +51,32 @@ void ShardConsumer::run() {
         consumed.error().code == Code::not_found
             ? fmt::format(
                   "Kafka no longer has offset {}; set shards.accept_data_loss to continue without the "
-                  "deleted records",
+                  "lost records",
                   progress().offset)
             : fmt::format("cannot apply offset {}: {}; shards.accept_data_loss skips it", progress().offset,
                           consumed.error().message);
     log_error("shard", "a shard has stopped", {{"shard", parts_.shard}, {"error", error}});
     set_error(error, true);
+}
+
+Status ShardConsumer::seek_past_gap() {
+    const int64_t offset = progress().offset;
+    ShardStore::LastRecord& last = store_->last_record();
+    int64_t next = TRY(parts_.topic.start_offset(parts_.shard));
+    const bool has_only_last_expired = offset == last.offset && next == offset + 1;
+    if (!has_only_last_expired) {
+        if (!parts_.config.accept_data_loss) return make_error(Code::not_found, "records are lost");
+        // Kafka has lost the end of the partition and reuses its offsets. The records before that were applied.
+        if (next <= offset) next = TRY(parts_.topic.offset_after(parts_.shard, last.newest_ms));
+        log_error("shard", "continuing without records that Kafka has lost",
+                  {{"shard", parts_.shard}, {"from", offset}, {"to", next}});
+    }
+    const std::lock_guard applying(apply_mutex_);
+    const std::lock_guard lock(mutex_);
+    last.offset = -1;
+    progress_.offset = next;
+    advanced_.notify_all();
+    return {};
 }
 
 Status ShardConsumer::consume() {
@@ -60,6 +86,9 @@ Status ShardConsumer::consume() {
         if (!message.ok() && message.error().code == Code::not_found) return message.take_error();
         if (!message.ok())  // librdkafka retries
             log_warn("shard", "cannot fetch from Kafka", {{"shard", parts_.shard}, {"error", message.error().message}});
+        const ShardStore::LastRecord& last = store_->last_record();
+        if (message.ok() && *message && (*message)->offset == last.offset && hash64(payload_of(**message)) != last.hash)
+            return make_error(Code::not_found, "the offset has another record");
         while (message.ok() && *message && !is_stopping_) {
             Status applied = apply(**message);
             if (applied.ok()) break;
@@ -74,11 +103,14 @@ Status ShardConsumer::consume() {
 Status ShardConsumer::apply(const rd_kafka_message_t& message) {
     is_pause_wanted_.wait(true);  // a mutex alone is not fair to a snapshot
     const std::lock_guard applying(apply_mutex_);
-    if (Status applied = store_->apply({static_cast<const char*>(message.payload), message.len}); !applied.ok()) {
+    ShardStore::LastRecord& last = store_->last_record();
+    if (Status applied = message.offset == last.offset ? Status() : store_->apply(payload_of(message)); !applied.ok()) {
         if (may_pass(applied.error().code) || !parts_.config.accept_data_loss) return applied;
         log_error("shard", "skipping a record that cannot be applied",
                   {{"shard", parts_.shard}, {"offset", message.offset}, {"error", applied.error().message}});
     }
+    last = {message.offset, hash64(payload_of(message)),
+            std::max(last.newest_ms, rd_kafka_message_timestamp(&message, nullptr))};
     shard_consumed_bytes_total.add(message.len);
     const std::lock_guard lock(mutex_);
     progress_ = {.offset = message.offset + 1, .bytes = progress_.bytes + message.len};

@@ -42,7 +42,10 @@ class ShardConsumer {
 
   private:
     void run();
+    /// `not_found`: Kafka has deleted the next record, or has lost records that were applied.
     [[nodiscard]] Status consume();
+    /// After that error. Returns it if it cannot continue without a loss that has not been accepted.
+    [[nodiscard]] Status seek_past_gap();
     [[nodiscard]] Status apply(const rd_kafka_message_t& message);
     void set_error(std::string error, bool is_permanent = false);
 

@@ -177,8 +177,7 @@ Status ShardNode::check_bucket() const {
     s3::Client bucket = connect_to_bucket();
     TRY(claim_bucket(bucket, parts_.installation, parts_.single_node));
     const std::optional<int64_t> final_id = TRY(read_final_adoption(bucket));
-    const std::optional<Adoption> adoption = Adoption::find(parts_.catalog);
-    if (!final_id || (adoption && adoption->id == *final_id)) return {};
+    if (!final_id || Adoption::is_known(parts_.catalog, *final_id)) return {};
     return make_error(Code::conflict,
                       "it has adopted data that this server does not know; run `belfry shards adopt` to serve it "
                       "instead of the local data, or delete {} to give it up",
@@ -204,6 +203,7 @@ void ShardNode::tick_topic() {
         fmt::format("belfry-{}-{:x}-", parts_.installation, parts_.links != nullptr ? 0 : hash64(parts_.name));
     Status may_join = topic_->check_group_members(prefix);
     if (may_join.ok()) may_join = check_bucket().context("shards.bucket");
+    if (may_join.ok() || may_join.error().code == Code::conflict) topic_->set_foreign(!may_join.ok());
     lock.lock();
     if (!may_join.ok()) {
         join_error_ = may_join.error().message;
@@ -360,7 +360,7 @@ Status ShardNode::adopt(bool deletes_local_copies) {
     s3::Client bucket = connect_to_bucket();
     if (!adoption || !directory_.find(ADOPTED_SHARD)) {
         const std::optional<int64_t> final_id = TRY(read_final_adoption(bucket).context("shards.bucket"));
-        if (final_id && (!adoption || adoption->id != *final_id)) {
+        if (final_id && !Adoption::is_known(parts_.catalog, *final_id)) {
             adoption = {.stage = Adoption::Stage::complete, .id = *final_id, .is_recovered = true};
             TRY(adoption->save(parts_.changes));
         }
@@ -368,6 +368,7 @@ Status ShardNode::adopt(bool deletes_local_copies) {
     if (!adoption) {
         (void)TRY(topic_->facts());
         const std::vector<int64_t> ends = TRY(topic_->end_offsets(parts_.clock.monotonic_ms()));
+        TRY(bucket.remove(FINAL_ADOPTION_KEY).context("shards.bucket"));  // of a canceled adoption
         return Adoption{.offset = ends[ADOPTED_PARTITION], .id = parts_.clock.now_ms()}.save(parts_.changes);
     }
     const auto wanted = deletes_local_copies ? Adoption::Stage::local_deleted : Adoption::Stage::complete;
@@ -377,7 +378,7 @@ Status ShardNode::adopt(bool deletes_local_copies) {
                           "the adopted shard was not made from the local data, so that stays until its retention ends");
     const std::optional<ShardDirectory::Entry> owner = directory_.find(ADOPTED_SHARD);
     if (owner && owner->report.is_open && owner->report.error.empty() && owner->report.stored_bytes > 0) {
-        if (deletes_local_copies) TRY(write_final_adoption(bucket, adoption->id).context("shards.bucket"));
+        TRY(write_final_adoption(bucket, adoption->id).context("shards.bucket"));
         adoption->stage = wanted;
         return adoption->save(parts_.changes);
     }

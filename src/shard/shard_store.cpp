@@ -18,6 +18,7 @@ namespace belfry::shard {
 namespace {
 
 constexpr std::string_view RECENT_LOGS_FILE = "recent_logs";
+constexpr const char* LAST_RECORD_FILE = "last_record";
 constexpr int64_t SNAPSHOT_CATCH_UP_MS = 30'000;
 constexpr int64_t DROP_REPORT_MS = 300'000;
 
@@ -73,6 +74,10 @@ Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts,
     out->applies_only_deletions_ = shard == ADOPTED_SHARD;
     if (const std::string path = out->layout_.file(std::string(RECENT_LOGS_FILE)); parts.files.exists(path))
         out->recent_logs_ = TRY(RecentPieces::decode(TRY(read_file(parts.files, path, UINT32_MAX))));
+    if (const std::string path = out->layout_.file(LAST_RECORD_FILE); parts.files.exists(path)) {
+        const std::string bytes = TRY(read_file(parts.files, path, UINT32_MAX));
+        TRY(WireReader(bytes).read(out->last_record_.offset, out->last_record_.hash, out->last_record_.newest_ms));
+    }
     journal::JournalConfig journal = parts.config.journal;
     journal.directory = out->layout_.wal();
     auto log = TRY(journal::SegmentLog::open(parts.files, parts.clock, std::move(journal)));
@@ -179,6 +184,8 @@ Status ShardStore::snapshot(const std::string& target) {
     const auto forwarded = TRY(forwarder_->copy_offsets(copy.forward()));
     TRY(path_->snapshot(copy, true));
     TRY(ForwardBacklog(files_, path_->wal(), layout_.forward()).snapshot(forwarded, copy.forward()));
+    TRY(write_file_atomically(files_, copy.file(LAST_RECORD_FILE),
+                              to_wire(last_record_.offset, last_record_.hash, last_record_.newest_ms)));
     return write_file_atomically(files_, copy.file(std::string(RECENT_LOGS_FILE)), recent_logs_.encode());
 }
 

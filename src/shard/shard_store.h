@@ -36,6 +36,13 @@ class ShardStore {
 
     /// Applies a record of the Kafka topic. After a transient error, apply it again.
     [[nodiscard]] Status apply(std::string_view record);
+    /// Shows whether Kafka still has the log that was applied. It is part of a snapshot, and must not change during one.
+    struct LastRecord {
+        int64_t offset = -1;
+        uint64_t hash = 0;
+        int64_t newest_ms = 0;  // of all records so far
+    };
+    [[nodiscard]] LastRecord& last_record() { return last_record_; }
     /// Of everything that was applied. Not concurrently with `apply`.
     [[nodiscard]] Status snapshot(const std::string& target);
 
@@ -70,6 +77,7 @@ class ShardStore {
     bool applies_only_deletions_ = false;
     std::atomic<int64_t> reports_drops_until_ms_{INT64_MIN};  // monotonic
     RecentPieces recent_logs_;
+    LastRecord last_record_;
     std::unique_ptr<BucketOrigin> origin_;
     std::unique_ptr<datapath::DataPath> path_;
     std::unique_ptr<forward::Forwarder> forwarder_;

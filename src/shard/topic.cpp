@@ -1,5 +1,6 @@
 #include "shard/topic.h"
 
+#include "base/log.h"
 #include "base/number.h"
 #include "shard/stats.h"
 
@@ -50,8 +51,22 @@ Result<AdminReply> admin_request(rd_kafka_t* client,
 Result<std::unique_ptr<ShardTopic>> ShardTopic::open(const ShardConfig& config, const Clock& clock) {
     std::unique_ptr<ShardTopic> out(new ShardTopic(config, clock));
     const kafka::ExternalBroker broker{config.brokers, config.properties};
+    TRY(out->open_producer());
+    out->consumer_ = TRY(kafka::open_client(RD_KAFKA_CONSUMER, broker,
+                                            {{"auto.offset.reset", "error"}, {"enable.auto.commit", "false"}},
+                                            {{"client.id", "belfry"},
+                                             {"check.crcs", "true"},
+                                             {"reconnect.backoff.max.ms", "2000"},
+                                             {"queued.max.messages.kbytes", "8192"},
+                                             {"fetch.queue.backoff.ms", "20"}}));
+    out->poller_ = std::thread([topic = out.get()] { topic->poll(); });
+    return out;
+}
+
+Status ShardTopic::open_producer() {
+    const kafka::ExternalBroker broker{config_.brokers, config_.properties};
     const auto set_callbacks = [&](rd_kafka_conf_t& conf) {
-        rd_kafka_conf_set_opaque(&conf, out.get());
+        rd_kafka_conf_set_opaque(&conf, this);
         rd_kafka_conf_set_error_cb(&conf, [](rd_kafka_t*, int code, const char* reason, void* opaque) {
             auto& topic = *static_cast<ShardTopic*>(opaque);
             const std::lock_guard lock(topic.mutex_);
@@ -61,34 +76,46 @@ Result<std::unique_ptr<ShardTopic>> ShardTopic::open(const ShardConfig& config, 
             static_cast<Delivery*>(message->_private)->report(message->err);
         });
     };
-    out->producer_ = TRY(kafka::open_client(RD_KAFKA_PRODUCER, broker,
-                                            {{"enable.idempotence", "true"},
-                                             {"acks", "all"},
-                                             {"allow.auto.create.topics", "false"},
-                                             {"message.timeout.ms", std::to_string(PRODUCE_TIMEOUT_MS)}},
-                                            {{"client.id", "belfry"},
-                                             {"compression.type", "lz4"},
-                                             {"linger.ms", "1"},
-                                             {"socket.nagle.disable", "true"},
-                                             {"reconnect.backoff.max.ms", "2000"},
-                                             {"message.max.bytes", MESSAGE_BYTES_MAX},
-                                             {"queue.buffering.max.kbytes", "131072"}},
-                                            set_callbacks));
-    out->consumer_ = TRY(kafka::open_client(RD_KAFKA_CONSUMER, broker,
-                                            {{"auto.offset.reset", "error"}, {"enable.auto.commit", "false"}},
-                                            {{"client.id", "belfry"},
-                                             {"check.crcs", "true"},
-                                             {"reconnect.backoff.max.ms", "2000"},
-                                             {"queued.max.messages.kbytes", "8192"},
-                                             {"fetch.queue.backoff.ms", "20"}}));
-    out->poller_ = std::thread([topic = out.get()] {
-        ::pthread_setname_np(::pthread_self(), "shard-producer");
-        while (!topic->is_stopping_) {
-            rd_kafka_poll(topic->producer_.get(), 100);
-            rd_kafka_poll(topic->consumer_.get(), 0);
-        }
-    });
-    return out;
+    kafka::ExternalClient opened = TRY(kafka::open_client(RD_KAFKA_PRODUCER, broker,
+                                                          {{"enable.idempotence", "true"},
+                                                           {"acks", "all"},
+                                                           {"allow.auto.create.topics", "false"},
+                                                           {"message.timeout.ms", std::to_string(PRODUCE_TIMEOUT_MS)}},
+                                                          {{"client.id", "belfry"},
+                                                           {"compression.type", "lz4"},
+                                                           {"linger.ms", "1"},
+                                                           {"socket.nagle.disable", "true"},
+                                                           {"reconnect.backoff.max.ms", "2000"},
+                                                           {"message.max.bytes", MESSAGE_BYTES_MAX},
+                                                           {"queue.buffering.max.kbytes", "131072"}},
+                                                          set_callbacks));
+    const std::lock_guard lock(producer_mutex_);
+    producer_ = std::move(opened);
+    return {};
+}
+
+std::shared_ptr<rd_kafka_t> ShardTopic::producer() const {
+    const std::lock_guard lock(producer_mutex_);
+    return producer_;
+}
+
+void ShardTopic::poll() {
+    ::pthread_setname_np(::pthread_self(), "shard-producer");
+    std::vector<std::shared_ptr<rd_kafka_t>> replaced;  // until no request waits for their delivery reports
+    while (!is_stopping_) {
+        const auto client = producer();
+        rd_kafka_poll(client.get(), 100);
+        rd_kafka_poll(consumer_.get(), 0);
+        for (const auto& old : replaced)
+            rd_kafka_poll(old.get(), 0);
+        std::erase_if(replaced, [](const auto& old) { return old.use_count() == 1; });
+        std::array<char, 512> reason{};
+        if (rd_kafka_fatal_error(client.get(), reason.data(), reason.size()) == RD_KAFKA_RESP_ERR_NO_ERROR ||
+            !open_producer().ok())
+            continue;
+        log_error("shard", "replaced the Kafka producer after a fatal error", {{"error", std::string(reason.data())}});
+        replaced.push_back(client);
+    }
 }
 
 ShardTopic::~ShardTopic() {
@@ -97,12 +124,13 @@ ShardTopic::~ShardTopic() {
 }
 
 Status ShardTopic::create() {
-    const AdminReply reply = TRY(admin_request(producer_.get(), [&](auto* options, auto* replies) {
+    const auto client = producer();
+    const AdminReply reply = TRY(admin_request(client.get(), [&](auto* options, auto* replies) {
         rd_kafka_NewTopic_t* topic =
             rd_kafka_NewTopic_new(config_.topic.c_str(), static_cast<int>(config_.count), -1, nullptr, 0);
         (void)rd_kafka_NewTopic_set_config(topic, "cleanup.policy", "delete");
         (void)rd_kafka_NewTopic_set_config(topic, "max.message.bytes", MESSAGE_BYTES_MAX);
-        rd_kafka_CreateTopics(producer_.get(), &topic, 1, options, replies);
+        rd_kafka_CreateTopics(client.get(), &topic, 1, options, replies);
         rd_kafka_NewTopic_destroy(topic);
     }));
     size_t count = 0;
@@ -114,9 +142,10 @@ Status ShardTopic::create() {
 
 // A client without the right to read them still works.
 void ShardTopic::read_settings(Facts& out) {
-    const Result<AdminReply> reply = admin_request(producer_.get(), [&](auto* options, auto* replies) {
+    const auto client = producer();
+    const Result<AdminReply> reply = admin_request(client.get(), [&](auto* options, auto* replies) {
         rd_kafka_ConfigResource_t* topic = rd_kafka_ConfigResource_new(RD_KAFKA_RESOURCE_TOPIC, config_.topic.c_str());
-        rd_kafka_DescribeConfigs(producer_.get(), &topic, 1, options, replies);
+        rd_kafka_DescribeConfigs(client.get(), &topic, 1, options, replies);
         rd_kafka_ConfigResource_destroy(topic);
     });
     if (!reply.ok()) return;
@@ -135,9 +164,10 @@ void ShardTopic::read_settings(Facts& out) {
 }
 
 Status ShardTopic::check_group_members(std::string_view prefix) const {
-    const AdminReply reply = TRY(admin_request(producer_.get(), [&](auto* options, auto* replies) {
+    const auto client = producer();
+    const AdminReply reply = TRY(admin_request(client.get(), [&](auto* options, auto* replies) {
         const char* name = config_.topic.c_str();
-        rd_kafka_DescribeConsumerGroups(producer_.get(), &name, 1, options, replies);
+        rd_kafka_DescribeConsumerGroups(client.get(), &name, 1, options, replies);
     }));
     size_t count = 0;
     const auto** groups = rd_kafka_DescribeConsumerGroups_result_groups(
@@ -154,7 +184,8 @@ Status ShardTopic::check_group_members(std::string_view prefix) const {
 }
 
 Result<ShardTopic::Facts> ShardTopic::describe() {
-    const kafka::TopicDescription found = TRY(kafka::describe_topic(producer_.get(), config_.topic.c_str()));
+    const auto client = producer();
+    const kafka::TopicDescription found = TRY(kafka::describe_topic(client.get(), config_.topic.c_str()));
     if (found.partition_count != config_.count)
         return make_error(Code::conflict, "the topic has {} partitions, but shards.count is {}", found.partition_count,
                           config_.count);
@@ -201,6 +232,9 @@ std::string ShardTopic::problem() const {
 }
 
 Status ShardTopic::produce(Pieces pieces) {
+    if (is_foreign_)
+        return make_error(Code::unavailable, "this server may not write to the shards; see `belfry shards status`");
+    const auto client = producer();
     TRY(facts());
     Delivery delivery;
     delivery.pending = pieces.size();
@@ -208,7 +242,7 @@ Status ShardTopic::produce(Pieces pieces) {
     for (Piece& piece : pieces) {
         bytes += piece.bytes.size();
         const rd_kafka_resp_err_t error = rd_kafka_producev(
-            producer_.get(), RD_KAFKA_VTYPE_TOPIC, config_.topic.c_str(), RD_KAFKA_VTYPE_PARTITION,
+            client.get(), RD_KAFKA_VTYPE_TOPIC, config_.topic.c_str(), RD_KAFKA_VTYPE_PARTITION,
             static_cast<int32_t>(piece.shard), RD_KAFKA_VTYPE_VALUE, static_cast<void*>(piece.bytes.data()),
             piece.bytes.size(), RD_KAFKA_VTYPE_OPAQUE, static_cast<void*>(&delivery), RD_KAFKA_VTYPE_END);
         if (error != RD_KAFKA_RESP_ERR_NO_ERROR) delivery.report(error);
@@ -227,11 +261,12 @@ Status ShardTopic::produce(Pieces pieces) {
 
 // On the producer's connection, because the consumer's is blocked by long polls.
 Result<std::vector<int64_t>> ShardTopic::fetch_end_offsets() {
+    const auto client = producer();
     const kafka::PartitionList partitions(rd_kafka_topic_partition_list_new(static_cast<int>(config_.count)));
     for (uint32_t shard = 0; shard < config_.count; ++shard)
         rd_kafka_topic_partition_list_add(partitions.get(), config_.topic.c_str(), static_cast<int32_t>(shard))
             ->offset = RD_KAFKA_OFFSET_END;
-    rd_kafka_resp_err_t error = rd_kafka_offsets_for_times(producer_.get(), partitions.get(), ADMIN_TIMEOUT_MS);
+    rd_kafka_resp_err_t error = rd_kafka_offsets_for_times(client.get(), partitions.get(), ADMIN_TIMEOUT_MS);
     std::vector<int64_t> out(config_.count);
     for (const rd_kafka_topic_partition_t& found : std::span(partitions->elems, config_.count)) {
         if (error == RD_KAFKA_RESP_ERR_NO_ERROR) error = found.err;
@@ -243,10 +278,11 @@ Result<std::vector<int64_t>> ShardTopic::fetch_end_offsets() {
 }
 
 Result<int64_t> ShardTopic::start_offset(uint32_t shard) const {
+    const auto client = producer();
     int64_t start = 0;
     int64_t end = 0;
     const rd_kafka_resp_err_t error = rd_kafka_query_watermark_offsets(
-        producer_.get(), config_.topic.c_str(), static_cast<int32_t>(shard), &start, &end, ADMIN_TIMEOUT_MS);
+        client.get(), config_.topic.c_str(), static_cast<int32_t>(shard), &start, &end, ADMIN_TIMEOUT_MS);
     if (error != RD_KAFKA_RESP_ERR_NO_ERROR) return make_error(Code::unavailable, "{}", rd_kafka_err2str(error));
     return start;
 }
@@ -258,6 +294,21 @@ Result<std::vector<int64_t>> ShardTopic::end_offsets(int64_t since_ms) {
     end_offsets_ = fetch_end_offsets();
     end_offsets_valid_until_ms_ = end_offsets_.ok() ? began_ms : clock_.monotonic_ms() + END_OFFSETS_BACKOFF_MS;
     return end_offsets_;
+}
+
+Result<int64_t> ShardTopic::offset_after(uint32_t shard, int64_t time_ms) const {
+    const auto look_up = [&](int64_t time) -> Result<int64_t> {
+        const kafka::PartitionList list(rd_kafka_topic_partition_list_new(1));
+        rd_kafka_topic_partition_list_add(list.get(), config_.topic.c_str(), static_cast<int32_t>(shard))->offset =
+            time;
+        auto error = rd_kafka_offsets_for_times(producer().get(), list.get(), ADMIN_TIMEOUT_MS);
+        if (error == RD_KAFKA_RESP_ERR_NO_ERROR) error = list->elems[0].err;
+        if (error != RD_KAFKA_RESP_ERR_NO_ERROR) return make_error(Code::unavailable, "{}", rd_kafka_err2str(error));
+        return list->elems[0].offset;
+    };
+    const int64_t end = TRY(look_up(RD_KAFKA_OFFSET_END));  // first, so that no new record is skipped
+    const int64_t found = TRY(look_up(time_ms + 1));
+    return found < 0 ? end : found;
 }
 
 }  // namespace belfry::shard

@@ -38,6 +38,10 @@ class ShardTopic {
     /// The end offset of each partition, as of some time after `since_ms` (monotonic). Concurrent callers share a request.
     [[nodiscard]] Result<std::vector<int64_t>> end_offsets(int64_t since_ms);
     [[nodiscard]] Result<int64_t> start_offset(uint32_t shard) const;
+    /// Of the first record with a later timestamp, or the end offset.
+    [[nodiscard]] Result<int64_t> offset_after(uint32_t shard, int64_t time_ms) const;
+    /// While the shards belong to another cluster, `produce` fails.
+    void set_foreign(bool is_foreign) { is_foreign_ = is_foreign; }
     /// Fails if the consumer group has a member whose instance ID lacks this prefix. Joining would take shards from it.
     [[nodiscard]] Status check_group_members(std::string_view prefix) const;
     /// The handle that `PartitionReader`s share.
@@ -47,6 +51,10 @@ class ShardTopic {
 
   private:
     ShardTopic(const ShardConfig& config, const Clock& clock) : config_(config), clock_(clock) {}
+    /// Also replaces one that a fatal error has stopped, as after a broker has lost acknowledged records.
+    [[nodiscard]] Status open_producer();
+    [[nodiscard]] std::shared_ptr<rd_kafka_t> producer() const;
+    void poll();
     [[nodiscard]] Result<Facts> describe();
     [[nodiscard]] Status create();
     void read_settings(Facts& out);
@@ -65,7 +73,9 @@ class ShardTopic {
     Result<std::vector<int64_t>> end_offsets_ = std::vector<int64_t>();
     int64_t end_offsets_valid_until_ms_ = INT64_MIN;  // for callers whose `since_ms` is earlier
 
-    kafka::ExternalClient producer_;
+    std::atomic<bool> is_foreign_{false};
+    mutable std::mutex producer_mutex_;
+    std::shared_ptr<rd_kafka_t> producer_;
     kafka::ExternalClient consumer_;
     std::atomic<bool> is_stopping_{false};
     std::thread poller_;

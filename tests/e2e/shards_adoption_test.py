@@ -106,7 +106,7 @@ def test_a_backup_from_before_the_adoption_cannot_hide_or_replace_the_adopted_da
         subprocess.run([BINARY, "backup", backup, "--data", server.data], capture_output=True, check=True)
         write_line(server, "after the backup")
         restart(server, backends.env(count=1))
-        adopt(server, "--delete-local")
+        adopt(server)
         server.stop()
         shutil.rmtree(server.data)
         subprocess.run([BINARY, "restore", backup, "--data", server.data], capture_output=True, check=True)

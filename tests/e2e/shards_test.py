@@ -242,6 +242,7 @@ def check_a_restored_backup_takes_no_shards_from_its_original(backends):
         with Server(env=backends.env(count=2), data=data) as restored:
             wait("the conflict is reported", lambda: "outside this cluster" in status_text(restored))
             check(original.query("up") and not status_text(original), "the original is unaffected")
+            check(write_now(restored) == 503, "it writes nothing to the topic")
             original.stop()
             wait("it does not take over by itself", lambda: "shards/installation" in status_text(restored))
             wait_for_shards(original.start())

@@ -67,7 +67,7 @@ void ShardComponent::every_second() {
     if (node_ || !shared_.leadership.leads_now()) return;
     const std::optional<shard::Adoption> adoption = shard::Adoption::find(catalog_.catalog());
     if (!adoption || adoption->stage == shard::Adoption::Stage::local_deleted) return;
-    if (const Status canceled = shard::Adoption::cancel(catalog_.changes()); !canceled.ok())
+    if (const Status canceled = adoption->cancel(catalog_.changes()); !canceled.ok())
         log_warn("shard", "cannot cancel the adoption; retrying", {{"error", canceled.error().message}});
 }
 
