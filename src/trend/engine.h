@@ -39,8 +39,8 @@ class TrendEngine {
         uint64_t read_from = 0;  // those from here on have to be read again: calls may wait for their other end
         friend bool operator==(const Position&, const Position&) = default;
     };
-    /// All counts, as state_format.h has them.
-    [[nodiscard]] std::string save(Position position) const;
+    /// All counts, as state_format.h has them. With the waiting spans, no record has to be read again.
+    [[nodiscard]] std::string save(Position position, bool with_waiting_spans = false) const;
     /// Into a new engine. After an error it is as new.
     [[nodiscard]] Result<Position> load(std::string_view bytes);
     /// After `load`, for each record that is counted and has to be read again; then `caught_up`.

@@ -64,7 +64,7 @@ bool load_table(ByteReader& in, uint32_t version, int64_t time_ms, RowTable& tab
 
 }  // namespace
 
-std::string TrendEngine::save(Position position) const {
+std::string TrendEngine::save(Position position, bool with_waiting_spans) const {
     std::string out(STATE_MAGIC);
     put_le(out, STATE_VERSION);
     put_varint(out, position.counted);
@@ -82,6 +82,11 @@ std::string TrendEngine::save(Position position) const {
     }
     put_varint(out, late_sequence_);
     dedup_.save(out);
+    for (const auto& [name, tenant] : tenants_) {
+        if (!with_waiting_spans || !tenant.graph.waits()) continue;
+        put_sized(out, name);
+        tenant.graph.save_waiting(out);
+    }
     put_le(out, crc32c(out));
     return out;
 }
@@ -122,7 +127,9 @@ bool TrendEngine::read(std::string_view body, uint32_t version, Position& positi
         }
     }
     if (version >= 2 && (!in.varint(&late_sequence_) || !dedup_.load(in))) return false;
-    return in.done();
+    for (std::string_view name; !in.done();)
+        if (!in.sized(&name) || !tenant(name).graph.load_waiting(in)) return false;
+    return true;
 }
 
 }  // namespace belfry::trend

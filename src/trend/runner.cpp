@@ -131,7 +131,7 @@ void TrendRunner::stop() {
 
 void TrendRunner::run() {
     while (!stopping_) {
-        const int64_t asked_ms = parts_.clock.now_ms();
+        const int64_t asked_ms = parts_.watermark_ms != nullptr ? parts_.watermark_ms->load() : parts_.clock.now_ms();
         const int64_t asked_monotonic_ms = parts_.clock.monotonic_ms();
         const auto records = consumer_->poll(POLL_MS, POLL_BYTES_MAX);
         if (!records.ok()) {
@@ -148,7 +148,7 @@ void TrendRunner::run() {
             position_ = std::max(position_, consumer_->position());
             check_caught_up();
             // While records come their times are the clock.
-            if (caught_up_ && parts_.clock.monotonic_ms() - asked_monotonic_ms >= POLL_MS)
+            if (caught_up_ && asked_ms != 0 && parts_.clock.monotonic_ms() - asked_monotonic_ms >= POLL_MS)
                 engine_.advance(time_ms_ = asked_ms);
         }
         consumer_->applied_up_to(position_);
@@ -183,11 +183,14 @@ void TrendRunner::take(const queue::Record& record) {
 void TrendRunner::save_when_due(int64_t pause_ms) {
     const int64_t now_ms = parts_.clock.monotonic_ms();
     if (abandoned_ || !caught_up_ || now_ms - saved_at_ms_ < pause_ms) return;
-    const TrendEngine::Position position{
-        .counted = position_, .read_from = std::max(marks_.after(time_ms_ - engine_.reach_ms()), saved_.read_from)};
+    const bool with_waiting_spans = parts_.watermark_ms != nullptr;
+    const uint64_t waiting_from = std::max(marks_.after(time_ms_ - engine_.reach_ms()), saved_.read_from);
+    const TrendEngine::Position position{.counted = position_,
+                                         .read_from = with_waiting_spans ? position_ : waiting_from};
     if (position == saved_) return;
     saved_at_ms_ = now_ms;
-    if (Status saved = write_file_atomically(parts_.files, parts_.path, engine_.save(position)); saved.ok()) {
+    if (Status saved = write_file_atomically(parts_.files, parts_.path, engine_.save(position, with_waiting_spans));
+        saved.ok()) {
         saved_ = position;
         consumer_->stored_up_to(position.read_from);
         const std::lock_guard lock(mutex_);

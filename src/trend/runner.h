@@ -29,6 +29,9 @@ class TrendRunner {
         ingest::MetricSink sink;
         /// All nodes share the log's offsets, so a checkpoint copied from another node may be ahead of this node's log.
         bool replicated = false;
+        /// Set if the queue is a copy of another log: all records before this time have been appended. Such a queue does not survive a
+        /// restart, so the checkpoint includes the waiting spans. Outlives the runner.
+        const std::atomic<int64_t>* watermark_ms = nullptr;
     };
 
     /// Reads the counts and takes its place in the queue. Before `Queue::start_retention`.

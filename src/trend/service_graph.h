@@ -1,5 +1,6 @@
 #pragma once
 
+#include "base/bytes.h"
 #include "trend/peer.h"
 #include "trend/row_table.h"
 #include "trend/span_window.h"
@@ -29,6 +30,10 @@ class ServiceGraph {
     void add(const model::SpanBatch& batch, int64_t time_ms, bool counting, std::span<const uint8_t> skipped = {});
     /// Nobody waits any more for spans that were logged before `before_ms`.
     void settle(int64_t before_ms, int64_t time_ms, bool counting);
+
+    /// The waiting spans, as in state_format.h. `load_waiting` returns false for malformed input.
+    void save_waiting(std::string& out) const;
+    [[nodiscard]] bool load_waiting(ByteReader& in);
 
     [[nodiscard]] bool waits() const { return !window_.empty(); }
     [[nodiscard]] RowTable& table() { return table_; }

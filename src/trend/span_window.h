@@ -14,7 +14,7 @@ struct Node {
     uint32_t uses = 0;
 };
 
-/// What the service graph needs of a span while spans that belong to it may still come.
+/// What the service graph needs of a span while spans that belong to it may still come. waiting_state.cpp stores every field.
 struct WaitingSpan {
     uint64_t id = 0;      // hash of trace and span, odd
     uint64_t caller = 0;  // the same of the span that called it; 0: nobody did
@@ -59,6 +59,13 @@ class SpanWindow {
     [[nodiscard]] bool empty() const { return begin_ == end_; }
     [[nodiscard]] uint64_t size() const { return end_ - begin_; }
     [[nodiscard]] WaitingSpan& oldest() { return place(begin_).span; }
+
+    /// Oldest first.
+    template <typename Visit>
+    void for_each(const Visit& visit) const {
+        for (uint32_t number = begin_; number != end_; ++number)
+            visit(chunks_[number / CHUNK_SPANS - begin_ / CHUNK_SPANS][number % CHUNK_SPANS].span);
+    }
 
     /// Asks for the memory that `push` and a search for those that belong to the span begin with: it is larger than the cache.
     void prefetch(const WaitingSpan& span) const {

@@ -8,13 +8,16 @@ namespace belfry::trend {
 // What trends have counted, DATA/trends/counts, version 2. Integers are LEB128 (z: zigzag) or little-endian.
 //
 //   "BFTR" | version u32 | body | crc32c u32 of all before
-//   body     offset | read from | time z | written z | tenants | tenants x tenant | late sequence* | dedup*
+//   body     offset | read from | time z | written z | tenants | tenants x tenant | late sequence* | dedup* | any number of waiting*
 //   tenant   name sized | tables | tables x table
 //   table    family | rows | rows x row
 //   row      key sized | changed z, before `time` | flags (1 written) | counts | slots* | slots x (slot | counts)
 //   counts   cells | cells x count | sketch*
 //   sketch   zeros | sum ns | buckets | buckets x (index z | count)
 //   dedup    since z | 2 x (fingerprints | fingerprints x u64), the current generation first
+//   waiting  only in a shard: tenant sized | spans | spans x span, oldest first
+//   span     id u64 | caller u64 | time z, after the previous span's | duration z | late slot | kind | flags | node | node
+//   node     0 if there is none, or its number from 1; the first use of a number is followed by the name, sized
 //
 // Version 1 lacks the parts marked with *, and family 2.
 //

@@ -421,9 +421,11 @@ TEST_CASE("after a crash at any record the same samples are written again") {
                 TrendEngine first({}, book.taken.sink());
                 play(first, 0, saved);
                 size_t read_from = saved;
-                while (read_from > 0 && log[read_from - 1].time_ms > log[saved - 1].time_ms - first.reach_ms())
+                const bool with_waiting_spans = crashed % 2 == 0;
+                while (!with_waiting_spans && read_from > 0 &&
+                       log[read_from - 1].time_ms > log[saved - 1].time_ms - first.reach_ms())
                     --read_from;
-                state = first.save({saved, read_from});
+                state = first.save({saved, read_from}, with_waiting_spans);
                 play(first, saved, crashed);
             }
             TrendEngine second({}, book.taken.sink());
