@@ -74,6 +74,12 @@ void put_in_tempo(std::string_view message, http::Response& response) {
     }
 }
 
+// The spellings that Thanos accepts.
+bool wants_partial_response(const http::Request& request) {
+    constexpr std::array<std::string_view, 6> ENABLED = {"1", "t", "T", "true", "True", "TRUE"};
+    return std::ranges::count(ENABLED, request.param("partial_response").value_or("")) > 0;
+}
+
 std::string joined(const Texts& warnings) {
     std::string message;
     for (const std::string& warning : warnings)
@@ -107,7 +113,7 @@ void add_query_warnings(http::Router& router) {
         if (route.access != http::Access::read) return route.handler;
         return [handler = route.handler, pattern = route.pattern](const http::Request& request) {
             http::Request collecting = request;
-            collecting.warnings = std::make_shared<Warnings>();
+            collecting.warnings = std::make_shared<Warnings>(wants_partial_response(request));
             http::Response response = handler(collecting);
             put_warnings(pattern, collecting.warnings->finish(), response);
             return response;

@@ -10,6 +10,11 @@ namespace belfry {
 /// Why the response to one request may be incomplete. Data sources add to it. Any thread.
 class Warnings {
   public:
+    Warnings() = default;
+    explicit Warnings(bool allows_partial_response) : allows_partial_response_(allows_partial_response) {}
+
+    /// The client prefers a warning to an error when a source is unavailable.
+    [[nodiscard]] bool allows_partial_response() const { return allows_partial_response_; }
     /// Equal warnings are kept once. False: the response has begun and can no longer carry it.
     [[nodiscard]] bool add(std::string warning);
     /// The first ten so far.
@@ -18,6 +23,7 @@ class Warnings {
     [[nodiscard]] std::vector<std::string> finish();
 
   private:
+    const bool allows_partial_response_ = false;
     std::mutex mutex_;  // guards what follows
     std::set<std::string> warnings_;
     bool is_finished_ = false;

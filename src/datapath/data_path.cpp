@@ -45,7 +45,8 @@ Status DataPath::open_span_metrics(const Environment& with) {
                                                   .path = with.data.span_metrics(),
                                                   .config = {.writers_max = SPAN_METRIC_WRITERS},
                                                   .sink = sink,
-                                                  .replicated = !with.leadership.alone()})
+                                                  .replicated = !with.leadership.alone(),
+                                                  .watermark_ms = with.watermark_ms})
                             .context("open the span metrics"));
     return {};
 }

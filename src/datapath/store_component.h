@@ -28,6 +28,7 @@ struct Environment {
     std::function<ingest::MetricSink(const ingest::MetricSink&)> wrap_derived_sink;
     /// Makes the compacted files a cache. May be null.
     kv::Origin* origin = nullptr;
+    const std::atomic<int64_t>* watermark_ms = nullptr;  // of a shard; see `TrendRunner::Parts`
 };
 
 /// A store and the consumer that builds it from a topic of the WAL: startup, maintenance, scrubbing, status, snapshots and

@@ -46,6 +46,7 @@ Result<std::vector<model::Labels>> LogStoreSource::streams(Context& context, con
 Result<std::vector<LogVolume>> LogStoreSource::volumes(Context& context, const LogScan& scan) const {
     TRY(context.check());
     context.once(catch_up_);
+    TRY(store_.open_deferred(scan.from_ns / 1'000'000));
     std::vector<LogVolume> out;
     for (store::LogStore::Volume& volume : store_.volumes(context.tenant(), scan, read_context(context)))
         out.push_back({std::move(volume.stream), volume.lines, volume.bytes, volume.blocks});

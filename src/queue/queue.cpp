@@ -407,7 +407,8 @@ Result<Ticket> Queue::append(Append record) {
     const uint64_t bytes = record.payload.size();
     if (bytes > m.record_bytes_max)
         return make_error(Code::too_large, "record of {} bytes, limit {}", bytes, m.record_bytes_max);
-    PendingRecord taken{std::move(record), m.clock.now_ms(), m.clock.monotonic_ms()};
+    const int64_t time_ms = record.time_ms != 0 ? record.time_ms : m.clock.now_ms();
+    PendingRecord taken{std::move(record), time_ms, m.clock.monotonic_ms()};
     Ticket ticket;
     {
         const std::lock_guard lock(m.mutex);

@@ -81,6 +81,7 @@ struct Append {
     uint32_t partition = ANY_PARTITION;
     std::string key;
     Admission admission = Admission::normal;
+    int64_t time_ms = 0;  // when another log received it; 0: now
 };
 
 /// Tells when an accepted record is durable. Cheap to copy.

@@ -1,6 +1,7 @@
 #include "shard/bucket_origin.h"
 
 #include "base/log.h"
+#include "shard/download.h"
 #include "shard/stats.h"
 
 namespace belfry::shard {
@@ -14,51 +15,71 @@ LogLimiter origin_error_log;
 
 void BucketOrigin::set_checkpoint(const ShardState& state) {
     const std::lock_guard lock(mutex_);
-    keys_.clear();
+    checkpoint_.clear();
     for (const ShardState::File& file : state.files)
-        keys_[fmt::format("{}/{}", parts_.directory, file.name)] = bucket_prefix(parts_.shard) + file.key;
+        checkpoint_[fmt::format("{}/{}", parts_.directory, file.name)] = file;
 }
 
-std::string BucketOrigin::key_of(const std::string& path) const {
+std::optional<ShardState::File> BucketOrigin::find(const std::string& path) const {
     const std::lock_guard lock(mutex_);
-    const auto found = keys_.find(path);
-    return found == keys_.end() ? "" : found->second;
+    const auto found = checkpoint_.find(path);
+    return found == checkpoint_.end() ? std::nullopt : std::optional(found->second);
 }
 
-Result<std::string> BucketOrigin::download(const std::string& key, uint64_t offset, uint64_t bytes) {
+Status BucketOrigin::fetch(const std::string& path, const Download& download) {
+    const std::optional<ShardState::File> file = find(path);
+    if (!file) return make_error(Code::try_again, "retention has deleted a file during the query");
+    if (TRY(parts_.files.space(parts_.directory)).used_ratio() >= parts_.disk_used_ratio_max)
+        return make_error(Code::try_again,
+                          "its node's disk has no space for more data from shards.bucket; query a shorter range");
+    shard_cache_misses_total.add();
     std::unique_lock lock(mutex_);
     if (idle_clients_.empty()) idle_clients_.push_back(std::make_unique<s3::Client>(parts_.connect()));
     std::unique_ptr<s3::Client> client = std::move(idle_clients_.back());
     idle_clients_.pop_back();
     lock.unlock();
-    std::string out;
-    TRY(client->get(key, {offset, bytes}, [&](std::string_view part) -> Status {
-        if (out.size() + part.size() > bytes) return make_error(Code::corrupt, "the response exceeds the range");
-        out += part;
-        return {};
-    }));
-    shard_downloaded_bytes_total.add(out.size());
-    if (out.size() < bytes) return make_error(Code::corrupt, "{} is truncated", client->options().url_of(key));
+    if (const Status downloaded = download(*client, *file); !downloaded.ok()) {
+        if (uint64_t more = 0; origin_error_log.allow(&more))
+            log_warn("shard", "cannot read from shards.bucket",
+                     {{"shard", parts_.shard}, {"error", downloaded.error().message}, {"more", more}});
+        // The error itself names the bucket, which not every tenant may know.
+        return make_error(Code::try_again,
+                          "the data is not cached, and shards.bucket cannot be read; see the server log");
+    }
     lock.lock();
     if (idle_clients_.size() < IDLE_CLIENTS_MAX) idle_clients_.push_back(std::move(client));
-    return out;
+    return {};
 }
 
 Result<std::string> BucketOrigin::read(const std::string& path, uint64_t offset, uint64_t bytes) {
-    const std::string key = key_of(path);
-    if (key.empty() && parts_.files.exists(path)) return std::string();
-    if (key.empty()) return make_error(Code::try_again, "retention has deleted a file during the query");
-    if (TRY(parts_.files.space(parts_.directory)).used_ratio() >= parts_.disk_used_ratio_max)
-        return make_error(Code::try_again,
-                          "its node's disk has no space for more data from shards.bucket; query a shorter range");
-    shard_cache_misses_total.add();
-    Result<std::string> content = download(key, offset, bytes);
-    if (content.ok()) return content;
-    if (uint64_t more = 0; origin_error_log.allow(&more))
-        log_warn("shard", "cannot read from shards.bucket",
-                 {{"shard", parts_.shard}, {"error", content.error().message}, {"more", more}});
-    // The error itself names the bucket, which not every tenant may know.
-    return make_error(Code::try_again, "the data is not cached, and shards.bucket cannot be read; see the server log");
+    std::string out;
+    if (!has(path) && parts_.files.exists(path)) return out;
+    const auto append = [&](std::string_view part) -> Status {
+        if (out.size() + part.size() > bytes) return make_error(Code::corrupt, "the response exceeds the range");
+        out += part;
+        return {};
+    };
+    TRY(fetch(path, [&](s3::Client& bucket, const ShardState::File& file) -> Status {
+        const std::string key = bucket_prefix(parts_.shard) + file.key;
+        TRY(bucket.get(key, {offset, bytes}, append));
+        shard_downloaded_bytes_total.add(out.size());
+        if (out.size() < bytes) return make_error(Code::corrupt, "{} is truncated", bucket.options().url_of(key));
+        return {};
+    }));
+    return out;
+}
+
+bool BucketOrigin::is_placeholder(const std::string& path) const {
+    const std::optional<ShardState::File> file = find(path);
+    if (!file || file->stub_sha256.empty()) return false;
+    const Result<kv::Mapping> mapping = kv::Mapping::open(path);
+    return !mapping.ok() || !kv::read_footer(mapping->bytes()).ok();
+}
+
+Status BucketOrigin::fetch_stub(const std::string& path) {
+    return fetch(path, [&](s3::Client& bucket, const ShardState::File& file) {
+        return download_file(bucket, parts_.files, parts_.shard, file, path);
+    });
 }
 
 }  // namespace belfry::shard

@@ -24,16 +24,19 @@ class BucketOrigin final : public kv::Origin {
 
     void set_checkpoint(const ShardState& state);
     /// Whether the checkpoint has the file at this local path.
-    [[nodiscard]] bool has(const std::string& path) const { return !key_of(path).empty(); }
+    [[nodiscard]] bool has(const std::string& path) const { return find(path).has_value(); }
     [[nodiscard]] Result<std::string> read(const std::string& path, uint64_t offset, uint64_t bytes) override;
+    [[nodiscard]] bool is_placeholder(const std::string& path) const override;
+    [[nodiscard]] Status fetch_stub(const std::string& path) override;
 
   private:
-    [[nodiscard]] std::string key_of(const std::string& path) const;
-    [[nodiscard]] Result<std::string> download(const std::string& key, uint64_t offset, uint64_t bytes);
+    [[nodiscard]] std::optional<ShardState::File> find(const std::string& path) const;
+    using Download = std::function<Status(s3::Client& bucket, const ShardState::File& file)>;
+    [[nodiscard]] Status fetch(const std::string& path, const Download& download);
 
     const Parts parts_;
-    mutable std::mutex mutex_;                 // guards both below
-    std::map<std::string, std::string> keys_;  // by local path
+    mutable std::mutex mutex_;                            // guards both below
+    std::map<std::string, ShardState::File> checkpoint_;  // by local path
     std::vector<std::unique_ptr<s3::Client>> idle_clients_;
 };
 

@@ -4,6 +4,7 @@
 #include "base/number.h"
 #include "datapath/snapshot_files.h"
 #include "s3/digest.h"
+#include "shard/download.h"
 #include "shard/stats.h"
 #include "store/shelf/manifest.h"
 
@@ -115,32 +116,14 @@ Status Checkpoints::claim(const Claim& claim) {
     return make_error(Code::try_again, "another node has just written the shard's state");
 }
 
-Status Checkpoints::download(const std::string& key, std::string_view sha256, const std::string& path) {
-    TRY(datapath::remove_tree(parts_.files, path));  // it may be linked to a file that is still being read
-    TRY(parts_.files.make_dirs(parent_dir(path)));
-    const auto out = TRY(parts_.files.open(path, OpenMode::create_empty));
-    uint64_t bytes = 0;
-    s3::Sha256 digest;
-    TRY(parts_.bucket.get(prefix_ + key, {}, [&](std::string_view part) {
-        digest.add(part);
-        shard_downloaded_bytes_total.add(part.size());
-        return write_all(*out, part, std::exchange(bytes, bytes + part.size()));
-    }));
-    if (digest.finish_hex() == sha256) return {};
-    return make_error(Code::damaged, "{} is corrupt: checksum mismatch", parts_.bucket.options().url_of(prefix_ + key));
-}
-
 Status Checkpoints::update_local_copy(const ShardState::File& file, const std::string& path) {
     const bool has_stub = !file.stub_sha256.empty();
     const Result<std::string> local = has_stub ? sha256_of_pages(path) : sha256_of_file(parts_.files, path);
     if (local.ok() && *local == (has_stub ? file.pages_sha256 : file.sha256)) return {};
-    if (!has_stub) return download(file.key, file.sha256, path);
-    const std::string stub = path + ".stub";
-    if (Status downloaded = download(file.stub_key(), file.stub_sha256, stub); !downloaded.ok())
-        return may_pass(downloaded.error().code) ? downloaded : download(file.key, file.sha256, path);
-    TRY(datapath::remove_tree(parts_.files, path));
-    TRY(kv::expand_stub(stub, path));
-    return parts_.files.remove(stub);
+    TRY(datapath::remove_tree(parts_.files, path));  // it may be linked to a file that is still being read
+    TRY(parts_.files.make_dirs(parent_dir(path)));
+    if (has_stub) return TRY(parts_.files.open(path, OpenMode::create_empty))->truncate(file.bytes);
+    return download_file(parts_.bucket, parts_.files, parts_.shard, file, path);
 }
 
 Status Checkpoints::relink(const std::string& name, const std::string& path) {

@@ -34,7 +34,7 @@ class Checkpoints {
 
     /// Takes the shard from its previous owner. It first verifies that the bucket enforces conditions.
     [[nodiscard]] Status claim(const Claim& claim);
-    /// Puts the files of the claimed checkpoint into a new directory. Of a file with a stub, only the stub is downloaded.
+    /// Puts the files of the claimed checkpoint into a new directory. A file that has a stub but no local copy becomes a placeholder.
     [[nodiscard]] Status restore(const std::string& target);
     /// Uploads the new files of a snapshot and makes it the checkpoint. On success, the directory is consumed. `conflict`:
     /// another node has claimed the shard.
@@ -60,7 +60,6 @@ class Checkpoints {
     [[nodiscard]] bool has_complete_copy(const ShardState::File& file) const;
     [[nodiscard]] Result<ShardState> read_state();
     [[nodiscard]] Status write_state(ShardState next);
-    [[nodiscard]] Status download(const std::string& key, std::string_view sha256, const std::string& path);
     [[nodiscard]] Status update_local_copy(const ShardState::File& file, const std::string& path);
     /// Returns the file's SHA-256.
     [[nodiscard]] Result<std::string> put(const std::string& key, const std::string& path);

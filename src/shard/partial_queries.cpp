@@ -61,7 +61,8 @@ Result<std::optional<promql::PartialResults>> ShardedMetrics::evaluate(query::Co
         stream->keep_charges();
         bool is_usable = false;
         std::vector<std::string> infos;
-        if (!TRY(stream->next(is_usable, infos)) || !is_usable) return std::optional<promql::PartialResults>();
+        if (!TRY(stream->next(is_usable, infos))) continue;  // omitted from a partial response
+        if (!is_usable) return std::optional<promql::PartialResults>();
         out.infos.insert(out.infos.end(), infos.begin(), infos.end());
         std::vector<query::ResultSeries>& partition = out.by_partition.emplace_back();
         for (query::ResultSeries series; TRY(stream->next(series));) {

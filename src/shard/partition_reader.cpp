@@ -16,6 +16,11 @@ PartitionReader::~PartitionReader() {
 
 Result<kafka::ExternalMessage> PartitionReader::poll(int timeout_ms) {
     kafka::ExternalMessage message(rd_kafka_consume(topic_, partition_, timeout_ms));
+    while (message && message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
+        is_at_end_ = true;
+        message.reset(rd_kafka_consume(topic_, partition_, 0));
+    }
+    if (message && message->err == RD_KAFKA_RESP_ERR_NO_ERROR) is_at_end_ = false;
     if (!message || message->err == RD_KAFKA_RESP_ERR_NO_ERROR) return message;
     const bool is_gap =
         message->err == RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET || message->err == RD_KAFKA_RESP_ERR_OFFSET_OUT_OF_RANGE;

@@ -15,10 +15,13 @@ class PartitionReader {
 
     /// Null if nothing arrives in time. `not_found`: Kafka does not have the offset, and the reader has stopped.
     [[nodiscard]] Result<kafka::ExternalMessage> poll(int timeout_ms);
+    /// Whether it has returned all records, as of the last fetch.
+    [[nodiscard]] bool is_at_end() const { return is_at_end_; }
 
   private:
     rd_kafka_topic_t* const topic_;
     const int32_t partition_;
+    bool is_at_end_ = false;
 };
 
 }  // namespace belfry::shard

@@ -93,6 +93,8 @@ Result<ShardStreams> ShardReader::open(query::Context& context,
         header.shard = shard;
         header.offset = offset;
         out.push_back(std::make_unique<ShardStream>(*this, context, shard, to_wire(header) + arguments));
+        // A lookup would report a trace or blob as not found.
+        if (!only && context.warnings() && context.warnings()->allows_partial_response()) out.back()->allow_omission();
     };
     add(earlier_data(), (*ends)[ADOPTED_PARTITION]);
     for (uint32_t shard = 0; shard < shard_count; ++shard)
@@ -142,6 +144,7 @@ Status ShardStream::pass_warnings() {
 }
 
 Result<bool> ShardStream::load_page() {
+    if (is_omitted_) return false;
     Result<std::optional<std::string>> page = receive_page();
     while (!page.ok() && page.error().code == Code::unavailable && !has_pages_ &&
            reader_.clock.monotonic_ms() < retry_until_ms_) {
@@ -154,7 +157,10 @@ Result<bool> ShardStream::load_page() {
         TRY(context_.check());
         const Code code = page.error().code;
         if (shard_ == LOCAL_STORES || (code != Code::unavailable && code != Code::try_again)) return page.take_error();
-        return make_error(Code::unavailable, "shard {} is unavailable: {}", shard_name(shard_), page.error().message);
+        const std::string text = fmt::format("shard {} is unavailable: {}", shard_name(shard_), page.error().message);
+        is_omitted_ = may_be_omitted_ && !has_pages_ && context_.warnings()->add("the result is incomplete: " + text);
+        if (is_omitted_) return false;
+        return Error(Code::try_again, text);
     }
     if (!*page) return false;
     has_pages_ = true;

@@ -156,6 +156,8 @@ class ShardStream {
     [[nodiscard]] uint32_t shard() const { return shard_; }
     /// From now on, the pages stay charged to the query, because the caller keeps their items.
     void keep_charges() { keeps_charges_ = true; }
+    /// An unavailable shard returns no items, and the query gets a warning.
+    void allow_omission() { may_be_omitted_ = true; }
 
   private:
     void start();
@@ -174,6 +176,8 @@ class ShardStream {
     uint64_t charged_bytes_ = 0;
     bool has_pages_ = false;
     bool keeps_charges_ = false;
+    bool may_be_omitted_ = false;
+    bool is_omitted_ = false;
 };
 
 template <typename T>

@@ -12,6 +12,9 @@ namespace belfry::shard {
 namespace {
 
 constexpr int CONSUME_POLL_MS = 200;
+// A request leaves only a small record in each shard, and every write wakes two more threads.
+constexpr int CONSUME_LINGER_MS = 50;
+constexpr size_t CONSUME_BATCH_BYTES = 512 << 10;
 
 std::string_view payload_of(const rd_kafka_message_t& message) {
     return {static_cast<const char*>(message.payload), message.len};
@@ -74,7 +77,7 @@ Status ShardConsumer::seek_past_gap() {
     const std::lock_guard applying(apply_mutex_);
     const std::lock_guard lock(mutex_);
     last.offset = -1;
-    progress_.offset = next;
+    progress_.offset = wanted_offset_ = next;
     advanced_.notify_all();
     return {};
 }
@@ -82,40 +85,77 @@ Status ShardConsumer::seek_past_gap() {
 Status ShardConsumer::consume() {
     PartitionReader reader(parts_.topic, parts_.config.topic, parts_.shard, progress().offset);
     while (!is_stopping_) {
-        Result<kafka::ExternalMessage> message = reader.poll(CONSUME_POLL_MS);
-        if (!message.ok() && message.error().code == Code::not_found) return message.take_error();
-        if (!message.ok())  // librdkafka retries
-            log_warn("shard", "cannot fetch from Kafka", {{"shard", parts_.shard}, {"error", message.error().message}});
-        const ShardStore::LastRecord& last = store_->last_record();
-        if (message.ok() && *message && (*message)->offset == last.offset && hash64(payload_of(**message)) != last.hash)
-            return make_error(Code::not_found, "the offset has another record");
-        while (message.ok() && *message && !is_stopping_) {
-            Status applied = apply(**message);
-            if (applied.ok()) break;
-            if (!may_pass(applied.error().code)) return Error(Code::corrupt, applied.error().message);
-            set_error(applied.error().message);
-            std::this_thread::sleep_for(std::chrono::milliseconds(CONSUME_POLL_MS));
+        std::vector<kafka::ExternalMessage> messages;
+        size_t bytes = 0;
+        Result<kafka::ExternalMessage> next = reader.poll(CONSUME_POLL_MS);
+        for (; next.ok() && *next; next = reader.poll(0)) {
+            bytes += messages.emplace_back(std::exchange(*next, nullptr))->len;
+            if (bytes >= CONSUME_BATCH_BYTES) break;
+        }
+        TRY(apply_all(messages));
+        if (!next.ok() && next.error().code == Code::not_found) return next.take_error();
+        if (!next.ok())  // librdkafka retries
+            log_warn("shard", "cannot fetch from Kafka", {{"shard", parts_.shard}, {"error", next.error().message}});
+        if (bytes > 0 && bytes < CONSUME_BATCH_BYTES) linger();
+        if (messages.empty() && reader.is_at_end()) {
+            const std::lock_guard applying(apply_mutex_);
+            store_->advance_watermark(INT64_MAX);
         }
     }
     return {};
 }
 
-Status ShardConsumer::apply(const rd_kafka_message_t& message) {
+void ShardConsumer::linger() {
+    std::unique_lock lock(mutex_);
+    wanted_.wait_for(lock, std::chrono::milliseconds(CONSUME_LINGER_MS),
+                     [this] { return wanted_offset_ > progress_.offset; });
+}
+
+Status ShardConsumer::apply_all(std::span<const kafka::ExternalMessage> messages) {
+    std::vector<std::string_view> payloads;
+    for (const kafka::ExternalMessage& message : messages)
+        payloads.push_back(payload_of(*message));
+    const ShardStore::LastRecord& last = store_->last_record();
+    for (size_t done = 0; done < messages.size() && !is_stopping_;) {
+        if (messages[done]->offset == last.offset && hash64(payloads[done]) != last.hash)
+            return make_error(Code::not_found, "the offset has another record");
+        const Result<size_t> applied = apply(messages.subspan(done), std::span(payloads).subspan(done));
+        if (applied.ok()) {
+            done += *applied;
+            continue;
+        }
+        if (!may_pass(applied.error().code)) return Error(Code::corrupt, applied.error().message);
+        set_error(applied.error().message);
+        std::this_thread::sleep_for(std::chrono::milliseconds(CONSUME_POLL_MS));
+    }
+    return {};
+}
+
+Result<size_t> ShardConsumer::apply(std::span<const kafka::ExternalMessage> messages,
+                                    std::span<const std::string_view> payloads) {
     is_pause_wanted_.wait(true);  // a mutex alone is not fair to a snapshot
     const std::lock_guard applying(apply_mutex_);
     ShardStore::LastRecord& last = store_->last_record();
-    if (Status applied = message.offset == last.offset ? Status() : store_->apply(payload_of(message)); !applied.ok()) {
+    store_->advance_watermark(rd_kafka_message_timestamp(messages[0].get(), nullptr));
+    Result<size_t> applied = messages[0]->offset == last.offset ? Result<size_t>(size_t{1}) : store_->apply(payloads);
+    if (!applied.ok()) {
         if (may_pass(applied.error().code) || !parts_.config.accept_data_loss) return applied;
         log_error("shard", "skipping a record that cannot be applied",
-                  {{"shard", parts_.shard}, {"offset", message.offset}, {"error", applied.error().message}});
+                  {{"shard", parts_.shard}, {"offset", messages[0]->offset}, {"error", applied.error().message}});
     }
-    last = {message.offset, hash64(payload_of(message)),
-            std::max(last.newest_ms, rd_kafka_message_timestamp(&message, nullptr))};
-    shard_consumed_bytes_total.add(message.len);
+    const size_t count = applied.ok() ? *applied : 1;
+    uint64_t bytes = 0;
+    for (const kafka::ExternalMessage& message : messages.first(count)) {
+        last.offset = message->offset;
+        last.newest_ms = std::max(last.newest_ms, rd_kafka_message_timestamp(message.get(), nullptr));
+        bytes += message->len;
+    }
+    last.hash = hash64(payloads[count - 1]);
+    shard_consumed_bytes_total.add(bytes);
     const std::lock_guard lock(mutex_);
-    progress_ = {.offset = message.offset + 1, .bytes = progress_.bytes + message.len};
+    progress_ = {.offset = last.offset + 1, .bytes = progress_.bytes + bytes};
     advanced_.notify_all();
-    return {};
+    return count;
 }
 
 void ShardConsumer::set_error(std::string error, bool is_permanent) {
@@ -132,6 +172,8 @@ ShardConsumer::Progress ShardConsumer::progress() const {
 
 Status ShardConsumer::wait_for(int64_t offset, int64_t timeout_ms) const {
     std::unique_lock lock(mutex_);
+    wanted_offset_ = std::max(wanted_offset_, offset);
+    if (offset > progress_.offset) wanted_.notify_one();
     advanced_.wait_for(lock, std::chrono::milliseconds(timeout_ms),
                        [&] { return progress_.offset >= offset || progress_.has_failed; });
     if (progress_.has_failed) return Error(Code::try_again, progress_.error);

@@ -46,16 +46,23 @@ class ShardConsumer {
     [[nodiscard]] Status consume();
     /// After that error. Returns it if it cannot continue without a loss that has not been accepted.
     [[nodiscard]] Status seek_past_gap();
-    [[nodiscard]] Status apply(const rd_kafka_message_t& message);
+    /// Applies at least one, and returns how many. The spans are parallel.
+    [[nodiscard]] Result<size_t> apply(std::span<const kafka::ExternalMessage> messages,
+                                       std::span<const std::string_view> payloads);
+    [[nodiscard]] Status apply_all(std::span<const kafka::ExternalMessage> messages);
+    /// Lets records accumulate, unless a query needs them.
+    void linger();
     void set_error(std::string error, bool is_permanent = false);
 
     const Parts parts_;
     const std::unique_ptr<ShardStore> store_;
     std::mutex apply_mutex_;  // held while a record is applied, and during a snapshot
 
-    mutable std::mutex mutex_;  // guards progress_
+    mutable std::mutex mutex_;  // guards progress_ and wanted_offset_
     mutable std::condition_variable advanced_;
+    mutable std::condition_variable wanted_;
     Progress progress_;
+    mutable int64_t wanted_offset_ = 0;
 
     std::atomic<bool> is_stopping_{false};
     std::atomic<bool> is_pause_wanted_{false};

@@ -76,7 +76,11 @@ Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts,
         out->recent_logs_ = TRY(RecentPieces::decode(TRY(read_file(parts.files, path, UINT32_MAX))));
     if (const std::string path = out->layout_.file(LAST_RECORD_FILE); parts.files.exists(path)) {
         const std::string bytes = TRY(read_file(parts.files, path, UINT32_MAX));
-        TRY(WireReader(bytes).read(out->last_record_.offset, out->last_record_.hash, out->last_record_.newest_ms));
+        WireReader in(bytes);
+        TRY(in.read(out->last_record_.offset, out->last_record_.hash, out->last_record_.newest_ms));
+        int64_t watermark_ms = INT64_MAX;
+        if (!in.done()) TRY(in.read(watermark_ms));
+        out->advance_watermark(watermark_ms);
     }
     journal::JournalConfig journal = parts.config.journal;
     journal.directory = out->layout_.wal();
@@ -92,9 +96,9 @@ Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts,
         };
         return cluster::with_label(write, SHARD_LABEL, shard_name(shard));
     };
-    out->path_ = TRY(datapath::DataPath::open(
-        {parts.files, parts.clock, parts.config, out->layout_, out->leadership_, label_derived, out->origin_.get()},
-        std::move(wal), parts.metric_store));
+    out->path_ = TRY(datapath::DataPath::open({parts.files, parts.clock, parts.config, out->layout_, out->leadership_,
+                                               label_derived, out->origin_.get(), &out->watermark_ms_},
+                                              std::move(wal), parts.metric_store));
     for (const datapath::StoreComponent* store : out->path_->stores())
         store->base_store().use_clock_for_retention();
     TRY(out->open_forwarder(parts, shard));
@@ -133,20 +137,29 @@ ShardStore::~ShardStore() {
 }
 
 Status ShardStore::append(queue::Topic topic, std::string_view payload) {
-    TRY(TRY(path_->wal().append(topic, std::string(payload))).wait());
+    queue::Append record{
+        .topic = static_cast<uint32_t>(topic), .payload = std::string(payload), .time_ms = watermark_ms_};
+    TRY(TRY(path_->wal().append(std::move(record))).wait());
     return {};
 }
 
-Status ShardStore::apply_samples(std::string_view payload) {
+Result<size_t> ShardStore::apply_samples(std::string_view payload, std::span<const std::string_view> later) {
     cluster::ForwardedSamples samples = TRY(cluster::decode_samples(payload));
     samples.batch.tenant = samples.tenant;
+    for (const std::string_view record : later) {
+        const Result<RecordView> view = parse_record(record);
+        if (!view.ok() || view->kind != RecordKind::samples) break;
+        const Result<cluster::ForwardedSamples> next = cluster::decode_samples(view->payload);
+        if (!next.ok() || next->tenant != samples.tenant || next->receiver != samples.receiver) break;
+        samples.batch.append_request(next->batch);
+    }
     const ingest::WriteOutcome outcome = TRY(path_->metrics().writer().write(samples.batch, samples.receiver));
     shard_rejected_samples_total.add(outcome.rejected_samples);
     if (outcome.rejected_samples > 0) reports_drops_until_ms_ = clock_.monotonic_ms() + DROP_REPORT_MS;
     if (uint64_t more = 0; outcome.rejected_samples > 0 && rejected_samples_log.allow(&more))
         log_error("shard", "rejected samples that were already acknowledged",
                   {{"error", outcome.first_message}, {"series", outcome.first_series}, {"more", more}});
-    return {};
+    return 1 + samples.batch.request_rows.size();
 }
 
 // Only a record with a mark can be told from another request with the same lines.
@@ -160,17 +173,21 @@ Status ShardStore::apply_logs(std::string_view payload) {
     return {};
 }
 
-Status ShardStore::apply(std::string_view record) {
-    const RecordView view = TRY(parse_record(record));
-    if (applies_only_deletions_ && !deletes_data(view)) return {};
+Result<size_t> ShardStore::apply(std::span<const std::string_view> records) {
+    const RecordView view = TRY(parse_record(records.front()));
+    if (applies_only_deletions_ && !deletes_data(view)) return size_t{1};
     switch (view.kind) {
-        case RecordKind::samples: return apply_samples(view.payload);
-        case RecordKind::spans: return append(queue::Topic::spans, view.payload);
-        case RecordKind::logs: return apply_logs(view.payload);
-        case RecordKind::sample_deletion: break;
+        case RecordKind::samples: return apply_samples(view.payload, records.subspan(1));
+        case RecordKind::sample_deletion: TRY(apply_sample_deletion(view.payload)); break;
+        case RecordKind::spans: TRY(append(queue::Topic::spans, view.payload)); break;
+        case RecordKind::logs: TRY(apply_logs(view.payload)); break;
     }
+    return size_t{1};
+}
+
+Status ShardStore::apply_sample_deletion(std::string_view payload) {
     model::MetricDeletion deletion;
-    TRY(WireReader(view.payload).read(deletion));
+    TRY(WireReader(payload).read(deletion));
     TRY(path_->metrics().writer().erase(deletion.tenant, deletion.matchers, deletion.range));
     return {};
 }
@@ -184,8 +201,9 @@ Status ShardStore::snapshot(const std::string& target) {
     const auto forwarded = TRY(forwarder_->copy_offsets(copy.forward()));
     TRY(path_->snapshot(copy, true));
     TRY(ForwardBacklog(files_, path_->wal(), layout_.forward()).snapshot(forwarded, copy.forward()));
-    TRY(write_file_atomically(files_, copy.file(LAST_RECORD_FILE),
-                              to_wire(last_record_.offset, last_record_.hash, last_record_.newest_ms)));
+    TRY(write_file_atomically(
+        files_, copy.file(LAST_RECORD_FILE),
+        to_wire(last_record_.offset, last_record_.hash, last_record_.newest_ms, watermark_ms_.load())));
     return write_file_atomically(files_, copy.file(std::string(RECENT_LOGS_FILE)), recent_logs_.encode());
 }
 

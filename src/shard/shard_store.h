@@ -34,8 +34,14 @@ class ShardStore {
     ShardStore(const ShardStore&) = delete;
     ShardStore& operator=(const ShardStore&) = delete;
 
-    /// Applies a record of the Kafka topic. After a transient error, apply it again.
-    [[nodiscard]] Status apply(std::string_view record);
+    /// Applies the first record of the Kafka topic, and as many of the others as can share its write. Returns their number. After a
+    /// transient error, apply them again.
+    [[nodiscard]] Result<size_t> apply(std::span<const std::string_view> records);
+    /// All records that Kafka received before this time are applied, and the next ones get this time. Span metrics follow it instead of
+    /// the clock, so a replay counts spans when they arrived. It never passes the clock. Not during a snapshot.
+    void advance_watermark(int64_t time_ms) {
+        watermark_ms_ = std::min(std::max(watermark_ms_.load(), time_ms), clock_.now_ms());
+    }
     /// Shows whether Kafka still has the log that was applied. It is part of a snapshot, and must not change during one.
     struct LastRecord {
         int64_t offset = -1;
@@ -66,7 +72,8 @@ class ShardStore {
         : files_(parts.files), clock_(parts.clock), layout_(std::move(directory)) {}
     [[nodiscard]] std::string name_of(const std::string& path) const { return path.substr(layout_.path().size() + 1); }
     [[nodiscard]] Status open_forwarder(const Parts& parts, uint32_t shard);
-    [[nodiscard]] Status apply_samples(std::string_view payload);
+    [[nodiscard]] Result<size_t> apply_samples(std::string_view payload, std::span<const std::string_view> later);
+    [[nodiscard]] Status apply_sample_deletion(std::string_view payload);
     [[nodiscard]] Status apply_logs(std::string_view payload);
     [[nodiscard]] Status append(queue::Topic topic, std::string_view payload);
 
@@ -76,6 +83,7 @@ class ShardStore {
     const cluster::Leadership leadership_;  // a shard has one writer, like a single node
     bool applies_only_deletions_ = false;
     std::atomic<int64_t> reports_drops_until_ms_{INT64_MIN};  // monotonic
+    std::atomic<int64_t> watermark_ms_{0};
     RecentPieces recent_logs_;
     LastRecord last_record_;
     std::unique_ptr<BucketOrigin> origin_;

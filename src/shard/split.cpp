@@ -122,7 +122,7 @@ Result<SplitSamples> split_samples(const ingest::WireBatch& batch,
     auto exemplar = valid.exemplars.begin();
     for (const ingest::ValidRows::Series& series : valid.series) {
         SamplePieces& pieces = shards[series.hash % count];
-        const bool is_replicated = has_threshold(series.labels.view().metric_name());
+        const bool is_replicated = has_threshold && has_threshold(series.labels.metric_name());
         if (is_replicated) out.replicated.add_series(batch.series[series.row].wire);
         const size_t first = series.row == 0 ? 0 : batch.series[series.row - 1].samples_end;
         for (size_t row = first; row < batch.series[series.row].samples_end; ++row) {

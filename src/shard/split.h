@@ -19,7 +19,7 @@ struct SplitSamples {
     /// What the cluster's own WAL needs as well: all metadata, and the series that threshold alarms evaluate.
     ingest::WireBatch replicated;
 };
-/// Whether a threshold alarm reads this metric of the batch's tenant.
+/// Whether a threshold alarm reads this metric of the batch's tenant. Null if none does.
 using HasThreshold = std::function<bool(std::string_view metric)>;
 /// By series. Metadata goes to all shards. `replicated` refers to `batch`.
 [[nodiscard]] Result<SplitSamples> split_samples(const ingest::WireBatch& batch,

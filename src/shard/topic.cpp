@@ -52,13 +52,14 @@ Result<std::unique_ptr<ShardTopic>> ShardTopic::open(const ShardConfig& config, 
     std::unique_ptr<ShardTopic> out(new ShardTopic(config, clock));
     const kafka::ExternalBroker broker{config.brokers, config.properties};
     TRY(out->open_producer());
-    out->consumer_ = TRY(kafka::open_client(RD_KAFKA_CONSUMER, broker,
-                                            {{"auto.offset.reset", "error"}, {"enable.auto.commit", "false"}},
-                                            {{"client.id", "belfry"},
-                                             {"check.crcs", "true"},
-                                             {"reconnect.backoff.max.ms", "2000"},
-                                             {"queued.max.messages.kbytes", "8192"},
-                                             {"fetch.queue.backoff.ms", "20"}}));
+    out->consumer_ = TRY(kafka::open_client(
+        RD_KAFKA_CONSUMER, broker,
+        {{"auto.offset.reset", "error"}, {"enable.auto.commit", "false"}, {"enable.partition.eof", "true"}},
+        {{"client.id", "belfry"},
+         {"check.crcs", "true"},
+         {"reconnect.backoff.max.ms", "2000"},
+         {"queued.max.messages.kbytes", "8192"},
+         {"fetch.queue.backoff.ms", "20"}}));
     out->poller_ = std::thread([topic = out.get()] { topic->poll(); });
     return out;
 }

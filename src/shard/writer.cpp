@@ -47,8 +47,9 @@ Status ShardWriter::produce(Pieces pieces) {
 Result<ingest::WriteOutcome> ShardWriter::write(const ingest::WireBatch& batch, std::string_view receiver) {
     const ingest::ValidRows valid = TRY(parts_.local_metrics.writer().validate(batch));
     const auto names = parts_.thresholds.of(batch.tenant);
-    SplitSamples split = TRY(split_samples(batch, valid, receiver, parts_.config.count,
-                                           [&](std::string_view metric) { return names->contains(metric); }));
+    HasThreshold has_threshold;
+    if (!names->empty()) has_threshold = [&](std::string_view metric) { return names->contains(metric); };
+    SplitSamples split = TRY(split_samples(batch, valid, receiver, parts_.config.count, has_threshold));
     TRY(produce(std::move(split.pieces)));
     if (!is_empty(split.replicated)) TRY(parts_.local_metrics.write_replicated(split.replicated, receiver));
     return valid.outcome;

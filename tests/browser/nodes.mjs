@@ -74,6 +74,7 @@ export const journeys = [
           /2 of 3 serving[\s\S]*HTTP 503[\s\S]*tower-2[\s\S]*12 records[\s\S]*2 ?m[\s\S]*unassigned/,
         );
         assert.deepEqual(await unspoken(page), [], 'for a screen reader');
+        assert.match(await page.locator('.page .head').innerText(), /SHARDS DEGRADED/);
         await noSideways(page, 'Shards');
         await picture(page, 'shards-' + name);
       }

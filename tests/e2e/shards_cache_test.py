@@ -2,6 +2,7 @@
 import glob
 import os
 import random
+import re
 import shutil
 
 from cluster_test import wait
@@ -152,3 +153,44 @@ def test_a_deletion_that_waits_for_the_bucket_does_not_block_other_signals():
         backends.bucket.fault = lambda method, key: None
         wait("the deletion", lambda: not status_text(server))
         check(not server.query("wide", NOW_S), "the series are deleted")
+
+
+def test_a_takeover_serves_the_last_hour_without_the_older_files():
+    retention = {"BELFRY_SERVER__RETENTION": "40d"}
+    with own_backends() as backends, Server(env={**backends.env(count=1), **QUICK_COMPACTION, **retention}) as server:
+        wait_for_shards(server)
+        for day in range(30):
+            time_s, name = NOW_S - 60 - day * 86_400, f"day{day}"
+            server.write([({"__name__": "m", name: "x", "day": name}, [(time_s * 1000, day)])])
+            push(server, {"app": name}, [[str(time_s * 10**9), name]])
+            send_spans(server, [resource(name, [make_span(1 + day, 1, 0, "work", time_s * 10**9, 1)])])
+        wait_for_checkpoints(server)
+        wait("compaction", lambda: not any("/seal-" in key for key in list(backends.bucket.objects)))
+
+        def responses(seconds):
+            """The status of each API, and the days in its response."""
+            requests = {
+                "/api/v1/query": {"query": f"sum by (day) (last_over_time(m[{seconds}s]))", "time": NOW_S},
+                "/api/v1/series": {"match[]": "m"},
+                "/api/v1/labels": {"match[]": "m"},
+                "/api/v1/label/day/values": {},
+                "/loki/api/v1/query_range": {"query": '{app=~".+"}'},
+                "/loki/api/v1/label/app/values": {},
+                "/tempo/api/search": {"q": "{}", "limit": 99},
+                "/tempo/api/v2/search/tag/resource.service.name/values": {},
+            }
+            replies = (get(server, path, start=NOW_S - seconds, end=NOW_S, **more) for path, more in requests.items())
+            return [(status, len(set(re.findall(r"day\d+", str(body))))) for status, body in replies]
+
+        def deny_older_files(method, key):
+            day = re.search(r"/part-(\d+)-", key)
+            return "throttle" if day and int(day[1]) < (NOW_S - 7_200) // 86_400 - 1 else None
+
+        server.kill()
+        shutil.rmtree(os.path.join(server.data, "shards"))
+        backends.bucket.fault = deny_older_files
+        wait_for_shards(server.start())
+        check(set(found := responses(3_600)) == {(200, 1)}, found)
+        check(set(found := responses(30 * 86_400)) == {(503, 0)}, found)
+        backends.bucket.fault = lambda method, key: None
+        check(set(found := responses(30 * 86_400)) == {(200, 30)}, found)

@@ -5,8 +5,9 @@ import time
 from cluster_test import wait
 from harness import Server, check
 from logs_test import push
-from shards_rig import get, own_backends, wait_for_checkpoints, wait_for_shards
+from shards_rig import get, make_span, own_backends, send_spans, shard_status, wait_for_checkpoints, wait_for_shards
 from shards_test import status_text, write_now
+from trace_queries_test import resource
 
 
 def write_lines(server, count):
@@ -62,3 +63,44 @@ def test_a_missing_state_object_costs_no_data():
         objects[key] = state
         wait_for_shards(server)
         check(server.query("up"), "the data")
+
+
+def test_a_partial_response_names_the_missing_shard():
+    with own_backends() as backends, Server(env=backends.env(count=2)) as server:
+        wait_for_shards(server)
+        now_ns = time.time_ns() - 10**9
+        for n in range(20):
+            server.write([({"__name__": "m", "n": str(n)}, [(now_ns // 10**6, 1)])])
+            push(server, {"n": str(n)}, [[str(now_ns), "line"]])
+        server.stop()
+        backends.bucket.fault = lambda method, key: "throttle" if "/shards/1/" in key else None
+        server.start()
+        wait("shard 0", lambda: shard_status(server)["shards"][0]["state"] == "serving", 120)
+        for api, query in (("", "count(m)"), ("", "sum(m * m)"), ("/loki", 'sum(count_over_time({n=~".+"}[1h]))')):
+            check(get(server, api + "/api/v1/query", query=query)[0] == 503, query)
+            status, body = get(server, api + "/api/v1/query", query=query, partial_response="true")
+            check(status == 200 and "shard 1 is unavailable" in str(body["warnings"]), body)
+            check(0 < int(body["data"]["result"][0]["value"][1]) < 20, body)
+        lookups = (get(server, f"/jaeger/api/traces/{n:032x}", partial_response="true")[0] for n in range(1, 20))
+        check(503 in lookups, "a trace in the missing shard is not reported as absent")
+
+
+def test_a_replay_counts_spans_at_their_arrival_and_pairs_them_across_the_checkpoint():
+    with own_backends() as backends, Server(env=backends.env(count=1, checkpoint_interval="1h")) as server:
+
+        def samples():
+            found = server.query('traces_service_graph_request_total{client="web",server="db"}[1h]')
+            return [sample for series in found for sample in series["values"] if sample[1] != "0"]
+
+        wait_for_shards(server)
+        send_spans(server, [resource("web", [make_span(1, 1, 0, "call", time.time_ns(), 1, kind=3)])])
+        check(get(server, f"/jaeger/api/traces/{1:032x}")[0] == 200, "the client span")
+        server.stop()
+        wait_for_shards(server.start())
+        send_spans(server, [resource("db", [make_span(1, 2, 1, "serve", time.time_ns(), 1, kind=2)])])
+        wait("the call", samples)
+        first = samples()[0]
+        server.kill()
+        wait_for_shards(server.start())
+        wait("the replayed call", samples)
+        check(samples()[0][0] <= first[0] and samples()[-1][1] == "1", f"{samples()} after {first}")

@@ -607,3 +607,41 @@ TEST_CASE("buckets whose le differs only in spelling are added up, and a repeate
     for (const model::MetricBatch& record : records)
         CHECK(record.values == std::vector<double>{7, 20, 7, 7, 7, 20, 30, 5, 5});
 }
+
+TEST_CASE("appended requests keep their sparse columns, and their buckets are not added up") {
+    Bench b;
+    b.add({{"__name__", "a_bucket"}, {"le", "1"}}, 3);
+    Bench later;
+    later.add({{"__name__", "a_bucket"}, {"le", "1.0"}}, 4);
+    later.add({{"__name__", "b"}}, 5);
+    later.batch.set_start_time(7);
+    later.batch.add_exemplar({NOON_MS, 5, {{"trace_id", "a"}}});
+    later.batch.add_histogram(NOON_MS + 1, std::make_shared<model::Histogram>());
+    b.batch.append_request(later.batch);
+    CHECK(b.write().accepted_samples == 4);
+    const model::MetricBatch record = b.log().at(0);
+    CHECK(record.values == std::vector<double>{3, 4, 5, 0});
+    CHECK(record.start_rows == std::vector<uint32_t>{2});
+    CHECK(record.histogram_rows == std::vector<uint32_t>{3});
+    CHECK(record.exemplars.at(0).id == record.ids[2]);
+}
+
+TEST_CASE("validation gives the same rows with and without cached series") {
+    Bench warm;
+    std::mt19937 random(1);
+    for (int round = 0; round < 20; ++round) {
+        Bench cold;
+        cold.batch.tenant = round % 3 == 0 ? "other" : "default";
+        for (int row = 0; row < 30; ++row)
+            cold.add({{"__name__", random() % 9 == 0 ? "\xff" : "m"}, {"n", std::to_string(random() % 100)}}, 1,
+                     random() % 9 == 0 ? 1 : 0);
+        const auto rows = [&](const Bench& b) {
+            const ValidRows valid = b.writer->validate(cold.batch).value();
+            std::string out = fmt::format("{} {}", valid.outcome.accepted_samples, valid.outcome.rejected_samples);
+            for (const ValidRows::Series& series : valid.series)
+                out += fmt::format(" {} {} {}", series.row, series.labels.bytes(), series.hash);
+            return out;
+        };
+        CHECK(rows(warm) == rows(cold));
+    }
+}

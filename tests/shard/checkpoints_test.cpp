@@ -93,6 +93,31 @@ TEST_CASE("a shard's previous owner can neither publish nor delete what its succ
     CHECK(third.restore().value() == Contents{{"part", "a"}, {"new", "b"}});
 }
 
+TEST_CASE("after a crash at any request of a checkpoint, the files match the offset") {
+    const Contents before = {{"manifest", "1"}, {"old", "a"}, {"part", "b"}};
+    const Contents after = {{"manifest", "2"}, {"new", "c"}, {"part", "b"}};
+    std::set<int64_t> offsets;
+    bool is_complete = false;
+    for (int steps = 0; !is_complete; ++steps) {
+        REQUIRE(steps < 100);
+        TwoNodes f;
+        REQUIRE(f.first.claim().ok());
+        REQUIRE(f.first.publish(before, 10).ok());
+        f.bucket.fault = [left = steps](const auto&) mutable {
+            return left-- > 0 ? std::nullopt : std::optional(tests::MemoryBucket::error(403, "AccessDenied"));
+        };
+        is_complete = f.first.publish(after, 20).ok() && f.first.checkpoints.remove_unreferenced().ok();
+        f.bucket.fault = nullptr;
+        for (const tests::TempDir* disk : {&f.first_disk, &f.second_disk}) {
+            Term next(f.bucket, *disk);
+            REQUIRE(next.claim().ok());
+            offsets.insert(next.checkpoints.state().offset);
+            CHECK(next.restore().value() == (next.checkpoints.state().offset == 20 ? after : before));
+        }
+    }
+    CHECK(offsets == std::set<int64_t>{10, 20});
+}
+
 TEST_CASE("an owner keeps its shard when a checkpoint succeeds although it seems to fail") {
     TwoNodes f;
     REQUIRE(f.first.claim().ok());

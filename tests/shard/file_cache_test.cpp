@@ -174,4 +174,21 @@ TEST_CASE_FIXTURE(CachedLogs, "a takeover downloads the whole file if its stub i
     model.check(*CachedStore<store::LogStore>(bucket).store);
 }
 
+TEST_CASE_FIXTURE(CachedLogs, "a takeover defers the indexes, which survive a checkpoint and are prefetched later") {
+    bucket.requests.clear();
+    CachedStore<store::LogStore>(bucket).checkpoint();
+    CachedStore<store::LogStore> next(bucket);
+    REQUIRE(next.store->maintain().ok());
+    CHECK(std::ranges::none_of(bucket.requests,
+                               [](const std::string& request) { return request.find("/part-") != std::string::npos; }));
+    bucket.fault = [](const auto&) { return tests::MemoryBucket::error(404, "NoSuchKey"); };
+    CHECK(next.store->open_deferred(NOW_MS + 3 * store::DAY_MS).ok());
+    CHECK(next.store->open_deferred(NOW_MS).error().code == Code::try_again);
+    bucket.fault = nullptr;
+    next.clock.advance_ms(20'000);
+    REQUIRE(next.store->maintain().ok());
+    CHECK(next.store->cached_files().size() == node.store->cached_files().size());
+    model.check(*next.store);
+}
+
 }  // namespace belfry::file_cache_test

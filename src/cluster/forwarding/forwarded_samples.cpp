@@ -113,13 +113,20 @@ bool get_columns(ByteReader& in, ingest::WireBatch& batch) {
 
 Result<std::string> encode_samples(const ingest::WireBatch& batch, std::string_view receiver, SampleParts parts) {
     std::string out;
+    size_t bytes = batch.samples.size() * sizeof(model::Sample) + receiver.size() + batch.tenant.size() + 16;
+    for (const ingest::WireBatch::Series& series : batch.series)
+        bytes += series.wire.size() + 4;
+    out.reserve(bytes);
     put_sized(out, receiver);
     put_sized(out, batch.tenant);
     put_varint(out, batch.series.size());
+    const bool may_be_canonical = batch.decoder == &ingest::canonical_label_decoder();
     uint32_t row = 0;
     for (const ingest::WireBatch::Series& series : batch.series) {
-        const std::string labels = TRY(canonical(batch, series.wire));
-        put_sized(out, labels);
+        if (may_be_canonical && model::Labels::is_canonical(series.wire))
+            put_sized(out, series.wire);
+        else
+            put_sized(out, TRY(canonical(batch, series.wire)));
         put_varint(out, series.samples_end - row);
         for (; row < series.samples_end; ++row) {
             put_le(out, batch.samples[row].time_ms);
@@ -138,6 +145,9 @@ Result<ForwardedSamples> decode_samples(std::string_view bytes) {
     if (!reader.sized(&receiver) || !reader.sized(&tenant) || !reader.varint(&series_left)) return unreadable();
     ForwardedSamples out{.receiver = std::string(receiver), .tenant = std::string(tenant), .batch = {}};
     out.batch.decoder = &ingest::canonical_label_decoder();
+    const size_t expected = std::min<uint64_t>(series_left, bytes.size() / sizeof(model::Sample));
+    out.batch.series.reserve(expected);
+    out.batch.samples.reserve(expected);
     for (; series_left > 0; --series_left) {
         std::string_view labels;
         uint64_t samples_left = 0;

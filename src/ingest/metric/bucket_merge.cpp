@@ -49,14 +49,18 @@ void merge_respelled_buckets(const WireBatch& batch, std::span<const ResolvedRow
     const std::set<model::HeadId> candidates = series_with_several_forms(batch, rows);
     if (candidates.empty()) return;
     std::map<std::pair<model::HeadId, int64_t>, std::map<std::string, double>> counts;  // by timestamp and spelling
+    std::map<std::pair<model::HeadId, int64_t>, ptrdiff_t> last_request;
     for (const ResolvedRow& one : rows) {
         if (!candidates.contains(one.id)) continue;
         const std::string bound = sent_bound(batch, one.row);
         if (bound.empty()) continue;
+        const ptrdiff_t request = std::ranges::upper_bound(batch.request_rows, one.row) - batch.request_rows.begin();
         const size_t begin = one.row == 0 ? 0 : batch.series[one.row - 1].samples_end;
         for (size_t k = begin; k < batch.series[one.row].samples_end; ++k) {
-            // A stale marker ends one spelling, not the bucket.
             const model::Sample& sample = batch.samples[k];
+            if (std::exchange(last_request[{one.id, sample.time_ms}], request) != request)
+                counts.erase({one.id, sample.time_ms});
+            // A stale marker ends one spelling, not the bucket.
             if (!std::isnan(sample.value)) counts[{one.id, sample.time_ms}][bound] = sample.value;
         }
     }

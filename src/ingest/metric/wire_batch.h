@@ -51,6 +51,7 @@ struct WireBatch {
     std::vector<int64_t> start_times_ms;
     std::vector<uint32_t> exemplar_rows;  // in `series`; a series may have several
     std::vector<model::Exemplar> exemplars;
+    std::vector<uint32_t> request_rows;  // in `series`: where each appended request starts
 
     void add_series(std::string_view wire) { series.push_back({wire, static_cast<uint32_t>(samples.size())}); }
     /// To the series added last.
@@ -83,6 +84,8 @@ struct WireBatch {
         exemplar_rows.push_back(static_cast<uint32_t>(series.size() - 1));
         exemplars.push_back(std::move(exemplar));
     }
+    /// A later request with the same decoder and tenant. Writing the result equals writing one after the other.
+    void append_request(const WireBatch& later);
     void clear() {
         series.clear();
         samples.clear();
@@ -94,6 +97,7 @@ struct WireBatch {
         start_times_ms.clear();
         exemplar_rows.clear();
         exemplars.clear();
+        request_rows.clear();
         tenant = model::DEFAULT_TENANT;
     }
 };

@@ -8,6 +8,7 @@
 #include "ingest/metric/label_check.h"
 #include "ingest/metric/sample_check.h"
 #include "ingest/metric/stats.h"
+#include "ingest/metric/valid_series_cache.h"
 
 namespace belfry::ingest {
 
@@ -659,8 +660,40 @@ Result<WriteOutcome> MetricWriter::write(const WireBatch& batch, std::string_vie
     return outcome;
 }
 
+Status MetricWriter::validate_series(const WireBatch& batch, Scratch& s, ValidRows& out) const {
+    {
+        const std::lock_guard lock(cache_mutex_);
+        const int64_t now_ms = clock_.monotonic_ms();
+        if (!cache_ || cache_->is_expired(now_ms)) cache_ = std::make_shared<ValidSeriesCache>(now_ms);
+        out.cache = cache_;
+    }
+    out.series.reserve(s.rows.size());
+    {
+        const std::shared_lock lock(out.cache->mutex());
+        const ValidSeriesCache::Entry* entry = nullptr;
+        for (uint32_t row = 0; row < s.rows.size(); ++row) {
+            entry = s.rows[row].wanted ? out.cache->find(s.rows[row].key, entry) : nullptr;
+            if (entry == nullptr) continue;
+            out.series.push_back({row, entry->labels, entry->hash});
+            s.rows[row].wanted = false;
+        }
+    }
+    decode_rows(batch, config_, s, out.outcome);
+    if (s.fresh.empty()) return {};
+    for (const Scratch::Fresh& fresh : s.fresh) {
+        s.labels.clear();
+        s.arena.clear();
+        TRY(batch.decoder->decode(batch.series[fresh.row].wire, s.labels, s.arena));
+        out.series.push_back({fresh.row, out.uncached.emplace_back(model::Labels::from(s.labels)), fresh.hash.low});
+    }
+    const auto first_fresh = out.series.end() - static_cast<ptrdiff_t>(s.fresh.size());
+    for (const std::lock_guard lock(out.cache->mutex()); const auto& series : std::span(first_fresh, out.series.end()))
+        out.cache->add({s.rows[series.row].key, series.labels, series.hash});
+    std::ranges::inplace_merge(out.series, first_fresh, {}, &ValidRows::Series::row);
+    return {};
+}
+
 Result<ValidRows> MetricWriter::validate(const WireBatch& batch) const {
-    constexpr uint64_t NO_SEEDS[2] = {};
     ValidRows out{.samples = std::vector<bool>(batch.samples.size())};
     WriteOutcome& outcome = out.outcome;
     Scratch s{.oldest_ms = clock_.settled_ms() - config_.retention_ms,
@@ -668,14 +701,10 @@ Result<ValidRows> MetricWriter::validate(const WireBatch& batch) const {
               .last_row = batch.series.size()};
     check_histograms(batch, config_, s, outcome);
     check_exemplars(batch, s, outcome);
-    hash_rows(batch, NO_SEEDS, s, outcome);
-    decode_rows(batch, config_, s, outcome);
-    for (const Scratch::Fresh& fresh : s.fresh) {
-        s.labels.clear();
-        s.arena.clear();
-        TRY(batch.decoder->decode(batch.series[fresh.row].wire, s.labels, s.arena));
-        out.series.push_back({fresh.row, model::Labels::from(s.labels), fresh.hash.low});
-        for (size_t k = samples_begin(batch, fresh.row); k < batch.series[fresh.row].samples_end; ++k) {
+    hash_rows(batch, dictionary_.tables_->seeds, s, outcome);
+    TRY(validate_series(batch, s, out));
+    for (const ValidRows::Series& series : out.series) {
+        for (size_t k = samples_begin(batch, series.row); k < batch.series[series.row].samples_end; ++k) {
             out.samples[k] = s.takes(batch, k);
             outcome.accepted_samples += out.samples[k];
         }

@@ -10,6 +10,7 @@
 #include <array>
 #include <cstdint>
 #include <list>
+#include <mutex>
 #include <string>
 #include <string_view>
 
@@ -60,17 +61,22 @@ struct WriteOutcome {
     uint64_t offset = 0;  // of the record in topic `metrics`; read-your-write waits for offset + 1 to be applied
 };
 
+class ValidSeriesCache;
+
 /// The parts of a batch that pass validation.
 struct ValidRows {
     struct Series {
         uint32_t row = 0;
-        model::Labels labels;  // as sent, without the tenant
-        uint64_t hash = 0;     // of the tenant and the normalized labels
+        model::LabelsView labels;  // as sent, without the tenant
+        uint64_t hash = 0;         // of the tenant and the normalized labels
     };
     std::vector<Series> series;
     std::vector<bool> samples;        // by row; only meaningful for those series
     std::vector<uint32_t> exemplars;  // of those series, ascending
     WriteOutcome outcome;
+    // These own the labels.
+    std::shared_ptr<ValidSeriesCache> cache;
+    std::list<model::Labels> uncached;
 };
 
 /// The one way of samples into the log: resolves series, validates, appends one record, waits until it is durable. Good
@@ -103,11 +109,14 @@ class MetricWriter {
                                                     Unconfirmed& unconfirmed,
                                                     std::string_view receiver);
     [[nodiscard]] std::optional<Error> check_clock(const WireBatch& batch, const WriteOutcome& outcome) const;
+    [[nodiscard]] Status validate_series(const WireBatch& batch, Scratch& s, ValidRows& out) const;
 
     Clock& clock_;            // outlives this
     queue::Queue& queue_;     // outlives this
     Dictionary& dictionary_;  // outlives this
     const MetricConfig config_;
+    mutable std::mutex cache_mutex_;  // guards the pointer
+    mutable std::shared_ptr<ValidSeriesCache> cache_;
 };
 
 }  // namespace belfry::ingest

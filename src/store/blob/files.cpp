@@ -99,6 +99,7 @@ Status BlobStoreImpl::rewrite(bool all) {
 
 // The new version is still in the WAL, so a crash only means that this is done once more.
 Status BlobStoreImpl::drop_versions_after(std::string_view id, int64_t time_ms) {
+    TRY(open_deferred(time_ms));
     const std::shared_ptr<const BlobView> seen = shelf_.view();
     if (!has_unflushed_version_after(*seen, id, time_ms) && files_with_version_after(*seen, id, time_ms).empty())
         return {};
@@ -117,6 +118,7 @@ Status BlobStoreImpl::drop_versions_after(std::string_view id, int64_t time_ms) 
 // this is done once more.
 Status BlobStoreImpl::erase(std::string_view tenant, std::string_view key, std::string_view value, uint64_t offset) {
     if (offset < applied_offset()) return {};
+    TRY(open_deferred(INT64_MIN));
     const std::lock_guard lock(compaction_mutex_);
     TRY(seal());
     const auto is_erased = [&](std::string_view record) {

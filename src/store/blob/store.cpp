@@ -91,6 +91,7 @@ Status BlobStoreImpl::find(std::string_view tenant,
                            std::string_view key,
                            const Visit& visit,
                            const ReadContext& caller) const {
+    TRY(open_deferred(INT64_MIN));
     const std::shared_ptr<const BlobView> seen = shelf_.view();
     const ReadContext context = observed(caller);
     TRY(context.report_losses(seen->manifest, INT64_MIN, INT64_MAX));
@@ -104,6 +105,7 @@ Status BlobStoreImpl::of_trace(std::string_view tenant,
                                const model::TraceId& trace_id,
                                const Visit& visit,
                                const ReadContext& caller) const {
+    TRY(open_deferred(INT64_MIN));
     const std::shared_ptr<const BlobView> seen = shelf_.view();
     const ReadContext context = observed(caller);
     TRY(context.report_losses(seen->manifest, INT64_MIN, INT64_MAX));

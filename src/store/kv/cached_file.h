@@ -22,6 +22,10 @@ class Origin {
     /// A range of the file that is at `path` locally; empty if the origin has no copy yet. Errors have transient codes, so that
     /// no reader takes them for corruption.
     [[nodiscard]] virtual Result<std::string> read(const std::string& path, uint64_t offset, uint64_t bytes) = 0;
+    /// Whether the local file has only its size, and not even its stub.
+    [[nodiscard]] virtual bool is_placeholder(const std::string& path) const = 0;
+    /// Replaces a placeholder with a file that can be opened. Errors are as for `read`.
+    [[nodiscard]] virtual Status fetch_stub(const std::string& path) = 0;
 };
 
 /// The local copy of a write-once file, sparse or complete. A page is present if it matches its checksum in the footer, so holes

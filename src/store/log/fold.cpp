@@ -308,6 +308,7 @@ Status LogStoreImpl::erase(std::string_view tenant,
                            uint64_t offset,
                            const codec::LogTextFilters& filters) {
     if (offset < applied_offset()) return {};
+    TRY(open_deferred(INT64_MIN));
     const std::lock_guard lock(flush_mutex_);
     TRY(flush());
     shelf_.crash_point("erase.sealed");

@@ -57,6 +57,7 @@ Status LogStoreImpl::read(std::string_view tenant,
                           const Meter& meter,
                           const ReadContext& caller,
                           const std::function<Status(LineScan& lines)>& use) const {
+    TRY(open_deferred(scan.from_ns / MS_NS));
     const std::shared_ptr<const LogView> v = shelf_.view();
     const ReadContext context = observed(caller);
     TRY(context.report_losses(v->manifest, scan.from_ns / MS_NS, scan.to_ns / MS_NS));

@@ -24,6 +24,7 @@ Status MetricStoreImpl::erase(const model::MetricBatch& batch) {
         clean_tombstones();
         return shelf_.publish(std::move(requested));
     }
+    TRY(open_deferred(INT64_MIN));
     const std::lock_guard lock(compaction_mutex_);
     std::unique_lock flush_lock(flush_mutex_);
     TRY(flush());

@@ -54,6 +54,7 @@ Result<std::vector<SeriesExemplars>> MetricStoreImpl::exemplars(std::string_view
                                                                 model::TimeRange range,
                                                                 uint64_t series_max,
                                                                 const ReadContext& caller) const {
+    TRY(open_deferred(range.from_ms));
     const ReadContext context = observed(caller);
     std::map<std::string, std::vector<model::Exemplar>, ByLabels> found;  // by labels without the tenant
     const auto add = [&](const std::string& labels, std::vector<model::Exemplar>& exemplars) -> Status {

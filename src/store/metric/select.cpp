@@ -52,6 +52,7 @@ Result<std::unique_ptr<MetricSelection>> MetricStoreImpl::select(std::string_vie
                                                                  model::TimeRange range,
                                                                  uint64_t series_max,
                                                                  const ReadContext& caller) const {
+    TRY(open_deferred(range.from_ms));
     const ReadContext context = observed(caller);
     std::unique_ptr<StoreSelection> out;
     std::shared_ptr<const MetricView> seen;
@@ -277,6 +278,7 @@ Status MetricStoreImpl::for_each_part(const MetricView& v, const MetricScope& sc
 }
 
 Result<std::vector<std::string>> MetricStoreImpl::label_names(const MetricScope& scope) const {
+    TRY(open_deferred(scope.range.from_ms));
     TextSet names;
     std::shared_ptr<const MetricView> seen;
     const bool whole_tenant = scope.selectors.empty() && scope.tenant == model::DEFAULT_TENANT;
@@ -315,6 +317,7 @@ Result<std::vector<std::string>> MetricStoreImpl::label_names(const MetricScope&
 }
 
 Result<std::vector<std::string>> MetricStoreImpl::label_values(const MetricScope& scope, std::string_view name) const {
+    TRY(open_deferred(scope.range.from_ms));
     std::vector<std::string> listed;  // from the indexes that list exactly the values in scope; sorted
     TextSet values;                   // from the series of the others
     if (name == model::TENANT_LABEL) return std::vector<std::string>();
@@ -421,6 +424,7 @@ Result<std::vector<Slot>> MetricStoreImpl::slots_in_scope(const MetricView& v, c
 }
 
 Result<std::vector<model::Labels>> MetricStoreImpl::series(const MetricScope& scope) const {
+    TRY(open_deferred(scope.range.from_ms));
     std::vector<model::Labels> out;
     static const model::Matchers EVERYTHING;
     const size_t count = std::max<size_t>(1, scope.selectors.size());

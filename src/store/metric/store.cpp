@@ -127,7 +127,10 @@ Status MetricView::open(const std::string& directory, const FileEntry& entry, kv
 }
 
 void MetricView::add(FileKind kind, std::shared_ptr<const MetricFile> file) {
-    if (kind != FileKind::series) (is_in_span(kind) ? parts : seals).push_back(std::move(file));
+    if (kind == FileKind::series) return;
+    auto& files = is_in_span(kind) ? parts : seals;
+    const auto next = std::ranges::upper_bound(files, file->name, has_lower_seq, &MetricFile::name);
+    files.insert(next, std::move(file));
 }
 
 const kv::ReadFile* MetricView::find(const std::string& name) const {

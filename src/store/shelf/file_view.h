@@ -22,7 +22,9 @@ struct FileView {
 
     /// A file that is already open is replaced.
     [[nodiscard]] Status open(const std::string& directory, const FileEntry& entry, kv::Origin* origin) {
-        const auto goes_before = [&](const auto& file) { return is_in_span(entry.kind) && is_flushed(file->name()); };
+        const auto goes_before = [&](const auto& file) {
+            return is_in_span(entry.kind) && (is_flushed(file->name()) || has_lower_seq(entry.name, file->name()));
+        };
         std::shared_ptr<const File> opened = TRY(File::open(directory, entry.name, origin));
         if (const auto known = std::ranges::find(files, entry.name, &File::name); known != files.end())
             *known = std::move(opened);

@@ -4,6 +4,7 @@
 #include "store/kv/verify.h"
 #include "store/shelf/compaction.h"
 #include "store/shelf/corrupt_files.h"
+#include "store/shelf/deferred_files.h"
 #include "store/shelf/folding.h"
 #include "store/shelf/housekeeping.h"
 #include "store/shelf/shelf.h"
@@ -51,6 +52,7 @@ class Lifecycle : public Api {
         return flush();
     }
     Status compact() final {
+        TRY(open_deferred(INT64_MIN));
         TRY(seal());
         const std::lock_guard lock(compaction_mutex_);
         TRY(compact_flushed(true));
@@ -69,6 +71,8 @@ class Lifecycle : public Api {
     void stop() final { housekeeping_.stop(); }
     std::vector<std::shared_ptr<const kv::CachedFile>> cached_files() const final;
     Result<bool> evict_file(const kv::CachedFile& file) final;
+    /// Not under flush_mutex_ or write_mutex_.
+    Status open_deferred(int64_t from_ms) const final { return deferred_.open_from(from_ms); }
     void use_clock_for_retention() final { uses_clock_for_retention_ = true; }
     Status remove_parts_before(int64_t time_ms) final {
         const std::lock_guard compaction_lock(compaction_mutex_);
@@ -154,6 +158,9 @@ class Lifecycle : public Api {
     // The WAL can request a flush twice a minute, and a query reads every flushed file in its range.
     static constexpr uint64_t SMALL_FLUSH_BYTES = 1ULL << 20;
     static constexpr size_t SMALL_FLUSHES_MAX = 128;
+    // After a takeover, the replay and the first queries have the bandwidth to themselves.
+    static constexpr int64_t PREFETCH_DELAY_MS = 15'000;
+    static constexpr size_t PREFETCH_FILES = 8;  // per `maintain`
 
     /// A head that takes no more writes. Readers see it until its file is published.
     struct Frozen {
@@ -177,12 +184,15 @@ class Lifecycle : public Api {
                                 std::string_view work,
                                 Status done,
                                 const std::function<void(View& next, const Compaction& job)>& adjust);
+    [[nodiscard]] Status open_placeholder(const FileEntry& entry);
     /// False: the file was quarantined.
     [[nodiscard]] Result<bool> verify_and_repair(const std::string& name);
 
     const LifecycleOptions cycle_;
     ShelfStats& stats_;
     mutable CorruptFiles corrupt_;
+    mutable DeferredFiles deferred_{[this](const FileEntry& entry) { return open_placeholder(entry); }};
+    const int64_t prefetch_from_ms_ = clock_.monotonic_ms() + PREFETCH_DELAY_MS;
     std::atomic<uint64_t> applied_offset_{0};
     std::atomic<uint64_t> next_seq_{0};
     std::atomic<uint64_t> frozen_bytes_{0};
@@ -202,8 +212,12 @@ Status Lifecycle<Api, View, Head>::recover() {
     live_ = new_head();
     View first;
     first.epochs.push_back(live_);
-    TRY(shelf_.recover(std::move(first),
-                       [this](const FileEntry& entry, View& next) { return recover_file(entry, next); }));
+    TRY(shelf_.recover(std::move(first), [this](const FileEntry& entry, View& next) {
+        if (cycle_.origin == nullptr || !cycle_.origin->is_placeholder(shelf_.path(entry.name)))
+            return recover_file(entry, next);
+        deferred_.add(entry);
+        return Status();
+    }));
     applied_offset_ = shelf_.covered_offset();
     next_seq_ = shelf_.view()->manifest.next_seq;
     return {};
@@ -220,6 +234,7 @@ Status Lifecycle<Api, View, Head>::maintain() {
             (void)TRY(verify_and_repair(name));
         return {};
     };
+    const auto prefetch = [&] { return deferred_.open_from(INT64_MIN, PREFETCH_FILES); };
     const auto compact_due = [&] { return compact_flushed(false); };
     const auto rewrite_due = [&] { return rewrite(false); };
     const auto drop_expired = [&] {
@@ -227,8 +242,9 @@ Status Lifecycle<Api, View, Head>::maintain() {
         return shelf_.drop_expired(cycle_.retention, kept_now_ms());
     };
     housekeeping_.attempt("repair", repair, first_error);
-    if (wants_compaction()) housekeeping_.attempt("fold", compact_due, first_error);
-    housekeeping_.attempt("rewrite", rewrite_due, first_error);
+    if (clock_.monotonic_ms() >= prefetch_from_ms_) housekeeping_.attempt("prefetch", prefetch, first_error);
+    if (deferred_.empty() && wants_compaction()) housekeeping_.attempt("fold", compact_due, first_error);
+    if (deferred_.empty()) housekeeping_.attempt("rewrite", rewrite_due, first_error);
     housekeeping_.attempt("retention", drop_expired, first_error);
     return first_error;
 }
@@ -423,6 +439,21 @@ Status Lifecycle<Api, View, Head>::open_file(const FileEntry& entry, View& next)
     TRY(next.open(shelf_.directory(), entry, origin));
     if (origin == nullptr) return {};
     if (const auto& cached = next.find(entry.name)->cached()) cached->finish_opening();
+    return {};
+}
+
+template <typename Api, typename View, typename Head>
+Status Lifecycle<Api, View, Head>::open_placeholder(const FileEntry& entry) {
+    Status fetched = cycle_.origin->fetch_stub(shelf_.path(entry.name));
+    const std::lock_guard lock(flush_mutex_);
+    View next = *shelf_.view();
+    if (next.manifest.find(entry.name) == nullptr) {  // retention was first
+        if (fetched) shelf_.remove({entry.name});
+        return {};
+    }
+    TRY(std::move(fetched));
+    TRY(open_file(entry, next));
+    shelf_.swap(std::move(next));
     return {};
 }
 

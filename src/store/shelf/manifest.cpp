@@ -58,6 +58,10 @@ bool has_seq(std::string_view name, uint64_t seq) {
     return name.ends_with(fmt::format("-{:010}.mdb", seq));
 }
 
+bool has_lower_seq(std::string_view name, std::string_view other) {
+    return name.substr(name.rfind('-') + 1) < other.substr(other.rfind('-') + 1);
+}
+
 const FileEntry* Manifest::find(std::string_view name) const {
     const auto found = std::find_if(files.begin(), files.end(), [&](const FileEntry& f) { return f.name == name; });
     return found == files.end() ? nullptr : &*found;

@@ -38,6 +38,7 @@ enum class FileKind : uint8_t {
 /// Whether this is the name of a flushed head.
 [[nodiscard]] bool is_flushed(std::string_view name);
 [[nodiscard]] bool has_seq(std::string_view name, uint64_t seq);
+[[nodiscard]] bool has_lower_seq(std::string_view name, std::string_view other);
 
 struct FileEntry {
     std::string name;

@@ -92,6 +92,9 @@ class Store {
     /// Reduces one of them, which the origin must have, to its stub. The space is free once the running reads have ended. False
     /// if the file is gone or a compaction is running.
     [[nodiscard]] virtual Result<bool> evict_file(const kv::CachedFile& file) = 0;
+    /// Opens the placeholders of the origin that may have data at or after this time. Every operation that can return an error does
+    /// this itself.
+    [[nodiscard]] virtual Status open_deferred(int64_t from_ms) const = 0;
     /// For a store that gets only a share of the new data, or none: retention counts back from the clock, not from its newest item.
     virtual void use_clock_for_retention() = 0;
     /// Deletes the compacted files that end before this time, regardless of the retention.

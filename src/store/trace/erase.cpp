@@ -15,6 +15,7 @@ bool TraceStoreImpl::Erased::has(const model::SpanBatch& trace, const model::Spa
 
 Status TraceStoreImpl::erase(std::string_view tenant, std::string_view key, std::string_view value, uint64_t offset) {
     if (offset < applied_offset()) return {};
+    TRY(open_deferred(INT64_MIN));
     const std::lock_guard lock(compaction_mutex_);
     TRY(seal());
     shelf_.crash_point("erase.sealed");

@@ -69,6 +69,8 @@ HeadLoad TraceStoreImpl::load_of(const SpanEpoch& head) const {
 
 Status TraceStoreImpl::apply(std::string_view tenant, const model::SpanBatch& batch, uint64_t offset) {
     if (offset < applied_offset()) return {};
+    if (!batch.spans.empty())
+        TRY(open_deferred(std::ranges::min_element(batch.spans, {}, &model::Span::start_ns)->start_ns / MS_NS));
     const auto lock = TRY(begin_write());
     SpanEpoch& epoch = *live_;
     if (!batch.spans.empty()) {
@@ -134,6 +136,7 @@ Status TraceStoreImpl::find(std::string_view tenant,
                             const Meter& meter,
                             const Visit& visit,
                             const ReadContext& caller) const {
+    TRY(open_deferred(INT64_MIN));
     const std::shared_ptr<const TraceView> v = shelf_.view();
     const ReadContext context = observed(caller);
     TraceMerge merge({v->files, v->epochs}, tenant, meter, context, &spare_blocks_);
@@ -149,6 +152,7 @@ Status TraceStoreImpl::scan(std::string_view tenant,
                             const Meter& meter,
                             const VisitNext& visit,
                             const ReadContext& caller) const {
+    TRY(open_deferred(scan.from_ns / MS_NS));
     const std::shared_ptr<const TraceView> v = shelf_.view();
     const int64_t now_ms = kept_now_ms();
     const ReadContext context = observed(caller);
@@ -205,6 +209,7 @@ Result<SeenCounts> TraceStoreImpl::seen(std::string_view tenant,
                                         int64_t from_ns,
                                         int64_t to_ns,
                                         const ReadContext& caller) const {
+    TRY(open_deferred(from_ns / MS_NS));
     const std::shared_ptr<const TraceView> v = shelf_.view();
     const ReadContext context = observed(caller);
     TRY(report_losses(context, v->manifest, from_ns, to_ns));

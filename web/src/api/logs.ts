@@ -40,13 +40,17 @@ export interface LinesAsked {
   end: string;
   limit: number;
   oldestFirst?: boolean;
+  /** Omits unavailable shards, with a warning. */
+  partial?: boolean;
 }
 
 export async function findLines(p: LinesAsked, signal?: AbortSignal): Promise<Lines> {
   const { query, start, end, limit } = p,
     direction = p.oldestFirst ? 'forward' : 'backward',
     { body } = await ask<Streams>(
-      LOKI + 'query_range' + qs({ query, start, end, limit, direction }),
+      LOKI +
+        'query_range' +
+        qs({ query, start, end, limit, direction, partial_response: p.partial ? 'true' : '' }),
       { signal, headers: { 'X-Loki-Response-Encoding-Flags': 'categorize-labels' } },
     );
   if (body.data.resultType !== 'streams')
@@ -75,7 +79,7 @@ export async function findLines(p: LinesAsked, signal?: AbortSignal): Promise<Li
   };
 }
 export const linesIn = (
-  p: { query: string; range: Range; limit: number },
+  p: { query: string; range: Range; limit: number; partial?: boolean },
   signal?: AbortSignal,
 ): Promise<Lines> => findLines({ ...p, ...within(p.range) }, signal);
 

@@ -1,5 +1,6 @@
 // The explorer: names on the left, query and chart in the middle, what moves along on the right.
 import { useEffect, useState } from 'preact/hooks';
+import { partialRange } from '../../api/prom.ts';
 import { metricsOf } from '../../lib/parse/promql.ts';
 import { Empty } from '../../parts/empty.tsx';
 import { metricOf, metricQuery, metrics, metricsError, wantMetrics } from '../../state/catalog.ts';
@@ -44,7 +45,7 @@ export default function Metrics() {
     cardinality = param('view') === 'cardinality';
   // The filters of the search bar hold for whatever is asked; the text stays as it was written.
   const effective = filtered(withMoreQueries(asked)),
-    result = useRange(cardinality ? '' : effective, width);
+    result = useRange(cardinality ? '' : effective, width, 0, partialRange);
 
   const run = (q: string): void => {
     const text = q.trim();

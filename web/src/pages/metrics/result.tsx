@@ -319,14 +319,13 @@ export function Result({
             />
           )
         ) : answer.m.series.length === 0 && !(shown === 'heatmap' && native) ? (
-          <NoSeries query={answer.query} native={answer.native} />
+          <>
+            <Notes notes={answer.m.notes} />
+            <NoSeries query={answer.query} native={answer.native} />
+          </>
         ) : (
           <>
-            {answer.m.notes.map((n, i) => (
-              <p class="stale-note" key={i}>
-                {n}
-              </p>
-            ))}
+            <Notes notes={answer.m.notes} />
             {answer.native > 0 && shown !== 'heatmap' && (
               <p class="stale-note">
                 {plural(
@@ -464,3 +463,13 @@ export const shortKey = (key: string): string => {
   for (let i = 0; i < key.length; i++) h = (Math.imul(h, 33) ^ key.charCodeAt(i)) >>> 0;
   return h.toString(36);
 };
+
+const Notes = ({ notes }: { notes: readonly string[] }) => (
+  <>
+    {notes.map((n, i) => (
+      <p class="stale-note" key={i}>
+        {n}
+      </p>
+    ))}
+  </>
+);

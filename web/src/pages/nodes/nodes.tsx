@@ -1,6 +1,6 @@
 // Nodes: who leads the cluster, who is behind, and what the loss of each would mean.
 import { useState } from 'preact/hooks';
-import { getNodes, lead, removeNode, type Node, type Nodes } from '../../api/nodes.ts';
+import { getNodes, getShards, lead, removeNode, type Node, type Nodes } from '../../api/nodes.ts';
 import { mayChange, session } from '../../api/session.ts';
 import { ago, fullTime } from '../../lib/timespec.ts';
 import { fmt, plural, whole } from '../../lib/units.ts';
@@ -13,7 +13,7 @@ import { narrow } from '../../state/theme.ts';
 import { refreshMs, serverNow } from '../../state/time.ts';
 import { toast } from '../../state/toast.ts';
 import { judge } from './judge.ts';
-import { Shards } from './shards.tsx';
+import { areShardsDegraded, Shards } from './shards.tsx';
 
 const SECRET = '/etc/belfry/secret';
 const CLOCK_MS = 1000; // between two nodes; a node with more may not join
@@ -41,12 +41,23 @@ export default function NodesPage() {
     [asked, setAsked] = useState<{ node: Node; what: 'lead' | 'remove' } | null>(null),
     l = usePoll(getNodes, Math.max(1000, refreshMs.value), false, [turn]).value,
     n = l.data,
+    admin = mayChange(session.value),
+    shards = usePoll(
+      async (s) => (admin ? getShards(s) : null),
+      Math.max(1000, refreshMs.value),
+      false,
+      [admin],
+    ).value.data,
+    degraded = shards?.enabled && areShardsDegraded(shards),
     verdict = n?.cluster ? judge(n) : null;
   return (
     <div class="page">
       <div class="head">
         <h1>Nodes</h1>
-        {verdict && <StateBadge s={verdict.state} word={verdict.word} />}
+        {verdict && !(degraded && verdict.state === 'ok') && (
+          <StateBadge s={verdict.state} word={verdict.word} />
+        )}
+        {degraded && <StateBadge s="alarm" word="SHARDS DEGRADED" />}
         <span class="sub" role="status">
           {verdict?.sentence}
         </span>
@@ -54,17 +65,13 @@ export default function NodesPage() {
       <Panel l={l} what="the nodes" rows={3}>
         {(x) =>
           x.cluster ? (
-            <List
-              n={x}
-              may={mayChange(session.value)}
-              onAsk={(node, what) => setAsked({ node, what })}
-            />
+            <List n={x} may={admin} onAsk={(node, what) => setAsked({ node, what })} />
           ) : (
             <Alone />
           )
         }
       </Panel>
-      {mayChange(session.value) && <Shards />}
+      {shards?.enabled && <Shards all={shards} />}
       {n?.cluster && <Join n={n} />}
       {asked && (
         <Change {...asked} onClose={() => setAsked(null)} onDone={() => setTurn((t) => t + 1)} />

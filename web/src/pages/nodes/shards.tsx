@@ -1,11 +1,10 @@
 // The shards of a server in sharded mode: owner, consumer lag and last checkpoint.
-import { getShards, type Shard } from '../../api/nodes.ts';
+import type { Shard, ShardStatus } from '../../api/nodes.ts';
 import { ago } from '../../lib/timespec.ts';
 import { fmt, plural } from '../../lib/units.ts';
 import { Glyph, type State } from '../../parts/state.tsx';
-import { usePoll } from '../../state/live.ts';
 import { narrow } from '../../state/theme.ts';
-import { refreshMs, serverNow } from '../../state/time.ts';
+import { serverNow } from '../../state/time.ts';
 
 const stateOf = (s: Shard): State =>
   s.state === 'opening' ? 'undet' : s.state === 'serving' && !s.error ? 'ok' : 'alarm';
@@ -34,11 +33,14 @@ const Title = ({ s }: { s: Shard }) => (
   </>
 );
 
-export function Shards() {
-  const all = usePoll(getShards, Math.max(1000, refreshMs.value), false, []).value.data;
-  if (!all?.enabled) return null;
-  const shards = [...all.shards];
-  if (all.adopted) shards.push({ ...all.adopted, shard: 'adopted' });
+const listOf = (all: ShardStatus): Shard[] =>
+  all.adopted ? [...all.shards, { ...all.adopted, shard: 'adopted' }] : all.shards;
+
+export const areShardsDegraded = (all: ShardStatus): boolean =>
+  all.problems.length > 0 || listOf(all).some((s) => stateOf(s) !== 'ok');
+
+export function Shards({ all }: { all: ShardStatus }) {
+  const shards = listOf(all);
   return (
     <section class="panel oh" aria-labelledby="shards">
       <header>
