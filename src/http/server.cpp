@@ -74,7 +74,7 @@ Result<std::unique_ptr<Server>> Server::start(const Parts& parts) {
     // Even with the scheduler's reserved slot in use, a worker is left for ingestion and probes.
     out->queries_ = std::make_unique<QueryScheduler>(QueryScheduler::Limits{
         .slots = workers > WORKERS_MIN ? workers - RESERVED_WORKERS : workers, .waiting_max = parts.config.queue_max});
-    for (uint64_t i = 0; i < workers; ++i)
+    for (uint64_t i = 0; i < workers + parts.extra_workers; ++i)
         out->workers_.emplace_back([server = out.get()] { server->work(); });
     return out;
 }

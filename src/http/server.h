@@ -36,6 +36,7 @@ class Server {
         Clock& clock;
         TlsServer* tls = nullptr;                      // null: no TLS
         std::vector<std::string> proxy_programs = {};  // see ProxyWatch
+        uint64_t extra_workers = 0;  // for writes that wait for another system; they add no query slots
         /// See Front. Both are called on the loop.
         std::function<void(int socket, std::string received)> take_link = {};
         std::function<bool()> links_only = {};

@@ -144,12 +144,13 @@ Status ShardStore::append(queue::Topic topic, std::string_view payload) {
 }
 
 Result<size_t> ShardStore::apply_samples(std::string_view payload, std::span<const std::string_view> later) {
-    cluster::ForwardedSamples samples = TRY(cluster::decode_samples(payload));
+    cluster::ForwardedSamples samples = TRY(cluster::decode_samples(payload, cluster::SampleLabels::validated));
     samples.batch.tenant = samples.tenant;
     for (const std::string_view record : later) {
         const Result<RecordView> view = parse_record(record);
         if (!view.ok() || view->kind != RecordKind::samples) break;
-        const Result<cluster::ForwardedSamples> next = cluster::decode_samples(view->payload);
+        const Result<cluster::ForwardedSamples> next =
+            cluster::decode_samples(view->payload, cluster::SampleLabels::validated);
         if (!next.ok() || next->tenant != samples.tenant || next->receiver != samples.receiver) break;
         samples.batch.append_request(next->batch);
     }

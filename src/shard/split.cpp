@@ -20,6 +20,10 @@ std::optional<size_t> find_sparse_row(const std::vector<uint32_t>& rows, size_t 
 /// Adds a sample to the last series of `to`, and returns an upper bound of its encoded size.
 size_t copy_sample(const ingest::WireBatch& from, size_t row, ingest::WireBatch& to) {
     size_t bytes = 32;
+    if (from.histogram_rows.empty() && from.start_rows.empty()) {
+        to.add_sample(from.samples[row].time_ms, from.samples[row].value);
+        return bytes;
+    }
     if (const auto histogram = find_sparse_row(from.histogram_rows, row)) {
         to.add_histogram(from.samples[row].time_ms, from.histograms[*histogram], from.histogram_counts[*histogram]);
         bytes += 2 * from.histograms[*histogram]->memory_bytes();
@@ -45,6 +49,10 @@ class SamplePieces {
         }
         return &batch_;
     }
+    void reserve(size_t series) {
+        batch_.series.reserve(series);
+        batch_.samples.reserve(series);
+    }
     void grow(size_t bytes) { bytes_ += bytes; }
 
     Status add(const model::MetricMetadata& metadata) {
@@ -58,7 +66,9 @@ class SamplePieces {
         if (std::exchange(bytes_, 0) == 0) return {};
         batch_.decoder = &ingest::canonical_label_decoder();
         batch_.tenant = tenant_;
-        out_.emplace_back(shard_, RecordKind::samples, TRY(cluster::encode_samples(batch_, receiver_)));
+        out_.emplace_back(shard_, RecordKind::samples,
+                          TRY(cluster::encode_samples(batch_, receiver_, cluster::SampleParts::all,
+                                                      cluster::SampleLabels::validated)));
         batch_.clear();
         return {};
     }
@@ -118,7 +128,7 @@ Result<SplitSamples> split_samples(const ingest::WireBatch& batch,
     std::vector<SamplePieces> shards;
     shards.reserve(count);
     for (uint32_t shard = 0; shard < count; ++shard)
-        shards.emplace_back(shard, batch.tenant, receiver, out.pieces);
+        shards.emplace_back(shard, batch.tenant, receiver, out.pieces).reserve(valid.series.size() / count * 3 / 2);
     auto exemplar = valid.exemplars.begin();
     for (const ingest::ValidRows::Series& series : valid.series) {
         SamplePieces& pieces = shards[series.hash % count];

@@ -31,6 +31,11 @@ struct Delivery {
     }
 };
 
+Error not_accepted(rd_kafka_resp_err_t error) {
+    return make_error(Code::unavailable, "Kafka (shards.brokers) has not accepted the data: {}",
+                      rd_kafka_err2str(error));
+}
+
 /// `send` makes an admin request whose reply goes to the given queue.
 Result<AdminReply> admin_request(rd_kafka_t* client,
                                  const std::function<void(rd_kafka_AdminOptions_t*, rd_kafka_queue_t*)>& send) {
@@ -84,7 +89,7 @@ Status ShardTopic::open_producer() {
                                                            {"message.timeout.ms", std::to_string(PRODUCE_TIMEOUT_MS)}},
                                                           {{"client.id", "belfry"},
                                                            {"compression.type", "lz4"},
-                                                           {"linger.ms", "1"},
+                                                           {"linger.ms", "5"},
                                                            {"socket.nagle.disable", "true"},
                                                            {"reconnect.backoff.max.ms", "2000"},
                                                            {"message.max.bytes", MESSAGE_BYTES_MAX},
@@ -237,6 +242,9 @@ Status ShardTopic::produce(Pieces pieces) {
         return make_error(Code::unavailable, "this server may not write to the shards; see `belfry shards status`");
     const auto client = producer();
     TRY(facts());
+    // In an outage, only one request waits for the timeout. The others would occupy every HTTP worker.
+    std::unique_lock probing(probe_mutex_, std::defer_lock);
+    if (has_timed_out_ && !probing.try_lock()) return not_accepted(RD_KAFKA_RESP_ERR__MSG_TIMED_OUT);
     Delivery delivery;
     delivery.pending = pieces.size();
     uint64_t bytes = 0;
@@ -251,11 +259,10 @@ Status ShardTopic::produce(Pieces pieces) {
     // librdkafka refers to the pieces until it has reported each, which it does within the message timeout.
     std::unique_lock lock(delivery.mutex);
     delivery.ended.wait(lock, [&] { return delivery.pending == 0; });
+    has_timed_out_ = delivery.error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT;
     if (delivery.error == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE)
         return make_error(Code::too_large, "an item exceeds max.message.bytes of the Kafka topic {}", config_.topic);
-    if (delivery.error != RD_KAFKA_RESP_ERR_NO_ERROR)
-        return make_error(Code::unavailable, "Kafka (shards.brokers) has not accepted the data: {}",
-                          rd_kafka_err2str(delivery.error));
+    if (delivery.error != RD_KAFKA_RESP_ERR_NO_ERROR) return not_accepted(delivery.error);
     shard_produced_bytes_total.add(bytes);
     return {};
 }

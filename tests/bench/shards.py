@@ -2,6 +2,7 @@
 
 Another Belfry is the broker and a Python server is the bucket; their CPU time is not counted."""
 import concurrent.futures
+import contextlib
 import json
 import os
 import random
@@ -16,17 +17,25 @@ from shards_rig import AS_JSON, make_span, own_backends, shard_status  # noqa: E
 from trace_queries_test import attribute, resource  # noqa: E402
 
 SHARDS = 12
-CONNECTIONS = 4
+CONNECTIONS = int(os.environ.get("CONNECTIONS", 24))
 ITEMS = 2_000  # per request
 FIRST_MS = (int(time.time()) - 120) * 1000
 
 
-def sample_requests(count=1_500):
-    labels = [{"__name__": f"metric_{n % 50}", "host": f"host-{n // 50}", "job": "node"} for n in range(ITEMS)]
-    template = write_request([(one, [(FIRST_MS, n)]) for n, one in enumerate(labels)])
-    return [
-        ("/api/v1/write", template.replace(varint(FIRST_MS), varint(FIRST_MS + n)), WRITE_HEADERS) for n in range(count)
-    ]
+def sample_requests(count=4_800):
+    """As from Prometheus, each series stays on one connection."""
+
+    def template(sender):
+        labels = (
+            {"__name__": f"metric_{n % 50}", "host": f"host-{sender}-{n // 50}", "job": "node"} for n in range(ITEMS)
+        )
+        return write_request([(one, [(FIRST_MS, n)]) for n, one in enumerate(labels)])
+
+    templates = [template(sender) for sender in range(CONNECTIONS)]
+    bodies = (
+        templates[n % CONNECTIONS].replace(varint(FIRST_MS), varint(FIRST_MS + n // CONNECTIONS)) for n in range(count)
+    )
+    return [("/api/v1/write", body, WRITE_HEADERS) for body in bodies]
 
 
 def line_requests(count=300):
@@ -57,14 +66,16 @@ def measure(nodes, requests):
     def consumed():
         return [node.counter("belfry_shard_consumed_bytes_total") for node in nodes]
 
-    def send(index):
-        path, body, headers = requests[index]
-        status, answer, _ = nodes[index % len(nodes)].request("POST", path, body, headers)
-        check(status in (200, 204), f"{path}: HTTP {status} {answer[:200]!r}")
+    def send(sender):
+        node = nodes[sender % len(nodes)]
+        with contextlib.closing(node.connection()) as connection:
+            for path, body, headers in requests[sender::CONNECTIONS]:
+                status, answer, _ = node.request("POST", path, body, headers, connection)
+                check(status in (200, 204), f"{path}: HTTP {status} {answer[:200]!r}")
 
     before, bytes_before = [node.cpu_s() for node in nodes], consumed()
     with concurrent.futures.ThreadPoolExecutor(CONNECTIONS) as pool:
-        list(pool.map(send, range(len(requests))))
+        list(pool.map(send, range(CONNECTIONS)))
     wait("no lag", lambda: all(shard.get("lag_records") == 0 for shard in shard_status(nodes[0])["shards"]))
     time.sleep(1)
     used = [node.cpu_s() - start for node, start in zip(nodes, before)]
@@ -84,7 +95,10 @@ def query_cost(nodes, count=300):
     """Of a small aggregation, so that the fan-out dominates."""
     before, start = [node.cpu_s() for node in nodes], time.monotonic()
     for _ in range(count):
-        check(nodes[0].query("count(metric_1)", FIRST_MS // 1000)[0]["value"][1] == str(ITEMS // 50), "the count")
+        check(
+            nodes[0].query("count(metric_1)", FIRST_MS // 1000)[0]["value"][1] == str(CONNECTIONS * ITEMS // 50),
+            "the count",
+        )
     latency_ms = (time.monotonic() - start) / count * 1000
     used = [(node.cpu_s() - cpu_s) / count * 1000 for node, cpu_s in zip(nodes, before)]
     return f"query {latency_ms:.1f} ms, {sum(used):.1f} CPU-ms ({used[0]:.1f} on the queried node)"

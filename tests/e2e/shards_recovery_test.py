@@ -1,4 +1,5 @@
 """Sharded mode when Kafka or the bucket has lost data."""
+import concurrent.futures
 import shutil
 import time
 
@@ -104,3 +105,20 @@ def test_a_replay_counts_spans_at_their_arrival_and_pairs_them_across_the_checkp
         wait_for_shards(server.start())
         wait("the replayed call", samples)
         check(samples()[0][0] <= first[0] and samples()[-1][1] == "1", f"{samples()} after {first}")
+
+
+def test_writes_do_not_pile_up_while_kafka_is_down():
+    with own_backends() as backends, Server(env=backends.env(count=1)) as server:
+        wait_for_shards(server)
+        backends.broker.kill()
+        check(write_now(server) == 503, "the first write")
+        before_mb = server.memory_mb()
+        with concurrent.futures.ThreadPoolExecutor(40) as pool:
+            line = [[str(time.time_ns()), "x" * 100_000]]
+            writes = [pool.submit(push, server, {"app": str(n)}, line) for n in range(2_000)]
+            pending = concurrent.futures.wait(writes, 120).not_done
+            pool.shutdown(cancel_futures=True)
+        check(not pending and {write.result()[0] for write in writes} == {503}, "all writes are rejected")
+        check(server.memory_mb() < before_mb + 100, "200 MB of rejected lines are not kept")
+        backends.broker.start()
+        wait("accepted writes", lambda: write_now(server) == 204)

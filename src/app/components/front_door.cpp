@@ -91,6 +91,8 @@ Status FrontDoorComponent::listen() {
                               .proxy_programs = config.auth.proxy_programs};
     if (const auto pool = config.query.all_memory)
         parts.reserve_memory = [pool](uint64_t bytes) { return reserve_from(pool, bytes); };
+    constexpr uint64_t KAFKA_WRITERS = 16;
+    if (config.shards.is_enabled()) parts.extra_workers = KAFKA_WRITERS;
     take_links(parts);
     server_ = TRY(http::Server::start(parts));
     const auto main_entrance = TRY(server_->open(TRY(parse_entrance("main", config.server.listen))));

@@ -111,7 +111,10 @@ bool get_columns(ByteReader& in, ingest::WireBatch& batch) {
 
 }  // namespace
 
-Result<std::string> encode_samples(const ingest::WireBatch& batch, std::string_view receiver, SampleParts parts) {
+Result<std::string> encode_samples(const ingest::WireBatch& batch,
+                                   std::string_view receiver,
+                                   SampleParts parts,
+                                   SampleLabels labels) {
     std::string out;
     size_t bytes = batch.samples.size() * sizeof(model::Sample) + receiver.size() + batch.tenant.size() + 16;
     for (const ingest::WireBatch::Series& series : batch.series)
@@ -120,10 +123,9 @@ Result<std::string> encode_samples(const ingest::WireBatch& batch, std::string_v
     put_sized(out, receiver);
     put_sized(out, batch.tenant);
     put_varint(out, batch.series.size());
-    const bool may_be_canonical = batch.decoder == &ingest::canonical_label_decoder();
     uint32_t row = 0;
     for (const ingest::WireBatch::Series& series : batch.series) {
-        if (may_be_canonical && model::Labels::is_canonical(series.wire))
+        if (labels == SampleLabels::validated)
             put_sized(out, series.wire);
         else
             put_sized(out, TRY(canonical(batch, series.wire)));
@@ -137,7 +139,7 @@ Result<std::string> encode_samples(const ingest::WireBatch& batch, std::string_v
     return out;
 }
 
-Result<ForwardedSamples> decode_samples(std::string_view bytes) {
+Result<ForwardedSamples> decode_samples(std::string_view bytes, SampleLabels trust) {
     ByteReader reader(bytes);
     std::string_view receiver;
     std::string_view tenant;
@@ -151,8 +153,8 @@ Result<ForwardedSamples> decode_samples(std::string_view bytes) {
     for (; series_left > 0; --series_left) {
         std::string_view labels;
         uint64_t samples_left = 0;
-        if (!reader.sized(&labels) || !reader.varint(&samples_left) || !model::Labels::is_canonical(labels))
-            return unreadable();
+        if (!reader.sized(&labels) || !reader.varint(&samples_left)) return unreadable();
+        if (trust == SampleLabels::unchecked && !model::Labels::is_canonical(labels)) return unreadable();
         out.batch.add_series(labels);
         for (; samples_left > 0; --samples_left) {
             int64_t time_ms = 0;

@@ -21,9 +21,12 @@ namespace belfry::cluster {
 /// Counts and rows are varints, texts have their size before them. A row is told by its distance from the one before. Nodes of
 /// the first version with clusters know the first line alone: `values`.
 enum class SampleParts { all, values };
+/// `validated`: the labels are known to be canonical, or only a `MetricWriter` reads them, which checks each new series.
+enum class SampleLabels { unchecked, validated };
 [[nodiscard]] Result<std::string> encode_samples(const ingest::WireBatch& batch,
                                                  std::string_view receiver,
-                                                 SampleParts parts = SampleParts::all);
+                                                 SampleParts parts = SampleParts::all,
+                                                 SampleLabels labels = SampleLabels::unchecked);
 
 /// The views of `batch` are into the bytes it was read from.
 struct ForwardedSamples {
@@ -31,7 +34,8 @@ struct ForwardedSamples {
     std::string tenant;
     ingest::WireBatch batch;
 };
-[[nodiscard]] Result<ForwardedSamples> decode_samples(std::string_view bytes);
+[[nodiscard]] Result<ForwardedSamples> decode_samples(std::string_view bytes,
+                                                      SampleLabels trust = SampleLabels::unchecked);
 
 [[nodiscard]] std::string encode_outcome(const ingest::WriteOutcome& outcome);
 [[nodiscard]] Result<ingest::WriteOutcome> decode_outcome(std::string_view bytes);
