@@ -189,9 +189,6 @@ async function servicePages({ browser, server }) {
     .getByRole('navigation', { name: 'Services on this host' })
     .getByRole('link', { name: 'front' })
     .waitFor();
-  await p.goto(`${server.base}/`);
-  await p.getByRole('heading', { name: 'Latest error logs' }).waitFor();
-  await picture(p, 'home-services');
   // Last, because the edited form asks before it is left.
   await p.goto(`${server.base}/services/front`);
   await p.getByRole('link', { name: /Alarm: front error rate/ }).click();
@@ -200,6 +197,30 @@ async function servicePages({ browser, server }) {
   await threshold.fill('120%');
   await p.getByText(/may never fire/).waitFor();
   await picture(p, 'alarm-unreachable');
+  await w.done();
+}
+
+async function servicesOnHome({ browser, server }) {
+  if (!server.real) return;
+  const { w, p, call } = await signedIn(browser, server);
+  await sendOtlp(call);
+  await call('POST', '/loki/api/v1/push', {
+    streams: [
+      {
+        stream: { service_name: 'front' },
+        values: [[`${Date.now()}000000`, 'level=error cart is locked']],
+      },
+    ],
+  });
+  await p.goto(`${server.base}/`);
+  await p.getByRole('region', { name: 'Latest error logs' }).getByText('cart is locked').waitFor();
+  const front = p.getByRole('link', { name: /\bfront$/ }),
+    row = p.getByRole('region', { name: 'Services' }).getByRole('row').filter({ has: front });
+  await row.locator('td.c-alarm').waitFor({ timeout: 45_000 });
+  assert.match(await row.innerText(), /[1-9][\d.]*\s%\s+(39|40)[\d.]*\sms/);
+  await picture(p, 'home-services');
+  await row.getByRole('link').click();
+  await p.waitForURL(/\/services\/front/);
   await w.done();
 }
 
@@ -247,8 +268,12 @@ export const journeys = [
     run: pendingAndLinks,
   },
   {
-    name: 'Paging: facets, deployments, suggested thresholds and services on Home',
+    name: 'Paging: facets, deployments and suggested thresholds',
     run: servicePages,
+  },
+  {
+    name: 'Paging: services on Home, with error rate, latency and error logs',
+    run: servicesOnHome,
   },
   { name: 'Paging: send all alarms to ntfy', run: sendAllAlarmsHere },
 ];
