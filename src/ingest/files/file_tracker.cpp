@@ -13,8 +13,9 @@ namespace {
 
 constexpr std::string_view PREFIX = "file ";
 constexpr std::string_view WATERMARK = "files were followed until";
-constexpr std::string_view HISTORY = "unread history in ";  // followed by a file's ID
-constexpr std::string_view TARGET = "real path of ";        // likewise
+constexpr std::string_view HISTORY = "unread history in ";   // followed by a file's ID
+constexpr std::string_view TARGET = "real path of ";         // likewise
+constexpr std::string_view LINE_HASHES = "first lines of ";  // likewise
 
 /// "file 2049:77"
 std::optional<FileId> parse_id(std::string_view source) {
@@ -42,6 +43,10 @@ void FileTracker::load() {
         const std::optional<FileId> id = parse_id(std::string_view(source).substr(TARGET.size()));
         if (id && tracked_.contains(*id)) tracked_.at(*id).target = text;
     }
+    for (const auto& [source, text] : parts_.positions.find(std::string(LINE_HASHES).append(PREFIX))) {
+        const std::optional<FileId> id = parse_id(std::string_view(source).substr(LINE_HASHES.size()));
+        if (id && tracked_.contains(*id)) tracked_.at(*id).position.line_hashes = text;
+    }
     for (const auto& [source, text] : parts_.positions.find(WATERMARK))
         watermark_ms_ = static_cast<int64_t>(parse_uint(text).value_or(0));
     // an earlier version did not record it
@@ -59,6 +64,7 @@ void FileTracker::record(const std::string& source, const std::string& position)
 
 void FileTracker::record(const FileId& id, const FilePosition& position) {
     FilePosition& recorded = tracked_[id].position;
+    set_line_hashes(id, position.line_hashes);
     if (recorded == position) return;
     recorded = position;
     record(id.to_string(), position.to_string());
@@ -85,7 +91,15 @@ void FileTracker::set_target(const FileId& id, const std::string& target) {
     record(std::string(TARGET) + id.to_string(), target);
 }
 
+void FileTracker::set_line_hashes(const FileId& id, const std::string& hashes) {
+    const auto tracked = tracked_.find(id);
+    if (tracked == tracked_.end() || tracked->second.position.line_hashes == hashes) return;
+    tracked->second.position.line_hashes = hashes;
+    record(std::string(LINE_HASHES) + id.to_string(), hashes);
+}
+
 void FileTracker::forget(const FileId& id) {
+    set_line_hashes(id, "");
     set_target(id, "");
     set_history(id, false);
     record(id.to_string(), "");
@@ -121,6 +135,7 @@ void FileTracker::check(FollowedFile& file) {
         add_orphan(*emptied, tracked.changed_ms);
         record(file.id(), file.position());
     }
+    set_line_hashes(file.id(), file.position().line_hashes);
     tracked.changed_ms = file.changed_ms();
     file.is_listed = tracked.is_listed;
     const std::optional<Error> damage = file.take_damage();

@@ -87,6 +87,7 @@ class FileTracker {
     void set_history(const FileId& id, bool has_history);
     /// Recorded, so that the rest of a file is read if a link to it is repointed while Belfry is stopped.
     void set_target(const FileId& id, const std::string& target);
+    void set_line_hashes(const FileId& id, const std::string& hashes);
     void forget(const FileId& id);
     /// Keeps the position of a file whose inode now has other content.
     void add_orphan(const FilePosition& position, int64_t changed_ms);

@@ -13,6 +13,9 @@ namespace belfry::ingest::files {
 namespace {
 
 constexpr size_t BINARY_LOOK_BYTES = 1'024;
+// The limits of `FilePosition::line_hashes`.
+constexpr size_t HASHED_LINES_MAX = 64;
+constexpr size_t HASHED_BYTES_MAX = 16 << 10;
 
 FileLook look_of(const struct stat& found) {
     return {.id = {found.st_dev, found.st_ino},
@@ -36,6 +39,24 @@ bool is_binary(std::string_view begin) {
     if (text == std::string_view::npos || begin.find('\0', text) == std::string_view::npos) return false;
     const bool has_lines = begin.find('\n') != std::string_view::npos;
     return (!has_lines || controls * 20 > begin.size() - zeros) && utf16_name(begin).empty();
+}
+
+std::string line_hashes_of(std::string_view text) {
+    text = text.substr(0, text.find('\0'));  // a writer may still fill in padding
+    std::string out;
+    size_t begin = FollowedFile::BEGIN_BYTES;
+    for (size_t lines = 0; lines < HASHED_LINES_MAX; ++lines) {
+        const size_t end = text.find('\n', begin);
+        if (end == std::string_view::npos) break;
+        out += fmt::format("{:04x}", hash64(text.substr(begin, end - begin)) & 0xffff);
+        begin = end + 1;
+    }
+    return out;
+}
+
+/// Short files can have the same banner, size and last line. A long file is not read again because one line was edited.
+bool depends_on_first_lines(const FilePosition& position) {
+    return !position.line_hashes.empty() && position.offset <= HASHED_BYTES_MAX;
 }
 
 /// Tells apart compressed files with the same header and size, by their last `count` bytes.
@@ -106,6 +127,7 @@ Result<std::unique_ptr<FollowedFile>> FollowedFile::open(const std::string& path
         out->position_ = {.path = path};  // the fingerprint is that of the text
         out->size_ = out->unpacked_->size();
         out->extend_fingerprint();
+        out->hash_first_lines();
     }
     if (is_binary(TRY(out->first_bytes(BINARY_LOOK_BYTES))))
         return make_error(Code::invalid, "{} is not a text file", path);
@@ -144,8 +166,10 @@ Status FollowedFile::look(int64_t now_ms) {
         is_stalled_ = false;
     }
     grew_ms_ = std::min(grew_ms_, now_ms);  // the clock may have been set back
+    const bool has_new_first_lines = is_rewritten || (size != size_ && size_ < HASHED_BYTES_MAX);
     size_ = size;
     if (!unpacked_) extend_fingerprint();
+    if (!unpacked_ && has_new_first_lines) hash_first_lines();
     return {};
 }
 
@@ -171,6 +195,14 @@ void FollowedFile::extend_fingerprint() {
     position_.begin_bytes = begin->size();
     position_.begin_hash = hash64(*begin);
     is_container_log_ = looks_like_container_log(*begin);
+}
+
+void FollowedFile::hash_first_lines() {
+    if (position_.begin_bytes < BEGIN_BYTES) return;
+    const Result<std::string> text = first_bytes(HASHED_BYTES_MAX);
+    // a file that was truncated just now keeps the old hashes for its copy
+    if (!text.ok() || (!unpacked_ && !is_unchanged())) return;
+    position_.line_hashes = line_hashes_of(*text);
 }
 
 Result<std::string> FollowedFile::bytes_at(uint64_t offset, size_t count) const {
@@ -202,6 +234,10 @@ bool FollowedFile::begins_with(const FilePosition& position) const {
 
 bool FollowedFile::is_unchanged() const {
     if (!begins_with(position_)) return false;
+    if (depends_on_first_lines(position_)) {
+        const Result<std::string> text = bytes_at(0, HASHED_BYTES_MAX);
+        if (text.ok() && position_.has_other_lines(line_hashes_of(*text))) return false;
+    }
     if (position_.end_bytes == 0) return true;
     const Result<std::string> last = bytes_at(position_.offset - position_.end_bytes, position_.end_bytes);
     return last.ok() && hash64(*last) == position_.end_hash;
@@ -214,6 +250,7 @@ FilePosition FollowedFile::fingerprint() const {
 }
 
 bool FollowedFile::holds(const FollowedFile& copy) const {
+    if (position_.has_other_lines(copy.position_.line_hashes)) return false;
     const size_t count = std::min<uint64_t>(BEGIN_BYTES, copy.size_);
     for (const uint64_t offset : {uint64_t{0}, copy.size_ - count}) {
         const Result<std::string> here = bytes_at(offset, count);
@@ -225,6 +262,7 @@ bool FollowedFile::holds(const FollowedFile& copy) const {
 
 bool FollowedFile::resume(const FilePosition& position) {
     if (!begins_with(position)) return false;
+    if (depends_on_first_lines(position) && position.has_other_lines(position_.line_hashes)) return false;
     if (position.is_complete()) {
         if (!unpacked_ || position.end_hash != trailer_hash(fd_, look_.size, position.end_bytes)) return false;
     } else if (position.offset > 0) {
@@ -236,7 +274,9 @@ bool FollowedFile::resume(const FilePosition& position) {
         if (position.end_bytes > 0 && hash64(std::string_view(*last).substr(0, count)) != position.end_hash)
             return false;
     }
+    std::string line_hashes = position_.line_hashes;  // the file may have grown since `position`
     position_ = position;
+    position_.line_hashes = std::move(line_hashes);
     extend_fingerprint();
     find_charset();
     rest();

@@ -50,10 +50,17 @@ struct FilePosition {
     std::string path;  // of its log
     uint64_t end_bytes = 0;
     uint64_t end_hash = 0;
+    /// Four hex digits for each of the first lines that end after `begin_bytes`, read or not. They distinguish files with the
+    /// same banner, whatever their sizes. Recorded separately, because they soon stop changing; empty if unknown.
+    std::string line_hashes{};
 
     [[nodiscard]] bool is_complete() const { return offset == COMPLETE; }
     /// Whether a copy of the file can be recognized and resumed.
     [[nodiscard]] bool can_be_adopted() const { return begin_bytes > 0 && !is_complete(); }
+    /// Whether another file's `line_hashes` differ in a line that both files have.
+    [[nodiscard]] bool has_other_lines(std::string_view hashes) const {
+        return !hashes.starts_with(line_hashes) && !line_hashes.starts_with(hashes);
+    }
     friend bool operator==(const FilePosition&, const FilePosition&) = default;
     [[nodiscard]] std::string to_string() const;
     [[nodiscard]] static Result<FilePosition> parse(std::string_view text);
@@ -154,6 +161,7 @@ class FollowedFile {
     [[nodiscard]] Result<std::string> first_bytes(size_t count) const;
     /// Makes the position's hash cover as much of the first BEGIN_BYTES as exists.
     void extend_fingerprint();
+    void hash_first_lines();
     /// Gives back the memory that decompression takes.
     void rest();
     void find_charset();

@@ -446,12 +446,19 @@ bool FileTracker::Reconciler::adopt(const File& seen, FollowedFile& file, const 
     auto match = std::find_if(candidates.begin(), candidates.end(),
                               [&](const FileId& id) { return file.resume(tracker_.tracked_.at(id).position); });
     if (match == candidates.end() && !is_replacement && !is_exact) {
+        const std::string& lines = file.position().line_hashes;
+        std::erase_if(candidates,
+                      [&](const FileId& id) { return tracker_.tracked_.at(id).position.has_other_lines(lines); });
         // A banner that the current file also has is evidence only right after a truncation. Other positions may have been
         // restored at startup, with modification times that are only estimates.
         if (const std::optional<FileId>& id = disk_.logs.at(log).current; id && !candidates.empty()) {
             const std::unique_ptr<FollowedFile> current = open(disk_.files.at(*id), log);
             if (current != nullptr && current->begins_with(fingerprint))
-                std::erase_if(candidates, [this](const FileId& orphan) {
+                std::erase_if(candidates, [&](const FileId& orphan) {
+                    const bool shares_more_than_banner =
+                        tracker_.tracked_.at(orphan).position.line_hashes.starts_with(lines) &&
+                        !current->position().line_hashes.starts_with(lines);
+                    if (shares_more_than_banner) return false;
                     return tracker_.is_first_scan_ || orphan.device != FileId::NO_DEVICE ||
                            tracker_.tracked_.at(orphan).missing_since_ms != monotonic_ms_;
                 });

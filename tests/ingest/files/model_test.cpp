@@ -14,7 +14,8 @@ namespace {
 
 class TailingModel {
   public:
-    explicit TailingModel(uint32_t seed) : random_(seed) {
+    /// `banner`: the first line of every file, if not empty.
+    TailingModel(uint32_t seed, std::string banner) : random_(seed), banner_(std::move(banner)) {
         files_.config.files_max = seed % 2 == 0 ? 2 : 1'000;
         files_.kill();
         files_.follower->work();
@@ -49,7 +50,7 @@ class TailingModel {
             files_.read_all();
         std::map<std::string, int> stored;
         for (const std::string& text : files_.texts())
-            ++stored[text];
+            if (banner_.empty() || text != banner_) ++stored[text];
         std::string wrong;
         for (const auto& [line, must_be_stored] : written_) {
             const int count = stored[line];
@@ -77,6 +78,10 @@ class TailingModel {
 
     /// Some lines are written in two halves, with a read in between.
     void write(Log& log) {
+        if (log.content.empty() && !banner_.empty()) {
+            log.content = banner_ + "\n";
+            files_.append(log.name, log.content);
+        }
         const std::string line = fmt::format("line {:04} ", written_.size()) + std::string(below(3) * 150, 'x') + "end";
         note(log, line.substr(0, 9));
         written_[line] = true;
@@ -157,6 +162,7 @@ class TailingModel {
     }
 
     std::mt19937 random_;
+    const std::string banner_;
     tests::TailedFiles files_;
     std::vector<Log> logs_;
     std::map<std::string, bool> written_;  // false: it may be lost
@@ -175,13 +181,16 @@ uint32_t setting(const char* name, uint32_t fallback) {
 TEST_CASE("tailing model: write, rotate, copy, truncate, compress, replace and kill -9") {
     const uint32_t first = setting("BELFRY_TEST_SEED", 1);
     std::vector<uint32_t> seeds = {118, 130, 382};  // copies that reuse the inode or position of a short file
+    seeds.insert(seeds.end(), {25, 95, 109});       // short files with the same banner, size and last bytes
     for (uint32_t round = 0; round < setting("BELFRY_TEST_ROUNDS", 12); ++round)
         seeds.push_back(first + round);
-    for (const uint32_t seed : seeds) {
-        CAPTURE(seed);
-        TailingModel model(seed);
-        for (int step = 0; step < 100; ++step)
-            model.step();
-        model.verify();
-    }
+    for (const uint32_t seed : seeds)
+        for (const size_t banner_bytes : {0UL, 300UL}) {
+            CAPTURE(seed);
+            CAPTURE(banner_bytes);
+            TailingModel model(seed, std::string(banner_bytes, '#'));
+            for (int step = 0; step < 100; ++step)
+                model.step();
+            model.verify();
+        }
 }

@@ -560,3 +560,25 @@ TEST_CASE("a copy is read once if a compressed file reuses the original's inode 
     f.read_all();
     CHECK(std::ranges::count_if(f.texts(), [](const std::string& text) { return text.starts_with("job"); }) == FILES);
 }
+
+TEST_CASE("of two short files with the log's banner, only the copy of a truncated file is skipped") {
+    const std::string banner = std::string(300, '#') + "\n" + std::string(300, '=') + "\n";
+    for (const bool restarts : {false, true})
+        for (const std::string extension : {"", ".gz"})
+            for (const std::string line : {"one", "two"}) {
+                CAPTURE(restarts);
+                CAPTURE(extension);
+                CAPTURE(line);
+                tests::TailedFiles f;
+                f.append("app.log", banner + "one\nwritten between the copy and the truncation\n");
+                f.read_all();
+                if (restarts) f.kill();
+                f.append("copy", banner + line + "\n");
+                f.rotate("copy", "app.log.1" + extension, 20);
+                f.write("app.log", banner, std::ios::trunc);
+                f.append("app.log", "three\n");
+                f.read_all();
+                CHECK(std::ranges::count(f.texts(), line) == 1);
+                CHECK(std::ranges::count(f.texts(), "three") == 1);
+            }
+}
