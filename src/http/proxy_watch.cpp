@@ -46,6 +46,18 @@ std::optional<uint64_t> last_number(const std::string& status, std::string_view 
     return parse_uint(std::string_view(status).substr(tab + 1, end - tab - 1));
 }
 
+/// By the flags in /proc/PID/stat, which a process cannot set. Its name comes before them and may contain anything.
+bool is_kernel_thread(std::string_view stat) {
+    constexpr uint64_t PF_KTHREAD = 0x0020'0000;
+    constexpr int FIELDS_TO_FLAGS = 7;
+    size_t at = stat.rfind(')');
+    for (int field = 0; field < FIELDS_TO_FLAGS && at != std::string_view::npos; ++field)
+        at = stat.find(' ', at + 1);
+    if (at == std::string_view::npos) return false;
+    stat.remove_prefix(at + 1);
+    return (parse_uint(stat.substr(0, stat.find(' '))).value_or(0) & PF_KTHREAD) != 0;
+}
+
 /// Of "0::/system.slice/nginx.service"; 0 when there is no such hierarchy here.
 uint64_t cgroup_of(const std::string& groups) {
     size_t line = groups.starts_with("0::") ? 0 : groups.find("\n0::");
@@ -72,22 +84,32 @@ ProxyWatch::ProxyWatch(std::vector<std::string> programs, Clock& clock, std::str
       proc_(std::move(proc)) {}
 
 std::vector<ProxyWatch::Proxy> ProxyWatch::running() const {
-    return scan({}).proxies;
+    return scan({}, Skip::all).proxies;
 }
 
-ProxyWatch::Known ProxyWatch::scan(const std::vector<int64_t>& skipped) const {
+ProxyWatch::Known ProxyWatch::scan(const Known& earlier, Skip skip) const {
     Known list;
     std::vector<Proxy> out;
     const Directory processes(::opendir(proc_.c_str()));
     if (!processes || programs_.empty()) return list;
     while (const dirent* entry = ::readdir(processes.get())) {
         const auto pid = parse_int(entry->d_name);
-        if (!pid || std::ranges::binary_search(skipped, *pid)) continue;
+        if (!pid) continue;
+        const auto other = std::ranges::lower_bound(earlier.others, *pid, {}, &Other::pid);
+        // procfs reports inode 1 for an entry that it could not look up
+        const bool is_known =
+            other != earlier.others.end() && other->pid == *pid && other->inode == entry->d_ino && entry->d_ino != 1;
+        if (is_known && (skip == Skip::all || other->is_kernel_thread)) {
+            list.others.push_back(*other);
+            continue;
+        }
         const std::string directory = proc_ + "/" + entry->d_name;
         std::string name = read_start(directory + "/comm", COMM_BYTES_MAX + 1);
         if (name.ends_with('\n')) name.pop_back();
         if (std::find(programs_.begin(), programs_.end(), name) == programs_.end()) {
-            list.others.push_back(*pid);
+            const bool is_kernel =
+                !is_known && skip == Skip::kernel_threads && is_kernel_thread(read_start(directory + "/stat", 256));
+            list.others.push_back({*pid, entry->d_ino, is_kernel});
             continue;
         }
         const std::string status = read_start(directory + "/status", 4096);
@@ -99,7 +121,7 @@ ProxyWatch::Known ProxyWatch::scan(const std::vector<int64_t>& skipped) const {
                        .cgroup = cgroup_of(read_start(directory + "/cgroup", 16 * 1024)),
                        .parent = static_cast<int64_t>(last_number(status, "PPid").value_or(0))});
     }
-    std::ranges::sort(list.others);
+    std::ranges::sort(list.others, {}, &Other::pid);
     std::copy_if(out.begin(), out.end(), std::back_inserter(list.proxies), [&](const Proxy& one) {
         return std::none_of(out.begin(), out.end(),
                             [&](const Proxy& other) { return other.parent == one.pid && other.user != one.user; });
@@ -132,7 +154,7 @@ std::shared_ptr<const ProxyWatch::Known> ProxyWatch::known(int64_t since_ns) {
     credited_ns_ = now_ns;
     if (known_ && credit_ns_ <= 0) return known_;
     const int64_t start_ns = thread_cpu_ns();
-    Known list = scan({});
+    Known list = known_ ? scan(*known_, Skip::kernel_threads) : scan({}, Skip::kernel_threads);
     list.made_ns = now_ns;
     known_ = std::make_shared<const Known>(std::move(list));
     credit_ns_ -= thread_cpu_ns() - start_ns;
@@ -148,7 +170,7 @@ bool ProxyWatch::is_proxy(LocalPeer& peer) {
     const std::shared_ptr<const Known> list = known(seen_ns);
     const bool is_current = list->made_ns >= seen_ns;
     // An older list lacks the process that a proxy has forked for this connection.
-    const std::vector<Proxy> proxies = is_current ? list->proxies : scan(list->others).proxies;
+    const std::vector<Proxy> proxies = is_current ? list->proxies : scan(*list, Skip::all).proxies;
     const auto socket =
         proxies.empty() ? Result<net::SocketOwner>(net::SocketOwner()) : net::find_socket_owner(peer.theirs, peer.ours);
     bool found = true;  // a proxy whose client left closes at once: what is gone cannot prove that it was none

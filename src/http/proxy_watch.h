@@ -42,13 +42,19 @@ class ProxyWatch {
     [[nodiscard]] bool owns(const Proxy& proxy, const net::SocketOwner& socket) const;
 
   private:
+    struct Other {
+        int64_t pid = 0;
+        uint64_t inode = 0;  // of /proc/PID; a process that reuses the PID gets a new one
+        bool is_kernel_thread = false;
+    };
     struct Known {
         int64_t made_ns = 0;
         std::vector<Proxy> proxies;
-        std::vector<int64_t> others;  // sorted PIDs of all other processes
+        std::vector<Other> others;  // all other processes, by PID
     };
-    /// Inspects all processes except those in `skipped`, which is sorted.
-    [[nodiscard]] Known scan(const std::vector<int64_t>& skipped) const;
+    /// What a scan skips of an earlier list's `others`. A user process can become a proxy by `exec`; a kernel thread cannot.
+    enum class Skip : uint8_t { kernel_threads, all };
+    [[nodiscard]] Known scan(const Known& earlier, Skip skip) const;
     /// A list made at `since_ns` or later; an older one when lists have taken too much time.
     [[nodiscard]] std::shared_ptr<const Known> known(int64_t since_ns);
 

@@ -150,3 +150,24 @@ TEST_CASE("a proxy that starts while full scans are rate limited is detected") {
         CHECK_FALSE(is_proxy());
     }
 }
+
+TEST_CASE("scans for proxies skip known kernel threads, but not a user process or a reused PID") {
+    for (const bool is_kernel_thread : {false, true}) {
+        ManualClock clock(1);
+        const FakeProc proc("worker", 0);
+        proc.write("7/stat", is_kernel_thread ? "7 (worker) S 2 0 0 0 -1 2129984 0"
+                                              : "7 ()       2129984 ) S 1 7 7 0 -1 4194560 0");
+        http::ProxyWatch watch({"socat"}, clock, proc.dir.path());
+        const auto is_proxy = [&] {
+            clock.advance_ms(1'000);
+            http::LocalPeer closed({"127.0.0.1", 1}, {"127.0.0.1", 2});
+            return watch.is_proxy(closed);
+        };
+        REQUIRE_FALSE(is_proxy());
+        proc.write("7/comm", "socat\n");
+        CHECK(is_proxy() == !is_kernel_thread);
+        REQUIRE(::rename(proc.dir.file("7").c_str(), proc.dir.file("exited").c_str()) == 0);
+        proc.add(7, "socat", 0, 1);
+        CHECK(is_proxy());
+    }
+}
