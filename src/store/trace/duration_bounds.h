@@ -23,6 +23,7 @@ class DurationFilter {
   public:
     explicit DurationFilter(const model::TraceScan& scan);
 
+    [[nodiscard]] bool has_minimum() const { return duration_ns_min_ > 0; }
     /// False: no span with these encoded bounds meets the scan.
     [[nodiscard]] bool may_meet(std::string_view bounds) const;
     /// The same for the longest span of each resource of the table.

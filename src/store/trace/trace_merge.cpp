@@ -1,7 +1,5 @@
 #include "store/trace/trace_merge.h"
 
-#include "store/trace/duration_bounds.h"
-
 namespace belfry::store {
 
 using model::SpanField;
@@ -273,10 +271,10 @@ void TraceMerge::add_files(const model::TraceScan& scan) {
         for (uint32_t number = 0; number < blocks.size(); ++number) {
             const BlockSummary& block = blocks[number];
             if (!overlaps(block, scan.from_ns, scan.to_ns) || !may_meet(block, scan.conditions)) continue;
-            push({.newest_ns = order_ == Order::newest_first ? block.newest_ns : block.least_newest_ns,
-                  .kind = Entry::Kind::block,
-                  .source = i,
-                  .place = number});
+            heap_.push_back({.newest_ns = order_ == Order::newest_first ? block.newest_ns : block.least_newest_ns,
+                             .kind = Entry::Kind::block,
+                             .source = i,
+                             .place = number});
         }
     }
 }
@@ -286,21 +284,48 @@ void TraceMerge::add_heads(const model::TraceScan& scan) {
     for (uint32_t i = 0; i < epochs_.size(); ++i) {
         const std::shared_lock lock(epochs_[i]->mutex);
         const auto rows = epochs_[i]->tenants.find(tenant_);
-        if (rows == epochs_[i]->tenants.end() || !may_meet(rows->second, scan.conditions)) continue;
+        if (rows == epochs_[i]->tenants.end()) continue;
         if (!durations.may_meet(rows->second.table(), rows->second.longest_ns())) continue;
+        slow_heads_.push_back(i);
+        if (!may_meet(rows->second, scan.conditions)) continue;
         head_filters_.try_emplace(i, scan, rows->second);
         const auto& traces = rows->second.table().traces;
+        // Without these limits every trace gets an entry, and growing the list step by step would take most of the time.
+        if (!durations.has_minimum() && scan.from_ns <= epochs_[i]->oldest_ns && scan.to_ns > epochs_[i]->newest_ns)
+            heap_.reserve(heap_.size() + traces.size() + joined_.size());
         for (uint32_t place = 0; place < traces.size(); ++place) {
             const SpanTable::Trace& t = traces[place];
             if (!overlaps(t, scan.from_ns, scan.to_ns) || !durations.may_meet(t) || joined_.contains(t.id)) continue;
-            push({.newest_ns = t.newest_ns, .kind = Entry::Kind::head_trace, .source = i, .place = place});
+            heap_.push_back({.newest_ns = t.newest_ns, .kind = Entry::Kind::head_trace, .source = i, .place = place});
         }
     }
 }
 
+// A merged span has the duration of one of its parts, so the bounds of the parts apply.
+bool TraceMerge::may_be_slow(const model::TraceId& id, const DurationFilter& durations) {
+    for (const uint32_t i : slow_heads_) {
+        const std::shared_lock lock(epochs_[i]->mutex);
+        if (epochs_[i]->tenants.find(tenant_)->second.find(id)) return true;
+    }
+    for (const File& of : files_) {
+        of.file->find_blocks(of.tenant, id, found_blocks_);
+        for (const uint32_t number : found_blocks_) {
+            const Result<BlockHead> filters =
+                of.file->filters(of.tenant, number);  // reading the trace reports an error
+            if (!filters || durations.may_meet(filters->duration_bounds)) return true;
+        }
+    }
+    return false;
+}
+
+Result<const model::SpanBatch*> TraceMerge::joined_trace(const model::TraceId& id, const DurationFilter& durations) {
+    if (durations.has_minimum() && !may_be_slow(id, durations)) return static_cast<const model::SpanBatch*>(nullptr);
+    return find(id, true);
+}
+
 void TraceMerge::add_joined() {
     for (const auto& [id, trace] : joined_)
-        push({.newest_ns = trace.newest_ns, .kind = Entry::Kind::joined, .id = id});
+        heap_.push_back({.newest_ns = trace.newest_ns, .kind = Entry::Kind::joined, .id = id});
 }
 
 // Null: its filter says that no trace meets the conditions.
@@ -362,6 +387,7 @@ void TraceMerge::begin_scan(const model::TraceScan& scan, Order order) {
     known_.clear();
     head_columns_.clear();
     head_filters_.clear();
+    slow_heads_.clear();
     find_joined(scan);
 }
 
@@ -370,6 +396,7 @@ Status TraceMerge::scan(const model::TraceScan& scan, Order order, const Visit& 
     add_files(scan);
     add_heads(scan);
     add_joined();
+    std::make_heap(heap_.begin(), heap_.end(), [this](const Entry& a, const Entry& b) { return is_due_after(a, b); });
     TRY(charge_memory());
     for (size_t count = 1; !heap_.empty(); ++count) {
         TRY(check_periodically(meter_, count));
@@ -384,7 +411,7 @@ Status TraceMerge::scan(const model::TraceScan& scan, Order order, const Visit& 
             continue;
         }
         if (entry.kind == Entry::Kind::joined) {
-            trace = TRY(find(entry.id, true));
+            trace = TRY(joined_trace(entry.id, DurationFilter(scan)));
         } else if (entry.kind == Entry::Kind::block_trace) {
             builder_.clear();
             builder_.add(entry.block->table, entry.block->table.traces[entry.place]);
@@ -408,11 +435,13 @@ Status TraceMerge::scan_spans(const model::TraceScan& scan, const SpanBlockReade
     add_heads(scan);
     add_joined();
     TRY(charge_memory());
+    std::reverse(heap_.begin(), heap_.end());  // roughly the newest first
     size_t count = 0;
     for (const Entry& entry : heap_) {
         TRY(check_periodically(meter_, ++count));
-        const model::SpanBatch* const trace =
-            entry.kind == Entry::Kind::joined ? TRY(find(entry.id, true)) : trace_of_head(entry.source, entry.place);
+        const model::SpanBatch* const trace = entry.kind == Entry::Kind::joined
+                                                  ? TRY(joined_trace(entry.id, DurationFilter(scan)))
+                                                  : trace_of_head(entry.source, entry.place);
         if (trace != nullptr && !trace->spans.empty() && !TRY(visit(*trace))) return {};
     }
     for (const Entry& entry : blocks) {

@@ -2,6 +2,7 @@
 
 #include "base/result.h"
 #include "store/shelf/read_context.h"
+#include "store/trace/duration_bounds.h"
 #include "store/trace/row_filter.h"
 #include "store/trace/span_epoch.h"
 #include "store/trace/trace_file.h"
@@ -123,9 +124,15 @@ class TraceMerge {
                               const VisitBlock& visit_block);
     [[nodiscard]] bool is_due_alone(const SpanTable& block) const;
     void find_joined(const model::TraceScan& scan);
+    /// These three append to `heap_` without ordering it.
     void add_files(const model::TraceScan& scan);
     void add_heads(const model::TraceScan& scan);
     void add_joined();
+    /// False: no block or head with spans of the trace has a span that is long enough.
+    [[nodiscard]] bool may_be_slow(const model::TraceId& id, const DurationFilter& durations);
+    /// Null in that case.
+    [[nodiscard]] Result<const model::SpanBatch*> joined_trace(const model::TraceId& id,
+                                                               const DurationFilter& durations);
     void push(Entry entry);
     [[nodiscard]] bool is_due_after(const Entry& a, const Entry& b) const;
     [[nodiscard]] Result<std::shared_ptr<Block>> searched_block(const Entry& entry, const model::TraceScan& scan);
@@ -147,6 +154,7 @@ class TraceMerge {
     model::SpanNeeds needs_;                          // of the scan and its conditions
     std::vector<std::vector<uint8_t>> head_columns_;  // by epoch: those that are needed
     std::map<uint32_t, RowFilter> head_filters_;      // by epoch; of the scan
+    std::vector<uint32_t> slow_heads_;                // epochs whose duration bounds may meet the scan
     /// All that were ever opened: one that nobody holds any more is used again, with its memory.
     std::vector<std::shared_ptr<Block>> blocks_;
     Order order_ = Order::newest_first;

@@ -81,6 +81,21 @@ TEST_CASE("a search for slow spans of a service skips the heads and blocks in wh
     }
 }
 
+TEST_CASE("a search for slow spans does not assemble a trace from sources that have none") {
+    const tests::TempDir dir;
+    ManualClock clock(BOUNDS_NOW_MS);
+    const auto store = TraceStore::open(real_file_system(), clock, {dir.path(), {}, {}}).value();
+    REQUIRE(store->apply("default", trace_of({{"web", 900, 1}, {"payment", 0, 2}}), 0).ok());
+    REQUIRE(store->seal().ok());
+    REQUIRE(store->apply("default", trace_of({{model::UNKNOWN_SERVICE, 200, 2}}), 1).ok());
+    for (int step = 0; step < 2; ++step) {
+        CHECK(scanned(*store, slow_in("payment", 201)) == std::pair<int, uint64_t>(0, 0));
+        CHECK(scanned(*store, slow_in("payment", 200)).first == 1);
+        CHECK(scanned(*store, slow_in("web", 900)).first == 1);
+        REQUIRE(store->seal().ok());
+    }
+}
+
 TEST_CASE("duration bounds keep their golden encoding") {
     SpanRows rows;
     rows.add(trace_of({{"payment", 0x0102, 1}, {model::UNKNOWN_SERVICE, 3, 2}}));
