@@ -96,8 +96,8 @@ class VolumeSum {
         return std::all_of(scan_.streams.begin(), scan_.streams.end(),
                            [&](const model::Matcher& m) { return m.matches(stream.get(m.name())); });
     }
-    void add(std::string_view labels, const LineBlockSummary& block) {
-        const int64_t begin_ns = std::max(block.begin_ns, scan_.from_ns);
+    void add(std::string_view labels, const LineBlockSummary& block, int64_t kept_from_ns) {
+        const int64_t begin_ns = std::max({block.begin_ns, scan_.from_ns, kept_from_ns});
         const int64_t end_ns = std::min(block.end_ns, scan_.to_ns - 1);
         if (begin_ns > end_ns) return;
         const double length = static_cast<double>(block.end_ns) - static_cast<double>(block.begin_ns) + 1;
@@ -143,7 +143,7 @@ std::vector<LogStore::Volume> LogStoreImpl::volumes(std::string_view tenant,
             for (const LineBlockSummary& block : stream.blocks) {
                 const bool is_erased = v->manifest.erased(file->name(), tenant, labels, block.begin_ns, block.end_ns)
                                            .contain_all(block.begin_ns, block.end_ns);
-                if (block.end_ns >= from_ns && !is_erased) sum.add(stream.labels, block);
+                if (!is_erased) sum.add(stream.labels, block, from_ns);
             }
         }
     }
@@ -153,17 +153,19 @@ std::vector<LogStore::Volume> LogStoreImpl::volumes(std::string_view tenant,
         if (streams == epoch->tenants.end()) continue;
         for (const auto& [labels, stream] : streams->second) {
             if (!sum.wants(labels)) continue;
+            const int64_t from_ns = kept_from_ns(tenant, model::LabelsView(labels), now_ms);
             for (const auto& block : stream.blocks)
-                sum.add(labels, block->summary);
+                sum.add(labels, block->summary, from_ns);
             LineBlockSummary newest{.begin_ns = INT64_MAX, .end_ns = INT64_MIN};
             for (const LogEpoch::Piece& piece : stream.pieces)
                 for (const model::LogLines::Line& line : piece.lines()) {
+                    if (line.time_ns < from_ns) continue;
                     newest.begin_ns = std::min(newest.begin_ns, line.time_ns);
                     newest.end_ns = std::max(newest.end_ns, line.time_ns);
                     ++newest.lines;
                     newest.text_bytes += line.text.size();
                 }
-            if (newest.lines > 0) sum.add(labels, newest);
+            if (newest.lines > 0) sum.add(labels, newest, from_ns);
         }
     }
     return sum.take();

@@ -271,6 +271,13 @@ uint64_t TraceStoreImpl::rules_due(int32_t last_day) const {
     return due.empty() ? 0 : hash64(due);
 }
 
+int64_t TraceStoreImpl::applied_retention_ms(const Manifest& manifest, const std::string& file) const {
+    if (options_.config.retention_rules.empty()) return 0;
+    const auto entry = std::ranges::find(manifest.files, file, &FileEntry::name);
+    if (entry == manifest.files.end() || entry->rules == 0 || entry->rules != rules_due(entry->last_day)) return 0;
+    return kept_now_ms() - int64_t{entry->last_day + 1} * DAY_MS;
+}
+
 Status TraceStoreImpl::rewrite(bool all) {
     if (options_.config.retention_rules.empty()) return {};
     const std::shared_ptr<const TraceView> v = shelf_.view();

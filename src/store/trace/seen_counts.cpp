@@ -43,6 +43,19 @@ void SeenCounts::add(const SeenCounts& other) {
         add_key(key.first, key.second, spans);
 }
 
+void SeenCounts::subtract(const SeenCounts& other) {
+    const auto subtract_from = [](auto& counts, const auto& removed) {
+        for (const auto& [name, spans] : removed) {
+            const auto it = counts.find(name);
+            if (it == counts.end()) continue;
+            it->second -= std::min(it->second, spans);
+            if (it->second == 0) counts.erase(it);
+        }
+    };
+    subtract_from(operations_, other.operations_);
+    subtract_from(keys_, other.keys_);
+}
+
 void SeenCounts::add(const SpanTable& table, std::span<const uint32_t> spans) {
     constexpr uint32_t UNKNOWN = SpanTable::NONE;
     std::vector<uint32_t> services(table.resources.size(), UNKNOWN);

@@ -22,6 +22,8 @@ class SeenCounts {
 
     void add(const SpanTable& table, std::span<const uint32_t> spans);
     void add(const SeenCounts& other);
+    /// Removes the names that have no spans left.
+    void subtract(const SeenCounts& other);
     [[nodiscard]] const std::map<std::pair<std::string, std::string>, uint64_t>& operations() const {
         return operations_;
     }

@@ -21,16 +21,6 @@ std::vector<uint32_t> distinct_spans_from(const SpanTable& table, size_t first) 
     return out;
 }
 
-bool is_root(const model::Span& s) {
-    return s.parent_id == model::SpanId{};
-}
-
-std::string_view service_of(const model::SpanBatch& trace, const model::Span& span) {
-    for (const model::Attribute& a : trace.attributes_of(trace.resource_of(span).attributes))
-        if (a.key == SERVICE_NAME) return a.value.text;
-    return {};
-}
-
 // A file is dated by the last start of its traces, and their other spans may lie before and after that.
 Status report_losses(const ReadContext& context, const Manifest& manifest, int64_t from_ns, int64_t to_ns) {
     constexpr int64_t NEAR_MS = TraceMerge::JOIN_GAP_NS / MS_NS;
@@ -173,14 +163,8 @@ Status TraceStoreImpl::scan(std::string_view tenant,
 }
 
 bool TraceStoreImpl::is_expired(std::string_view tenant, const model::SpanBatch& trace, int64_t now_ms) const {
-    const auto& rules = options_.config.retention_rules;
-    if (rules.empty() || trace.spans.empty()) return false;
-    const auto root = std::find_if(trace.spans.begin(), trace.spans.end(), is_root);
-    const std::string_view service = service_of(trace, root == trace.spans.end() ? trace.spans.front() : *root);
-    const auto rule = std::find_if(rules.begin(), rules.end(), [&](const TraceRetentionRule& r) {
-        return r.service == service && (r.tenant.empty() || r.tenant == tenant);
-    });
-    return rule != rules.end() && trace.spans.back().start_ns / MS_NS < now_ms - rule->keep_ms;
+    const std::optional<int64_t> retention_ms = retention_ms_of(trace, tenant, options_.config.retention_rules);
+    return retention_ms && trace.spans.back().start_ns / MS_NS < now_ms - *retention_ms;
 }
 
 SeenCounts TraceStoreImpl::head_counts(const TraceView& v, size_t index, std::string_view tenant) const {
@@ -214,6 +198,7 @@ Result<SeenCounts> TraceStoreImpl::seen(std::string_view tenant,
     const ReadContext context = observed(caller);
     TRY(report_losses(context, v->manifest, from_ns, to_ns));
     SeenCounts out;
+    ExpiredCounter expired({v->files, v->epochs}, tenant, options_.config.retention_rules, kept_now_ms(), context);
     // Charging memory for each file also checks whether the query was canceled.
     const auto add = [&](const SeenCounts& names) -> Status {
         HeldMemory memory(context);
@@ -226,14 +211,21 @@ Result<SeenCounts> TraceStoreImpl::seen(std::string_view tenant,
         if (!place) continue;
         const TraceFile::Tenant& of = file->tenants()[*place];
         if (!is_in({of.begin_ns, of.end_ns}, from_ns, to_ns)) continue;
-        if (const Result<SeenCounts> names = file->seen(*place))
-            TRY(add(*names));
-        else
+        Result<SeenCounts> names = file->seen(*place);
+        if (!names) {
             TRY(context.skip(file->name(), fmt::format("tenant {} names", *place), names.error()));
+            continue;
+        }
+        names->subtract(TRY(expired.of_file(file, applied_retention_ms(v->manifest, file->name()), expired_counts_)));
+        TRY(add(*names));
     }
-    for (size_t i = 0; i < v->epochs.size(); ++i)
-        if (is_in({v->epochs[i]->oldest_ns, v->epochs[i]->newest_ns}, from_ns, to_ns))
-            TRY(add(head_counts(*v, i, tenant)));
+    for (size_t i = 0; i < v->epochs.size(); ++i) {
+        if (!is_in({v->epochs[i]->oldest_ns, v->epochs[i]->newest_ns}, from_ns, to_ns)) continue;
+        const SeenCounts removed = TRY(expired.of_head(i));  // first, so that all of these spans are counted below
+        SeenCounts names = head_counts(*v, i, tenant);
+        names.subtract(removed);
+        TRY(add(names));
+    }
     return out;
 }
 

@@ -2,6 +2,7 @@
 
 #include "store/shelf/file_view.h"
 #include "store/shelf/lifecycle.h"
+#include "store/trace/expired_counts.h"
 #include "store/trace/span_epoch.h"
 #include "store/trace/trace_file.h"
 #include "store/trace/trace_merge.h"
@@ -77,6 +78,8 @@ class TraceStoreImpl final : public Lifecycle<TraceStore, TraceView, SpanEpoch> 
     [[nodiscard]] Status merge_files(const std::set<std::string>& names, std::string_view work, const Erased* erased);
     [[nodiscard]] Status write_parts(const TraceView& v, const Erased* erased, Compaction& job);
     [[nodiscard]] uint64_t rules_due(int32_t last_day) const;
+    /// The file has no traces of rules with a retention up to this; 0 if that is unknown.
+    [[nodiscard]] int64_t applied_retention_ms(const Manifest& manifest, const std::string& file) const;
 
     /// `index`: in `v.epochs`.
     [[nodiscard]] SeenCounts head_counts(const TraceView& v, size_t index, std::string_view tenant) const;
@@ -89,6 +92,7 @@ class TraceStoreImpl final : public Lifecycle<TraceStore, TraceView, SpanEpoch> 
 
     const Options options_;
     mutable SpareBlocks spare_blocks_;
+    mutable ExpiredCountCache expired_counts_;
     std::atomic<uint64_t> applied_spans_{0};
 };
 

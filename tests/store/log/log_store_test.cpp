@@ -290,3 +290,21 @@ TEST_CASE("a rule keeps some streams shorter than the others") {
     REQUIRE(store->seal().ok());
     CHECK(store->status().stored_lines == bytes - 1 + 2);
 }
+
+TEST_CASE("volumes do not count lines that a retention rule has expired") {
+    const TempDir dir;
+    ManualClock clock(NOW_MS);
+    store::LogStoreConfig config;
+    config.retention_rules = {{{*model::Matcher::make(model::Matcher::Op::equal, "app", "a")}, "", 60'000}};
+    auto store = open(dir, clock, config);
+    REQUIRE(store->apply(two_streams(NOW_MS - 600'000, "1"), 0).ok());
+    REQUIRE(store->apply(two_streams(NOW_MS, "2"), 1).ok());
+    for (const bool is_flushed : {false, true}) {
+        CAPTURE(is_flushed);
+        if (is_flushed) REQUIRE(store->seal().ok());
+        const auto volumes = store->volumes("default", {.from_ns = 0, .to_ns = INT64_MAX});
+        REQUIRE(volumes.size() == 2);
+        CHECK(volumes[0].lines == 1);
+        CHECK(volumes[1].lines == 2);
+    }
+}

@@ -249,6 +249,54 @@ TEST_CASE("traces that begin in a service with a shorter retention go, and other
     CHECK(store->status().files.back().seq == files);  // once
 }
 
+TEST_CASE("services, operations and keys do not count traces that a retention rule has expired") {
+    constexpr int64_t MINUTE_MS = 60'000;
+    for (const std::string layout : {"head", "flushed", "compacted", "split"}) {
+        CAPTURE(layout);
+        const TempDir dir;
+        ManualClock clock(NOW_MS);
+        ShopSpans shop(3);
+        const auto store =
+            open_store(dir, clock,
+                       {.retention_rules = {{"frontend", "", 15 * MINUTE_MS}, {"gateway", "default", 25 * MINUTE_MS}}});
+        uint64_t offset = 0;
+        for (const int64_t age_ms : {10 * MINUTE_MS, int64_t{0}}) {
+            const model::SpanBatch batch = shop.make(200, NOW_NS - age_ms * 1'000'000);
+            for (const bool roots : {true, false}) {
+                model::SpanBatch part = batch;
+                std::erase_if(part.spans,
+                              [&](const model::Span& s) { return (s.parent_id == model::SpanId{}) != roots; });
+                REQUIRE(store->apply("default", part, offset++).ok());
+                if (layout == "split" && roots) REQUIRE(store->seal().ok());
+            }
+        }
+        if (layout == "flushed") REQUIRE(store->seal().ok());
+        if (layout == "compacted") REQUIRE(store->compact().ok());
+        for (int step = 1; step <= 3; ++step) {
+            CAPTURE(step);
+            clock.advance_ms(10 * MINUTE_MS);
+            REQUIRE(store->apply("other", plain_spans(1, {1}, clock.now_ns()).batch, offset++).ok());
+            store::TraceStore::Counts services;
+            store::TraceStore::Counts operations;
+            store::TraceStore::Counts keys;
+            const auto count = [&](const model::SpanBatch& trace) {
+                for (const model::Span& span : trace.spans) {
+                    ++services[std::string(trace.attributes_of(trace.resource_of(span).attributes)[0].value.text)];
+                    ++operations[std::string(span.name)];
+                    for (const model::Attribute& attribute : trace.attributes_of(span.attributes))
+                        ++keys[std::string(attribute.key)];
+                }
+                return true;
+            };
+            REQUIRE(store->scan("default", {.from_ns = 0, .to_ns = INT64_MAX}, nullptr, count).ok());
+            CHECK(services.empty() == (step == 3));
+            CHECK(*store->services("default", 0, INT64_MAX) == services);
+            CHECK(*store->operations("default", "", 0, INT64_MAX) == operations);
+            CHECK(*store->keys("default", model::AttributeScope::span, 0, INT64_MAX) == keys);
+        }
+    }
+}
+
 TEST_CASE("services, operations and keys are those of the tenant, in files and in memory") {
     const TempDir dir;
     ManualClock clock(NOW_MS);
