@@ -44,7 +44,8 @@ const RemoteWriteLabels& remote_write_labels() {
     return decoder;
 }
 
-Result<model::Sample> decode_sample(std::string_view message) {
+// Inlining keeps the reader in registers.
+[[gnu::flatten]] Result<model::Sample> decode_sample(std::string_view message) {
     model::Sample sample;
     codec::ProtoReader fields(message);
     while (fields.next()) {

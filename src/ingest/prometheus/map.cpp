@@ -5,6 +5,21 @@
 #include "ingest/prometheus/decode_histogram.h"
 
 namespace belfry::ingest::prometheus {
+namespace {
+
+/// The size of the run of labels under 128 bytes that a TimeSeries starts with. They are most of a request's fields.
+size_t short_labels_bytes(std::string_view series) {
+    constexpr char LABEL_TAG = 1 << 3 | 2;
+    size_t at = 0;
+    while (at + 2 <= series.size() && series[at] == LABEL_TAG) {
+        const size_t size = static_cast<uint8_t>(series[at + 1]);
+        if (size >= 128 || at + 2 + size > series.size()) break;
+        at += 2 + size;
+    }
+    return at;
+}
+
+}  // namespace
 
 Status WriteRequestMapper::map(std::string_view message, WireBatch& batch) {
     joined_.clear();
@@ -25,12 +40,12 @@ Status WriteRequestMapper::map(std::string_view message, WireBatch& batch) {
 }
 
 Status WriteRequestMapper::map_series(std::string_view message, WireBatch& batch) {
-    codec::ProtoReader fields(message);
+    codec::ProtoReader fields(message.substr(short_labels_bytes(message)));
     // Senders write labels first and together: one run of bytes. Others are joined.
     const char* labels_begin = message.data();
-    const char* labels_end = message.data();
+    const char* labels_end = fields.position();
     std::string* joined = nullptr;
-    const char* field_begin = message.data();
+    const char* field_begin = fields.position();
     const size_t first_sample = batch.samples.size();
     const size_t first_exemplar = batch.exemplars.size();
     batch.add_series({});  // its labels follow when they are known

@@ -262,10 +262,11 @@ class MatrixRows : public RangeRows {
 
   private:
     static void drop_stale(model::SampleColumns& samples) {
-        size_t kept = 0;
+        // std::find_if is unrolled, unlike a plain loop
+        const auto stale = std::find_if(samples.values.begin(), samples.values.end(),
+                                        [](double value) { return model::is_stale(value); });
+        auto kept = static_cast<size_t>(stale - samples.values.begin());
         const size_t count = samples.size();
-        while (kept < count && !model::is_stale(samples.values[kept]))
-            kept++;
         if (kept == count) return;
         for (size_t k = kept; k < count; k++) {
             if (model::is_stale(samples.values[k])) continue;
