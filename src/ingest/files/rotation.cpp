@@ -8,7 +8,8 @@ namespace belfry::ingest::files {
 namespace {
 
 constexpr int64_t MTIME_SLACK_MS = 2'000;  // compressors and file systems round modification times
-constexpr char BY_CONTENT = 'c';           // in place of a naming scheme: the name does not lead to the log
+constexpr uint64_t COMPARED_BYTES = 64 << 10;
+constexpr char BY_CONTENT = 'c';  // in place of a naming scheme: the name does not lead to the log
 
 template <typename Files>
 std::set<std::string> logs_of(const Files& tracked) {
@@ -20,11 +21,17 @@ std::set<std::string> logs_of(const Files& tracked) {
 
 /// Compares far more than a fingerprint, which a banner can fill. False if either file cannot be read.
 bool has_other_content(const FollowedFile& file, const FollowedFile& original) {
-    constexpr uint64_t COMPARED_BYTES = 64 << 10;
     const size_t count = std::min({COMPARED_BYTES, file.size(), original.size()});
     const Result<std::string> a = file.bytes_at(0, count);
     const Result<std::string> b = original.bytes_at(0, count);
     return a.ok() && b.ok() && !a->starts_with(*b) && !b->starts_with(*a);
+}
+
+/// Like `FollowedFile::holds`, for a copy whose end is unknown or expensive to reach.
+bool holds_start_of(const FollowedFile& original, const FollowedFile& copy) {
+    const Result<std::string> a = original.bytes_at(0, COMPARED_BYTES);
+    const Result<std::string> b = copy.bytes_at(0, COMPARED_BYTES);
+    return a.ok() && b.ok() && !b->empty() && a->starts_with(*b);
 }
 
 }  // namespace
@@ -488,15 +495,22 @@ bool FileTracker::Reconciler::is_pending_copy(const File& seen, FollowedFile& fi
             hold_watermark(seen);
             return true;
         }
-        // logrotate's copytruncate, between its two steps. Two short files can be equal by chance, so they wait only briefly.
+        // logrotate's copytruncate or a compressor, between its two steps. Two short files can be equal by chance, and only the
+        // start of a compressed one is compared, so these wait only briefly.
         const std::optional<FileId>& current = disk_.logs.at(origin.log).current;
-        const bool is_short = file.size() < FollowedFile::BEGIN_BYTES;
-        if (!current || file.is_compressed() || (is_short && now_ms_ - seen.look.changed_ms >= GONE_MS)) continue;
+        const bool is_uncertain = file.is_compressed() || file.size() < FollowedFile::BEGIN_BYTES;
+        if (!current || (is_uncertain && now_ms_ - seen.look.changed_ms >= GONE_MS)) continue;
         const File& original = disk_.files.at(*current);
-        if (original.look.size < file.size() || (file.size() == 0 && seen.is_listed())) continue;
+        if (!file.is_compressed() && (original.look.size < file.size() || (file.size() == 0 && seen.is_listed())))
+            continue;
         const std::unique_ptr<FollowedFile> opened = open(original, origin.log);
-        if (opened == nullptr || !opened->holds(file)) continue;
-        if (is_short) hold_watermark(seen);
+        if (opened == nullptr) {
+            const Result<FileLook> look = look_at(original.location);
+            if (look.ok() && look->id == *current) continue;  // otherwise it was removed during this scan
+        } else if (!(file.is_compressed() ? holds_start_of(*opened, file) : opened->holds(file))) {
+            continue;
+        }
+        if (is_uncertain || opened == nullptr) hold_watermark(seen);
         return true;
     }
     return false;

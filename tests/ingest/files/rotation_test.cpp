@@ -582,3 +582,15 @@ TEST_CASE("of two short files with the log's banner, only the copy of a truncate
                 CHECK(std::ranges::count(f.texts(), "three") == 1);
             }
 }
+
+TEST_CASE("a compressed copy that a scan finds before its original is removed is not read again") {
+    tests::TailedFiles f;
+    f.append("app.log", "one\n");
+    f.read_all();
+    f.append("app.log.1.gz", tests::pack_file(codec::Coding::gzip, "one\n"));
+    f.follower->work();
+    std::filesystem::remove(f.directory.file("app.log"));
+    for (int i = 0; i < 5; ++i)
+        f.read_all();
+    CHECK(f.joined() == "one ");
+}
