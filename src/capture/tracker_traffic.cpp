@@ -47,8 +47,9 @@ void TrafficWriter::report(Connection& connection, int64_t now_ns) {
     Peer& peer = peers_[key];
     if (!connection.counted_as) {
         connection.counted_as = key;
-        ++peer.opened;
-    }
+        ++peer.opened; ++peer.active; } else if (connection.active_as != key) {
+ deactivate(connection); ++peer.active; }
+ connection.active_as = key;
     peer.sent_bytes += traffic.sent_bytes;
     peer.received_bytes += traffic.received_bytes;
     peer.changed = true;
@@ -58,15 +59,16 @@ void TrafficWriter::report_closed(Connection& connection, int64_t now_ns) {
     report(connection, now_ns);
     if (!connection.counted_as) return;
     Peer& peer = peers_.at(*connection.counted_as);  // a peer with open connections does not expire
-    ++peer.closed;
-    peer.changed = true;
-}
+    ++peer.closed; peer.changed = true; deactivate(connection); }
+
+void TrafficWriter::deactivate(const Connection& connection) {
+ Peer& peer = peers_.at(connection.active_as); --peer.active; peer.changed = true; }
 
 void TrafficWriter::flush(int64_t now_ns) {
     const bool is_crowded = peers_.size() > peers_max_ / 2;
     for (auto at = peers_.begin(); at != peers_.end();) {
         Peer& peer = at->second;
-        const bool is_active = peer.opened > peer.closed;
+        const bool is_active = peer.active > 0 || peer.opened > peer.closed;
         const int64_t idle_ns = now_ns - peer.written_ns;
         const bool changed = std::exchange(peer.changed, false);
         if (changed || (is_active && idle_ns >= IDLE_ROW_INTERVAL_NS)) {
@@ -107,7 +109,7 @@ void TrafficWriter::write_peer_row(const PeerKey& key, const Peer& peer, int64_t
                                int64_t{key.encrypted},
                                peer.opened,
                                peer.closed,
-                               peer.opened - peer.closed,
+                               peer.active,
                                static_cast<int64_t>(peer.sent_bytes),
                                static_cast<int64_t>(peer.received_bytes)};
     sink_.append(table::TableId::conn_stats, row);

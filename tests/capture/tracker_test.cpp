@@ -210,6 +210,25 @@ TEST_CASE("tracker: each protocol of a peer has its own conn_stats counters") {
     CHECK(rig.take_text({"protocol", "conn_open", "bytes_sent"}, TableId::conn_stats) == "1 1 19; 2 1 24");
 }
 
+TEST_CASE("tracker: conn_active follows a connection whose protocol is inferred after its first report") {
+    TrackerRig rig;
+    const auto flush = [&](std::string_view one, std::string_view other) {
+        rig.tracker.flush(rig.now_ns);
+        const std::string rows = rig.take_text({"protocol", "conn_open", "conn_close", "conn_active"}, TableId::conn_stats);
+        CAPTURE(rows);
+        CHECK((rows == fmt::format("{}; {}", one, other) || rows == fmt::format("{}; {}", other, one)));
+    };
+    rig.signal(Kind::open);
+    rig.tracker.flush(rig.now_ns);
+    CHECK(rig.take_text({"protocol", "conn_active"}, TableId::conn_stats) == "0 1");
+    rig.play_all(one_request());
+    flush("0 1 0 0", "1 0 0 1");
+    rig.now_ns += 1'200'000'000'000;  // neither row expires while the connection is open
+    flush("0 1 0 0", "1 0 0 1");
+    rig.close();
+    flush("0 1 1 0", "1 0 0 0");
+}
+
 TEST_CASE("tracker: a failed connect is a row and not a connection") {
     TrackerRig rig;
     rig.socket.error = ECONNREFUSED;
