@@ -64,6 +64,7 @@ std::shared_ptr<const pxl::TableSource> seeded_table(const table::Schema& schema
                                 {"local_port", side.local_port},
                                 {"remote_addr", side.remote_addr},
                                 {"remote_port", side.remote_port},
+                                {"conn_active", ROWS_PER_SIDE + 2 - i},
                                 {"cpu_utime_ns", i * SECOND_NS},
                                 {"cpu_ktime_ns", i * SECOND_NS / 4}};
             if (schema.name == "http_events") given.insert(fixed.begin(), fixed.end());
@@ -255,6 +256,10 @@ TEST_CASE("library scripts count the same failures as the service metrics") {
               std::vector<std::string>(one.error_rate.empty() ? 0 : 2, one.error_rate));
         CHECK(run_library_script("http_errors", {}, environment).contains("recent_errors") == (one.error_rate == "1"));
     }
+}
+
+TEST_CASE("the library shows the latest number of active connections") {
+    CHECK(run_library_script("connections", {})["connections"]["active"] == std::vector<std::string>(4, "3"));
 }
 
 TEST_CASE("the library derives CPU use from the counters of a process") {
