@@ -12,6 +12,7 @@
 #include <poll.h>
 
 #include <array>
+#include <atomic>
 #include <mutex>
 
 namespace belfry::capture {
@@ -57,6 +58,8 @@ struct Probes::State {
     std::vector<FacilityStatus> tracepoint_status;
     int shared_fd = -1;
     int ignore_fd = -1;
+    int ignore_version_fd = -1;
+    std::atomic<uint64_t> ignore_version = 0;
 
     std::mutex maintenance_mutex;  // serializes `maintain` and guards `tls`
     std::optional<TlsProbes> tls;
@@ -75,6 +78,7 @@ struct Probes::State {
         object = std::move(loaded);
         shared_fd = object->map_fd("shared");
         ignore_fd = object->map_fd("ignore_requests");
+        ignore_version_fd = object->map_fd("ignore_version");
         const ebpf::SharedState initial{.tls_enabled = with_tls ? 1U : 0U};
         bpf_map_update_elem(shared_fd, &SHARED_STATE_KEY, &initial, BPF_ANY);
         return {};
@@ -160,7 +164,10 @@ void Probes::maintain() {
 
 void Probes::ignore_data(uint64_t socket_id) {
     const uint8_t present = 1;
-    if (state_->object) bpf_map_update_elem(state_->ignore_fd, &socket_id, &present, BPF_ANY);
+    if (!state_->object) return;
+    bpf_map_update_elem(state_->ignore_fd, &socket_id, &present, BPF_ANY);
+    const uint64_t version = ++state_->ignore_version;
+    bpf_map_update_elem(state_->ignore_version_fd, &SHARED_STATE_KEY, &version, BPF_ANY);
 }
 
 std::vector<FacilityStatus> Probes::status() const {

@@ -111,7 +111,6 @@ struct inode {
 
 struct file {
     struct inode* f_inode;
-    void* private_data;
     atomic_long_t f_count;  // before Linux 6.13
 };
 
@@ -168,6 +167,11 @@ struct sock {
 struct socket {
     struct file* file;
     struct sock* sk;
+};
+
+struct socket_alloc {
+    struct socket socket;
+    struct inode vfs_inode;
 };
 
 #if defined(BELFRY_ARCH_x86_64)

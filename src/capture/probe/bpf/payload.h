@@ -106,6 +106,10 @@ static __always_inline void copy_datagram(struct Transfer* transfer) {
 
 static __always_inline bool is_ignored(struct Socket* socket) {
     if (socket->ignored) return true;
+    const __u32 zero = 0;
+    const __u64* version = bpf_map_lookup_elem(&ignore_version, &zero);
+    if (!version || *version == socket->ignore_version) return false;
+    socket->ignore_version = *version;
     const __u64 id = socket->record.socket_id;
     if (!bpf_map_lookup_elem(&ignore_requests, &id)) return false;
     socket->reported_offsets[0] = socket->offsets[0][0];
@@ -142,6 +146,8 @@ GLOBAL_FUNCTION int emit_transfer(struct Socket* socket, struct Transfer* transf
         copy_datagram(transfer);
         return 0;
     }
+    if (transfer->remaining_bytes <= smaller(smaller(transfer->part.length, transfer->budget_bytes), CHUNK_BYTES_MAX))
+        return emit_chunk(transfer, transfer->remaining_bytes, 0);
     for (int step = 0; step < COPY_STEPS_MAX; step++) {
         if (!copy_stream_chunk(transfer)) break;
     }

@@ -26,7 +26,8 @@ struct Socket {
     __u64 file;
     __u64 socket;
     __u64 inode;
-    __u64 descriptor;  // its latest key in `descriptors`
+    __u64 descriptor;      // its latest key in `descriptors`
+    __u64 ignore_version;  // at its last lookup in `ignore_requests`
     __u8 phase;
     __u8 announced;  // the process in `record`
     __u8 ignored;
@@ -39,9 +40,11 @@ BPF_MAP(sockets, BPF_MAP_TYPE_HASH, struct SocketKey, struct Socket, SOCKETS_MAX
 BPF_MAP(descriptors, BPF_MAP_TYPE_LRU_HASH, __u64, struct SocketKey, 32768, 0);
 // Socket IDs from Probes::ignore_data that no system call has picked up yet.
 BPF_MAP(ignore_requests, BPF_MAP_TYPE_LRU_HASH, __u64, __u8, 8192, 0);
+// Changes after each addition to `ignore_requests`, which saves most lookups there.
+BPF_MAP(ignore_version, BPF_MAP_TYPE_ARRAY, __u32, __u64, 1, 0);
 
 static __always_inline __u64 descriptor_key(__u32 fd) {
-    return (bpf_get_current_pid_tgid() & 0xffffffff00000000) | fd;
+    return (__u64)bpf_get_current_task_btf()->tgid << 32 | fd;
 }
 
 static __always_inline void read_addresses(struct SocketRecord* record, __u64 sock) {
@@ -100,12 +103,21 @@ GLOBAL_FUNCTION int add_socket(__u64 address, __u64 inode_number) {
     return true;
 }
 
-static __always_inline bool key_of_file(struct file* file, struct SocketKey* key) {
-    struct inode* inode = BPF_CORE_READ(file, f_inode);
-    if ((BPF_CORE_READ(inode, i_mode) & S_IFMT) != S_IFSOCK) return false;
-    struct socket* socket = BPF_CORE_READ(file, private_data);
-    key->sock = (__u64)BPF_CORE_READ(socket, sk);
-    key->inode_number = BPF_CORE_READ(inode, i_ino);
+/// A socket and its inode are one allocation, so a single read usually covers the fields of both.
+/// For another kind of file, the bytes before the inode are unrelated, which the fault-safe read tolerates.
+GLOBAL_FUNCTION int key_of_file(__u64 file, struct SocketKey* key) {
+    char* inode = (char*)BPF_CORE_READ((struct file*)file, f_inode);
+    struct socket_alloc* owner = (struct socket_alloc*)(inode - bpf_core_field_offset(struct socket_alloc, vfs_inode));
+    __u64 copy[26];
+    if (!key || !inode || bpf_probe_read_kernel(copy, sizeof(copy), owner) != 0) return false;
+#define OWNER_FIELD(type, field)                                                                                      \
+    (bpf_core_field_offset(owner->field) < sizeof(copy) ? *(type*)((char*)copy + bpf_core_field_offset(owner->field)) \
+                                                        : (type)BPF_CORE_READ(owner, field))
+    if (OWNER_FIELD(__u64, socket.file) != file || (OWNER_FIELD(__u16, vfs_inode.i_mode) & S_IFMT) != S_IFSOCK)
+        return false;
+    key->sock = OWNER_FIELD(__u64, socket.sk);
+    key->inode_number = OWNER_FIELD(__u64, vfs_inode.i_ino);
+#undef OWNER_FIELD
     return key->sock != 0;
 }
 
@@ -129,7 +141,7 @@ static __always_inline struct Socket* use_descriptor(__u32 fd, struct SocketKey*
     struct file* file = 0;
     if (fd >= table->max_fds) return 0;
     bpf_probe_read_kernel(&file, sizeof(file), table->fd + fd);
-    if (!key_of_file(file, key)) return 0;
+    if (!key_of_file((__u64)file, key)) return 0;
     struct Socket* socket = use_socket(key);
     const __u64 descriptor = descriptor_key(fd);
     if (socket && socket->descriptor != descriptor) {
