@@ -190,3 +190,24 @@ TEST_CASE("redactor: the prefilter finds a keyword at every position, also at th
             for (size_t after = 0; after < 7; ++after)
                 CHECK(ingest::may_contain_secret(std::string(before, '.').append(keyword).append(after, '.')));
 }
+
+TEST_CASE("redactor: the prefilter finds a secret at every position of a long text") {
+    for (const std::string_view hint : {"key", "PWD", "eyJ", "sk-", "bf_", "Secret", "sig=", "ghp_", "k_live", "cvv\"",
+                                        "AIza", "mysql", "options.auth", "4222222222222"})
+        for (const char filler : {'~', '\xc3'})
+            for (size_t before = 0; before < 72; ++before)
+                for (const size_t after : {0U, 1U, 2U, 31U, 32U, 40U}) {
+                    const std::string text = std::string(before, filler).append(hint).append(after, filler);
+                    CAPTURE(text);
+                    REQUIRE(ingest::may_contain_secret(text));
+                }
+}
+
+TEST_CASE("redactor: a secret path is found at every position of a long text") {
+    for (const std::string_view path : {" /reset/a1b2c3d4", "/bot123456:a1b2c3d4"})
+        for (size_t before = 0; before < 40; ++before)
+            for (const size_t after : {0U, 20U})
+                CHECK(
+                    capture::Redactor().redact(std::string(before, 'x').append(path).append(after, ' ')).find("a1b2") ==
+                    std::string::npos);
+}

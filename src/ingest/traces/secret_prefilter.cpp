@@ -7,6 +7,11 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
+
+#if defined(__x86_64__)
+#include <immintrin.h>
+#endif
 
 namespace belfry::ingest {
 namespace {
@@ -44,10 +49,22 @@ constexpr auto TRIGRAMS = [] {
     return table;
 }();
 
+/// For each of the first two bytes of a text, by its five low bits, the set of keywords that it allows.
+constexpr auto KEYWORD_SETS = [] {
+    static_assert(std::size(KEYWORDS) <= 64);
+    std::array<std::array<uint64_t, 32>, 2> sets{};
+    for (size_t index = 0; index < std::size(KEYWORDS); ++index)
+        for (size_t at = 0; at < sets.size(); ++at)
+            sets[at][KEYWORDS[index][at] & 0x1f] |= uint64_t{1} << index;
+    return sets;
+}();
+
 bool starts_with_keyword(std::string_view text) {
-    return std::any_of(std::begin(KEYWORDS), std::end(KEYWORDS), [&](std::string_view word) {
-        return (text[0] | 0x20) == word[0] && equals_ignoring_case(text.substr(0, word.size()), word);
-    });
+    for (uint64_t set = KEYWORD_SETS[0][text[0] & 0x1f] & KEYWORD_SETS[1][text[1] & 0x1f]; set != 0; set &= set - 1) {
+        const std::string_view word = KEYWORDS[std::countr_zero(set)];
+        if (equals_ignoring_case(text.substr(0, word.size()), word)) return true;
+    }
+    return false;
 }
 
 bool has_keyword(std::string_view text) {
@@ -65,11 +82,21 @@ bool has_keyword(std::string_view text) {
     return TRIGRAMS[trigram_of(end)] == ANY_BYTE && starts_with_keyword({last, TRIGRAM_BYTES});
 }
 
+constexpr auto NUMBER_BYTES = [] {
+    std::array<bool, 256> table{};
+    for (const char c : std::string_view("0123456789 -+"))
+        table[static_cast<uint8_t>(c)] = true;
+    return table;
+}();
+
 /// A card number spans at least 13 bytes, so it is enough to examine the surroundings of every 13th.
 bool has_card(std::string_view text) {
-    const auto in_number = [](char c) { return (c >= '0' && c <= '9') || c == ' ' || c == '-' || c == '+'; };
+    const auto in_number = [](char c) { return NUMBER_BYTES[static_cast<uint8_t>(c)]; };
+    constexpr size_t HALF = CARD_DIGITS_MIN / 2;
     for (size_t at = CARD_DIGITS_MIN - 1; at < text.size(); at += CARD_DIGITS_MIN) {
-        if (!in_number(text[at])) continue;
+        // A long enough run also covers one of two more bytes. Testing all three at once saves branch mispredictions.
+        const char after = text[std::min(at + HALF, text.size() - 1)];
+        if (!(in_number(text[at]) & (in_number(text[at - HALF]) | in_number(after)))) continue;
         size_t begin = at;
         while (begin > 0 && in_number(text[begin - 1]))
             --begin;
@@ -81,8 +108,74 @@ bool has_card(std::string_view text) {
     return false;
 }
 
+#if defined(__x86_64__)
+constexpr size_t PREFIX_BYTES = 4;
+constexpr size_t WINDOW_BYTES = sizeof(__m256i) + PREFIX_BYTES - 1;
+
+/// The keywords in eight buckets, as in Hyperscan's Teddy algorithm. For each byte of a prefix, by its five low bits, the
+/// buckets that allow it. A keyword joins the bucket where it adds the fewest false positives.
+constexpr auto PREFIX_BUCKETS = [] {
+    std::array<std::array<uint32_t, PREFIX_BYTES>, 8> allowed{};
+    for (const std::string_view word : KEYWORDS) {
+        const auto bits_at = [&](size_t at) { return at < word.size() ? 1U << (word[at] & 0x1f) : UINT32_MAX; };
+        auto& best = *std::ranges::min_element(allowed, {}, [&](const auto& bucket) {
+            int before = 1;
+            int after = 1;
+            for (size_t at = 0; at < PREFIX_BYTES; ++at) {
+                before *= std::popcount(bucket[at]);
+                after *= std::popcount(bucket[at] | bits_at(at));
+            }
+            return after - before;
+        });
+        for (size_t at = 0; at < PREFIX_BYTES; ++at)
+            best[at] |= bits_at(at);
+    }
+    std::array<std::array<uint8_t, 32>, PREFIX_BYTES> tables{};
+    for (size_t bucket = 0; bucket < allowed.size(); ++bucket)
+        for (size_t at = 0; at < PREFIX_BYTES; ++at)
+            for (size_t bits = 0; bits < 32; ++bits)
+                tables[at][bits] |= static_cast<uint8_t>((allowed[bucket][at] >> bits & 1) << bucket);
+    return tables;
+}();
+
+/// One bit for each of the first 32 bytes of a window at which a keyword may begin.
+[[gnu::target("avx2")]] inline uint32_t keyword_candidates(const char* window) {
+    __m256i buckets = _mm256_set1_epi8(-1);
+#pragma GCC unroll 4
+    for (size_t at = 0; at < PREFIX_BYTES; ++at) {
+        const __m256i bytes = _mm256_loadu_si256(reinterpret_cast<const __m256i*>(window + at));
+        const auto* halves = reinterpret_cast<const __m128i*>(PREFIX_BUCKETS[at].data());
+        // A shuffle gives 0 for a byte outside ASCII, which no keyword has, but which may follow one of three bytes.
+        const __m256i index = at < TRIGRAM_BYTES ? bytes : bytes & _mm256_set1_epi8(0xf);
+        const __m256i low = _mm256_shuffle_epi8(_mm256_broadcastsi128_si256(_mm_loadu_si128(halves)), index);
+        const __m256i high = _mm256_shuffle_epi8(_mm256_broadcastsi128_si256(_mm_loadu_si128(halves + 1)), index);
+        buckets &= _mm256_blendv_epi8(low, high, _mm256_slli_epi16(bytes, 3));
+    }
+    return ~static_cast<uint32_t>(_mm256_movemask_epi8(_mm256_cmpeq_epi8(buckets, _mm256_setzero_si256())));
+}
+
+/// The text is at least one window long.
+[[gnu::target("avx2")]] bool has_keyword_avx2(std::string_view text) {
+    const size_t last = text.size() - WINDOW_BYTES;
+    for (size_t begin = 0;; begin = std::min(begin + sizeof(__m256i), last)) {
+        for (uint32_t bits = keyword_candidates(&text[begin]); bits != 0; bits &= bits - 1) {
+            const size_t at = begin + static_cast<size_t>(std::countr_zero(bits));
+            const uint8_t entry = TRIGRAMS[trigram_of(get_le<uint32_t>(&text[at]))];
+            if (entry != ANY_BYTE && entry != fourth_of(text[at + TRIGRAM_BYTES])) [[likely]]
+                continue;
+            if (starts_with_keyword(text.substr(at))) return true;
+        }
+        if (begin == last) return starts_with_keyword(text.substr(text.size() - TRIGRAM_BYTES));
+    }
+}
+#endif
+
 bool has_hint(std::string_view text) {
-    return has_keyword(text) || text.find('@') != text.npos || has_card(text);
+    if (text.find('@') != text.npos || has_card(text)) return true;
+#if defined(__x86_64__)
+    if (text.size() >= WINDOW_BYTES && __builtin_cpu_supports("avx2")) return has_keyword_avx2(text);
+#endif
+    return has_keyword(text);
 }
 
 }  // namespace
