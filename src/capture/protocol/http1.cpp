@@ -11,6 +11,10 @@ namespace {
 /// At this size, pipelined requests lose their headers and bodies, and then are discarded. The rest is for the readers.
 constexpr size_t PIPELINE_BYTES_MAX = PARSER_BYTES_MAX - (128 << 10);
 
+/// A connection with responses at a shorter interval reuses its buffers, up to this size for each direction.
+constexpr int64_t BUSY_INTERVAL_NS_MAX = 100'000'000;
+constexpr size_t REUSED_BYTES_MAX = 2048;
+
 size_t queued_bytes(const HttpMessage& request) {
     return sizeof request + request.heap_bytes();
 }
@@ -58,13 +62,19 @@ class Http1Parser final : public Parser {
         }
     }
 
+    void expire(int64_t now_ns, ExchangeSink& sink) override {
+        if (upgraded_) return upgraded_->expire(now_ns, sink);
+        if (requests_.between_messages() && !has_request_) requests_.message().clear();
+        if (responses_.between_messages()) responses_.message().clear();
+    }
+
     void close(int64_t time_ns, ExchangeSink& sink) override {
         if (upgraded_) return upgraded_->close(time_ns, sink);
         if (responses_.in_body()) finish_response(sink);
         discard_requests(sink);
     }
 
-    [[nodiscard]] size_t memory_bytes() const override {
+    [[nodiscard, gnu::flatten]] size_t memory_bytes() const override {
         return sizeof *this + requests_.heap_bytes() + responses_.heap_bytes() + pipeline_bytes_ +
                (upgraded_ ? upgraded_->memory_bytes() : 0);
     }
@@ -139,6 +149,7 @@ class Http1Parser final : public Parser {
     void finish_response(ExchangeSink& sink) {
         HttpMessage& response = responses_.message();
         if (response.status < 200 && response.status != 101) return;  // the final response follows
+        is_busy_ = response.end_ns - last_response_ns_ < BUSY_INTERVAL_NS_MAX;
         last_response_ns_ = response.end_ns;
         const bool is_paired = std::exchange(is_paired_, false);
         HttpMessage* request = is_paired ? oldest_request() : nullptr;
@@ -152,14 +163,18 @@ class Http1Parser final : public Parser {
             emit_http_exchange(*request, response, false, sink);
             pop_request();
         }
-        response.clear();
+        recycle(response);
+    }
+
+    void recycle(HttpMessage& message) const {
+        is_busy_&& message.heap_bytes() <= REUSED_BYTES_MAX ? message.reset() : message.clear();
     }
 
     void pop_request() {
         if (!pipeline_.empty()) return pipeline_.pop_front();
         // After a final response to `Expect: 100-continue`, the client may omit the body.
         if (requests_.in_body() && requests_.expects_continue()) requests_.abandon();
-        requests_.message().clear();
+        recycle(requests_.message());
         has_request_ = false;
     }
 
@@ -179,6 +194,7 @@ class Http1Parser final : public Parser {
     uint64_t skipped_ = 0;
     int64_t last_response_ns_ = 0;
     bool has_request_ = false;
+    bool is_busy_ = false;
     bool drops_payloads_ = false;       // until the pipeline is empty
     bool responses_in_gap_ = false;     // a gap may have hidden responses to pipelined requests
     bool is_paired_ = false;            // a request preceded the current response

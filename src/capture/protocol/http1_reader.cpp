@@ -2,6 +2,7 @@
 
 #include "base/ascii.h"
 #include "base/number.h"
+#include "capture/protocol/byte_search.h"
 
 #include <algorithm>
 #include <charconv>
@@ -25,8 +26,10 @@ constexpr uint64_t ASSUMED_CHUNK_BYTES_MIN = 1024;
 constexpr uint64_t ASSUMED_CHUNK_BYTES_MAX = UINT32_MAX;
 
 /// Compares as many bytes as both have. `#` stands for a digit.
-bool fits_pattern(std::string_view bytes, std::string_view pattern) {
-    for (size_t i = 0; i < std::min(bytes.size(), pattern.size()); ++i)
+[[gnu::always_inline]] inline bool fits_pattern(std::string_view bytes, std::string_view pattern) {
+    const size_t size = std::min(bytes.size(), pattern.size());
+#pragma GCC unroll 12
+    for (size_t i = 0; i < size; ++i)
         if (pattern[i] == '#' ? bytes[i] < '0' || bytes[i] > '9' : bytes[i] != pattern[i]) return false;
     return true;
 }
@@ -84,7 +87,7 @@ Http1Reader::Event Http1Reader::next(Chunk& chunk) {
 void Http1Reader::abandon() {
     step_ = Step::start_line;
     synchronized_ = false;
-    buffer_.clear();
+    std::string().swap(buffer_);
 }
 
 std::optional<Http1Reader::Event> Http1Reader::step(Chunk& chunk) {
@@ -100,7 +103,7 @@ std::optional<Http1Reader::Event> Http1Reader::step(Chunk& chunk) {
 }
 
 bool Http1Reader::read_line(Chunk& chunk) {
-    if (std::exchange(buffer_is_line_, false)) std::string().swap(buffer_);
+    if (std::exchange(buffer_is_line_, false) && !buffer_.empty()) std::string().swap(buffer_);
     const size_t newline = chunk.bytes.find('\n');
     const bool is_complete = newline != chunk.bytes.npos;
     line_ = chunk.bytes.substr(0, std::min(newline, LINE_BYTES_MAX));
@@ -141,7 +144,7 @@ std::optional<Http1Reader::Event> Http1Reader::read_start_line(Chunk& chunk) {
 }
 
 void Http1Reader::begin_message() {
-    message_.clear();
+    message_.reset();
     message_.start_ns = start_ns_;
     message_.end_ns = end_ns_;
     framing_ = {};
@@ -161,10 +164,14 @@ void Http1Reader::begin_message() {
 
 std::optional<Http1Reader::Event> Http1Reader::read_framing_line(Chunk& chunk) {
     if (chunk.bytes.empty()) {
-        buffer_.clear();
+        std::string().swap(buffer_);
         framing_.framed_body_bytes = message_.body_bytes;
         const bool in_head = std::exchange(step_, Step::unframed) == Step::header;
         return in_head ? std::optional(Event::head) : std::nullopt;
+    }
+    if (step_ == Step::header && buffer_.empty()) {
+        read_plain_headers(chunk);
+        if (chunk.bytes.empty()) return std::nullopt;
     }
     const size_t size_before = chunk.bytes.size();
     const bool is_complete = read_line(chunk);
@@ -193,23 +200,49 @@ std::optional<Http1Reader::Event> Http1Reader::on_header_line() {
     if (colon == line_.npos) return Event::invalid;
     const std::string_view name = line_.substr(0, colon);
     const std::string_view value = trim_blanks(line_.substr(colon + 1));
-    const auto is = [&](std::string_view known) {
-        return name.size() == known.size() && equals_ignoring_case(name, known);
-    };
-    if (is("content-length")) {
-        framing_.content_length = parse_uint(value.substr(0, value.find(',')));
-        if (!framing_.content_length) return Event::invalid;
-    } else if (is("transfer-encoding")) {
-        framing_.chunked = lower(value).ends_with("chunked");
-    } else if (is("expect")) {
-        framing_.expects_continue = true;
-    } else if (is("connection")) {
-        framing_.closes = equals_ignoring_case(value, "close");
-    } else if (is("upgrade")) {
-        framing_.h2c = equals_ignoring_case(value, "h2c");
-    }
+    if (!update_framing(name, value)) return Event::invalid;
     message_.add_header(name, value, options_);
     return std::nullopt;
+}
+
+[[gnu::flatten]] void Http1Reader::read_plain_headers(Chunk& chunk) {
+    const std::string_view text = chunk.bytes;
+    if (text.size() < sizeof(ByteVector)) return;
+    const auto needs_escape = [](ByteVector bytes) { return (bytes < ' ') | (bytes == '"') | (bytes == '\\'); };
+    PlainHeaderWriter writer(message_, options_);
+    size_t begin = 0;
+    while (begin < text.size() && text[begin] > ' ') {
+        const size_t end = find_byte(text, begin, needs_escape);
+        if (end + 2 > text.size() || text[end] != '\r' || text[end + 1] != '\n' || text[end - 1] == ' ') break;
+        const size_t colon = find_byte(text, begin, [](ByteVector bytes) { return bytes == ':'; });
+        if (colon >= end || end - begin >= LINE_BYTES_MAX) break;
+        size_t value_at = colon + 1;
+        while (text[value_at] == ' ')
+            ++value_at;
+        const std::string_view name(&text[begin], colon - begin);
+        const std::string_view value(&text[value_at], end - value_at);
+        if (!update_framing(name, value) || !writer.add(name, value)) break;
+        begin = end + 2;
+    }
+    writer.finish();
+    chunk.bytes.remove_prefix(begin);
+}
+
+bool Http1Reader::update_framing(std::string_view name, std::string_view value) {
+    if (is_header(name, "content-length")) {
+        framing_.content_length = parse_uint({value.begin(), std::ranges::find(value, ',')});
+        return framing_.content_length.has_value();
+    }
+    if (is_header(name, "transfer-encoding")) {
+        framing_.chunked = lower(value).ends_with("chunked");
+    } else if (is_header(name, "expect")) {
+        framing_.expects_continue = true;
+    } else if (is_header(name, "connection")) {
+        framing_.closes = equals_ignoring_case(value, "close");
+    } else if (is_header(name, "upgrade")) {
+        framing_.h2c = equals_ignoring_case(value, "h2c");
+    }
+    return true;
 }
 
 std::optional<Http1Reader::Event> Http1Reader::on_chunk_size_line() {

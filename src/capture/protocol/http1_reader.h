@@ -33,6 +33,7 @@ class Http1Reader {
     void abandon();
 
     [[nodiscard]] HttpMessage& message() { return message_; }
+    [[nodiscard]] bool between_messages() const { return step_ == Step::start_line; }
     [[nodiscard]] bool in_body() const { return step_ > Step::header; }
     /// A gap has hidden the framing of the current message, so only the beginning of another shows its end.
     [[nodiscard]] bool unframed() const { return step_ == Step::unframed; }
@@ -73,6 +74,10 @@ class Http1Reader {
     [[nodiscard]] std::optional<Event> read_framing_line(Chunk& chunk);
     [[nodiscard]] std::optional<Event> on_header_line();
     [[nodiscard]] std::optional<Event> on_chunk_size_line();
+    /// The fast path: consumes the complete header lines at the start of the chunk that need no escaping in JSON.
+    void read_plain_headers(Chunk& chunk);
+    /// False if the header is invalid.
+    [[nodiscard]] bool update_framing(std::string_view name, std::string_view value);
     void begin_message();
     void read_content(Chunk& chunk);
     void read_unframed(Chunk& chunk);

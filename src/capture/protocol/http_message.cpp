@@ -6,6 +6,7 @@
 #include "capture/protocol/http_grpc_body.h"
 #include "capture/protocol/span_export.h"
 #include "codec/decompress_stream.h"
+#include "table/short_text.h"
 
 #include <algorithm>
 #include <array>
@@ -52,24 +53,29 @@ bool is_secret_header(std::string_view name) {
     uint32_t candidates = BY_LAST[name.back() & 0x1f] & BY_THIRD_LAST[name[name.size() - 3] & 0x1f];
     for (; candidates != 0; candidates &= candidates - 1) {
         const std::string_view suffix = SECRET_HEADER_SUFFIXES[std::countr_zero(candidates)];
-        if (equals_ignoring_case(name.substr(name.size() - std::min(name.size(), suffix.size())), suffix)) return true;
+        if (is_header(name.substr(name.size() - std::min(name.size(), suffix.size())), suffix)) return true;
     }
     return false;
 }
 
 HttpMessage::ContentType content_type_of(std::string_view value) {
+    if (value.starts_with("application/json")) return HttpMessage::ContentType::json;
     if (value.starts_with("application/grpc") && !value.starts_with("application/grpc-web-text"))
         return HttpMessage::ContentType::grpc;
     return value.find("json") != value.npos ? HttpMessage::ContentType::json : HttpMessage::ContentType::other;
 }
 
-void append_member(std::string& object, std::string_view name, std::string_view value) {
+void begin_member(std::string& object) {
     if (object.empty()) {
         object.reserve(HEADERS_BYTES_TYPICAL);
         object += '{';
     } else {
         object.back() = ',';
     }
+}
+
+void append_member(std::string& object, std::string_view name, std::string_view value) {
+    begin_member(object);
     name = name.substr(0, HEADER_NAME_BYTES_MAX);
     const std::string_view kept = value.substr(0, HEADER_VALUE_BYTES_MAX);
     if (json_plain_prefix(name) == name.size() && json_plain_prefix(kept) == value.size()) {
@@ -89,6 +95,24 @@ void append_member(std::string& object, std::string_view name, std::string_view 
     append_json_string(object, kept);
     if (kept.size() < value.size()) object.insert(object.size() - 1, "...");
     object += '}';
+}
+
+/// Sets the fields of the message that come from this header, and changes the header to its stored form.
+void interpret_header(HttpMessage& message,
+                      std::string_view& name,
+                      std::string_view& value,
+                      const ParserOptions& options) {
+    if (is_header(name, "host") || is_header(name, ":authority")) {
+        message.host = value.substr(0, HOST_BYTES_MAX);
+    } else if (is_header(name, "content-type")) {
+        message.content_type = content_type_of(value);
+    } else if (is_header(name, "content-encoding") && !equals_ignoring_case(value, "identity")) {
+        message.content_encoding = value.substr(0, ENCODING_BYTES_MAX);
+    } else if (is_header(name, "traceparent")) {
+        name = "traceparent";  // scripts look it up by this spelling
+    } else if (options.redact && is_secret_header(name)) {
+        value = "[token]";
+    }
 }
 
 std::string decompressed(std::string_view encoding, std::string_view bytes, size_t bytes_max) {
@@ -119,28 +143,46 @@ void HttpMessage::set_path(std::string_view target) {
 }
 
 void HttpMessage::add_header(std::string_view name, std::string_view value, const ParserOptions& options) {
-    const auto is = [&](std::string_view known) {
-        return name.size() == known.size() && equals_ignoring_case(name, known);
-    };
-    if (is("host") || is(":authority")) {
-        host = value.substr(0, HOST_BYTES_MAX);
-    } else if (is("content-type")) {
-        content_type = content_type_of(value);
-    } else if (is("content-encoding") && !equals_ignoring_case(value, "identity")) {
-        content_encoding = value.substr(0, ENCODING_BYTES_MAX);
-    } else if (is("traceparent")) {
-        name = "traceparent";  // scripts look it up by this spelling
-    }
+    interpret_header(*this, name, value, options);
     if (headers_full) return;
 
     const size_t size_before = headers.size();
-    append_member(headers, name, options.redact && is_secret_header(name) ? "[token]" : value);
+    append_member(headers, name, value);
     if (headers.size() > HEADERS_BYTES_MAX) {
         headers.resize(size_before);
         append_member(headers, "...", "...");
         headers_full = true;
     }
     if (headers.capacity() > HEADERS_BYTES_MAX) headers.shrink_to_fit();
+}
+
+PlainHeaderWriter::PlainHeaderWriter(HttpMessage& message, const ParserOptions& options)
+    : message_(message), options_(options) {
+    static_assert(sizeof members_ <= HEADER_VALUE_BYTES_MAX);
+    // A string doubles when it grows, and its capacity must stay within the limit.
+    if (!message.headers_full && message.headers.size() + members_.size() < HEADERS_BYTES_MAX / 2)
+        size_max_ = members_.size();
+}
+
+bool PlainHeaderWriter::add(std::string_view name, std::string_view value) {
+    constexpr size_t ADDED_BYTES_MAX = sizeof R"("":"[token]",)";
+    if (name.size() > HEADER_NAME_BYTES_MAX || size_ + name.size() + value.size() + ADDED_BYTES_MAX > size_max_)
+        return false;
+    interpret_header(message_, name, value, options_);
+    char* end = members_.data() + size_;
+    *end++ = '"';
+    end = table::copy_text(name, end);
+    end = table::copy_text(R"(":")", end);
+    end = table::copy_text(value, end);
+    end = table::copy_text(R"(",)", end);
+    size_ = static_cast<size_t>(end - members_.data());
+    return true;
+}
+
+void PlainHeaderWriter::finish() {
+    if (size_ == 0) return;
+    begin_member(message_.headers);
+    message_.headers.append(members_.data(), size_).back() = '}';
 }
 
 void HttpMessage::add_body(std::string_view bytes, uint64_t missing_bytes, const ParserOptions& options) {
@@ -160,6 +202,23 @@ void HttpMessage::drop_payload() {
 void HttpMessage::clear() {
     std::destroy_at(this);  // assignment would keep the capacities
     std::construct_at(this);
+}
+
+void HttpMessage::reset() {
+    method.clear();
+    path.clear();
+    host.clear();
+    reason.clear();
+    headers.clear();
+    content_encoding.clear();
+    body.clear();
+    start_ns = end_ns = 0;
+    body_bytes = 0;
+    status = HTTP_NO_RESPONSE;
+    major_version = 1;
+    minor_version = 0;
+    content_type = ContentType::other;
+    headers_full = false;
 }
 
 void HttpMessage::decode_body(const ParserOptions& options) {

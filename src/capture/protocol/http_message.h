@@ -1,7 +1,10 @@
 #pragma once
 
+#include "base/bytes.h"
 #include "capture/protocol/parser.h"
 
+#include <algorithm>
+#include <array>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -43,12 +46,44 @@ struct HttpMessage {
     void drop_payload();
     /// Resets the message and releases its memory.
     void clear();
+    /// Resets the message and keeps its buffers.
+    void reset();
 
     [[nodiscard]] std::string_view headers_json() const { return headers.empty() ? "{}" : std::string_view(headers); }
     /// Replaces the body by its readable form: decompressed, or as text for gRPC. Call it once.
     void decode_body(const ParserOptions& options);
     [[nodiscard]] size_t heap_bytes() const;
 };
+
+/// Adds headers that need neither escaping nor truncation. It has the effect of `add_header`, with one append for all.
+class PlainHeaderWriter {
+  public:
+    /// Both outlive the writer.
+    PlainHeaderWriter(HttpMessage& message, const ParserOptions& options);
+    /// False, without any effect, if the header is near a limit.
+    [[nodiscard]] bool add(std::string_view name, std::string_view value);
+    void finish();
+
+  private:
+    HttpMessage& message_;
+    const ParserOptions& options_;
+    std::array<char, 1024> members_;  // each with a comma after it
+    size_t size_ = 0;
+    size_t size_max_ = 0;
+};
+
+/// Compares without regard to case. `known` has four or more bytes, which are small letters, digits, `-` or `:`.
+[[nodiscard, gnu::always_inline]] inline bool is_header(std::string_view name, std::string_view known) {
+    if (name.size() != known.size()) return false;
+#pragma GCC unroll 8
+    for (size_t next = 0; next < known.size(); next += sizeof(uint32_t)) {
+        const size_t at = std::min(next, known.size() - sizeof(uint32_t));
+        const auto word = get_le<uint32_t>(known.data() + at);
+        const uint32_t case_bits = (word & 0x40404040) >> 1;
+        if ((get_le<uint32_t>(name.data() + at) | case_bits) != word) return false;
+    }
+    return true;
+}
 
 /// Emits a row of `http_events` from messages whose bodies are decoded. A 5xx status or a missing response is
 /// always a failure. `http_outcomes` in pxviews.pxl derives the same outcome from the row.

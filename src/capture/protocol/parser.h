@@ -97,7 +97,7 @@ class Parser {
     virtual void fail_unanswered(const SocketClose& /*socket_close*/, ExchangeSink& /*sink*/) {}
     /// Reports the pending requests as failed, because an ICMP error says that their server is unreachable.
     virtual void fail_unreachable(int64_t /*time_ns*/, ExchangeSink& /*sink*/) {}
-    /// Reports the requests that have timed out. Called periodically.
+    /// Reports the requests that have timed out, and releases unused buffers. Called periodically.
     virtual void expire(int64_t /*now_ns*/, ExchangeSink& /*sink*/) {}
     /// Parsing ends: the connection was closed, evicted or idle, or its bytes were rejected.
     virtual void close(int64_t /*time_ns*/, ExchangeSink& /*sink*/) {}

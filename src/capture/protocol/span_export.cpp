@@ -28,7 +28,7 @@ bool is_span_export(const HttpMessage& request, const HttpMessage& response) {
         return !sign.empty() && (request.headers.find(sign) != sign.npos || request.body.find(sign) != sign.npos);
     };
     return std::ranges::any_of(SPAN_EXPORT_FORMATS, [&](const SpanExportFormat& format) {
-        return path.ends_with(format.path_suffix) &&
+        return path.ends_with(format.path_suffix.back()) && path.ends_with(format.path_suffix) &&
                (request.content_type == HttpMessage::ContentType::grpc || std::ranges::any_of(format.signs, has_sign));
     });
 }

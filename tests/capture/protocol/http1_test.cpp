@@ -3,6 +3,8 @@
 
 #include <doctest/doctest.h>
 
+#include <random>
+
 using namespace belfry;
 using namespace belfry::tests;
 
@@ -262,4 +264,52 @@ TEST_CASE("captured HTTP/1: a missing response that is not the server's error is
     rig.close();
     for (const CapturedRow& row : rig.take())
         CHECK(row.at("resp_status") == "200");
+}
+
+TEST_CASE("captured HTTP/1: headers are the same whether their lines arrive whole or byte by byte") {
+    const std::string names[] = {"A",
+                                 "",
+                                 "HOST",
+                                 "Cookie",
+                                 "X-Auth",
+                                 "TraceParent",
+                                 "Content-Type",
+                                 " folded",
+                                 "a\"b",
+                                 "X-Hub-Signature-256",
+                                 std::string(257, 'n')};
+    const std::string ends[] = {"", "", "", "json", " ", "\t", "\"", "\\", "\r", "\xc3\xa9", "\xff", "\x7f", ":"};
+    std::mt19937 random(25);
+    TrackerRig rig;
+    for (int round = 0; round < 60; ++round) {
+        std::string headers;
+        for (size_t count = round == 0 ? 250 : random() % 12; count > 0; --count) {
+            headers += names[random() % std::size(names)] + ":";
+            headers.append(random() % 3, ' ');
+            headers.append(random() % 50 == 0 ? 1000 + random() % 40 : random() % 40, 'v');
+            headers += ends[random() % std::size(ends)];
+            headers += random() % 10 == 0 ? "\n" : "\r\n";
+        }
+        CAPTURE(headers);
+        const auto replay = [&](size_t piece_bytes) {
+            rig.play_all({http_get("/", headers), http_ok("")}, piece_bytes);
+            return rig.take_text({"req_headers", "content_type"}) + std::exchange(rig.requests, {}).at(0);
+        };
+        CHECK(replay(SIZE_MAX) == replay(1));
+    }
+}
+
+TEST_CASE("captured HTTP/1: a busy connection reuses its buffers until a flush, which keeps a pending request") {
+    TrackerRig rig;
+    rig.play_all({http_get("/a"), http_ok("")});
+    rig.tracker.flush(rig.now_ns);
+    const uint64_t idle_bytes = rig.tracker.stats().memory_bytes;
+    rig.play_all({http_get("/b"), http_ok("{}", "Content-Type: application/json\r\n"), http_get("/c"), http_ok(""),
+                  http_get("/d")});
+    rig.tracker.flush(rig.now_ns);
+    rig.play(http_ok("d"));
+    CHECK(rig.take_text({"req_path", "resp_body", "content_type"}) == "/a  0; /b {} 1; /c  0; /d d 0");
+    CHECK(rig.tracker.stats().memory_bytes > idle_bytes);
+    rig.tracker.flush(rig.now_ns);
+    CHECK(rig.tracker.stats().memory_bytes == idle_bytes);
 }
