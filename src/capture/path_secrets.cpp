@@ -1,6 +1,7 @@
 #include "capture/path_secrets.h"
 
 #include "base/ascii.h"
+#include "capture/protocol/byte_search.h"
 
 #include <algorithm>
 #include <array>
@@ -116,6 +117,19 @@ bool begins_path(std::string_view text, size_t at) {
            text.substr(at + 1).starts_with(TELEGRAM_SEGMENT_PREFIX);
 }
 
+/// The next slash that may begin a path, or `npos`. It skips most of those that follow a small letter.
+size_t next_slash(std::string_view text, size_t at) {
+    constexpr auto telegram = static_cast<signed char>(TELEGRAM_SEGMENT_PREFIX[0]);
+    if (at == 0 && !text.starts_with('/')) at = 1;
+    for (; at > 0 && at + sizeof(ByteVector) < text.size(); at += sizeof(ByteVector)) {
+        const ByteVector before = load_vector(&text[at - 1]);
+        const ByteVector may_begin = (before < 'a') | (before > 'z') | (load_vector(&text[at + 1]) == telegram);
+        if (const uint32_t bits = match_bits((load_vector(&text[at]) == '/') & may_begin))
+            return at + static_cast<size_t>(std::countr_zero(bits));
+    }
+    return text.find('/', at);
+}
+
 size_t segment_end(std::string_view text, size_t at) {
     while (at < text.size() && path_byte(text[at]) != PathByte::end)
         ++at;
@@ -124,10 +138,10 @@ size_t segment_end(std::string_view text, size_t at) {
 
 }  // namespace
 
-std::optional<std::string> redact_path_secrets(std::string_view text) {
+[[gnu::flatten]] std::optional<std::string> redact_path_secrets(std::string_view text) {
     std::string out;
     size_t copied = 0;
-    for (size_t at = text.find('/'); at != text.npos; at = text.find('/', at)) {
+    for (size_t at = next_slash(text, 0); at < text.size(); at = next_slash(text, at)) {
         if (!begins_path(text, at)) {
             ++at;
             continue;

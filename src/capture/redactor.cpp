@@ -88,7 +88,7 @@ bool is_json_literal(std::string_view word) {
 }
 
 /// The prefilter, except for the members of a JSON object that a parser has redacted, as in `{"Cookie":"[token]"}`.
-bool may_need_redaction(std::string_view text) {
+[[gnu::flatten]] bool may_need_redaction(std::string_view text) {
     constexpr std::string_view REDACTED_MEMBER_END = R"(":"[token]")";
     constexpr size_t BRACKET_AT = REDACTED_MEMBER_END.find('[');
     if (!text.starts_with(R"({")")) return ingest::may_contain_secret(text);
@@ -287,7 +287,7 @@ std::string Redactor::redact(std::string_view bytes, Extent extent) const {
     return find_and_redact(text, extent).value_or(text);
 }
 
-bool has_truncation_marker(std::string_view text) {
+[[gnu::flatten]] bool has_truncation_marker(std::string_view text) {
     return text.ends_with("...") || text.ends_with(TRUNCATED_LABEL);
 }
 

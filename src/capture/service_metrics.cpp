@@ -2,6 +2,7 @@
 
 #include "capture/endpoint.h"
 #include "capture/stats.h"
+#include "table/short_text.h"
 
 #include <sys/socket.h>
 
@@ -60,6 +61,10 @@ std::string external_name(const ObservedRequest& request, const ServiceMetrics::
 
 }  // namespace
 
+size_t ServiceMetrics::EndpointHash::operator()(const std::pair<Address, uint16_t>& key) const {
+    return table::Uint128Hash()(key.first) + key.second;
+}
+
 ServiceMetrics::ServiceMetrics(std::string node, uint64_t routes_max, ingest::MetricSink sink)
     : node_(std::move(node)),
       routes_max_(routes_max),
@@ -82,7 +87,7 @@ void ServiceMetrics::observe(const ExchangeSide& side, const Exchange& exchange)
 std::string_view ServiceMetrics::Queue::keep(std::string_view text) {
     text = text.substr(0, TEXT_BYTES_MAX);
     char* copy = static_cast<char*>(memory.allocate(text.size(), 1));
-    return {copy, text.copy(copy, text.size())};
+    return {copy, table::copy_text(text, copy)};
 }
 
 ServiceMetrics::Service* ServiceMetrics::find_service(std::string_view name, int64_t now_ms) {
@@ -101,16 +106,18 @@ void ServiceMetrics::count(const Names& names, int64_t now_ms) {
         const std::lock_guard lock(mutex_);
         queued.swap(queue_);
     }
-    std::unordered_map<table::Uint128, std::string, table::Uint128Hash> service_names;
+    std::map<table::Uint128, std::pair<std::string, Service*>> by_process;
     // Servers come first, so that their clients find them.
     for (const Role role : {Role::server, Role::client}) {
         for (const ObservedRequest& request : queued->requests) {
             if (local_addresses_.size() < ENDPOINTS_MAX && role == Role::server)
                 local_addresses_[address_key(request.local)] = now_ms;
             if (request.role != role) continue;
-            std::string& name = service_names[request.upid];
-            if (name.empty()) name = service_name_of(names.process(request.upid).get());
-            Service* service = find_service(name, now_ms);
+            auto& [name, service] = by_process[request.upid];
+            if (name.empty()) {
+                name = service_name_of(names.process(request.upid).get());
+                service = find_service(name, now_ms);
+            }
             if (service == nullptr) {
                 capture_uncounted_requests.add();
                 continue;
@@ -133,12 +140,15 @@ std::string_view ServiceMetrics::operation_of(Service& service, const ObservedRe
 }
 
 trend::Row* ServiceMetrics::row_of(trend::RowTable& table, std::initializer_list<std::string_view> labels) {
+    if (trend::Row* row = table.find_known(labels)) return row;
     key_.clear();
     for (const std::string_view label : labels)
         trend::put_label(key_, label);
-    trend::put_label(key_, node_);
-    if (trend::Row* row = table.find(key_)) return row;
-    const bool is_overflow = !std::prev(labels.end())->empty();
+    if (trend::Row* row = table.find(key_)) {
+        table.keep_known(labels, key_);
+        return row;
+    }
+    const bool is_overflow = !std::prev(labels.end(), 2)->empty();
     return (is_overflow ? table.has_room_for_overflow() : table.has_room(key_)) ? &table.at(key_) : nullptr;
 }
 
@@ -160,8 +170,8 @@ void ServiceMetrics::count_served(std::string_view name,
     const std::string_view operation = operation_of(service, request);
     const std::string_view kind = trend::kind_label(model::SpanKind::server);
     const std::string_view status = request.failed ? "STATUS_CODE_ERROR" : "STATUS_CODE_UNSET";
-    trend::Row* row = operation.empty() ? nullptr : row_of(spans_, {name, operation, kind, status, ""});
-    if (row == nullptr) row = row_of(spans_, {name, "", kind, status, "true"});
+    trend::Row* row = operation.empty() ? nullptr : row_of(spans_, {name, operation, kind, status, "", node_});
+    if (row == nullptr) row = row_of(spans_, {name, "", kind, status, "true", node_});
     if (row == nullptr) return capture_uncounted_requests.add();
     trend::count_span(*row, request.duration_ns);
     row->changed_ms = now_ms;
@@ -204,8 +214,8 @@ void ServiceMetrics::count_edge(std::array<std::string_view, 4> labels,
                                 const ObservedRequest& request,
                                 int64_t server_ns,
                                 int64_t now_ms) {
-    trend::Row* row = row_of(edges_, {labels[0], labels[1], labels[2], labels[3], ""});
-    if (row == nullptr) row = row_of(edges_, {"", "", "", "", "true"});
+    trend::Row* row = row_of(edges_, {labels[0], labels[1], labels[2], labels[3], "", node_});
+    if (row == nullptr) row = row_of(edges_, {"", "", "", "", "true", node_});
     if (row == nullptr) return;
     const auto client_ns = request.role == Role::client ? std::optional(request.duration_ns) : std::nullopt;
     trend::count_call(*row, {.failed = request.failed, .client_ns = client_ns, .server_ns = server_ns});

@@ -72,6 +72,9 @@ class ServiceMetrics {
         [[nodiscard]] std::string_view keep(std::string_view text);
     };
     using Address = table::Uint128;
+    struct EndpointHash {
+        size_t operator()(const std::pair<Address, uint16_t>& key) const;
+    };
 
     [[nodiscard]] Service* find_service(std::string_view name, int64_t now_ms);
     /// Empty if the service has too many. Valid until the next call.
@@ -85,6 +88,7 @@ class ServiceMetrics {
     void keep_server_duration(const ObservedRequest& request, int64_t now_ms);
     /// The client's own duration if the server's is unknown.
     [[nodiscard]] int64_t take_server_duration(const ObservedRequest& call);
+    /// The last two labels are `metric_overflow` and `capture_node`.
     [[nodiscard]] trend::Row* row_of(trend::RowTable& table, std::initializer_list<std::string_view> labels);
     void drop_instrumented(trend::RowTable& table, int64_t now_ms);
 
@@ -95,7 +99,7 @@ class ServiceMetrics {
 
     std::map<std::string, Service, std::less<>> services_;
     std::map<std::pair<Address, uint16_t>, Listener> listeners_;
-    std::map<std::pair<Address, uint16_t>, ServedRequests> served_;  // by the client's endpoint
+    std::unordered_map<std::pair<Address, uint16_t>, ServedRequests, EndpointHash> served_;  // by the client's endpoint
     size_t served_count_ = 0;
     std::map<Address, int64_t> local_addresses_;  // of captured processes, with the time of their last request
     trend::RowBudget span_budget_;

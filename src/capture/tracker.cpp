@@ -190,17 +190,26 @@ class Tracker::State {
         if (found != index_.end()) ++found->second->connection.traffic.retransmits;
     }
 
-    /// Finds or creates an entry, makes it the most recently used, and updates it from the event.
-    TrackerEntry& touch(const ConnectionKey& key, const SocketEvent& event) {
+    Entries::iterator find_or_add(const ConnectionKey& key, Transport transport) {
+        std::optional<Entries::iterator>& cached = cache_[key.socket_id % cache_.size()];
+        const bool has_peer = key.peer.family != 0;
+        if (!has_peer && cached && (*cached)->key.socket_id == key.socket_id) return *cached;
         const auto [at, is_new] = index_.try_emplace(key);
         if (is_new) {
             at->second = entries_.emplace(entries_.end());
             at->second->key = key;
-            at->second->connection.transport = event.transport;
+            at->second->connection.transport = transport;
             if (at->second->is_connection()) ++stats_.connections;
         }
-        entries_.splice(entries_.end(), entries_, at->second);
-        TrackerEntry& entry = *at->second;
+        if (!has_peer) cached = at->second;
+        return at->second;
+    }
+
+    /// Finds or creates an entry, makes it the most recently used, and updates it from the event.
+    TrackerEntry& touch(const ConnectionKey& key, const SocketEvent& event) {
+        const auto at = find_or_add(key, event.transport);
+        entries_.splice(entries_.end(), entries_, at);
+        TrackerEntry& entry = *at;
         entry.used_ns = event.time_ns;
         if (!entry.is_connection()) return entry;
 
@@ -270,6 +279,7 @@ class Tracker::State {
     void erase(Entries::iterator entry) {
         if (entry->is_connection()) --stats_.connections;
         entries_bytes_ -= entry->memory_bytes;
+        cache_[entry->key.socket_id % cache_.size()].reset();
         index_.erase(entry->key);
         entries_.erase(entry);
     }
@@ -282,8 +292,9 @@ class Tracker::State {
     TrackerStats stats_;
     ExchangeWriter exchanges_;
     TrafficWriter traffic_;
-    Entries entries_;                                   // the least recently used first
-    std::map<ConnectionKey, Entries::iterator> index_;  // ordered, so that the peers of a socket are adjacent
+    Entries entries_;                                           // the least recently used first
+    std::map<ConnectionKey, Entries::iterator> index_;          // ordered, so that the peers of a socket are adjacent
+    std::array<std::optional<Entries::iterator>, 4096> cache_;  // of `index_`, for keys without a peer
     size_t entries_bytes_ = 0;
 };
 

@@ -3,6 +3,8 @@
 #include "base/result.h"
 #include "base/utf8.h"
 #include "capture/endpoint.h"
+#include "capture/protocol/byte_search.h"
+#include "table/short_text.h"
 
 namespace belfry::capture {
 
@@ -21,7 +23,7 @@ ExchangeWriter::ExchangeWriter(const CaptureConfig& config,
     }
 }
 
-void ExchangeWriter::emit(const Exchange& exchange) {
+[[gnu::flatten]] void ExchangeWriter::emit(const Exchange& exchange) {
     Layout& layout = layouts_[static_cast<size_t>(exchange.table)];
     const table::Relation& relation = table::schema_of(exchange.table).relation;
     begin_row(layout, exchange.end_ns);
@@ -43,7 +45,7 @@ void ExchangeWriter::emit(const Exchange& exchange) {
     if (!callbacks_.on_exchange) return;
     redacted.cells = std::span(row_).subspan(first, exchange.cells.size());
     for (std::string_view* label : unchecked)
-        if (label != nullptr) *label = clean(*label);
+        if (label != nullptr) *label = clean_label(*label);
     const Conversation& conversation = layer_->conversation;
     callbacks_.on_exchange(
         {connection_->upid, conversation.role(), conversation.protocol(), connection_->local.endpoint,
@@ -85,15 +87,24 @@ bool ExchangeWriter::clean_cell(Layout& layout, const table::Relation& relation,
     auto& text = std::get<std::string_view>(row_[column]);
     const Redactor::Extent extent = extent_of(relation, column);
     const bool is_whole = extent == Redactor::Extent::whole;
-    if (is_whole && text == layout.last_clean[column]) return true;
+    if (is_whole && table::same_text(text, layout.last_clean[column])) return true;
     const std::string_view original = std::exchange(text, clean(text, extent));
     if (text.data() != original.data()) return false;
     if (is_whole && text.size() <= REMEMBERED_BYTES_MAX) layout.last_clean[column] = text;
     return true;
 }
 
+std::string_view ExchangeWriter::clean_label(std::string_view text) {
+    if (text.empty() || table::same_text(text, last_clean_label_)) return text;
+    const std::string_view out = clean(text);
+    if (out.data() == text.data()) last_clean_label_ = text;
+    return out;
+}
+
 std::string_view ExchangeWriter::clean(std::string_view text, Redactor::Extent extent) {
-    if (!is_utf8(text)) text = texts_.emplace_back(to_valid_utf8(text));
+    const bool is_ascii = text.size() >= sizeof(ByteVector) &&
+                          find_byte(text, 0, [](ByteVector bytes) { return bytes < 0; }) == text.size();
+    if (!is_ascii && !is_utf8(text)) text = texts_.emplace_back(to_valid_utf8(text));
     if (!redactor_) return text;
     std::optional<std::string> redacted = redactor_->find_and_redact(text, extent);
     return redacted ? texts_.emplace_back(std::move(*redacted)) : text;

@@ -47,6 +47,7 @@ class ExchangeWriter final : public ExchangeSink {
     bool clean_cell(Layout& layout, const table::Relation& relation, size_t column);
     /// Valid until the next row begins.
     [[nodiscard]] std::string_view clean(std::string_view text, Redactor::Extent extent = Redactor::Extent::whole);
+    [[nodiscard]] std::string_view clean_label(std::string_view text);
 
     table::RowSink& sink_;
     const TrackerCallbacks& callbacks_;
@@ -54,6 +55,7 @@ class ExchangeWriter final : public ExchangeSink {
     const size_t body_bytes_max_;
     std::optional<Redactor> redactor_;
     std::vector<Layout> layouts_;  // by TableId
+    std::string last_clean_label_;
     const Connection* connection_ = nullptr;
     const Connection::Layer* layer_ = nullptr;
     std::vector<table::Cell> row_;

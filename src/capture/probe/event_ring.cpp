@@ -16,6 +16,8 @@ namespace belfry::capture {
 namespace {
 
 constexpr int64_t CLOCK_STEP_NS_MIN = 1'000'000;
+constexpr size_t PREFETCH_BYTES = 2048;
+constexpr size_t CACHE_LINE_BYTES = 64;
 
 static_assert(static_cast<int>(SocketEvent::Kind::open) == ebpf::record_open &&
               static_cast<int>(SocketEvent::Kind::data) == ebpf::record_data &&
@@ -82,6 +84,9 @@ void EventRing::update_clock_offset() {
 int EventRing::on_record(void* self, void* record, size_t size) {
     auto& ring = *static_cast<EventRing*>(self);
     const std::string_view bytes(static_cast<const char*>(record), size);
+    // Another CPU wrote the records, so none is in this CPU's cache.
+    for (size_t at = 0; at < std::min(size, PREFETCH_BYTES); at += CACHE_LINE_BYTES)
+        __builtin_prefetch(bytes.data() + PREFETCH_BYTES + at);
     if (bytes.front() >= ebpf::record_process_seen)
         ring.deliver_process(bytes);
     else

@@ -14,8 +14,9 @@ constexpr uint64_t KERNEL_FUNCTION_BYTES_MAX = 64 << 10;  // kallsyms has no siz
 
 /// Removes a field and the blanks after it.
 std::string_view take_blank_separated(std::string_view& line) {
-    const std::string_view field = line.substr(0, line.find_first_of(" \t"));
-    line.remove_prefix(std::min(line.find_first_not_of(" \t", field.size()), line.size()));
+    const auto is_blank = [](char c) { return c == ' ' || c == '\t'; };
+    const std::string_view field(line.begin(), std::ranges::find_if(line, is_blank));
+    line = {std::find_if_not(line.begin() + field.size(), line.end(), is_blank), line.end()};
     return field;
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "table/short_text.h"
 
 #include <algorithm>
 #include <bit>
@@ -27,7 +28,7 @@ std::string_view HotBatch::HotColumn::entry(size_t code) const {
 }
 
 int64_t HotBatch::HotColumn::code_of(std::string_view text) {
-    if (!values.empty() && entry(static_cast<size_t>(values.back())) == text) return values.back();
+    if (!values.empty() && table::same_text(entry(static_cast<size_t>(values.back())), text)) return values.back();
     if (entries.ends.size() * 2 >= slots.size()) grow_slots();
     const uint32_t hash = static_cast<uint32_t>(hash64(text)) & SLOT_CODE_MASK;
     const size_t mask = slots.size() - 1;
@@ -77,7 +78,7 @@ HotBatch::HotBatch(const table::Relation& relation) {
         columns_.push_back({.type = field.type});
 }
 
-void HotBatch::append(std::span<const table::Cell> row) {
+[[gnu::flatten]] void HotBatch::append(std::span<const table::Cell> row) {
     INVARIANT(row.size() == columns_.size(), "a row has one cell per column");
     size_t used = (extent_.rows + 1) * row.size() * sizeof(int64_t);
     size_t allocated = 0;
