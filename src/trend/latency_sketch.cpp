@@ -19,10 +19,32 @@ void LatencySketch::add(int64_t duration_ns) {
     sum_ns_ += static_cast<uint64_t>(duration_ns);
     const auto index =
         static_cast<int32_t>(std::ceil(std::log2(static_cast<double>(duration_ns) / NS_PER_S) * (1 << SCHEMA)));
+    if (!buckets_.empty()) {
+        const auto distance = static_cast<size_t>(index - buckets_.front().index);
+        if (distance < buckets_.size() && buckets_[distance].index == index) {
+            used_ += buckets_[distance].count++ == 0;
+            return;
+        }
+    }
     auto at = std::lower_bound(buckets_.begin(), buckets_.end(), index,
                                [](const Bucket& bucket, int32_t wanted) { return bucket.index < wanted; });
     if (at == buckets_.end() || at->index != index) at = buckets_.insert(at, {index, 0});
-    ++at->count;
+    used_ += at->count++ == 0;
+    fill_gaps();
+}
+
+// Without gaps, `add` finds a bucket without a search.
+void LatencySketch::fill_gaps() {
+    constexpr size_t GROWTH_MAX = 4;
+    const int32_t first = buckets_.front().index;
+    const size_t width = static_cast<size_t>(buckets_.back().index - first) + 1;
+    if (width == buckets_.size() || width > GROWTH_MAX * used_) return;
+    std::vector<Bucket> all(width);
+    for (int32_t index = first; Bucket & bucket : all)
+        bucket.index = index++;
+    for (const Bucket& bucket : buckets_)
+        all[static_cast<size_t>(bucket.index - first)] = bucket;
+    buckets_ = std::move(all);
 }
 
 model::Histogram LatencySketch::histogram() const {
@@ -34,6 +56,7 @@ model::Histogram LatencySketch::histogram() const {
         out.sum = static_cast<double>(sum_ns_) / NS_PER_S;
         int32_t end = 0;  // the index after the last bucket
         for (const Bucket& bucket : buckets_) {
+            if (bucket.count == 0) continue;
             const int32_t index = ((bucket.index - 1) >> shift) + 1;
             if (out.positive_spans.empty() || index > end) out.positive_spans.push_back({index - end, 0});
             if (out.positive_spans.back().length == 0 || index == end) {
@@ -51,8 +74,9 @@ model::Histogram LatencySketch::histogram() const {
 void LatencySketch::save(std::string& out) const {
     put_varint(out, zeros_);
     put_varint(out, sum_ns_);
-    put_varint(out, buckets_.size());
+    put_varint(out, buckets_.size() - static_cast<size_t>(std::ranges::count(buckets_, 0U, &Bucket::count)));
     for (const Bucket& bucket : buckets_) {
+        if (bucket.count == 0) continue;
         put_zigzag(out, bucket.index);
         put_varint(out, bucket.count);
     }
@@ -69,6 +93,7 @@ bool LatencySketch::load(ByteReader& in) {
             return false;
         buckets_.push_back({static_cast<int32_t>(index), static_cast<uint32_t>(count)});
     }
+    used_ = buckets_.size();
     return true;
 }
 

@@ -9,7 +9,7 @@
 
 namespace belfry::trend {
 
-/// Durations in the buckets of a native histogram whose bounds are 1.1% apart. Only buckets in use take memory.
+/// Durations in the buckets of a native histogram whose bounds are 1.1% apart. Memory is proportional to the buckets in use.
 class LatencySketch {
   public:
     static constexpr int8_t SCHEMA = 6;
@@ -29,7 +29,10 @@ class LatencySketch {
         int32_t index = 0;
         uint32_t count = 0;
     };
+    void fill_gaps();
+
     std::vector<Bucket> buckets_;  // by index
+    size_t used_ = 0;              // buckets with a count
     uint64_t zeros_ = 0;
     uint64_t sum_ns_ = 0;
 };

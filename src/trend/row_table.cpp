@@ -15,7 +15,7 @@ constexpr size_t PLACES_PER_ROW = 64;     // so that few rows share a place
 size_t place_of(std::span<const std::string_view> labels, size_t places) {
     uint64_t hash = 0;
     for (const std::string_view label : labels)
-        hash = hash64(label, hash);
+        hash = sampled_hash(label, hash);
     return hash & (places - 1);
 }
 

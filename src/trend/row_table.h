@@ -5,6 +5,7 @@
 #include "trend/family.h"
 #include "trend/latency_sketch.h"
 
+#include <bit>
 #include <cstdint>
 #include <map>
 #include <span>
@@ -14,6 +15,19 @@
 #include <vector>
 
 namespace belfry::trend {
+
+/// Reads at most 24 bytes. Only for caches, where a collision costs a slower lookup.
+[[nodiscard]] inline uint64_t sampled_hash(std::string_view text, uint64_t seed = 0) {
+    constexpr uint64_t FIBONACCI = 0x9E3779B97F4A7C15;
+    const auto word = [&](size_t at) { return get_le<uint64_t>(text.data() + at); };
+    const auto byte = [&](size_t at) { return uint64_t{static_cast<uint8_t>(text[at])}; };
+    uint64_t hash = seed + text.size();
+    if (text.size() >= 8)
+        hash += word(0) + 3 * word(text.size() / 2 - 4) + 5 * word(text.size() - 8);
+    else if (!text.empty())
+        hash += byte(0) << 8 | byte(text.size() / 2) << 16 | byte(text.size() - 1) << 24;
+    return std::rotl((hash ^ hash >> 32) * FIBONACCI, 16);
+}
 
 /// A span that stands for many.
 struct Example {

@@ -72,14 +72,20 @@ bool shares_id(const model::SpanBatch& batch, const model::Span& span) {
 }  // namespace
 
 Node* ServiceGraph::use(std::string_view name) {
-    auto at = nodes_.find(name);
-    if (at == nodes_.end()) at = nodes_.try_emplace(std::string(name), Node{std::string(name), 0}).first;
-    ++at->second.uses;
-    return &at->second;
+    Node*& node = recent_nodes_[sampled_hash(name) % recent_nodes_.size()];
+    if (node == nullptr || node->name != name) {
+        auto at = nodes_.find(name);
+        if (at == nodes_.end()) at = nodes_.try_emplace(std::string(name), Node{std::string(name), 0}).first;
+        node = &at->second;
+    }
+    ++node->uses;
+    return node;
 }
 
 void ServiceGraph::release(Node* node) {
-    if (node != nullptr && --node->uses == 0) nodes_.erase(nodes_.find(node->name));
+    if (node == nullptr || --node->uses > 0) return;
+    recent_nodes_[sampled_hash(node->name) % recent_nodes_.size()] = nullptr;
+    nodes_.erase(nodes_.find(node->name));
 }
 
 void ServiceGraph::count(const Call& call) {

@@ -84,6 +84,7 @@ class ServiceGraph {
     static constexpr size_t READ_AHEAD = 64;  // while the window's memory comes
     std::vector<WaitingSpan> read_;
     std::unordered_map<std::string, Node, RowTable::Hash, std::equal_to<>> nodes_;  // of spans in the window
+    std::array<Node*, 128> recent_nodes_{};                                         // by `sampled_hash`
     std::string key_;                                                               // keeps its memory
     int64_t time_ms_ = 0;                                                           // these two: of the call that runs
     bool counting_ = true;

@@ -50,7 +50,7 @@ def line_requests(count=300):
     return [("/loki/api/v1/push", body, AS_JSON) for body in bodies]
 
 
-def span_requests(count=100):
+def span_requests(count=360):
     def spans(request):
         for n in range(ITEMS):
             trace, attributes = 1 + (request * ITEMS + n) // 10, [attribute("http.route", f"/r{n % 20}")]
