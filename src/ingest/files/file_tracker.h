@@ -149,6 +149,7 @@ class FileTracker::Reconciler {
     /// Notes that `log` rotates to names like this file's. False if the name does not lead to the log.
     bool confirm_scheme(const File& seen, const std::string& log);
     void confirm_scheme_by_unlinked(const File& seen);
+    void confirm_scheme_by_header(const File& seen);
     void skip_copied_lines(FollowedFile& file, const std::string& log) const;
     /// Updates where a tracked file is, and which log it belongs to.
     void locate(const File& seen, Tracked& tracked, FilePosition& position);

@@ -181,6 +181,24 @@ void FileTracker::Reconciler::confirm_scheme_by_unlinked(const File& seen) {
     }
 }
 
+/// A position that covers only a header also matches the log's next file, so the rotation leaves no orphan to adopt.
+void FileTracker::Reconciler::confirm_scheme_by_header(const File& seen) {
+    if (seen.is_listed() || is_old(seen)) return;
+    for (const RotationOrigin& origin : seen.origins) {
+        const std::optional<FileId>& id = disk_.logs.at(origin.log).current;
+        if (!origin.is_archived() || !id || !tracker_.tracked_.contains(*id) ||
+            logs_[origin.log].schemes.find(origin.ambiguous_scheme) != std::string::npos)
+            continue;
+        const FilePosition& position = tracker_.tracked_.at(*id).position;
+        if (!position.can_be_adopted() || position.offset == 0) continue;
+        const std::unique_ptr<FollowedFile> file = open(seen, origin.log);
+        if (file == nullptr || !file->resume(position)) continue;
+        const std::unique_ptr<FollowedFile> current = open(disk_.files.at(*id), origin.log);
+        if (current != nullptr && !(file->is_compressed() ? holds_start_of(*current, *file) : current->holds(*file)))
+            confirm_scheme(seen, origin.log);
+    }
+}
+
 /// An archive directory may also receive backup copies of rotated files that were read.
 void FileTracker::Reconciler::skip_copied_lines(FollowedFile& file, const std::string& log) const {
     for (const auto& [id, other] : tracker_.tracked_)
@@ -517,6 +535,7 @@ bool FileTracker::Reconciler::is_pending_copy(const File& seen, FollowedFile& fi
 }
 
 void FileTracker::Reconciler::add_new(const File& seen) {
+    confirm_scheme_by_header(seen);
     const auto is_certain = [this](const RotationOrigin& one) {
         return one.ambiguous_scheme == 0 || logs_[one.log].schemes.find(one.ambiguous_scheme) != std::string::npos;
     };

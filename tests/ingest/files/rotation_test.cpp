@@ -314,6 +314,22 @@ TEST_CASE("files that are rotated to an archive directory or an ambiguous name a
             }
 }
 
+TEST_CASE("a log that had only its header when it was last read is found in an archive directory") {
+    for (const std::string& header : {std::string("id,a"), std::string(400, 'h')}) {
+        tests::TailedFiles f;
+        f.append("app.log", header + "\n");
+        for (int i = 0; i < 4; ++i)
+            f.read_all();
+        f.kill();
+        f.append("copy", header + "\nrow\n");
+        std::filesystem::create_directory(f.directory.file("old"));
+        f.rotate("copy", "old/app.log.1", 0);
+        for (int i = 0; i < 6; ++i)
+            f.read_all();
+        CHECK(f.sorted() == tests::TailedFiles::Texts{header, header, "row"});
+    }
+}
+
 TEST_CASE("a confirmed naming scheme still applies when the file that confirmed it is idle") {
     tests::TailedFiles f;
     f.config.paths = {f.directory.file("app.log")};
