@@ -101,6 +101,18 @@ std::string victoria_logs_tenant(const Request& request) {
     return account == "0" ? "" : account;
 }
 
+std::string escape_stray_percents(std::string_view query) {
+    const auto is_hex = [&](size_t at) {
+        return at < query.size() && std::isxdigit(static_cast<uint8_t>(query[at])) != 0;
+    };
+    std::string out;
+    for (size_t at = 0; at < query.size(); ++at) {
+        out += query[at];
+        if (query[at] == '%' && !(is_hex(at + 1) && is_hex(at + 2))) out += "25";
+    }
+    return out;
+}
+
 }  // namespace
 
 bool is_tenant_name(std::string_view text) {
@@ -180,12 +192,14 @@ Response Dispatcher::run(Job& job, Request& request, std::string* route_label) c
         *route_label = "preflight";
         return *std::move(preflight);
     }
-    if (auto bad = parse_form(job.head.query, QUERY_PAIRS_MAX, &request.query); !bad.ok())
-        return refuse("bad_query", 400, "bad_data", std::move(bad).context("query string").error().message);
 
     // an alias of another system's port finds that system's paths first
     RouteMatch& match = route_once(parts_.router, job);
     const Access access = match.route != nullptr ? match.route->access : Access::read;
+    // A heartbeat URL must record a failure even if the shell script has not encoded its message.
+    const std::string query = access == Access::open ? escape_stray_percents(job.head.query) : job.head.query;
+    if (auto bad = parse_form(query, QUERY_PAIRS_MAX, &request.query); !bad.ok())
+        return refuse("bad_query", 400, "bad_data", std::move(bad).context("query string").error().message);
 
     // /metrics is a page for a browser and an exposition for everybody else
     if (parts_.files != nullptr && (match.route == nullptr || is_page_request(request))) {

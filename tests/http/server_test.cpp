@@ -213,3 +213,13 @@ TEST_CASE("a handler that throws is a 500 and the connection goes on") {
 
 }  // namespace
 }  // namespace belfry::http
+
+TEST_CASE("an open route takes a stray percent sign in the query as text") {
+    HttpFixture f;
+    add_echo(f);
+    f.router.add("POST", "/push", Access::open,
+                 [](const Request& r) { return Response{.body = r.param("msg").value_or("")}; });
+    f.start();
+    CHECK(f.post("/push?msg=disk%20100%&ping=", "", "").body == "disk 100%");
+    CHECK(f.post("/form?query=100%", "", "").status == 400);
+}
