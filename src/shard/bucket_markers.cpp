@@ -22,6 +22,15 @@ Status claim_bucket(s3::Client& bucket, const std::string& installation, const s
     return written.ok() ? Status() : Error(Code::try_again, written.error().message);  // a peer may have been faster
 }
 
+Result<bool> is_unused(s3::Client& bucket) {
+    Result<s3::Object> found = bucket.read(INSTALLATION_KEY, MARKER_BYTES_MAX);
+    if (found.ok()) return false;
+    if (found.error().code != Code::not_found) return found.take_error();
+    bool is_empty = true;
+    TRY(bucket.list("shards/", [&](const s3::ListedObject&) { is_empty = false; }));
+    return is_empty;
+}
+
 Result<std::optional<int64_t>> read_final_adoption(s3::Client& bucket) {
     Result<s3::Object> found = bucket.read(FINAL_ADOPTION_KEY, MARKER_BYTES_MAX);
     if (!found.ok() && found.error().code == Code::not_found) return std::optional<int64_t>();

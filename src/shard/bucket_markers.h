@@ -13,6 +13,8 @@ inline constexpr const char* FINAL_ADOPTION_KEY = "shards/adopted/final";
 
 /// Fails if the bucket belongs to another cluster or server. `previous`: this node's identity before it created a cluster.
 [[nodiscard]] Status claim_bucket(s3::Client& bucket, const std::string& installation, const std::string& previous);
+/// Whether it has no object of any shard, and no marker.
+[[nodiscard]] Result<bool> is_unused(s3::Client& bucket);
 
 /// The ID of the completed adoption. Only a server that has canceled it may replace it.
 [[nodiscard]] Result<std::optional<int64_t>> read_final_adoption(s3::Client& bucket);

@@ -23,6 +23,14 @@ void fields(auto& wire, ReadHeader& v) {
 
 namespace {
 
+constexpr const char* INCOMPLETE = "the result is incomplete: ";
+
+bool was_omitted(Warnings& warnings, uint32_t shard) {
+    const std::string prefix = fmt::format("{}shard {} ", INCOMPLETE, shard_name(shard));
+    return std::ranges::any_of(warnings.peek(),
+                               [&](const std::string& warning) { return warning.starts_with(prefix); });
+}
+
 const datapath::StoreComponent& store_of(ReadKind kind, datapath::DataPath& path) {
     if (kind < ReadKind::lines) return path.metrics();
     if (kind < ReadKind::trace) return path.logs();
@@ -89,12 +97,13 @@ Result<ShardStreams> ShardReader::open(query::Context& context,
     if (header.limits.wall_ms_max > 0)
         header.limits.wall_ms_max = std::max<int64_t>(header.limits.wall_ms_max - elapsed_ms, 1);
     ShardStreams out;
+    // A lookup would report a trace or blob as not found.
+    const bool may_omit = !only && context.warnings() && context.warnings()->allows_partial_response();
     const auto add = [&](uint32_t shard, int64_t offset) {
         header.shard = shard;
         header.offset = offset;
         out.push_back(std::make_unique<ShardStream>(*this, context, shard, to_wire(header) + arguments));
-        // A lookup would report a trace or blob as not found.
-        if (!only && context.warnings() && context.warnings()->allows_partial_response()) out.back()->allow_omission();
+        if (may_omit) out.back()->allow_omission();
     };
     add(earlier_data(), (*ends)[ADOPTED_PARTITION]);
     for (uint32_t shard = 0; shard < shard_count; ++shard)
@@ -144,9 +153,10 @@ Status ShardStream::pass_warnings() {
 }
 
 Result<bool> ShardStream::load_page() {
-    if (is_omitted_) return false;
+    // One request can make hundreds of reads, and only the first one waits for a shard.
+    if (is_omitted_ || (may_be_omitted_ && !has_pages_ && was_omitted(*context_.warnings(), shard_))) return false;
     Result<std::optional<std::string>> page = receive_page();
-    while (!page.ok() && page.error().code == Code::unavailable && !has_pages_ &&
+    while (!page.ok() && page.error().code == Code::unavailable && !has_pages_ && !may_be_omitted_ &&
            reader_.clock.monotonic_ms() < retry_until_ms_) {
         TRY(context_.check());
         std::this_thread::sleep_for(std::chrono::milliseconds(50));
@@ -158,7 +168,7 @@ Result<bool> ShardStream::load_page() {
         const Code code = page.error().code;
         if (shard_ == LOCAL_STORES || (code != Code::unavailable && code != Code::try_again)) return page.take_error();
         const std::string text = fmt::format("shard {} is unavailable: {}", shard_name(shard_), page.error().message);
-        is_omitted_ = may_be_omitted_ && !has_pages_ && context_.warnings()->add("the result is incomplete: " + text);
+        is_omitted_ = may_be_omitted_ && !has_pages_ && context_.warnings()->add(INCOMPLETE + text);
         if (is_omitted_) return false;
         return Error(Code::try_again, text);
     }

@@ -175,6 +175,12 @@ s3::Client ShardNode::connect_to_bucket() const {
 
 Status ShardNode::check_bucket() const {
     s3::Client bucket = connect_to_bucket();
+    // The second look allows for a peer that has started meanwhile.
+    if (!shard_config_.shards.accept_data_loss && TRY(is_unused(bucket)) &&
+        TRY(topic_->has_committed_offsets().context("shards.brokers")) && TRY(is_unused(bucket)))
+        return make_error(Code::conflict,
+                          "it is empty, but shards.topic is in use with another bucket; choose another topic or, if "
+                          "that bucket is lost, set shards.accept_data_loss");
     TRY(claim_bucket(bucket, parts_.installation, parts_.single_node));
     const std::optional<int64_t> final_id = TRY(read_final_adoption(bucket));
     if (!final_id || Adoption::is_known(parts_.catalog, *final_id)) return {};

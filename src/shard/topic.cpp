@@ -189,6 +189,24 @@ Status ShardTopic::check_group_members(std::string_view prefix) const {
     return {};
 }
 
+Result<bool> ShardTopic::has_committed_offsets() const {
+    const auto client = producer();
+    const kafka::PartitionList wanted(rd_kafka_topic_partition_list_new(1));
+    rd_kafka_topic_partition_list_add_range(wanted.get(), config_.topic.c_str(), 0,
+                                            static_cast<int32_t>(config_.count) - 1);
+    const AdminReply reply = TRY(admin_request(client.get(), [&](auto* options, auto* replies) {
+        auto* request = rd_kafka_ListConsumerGroupOffsets_new(config_.topic.c_str(), wanted.get());
+        rd_kafka_ListConsumerGroupOffsets(client.get(), &request, 1, options, replies);
+        rd_kafka_ListConsumerGroupOffsets_destroy(request);
+    }));
+    size_t count = 0;
+    const auto** groups = rd_kafka_ListConsumerGroupOffsets_result_groups(
+        rd_kafka_event_ListConsumerGroupOffsets_result(reply.get()), &count);
+    const rd_kafka_topic_partition_list_t* found = count == 1 ? rd_kafka_group_result_partitions(groups[0]) : nullptr;
+    return found != nullptr &&
+           std::any_of(found->elems, found->elems + found->cnt, [](const auto& one) { return one.offset >= 0; });
+}
+
 Result<ShardTopic::Facts> ShardTopic::describe() {
     const auto client = producer();
     const kafka::TopicDescription found = TRY(kafka::describe_topic(client.get(), config_.topic.c_str()));

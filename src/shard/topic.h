@@ -44,6 +44,8 @@ class ShardTopic {
     void set_foreign(bool is_foreign) { is_foreign_ = is_foreign; }
     /// Fails if the consumer group has a member whose instance ID lacks this prefix. Joining would take shards from it.
     [[nodiscard]] Status check_group_members(std::string_view prefix) const;
+    /// Whether the group has a committed offset, which shows that a shard has been opened in some bucket.
+    [[nodiscard]] Result<bool> has_committed_offsets() const;
     /// The handle that `PartitionReader`s share.
     [[nodiscard]] rd_kafka_t* consumer() const { return consumer_.get(); }
 

@@ -190,7 +190,12 @@ def test_a_takeover_serves_the_last_hour_without_the_older_files():
         shutil.rmtree(os.path.join(server.data, "shards"))
         backends.bucket.fault = deny_older_files
         wait_for_shards(server.start())
+        late = make_span(7, 2, 1, "late", (NOW_S - 60 - 6 * 86_400) * 10**9, 1)
+        check(send_spans(server, [resource("day6", [late])])[0] == 200, "a span of a day that cannot be read")
+        wait_for_checkpoints(server)
         check(set(found := responses(3_600)) == {(200, 1)}, found)
         check(set(found := responses(30 * 86_400)) == {(503, 0)}, found)
         backends.bucket.fault = lambda method, key: None
         check(set(found := responses(30 * 86_400)) == {(200, 30)}, found)
+        both = get(server, "/tempo/api/search", q="{} | count() = 2", start=NOW_S - 9 * 86_400, end=NOW_S)[1]
+        check(len(both["traces"]) == 1, f"the late span has joined its trace: {both}")

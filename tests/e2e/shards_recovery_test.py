@@ -82,6 +82,10 @@ def test_a_partial_response_names_the_missing_shard():
             status, body = get(server, api + "/api/v1/query", query=query, partial_response="true")
             check(status == 200 and "shard 1 is unavailable" in str(body["warnings"]), body)
             check(0 < int(body["data"]["result"][0]["value"][1]) < 20, body)
+        status, body = get(
+            server, "/api/v1/query", query=" + ".join(f'count(m{{x!="{n}"}})' for n in range(70)), partial_response="1"
+        )
+        check(status == 200, f"many selectors do not wait until the query times out: {body}")
         lookups = (get(server, f"/jaeger/api/traces/{n:032x}", partial_response="true")[0] for n in range(1, 20))
         check(503 in lookups, "a trace in the missing shard is not reported as absent")
 

@@ -245,6 +245,9 @@ def check_a_restored_backup_takes_no_shards_from_its_original(backends):
             check(write_now(restored) == 503, "it writes nothing to the topic")
             original.stop()
             wait("it does not take over by itself", lambda: "shards/installation" in status_text(restored))
+            with Server(env=backends.env(count=2, bucket=original.env["BELFRY_SHARDS__BUCKET"] + "-other")) as stray:
+                wait("nor does a server with its own bucket", lambda: "with another bucket" in status_text(stray))
+                check(write_now(stray) == 503, "the stray server writes nothing to the topic")
             wait_for_shards(original.start())
             if not hasattr(backends.bucket, "objects"):
                 return

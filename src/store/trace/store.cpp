@@ -59,8 +59,8 @@ HeadLoad TraceStoreImpl::load_of(const SpanEpoch& head) const {
 
 Status TraceStoreImpl::apply(std::string_view tenant, const model::SpanBatch& batch, uint64_t offset) {
     if (offset < applied_offset()) return {};
-    if (!batch.spans.empty())
-        TRY(open_deferred(std::ranges::min_element(batch.spans, {}, &model::Span::start_ns)->start_ns / MS_NS));
+    const auto oldest = std::ranges::min_element(batch.spans, {}, &model::Span::start_ns);
+    const bool lacks_files = oldest != batch.spans.end() && !open_deferred(oldest->start_ns / MS_NS).ok();
     const auto lock = TRY(begin_write());
     SpanEpoch& epoch = *live_;
     if (!batch.spans.empty()) {
@@ -71,6 +71,9 @@ Status TraceStoreImpl::apply(std::string_view tenant, const model::SpanBatch& ba
         const size_t first_trace = rows.table().traces.size();
         rows.add(batch);
         mark_joined(*v, rows, tenant, first_trace);
+        // Any of these traces may continue in a file that cannot be downloaded now.
+        for (size_t i = first_trace; lacks_files && i < rows.table().traces.size(); ++i)
+            rows.set_joined(static_cast<uint32_t>(i));
         epoch.memory_bytes += rows.memory_bytes() - bytes_before;
         epoch.spans += batch.spans.size();
         int64_t newest_ns = epoch.newest_ns;
