@@ -49,7 +49,7 @@ struct Connection {
     std::unique_ptr<Layer> plaintext;
     Traffic traffic;
     std::optional<PeerKey> counted_as;  // where `conn_stats` has counted it as open
- PeerKey active_as; // where it counts as active; valid if `counted_as` is set
+    PeerKey active_as;                  // where it counts as active; valid if `counted_as` is set
 
     [[nodiscard]] Role role() const {
         const Role on_wire = wire.conversation.role();

@@ -47,9 +47,13 @@ void TrafficWriter::report(Connection& connection, int64_t now_ns) {
     Peer& peer = peers_[key];
     if (!connection.counted_as) {
         connection.counted_as = key;
-        ++peer.opened; ++peer.active; } else if (connection.active_as != key) {
- deactivate(connection); ++peer.active; }
- connection.active_as = key;
+        ++peer.opened;
+        ++peer.active;
+    } else if (connection.active_as != key) {
+        deactivate(connection);
+        ++peer.active;
+    }
+    connection.active_as = key;
     peer.sent_bytes += traffic.sent_bytes;
     peer.received_bytes += traffic.received_bytes;
     peer.changed = true;
@@ -59,10 +63,16 @@ void TrafficWriter::report_closed(Connection& connection, int64_t now_ns) {
     report(connection, now_ns);
     if (!connection.counted_as) return;
     Peer& peer = peers_.at(*connection.counted_as);  // a peer with open connections does not expire
-    ++peer.closed; peer.changed = true; deactivate(connection); }
+    ++peer.closed;
+    peer.changed = true;
+    deactivate(connection);
+}
 
 void TrafficWriter::deactivate(const Connection& connection) {
- Peer& peer = peers_.at(connection.active_as); --peer.active; peer.changed = true; }
+    Peer& peer = peers_.at(connection.active_as);
+    --peer.active;
+    peer.changed = true;
+}
 
 void TrafficWriter::flush(int64_t now_ns) {
     const bool is_crowded = peers_.size() > peers_max_ / 2;

@@ -26,7 +26,7 @@ class TrafficWriter {
         int64_t written_ns = 0;
         int64_t opened = 0;
         int64_t closed = 0;
- int64_t active = 0; // unlike the counters, it follows a connection to another protocol or process
+        int64_t active = 0;  // unlike the counters, it follows a connection to another protocol or process
         uint64_t sent_bytes = 0;
         uint64_t received_bytes = 0;
     };
@@ -37,7 +37,7 @@ class TrafficWriter {
     static constexpr size_t PEER_BYTES = sizeof(PeerKey) + sizeof(Peer) + 48;
 
     void deactivate(const Connection& connection);
-void write_tcp_row(const Connection& connection, const Traffic& traffic, int64_t now_ns);
+    void write_tcp_row(const Connection& connection, const Traffic& traffic, int64_t now_ns);
     void write_peer_row(const PeerKey& key, const Peer& peer, int64_t now_ns);
 
     table::RowSink& sink_;

@@ -214,7 +214,8 @@ TEST_CASE("tracker: conn_active follows a connection whose protocol is inferred 
     TrackerRig rig;
     const auto flush = [&](std::string_view one, std::string_view other) {
         rig.tracker.flush(rig.now_ns);
-        const std::string rows = rig.take_text({"protocol", "conn_open", "conn_close", "conn_active"}, TableId::conn_stats);
+        const std::string rows =
+            rig.take_text({"protocol", "conn_open", "conn_close", "conn_active"}, TableId::conn_stats);
         CAPTURE(rows);
         CHECK((rows == fmt::format("{}; {}", one, other) || rows == fmt::format("{}; {}", other, one)));
     };
