@@ -324,6 +324,7 @@ TEST_CASE("a log that had only its header when it was last read is found in an a
         f.append("copy", header + "\nrow\n");
         std::filesystem::create_directory(f.directory.file("old"));
         f.rotate("copy", "old/app.log.1", 0);
+        f.set_age("old", 0);
         for (int i = 0; i < 6; ++i)
             f.read_all();
         CHECK(f.sorted() == tests::TailedFiles::Texts{header, header, "row"});
